@@ -14,6 +14,8 @@ use super::{ErrorName, Host, HostError, ScriptError};
 /// The translation of an input of a session.
 pub(crate) struct TranslatedEntry {
     pub(crate) script: TranslatedScript,
+    /// The script as `port` would write it.
+    pub(crate) readable_text: String,
     /// The names that are not declared anywhere, not even in JavaScript.
     pub(crate) undeclared_names: Vec<String>,
 }
@@ -56,15 +58,36 @@ impl Host {
             session: Some(session),
         };
         let resolver = &self.interpreter.resolver;
-        let result = resolver.with_lookup(name, |lookup| {
+        let mut result = resolver.with_lookup(name, |lookup| {
             agencysh_port::translate_text(text, lookup, &self.context.control)
         });
 
-        let undeclared_names = result.as_ref().map(|translation| translation.undeclared_names.clone());
+        let undeclared_names = result
+            .as_ref()
+            .ok()
+            .map(|translation| translation.undeclared_names.clone());
+        let readable_text = result
+            .as_mut()
+            .ok()
+            .and_then(|translation| translation.readable_text.take());
         Ok(TranslatedEntry {
+            readable_text: readable_text.unwrap_or_default(),
             undeclared_names: undeclared_names.unwrap_or_default(),
             script: script_of(text, result).map_err(ScriptError::from)?,
         })
+    }
+
+    /// Returns JavaScript as `port` would write it; `None` unless all of it has a translation.
+    pub(crate) fn ported(&self, source: &str) -> Option<String> {
+        let entry = self
+            .translate_entry("<session>", source, &SessionNames::default())
+            .ok()?;
+        entry.script.findings.is_empty().then_some(entry.readable_text)
+    }
+
+    /// Makes the errors of the input `name` show the JavaScript of `script`.
+    pub(crate) fn add_translation(&self, name: &str, script: TranslatedScript) {
+        self.interpreter.sources.add_translation(name, Arc::new(script));
     }
 
     /// Where the translator finds the modules of this host's scripts.

@@ -96,7 +96,7 @@ fn code_is_javascript_where_arangosh_would_have_run_it() {
     );
     assert_contains(
         &run(&none, "\nfn f() {}").1,
-        "cannot translate '<stdin>': line 2 is not valid JavaScript",
+        "cannot translate '<stdin>': SyntaxError at line 2, column",
     );
 }
 

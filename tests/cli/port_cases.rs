@@ -168,3 +168,138 @@ fn a_function_without_javascript_source_has_no_text() {
     assert_eq!(output.code, Some(1));
     assert_contains(&output.stderr, "source of job is not known");
 }
+
+/// Runs `main.js` among `files`, and then its translation. Returns both outputs.
+fn run_and_port(files: &[(&str, &str)]) -> [ProgramOutput; 2] {
+    let folder = Folder::new();
+    for (name, text) in files {
+        folder.file(name, text);
+    }
+
+    let original = offline(&folder, "run", "main.js");
+    offline(&folder, "port", "main.js");
+    [original, offline(&folder, "run", "main.rhai")]
+}
+
+fn offline(folder: &Folder, command: &str, file: &str) -> ProgramOutput {
+    output_of(
+        program()
+            .current_dir(folder.path())
+            .env("AGENCYSH_ENDPOINT", "none")
+            .args([command, file]),
+    )
+}
+
+#[test]
+fn a_replaced_member_is_used_or_ends_the_run() {
+    let swap = "function swap(owner, name) { owner[name] = () => 'stub'; }\n";
+    let helper = "exports.remove = () => 'original'; exports.clean = () => exports.remove();
+        function named() { return 'original'; } exports.drop = named; exports.dropAll = () => exports.drop();";
+    for (change, use_of_it, is_used_when_run) in [
+        ("swap(fs, 'exists')", "fs.exists('.')", true),
+        ("require('./stubs' + ''.trim())", "require('internal').time()", true),
+        (
+            "swap(require('./helper'), 'remove')",
+            "require('./helper').clean()",
+            true,
+        ),
+        ("swap(Math, 'floor')", "Math.floor(1)", false),
+        (
+            "Object.defineProperty(JSON, 'parse', { value: () => 'stub' })",
+            "JSON.parse('1')",
+            false,
+        ),
+        ("swap(Object.getPrototypeOf([]), 'join')", "[1].join()", false),
+        ("swap(global, 'parseInt')", "parseInt('1')", false),
+        (
+            "swap(require('internal'), 'db')",
+            "typeof require('internal').db",
+            false,
+        ),
+        ("delete [global][0].db", "typeof db", false),
+        ("Object.setPrototypeOf([Array.prototype][0], { a: 1 })", "[].a", false),
+        (
+            "swap(require('./helper'), 'drop')",
+            "require('./helper').dropAll()",
+            true,
+        ),
+        ("swap(arango, 'GET')", "db._version()", false),
+    ] {
+        let main = format!("{swap}try {{ {change}; print({use_of_it}); }} catch (e) {{ print('caught'); }}");
+        let stubs = "require('internal').time = () => 'stub';";
+        let [run, ported] = run_and_port(&[("main.js", &main), ("helper.js", helper), ("stubs.js", stubs)]);
+
+        assert_eq!(run.stdout == "stub\n", is_used_when_run, "{change}: {}", run.stderr);
+        for output in [run, ported] {
+            let has_stopped = output.stdout.is_empty() && output.stderr.contains("port.unsupported");
+            assert!(
+                output.stdout == "stub\n" || has_stopped,
+                "{change}: {}{}",
+                output.stdout,
+                output.stderr
+            );
+        }
+    }
+}
+
+#[test]
+fn nothing_hides_the_rare_case_of_a_short_form() {
+    for hiding in [
+        "require('jsunity').jsUnity.assertions.assertException(() => rows[0].missing);",
+        "(function () { try { print(rows[0].missing); } finally { return 1; } })();",
+    ] {
+        let main = format!("const rows = JSON.parse('[\"a\"]'); {hiding} print('passed');");
+        let [_, ported] = run_and_port(&[("main.js", &main)]);
+        assert_contains(&ported.stderr, "js::property(value, \"missing\")");
+        assert_eq!(ported.stdout, "");
+    }
+}
+
+#[test]
+fn an_import_fails_while_a_member_that_it_uses_is_replaced() {
+    let folder = Folder::new();
+    folder.file(
+        "late.rhai",
+        r#"import "arangosh/internal" as internal; fn now() { internal::time() }"#,
+    );
+    let stub = "const internal = require('internal'), time = internal.time; internal.time = () => 0;";
+    let run = |restore: &str| {
+        folder.file(
+            "main.js",
+            format!("{stub} {restore} print(require('./late').now() > 0);"),
+        );
+        offline(&folder, "run", "main.js")
+    };
+
+    assert_contains(&run("").stderr, "'late.rhai' would still use the original");
+    assert_eq!(run("internal.time = time;").stdout, "true\n");
+}
+
+#[test]
+fn mistakes_are_reported_in_the_words_of_javascript() {
+    let main = "function drop(name, force) { try { name.drop(); } finally { print(); } }
+        const all = { dropAll: () => [1].forEach(() => drop()) };
+        all.dropAll();";
+    let [run, _] = run_and_port(&[("main.js", main)]);
+
+    assert_contains(&run.stderr, "Cannot read properties of undefined (reading 'drop')");
+    let calls = run
+        .stderr
+        .lines()
+        .filter_map(|line| line.split_once("note: in ")?.1.split(',').next());
+    assert_eq!(calls.collect::<Vec<_>>(), ["drop", "an anonymous function", "dropAll"]);
+}
+
+#[test]
+fn objects_keep_their_order_beyond_the_last_line_that_rhai_counts() {
+    let filler = "// filler\n".repeat(usize::from(u16::MAX));
+    let main = format!(
+        "{filler}print(JSON.stringify([{{ b: 1, a: {{ d: null, c: 2 }} }}, {{ b: [{{ z: 1, y: 2 }}], a: 3 }}]));"
+    );
+    for output in run_and_port(&[("main.js", &main)]) {
+        assert_eq!(
+            output.stdout,
+            "[{\"b\":1,\"a\":{\"d\":null,\"c\":2}},{\"b\":[{\"z\":1,\"y\":2}],\"a\":3}]\n"
+        );
+    }
+}

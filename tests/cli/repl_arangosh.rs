@@ -29,7 +29,7 @@ fn javascript_is_translated_and_shares_its_variables_with_rhai() {
             ("point.x / 2", "503\n"),
             (
                 "function shifted(n) {\rreturn base + half(n)\r}",
-                "rhai> let shifted = js::function(|function__, n| {\n",
+                "rhai> let shifted = |n| {\n",
             ),
             ("var base = 2000", "rhai> base = 2000;\n"),
             ("shifted(6)", "2003\n"),
@@ -72,7 +72,7 @@ fn pasted_lines_each_show_their_value_and_go_on_after_an_error() {
     let mut repl = Repl::start_with(&["--endpoint", "none"]);
     repl.enter("\u{1b}[200~arangosh> 7 / 2\narangosh> null.x;\narangosh> [1,\n........> 2].join('-')\u{1b}[201~");
 
-    for output in ["3.5\r\n", "cannot read property 'x' of null", "\"1-2\"\r\n", READY] {
+    for output in ["3.5\r\n", "of null (reading 'x')", "\"1-2\"\r\n", READY] {
         repl.expect(output);
     }
 

@@ -140,7 +140,7 @@ pub fn global_entry(name: &str, text: &str) -> String {
         [js("globals", []), rhai::Expr::string("_last"), value],
     ));
     let (line, comment) = (1, None);
-    rhai::print(&[rhai::Stmt { kind, line, comment }], false).0
+    rhai::print(&[rhai::Stmt { kind, line, comment }], false, false).0
 }
 
 /// Returns whether a text is JavaScript without a syntax error.
@@ -171,6 +171,29 @@ pub fn split_entries(text: &str) -> Vec<&str> {
 
     entries.push(text[start..].trim());
     entries
+}
+
+/// Joins the entries of a session to one program. `None` if that would mean something else, as it does if a function
+/// is declared twice: in a program, the last declaration holds from the start.
+pub fn join_entries(entries: &[String]) -> Option<String> {
+    let mut text = String::new();
+    for entry in entries {
+        // The next entry must not continue this one, as `[1, 2]` would.
+        let end = match entry.lines().last() {
+            Some(line) if line.contains("//") => "\n;",
+            Some(line) if line.ends_with(';') => "",
+            _ => ";",
+        };
+        text += &format!("{entry}{end}\n");
+    }
+
+    let program = parser::parse(&text).ok()?;
+    let mut names = std::collections::HashSet::new();
+    let mut functions = program.body.iter().filter_map(|stmt| match &stmt.kind {
+        StmtKind::Function(function) => function.name.as_ref(),
+        _ => None,
+    });
+    functions.all(|name| names.insert(&name.text)).then_some(text)
 }
 
 fn declares_function(stmt: &Stmt) -> bool {

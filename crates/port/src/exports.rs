@@ -83,7 +83,9 @@ fn replaces_object(scopes: &Scopes<'_>) -> bool {
 /// Returns an edit that adds an early use of `module`, which tells `js::require` to ignore the file's functions.
 fn object_declaration(source: &Source, scopes: &Scopes<'_>, cycle: Cycle) -> Option<Edit> {
     let is_needed = scopes.globals.contains_key("exports") || !matches!(cycle, Cycle::None | Cycle::Unknown);
-    let first = source.program.body.first().filter(|_| is_needed)?;
+    // The heading of the file may come after "use strict".
+    let mut statements = source.program.body.iter().filter(|_| is_needed);
+    let first = statements.find(|stmt| !matches!(&stmt.kind, StmtKind::Expr(expr) if expr.is_literal()))?;
 
     let is_declared = scopes.bindings_named("exports").any(|binding| binding.function == FILE);
     let declaration = if is_declared { "" } else { "var exports = " };

@@ -8,7 +8,7 @@
 //! 2. `wrapper`, `specs`, `exports` and `suites` give the file the shape that Rhai needs: top-level declarations.
 //! 3. `scopes`, `paths`, `types` and `plan` find out what each name is, and what is certain about it. `interface`
 //!    tells what other modules offer, those of arangosh included.
-//! 4. `emit` builds the tree of `rhai`, which prints it.
+//! 4. `emit` builds the tree of `rhai`, which prints it. For a reader, `rhai::shorten` simplifies it first.
 //!
 //! A text has the same meaning whoever asks for it. For running, no other code is read. `port` has to write the other
 //! files as well, so `project` follows the `requires` to them, and links them with imports, which read better.
@@ -49,7 +49,7 @@ use std::sync::Arc;
 use agencysh_control::{RunControl, Stop};
 use agencysh_runtime::script::lookup::{Files, Lookup, Search};
 use agencysh_runtime::source::translation::{Form, FunctionOrigin};
-pub use entry::{global_entry, is_valid, split_entries};
+pub use entry::{global_entry, is_valid, join_entries, split_entries};
 pub use parser::has_open_end;
 
 /// A line of a file, counted from 1.
@@ -103,6 +103,8 @@ pub struct TranslatedFile {
 pub struct Translation {
     /// The script.
     pub text: String,
+    /// For an entry of a session, the script as `port` would write it.
+    pub readable_text: Option<String>,
     /// The constructs that could not be translated, ordered by line.
     pub findings: Vec<Finding>,
     /// For each line of the script, the line of the JavaScript that it comes from.
@@ -131,10 +133,14 @@ pub enum TranslateError {
     #[error("{0}")]
     Read(io::Error),
     /// The file has a syntax error, or is nested too deeply.
-    #[error("line {line} is not valid JavaScript")]
+    #[error("SyntaxError at line {line}, column {column}: {message}")]
     Syntax {
         /// The line of the first error.
         line: Line,
+        /// Its column in characters, from 1.
+        column: usize,
+        /// What is wrong there.
+        message: String,
     },
     /// The run has ended, for example because of its deadline or its memory limit.
     #[error(transparent)]

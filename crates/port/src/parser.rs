@@ -1,25 +1,21 @@
 //! Source text to syntax tree, by tree-sitter.
 
+mod errors;
 mod expressions;
 mod identifiers;
 
 use std::ops::ControlFlow;
 
 use agencysh_js::ITERATOR_KEY;
+use errors::SyntaxError;
 use expressions::with_holes;
-use tree_sitter::{Node, ParseOptions, ParseState, Tree};
+use tree_sitter::{Node, ParseOptions, ParseState, Parser, Tree};
 
 use crate::syntax::{
     Body, Case, Class, Comment, DeclKind, Declarator, Expr, ExprKind, Function, Handler, Intrinsic, Key, Member,
     MemberKind, Name, Pattern, PatternEntry, Program, Span, Stmt, StmtKind,
 };
 use crate::{cancel, wrapper};
-
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct SyntaxError {
-    /// Byte offset.
-    pub offset: usize,
-}
 
 /// Maximum nesting, since the tree is traversed recursively.
 const MAX_DEPTH: usize = 400;
@@ -30,22 +26,29 @@ pub(crate) fn parse(source: &str) -> Result<Program, SyntaxError> {
 
 /// Like [`parse`], but reuses the unchanged parts of an `edited` tree, and also returns the new one.
 pub(crate) fn parse_again(source: &str, edited: Option<&Tree>) -> Result<(Program, Tree), SyntaxError> {
-    let tree = tree_of(source, edited)?;
+    let tree = tree_of(source, edited);
     let root = tree.root_node();
     let mut comments = Vec::new();
     check(root, source, &mut comments)?;
 
-    let reader = Reader { source };
+    let reader = Reader {
+        source,
+        comments: &comments,
+    };
     let body = reader.statements(root);
     Ok((Program { body, comments }, tree))
 }
 
-fn tree_of(source: &str, edited: Option<&Tree>) -> Result<Tree, SyntaxError> {
-    let mut parser = tree_sitter::Parser::new();
-    if parser.set_language(&tree_sitter_javascript::LANGUAGE.into()).is_err() {
-        return Err(SyntaxError { offset: 0 });
-    }
+fn new_parser() -> Parser {
+    let mut parser = Parser::new();
+    let language = tree_sitter_javascript::LANGUAGE.into();
+    parser
+        .set_language(&language)
+        .expect("the grammar fits this version of tree-sitter");
+    parser
+}
 
+fn tree_of(source: &str, edited: Option<&Tree>) -> Tree {
     let mut progress = |_: &ParseState| {
         if cancel::is_due() {
             ControlFlow::Break(())
@@ -55,18 +58,14 @@ fn tree_of(source: &str, edited: Option<&Tree>) -> Result<Tree, SyntaxError> {
     };
     let options = ParseOptions::new().progress_callback(&mut progress);
     let mut read = |offset: usize, _| source.as_bytes().get(offset..).unwrap_or_default();
-    let Some(tree) = parser.parse_with_options(&mut read, edited, Some(options)) else {
-        cancel::unwind()
-    };
-    Ok(tree)
+    let tree = new_parser().parse_with_options(&mut read, edited, Some(options));
+    tree.unwrap_or_else(|| cancel::unwind())
 }
 
 /// Returns whether a text ends inside brackets or a template, so that it continues on the next line.
 pub fn has_open_end(source: &str) -> bool {
     // Without this line, the words of an unfinished comment would count as tokens.
-    let Ok(tree) = tree_of(&format!("{source}\n/**/"), None) else {
-        return false;
-    };
+    let tree = tree_of(&format!("{source}\n/**/"), None);
 
     let (mut depth, mut is_in_string) = (0, false);
     let mut is_in_template = false;
@@ -96,12 +95,20 @@ fn check(root: Node<'_>, source: &str, comments: &mut Vec<Comment>) -> Result<()
     let mut depth = 0;
     loop {
         let node = cursor.node();
+        if node.is_error() || node.is_missing() {
+            return Err(errors::first_error(new_parser(), source, node.start_byte()));
+        }
         // The grammar accepts a `try` that has neither `catch` nor `finally`.
-        let is_bare_try = node.kind() == "try_statement" && named(node).len() < 2;
-        if node.is_error() || node.is_missing() || is_bare_try || depth > MAX_DEPTH {
-            return Err(SyntaxError {
-                offset: node.start_byte(),
-            });
+        if node.kind() == "try_statement" && named(node).len() < 2 && !root.has_error() {
+            let (offset, message) = (node.end_byte(), "Missing catch or finally after try".to_owned());
+            return Err(SyntaxError { offset, message });
+        }
+        if depth > MAX_DEPTH {
+            let (offset, message) = (
+                node.start_byte(),
+                format!("The code is nested over {MAX_DEPTH} levels deep"),
+            );
+            return Err(SyntaxError { offset, message });
         }
         if is_comment(node) {
             let text = source[node.byte_range()].to_owned();
@@ -149,6 +156,7 @@ fn is_comment(node: Node<'_>) -> bool {
 /// Converts tree-sitter's nodes, which [`check`] has found free of errors.
 struct Reader<'s> {
     source: &'s str,
+    comments: &'s [Comment],
 }
 
 impl Reader<'_> {
@@ -172,10 +180,17 @@ impl Reader<'_> {
     }
 
     fn statement(&self, node: Node<'_>) -> Stmt {
-        Stmt {
-            kind: self.statement_kind(node),
-            span: span(node),
+        // The node of a statement that lacks its semicolon includes the comments after it.
+        let mut span = span(node);
+        while let Ok(last) = self
+            .comments
+            .binary_search_by_key(&span.end, |comment| comment.span.end)
+        {
+            span.end = self.source[..self.comments[last].span.start].trim_end().len();
         }
+
+        let kind = self.statement_kind(node);
+        Stmt { kind, span }
     }
 
     fn boxed(&self, node: Node<'_>) -> Box<Stmt> {

@@ -239,10 +239,15 @@ impl Scopes<'_> {
 
     /// The modules that are used as values, as in `stub(internal)` or `internal[name] = f`.
     fn escaping_modules(&self) -> impl Iterator<Item = Path> {
+        let is_indexed = |expr: &Expr| match self.parent(expr) {
+            Parent::Expr(user) => matches!(user.kind, ExprKind::Index { .. }) && !self.is_written(user),
+            _ => false,
+        };
+
         let names = self.bindings.iter().flat_map(|binding| &binding.references);
         let uses = names.filter_map(|usage| usage.expr).chain(self.all_calls());
         uses.filter(|expr| matches!(self.parent(expr), Parent::Expr(_) | Parent::Result(_)))
-            .filter(|expr| self.member_of(expr).is_none() && self.call_of(expr).is_none())
+            .filter(move |expr| self.member_of(expr).is_none() && self.call_of(expr).is_none() && !is_indexed(expr))
             .filter_map(|expr| self.path(expr))
             .filter(|path| matches!(path, Path::Module(module) if is_replaceable(module)))
     }

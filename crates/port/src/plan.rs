@@ -1,8 +1,8 @@
 //! Decides what the declarations of a file become in Rhai, and what they are called.
 //!
 //! Top-level functions become `fn`. A `fn` sees only the file's constants (`global::NAME`), not its variables, so
-//! shared variables become members of one constant object. An inner function that needs nothing from its enclosing
-//! functions is lifted to the top level, and becomes a `fn` as well.
+//! shared variables become members of one constant object. An inner function stays where it is, as a closure. Only
+//! a recursive one is lifted to the top level if it needs nothing else, since it reads much better as a `fn`.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
@@ -86,9 +86,10 @@ impl Plan {
         }
     }
 
-    /// Adds the inner functions that use only what a `fn` can reach.
+    /// Adds the recursive inner functions that use only what a `fn` can reach.
     fn lift_functions(&mut self, scopes: &Scopes<'_>) {
-        let mut lifted: HashMap<BindingId, &Function> = (0..scopes.bindings.len())
+        let mut lifted: HashMap<BindingId, &Function> = recursion::groups(scopes, 0..scopes.bindings.len())
+            .into_keys()
             .filter_map(|id| Some((id, inner_helper(scopes, id)?)))
             .collect();
 
@@ -250,10 +251,7 @@ fn inner_helper<'a>(scopes: &Scopes<'a>, id: BindingId) -> Option<&'a Function> 
 
     // If it is used as a value, each call of the outer function has to create a distinct function object.
     let is_only_called = scopes.name_of(function) == Some(id) && scopes.call_exprs(function).is_some();
-    // Lifting may add a number to the name. Accept the worse name only if the function would otherwise be a closure
-    // that has to be called with `js::invoke`.
-    let has_good_name =
-        (!needs_number(scopes, id) || binding.is_captured()) && !is_called_by_runner(&rhai_name(&binding.name));
+    let has_good_name = !is_called_by_runner(&rhai_name(&binding.name));
     let mut outer = scopes.functions_between(binding.function, FILE);
     let may_share_arguments = function.arrow && outer.any(|outer| scopes.functions[outer].uses_arguments);
 

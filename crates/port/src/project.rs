@@ -9,14 +9,14 @@ use std::sync::Arc;
 use agencysh_runtime::script::lookup::{Files, Importer, Lookup, Search, normalized};
 use agencysh_runtime::source::translation::Form;
 
+use crate::emit::Audience;
 use crate::exports::Cycle;
 use crate::interface::{Interface, Module};
-use crate::paths::Path;
 use crate::plan::Plan;
 use crate::requires::{self, Request, Required, Target};
 use crate::scopes::Scopes;
 use crate::source::Source;
-use crate::unit::{self, Unit};
+use crate::unit::{Assignments, Unit};
 use crate::{Finding, TranslateError, TranslatedFile, Translation};
 
 type FileId = usize;
@@ -43,8 +43,7 @@ pub(crate) fn translate(roots: &[PathBuf], search: &Search, files: &dyn Files) -
         finder,
         graph,
         units,
-        assigned_members: Vec::new(),
-        known_globals: HashSet::new(),
+        assignments: Assignments::default(),
     };
     project.find_assignments();
 
@@ -122,7 +121,7 @@ impl Graph {
         let mut sources = Vec::new();
         while let Some(path) = self.paths.get(sources.len()).cloned() {
             let text = finder.files.read(&path).map_err(TranslateError::Read);
-            let source = text.and_then(|text| Source::parse(&text)).map(Source::standalone);
+            let source = text.and_then(|text| Source::parse(&text));
 
             let mut needs = Vec::new();
             if let Ok(source) = &source {
@@ -207,23 +206,18 @@ struct Project<'a> {
     finder: Finder<'a>,
     graph: Graph,
     units: Vec<Result<LinkedUnit, TranslateError>>,
-    /// Members of modules that one of the files assigns to, which an import would not see.
-    assigned_members: Vec<Path>,
-    /// The global variables that one of the files creates.
-    known_globals: HashSet<String>,
+    assignments: Assignments,
 }
 
 impl Project<'_> {
     fn find_assignments(&mut self) {
-        let mut members = Vec::new();
-        let mut globals = HashSet::new();
+        let mut all = Assignments::default();
         for (_, scopes) in (0..self.units.len()).filter_map(|id| self.scopes(id)) {
-            members.extend(scopes.own_assigned_members());
-            globals.extend(scopes.shared_names().chain(scopes.own_assigned_globals()));
+            all.globals
+                .extend(scopes.shared_names().chain(scopes.known_globals.iter().cloned()));
+            all.members.extend(scopes.assigned_members);
         }
-
-        self.assigned_members = members;
-        self.known_globals = globals;
+        self.assignments = all;
     }
 
     /// The scopes of a file, including what is known about the other files.
@@ -236,18 +230,9 @@ impl Project<'_> {
             .iter()
             .filter_map(|request| Some((request.call.span, self.required(id, request, &scopes)?)));
         scopes.requires = requires.collect();
-        scopes.assigned_members.clone_from(&self.assigned_members);
-        scopes.known_globals.clone_from(&self.known_globals);
 
-        scopes.has_installation = self.finder.lookup(&self.graph, id).has_installation();
-        scopes.may_run_unseen_code = unit.may_run_unseen_code(&scopes, requests.iter().any(Request::runs_file));
-
-        // Code that is not among these files may replace any member of a module.
-        let loads_unknown_file = requests
-            .iter()
-            .any(|request| request.is_load && matches!(request.target, Target::AtRunTime(_)));
-        scopes.binds_late = loads_unknown_file || unit::runs_texts(&scopes);
-        unit.share_variables(&mut scopes);
+        let lookup = self.finder.lookup(&self.graph, id);
+        unit.complete(&mut scopes, &lookup, &requests, Some(&self.assignments));
         Some((unit, scopes))
     }
 
@@ -265,15 +250,13 @@ impl Project<'_> {
         };
 
         // An import runs the module at once, so it can only stand where the `require` is certain to be reached.
-        Some(
-            match interface.filter(|_| !request.is_load && request.is_top_level(scopes)) {
-                Some(interface) => Required::Module(Module {
-                    path: path.clone(),
-                    interface,
-                }),
-                None => Required::Object(path.clone()),
-            },
-        )
+        Some(match interface.filter(|_| !request.is_load) {
+            Some(interface) if request.is_top_level(scopes) => Required::Module(Module {
+                path: path.clone(),
+                interface,
+            }),
+            interface => Required::Object(path.clone(), interface),
+        })
     }
 
     /// The interface of `file`, if `importer` can import it: imports must not form a cycle.
@@ -313,6 +296,6 @@ impl Project<'_> {
 
     fn translate(&self, id: FileId) -> Option<Translation> {
         let (unit, scopes) = self.scopes(id)?;
-        Some(unit.emit(&scopes, self.enumerations(id, unit)))
+        Some(unit.emit(&scopes, self.enumerations(id, unit), Audience::Reader))
     }
 }

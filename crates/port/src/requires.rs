@@ -1,13 +1,14 @@
 //! Resolves the arguments of `require` and `internal.load` to files.
 
 use std::path::{Path as FilePath, PathBuf};
+use std::sync::Arc;
 
 use agencysh_runtime::script::lookup::{
     Found, Inclusion, Lookup, ShellModule, comes_with_arangosh, has_extension, is_file_path, normalized, without_js,
 };
 use agencysh_runtime::source::stdlib;
 
-use crate::interface::Module;
+use crate::interface::{Interface, Module};
 use crate::operator::BinaryOp;
 use crate::paths::{LOAD, Path};
 use crate::scopes::{Parent, Scopes};
@@ -21,8 +22,8 @@ const MAX_VARIABLES: usize = 16;
 pub(crate) enum Required {
     /// An `import`.
     Module(Module),
-    /// `js::require` or `js::load` with this path.
-    Object(String),
+    /// `js::require` or `js::load` with this path, and the module's interface if that is known.
+    Object(String, Option<Arc<Interface>>),
     Missing(String),
 }
 

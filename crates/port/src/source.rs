@@ -11,8 +11,6 @@ pub(crate) struct Source {
     pub(crate) text: String,
     pub(crate) program: Program,
     pub(crate) origins: Origins,
-    /// Whether the script has to work without its JavaScript, as one that `port` writes or `:save` stores does.
-    pub(crate) is_standalone: bool,
     /// The call of the function whose statements have moved to the top level.
     pub(crate) wrapper: Option<Span>,
     line_starts: Vec<usize>,
@@ -40,22 +38,20 @@ impl Source {
                     text,
                     program,
                     origins,
-                    is_standalone: false,
                     wrapper,
                     line_starts,
                     tree,
                 })
             }
-            Err(error) => Err(TranslateError::Syntax {
-                line: line_starts.partition_point(|start| *start <= error.offset),
-            }),
+            Err(error) => {
+                let line = line_starts.partition_point(|start| *start <= error.offset);
+                Err(TranslateError::Syntax {
+                    line,
+                    column: text[line_starts[line - 1]..error.offset].chars().count() + 1,
+                    message: error.message,
+                })
+            }
         }
-    }
-
-    /// Sets [`Self::is_standalone`].
-    pub(crate) fn standalone(mut self) -> Self {
-        self.is_standalone = true;
-        self
     }
 
     /// Returns the file with `edits` applied. The edits must not overlap. All other code stays on its line.
@@ -80,7 +76,6 @@ impl Source {
         text.push_str(self.between(copied, self.text.len()));
         Ok(Self {
             origins,
-            is_standalone: self.is_standalone,
             ..Self::parse_again(text, Some(&tree))?
         })
     }

@@ -8,7 +8,7 @@ use agencysh_control::RunControl;
 use agencysh_runtime::script::lookup::{Files, Lookup, Search};
 use agencysh_runtime::source::translation::Form;
 
-use crate::{SessionNames, Text, TranslateError, TranslatedFile, Translation};
+use crate::{SessionNames, Text, TranslatedFile, Translation};
 use crate::{split_entries, translate, translate_text};
 
 struct Tree(BTreeMap<PathBuf, String>);
@@ -226,9 +226,21 @@ fn a_module_of_arangosh_is_the_same_under_all_its_names() {
 }
 
 #[test]
-fn invalid_javascript_is_an_error_with_its_line() {
-    let result = translate_tree(&[("main.js", "let a;\nlet b = ;\n")]).remove(0).result;
-    assert!(matches!(result, Err(TranslateError::Syntax { line: 2 })), "{result:?}");
+fn a_syntax_error_names_its_place_and_what_was_unexpected() {
+    for (source, expected) in [
+        ("let a;\nlet b = ;\n", "line 2, column 9: Unexpected token ';'"),
+        ("var o = { a: 3; print(o);", "line 1, column 15: Unexpected token ';'"),
+        ("f('ä', /* ) */ b c)", "line 1, column 18: Unexpected identifier 'c'"),
+        ("if (a) {\n  f();\n", "line 2, column 7: Unexpected end of input"),
+        (
+            "f(); print(\"done);\ng();",
+            "line 1, column 12: Invalid or unexpected token",
+        ),
+        ("try { f(); }", "line 1, column 13: Missing catch or finally"),
+    ] {
+        let error = translate_tree(&[("main.js", source)]).remove(0).result.unwrap_err();
+        assert!(error.to_string().contains(expected), "{source}: {error}");
+    }
 }
 
 #[test]
@@ -248,6 +260,14 @@ fn comments_and_blank_lines_stay() {
     check(
         "// first\n\n/* jshint strict: false */\nlet a = 1; // one\n\n/* /* two */\nlet b = 2;\n",
         "// first\n\nlet a = 1; // one\n\n// /* two\nlet b = 2;",
+    );
+}
+
+#[test]
+fn continued_lines_are_indented_as_fmt_does_it() {
+    check(
+        "let a = 1;\nif (a > 0 &&\n a < 2) {\n print('x' +\n 'y');\n}",
+        "let a = 1;\nif a > 0\n    && a < 2 {\n    print(\"x\"\n        + \"y\");\n}",
     );
 }
 

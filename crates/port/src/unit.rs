@@ -7,7 +7,7 @@ use agencysh_js::globals;
 use agencysh_runtime::script::lookup::{Lookup, is_file_path};
 use agencysh_runtime::source::translation::Form;
 
-use crate::emit::{self, Analysis};
+use crate::emit::{self, Analysis, Audience};
 use crate::exports::{self, Cycle, Exports};
 use crate::paths::Path;
 use crate::plan::Plan;
@@ -25,7 +25,7 @@ const RUNNING_MEMBERS: [&str; 4] = ["eval", "executeScript", "load", "runTest"];
 pub(crate) fn translate(text: Text<'_>, lookup: &Lookup<'_>) -> Result<Translation, TranslateError> {
     let mut source = Source::parse(text.source)?;
     if let Some(session) = text.session {
-        source = entry::in_session(&source.standalone(), session)?;
+        source = entry::in_session(&source, session)?;
     }
     let unit = Unit::new(source, text.form.clone(), FilePath::new(text.name), Cycle::Unknown)?;
 
@@ -36,32 +36,38 @@ pub(crate) fn translate(text: Text<'_>, lookup: &Lookup<'_>) -> Result<Translati
     }
 
     let requests = requires::requests(lookup, &scopes);
-    let runs_files = requests.iter().any(Request::runs_file);
-    for request in requests {
-        let required = match request.target {
-            Target::Library(module) => Required::Module(module),
+    for request in &requests {
+        let required = match &request.target {
+            Target::Library(module) => Required::Module(module.clone()),
             // The script may yet write a file that it requires by its path.
-            Target::Missing(name) if !request.is_load && !is_file_path(&name) => Required::Missing(name),
+            Target::Missing(name) if !request.is_load && !is_file_path(name) => Required::Missing(name.clone()),
             _ => continue,
         };
         scopes.requires.insert(request.call.span, required);
     }
+    unit.complete(&mut scopes, lookup, &requests, None);
 
-    scopes.assigned_members = scopes.own_assigned_members();
-    scopes.known_globals.extend(scopes.own_assigned_globals());
-    scopes.has_installation = lookup.has_installation();
-    scopes.may_run_unseen_code = unit.may_run_unseen_code(&scopes, runs_files);
-    scopes.binds_late = scopes.may_run_unseen_code || text.session.is_some();
-    if text.session.is_none() {
-        unit.share_variables(&mut scopes);
+    let mut translation = unit.emit(
+        &scopes,
+        entry::renamed_variables(&unit.source, &scopes),
+        Audience::Engine,
+    );
+    if text.session.is_some() {
+        translation.readable_text = Some(unit.emit(&scopes, Vec::new(), Audience::Reader).text);
     }
+    Ok(translation)
+}
 
-    let findings = entry::renamed_variables(&unit.source, &scopes);
-    Ok(unit.emit(&scopes, findings))
+/// What the files that are ported together assign to.
+#[derive(Default)]
+pub(crate) struct Assignments {
+    /// Members of modules, which an import would not see.
+    pub(crate) members: Vec<Path>,
+    pub(crate) globals: HashSet<String>,
 }
 
 /// Returns whether a file may run JavaScript other than by a direct call of `require` or `load`.
-pub(crate) fn runs_texts(scopes: &Scopes<'_>) -> bool {
+fn runs_texts(scopes: &Scopes<'_>) -> bool {
     let mut requires = scopes.globals.get("require").into_iter().flatten();
     let mut callees = scopes.all_calls().filter_map(|call| scopes.path(call.callee()?));
 
@@ -125,16 +131,63 @@ impl Unit {
         }
     }
 
-    /// Returns whether other code may run while this text does.
-    pub(crate) fn may_run_unseen_code(&self, scopes: &Scopes<'_>, runs_files: bool) -> bool {
-        // Such a function may be called through any variable or object.
+    /// Adds what follows from the other code of a run. `scopes` must already know how its `requests` are translated.
+    ///
+    /// JavaScript that is run looks up each member of a module when it gets there. A `ported` file imports it, unless
+    /// it may have been replaced. If that guess is wrong, the replacement ends the run.
+    pub(crate) fn complete(
+        &self,
+        scopes: &mut Scopes<'_>,
+        lookup: &Lookup<'_>,
+        requests: &[Request<'_>],
+        ported: Option<&Assignments>,
+    ) {
+        let (mut members, mut globals) = (scopes.own_assigned_members(), scopes.own_assigned_globals());
+        if let Some(others) = ported {
+            members.extend(others.members.iter().cloned());
+            globals.extend(others.globals.iter().cloned());
+        }
+        scopes.assigned_members = members;
+        scopes.known_globals.extend(globals);
+        scopes.has_installation = lookup.has_installation();
+
+        // A function such as `load` may be called through any variable or object.
         let names_runner = RUNNING_MEMBERS.iter().any(|name| scopes.member_names.contains(name));
-        runs_files || runs_texts(scopes) || names_runner || !matches!(self.form, Form::Main | Form::Entry)
+        let runs_texts = runs_texts(scopes);
+        let is_main = matches!(self.form, Form::Main | Form::Entry);
+        scopes.may_run_unseen_code = !is_main || runs_texts || names_runner || requests.iter().any(Request::runs_file);
+
+        let mut loads = requests.iter().filter(|request| request.is_load);
+        let loads_unknown_file = loads.any(|request| matches!(request.target, Target::AtRunTime(_)));
+        scopes.binds_late = ported.is_none() || runs_texts || loads_unknown_file;
+        if scopes.session.is_none() {
+            self.inherit_variables(scopes);
+            self.share_variables(scopes);
+        }
+    }
+
+    /// Finds the variables that begin with the value of a predefined global, as in `var ARGUMENTS = ARGUMENTS || []`.
+    fn inherit_variables(&self, scopes: &mut Scopes<'_>) {
+        for id in 0..scopes.bindings.len() {
+            let binding = &scopes.bindings[id];
+            let is_candidate = binding.kind == BindingKind::Var && !binding.is_assigned_before_use;
+            if !is_candidate || !self.source.is_outermost(scopes, id) {
+                continue;
+            }
+
+            // `var db = require("internal").db` has the same value before and after its declaration.
+            let predefined = Path::global(&binding.name).filter(|_| self.is_global());
+            if NAMES_OF_FILE.contains(&&*binding.name) || predefined.is_some() && predefined != scopes.initial_path(id)
+            {
+                scopes.bindings[id].sources.push(ValueSource::Unknown);
+                scopes.inherited.push(id);
+            }
+        }
     }
 
     /// Moves variables to the object in which other code finds them. A global variable stays an ordinary one, which is
     /// faster and reads better, unless other code may run or the file uses the global object.
-    pub(crate) fn share_variables(&self, scopes: &mut Scopes<'_>) {
+    fn share_variables(&self, scopes: &mut Scopes<'_>) {
         let (members, uses_any_member) = members_of_global(scopes);
         let outermost = (0..scopes.bindings.len()).filter(|id| self.source.is_outermost(scopes, *id));
 
@@ -147,7 +200,7 @@ impl Unit {
 
             match &self.form {
                 Form::LocalEval(variables) => is_property && variables.contains(&binding.name),
-                _ if is_constant || !self.is_global() => false,
+                _ if is_constant || NAMES_OF_FILE.contains(&&*binding.name) || !self.is_global() => false,
                 Form::GlobalEval => is_property,
                 _ => scopes.may_run_unseen_code || is_property && (uses_any_member || members.contains(&binding.name)),
             }
@@ -166,9 +219,10 @@ impl Unit {
         }
     }
 
-    pub(crate) fn emit(&self, scopes: &Scopes<'_>, findings: Vec<Finding>) -> Translation {
+    pub(crate) fn emit(&self, scopes: &Scopes<'_>, findings: Vec<Finding>, audience: Audience) -> Translation {
         emit::script(Analysis {
             findings,
+            audience,
             source: &self.source,
             scopes,
             types: &Types::of(scopes),
@@ -197,3 +251,6 @@ fn members_of_global(scopes: &Scopes<'_>) -> (HashSet<String>, bool) {
     }
     (members, uses_any_member)
 }
+
+/// The variables that each file has for itself.
+const NAMES_OF_FILE: [&str; 5] = ["require", "module", "exports", "__dirname", "__filename"];

@@ -17,7 +17,7 @@ use super::command::{self, Action, ReplCommand, expand_path};
 use super::language::{self, Language};
 use super::prompt::{self, REQUEST_TIMEOUT};
 use super::show::{self, ShownValue, is_opaque};
-use super::transcript::Transcript;
+use super::transcript::{Saved, Transcript};
 use super::{arguments, completion, has_typed_ahead, pager, tokens};
 use crate::cli::connection::TargetSummary;
 use crate::cli::{
@@ -243,7 +243,17 @@ impl<'o> EntryRunner<'o> {
 
     /// Runs `:save`; fails if the file exists.
     fn save(&self, path: &Path) -> std::io::Result<()> {
-        let script = self.transcript.script();
+        let javascript = self.transcript.javascript();
+        let translated = if is_javascript(path) {
+            let problem = "the entries do not form one program in JavaScript; save them under a name with .rhai";
+            Some(javascript.ok_or_else(|| std::io::Error::other(problem))?)
+        } else {
+            javascript.and_then(|text| self.session.borrow().host().ported(&text))
+        };
+        if translated.is_none() && self.transcript.has_javascript() {
+            output::note("the entries cannot be ported as one program, so each stays JavaScript in js::execute_script");
+        }
+        let script = translated.unwrap_or_else(|| self.transcript.script());
         atomic_file::create(path, &script, atomic_file::OWNER_ONLY)?;
 
         let count = self.transcript.entry_count;
@@ -357,7 +367,7 @@ impl<'o> EntryRunner<'o> {
         // The translation below reports a syntax error without the code that runs an entry.
         if self.session.borrow().speaks_javascript && agencysh_port::is_valid(code) {
             let name = self.session.borrow().next_input_name().replace("input", "JavaScript");
-            return self.run_rhai(&agencysh_port::global_entry(&name, code), show);
+            return self.run_entry(&agencysh_port::global_entry(&name, code), Saved::JavaScript(code), show);
         }
 
         let translated = language::translate(&self.session.borrow(), code);
@@ -375,7 +385,7 @@ impl<'o> EntryRunner<'o> {
             return ControlFlow::Continue(());
         }
 
-        let rhai = translated.script.text.trim();
+        let rhai = translated.readable_text.trim();
         if !std::mem::replace(&mut self.has_noted_javascript, true) {
             output::note("note: this is JavaScript, and runs as the Rhai below; `:language javascript` switches to it");
         }
@@ -387,10 +397,19 @@ impl<'o> EntryRunner<'o> {
                 line
             });
         }
-        self.run_rhai(rhai, show)
+
+        // What runs is the exact form, so that a later entry can still get the source of a function, for example.
+        let exact = translated.script.text.clone();
+        let name = self.session.borrow().next_input_name();
+        self.session.borrow().host().add_translation(&name, translated.script);
+        self.run_entry(&exact, Saved::Rhai(rhai), show)
     }
 
     fn run_rhai(&mut self, code: &str, show: impl Fn(&mut Self, &Dynamic)) -> ControlFlow<()> {
+        self.run_entry(code, Saved::Rhai(code), show)
+    }
+
+    fn run_entry(&mut self, code: &str, saved: Saved<'_>, show: impl Fn(&mut Self, &Dynamic)) -> ControlFlow<()> {
         // Run the declarations as separate entries, so that `:save` includes them.
         let declarations = self.session.borrow().missing_declarations(code);
         for declaration in declarations {
@@ -404,7 +423,10 @@ impl<'o> EntryRunner<'o> {
         let compiles = self.session.borrow().parse_error(code).is_none();
         let mut result = self.session.borrow_mut().eval(code);
         if result.is_ok() || compiles {
-            self.transcript.add_code(code, result.is_ok());
+            match saved {
+                Saved::Rhai(text) => self.transcript.add_code(text, result.is_ok()),
+                Saved::JavaScript(text) => self.transcript.add_javascript(text, code, result.is_ok()),
+            }
         }
 
         if let Err(HostError { error, .. }) = &mut result

@@ -11,12 +11,20 @@ const FAILURE_WARNING: &str = "entries that failed are not saved, so the script 
 /// The signature of a function: the code up to the parameters, such as `fn int.twice`, and their number.
 type Signature = (String, usize);
 
+/// The text that stands for an entry in a saved session.
+pub(super) enum Saved<'a> {
+    Rhai(&'a str),
+    JavaScript(&'a str),
+}
+
 /// The entries of a session.
 #[derive(Default)]
 pub(super) struct Transcript {
     /// The last definition of each function, since a script can have only one.
     functions: Vec<(Signature, String)>,
     statements: String,
+    /// The entries that were typed while the session spoke JavaScript.
+    javascript: Vec<String>,
     pub(super) entry_count: usize,
     /// The ways in which the script differs from the session.
     pub(super) warnings: Vec<String>,
@@ -48,6 +56,23 @@ impl Transcript {
         } else if !self.warnings.iter().any(|warning| warning == FAILURE_WARNING) {
             self.warnings.push(FAILURE_WARNING.to_owned());
         }
+    }
+
+    /// Records JavaScript that has run as the Rhai `code`.
+    pub(super) fn add_javascript(&mut self, text: &str, code: &str, has_succeeded: bool) {
+        self.add_code(code, has_succeeded);
+        if has_succeeded {
+            self.javascript.push(text.to_owned());
+        }
+    }
+
+    /// Returns the entries as they were typed, if all of them are JavaScript and they form one program.
+    pub(super) fn javascript(&self) -> Option<String> {
+        agencysh_port::join_entries(&self.javascript).filter(|_| self.javascript.len() == self.entry_count)
+    }
+
+    pub(super) fn has_javascript(&self) -> bool {
+        !self.javascript.is_empty()
     }
 
     /// Records a command on which later entries may depend.

@@ -6,12 +6,12 @@ const state = js::object(#{ attempts: 0 });
 fn makeCounter(start) {
     let value = start;
     js::object(#{
-        next: js::function(|function__| {
+        next: || {
             value += 1;
             value
-        }, #{ name: "next", constructor: true }),
-        reset: js::function(|function__| { value = start; }, #{ name: "reset" }),
-        value: js::function(|function__| value, #{ name: "value" }),
+        },
+        reset: || { value = start; },
+        value: || value,
     })
 }
 
@@ -41,22 +41,22 @@ print(`${good} are good, others: ${others.join(" ")}`);
 let tasks = js::list();
 for i in 0..3 {
     let i = i;
-    tasks.push(js::function(|function__| `task ${i}`, #{}));
+    tasks.push(|| `task ${i}`);
 }
-js::print_line(tasks.map(js::function(|function__, f| js::invoke(f), #{ length: 1 })));
+js::print_line(tasks.map(|f| js::invoke(f)));
 
 // with var there is only one
 let late = js::list();
 let k = ();
 k = 0;
 while k < 3 {
-    late.push(js::function(|function__| k, #{}));
+    late.push(|| k);
     k += 1;
 }
-js::print_line(late.map(js::function(|function__, f| js::invoke(f), #{ length: 1 })));
+js::print_line(late.map(|f| js::invoke(f)));
 
 fn addTo(n) {
-    js::function(|function__, m| js::add(n, m), #{ length: 1 })
+    |m| js::add(n, m)
 }
 
 js::print_line(js::invoke(addTo(3), 4));
@@ -70,10 +70,7 @@ fn withLog(name, action) {
     result
 }
 
-let answer = withLog(
-    "outer",
-    js::function(|function__| js::mul(withLog("inner", js::function(|function__| 7, #{})), 6), #{})
-);
+let answer = withLog("outer", || js::mul(withLog("inner", || 7), 6));
 js::print_line(answer);
 print(log.join(", "));
 
@@ -87,5 +84,5 @@ fn retry(limit, action) {
     -1
 }
 
-print(retry(5, js::function(|function__, n| js::identical(n, 3), #{ length: 1 })));
-print(retry(5, js::function(|function__| false, #{})), state.attempts);
+print(retry(5, |n| js::identical(n, 3)));
+print(retry(5, || false), state.attempts);

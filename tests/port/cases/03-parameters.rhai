@@ -59,9 +59,9 @@ fn second(a) {
 
 js::print_line(second(1) == (), js::invoke(second, 1, 2, 3));
 
-let join = js::variadic(1, js::function(|function__, separator, parts| {
+let join = js::variadic(1, |separator, parts| {
     `${parts.length}: ${parts.join(separator)}`
-}, #{ name: "join", length: 1, constructor: true }));
+});
 print(js::invoke(join, "/"));
 print(js::invoke(join, "/", "arango", "Plan", "Version"));
 
@@ -71,7 +71,7 @@ fn nextId() {
 
 fn server(name, id) {
     let id = id ?? nextId();
-    name + id
+    `${name}${id}`
 }
 
 fn server(name) {
@@ -99,9 +99,9 @@ js::print_line(collect(2, mine), mine.length);
 
 fn create(name, options) {
     let parts = options ?? js::object();
-    let shards = js::property(parts, "shards") ?? 1;
-    let replicas = js::property(parts, "replicas") ?? 1;
-    let wait = js::property(parts, "wait");
+    let shards = parts.shards ?? 1;
+    let replicas = parts.replicas ?? 1;
+    let wait = parts.wait;
     js::print_line(name, shards, replicas, wait == ());
 }
 

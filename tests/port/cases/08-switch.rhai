@@ -46,7 +46,7 @@ try {
     parse("date", "x");
 } catch (e) {
     let e = js::caught(e);
-    js::print_line(js::property(e, "message"));
+    js::print_line(e.message);
 }
 
 // what is not ended goes on into the next case

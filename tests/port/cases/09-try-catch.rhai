@@ -55,10 +55,10 @@ fn withFile(action) {
 }
 
 try {
-    withFile(js::function(|function__| withFile(js::function(|function__| {
+    withFile(|| withFile(|| {
         print(`open: ${global::state.open}`);
         throw js::error("disk full");
-    }, #{})), #{}));
+    }));
 } catch (e) {
     let e = js::caught(e);
     print(`${js::text(js::property(e, "message"))}, open: ${state.open}`);
@@ -77,9 +77,9 @@ fn ignoring(text, action) {
     }
 }
 
-ignoring("negative", js::function(|function__| check(-2), #{}));
+ignoring("negative", || check(-2));
 try {
-    ignoring("something else", js::function(|function__| check(-3), #{}));
+    ignoring("something else", || check(-3));
 } catch (e) {
     let e = js::caught(e);
     print(`not ignored: ${js::text(js::property(e, "message"))}`);
@@ -87,17 +87,17 @@ try {
 
 // a text, a number, an object with members
 for f in [
-    js::function(|function__| {
+    || {
         throw "only a text";
-    }, #{}),
-    js::function(|function__| {
+    },
+    || {
         throw js::object(#{ code: 503, message: "try later" });
-    }, #{}),
-    js::function(|function__| {
+    },
+    || {
         let e = js::error("with a number");
         e.errorNum = 1200;
         throw e;
-    }, #{}),
+    },
 ] {
     try {
         js::invoke(f);

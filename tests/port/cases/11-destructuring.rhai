@@ -1,10 +1,10 @@
 let server = js::object(#{ id: "PRMR-1", endpoint: "tcp://127.0.0.1:8530", status: "GOOD", shards: [3, 4, 5] });
 
-let id = js::property(server, "id");
-let status = js::property(server, "status");
-let address = js::property(server, "endpoint");
-let shortName = js::property(server, "shortName") ?? "none";
-let list2 = js::list(js::property(server, "shards"));
+let id = server.id;
+let status = server.status;
+let address = server.endpoint;
+let shortName = server.shortName ?? "none";
+let list2 = js::list(server.shards);
 let firstShard = list2[0];
 let otherShards = list2.slice(1);
 js::print_line(id, status, address, shortName);
@@ -30,18 +30,18 @@ js::print_line(low, high);
 
 // in parameters
 fn show(options) {
-    let id = js::property(options, "id");
-    let status = js::property(options, "status");
-    `${js::text(id)}=${js::text(status)}`
+    let id = options.id;
+    let status = options.status;
+    js::text(`${id}=${status}`)
 }
 
 print(show(server));
 
 fn place(options, entry) {
-    let id = js::property(options, "id");
-    let parts = js::property(options, "position") ?? js::object(#{ row: 0, column: 0 });
-    let row = js::property(parts, "row");
-    let column = js::property(parts, "column");
+    let id = options.id;
+    let parts = options.position ?? js::object(#{ row: 0, column: 0 });
+    let row = parts.row;
+    let column = parts.column;
     let list = js::iterate(entry, 2);
     let a = list[0];
     let b = list[1] ?? "b";
@@ -60,22 +60,19 @@ for entry in js::entries(counts) {
 }
 let moves = js::list([#{ from: "a", to: "b" }, #{ from: "b", to: "c" }]);
 for move in moves {
-    let from = js::property(move, "from");
-    let to = js::property(move, "to");
-    print(`${js::text(from)} -> ${js::text(to)}`);
+    let from = move.from;
+    let to = move.to;
+    print(js::text(`${from} -> ${to}`));
 }
 js::print_line(
     js::entries(counts)
         .map(
-            js::function(
-                |function__, entry| {
-                    let list = js::iterate(entry, 2);
-                    let name = list[0];
-                    let count = list[1];
-                    name.toUpperCase() + js::text(count)
-                },
-                #{ length: 1 }
-            )
+            |entry| {
+                let list = js::iterate(entry, 2);
+                let name = list[0];
+                let count = list[1];
+                `${name.toUpperCase()}${js::text(count)}`
+            }
         )
 );
 
@@ -86,8 +83,8 @@ fn findServer(name) {
 }
 
 let result = findServer("one");
-let found = js::property(result, "found");
-let given = js::property(result, "name");
+let found = result.found;
+let given = result.name;
 js::print_line(found, given);
 
 fn minMax(list) {
@@ -102,15 +99,15 @@ let min = list2[0];
 let max = list2[1];
 js::print_line(min, max);
 
-let dropped = js::property(server, "status");
-let shards = js::property(server, "shards");
+let dropped = server.status;
+let shards = server.shards;
 let rest = js::rest(server, ["status", "shards"]);
-js::print_line(js::keys(rest).sort().join(), dropped, js::property(shards, "length"));
+js::print_line(js::keys(rest).sort().join(), dropped, shards.length);
 let x = ();
 let y = ();
 let parts = js::object(#{ x: 1 });
-x = js::property(parts, "x");
-y = js::property(parts, "y") ?? 5;
+x = parts.x;
+y = parts.y ?? 5;
 js::print_line(x, y);
-let deep = js::property(js::property(js::object(), "a") ?? js::object(), "b") ?? "deep";
+let deep = (js::object().a ?? js::object()).b ?? "deep";
 js::print_line(deep);

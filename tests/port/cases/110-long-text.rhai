@@ -20,14 +20,7 @@ fn checksum(text) {
 
 fn grow(text) {
     let versions = js::list();
-    for suffix in js::list([
-        "c",
-        "ö€".repeat(50),
-        1.5,
-        js::NULL,
-        [1, 2],
-        #{ valueOf: js::function(|function__| 7, #{ name: "valueOf" }) },
-    ]) {
+    for suffix in js::list(["c", "ö€".repeat(50), 1.5, js::NULL, [1, 2], #{ valueOf: || 7 }]) {
         text += js::appended(text, suffix);
         js::print_line(
             js::property(text, "length"),
@@ -40,10 +33,7 @@ fn grow(text) {
         text = js::add(js::add(text, 1), 2);
         text += js::appended(js::appended(js::text(text), "ü"), 3);
     }
-    js::print_line(
-        versions.map(js::function(|function__, version| js::property(version, "length"), #{ length: 1 })).join(),
-        text.slice(-30)
-    );
+    js::print_line(versions.map(|version| version.length).join(), text.slice(-30));
 }
 
 grow(long);
@@ -52,24 +42,28 @@ grow(5);
 // The old value is read first, and stays if the other operand throws.
 fn order(text) {
     let report = js::object(#{ text: text, lines: [text], count: 1 });
-    let reset = js::function(|function__| { text = js::set_member(report, "text", ""); "!" }, #{ name: "reset" });
+    let reset = || { text = js::set_member(js::handle(report), "text", ""); "!" };
     for step in [2, 3] {
         text += js::appended(js::handle(text), reset.call());
-        report.text = text;
-        js::append_member(report, "text", report.text, reset.call());
-        js::append_member(report.lines, 0, report.lines[0], step);
-        js::append_member(report, "count", report.count, step);
+        js::set_member(js::handle(report), "text", text);
+        let target = js::handle(report);
+        js::append_member(target, "text", target.text, reset.call());
+        let target = js::handle(report).lines;
+        js::append_member(target, 0, target[0], step);
+        let target = js::handle(report);
+        js::append_member(target, "count", target.count, step);
         try {
-            js::append_member(report, "text", report.text, #{ toString: js::function(|function__| {
-                throw js::error(js::property(report.text, "length"));
-            }, #{ name: "toString" }) });
+            let target = js::handle(report);
+            js::append_member(target, "text", target.text, #{ toString: || {
+                throw js::error(js::handle(report).text.length);
+            } });
         } catch (error) {
             let error = js::caught(error);
             js::print_line(
-                js::property(error, "message"),
-                js::property(report.text, "length"),
-                js::property(report.lines, 0).slice(-3),
-                report.count
+                error.message,
+                js::handle(report).text.length,
+                js::property(js::handle(report).lines, 0).slice(-3),
+                js::handle(report).count
             );
         }
     }
@@ -81,32 +75,23 @@ let base = js::object(#{ text: long });
 let watched = js::define_property(
     #{},
     ["te", "xt"].join(""),
-    #{
-        get: js::function(|function__| long, #{ name: "get" }),
-        set: js::function(|function__, text| js::print_line(js::property(text, "length")), #{ name: "set", length: 1 }),
-    }
+    #{ get: || long, set: |text| js::print_line(text.length) }
 );
 for object in [js::create(base), watched] {
     js::append_member(object, "text", object.text, "x");
-    js::print_line(js::property(object.text, "length"), js::property(base.text, "length"));
+    js::print_line(object.text.length, base.text.length);
 }
 
 let log = ("ö".repeat(6000) + " s12\n").repeat(3);
 let shard = js::regex(#"s(\d+)"#, "g");
 let found = shard.exec(log);
 while found != js::NULL {
-    js::print_line(found.index, shard.lastIndex, js::property(found.input, "length"));
+    js::print_line(found.index, shard.lastIndex, found.input.length);
     found = shard.exec(log);
 }
+print(js::chain(log.matchAll(shard)).map(|found| found.index).join());
 print(
-    js::chain(log.matchAll(shard)).map(js::function(|function__, found| js::property(found, "index"), #{ length: 1 }))
-        .join()
-);
-print(
-    js::split(
-        js::replace(log, js::regex("ö+", "g"), js::function(|function__, letters, index| index, #{ length: 2 })),
-        js::regex(#"\s+"#)
-    ).join(),
+    js::split(js::replace(log, js::regex("ö+", "g"), |letters, index| index), js::regex(#"\s+"#)).join(),
     js::replace("aöö", js::regex("ö*?|a", "g"), "-")
 );
 print(js::replace("baaöc", js::regex("a*", "g"), "-"));

@@ -1,5 +1,4 @@
 // Inner functions that use themselves or each other, and a variable of the function around them.
-
 fn parity(label) {
     let even_group = js::object();
     js::set_member(
@@ -43,7 +42,7 @@ fn leaves(tree) {
             |function__, walk_group, node| if js::is_list(node) {
                 node.forEach(js::recursive(walk_group, "walk"))
             } else {
-                js::handle(found).push(node)
+                found.push(node)
             },
             #{ name: "walk", length: 1 }
         )

@@ -1,13 +1,13 @@
 // Generators run lazily, keep their variables, and end when a loop leaves them.
 
-let show = js::variadic(0, js::function(|function__, values| print(js::stringify(values)), #{ name: "show" }));
+let show = js::variadic(0, |values| print(js::stringify(values)));
 
 fn tickets(counter) {
     js::generator(|| {
         let n = 1;
         ["loop", || {
             ["then", ["for", ["L", "R"], |side| {
-                ["yield", counter + n + side]
+                ["yield", `${counter}${n}${side}`]
             }], || {
                 n += 1;
                 ()
@@ -17,12 +17,7 @@ fn tickets(counter) {
 }
 
 let roll = tickets("A");
-js::invoke(
-    show,
-    js::property(roll.next(), "value"),
-    js::property(roll.next(), "value"),
-    js::property(roll.next(), "value")
-);
+js::invoke(show, roll.next().value, roll.next().value, roll.next().value);
 for ticket in js::iterate(roll) {
     break;
 }
@@ -84,7 +79,7 @@ fn words(numbers) {
                 }
             }, || {
                 ["loop", || {
-                    ["then", ["yield", js::function(|function__| n, #{})], || {
+                    ["then", ["yield", || n], || {
                         if true {
                             return ["break"];
                         }
@@ -99,20 +94,15 @@ fn words(numbers) {
 js::invoke(
     show,
     js::chain(words(js::list([1, 2, 3, 4, 1])))
-        .map(
-            js::function(
-                |function__, word| if js::typeof(word) == "function" { js::invoke(word) } else { word },
-                #{ length: 1 }
-            )
-        )
+        .map(|word| if js::typeof(word) == "function" { js::invoke(word) } else { word })
 );
 
-let Bag = js::function(js::class("Bag", js::object(#{
-    "field items": js::function(|function__| js::list([1, 2, 3]), #{ name: "items", constructor: true }),
-    "[Symbol.iterator]": js::function(|function__| { let self = this; js::generator(|| {
-        ["yield*", js::property(self, "items")]
-    }) }, #{ name: "[Symbol.iterator]" }),
-})), #{ name: "Bag", constructor: true });
+let Bag = js::class("Bag", js::object(#{
+    "field items": || js::list([1, 2, 3]),
+    "[Symbol.iterator]": || { let self = this; js::generator(|| {
+        ["yield*", self.items]
+    }) },
+}));
 let list = js::list(js::construct(Bag));
 let first = list[0];
 let others = list.slice(1);
@@ -125,13 +115,10 @@ js::invoke(
 );
 
 let endless = js::object(#{
-    "[Symbol.iterator]": js::function(
-        |function__| js::object(#{
-            next: js::function(|function__| js::object(#{ value: 1 }), #{ name: "next" }),
-            "return": js::function(|function__| { print("closed"); js::object() }, #{ name: "return" }),
-        }),
-        #{ name: "[Symbol.iterator]" }
-    ),
+    "[Symbol.iterator]": || js::object(#{
+        next: || js::object(#{ value: 1 }),
+        "return": || { print("closed"); js::object() },
+    }),
 });
 for one in js::iterate(endless) {
     break;
@@ -140,7 +127,7 @@ js::invoke(
     show,
     js::keys(endless),
     js::typeof(js::list()["[Symbol.iterator]"]),
-    js::property(js::apply_method("ab", "[Symbol.iterator]", []).next(), "value")
+    js::apply_method("ab", "[Symbol.iterator]", []).next().value
 );
 
 fn nested() {
@@ -154,7 +141,7 @@ try {
     js::chain(itself);
 } catch (error) {
     let error = js::caught(error);
-    js::invoke(show, js::property(error, "name"), js::property(itself.next(), "done"));
+    js::invoke(show, error.name, itself.next().done);
 }
 
 fn steps() {
@@ -174,13 +161,13 @@ try {
     }
 } catch (error) {
     let error = js::caught(error);
-    js::invoke(show, js::property(error, "message"));
+    js::invoke(show, error.message);
 }
 try {
     js::list_from(steps(), show);
 } catch (error) {
     let error = js::caught(error);
-    js::invoke(show, js::property(error, "message"));
+    js::invoke(show, error.message);
 }
 
 // A built-in iterator keeps the elements that a pattern has not taken.

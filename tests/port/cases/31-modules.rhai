@@ -1,12 +1,12 @@
 import "arangosh/fs" as fs;
 
-const exports = js::property(js::current_module(), "exports");
+const exports = js::current_module().exports;
 import "./lib/counters" as counters;
 import "./lib/paths" as paths;
 
 let root = paths::root;
 let Path = paths::Path;
-let increase = js::property(js::require("./lib/counters"), "increase");
+let increase = js::require("./lib/counters").increase;
 
 js::print_line(
     js::require("./lib/counters").increase("moves"),
@@ -20,13 +20,13 @@ js::print_line(
 );
 js::print_line(
     js::identical(js::require("./lib/counters"), js::require("./lib/counters")),
-    js::property(js::require("./lib/counters"), "LIMIT"),
-    js::property(js::require("./lib/counters"), "counters") == ()
+    js::require("./lib/counters").LIMIT,
+    js::require("./lib/counters").counters == ()
 );
 
 let plan = root.below("Plan");
 js::print_line(plan.toString(), js::text(plan.below("Version")), root.toString());
-js::print_line(js::property(paths::parse("/a//b/"), "parts"), js::instance_of(plan, Path));
+js::print_line(paths::parse("/a//b/").parts, js::instance_of(plan, Path));
 
 // a file is loaded once, and only when it is asked for
 private fn later() {
@@ -37,14 +37,14 @@ private fn later() {
 js::print_line(js::add(later(), later()), js::require("./lib/counters").changes());
 
 let data = js::parse(fs::read(fs::join(js::list([js::script_dir(), "data", "dump.json"]))));
-print(js::keys(js::property(data, "arango")).sort().join(" "));
+print(js::keys(data.arango).sort().join(" "));
 
 // exports of this file
 exports.name = "modules";
-js::set_member(exports, "run", js::function(|function__| {
-    `${js::text(js::property(exports, "name"))}!`
-}, #{ constructor: true }));
-js::print_line(global::exports.run(), js::typeof(js::property(js::current_module().exports, "run")));
+js::set_member(exports, "run", || {
+    `${js::text(exports.name)}!`
+});
+js::print_line(exports.run(), js::typeof(js::current_module().exports.run));
 const name = "only in here";
 print(name.length);
 print(js::typeof(js::require("arangosh/internal").wait), js::typeof(js::builtin("lodash.each")));

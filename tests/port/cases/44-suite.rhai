@@ -46,8 +46,8 @@ fn test_fails_by_error() {
 }
 
 fn test_find() {
-    js::assert_undefined(global::state.list.find(js::function(|function__, x| x == "z", #{ length: 1 })));
-    js::assert_not_undefined(global::state.list.find(js::function(|function__, x| x == "a", #{ length: 1 })));
+    js::assert_undefined(global::state.list.find(|x| x == "z"));
+    js::assert_not_undefined(global::state.list.find(|x| x == "a"));
     js::assert_null(js::NULL);
     js::assert_not_null(global::state.list);
     js::assert_equal(-1, global::state.list.indexOf("z"));
@@ -56,9 +56,9 @@ fn test_find() {
 }
 
 fn test_throws() {
-    js::assert_exception(js::function(|function__| {
+    js::assert_exception(|| {
         throw js::error("meant to be");
-    }, #{}));
+    });
     let count = 0;
     for n in [1, 2, 3] {
         count += n;

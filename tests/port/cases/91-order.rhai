@@ -43,7 +43,7 @@ fn grow() {
 
 print(
     js::apply_method(state.text, "concat", [grow()]),
-    state.text + grow(),
+    `${state.text}${grow()}`,
     js::apply_method(state.text, "replace", ["a", grow()])
 );
 state.text = js::add(state.text, grow());

@@ -1,5 +1,4 @@
 // A variable is never undefined if it is assigned to before each read.
-
 fn assignments(flag) {
     let i = ();
     let key = ();
@@ -34,10 +33,7 @@ fn assignments(flag) {
         js::caught(e);
         print(`catch ${js::text(failed)}`);
     }
-    let show = js::function(
-        |function__| { print(`hoisted ${js::text(late)}`); },
-        #{ name: "show", constructor: true }
-    );
+    let show = || { print(`hoisted ${js::text(late)}`); };
 
     show.call();
     late = 1;
@@ -55,36 +51,30 @@ fn isOdd(n) {
 }
 
 fn counter(start) {
-    let shifted = js::function(|function__, n, by| start + n + (by ?? 0), #{ name: "shifted", length: 2 });
-    let twice = js::function(|function__, n| shifted.call(shifted.call(n, ()), ()), #{ name: "twice", length: 1 });
+    let shifted = |n, by| start + n + (by ?? 0);
+    let twice = |n| shifted.call(shifted.call(n, ()), ());
     print(twice.call(1));
-    js::function(|function__| isEven(start), #{})
+    || isEven(start)
 }
 
 js::print_line(js::invoke(counter(4)));
 
-fn label2() {
-    "first"
-}
-
 fn first() {
-    js::function(|function__| label2(), #{})
-}
-
-fn label3() {
-    "second"
+    let label = || "first";
+    || label.call()
 }
 
 fn second(label1) {
-    js::function(|function__| label3() + label1, #{})
+    let label = || "second";
+    || `${label.call()}${label1}`
 }
 
 js::print_line(js::invoke(first()), js::invoke(second("!")));
 
-let countArguments = js::variadic(0, js::function(|function__, arguments| {
-    let count = js::function(|function__| js::property(arguments, "length"), #{ name: "count" });
+let countArguments = js::variadic(0, |arguments| {
+    let count = || arguments.length;
     count.call()
-}, #{ name: "countArguments", constructor: true }));
+});
 js::print_line(js::invoke(countArguments, 4, 5));
 
 // An error without a code differs from every number.
@@ -92,7 +82,7 @@ try {
     throw js::error("no code");
 } catch (e) {
     let e = js::caught(e);
-    print(js::identical(js::property(e, "code"), 404), !js::identical(js::property(e, "code"), 404));
+    print(js::identical(e.code, 404), !js::identical(e.code, 404));
 }
 
 print(js::stringify([#{ a: js::object(#{ z: 1, x: 2, y: 3 }), b: [js::object(#{ d: 1, c: 2 })] }]));

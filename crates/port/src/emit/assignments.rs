@@ -337,7 +337,6 @@ fn rhai_compound(operator: BinaryOp) -> Option<&'static str> {
     match operator {
         BinaryOp::Add => Some("+="),
         BinaryOp::Sub => Some("-="),
-        BinaryOp::Mul => Some("*="),
         _ => None,
     }
 }

@@ -7,8 +7,9 @@ use super::effects::is_listed;
 use crate::interface::Member;
 use crate::names::is_member_name;
 use crate::paths::Path;
-use crate::rhai::{self, Items, Link, js};
-use crate::scopes::BindingId;
+use crate::requires::Required;
+use crate::rhai::{self, Fact, Items, Link, js};
+use crate::scopes::{BindingId, Source};
 use crate::syntax::{Expr, ExprKind, Span};
 use crate::types::Kinds;
 
@@ -16,7 +17,7 @@ use crate::types::Kinds;
 pub(super) const MAX_ARGUMENTS: usize = 12;
 
 /// Methods that mean something else in Rhai, and methods that can be called on any function.
-const INDIRECT_METHODS: &str = "apply bind replace split trim";
+const INDIRECT_METHODS: &str = "apply bind replace replaceAll split trim";
 
 /// Returns whether arguments have to be passed as a list.
 pub(super) fn needs_list(args: &[Expr]) -> bool {
@@ -86,11 +87,7 @@ impl<'a> Emitter<'a> {
     /// Returns whether the arguments of a call may replace the method being called, as in `a.f(a.f = g)`.
     fn is_replaced_by_arguments(&self, call: &Expr, callee: &Expr) -> bool {
         let name = callee.member().map(|(_, name)| name);
-        let mut written = self
-            .scopes
-            .written_members
-            .iter()
-            .filter(|member| parentheses(call).contains(member.span.start));
+        let mut written = self.scopes.written_in(parentheses(call));
         written.any(|member| name.is_some() && member.member().map(|(_, name)| name) == name)
     }
 
@@ -125,6 +122,19 @@ impl<'a> Emitter<'a> {
 
     /// Translates to a plain Rhai call, if the function is known and has a parameter for each argument.
     fn direct_call(&mut self, call: &'a Expr, id: BindingId, args: &'a [Expr]) -> Option<rhai::Expr> {
+        // Rhai's `a.call(f)` would call `f` if `a` turned out to be an object.
+        if self
+            .declared_counts(id)
+            .is_some_and(|counts| counts.contains(&args.len()))
+            && !needs_list(args)
+            && args
+                .first()
+                .is_none_or(|first| !self.types.expr(first).may_be(Kinds::FUNCTION))
+        {
+            let args = self.arguments(call, args).after([self.variable(id)]);
+            return Some(js("invoke", args).with_fact(Fact::FitsParameters));
+        }
+
         let function = self
             .scopes
             .function_of(id)
@@ -136,12 +146,33 @@ impl<'a> Emitter<'a> {
         }
 
         let params = function.params.len();
-        let is_locked = self.is_variable(id) && self.is_reentrant(id, function, call.span);
-        let is_direct = self.scopes.is_called_plainly(id) && args.len() <= params && !is_locked;
+        let is_direct = self.scopes.is_called_plainly(id) && args.len() <= params;
         is_direct.then(|| {
             self.variable(id)
                 .method("call", self.arguments(call, args).padded(params))
         })
+    }
+
+    /// Returns the parameter counts of a constant such as `const { wait } = require("./helper")`, where the module is
+    /// known although it is not imported.
+    fn declared_counts(&self, id: BindingId) -> Option<&'a [usize]> {
+        let scopes = self.scopes;
+        let (module, name) = match (&scopes.bindings[id].sources[..], scopes.part_keys.get(&id)) {
+            ([Source::Value(member)], _) => member.member()?,
+            ([Source::Part(module)], Some(keys)) if keys.len() == 1 => (*module, keys[0].as_str()),
+            _ => return None,
+        };
+
+        let call = scopes
+            .binding_of(module)
+            .and_then(|id| scopes.value_of(id))
+            .unwrap_or(module);
+        match scopes.requires.get(&call.span)? {
+            Required::Object(_, Some(interface)) if let Member::Function(function) = interface.members.get(name)? => {
+                Some(&function.counts)
+            }
+            _ => None,
+        }
     }
 
     /// Translates the arguments for a script function, which may keep or modify them.

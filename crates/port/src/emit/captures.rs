@@ -1,16 +1,15 @@
 //! Variables that closures capture. Rhai differs from JavaScript in three ways:
 //!
-//! * it locks such a variable during a method call or an assignment to a member, and while a closure stored in the
-//!   variable runs; any use of a locked variable is a "data race", even passing on a closure that has captured it;
+//! * it locks such a variable while a getter or an assignment to a member runs, and any use of a locked variable is a
+//!   "data race", even passing on a closure that has captured it (for a method call, the runtime avoids the lock);
 //! * it reads a variable that is the first argument of a function after the other arguments;
 //! * all iterations of a `for` loop share one variable.
 
 use super::Emitter;
-use super::effects::is_listed;
 use crate::operator::BinaryOp;
 use crate::rhai;
 use crate::scopes::{BindingId, BindingKind, FunctionId, Parent};
-use crate::syntax::{Expr, ExprKind, Function, Property, Span};
+use crate::syntax::{Expr, ExprKind, Property, Span};
 use crate::types::Kinds;
 
 /// Built-in methods that call their argument before they return, and do not keep it.
@@ -22,9 +21,6 @@ const SIMPLE_METHODS: &str = "add at charAt charCodeAt clear concat delete endsW
     has hasOwnProperty includes indexOf join keys lastIndexOf localeCompare padEnd padStart pop push repeat reverse \
     search set shift slice splice startsWith substr substring test toFixed toISOString toLowerCase toString \
     toUpperCase trim unshift values";
-
-/// Methods that become functions of `js`, which get a copy of the variable.
-const FUNCTION_METHODS: &str = "apply bind call match replace replaceAll split";
 
 /// The closures through which code can reach a variable.
 #[derive(Default)]
@@ -93,14 +89,6 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// Returns whether the variable that holds a closure may be used again while that closure is running.
-    pub(super) fn is_reentrant(&self, id: BindingId, function: &Function, call: Span) -> bool {
-        // A function expression may have a name of its own.
-        let is_own_name = self.scopes.bindings[id].function == self.scopes.id_of(function);
-        is_own_name
-            || self.is_captured(id) && (self.is_reached_from(id, function.span) || self.is_reached_from(id, call))
-    }
-
     /// Returns whether the code in a part of the source may assign to a variable.
     pub(super) fn is_changed_by(&self, id: BindingId, span: Span) -> bool {
         let binding = &self.scopes.bindings[id];
@@ -156,7 +144,7 @@ impl<'a> Emitter<'a> {
         })
     }
 
-    /// Returns whether the rest of a method chain after `link` may use the variable that the chain has locked.
+    /// Returns whether a getter in the chain after `link` may use the variable that the chain has locked.
     ///
     /// `None` stands for a variable that any closure may have captured.
     fn chain_races(&self, link: &'a Expr, variable: Option<BindingId>) -> bool {
@@ -164,43 +152,18 @@ impl<'a> Emitter<'a> {
             return false;
         };
 
-        let is_open = || variable.is_none_or(|id| self.access(id).is_open);
-        match (&user.kind, self.scopes.call_of(user)) {
-            (ExprKind::Member { name, .. }, Some((call, args))) => {
-                let is_function = is_listed(FUNCTION_METHODS, name) && !self.scopes.methods.contains(name);
-                if is_function || self.loop_of(call).is_some() {
-                    return false;
-                }
-
-                let arguments = Span {
-                    start: user.span.end,
-                    end: call.span.end,
-                };
-                let races = if self.may_run_script(call) && !self.only_sends_request(link, name, args) {
-                    variable.is_none_or(|id| self.is_reached_from(id, arguments))
-                } else {
-                    args.iter().any(|arg| self.may_hold_closure(arg, variable)) && is_open()
-                };
-                races || self.chain_races(call, variable)
+        let has_any_getter = ["defineProperties", "defineProperty"]
+            .iter()
+            .any(|name| self.scopes.member_names.contains(name));
+        let may_be_getter = match &user.kind {
+            _ if self.scopes.call_of(user).is_some() => return false,
+            ExprKind::Member { name, .. } => has_any_getter || self.scopes.accessors.contains(name),
+            ExprKind::Index { object, index, .. } if std::ptr::eq(&**object, link) => {
+                (has_any_getter || !self.scopes.accessors.is_empty()) && !self.types.expr(index).is(Kinds::INT)
             }
-            (ExprKind::Member { name, .. }, None) => {
-                self.scopes.accessors.contains(name) && is_open() || self.chain_races(user, variable)
-            }
-            (ExprKind::Index { object, index, .. }, None) if std::ptr::eq(&**object, link) => {
-                let may_be_accessor = !self.scopes.accessors.is_empty() && !self.types.expr(index).is(Kinds::INT);
-                may_be_accessor && is_open() || self.chain_races(user, variable)
-            }
-            _ => false,
-        }
-    }
-
-    /// Returns whether a call is a collection method that only sends a request, and so runs no code of this file.
-    fn only_sends_request(&self, object: &Expr, method: &str, args: &[Expr]) -> bool {
-        let handle = self.types.handle_without_own(object, method);
-
-        handle.is_some_and(|handle| handle.name() == "collection")
-            && !self.has_implicit_calls()
-            && !args.iter().any(|arg| self.may_hold_closure(arg, None))
+            _ => return false,
+        };
+        may_be_getter && variable.is_none_or(|id| self.access(id).is_open) || self.chain_races(user, variable)
     }
 
     /// Returns whether a variable may be used by the functions that the code in `span` contains or calls.
@@ -277,7 +240,11 @@ impl<'a> Emitter<'a> {
                 path.builtin().is_none() && path.library_member().is_none()
                     || args.iter().any(|arg| self.may_hold_closure(arg, None))
             }
-            None if self.is_built_in_method(callee, CALLBACK_METHODS) => !args.is_empty(),
+            None if self.is_built_in_method(callee, CALLBACK_METHODS) => {
+                // The calls in a callback that is written here are looked at like all others.
+                let mut others = args.iter().filter(|arg| arg.function().is_none());
+                others.any(|arg| self.types.expr(arg).may_be(Kinds::FUNCTION))
+            }
             None => !self.is_built_in_method(callee, SIMPLE_METHODS),
         }
     }

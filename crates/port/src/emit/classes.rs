@@ -19,7 +19,7 @@ impl<'a> Emitter<'a> {
             );
         }
 
-        let name = rhai::Expr::string(class.name.as_ref().map_or("", |name| &name.text));
+        let name = rhai::Expr::string(self.source.origins.get(class.span).map_or("", |origin| &origin.name));
         let parent = class.parent.as_deref().map(|parent| self.class_value(parent));
 
         let outer = std::mem::replace(&mut self.at.parent_class, class.parent.as_deref());

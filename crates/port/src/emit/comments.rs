@@ -39,15 +39,15 @@ impl<'a> Emitter<'a> {
     pub(super) fn heading(&mut self) {
         // "use strict" does not count as code.
         let mut statements = self.source.program.body.iter();
-        let first = statements
-            .find(|stmt| !matches!(&stmt.kind, syntax::StmtKind::Expr(expr) if expr.is_literal()))
-            .map_or(self.source.text.len(), |first| first.span.start);
+        let first = statements.find(|stmt| !matches!(&stmt.kind, syntax::StmtKind::Expr(expr) if expr.is_literal()));
+        let is_function = first.is_some_and(|first| matches!(first.kind, syntax::StmtKind::Function(_)));
+        let first = first.map_or(self.source.text.len(), |first| first.span.start);
 
         let comments = self.source.program.comments.iter().map(|comment| comment.span.start);
         let starts = comments.take_while(|start| *start < first).chain([first]);
         let last_paragraph = starts.filter(|start| self.source.follows_blank(*start)).last();
 
-        self.comments_before(last_paragraph.unwrap_or(first));
+        self.comments_before(last_paragraph.unwrap_or(if is_function { 0 } else { first }));
         self.push(StmtKind::Blank);
     }
 
@@ -90,7 +90,8 @@ impl<'a> Emitter<'a> {
             } else {
                 Vec::new()
             };
-            let follows_blank = self.source.between(end, span.start).lines().skip(1).any(str::is_empty);
+            let mut lines = self.source.between(end, span.start).split_inclusive('\n').skip(1);
+            let follows_blank = lines.any(|line| line.ends_with('\n') && line.trim().is_empty());
 
             let (key, value) = write(self, part);
             let is_broken = starts_line.is_some() || items.items.iter().any(|item| item.starts_line.is_some());

@@ -339,6 +339,20 @@ impl<'a> Emitter<'a> {
         }
     }
 
+    /// Gives the variables that repeat a predefined global its value.
+    pub(super) fn declare_inherited(&mut self) {
+        for id in self
+            .scopes
+            .inherited
+            .iter()
+            .filter(|id| !self.scopes.shared.contains(id))
+        {
+            let name = &self.scopes.bindings[*id].name;
+            let value = super::modules::variable_of_file(name).unwrap_or_else(|| js("globals", []).member(name));
+            self.declare_variable(*id, value);
+        }
+    }
+
     /// Declares the object that holds the variables shared with other files.
     fn declare_shared(&mut self) {
         if self.scopes.shared_names().next().is_none() {

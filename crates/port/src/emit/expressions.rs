@@ -4,11 +4,11 @@ use agencysh_js::builtin;
 use agencysh_js::globals::may_be_predefined;
 use agencysh_runtime::source::translation::Form;
 
-use super::Emitter;
 use super::calls::MAX_ARGUMENTS;
 use super::conditions::is_nullish;
 use super::effects::is_listed;
 use super::jumps::FrameKind;
+use super::{Audience, Emitter};
 use crate::names::is_member_name;
 use crate::numbers;
 use crate::operator::UnaryOp;
@@ -200,10 +200,7 @@ impl<'a> Emitter<'a> {
 
         match name {
             _ if self.scopes.session_function(expr).is_some() => rhai::Expr::call("Fn", [rhai::Expr::string(name)]),
-            "module" => js("current_module", []),
-            "exports" => js("current_module", []).member("exports"),
-            "__dirname" => js("script_dir", []),
-            "__filename" => js("script_file", []),
+            _ if let Some(value) = super::modules::variable_of_file(name) => value,
             "arguments" if !self.at.frames.is_empty() => rhai::Expr::name(name),
             "arguments" if matches!(self.form, Form::LocalEval(_)) => self.unsupported(
                 expr.span,
@@ -386,17 +383,33 @@ impl<'a> Emitter<'a> {
             return false;
         }
 
-        // `a.b.c` fails in JavaScript, too, if `a` is a string or a number, unless these have a member `b`.
-        let is_optional = matches!(self.scopes.parent(member), Parent::Expr(user) if user.is_optional_chain());
-        let is_of_primitives = |name: &str| {
-            let mut classes = ["Number", "String"].into_iter();
-            ["__proto__", "constructor", "length", "name"].contains(&name)
-                || classes.any(|class| builtin(&format!("{class}.prototype.{name}")).is_some())
-        };
-        let is_plain = member
-            .member()
-            .is_some_and(|(_, name)| is_member_name(name) && !is_of_primitives(name));
-        !is_plain || !self.starts_link(member) || is_optional
+        match (&member.kind, member.member()) {
+            (_, Some((_, name))) => !self.is_plain_member(name),
+            // For a string or a number, Rhai has an error if the key is a string. Any other key gives a character or a
+            // bit, so it needs a member after it, which these lack.
+            (ExprKind::Index { index, .. }, _) => {
+                let next = self.scopes.member_of(member).filter(|next| !next.is_optional_chain());
+                let has_member = next
+                    .and_then(Expr::member)
+                    .is_some_and(|(_, name)| self.is_plain_member(name));
+                let is_called = next.is_some_and(|next| self.scopes.call_of(next).is_some());
+                let would_fail = has_member && !is_called || self.types.expr(index).is(Kinds::STRING);
+                self.audience == Audience::Engine || !would_fail
+            }
+            _ => true,
+        }
+    }
+
+    /// Returns whether `value.name` can be written as it is, whatever the value.
+    ///
+    /// JavaScript that is run has a getter for each such name. In ordinary Rhai, it is an error for a string or a
+    /// number, which no translated `catch` gets.
+    pub(super) fn is_plain_member(&self, name: &str) -> bool {
+        let mut classes = ["Number", "String"].into_iter();
+        let is_of_primitives = ["__proto__", "constructor"].contains(&name)
+            || classes.any(|class| builtin(&format!("{class}.prototype.{name}")).is_some());
+        let is_exact = is_member_name(name) && !self.is_standalone();
+        (is_exact || self.audience == Audience::Reader) && !is_of_primitives && !is_listed(RHAI_PROPERTIES, name)
     }
 
     /// Returns whether a member is assigned to, or begins a chain that is.

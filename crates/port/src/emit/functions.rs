@@ -1,14 +1,14 @@
 //! Functions and closures.
 
-use agencysh_runtime::source::translation::{FunctionOrigin, ORIGIN_PARAMETER};
+use agencysh_runtime::source::translation::{ADDED_LINE, FunctionOrigin, ORIGIN_PARAMETER};
 
-use super::Emitter;
 use super::effects::is_listed;
 use super::jumps::{FrameKind, Tail};
 use super::patterns::Mode;
+use super::{Audience, Emitter};
 use crate::names::singular;
 use crate::operator::BinaryOp;
-use crate::rhai::{self, Block, StmtKind, js};
+use crate::rhai::{self, Block, Fact, StmtKind, js};
 use crate::scopes::{BindingId, Parent};
 use crate::syntax::{self, Body, Expr, ExprKind, Function, Key, Pattern, Property, Span};
 
@@ -87,40 +87,96 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// Gives the translation of the function or class at `span` its identity, its name and its length.
+    /// Gives the translation of the function or class at `span` its name, its length and its source.
     pub(super) fn with_origin(&mut self, span: Span, function: Option<&Function>, mut value: rhai::Expr) -> rhai::Expr {
         let Some(mut origin) = self.source.origins.get(span).cloned() else {
             return value;
         };
         origin.has_global_this &= function.is_some_and(|function| self.scopes.info(function).uses_this);
 
-        let (suffix, reference) = if self.source.is_standalone {
-            (String::new(), self.written_origin(&origin, function))
-        } else {
-            let index = self.out.functions.len();
-            self.out.functions.push(origin.into());
-            (index.to_string(), rhai::Expr::position(index))
-        };
-
+        let index = self.out.functions.len();
         if let rhai::Expr::Closure { params, .. } = &mut value {
+            let suffix = if self.is_standalone() {
+                String::new()
+            } else {
+                index.to_string()
+            };
             params.insert(0, format!("{ORIGIN_PARAMETER}{suffix}"));
+        } else if self.audience == Audience::Reader && !self.may_need_source(&origin, None) {
+            // `js::class` has all that there is to say.
+            return value;
         }
-        js("function", [value, reference])
+        if !self.is_standalone() {
+            self.out.functions.push(origin.into());
+            return js("function", [value, rhai::Expr::position(index)]);
+        }
+
+        let call = js("function", [value, self.written_origin(&origin, function)]);
+        if self.needs_origin(&origin, function) {
+            return call;
+        }
+        call.with_fact(Fact::OnlyName(origin.name))
     }
 
     /// Adds its origin to the `pointer` of a `fn` in a standalone script, if the declaration does not tell all of it.
     pub(super) fn with_declared_origin(&self, id: BindingId, pointer: rhai::Expr) -> rhai::Expr {
-        let function = self.scopes.function_of(id).filter(|_| self.source.is_standalone);
+        let function = self.scopes.function_of(id).filter(|_| self.is_standalone());
         let Some((function, origin)) = function.and_then(|it| Some((it, self.source.origins.get(it.span)?))) else {
             return pointer;
         };
 
-        let is_as_declared =
-            origin.name == self.plan.name(id) && self.plan.functions[&id].last() == Some(&origin.length);
-        if is_as_declared && !self.may_need_source(origin, Some(function)) {
+        if origin.name == self.plan.name(id) && !self.needs_origin(origin, Some(function)) {
             return pointer;
         }
         js("function", [pointer, self.written_origin(origin, Some(function))])
+    }
+
+    /// Returns whether the file shows that it needs more of a function than the runtime reads from plain Rhai.
+    fn needs_origin(&self, origin: &FunctionOrigin, function: Option<&Function>) -> bool {
+        let Some(function) = function else { return true };
+        let info = self.scopes.info(function);
+
+        // The runtime counts the parameters up to the first `let name = name ?? default`.
+        let has_plain_length = match function.params.get(origin.length) {
+            _ if info.uses_arguments => origin.length == 0,
+            Some(Pattern::Default(inner, _)) => matches!(**inner, Pattern::Name(_)),
+            _ => true,
+        };
+
+        // It takes a capitalized name for that of a constructor, and knows nothing about other names.
+        let key = info.expr.and_then(|expr| self.member_key_of(expr));
+        let is_capitalized = origin.name.starts_with(char::is_uppercase);
+        let is_constructed = info.expr.is_some_and(|expr| self.scopes.is_used_as_class(expr))
+            || key.is_some_and(|key| key.starts_with(char::is_uppercase));
+        let is_misjudged = if origin.is_constructor {
+            is_constructed && !is_capitalized
+        } else {
+            let is_class_like = self
+                .scopes
+                .name_of(function)
+                .is_some_and(|id| self.scopes.is_class_like(id));
+            is_capitalized || is_constructed || is_class_like
+        };
+
+        // Nor does it know the `this` of a call without an object, which only a method need not expect.
+        let is_method = key.is_some_and(|key| key != "exports") || !origin.is_constructor;
+        let needs_this = info.uses_this && !function.arrow && !is_method && !is_capitalized;
+        !has_plain_length || is_misjudged || needs_this || self.may_need_source(origin, Some(function))
+    }
+
+    /// Returns the name of the member whose value a function is. It is empty in an object literal or a class.
+    fn member_key_of(&self, function: &Expr) -> Option<&'a str> {
+        let user = match self.scopes.parent(function) {
+            Parent::Expr(user) => user,
+            parent => return matches!(parent, Parent::Other).then_some(""),
+        };
+        match &user.kind {
+            ExprKind::Object(_) => Some(""),
+            ExprKind::Assign { target, .. } if let Pattern::Target(member) = &**target => {
+                Some(member.member().map_or("", |(_, key)| key))
+            }
+            _ => None,
+        }
     }
 
     /// The map that describes a function to `js::function`. Members with their default values are left out.
@@ -175,7 +231,7 @@ impl<'a> Emitter<'a> {
         let name = function.and_then(|function| self.scopes.name_of(function));
         let references = name.into_iter().flat_map(|id| &self.scopes.bindings[id].references);
         let mut uses = own.into_iter().chain(references.filter_map(|usage| usage.expr));
-        self.scopes.session.is_some()
+        self.scopes.session.is_some() && self.audience == Audience::Engine
             || is_code(&origin.name)
             || uses.any(|usage| matches!(self.scopes.parent(usage), Parent::Expr(user) if takes_text(user)))
     }
@@ -188,7 +244,7 @@ impl<'a> Emitter<'a> {
         self.out.declared.insert(id);
 
         let name = self.plan.name(id).to_owned();
-        if !self.source.is_standalone {
+        if !self.is_standalone() {
             // A function that an edit has put around the file has no source, but its lines belong in a stack.
             let mut origin = self.source.origins.get(function.span).cloned().unwrap_or_default();
             origin.declaration = Some((name.clone(), params.len()));
@@ -211,7 +267,11 @@ impl<'a> Emitter<'a> {
                 .chain(std::iter::repeat(rhai::Expr::Unit))
                 .take(params.len())
                 .collect();
-            let body = self.block(|this| this.push(StmtKind::Value(rhai::Expr::call(&name, args))));
+            let body = vec![rhai::Stmt {
+                kind: StmtKind::Value(rhai::Expr::call(&name, args)),
+                line: ADDED_LINE,
+                comment: None,
+            }];
             self.push(StmtKind::Function {
                 is_private,
                 title: None,

@@ -8,6 +8,9 @@ use crate::rhai::{self, Items, js};
 use crate::scopes::Parent;
 use crate::syntax::{Expr, ExprKind, Key, MemberKind, Property, Span};
 
+/// A larger object is written as a list of entries, because Rhai parses a map in quadratic time.
+const MAX_MAP_MEMBERS: usize = 1000;
+
 impl<'a> Emitter<'a> {
     /// Translates an array or object literal. With `is_plain`, it becomes a Rhai array or map if possible.
     pub(super) fn literal(&mut self, expr: &'a Expr, is_plain: bool) -> rhai::Expr {
@@ -181,6 +184,11 @@ fn values(properties: &[Property]) -> impl Iterator<Item = (Span, (&Key, MemberK
 
 /// Returns whether these members fit in a Rhai map: their names are constant and distinct.
 fn is_map(properties: &[Property]) -> bool {
+    let is_accessor = |kind| matches!(kind, MemberKind::Getter | MemberKind::Setter);
+    if properties.len() > MAX_MAP_MEMBERS && !values(properties).any(|(_, (_, kind, _))| is_accessor(kind)) {
+        return false;
+    }
+
     let mut seen = HashSet::new();
     values(properties).all(|(_, (key, kind, value))| match key {
         Key::Name(name) => (value.is_literal() || !has_kind_prefix(name)) && seen.insert(member_key(name, kind)),

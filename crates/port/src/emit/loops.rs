@@ -1,11 +1,13 @@
 //! Loops.
 
+use agencysh_js::ITERATOR_KEY;
+
 use super::Emitter;
 use super::jumps::{FrameKind, Jump, Round, Tail};
 use super::patterns::Mode;
 use crate::names::singular;
 use crate::operator::{BinaryOp, UnaryOp};
-use crate::rhai::{self, js};
+use crate::rhai::{self, Fact, js};
 use crate::scopes::{BindingId, BindingKind, Parent};
 use crate::syntax::{Expr, ExprKind, Pattern, Span, Stmt, StmtKind};
 use crate::types::Kinds;
@@ -70,7 +72,14 @@ impl<'a> Emitter<'a> {
         // A generator begins its iterations itself.
         let is_ready = self.types.expr(iterated).is(Kinds::ARRAY) || self.may_yield(body);
         let list = self.value(iterated);
-        let list = if is_ready { list } else { js("iterate", [list]) };
+        let has_iterators = self.scopes.has_generators || self.scopes.methods.contains(ITERATOR_KEY);
+        let list = if is_ready {
+            list
+        } else if has_iterators || self.types.expr(iterated).is(Kinds::STRING) {
+            js("iterate", [list])
+        } else {
+            js("iterate", [list]).with_fact(Fact::NoIterator)
+        };
         self.head(list, (pattern, iterated), mode)
     }
 

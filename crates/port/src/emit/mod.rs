@@ -56,8 +56,18 @@ use crate::syntax::{Expr, Span};
 use crate::types::Types;
 use crate::{Finding, Line, Translation, names};
 
+/// Whom a translation is for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Audience {
+    /// It is run at once, and means exactly what the JavaScript does.
+    Engine,
+    /// It is kept as ordinary Rhai. Its short forms end the run in the rare cases in which they would differ.
+    Reader,
+}
+
 /// All that is known about a file.
 pub(crate) struct Analysis<'a> {
+    pub(crate) audience: Audience,
     /// Findings of the earlier passes.
     pub(crate) findings: Vec<Finding>,
     pub(crate) source: &'a Source,
@@ -71,6 +81,7 @@ pub(crate) struct Analysis<'a> {
 
 pub(crate) fn script(analysis: Analysis<'_>) -> Translation {
     let Analysis {
+        audience,
         mut findings,
         source,
         scopes,
@@ -82,6 +93,7 @@ pub(crate) fn script(analysis: Analysis<'_>) -> Translation {
     } = analysis;
     let has_value = !matches!(form, Form::Main | Form::Module);
     let mut emitter = Emitter {
+        audience,
         source,
         scopes,
         types,
@@ -102,6 +114,7 @@ pub(crate) fn script(analysis: Analysis<'_>) -> Translation {
         this.heading();
         heading = this.out.block.len();
         this.convert_session_variables();
+        this.declare_inherited();
         if *form == Form::Module && scopes.binds_late {
             // From here on, `require` returns `module.exports` and not the functions of the file.
             this.push_effect(js("current_module", []));
@@ -116,13 +129,22 @@ pub(crate) fn script(analysis: Analysis<'_>) -> Translation {
         emitter.end_with_unit(&mut script);
     }
     emitter.insert_imports(&mut script, heading);
-    let (text, source_lines) = rhai::print(&script, source.text.starts_with("#!"));
+    if audience == Audience::Reader {
+        rhai::shorten(&mut script);
+    }
+    let (mut text, source_lines) = rhai::print(&script, source.text.starts_with("#!"), audience == Audience::Reader);
+
+    if audience == Audience::Reader {
+        // The printer decides where lines break, and the formatter how far they are indented.
+        text = agencysh_syntax::format(&text).unwrap_or(text);
+    }
 
     findings.extend(emitter.out.findings);
     findings.sort();
     findings.dedup();
     Translation {
         text,
+        readable_text: None,
         findings,
         source_lines,
         functions: emitter.out.functions,
@@ -132,6 +154,7 @@ pub(crate) fn script(analysis: Analysis<'_>) -> Translation {
 
 /// Translates the code of one file. Each module of this directory adds the methods for its constructs.
 struct Emitter<'a> {
+    audience: Audience,
     source: &'a Source,
     scopes: &'a Scopes<'a>,
     types: &'a Types<'a>,
@@ -192,6 +215,11 @@ struct Place<'a> {
 }
 
 impl Emitter<'_> {
+    /// Returns whether the script runs as ordinary Rhai, of which the runtime does not know that it was JavaScript.
+    fn is_standalone(&self) -> bool {
+        self.audience == Audience::Reader || self.scopes.session.is_some()
+    }
+
     fn push(&mut self, kind: rhai::StmtKind) {
         self.out.block.push(rhai::Stmt {
             kind,

@@ -117,10 +117,7 @@ impl<'a> Emitter<'a> {
                 }
             }
             Path::Global => js("globals", []),
-            Path::Require => rhai::Expr::Closure {
-                params: vec!["path".to_owned()],
-                body: Box::new(js("require", [rhai::Expr::name("path")])),
-            },
+            Path::Require => require_function(),
             Path::Module(module) => object_of(module),
             Path::Member(module, name)
                 if self.is_found_when_run(module, name) && module.interface.other_members.is_none() =>
@@ -129,10 +126,10 @@ impl<'a> Emitter<'a> {
             }
             Path::Member(module, name) if self.scopes.is_bound_late(module) => {
                 let value = object_of(module).member(name);
-                if path.is_missing() {
-                    value.binary("??", self.missing_member(span, module, name))
-                } else {
-                    value
+                match path.is_missing().then(|| self.missing_member(span, module, name)) {
+                    Some(stop) if self.may_add_members(module) => value.binary("??", stop),
+                    Some(stop) => stop,
+                    None => value,
                 }
             }
             Path::Member(module, name) => match (module.member(name), &module.interface.other_members) {
@@ -142,8 +139,7 @@ impl<'a> Emitter<'a> {
                 (Some(Member::Getter(getter)), _) => self.module_call(module, getter, Items::default()),
                 (None, Some(function)) => self.module_call(module, function, [rhai::Expr::string(name)].into()),
                 (None, None) if module.interface.is_library => self.missing_member(span, module, name),
-                (None, None) => rhai::Expr::Unit,
-                (Some(_), _) => object_of(module).member(name),
+                _ => object_of(module).member(name),
             },
             Path::Missing(Missing::Module(name)) if name.starts_with("@arangodb") || comes_with_arangosh(name) => {
                 self.not_installed(span, &format!("the module {name}"))
@@ -157,6 +153,11 @@ impl<'a> Emitter<'a> {
                 self.unsupported(span, name, "rewrite it with the functions that `agencysh doc js` lists")
             }
         }
+    }
+
+    /// Returns whether other code may supply a member that our module lacks.
+    fn may_add_members(&self, module: &Module) -> bool {
+        self.scopes.is_bound_late(module) && (self.scopes.may_run_unseen_code || self.scopes.session.is_some())
     }
 
     /// Returns whether our module lacks a member, but the installation may supply it, or arangosh lacks it too.
@@ -210,7 +211,7 @@ impl<'a> Emitter<'a> {
                 }
                 None if module.interface.is_library => {
                     let stop = self.missing_member(call.span, module, name);
-                    if !self.scopes.is_bound_late(module) {
+                    if !self.may_add_members(module) {
                         return stop;
                     }
                     let added = object_of(module).member(name).binary("??", stop);
@@ -285,7 +286,7 @@ impl<'a> Emitter<'a> {
     /// Translates a call of `require` or `load` that does not become an `import`.
     fn file_call(&mut self, function: &str, call: &'a Expr, args: &'a [Expr]) -> rhai::Expr {
         match (self.scopes.requires.get(&call.span), args) {
-            (Some(Required::Object(path)), _) => js(function, [rhai::Expr::string(path)]),
+            (Some(Required::Object(path, _)), _) => js(function, [rhai::Expr::string(path)]),
             (Some(Required::Missing(name)), _) => {
                 self.path_value(&Path::Missing(Missing::Module(name.clone())), call.span)
             }
@@ -300,6 +301,7 @@ impl<'a> Emitter<'a> {
             _ if spreads => self.invoke(js("builtin", [rhai::Expr::string(path)]), call, args),
             _ if path == "print" && self.prints_plainly(args) => rhai::Expr::call(path, self.operands(call, args)),
             // Without `new`, `Date` returns a string, and the other two throw.
+            _ if path == "Date" && args.is_empty() => js("text", [js("date", [])]),
             _ if matches!(path, "Date" | "Map" | "Set") => {
                 self.invoke(js("builtin", [rhai::Expr::string(path)]), call, args)
             }
@@ -353,4 +355,23 @@ fn skip_while(script: &Block, start: usize, is_skipped: impl Fn(&StmtKind) -> bo
 /// A module as an object of `js`.
 fn object_of(module: &Module) -> rhai::Expr {
     js("require", [rhai::Expr::string(module.import_path())])
+}
+
+/// Translates one of the names that each file has for itself.
+pub(super) fn variable_of_file(name: &str) -> Option<rhai::Expr> {
+    Some(match name {
+        "require" => require_function(),
+        "module" => js("current_module", []),
+        "exports" => js("current_module", []).member("exports"),
+        "__dirname" => js("script_dir", []),
+        "__filename" => js("script_file", []),
+        _ => return None,
+    })
+}
+
+fn require_function() -> rhai::Expr {
+    rhai::Expr::Closure {
+        params: vec!["path".to_owned()],
+        body: Box::new(js("require", [rhai::Expr::name("path")])),
+    }
 }

@@ -157,7 +157,10 @@ impl<'a> Emitter<'a> {
             };
             keys.push(key.clone());
 
-            let part = js("property", [object.clone(), key]);
+            let part = match &entry.key {
+                Key::Name(name) if self.is_plain_member(name) => object.clone().member(name),
+                _ => js("property", [object.clone(), key]),
+            };
             self.destructure(&entry.value, part, mode);
         }
 

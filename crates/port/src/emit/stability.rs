@@ -56,9 +56,8 @@ impl Emitter<'_> {
 
     /// Returns whether the code in a part of the source may change any object.
     fn may_change_members(&self, span: Span) -> bool {
-        let mut written = self.scopes.written_members.iter();
         self.has_implicit_calls()
-            || written.any(|member| span.contains(member.span.start))
+            || self.scopes.written_in(span).next().is_some()
             || self
                 .scopes
                 .calls_in(span)

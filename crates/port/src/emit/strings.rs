@@ -14,6 +14,8 @@ struct Piece {
     /// Whether the value is certainly a string, not merely something that Rhai formats as JavaScript does.
     is_string: bool,
     starts_line: bool,
+    /// Its length in the source.
+    bytes: usize,
 }
 
 impl<'a> Emitter<'a> {
@@ -26,7 +28,7 @@ impl<'a> Emitter<'a> {
             return rhai::Expr::Template(merged(pieces));
         }
 
-        let mut pieces = pieces.into_iter();
+        let mut pieces = joined(pieces).into_iter();
         let first = match pieces.next() {
             Some(Piece {
                 value, is_string: true, ..
@@ -81,6 +83,7 @@ impl<'a> Emitter<'a> {
                             value: rhai::Expr::string(text),
                             is_string: true,
                             starts_line: false,
+                            bytes: text.len(),
                         },
                         Part::Value(value) => self.piece(value, false),
                     });
@@ -96,6 +99,7 @@ impl<'a> Emitter<'a> {
             value: self.text(expr),
             is_string: value_type.is(Kinds::STRING) || !value_type.is_plain_text(),
             starts_line,
+            bytes: expr.span.end - expr.span.start,
         }
     }
 
@@ -108,6 +112,41 @@ impl<'a> Emitter<'a> {
             js("text", [value])
         }
     }
+}
+
+/// Turns the neighbours on a line into template strings, as long as these stay short.
+fn joined(pieces: Vec<Piece>) -> Vec<Piece> {
+    let can_join = |piece: &Piece| match &piece.value {
+        rhai::Expr::Str(text) => is_verbatim(text) && !text.contains('\n'),
+        value => !matches!(value, rhai::Expr::Template(_)),
+    };
+
+    let mut groups: Vec<Vec<Piece>> = Vec::new();
+    for piece in pieces {
+        let has_room =
+            |group: &[Piece]| group.iter().map(|own| own.bytes).sum::<usize>() + piece.bytes <= MAX_TEMPLATE_BYTES;
+        match groups.last_mut() {
+            Some(group) if !piece.starts_line && can_join(&piece) && can_join(&group[0]) && has_room(group) => {
+                group.push(piece);
+            }
+            _ => groups.push(vec![piece]),
+        }
+    }
+
+    let mut joined = Vec::new();
+    for group in groups {
+        if group.len() == 1 || group.iter().all(|piece| literal_text(&piece.value).is_some()) {
+            joined.extend(group);
+        } else {
+            joined.push(Piece {
+                is_string: true,
+                starts_line: group[0].starts_line,
+                bytes: 0,
+                value: rhai::Expr::Template(merged(group)),
+            });
+        }
+    }
+    joined
 }
 
 fn literal_text(value: &rhai::Expr) -> Option<&str> {

@@ -4,9 +4,11 @@
 //! parentheses, comments and line breaks.
 
 mod print;
+mod shorten;
 mod text;
 
 pub(crate) use print::print;
+pub(crate) use shorten::shorten;
 pub(crate) use text::is_verbatim;
 
 use crate::Line;
@@ -121,6 +123,8 @@ pub(crate) enum Expr {
         function: String,
         args: Items,
     },
+    /// A call of `js`, with a fact that may let [`shorten`] do without it.
+    Annotated(Box<Expr>, Fact),
     Link {
         object: Box<Expr>,
         link: Link,
@@ -143,6 +147,17 @@ pub(crate) enum Expr {
         body: Block,
         is_inline: bool,
     },
+}
+
+/// What the translator knows about a call of `js`.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) enum Fact {
+    /// For `js::function`: the file needs nothing of the origin but this name.
+    OnlyName(String),
+    /// For `js::iterate`: the file has no iterators of its own, and the value is not known to be a string.
+    NoIterator,
+    /// For `js::invoke`: the module that declares the function has an overload for these arguments.
+    FitsParameters,
 }
 
 /// A step that follows an object in a chain.
@@ -304,6 +319,10 @@ impl Expr {
             },
             false,
         )
+    }
+
+    pub(crate) fn with_fact(self, fact: Fact) -> Self {
+        Self::Annotated(Box::new(self), fact)
     }
 
     pub(crate) fn negated(self) -> Self {

@@ -20,9 +20,10 @@ const PREFIX: u8 = 220;
 const ATOM: u8 = 255;
 
 /// Returns the text of a script, and the JavaScript line number for each of its lines.
-pub(crate) fn print(script: &[Stmt], has_shebang: bool) -> (String, Vec<Line>) {
+pub(crate) fn print(script: &[Stmt], has_shebang: bool, breaks_long_lines: bool) -> (String, Vec<Line>) {
     let mut printer = Printer {
         line: 1,
+        breaks_long_lines,
         ..Printer::default()
     };
     if has_shebang {
@@ -45,6 +46,7 @@ struct Printer {
     depth: usize,
     /// Columns for the brackets and the semicolon that will follow on this line.
     reserved: usize,
+    breaks_long_lines: bool,
     is_probe: bool,
     /// Set inside of template strings, which are never broken.
     is_flat: bool,
@@ -96,9 +98,9 @@ impl Printer {
         Ok(())
     }
 
-    /// Returns whether the first line that `print` writes fits the width. Probes do not nest.
+    /// Returns whether the first line that `print` writes fits the width. A probe breaks no lines, so it starts no further ones.
     fn fits(&self, print: impl FnOnce(&mut Self) -> Printed) -> bool {
-        if self.is_probe || self.is_flat {
+        if !self.breaks_long_lines || self.is_flat {
             return true;
         }
 
@@ -329,6 +331,7 @@ impl Printer {
                 self.write(function)?;
                 self.items("(", args, ")")
             }
+            Expr::Annotated(call, _) => self.expr(call, minimum),
             Expr::Link { .. } => self.chain(expr, self.depth),
             Expr::Unary(operator, value) => {
                 self.write(operator)?;
@@ -344,8 +347,17 @@ impl Printer {
                 right,
                 starts_line,
             } => {
-                self.expr(left, precedence(expr))?;
-                self.right_operand(operator, right, precedence(expr) + 1, *starts_line)
+                // `(a && b) || c` reads better with its parentheses.
+                let is_and = |operand: &Expr| matches!(operand, Expr::Binary { operator: "&&", .. });
+                let minimum = |operand, plain| {
+                    if *operator == "||" && is_and(operand) {
+                        ATOM
+                    } else {
+                        plain
+                    }
+                };
+                self.expr(left, minimum(left, precedence(expr)))?;
+                self.right_operand(operator, right, minimum(right, precedence(expr) + 1), *starts_line)
             }
             Expr::If { .. } => self.choice(expr, self.fits(|probe| probe.choice(expr, true))),
             Expr::Block { body, is_inline } => {

@@ -139,8 +139,10 @@ pub(crate) struct Scopes<'a> {
     pub(crate) globals: HashMap<String, Vec<Reference<'a>>>,
     /// The offsets of the names that are certain to be used before their declaration has run.
     pub(crate) early_uses: HashSet<usize>,
-    /// The members that the file assigns to or deletes.
+    /// The members that the file assigns to or deletes, in source order.
     pub(crate) written_members: Vec<&'a Expr>,
+    /// The names of those members.
+    pub(crate) written_names: HashSet<&'a str>,
     /// The calls of `require` and `internal.load` that refer to files.
     pub(crate) requires: HashMap<Span, Required>,
     /// Members of modules that this file, or one that is ported with it, assigns to.
@@ -151,6 +153,8 @@ pub(crate) struct Scopes<'a> {
     pub(crate) shared: BTreeSet<BindingId>,
     /// The aliases whose values are also given to the global object.
     pub(crate) shared_aliases: BTreeSet<BindingId>,
+    /// The variables that have the value of a predefined global until they are assigned.
+    pub(crate) inherited: Vec<BindingId>,
     /// The names of all members that the file mentions.
     pub(crate) member_names: HashSet<&'a str>,
     /// Whether the file runs, or is run by, JavaScript that the translator has not seen.
@@ -335,7 +339,7 @@ impl<'a> Scopes<'a> {
                 .any(|expr| self.is_used_as_class(expr))
     }
 
-    fn is_used_as_class(&self, expr: &Expr) -> bool {
+    pub(crate) fn is_used_as_class(&self, expr: &Expr) -> bool {
         match (self.parent(expr), self.member_of(expr)) {
             (_, Some(member)) => matches!(member.member(), Some((_, "prototype"))) || self.is_written(member),
             (Parent::Expr(user), None) => match &user.kind {
@@ -443,11 +447,12 @@ impl<'a> Scopes<'a> {
 
     /// The calls in a part of the source.
     pub(crate) fn calls_in(&self, span: Span) -> impl Iterator<Item = &'a Expr> {
-        let first = self.call_sites.partition_point(|call| call.span.start < span.start);
-        self.call_sites[first..]
-            .iter()
-            .copied()
-            .take_while(move |call| call.span.start < span.end)
+        starting_in(&self.call_sites, span)
+    }
+
+    /// The members that a part of the source assigns to or deletes.
+    pub(crate) fn written_in(&self, span: Span) -> impl Iterator<Item = &'a Expr> {
+        starting_in(&self.written_members, span)
     }
 
     /// Returns whether the code assigns to a variable or member, or deletes it.
@@ -503,6 +508,14 @@ impl<'a> Scopes<'a> {
             .map(|reference| Some(self.call_of(reference.expr?)?.0))
             .collect()
     }
+}
+
+fn starting_in<'a>(sorted: &[&'a Expr], span: Span) -> impl Iterator<Item = &'a Expr> {
+    let first = sorted.partition_point(|expr| expr.span.start < span.start);
+    sorted[first..]
+        .iter()
+        .copied()
+        .take_while(move |expr| expr.span.start < span.end)
 }
 
 /// Identifies a node of the tree, which is borrowed and so cannot move.

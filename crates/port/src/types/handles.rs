@@ -24,8 +24,7 @@ impl Types<'_> {
         let Kind::Handle(module) = self.kind_of(object, MAX_VARIABLES)? else {
             return None;
         };
-        let mut written = self.scopes.written_members.iter().filter_map(|member| member.member());
-        (written.all(|(_, written)| written != name) && !is_inherited(name)).then_some(module)
+        (!self.scopes.written_names.contains(name) && !is_inherited(name)).then_some(module)
     }
 
     fn kind_of(&self, expr: &Expr, variables: usize) -> Option<Kind> {

@@ -1,10 +1,11 @@
 //! Type inference within a file. Nothing is known about members of objects and about values from other files.
 //!
 //! `kinds` defines the types, `results` gives the types of calls and well-known names, and this file infers the rest.
-//! `handles` follows the values that come from arangosh's API.
+//! `handles` follows the values that come from arangosh's API, and `magnitude` decides which products stay integers.
 
 mod handles;
 mod kinds;
+mod magnitude;
 mod results;
 
 use crate::numbers;
@@ -298,14 +299,15 @@ impl<'a> Types<'a> {
     }
 
     fn binary(&self, operator: BinaryOp, left: &Expr, right: &Expr) -> Type {
-        match (operator, &right.kind) {
+        let is_positive = matches!(&right.kind, ExprKind::Number(literal) if numbers::value(literal) > Some(0.0));
+        // The types of a difference are those of any other operation that turns integers into an integer.
+        let keeps_integers = || arithmetic(BinaryOp::Sub, self.expr(left), self.expr(right));
+        match operator {
             _ if operator.is_relation() => Type::of(Kinds::BOOL),
             // `n % 0` is NaN, and `n ** -1` a fraction
-            (BinaryOp::Rem | BinaryOp::Pow, ExprKind::Number(literal))
-                if numbers::value(literal).is_some_and(|value| value > 0.0) =>
-            {
-                arithmetic(BinaryOp::Mul, self.expr(left), self.expr(right))
-            }
+            BinaryOp::Rem if is_positive => keeps_integers(),
+            BinaryOp::Pow if is_positive && self.is_exact(operator, left, right) => keeps_integers(),
+            BinaryOp::Mul if self.is_exact(operator, left, right) => keeps_integers(),
             _ => arithmetic(operator, self.expr(left), self.expr(right)),
         }
     }
@@ -321,7 +323,7 @@ pub(crate) fn arithmetic(operator: BinaryOp, left: Type, right: Type) -> Type {
         BinaryOp::Add if left.is(Kinds::STRING) || right.is(Kinds::STRING) => Type::of(Kinds::STRING),
         // An operand has no type yet. A later iteration will infer it.
         _ if left.kinds.is_empty() || right.kinds.is_empty() => Type::default(),
-        BinaryOp::Add | BinaryOp::Sub | BinaryOp::Mul if left.or(right).is(Kinds::INT) => Type::of(Kinds::INT),
+        BinaryOp::Add | BinaryOp::Sub if left.or(right).is(Kinds::INT) => Type::of(Kinds::INT),
         BinaryOp::Add if !left.or(right).is(Kinds::NUMBER | Kinds::BOOL | Kinds::NULLISH) => {
             Type::of(Kinds::STRING | Kinds::NUMBER)
         }

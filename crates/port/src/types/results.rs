@@ -92,6 +92,7 @@ impl Types<'_> {
     fn path_result(&self, path: &Path, args: &[Expr]) -> Type {
         if let Path::Member(module, name) = path
             && let Some(Member::Function(function)) = module.member(name)
+            && !self.scopes.is_bound_late(module)
         {
             return documented_type(function);
         }
@@ -104,7 +105,7 @@ impl Types<'_> {
             "Array" | "Array.from" | "Object.entries" | "Object.values" | "lodash.flatten" | "lodash.range"
             | "lodash.values" => Type::of(Kinds::ARRAY),
             "Error" | "ArangoError" | "lodash.countBy" | "lodash.groupBy" => Type::of(Kinds::OBJECT),
-            "String" | "encodeURIComponent" | "String.fromCharCode" => Type::of(Kinds::STRING),
+            "Date" | "String" | "encodeURIComponent" | "String.fromCharCode" => Type::of(Kinds::STRING),
             "JSON.stringify" if self.first_argument(args).may_be(Kinds::UNDEFINED | Kinds::FUNCTION) => {
                 Type::of(Kinds::STRING | Kinds::UNDEFINED)
             }

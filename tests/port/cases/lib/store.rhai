@@ -12,16 +12,13 @@ private fn double(x) {
     js::mul(x, 2)
 }
 
-export const Stack = js::function(js::class("Stack", js::object(#{
-    constructor: js::function(|function__| { this.items = []; }, #{ name: "new Stack" }),
-    add: js::function(|function__, item| { this.items.push(item); () }, #{ name: "add", length: 1 }),
-    includes: js::function(
-        |function__, item| { js::add(js::property(this.items, "length"), 100) },
-        #{ name: "includes", length: 1 }
-    ),
-    join: js::function(|function__, other| { js::list([other]) }, #{ name: "join", length: 1 }),
-    trim: js::function(|function__| { "trimmed" }, #{ name: "trim" }),
-})), #{ name: "Stack", constructor: true });
+export const Stack = js::class("Stack", js::object(#{
+    constructor: || { this.items = []; },
+    add: |item| { this.items.push(item); () },
+    includes: |item| { js::add(this.items.length, 100) },
+    join: |other| { js::list([other]) },
+    trim: || { "trimmed" },
+}));
 
 export const names = js::list(["b", "a"]);
 
@@ -48,7 +45,7 @@ fn keep(value) {
 }
 
 fn each(list, callback) {
-    list.map(js::function(|function__, x| label(js::invoke(callback, x)), #{ length: 1 }))
+    list.map(|x| label(js::invoke(callback, x)))
 }
 
 fn doubler() {
@@ -56,7 +53,7 @@ fn doubler() {
 }
 
 fn labeller(suffix) {
-    js::function(|function__, x| label(x) + js::text(suffix), #{ length: 1 })
+    |x| `${label(x)}${js::text(suffix)}`
 }
 
 fn walk(depth) {
@@ -65,7 +62,7 @@ fn walk(depth) {
 }
 
 fn broken(value) {
-    js::property(value.missing, "member")
+    value.missing.member
 }
 
 fn table() {
@@ -75,20 +72,12 @@ fn table() {
 fn emitter() {
     let listeners = js::list();
     js::object(#{
-        on: js::function(|function__, listener| js::handle(listeners).push(listener), #{ name: "on", length: 1 }),
-        fire: js::function(
-            |function__, x| js::handle(listeners)
-                .forEach(js::function(|function__, listener| { js::invoke(listener, x); }, #{ length: 1 })),
-            #{ name: "fire", length: 1 }
-        ),
+        on: |listener| listeners.push(listener),
+        fire: |x| listeners.forEach(|listener| { js::invoke(listener, x); }),
     })
 }
 
-export const routes = js::object(#{
-    home: #{
-        open: js::function(|function__| js::keys(global::routes).length + global::state.visits, #{ name: "open" }),
-    },
-});
+export const routes = js::object(#{ home: #{ open: || js::keys(global::routes).length + global::state.visits } });
 
 fn retry(tries) {
     global::state.visits += 1;

@@ -42,6 +42,7 @@ pub(super) fn build(program: &Program) -> Scopes<'_> {
 
     let mut scopes = walker.scopes;
     scopes.call_sites.sort_by_key(|call| call.span.start);
+    scopes.written_members.sort_by_key(|member| member.span.start);
     let mut ids: Vec<BindingId> = (0..scopes.bindings.len()).collect();
     ids.sort_by_key(|id| scopes.bindings[*id].at);
 
@@ -486,6 +487,7 @@ impl<'a> Walker<'a> {
         self.scopes.member_names.extend(expr.member().map(|(_, name)| name));
         if expr.link().is_some() && self.scopes.is_written(expr) {
             self.scopes.written_members.push(expr);
+            self.scopes.written_names.extend(expr.member().map(|(_, name)| name));
         }
 
         let here = Parent::Expr(expr);

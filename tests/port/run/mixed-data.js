@@ -20,3 +20,8 @@ try {
 } catch (error) {
   print(String(error));
 }
+try {
+  ((value) => value.first.second)(7);
+} catch (error) {
+  print(error instanceof TypeError);
+}
