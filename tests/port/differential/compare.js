@@ -95,6 +95,12 @@ function reasonOf(original, actual) {
 
 const agrees = (original, actual) => isSameResult(original, actual) && !actual.hasCrashed;
 
+/** Returns whether a ported file has done the same up to a rare case of a short form, and then shows the exact form. */
+function hasStopped(original, actual) {
+  const showsExactForm = /js::((property|truthy|iterate)\(value|invoke\(function|function\(\|function__\| …|constructor\("\w*", …)/;
+  return !actual.hasCrashed && original.stdout.startsWith(actual.stdout) && showsExactForm.test(actual.stderr);
+}
+
 /** Runs the file `main` of the programs `names`, and returns the results by name. `originals` are by name, too. */
 async function runPrograms(agencysh, root, originals, names, main) {
   const batch = await runBatch(agencysh, root, names, main);
@@ -136,6 +142,9 @@ async function compareIn(agencysh, root, originals) {
       outcomes.push({ verdict: 'different', reason, scripts: new Map(), actual: unported.get(name) });
     } else if (agrees(original, actual)) {
       outcomes.push({ verdict: 'same' });
+    } else if (hasStopped(original, actual)) {
+      const scripts = readScripts(path.join(root, name));
+      outcomes.push({ verdict: 'stopped', reason: reasonOf(original, actual), scripts, actual });
     } else {
       const scripts = readScripts(path.join(root, name));
       outcomes.push({ verdict: 'different', reason: reasonOf(original, actual), scripts, actual });
@@ -145,8 +154,8 @@ async function compareIn(agencysh, root, originals) {
 }
 
 /**
- * Returns `{ verdict, reason, scripts, actual }` for each result of `runOriginal`. The verdict is `same`, `reported`
- * or `different`.
+ * Returns `{ verdict, reason, scripts, actual }` for each result of `runOriginal`. The verdict is `same`, `reported`,
+ * `stopped` or `different`.
  */
 async function compare(agencysh, originals) {
   const root = fs.mkdtempSync(path.join(os.tmpdir(), 'agencysh-differential-'));

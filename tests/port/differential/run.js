@@ -22,6 +22,7 @@ Exit code: 1 if a program differs or more than 5 % are reported, 2 for an error 
 
 const BATCH_SIZE = 100;
 const MAX_REPORTED_SHARE = 0.05;
+const MAX_STOPPED_SHARE = 0.2;
 const MAX_REPORTED_SEEDS_SHOWN = 10;
 
 function parseOptions() {
@@ -134,17 +135,18 @@ async function main() {
   }
 
   const results = await testSeeds(options);
-  const verdicts = ['same', 'reported', 'different'];
+  const verdicts = ['same', 'reported', 'stopped', 'different'];
   const groups = verdicts.map((verdict) => results.filter((result) => result.verdict === verdict));
-  const [, reported, different] = groups;
+  const [, reported, stopped, different] = groups;
 
-  printByReason(reported, MAX_REPORTED_SEEDS_SHOWN);
+  printByReason([...reported, ...stopped], MAX_REPORTED_SEEDS_SHOWN);
   printByReason(different, Infinity);
   console.log(verdicts.map((verdict, index) => `${groups[index].length} ${verdict}`).join(', '));
 
   const shrunk = different.slice(0, options.shrinkCount);
   await inParallel(shrunk, options.jobs, ({ seed }) => shrinkSeed(options.agencysh, seed));
-  return different.length === 0 && reported.length <= MAX_REPORTED_SHARE * results.length;
+  const isRare = (group, share) => group.length <= share * results.length;
+  return different.length === 0 && isRare(reported, MAX_REPORTED_SHARE) && isRare(stopped, MAX_STOPPED_SHARE);
 }
 
 main().then(

@@ -8,6 +8,7 @@ const { WILD_EXPRESSIONS } = require('./expressions');
 const { callOf } = require('./functions');
 const { moduleFile, randomExports, requireModule, wrap } = require('./modules');
 const { Random } = require('./random');
+const { rareCase } = require('./rare_cases');
 const { declaration } = require('./statements');
 const { evaluate } = require('./syntax');
 const { NUMBER, STRING, arrayOf, isData, objectOf, randomObjectType, randomType } = require('./types');
@@ -17,6 +18,8 @@ const MAX_LINES = 60;
 
 /** The share of the seeds whose program may end with an uncaught exception. */
 const FAILURE_SHARE = 0.04;
+
+const RARE_CASE_SHARE = 0.4;
 
 /** Prints the variables of the file, so that a wrong value does not go unnoticed. */
 function printState(at) {
@@ -61,8 +64,10 @@ function randomProgram(random, hasModules, mayFail) {
   const calls = random.several(1, 3, () => callOf(at.with({ depth: 1 }), () => true)).filter(Boolean);
   const results = calls.map((call) => statement`print(JSON.stringify([${call}]));`);
   const risk = mayFail ? [evaluate(at.with({ depth: 1 }).apply(WILD_EXPRESSIONS))] : [];
+  // It comes last, because the ported file may stop there.
+  const rare = random.chance(RARE_CASE_SHARE) ? [rareCase(random)] : [];
 
-  const statements = wrap(at, [...imports, ...variables, ...code, ...results, ...risk, ...printState(at)]);
+  const statements = wrap(at, [...imports, ...variables, ...code, ...results, ...risk, ...printState(at), ...rare]);
   return program([file('main.js', random.chance(0.3) ? ["'use strict';", ...statements] : statements), ...files]);
 }
 
