@@ -97,7 +97,8 @@ const agrees = (original, actual) => isSameResult(original, actual) && !actual.h
 
 /** Returns whether a ported file has done the same up to a rare case of a short form, and then shows the exact form. */
 function hasStopped(original, actual) {
-  const showsExactForm = /js::((property|truthy|iterate)\(value|invoke\(function|function\(\|function__\| …|constructor\("\w*", …)/;
+  const showsExactForm =
+    /js::((property|truthy|iterate)\(value|invoke\(function|function\(\|function__\| …|constructor\("\w*", …)/;
   return !actual.hasCrashed && original.stdout.startsWith(actual.stdout) && showsExactForm.test(actual.stderr);
 }
 

@@ -47,16 +47,20 @@ const USES = [
 const CASES = [
   (random) => `((value) => typeof value.${random.pick(KEYS)})(${random.pick(VALUES)})`,
   (random) => `((value) => typeof value.part.${random.pick(KEYS)}.code)({ part: ${random.pick(VALUES)} })`,
-  (random) => `((value, at) => typeof value[at].${random.pick(KEYS)})(${random.pick(VALUES)}, ${random.integer(-1, 1)})`,
+  (random) =>
+    `((value, at) => typeof value[at].${random.pick(KEYS)})(${random.pick(VALUES)}, ${random.integer(-1, 1)})`,
   (random) => `((value) => typeof value['a-b'])(${random.pick(VALUES)})`,
   (random) => `((value) => Object.keys({ 0: 1, a: 1 }).map((key) => typeof value[key]))(${random.pick(VALUES)})`,
   (random) => `(({ ${random.pick(['code', 'length', 'len'])}: part }) => typeof part)(${random.pick(VALUES)})`,
   (random) => {
-    const use = random.pick(['each', 'typeof each', 'each.length', "each === 't'", 'each + 1', 'new Set([each]).has("t")']);
+    const use = random.pick([
+      'each', 'typeof each', 'each.length', "each === 't'", 'each + 1', 'new Set([each]).has("t")',
+    ]);
     const loop = `const all = []; for (const each of value) { all.push(${use}); } return all;`;
     return `((value) => { ${loop} })(${random.pick([...VALUES, "'text'", 'new Map([[1, 2]])'])})`;
   },
-  (random) => `((a, b) => \`\${a} \${b}\`)(${random.pick(VALUES.slice(0, -1))}, ${random.pick(['1e21', '1e-7', 'NaN'])})`,
+  (random) =>
+    `((a, b) => \`\${a} \${b}\`)(${random.pick(VALUES.slice(0, -1))}, ${random.pick(['1e21', '1e-7', 'NaN'])})`,
   (random) => {
     const [name, test] = [random.pick(PREDICATES), random.pick(['', '!', 'true && '])];
     return `((owner) => ${test}owner.${name}(1) ? 'yes' : 'no')({ ${name}: () => (${random.pick(VALUES)}) })`;
@@ -66,7 +70,9 @@ const CASES = [
   (random) => `((make) => ${random.pick(USES)})(() => ({ method(a) { return a; } }).method)`,
   () => "((detached) => detached())(({ method() { 'use strict'; return typeof this; } }).method)",
   (random) => {
-    const step = random.pick(['seed * 1103515245 + 12345', 'seed * seed * 48271', 'seed ** 2 * 8191', 'seed *= 16807123457']);
+    const step = random.pick([
+      'seed * 1103515245 + 12345', 'seed * seed * 48271', 'seed ** 2 * 8191', 'seed *= 16807123457',
+    ]);
     const draws = `[1, 2, 3, 4].map(() => seed = (${step}) % 2147483647)`;
     return `(() => { let seed = ${random.integer(7, 9999)}; return ${draws}; })()`;
   },
