@@ -35,6 +35,7 @@ pub fn format(text: &str) -> Result<String, FormatError> {
         line_indent: 0,
         previous: None,
         previous_code: None,
+        next_code: None,
         after_prefix: None,
         in_parameters: false,
     };
@@ -111,6 +112,8 @@ struct Formatter<'a> {
     previous: Option<Token>,
     /// The previous token that is not a comment.
     previous_code: Option<Token>,
+    /// The token after the current comments. It is kept, since a search for each of them would take quadratic time.
+    next_code: Option<Token>,
     /// Space after a prefix operator, or after the `|` before parameters.
     after_prefix: Option<Space>,
     /// Whether we are in the parameter list of a closure, between its two `|`.
@@ -283,11 +286,15 @@ impl Formatter<'_> {
     }
 
     /// Indentation of a line that begins with this token, which closes no bracket.
-    fn indent(&self, token: Token, rest: &[Token]) -> usize {
+    fn indent(&mut self, token: Token, rest: &[Token]) -> usize {
         let base = self.brackets.last().map_or(0, |open| open.indent + 1);
         // Comments belong to the code after them.
         let first = match token.kind {
-            TokenKind::Comment => rest.iter().find(|next| !next.is_trivia()).copied(),
+            TokenKind::Comment => {
+                let known = self.next_code.filter(|next| next.start > token.start);
+                self.next_code = known.or_else(|| rest.iter().find(|next| !next.is_trivia()).copied());
+                self.next_code
+            }
             _ => Some(token),
         };
         base + usize::from(first.is_some_and(|first| self.continues(first)))
