@@ -19,7 +19,8 @@ const READING_FUNCTIONS: &str = "Array Boolean Error JSON. Math. Number Object.e
 
 /// Returns whether `name` is in a whitespace-separated list.
 pub(super) fn is_listed(names: &str, name: &str) -> bool {
-    names.split_whitespace().any(|listed| listed == name)
+    // The search is much faster than splitting, and rejects most names.
+    names.contains(name) && names.split_whitespace().any(|listed| listed == name)
 }
 
 impl<'a> Emitter<'a> {

@@ -98,7 +98,7 @@ impl Printer {
         Ok(())
     }
 
-    /// Returns whether the first line that `print` writes fits the width. A probe breaks no lines, so it starts no further ones.
+    /// Returns whether the first line that `print` writes fits the width. A probe starts no further ones.
     fn fits(&self, print: impl FnOnce(&mut Self) -> Printed) -> bool {
         if !self.breaks_long_lines || self.is_flat {
             return true;
