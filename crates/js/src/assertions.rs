@@ -73,7 +73,17 @@ impl FlatText {
 }
 
 fn is_flatly_equal(ctx: &Call, a: &Dynamic, b: &Dynamic) -> Result<bool> {
-    Ok(FlatText::of(ctx, a)? == FlatText::of(ctx, b)?)
+    Ok(has_same_primitives(a, b) || FlatText::of(ctx, a)? == FlatText::of(ctx, b)?)
+}
+
+/// Returns whether two values are the same primitive, or plain arrays of such. Most assertions need no text, then.
+fn has_same_primitives(a: &Dynamic, b: &Dynamic) -> bool {
+    let is_same = |a: &Dynamic, b: &Dynamic| !a.is_variant() && is_strictly_equal(a, b);
+    let elements = |value| JsObject::of(value).filter(|array| !array.has_own_keys())?.elements();
+    match elements(a).zip(elements(b)) {
+        Some((a, b)) => a.len() == b.len() && a.iter().zip(&b).all(|(a, b)| is_same(a, b)),
+        None => is_same(a, b),
+    }
 }
 
 fn is_match(ctx: &Call, pattern: &Dynamic, text: &Dynamic) -> Result<bool> {

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use agencysh_runtime::LargeInteger;
+use agencysh_runtime::convert::OrderedJson;
 use agencysh_runtime::tree::{of_tree, open_tree};
 use agencysh_runtime::{DataHandle, HandleContent, SharedData};
 use rhai::{Array, Dynamic, INT, ImmutableString, Map};
@@ -79,6 +80,9 @@ fn convert(value: Dynamic, part: fn(Dynamic) -> Dynamic) -> Dynamic {
 
     if let Ok(number) = value.as_float() {
         return from_number(number);
+    }
+    if let Some(json) = value.read_lock::<OrderedJson>() {
+        return crate::json::from_json(&json.0);
     }
     // JavaScript has only floats, so arangosh rounds such an integer, too.
     if let Some(number) = LargeInteger::of(&value) {

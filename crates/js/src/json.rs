@@ -20,31 +20,34 @@ use crate::recursion::Level;
 use crate::{Call, Optional, Result, buffer, collection, date, error, properties};
 
 /// Converts parsed JSON; objects keep the order of their properties.
-pub(crate) fn from_json(value: Value) -> Dynamic {
+pub(crate) fn from_json(value: &Value) -> Dynamic {
     match value {
-        Value::Array(elements) => new_array(elements.into_iter().map(from_json).collect()),
+        Value::Array(elements) => new_array(elements.iter().map(from_json).collect()),
         Value::Object(members) => {
-            let members = members.into_iter().map(|(key, value)| (key.into(), from_json(value)));
+            let members = members.iter().map(|(key, value)| (key.into(), from_json(value)));
             new_object(members.collect())
         }
         Value::Null => null(),
-        primitive => to_js(agencysh_runtime::from_json(primitive)),
+        Value::String(text) => text.as_str().into(),
+        primitive => to_js(agencysh_runtime::from_json(primitive.clone())),
     }
 }
 
 /// Parses JSON; `subject` names the text in errors. Valid JSON that is beyond the parser ends the run.
 pub(crate) fn parse_text(ctx: &Call, text: &str, subject: &str) -> Result {
-    serde_json::from_str(text).map(from_json).map_err(|problem| {
-        // Skipping a value checks only its syntax, and not its depth, its surrogates or the range of its numbers.
-        if serde_json::from_str::<IgnoredAny>(text).is_ok() {
-            error::unsupported(
-                ctx,
-                &format!("the {subject} is valid, but beyond a limit of agencysh: {problem}"),
-            )
-        } else {
-            error::thrown(ctx, "SyntaxError", &format!("invalid {subject}: {problem}"))
-        }
-    })
+    serde_json::from_str(text)
+        .map(|value| from_json(&value))
+        .map_err(|problem| {
+            // Skipping a value checks only its syntax, and not its depth, its surrogates or the range of its numbers.
+            if serde_json::from_str::<IgnoredAny>(text).is_ok() {
+                error::unsupported(
+                    ctx,
+                    &format!("the {subject} is valid, but beyond a limit of agencysh: {problem}"),
+                )
+            } else {
+                error::thrown(ctx, "SyntaxError", &format!("invalid {subject}: {problem}"))
+            }
+        })
 }
 
 /// Applies the reviver of `JSON.parse` to a value, members first.
@@ -95,7 +98,7 @@ impl<'a> Writer<'a> {
 
     /// Returns the JSON of a value, or `()` if it has none.
     fn finish(mut self, value: &Dynamic) -> Result {
-        let value = self.replace(&holder_of(value), "".into(), value)?;
+        let value = self.replace(&holder_of(value), || "".into(), value)?;
         if is_function(&value) || value.is_unit() {
             return Ok(Dynamic::UNIT);
         }
@@ -105,10 +108,10 @@ impl<'a> Writer<'a> {
     }
 
     /// Returns what is written for a property: the result of `toJSON` and of the replacer.
-    fn replace(&self, holder: &Dynamic, key: Dynamic, value: &Dynamic) -> Result {
+    fn replace(&self, holder: &Dynamic, key: impl Fn() -> Dynamic, value: &Dynamic) -> Result {
         let mut value = to_js(value.clone());
         if let Some(object) = JsObject::of(&value) {
-            value = match invoke(self.ctx, &object, "toJSON", std::slice::from_ref(&key))? {
+            value = match invoke(self.ctx, &object, "toJSON", &[key()])? {
                 Some(replaced) => replaced,
                 None if date::time_of(&object).is_some() => date::iso_string(&object).map_or_else(null, Into::into),
                 None => buffer::to_json(&object).unwrap_or_else(|| unwrapped(value)),
@@ -116,7 +119,7 @@ impl<'a> Writer<'a> {
         }
 
         if is_function(&self.replacer) {
-            call(self.ctx, &self.replacer, Some(holder), vec![key, value])
+            call(self.ctx, &self.replacer, Some(holder), vec![key(), value])
         } else {
             Ok(value)
         }
@@ -168,7 +171,7 @@ impl<'a> Writer<'a> {
     fn write_elements(&mut self, array: &Dynamic, elements: &[Dynamic]) -> Result<bool> {
         for (index, element) in elements.iter().enumerate() {
             self.separate(index == 0);
-            let element = self.replace(array, index.to_string().into(), element)?;
+            let element = self.replace(array, || index.to_string().into(), element)?;
             // An array keeps its length, so a function is written as `null`.
             let element = if is_function(&element) { Dynamic::UNIT } else { element };
             self.write(&element)?;
@@ -189,7 +192,7 @@ impl<'a> Writer<'a> {
         let mut is_empty = true;
         for key in keys {
             let value = get_property(self.ctx, object, &key)?;
-            let replaced = self.replace(this, key.clone().into(), &value)?;
+            let replaced = self.replace(this, || key.clone().into(), &value)?;
             if is_function(&replaced) || replaced.is_unit() {
                 continue;
             }
@@ -221,7 +224,7 @@ fn primitive_to_json(value: &Dynamic, is_exact: bool) -> String {
 }
 
 fn quote(text: &str) -> String {
-    Value::from(text).to_string()
+    serde_json::to_string(text).unwrap_or_default()
 }
 
 pub(crate) fn stringify(ctx: &Call, value: &Dynamic, indent: &Dynamic, replacer: Dynamic) -> Result {
@@ -276,7 +279,7 @@ pub mod natives {
         to_object(&bytes)
             .and_then(|object| buffer::with_bytes(&object, |bytes| vpack::decode_lenient(bytes)))
             .ok_or_else(|| error::thrown(ctx, "TypeError", "VelocyPack must be given as a buffer"))?
-            .map(from_json)
+            .map(|value| from_json(&value))
             .map_err(|problem| error::thrown(ctx, "SyntaxError", &format!("invalid VelocyPack: {problem}")))
     }
 

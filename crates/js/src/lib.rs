@@ -95,7 +95,7 @@ mod tests;
 use std::any::TypeId;
 use std::sync::Arc;
 
-use agencysh_runtime::link::MemberAccess;
+use agencysh_runtime::link::{BoundFunction, MemberAccess};
 use agencysh_runtime::{EngineResult, ErrorName, NativeContext, NativeError, dispatch};
 use rhai::plugin::ModuleManifest;
 use rhai::{Dynamic, Engine, FuncRegistration, Module, NativeCallContext as Call};
@@ -105,6 +105,7 @@ pub use error::{exact_form, thrown_to_error_map, type_error_message};
 pub use iteration::ITERATOR_KEY;
 pub use modules::member_name;
 use native::Native;
+pub use native::bind;
 use object::JsObject;
 pub use object_registry::ObjectRegistry;
 pub use prototypes::is_missing_method;
@@ -158,10 +159,14 @@ fn add_function(
 /// Lets `engine` use objects and call JavaScript's methods.
 ///
 /// It sets the engine's callback for missing functions, which finds the methods that scripts give to their objects.
-pub fn register(engine: &mut Engine, context: &NativeContext) {
+pub fn register(engine: &mut Engine, context: &NativeContext, function: fn(&str, usize) -> Option<BoundFunction>) {
     if let Some(linker) = context.linker() {
         linker.set_member_access(MemberAccess {
-            get: |ctx, value, name| members::of_any(ctx, value.flatten_clone(), &name.clone().into()),
+            function,
+            get: |ctx, value, key| match JsObject::of(value) {
+                Some(object) => properties::get(ctx, &object, key),
+                None => members::of_any(ctx, value.flatten_clone(), key),
+            },
             set: |ctx, object, name, value| match JsObject::of(object) {
                 Some(object) => properties::assign(ctx, &object, &name.clone().into(), value),
                 None => Err(properties::no_properties(ctx, "set", object, name)),

@@ -3,6 +3,7 @@
 use std::any::TypeId;
 use std::ops::RangeInclusive;
 
+use agencysh_runtime::link::BoundFunction;
 use rhai::plugin::FnManifestEntry;
 use rhai::{Dynamic, FuncRegistration, Module, RhaiFunc};
 
@@ -11,6 +12,13 @@ use crate::{Call, Optional, Rest, Result, add_function};
 
 /// Maximum number of arguments that a direct call can pass to a [`Rest`] parameter.
 const MAX_REST_ARGUMENTS: usize = 12;
+
+/// Returns a function of the namespace for calls with `count` arguments; `None` if it takes another number.
+pub fn bind(entry: &'static FnManifestEntry, count: usize) -> Option<BoundFunction> {
+    let native = Native::new(entry);
+    let fits = native.arguments().contains(&count) && !entry.func().is_method_call();
+    fits.then(|| -> BoundFunction { Box::new(move |ctx, args| native.call(ctx, args)) })
+}
 
 /// A function whose parameters are required ones, then [`Optional`] ones, then perhaps a [`Rest`].
 #[derive(Clone, Copy)]
@@ -70,11 +78,14 @@ impl Native {
     pub(crate) fn call(&self, ctx: &Call, mut args: Vec<Dynamic>) -> Result {
         drop_callback_arguments(ctx, self.name(), &mut args)?;
 
-        let mut given = args.into_iter();
-        let mut args: Vec<Dynamic> = (0..self.required).map(|_| given.next().unwrap_or_default()).collect();
-        args.extend((0..self.optional).map(|_| Dynamic::from(given.next())));
+        let fixed = self.required + self.optional;
+        let (given, rest) = (args.len(), args.split_off(fixed.min(args.len())));
+        args.resize(fixed, Dynamic::UNIT);
+        for (index, argument) in args.iter_mut().enumerate().skip(self.required) {
+            *argument = Dynamic::from((index < given).then(|| argument.take()));
+        }
         if self.has_rest {
-            args.push(Dynamic::from(Rest(given.collect())));
+            args.push(Dynamic::from(Rest(rest)));
         }
 
         let (global, position) = (ctx.global_runtime_state(), ctx.call_position());

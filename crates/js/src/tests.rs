@@ -512,7 +512,7 @@ fn engine(context: NativeContextBuilder) -> Engine {
     engine.set_max_expr_depths(0, 0);
     let context = context.build();
     agencysh_runtime::register(&mut engine, context.clone());
-    crate::register(&mut engine, &context);
+    crate::register(&mut engine, &context, |_, _| None);
     let without_path = [
         &builtins::natives::RHAI_MANIFEST,
         &crate::generator::natives::RHAI_MANIFEST,

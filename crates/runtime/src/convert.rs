@@ -31,6 +31,10 @@ pub fn headers_map(headers: Vec<(String, String)>) -> Dynamic {
         .into()
 }
 
+/// Parsed JSON on its way to `js`, whose objects keep the order of their members. Rhai's maps would sort them.
+#[derive(Clone)]
+pub struct OrderedJson(pub std::sync::Arc<Value>);
+
 /// Converts JSON to a script value.
 pub fn from_json(value: Value) -> Dynamic {
     match value {

@@ -26,6 +26,8 @@ pub fn module() -> Module {
         Box::new(bytes.map(|byte| Dynamic::from_int(byte.into())))
     });
     add_extract(&mut module);
+    // Rhai's function for any value takes its result for the name of a type, and looks that up in every module.
+    module.set_native_fn("to_string", |number: INT| Ok(ImmutableString::from(number.to_string())));
     module
 }
 

@@ -14,8 +14,8 @@ use rhai::{
     ScriptFuncPayload, Stmt, StmtBlock,
 };
 
-use super::FailedLocals;
 use super::call_stack::{CallStack, Site, StackFrame, TrackedCode, frames_of};
+use super::{FailedLocals, MemberAccess, early_binding};
 use crate::failures::{ErrorId, Failures};
 use crate::rewrite::visit::{self, Code, Part};
 use crate::rewrite::{CLOSURE_PREFIX, node};
@@ -129,11 +129,18 @@ pub(super) struct Tracking {
     line: Arc<CurrentLine>,
     source: ImmutableString,
     translation: Option<Arc<TranslatedScript>>,
+    access: Option<MemberAccess>,
 }
 
 impl Tracking {
-    pub(super) fn new(line: &Arc<CurrentLine>, source: &str, translation: Option<Arc<TranslatedScript>>) -> Self {
+    pub(super) fn new(
+        line: &Arc<CurrentLine>,
+        source: &str,
+        translation: Option<Arc<TranslatedScript>>,
+        access: Option<MemberAccess>,
+    ) -> Self {
         Self {
+            access: access.filter(|_| translation.is_some()),
             line: Arc::clone(line),
             source: source.into(),
             translation,
@@ -178,6 +185,7 @@ impl Tracking {
     fn tracker(&self, origin: Option<Arc<FunctionOrigin>>, is_added: bool) -> Option<Tracker> {
         let is_tracked = self.translation.is_some() || self.is_enabled() && !self.source.starts_with(SOURCE_PREFIX);
         is_tracked.then(|| Tracker {
+            access: self.access,
             line: Arc::clone(&self.line),
             code: Arc::new(TrackedCode {
                 source: self.source.clone(),
@@ -193,6 +201,8 @@ impl Tracking {
 struct Tracker {
     line: Arc<CurrentLine>,
     code: Arc<TrackedCode>,
+    /// Set for JavaScript. Tracking hides an expression from later rules, so [`early_binding`] has to happen here.
+    access: Option<MemberAccess>,
 }
 
 impl Tracker {
@@ -230,8 +240,11 @@ impl Tracker {
             Part::Expression(Expr::Property(..)) => self.code.translation.is_some(),
             _ => false,
         });
+        let (position, start) = (expression.position(), expression.start_position());
+        if let Some(access) = self.access {
+            early_binding::apply(expression, access);
+        }
         if has_call {
-            let (position, start) = (expression.position(), expression.start_position());
             *expression = node::new(position, self.evaluator(expression.take(), start, Tracked::Line));
         }
     }

@@ -101,7 +101,7 @@ impl File {
         let name = ImmutableString::from(ast.source().unwrap_or_default());
         let mut library = Module::clone(ast.shared_lib());
         library.set_id(name.clone());
-        library.set_var(FILE_NUMBER, number);
+        library.set_var(FILE_NUMBER, rhai::INT::try_from(number).unwrap_or_default());
 
         let mut gateways = Module::new();
         let mut functions = Vec::new();

@@ -16,11 +16,16 @@ use crate::DataHandle;
 use crate::prelude::*;
 use crate::rewrite::{Signature, Survey};
 
+/// A function of the library `js`, which takes its arguments as they are.
+pub type BoundFunction = Box<dyn Fn(&Call, Vec<Dynamic>) -> EngineResult<Dynamic> + Send + Sync>;
+
 /// The operations on members. The library `js` provides them.
 #[derive(Clone, Copy)]
 pub struct MemberAccess {
-    /// `value.name`
-    pub get: fn(&Call, &Dynamic, &ImmutableString) -> EngineResult<Dynamic>,
+    /// Finds a member of `js` itself: the function with this name that takes this number of arguments.
+    pub function: fn(&str, usize) -> Option<BoundFunction>,
+    /// `value[key]`, and `value.key` for a string
+    pub get: fn(&Call, &Dynamic, &Dynamic) -> EngineResult<Dynamic>,
     /// `object.name = value`
     pub set: fn(&Call, &Dynamic, &ImmutableString, &Dynamic) -> EngineResult<()>,
     /// `object.name(…)`. The object is the first argument.
@@ -38,7 +43,7 @@ pub(super) struct Members {
 impl Members {
     /// Returns the getters, setters and methods for a file; `None` if it uses no objects.
     pub(super) fn functions(&self, engine: &Engine, survey: &Survey, is_javascript: bool) -> Option<Module> {
-        let MemberAccess { get, set, call } = *self.access.get().filter(|_| survey.has_objects || is_javascript)?;
+        let MemberAccess { get, set, call, .. } = *self.access.get().filter(|_| survey.has_objects || is_javascript)?;
         let registered = self.registered.get_or_init(|| registered_methods(engine));
         let (object, any) = (TypeId::of::<DataHandle>(), TypeId::of::<Dynamic>());
 
@@ -49,18 +54,19 @@ impl Members {
             }
         };
 
-        for name in survey.properties.iter().cloned() {
+        for name in survey.properties.iter().map(|name| Dynamic::from(name.clone())) {
             add(
                 format!("get${name}").into(),
                 &[if is_javascript { any } else { object }],
                 function(move |context, arguments| get(context, arguments[0], &name)),
             );
         }
-        for name in survey.assigned_properties.iter().cloned() {
+        for name in &survey.assigned_properties {
+            let key = name.clone();
             add(
                 format!("set${name}").into(),
                 &[object, any],
-                function(move |context, arguments| set(context, arguments[0], &name, arguments[1]).map(Into::into)),
+                function(move |context, arguments| set(context, arguments[0], &key, arguments[1]).map(Into::into)),
             );
         }
         for (name, count) in survey.methods.iter().cloned() {

@@ -13,6 +13,7 @@
 
 mod call_stack;
 mod current_line;
+mod early_binding;
 mod file;
 mod function;
 mod hidden_methods;
@@ -44,7 +45,7 @@ pub use file::{Export, File, is_gateway_name, written_name};
 pub use function::{LinkedFunction, call_new_gateway};
 pub(crate) use locals::Locals;
 pub use locals::{FailedLocals, VisibleNames};
-pub use members::MemberAccess;
+pub use members::{BoundFunction, MemberAccess};
 pub use pointers::{closure_name, function_name};
 
 /// The number of the running script among the files.
@@ -203,7 +204,8 @@ impl Linker {
         let is_text = matches!(role, Role::Text) || self.is_paused() && matches!(role, Role::Script | Role::Input(_));
         tree.rewrite(match role {
             Role::Library(path) => TextKind::Library(path),
-            _ if !self.sources.is_users_rhai(name) => TextKind::Other,
+            _ if self.sources.is_translated(name) => TextKind::JavaScript,
+            _ if !self.sources.is_users_rhai(name) => TextKind::Command,
             _ if self.runs_tests.load(Ordering::Relaxed) => TextKind::Test,
             _ => TextKind::Script,
         });
@@ -215,7 +217,12 @@ impl Linker {
             .translation(name)
             .filter(|_| !matches!(role, Role::Input(_)));
         let is_javascript = translation.is_some();
-        let tracking = Tracking::new(&self.current_line, name, translation);
+        let tracking = Tracking::new(
+            &self.current_line,
+            name,
+            translation,
+            self.members.access.get().copied(),
+        );
         tracking.apply(&mut tree.code);
 
         let (mut ast, survey) = tree.into_parts();
@@ -468,7 +475,7 @@ fn linker_of(context: &EvalContext) -> EngineResult<Arc<Linker>> {
 
 /// The number of the file whose code runs in `global`, if it is linked.
 fn file_number(global: &GlobalRuntimeState) -> Option<usize> {
-    global.lib.first()?.get_var_value(FILE_NUMBER)
+    global.lib.first()?.get_var(FILE_NUMBER)?.as_int().ok()?.try_into().ok()
 }
 
 /// Returns the file in which the call of a built-in function is written, if it is linked.

@@ -64,8 +64,10 @@ pub(crate) enum TextKind<'a> {
     Test,
     /// The module of the standard library with this path.
     Library(&'a str),
-    /// Translated JavaScript, or a command of the standard library.
-    Other,
+    /// Translated JavaScript.
+    JavaScript,
+    /// A command of the standard library.
+    Command,
 }
 
 impl SyntaxTree {
@@ -101,7 +103,12 @@ impl SyntaxTree {
             key_order::apply(code, literals);
             code.walk_up(&mut templates::apply);
         }
-        code.walk_up(&mut |part| missing_keys::Rule(&literals.optional_indexes).apply(part));
+        // JavaScript may read any missing key, so only its assignments need the rule.
+        code.walk_up(&mut |part| {
+            if kind != TextKind::JavaScript || matches!(part, Part::Statement(_)) {
+                missing_keys::Rule(&literals.optional_indexes).apply(part);
+            }
+        });
         code.walk_up(&mut caught_errors::apply);
         membership::apply(code, survey);
         if matches!(kind, TextKind::Script | TextKind::Test) {

@@ -1,5 +1,8 @@
 //! The standard library: embedded Rhai modules, imported by name.
 
+use std::collections::HashMap;
+use std::sync::LazyLock;
+
 use include_dir::{Dir, include_dir};
 
 use crate::options::Signature;
@@ -27,18 +30,20 @@ pub fn imported_namespace(path: &str) -> Option<&'static str> {
     IMPORTABLE_NAMESPACES.into_iter().find(|namespace| *namespace == name)
 }
 
+/// The texts of all scripts, by their paths without extension. The folder itself could only be searched file by file.
+static SOURCES: LazyLock<HashMap<&str, &str>> = LazyLock::new(|| {
+    let mut sources = HashMap::new();
+    collect(&FOLDER, &mut sources);
+    sources
+});
+
 /// Returns the source text of a module, such as `db`.
 pub fn module_source(name: &str) -> Option<&'static str> {
     if imported_namespace(name).is_some() {
         return Some("//! These functions are built in: `agencysh doc` lists them.\n");
     }
 
-    let file = if name.ends_with(".rhai") {
-        name.to_owned()
-    } else {
-        format!("{name}.rhai")
-    };
-    FOLDER.get_file(file)?.contents_utf8()
+    SOURCES.get(name.strip_suffix(".rhai").unwrap_or(name)).copied()
 }
 
 /// The modules that need no import, each with the name under which scripts use it.
@@ -72,8 +77,7 @@ pub fn public_functions(module: &str) -> impl Iterator<Item = (&'static str, usi
 
 /// Returns the names of all modules, sorted.
 pub fn module_names() -> Vec<String> {
-    let mut names = Vec::new();
-    collect(&FOLDER, &mut names);
+    let mut names: Vec<String> = SOURCES.keys().map(|name| (*name).to_owned()).collect();
     names.retain(|name| !name.starts_with(COMMANDS));
     names.sort();
     names
@@ -85,7 +89,7 @@ const INTERNAL_MODULES: &[&str] = &[
     "agency/support",
     "arangosh/js_unity",
     "arangosh/support",
-    "db/adapter",
+    "db/support",
     "display",
     "output",
     "paths",
@@ -143,13 +147,12 @@ pub fn command_source_name(name: &str) -> String {
 }
 
 /// Adds the names of the modules in a directory, at any depth.
-fn collect(folder: &Dir<'_>, names: &mut Vec<String>) {
-    let scripts = folder
-        .files()
-        .filter_map(|file| file.path().to_str()?.strip_suffix(".rhai"));
-    names.extend(scripts.map(str::to_owned));
+fn collect(folder: &'static Dir<'_>, sources: &mut HashMap<&'static str, &'static str>) {
+    let script =
+        |file: &'static include_dir::File<'_>| file.path().to_str()?.strip_suffix(".rhai").zip(file.contents_utf8());
+    sources.extend(folder.files().filter_map(script));
     for inner in folder.dirs() {
-        collect(inner, names);
+        collect(inner, sources);
     }
 }
 
