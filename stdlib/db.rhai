@@ -15,7 +15,7 @@
 //! assert::equal(db::query("FOR order IN orders FILTER order.coins > @least RETURN order.coins", #{ least: 5 }), [8]);
 //! ```
 
-import "<stdlib>/db/adapter" as adapter;
+import "<stdlib>/db/support" as support;
 
 /// Returns the name of the current database.
 ///
@@ -27,32 +27,36 @@ fn name() { arango::database() }
 /// `db::use_database(database: string, options?: map) -> ()`
 ///
 /// Errors: 1228 if it does not exist; nothing has changed then.
-fn use_database(name, options) { send("db", "_useDatabase", [name], options); () }
+fn use_database(name, options) {
+    support::send("GET", "/_api/database/current", (), #{ database: name }, options);
+    arango::set_database(name);
+    ()
+}
 
 /// Creates a database; `properties` include `replicationFactor` and `replicationVersion`.
 ///
 /// `db::create_database(name: string, properties?: map, options?: map) -> ()`
 fn create_database(name) { create_database(name, #{}) }
 fn create_database(name, properties, options) {
-    adapter::check_maps("db::create_database(name, properties, options)", properties, options);
-    send("db", "_createDatabase", [name, properties], options);
+    support::check_maps("db::create_database(name, properties, options)", properties, options);
+    send("POST", "/_api/database", #{ name: name, options: properties }, options);
     ()
 }
 
 /// Drops a database.
 ///
 /// `db::drop_database(database: string, options?: map) -> ()`
-fn drop_database(name, options) { send("db", "_dropDatabase", [name], options); () }
+fn drop_database(name, options) { send("DELETE", path("database", name), (), options); () }
 
 /// Lists the names of the databases.
 ///
 /// `db::databases(options?: map) -> array`
-fn databases(options) { send("db", "_databases", [], options) }
+fn databases(options) { support::send("GET", "/_api/database", (), #{ database: "_system" }, options).result }
 
 /// Returns the properties of the current database.
 ///
 /// `db::properties(options?: map) -> map`
-fn properties(options) { send("db", "_properties", [], options) }
+fn properties(options) { get_body("/_api/database/current", options).result }
 
 /// Creates a collection and returns it; its methods are in `db/collection`.
 ///
@@ -64,12 +68,22 @@ fn properties(options) { send("db", "_properties", [], options) }
 /// Options of `collection`.
 /// Errors: `argument.invalid` for an option among the properties, or the reverse.
 fn create(name) { create(name, #{}, #{}) }
-fn create(name, properties, options) {
-    adapter::check_maps("db::create(name, properties, options)", properties, options);
-    let sent = adapter::options(options);
-    sent.remove("database");
-    let arguments = [name, properties, properties?.type, sent];
-    adapter::collection(in_database(options, |limit| handle("db", "_create", arguments, limit)))
+fn create(collection_name, properties, options) {
+    support::check_maps("db::create(name, properties, options)", properties, options);
+    let database = options.database ?? name();
+    let query = #{
+        waitForSyncReplication: flag(options.wait_for_sync_replication),
+        enforceReplicationFactor: flag(options.enforce_replication_factor),
+    };
+    let body = (properties ?? #{}) + #{ name: collection_name };
+    body.type = switch body?.type {
+        () | "document" => support::DOCUMENT_COLLECTION,
+        "edge" => support::EDGE_COLLECTION,
+        _ => body.type,
+    };
+
+    let created = support::send("POST", "/_api/collection", body, #{ database: database, query: query }, options);
+    support::collection(created, database, ())
 }
 
 /// Returns the collection with a name or an id, in the current database or that of the option `database`.
@@ -80,16 +94,16 @@ fn create(name, properties, options) {
 /// Options of `databases`.
 /// Errors: 1203 if there is none.
 fn collection(collection_name, options) {
-    in_database(options, |limit| {
-        let existing = handle("db", "_collection", [collection_name], limit);
-        adapter::collection(existing ?? missing(`collection '${collection_name}'`))
-    })
+    let database = options.database ?? name();
+    let parts = #{ database: database, unless: [errors::ARANGO_DATA_SOURCE_NOT_FOUND] };
+    let existing = support::send("GET", path("collection", collection_name), (), parts, options);
+    support::collection(existing ?? missing(`collection '${collection_name}'`, database), database, ())
 }
 
 /// Lists the names of the collections, including system collections.
 ///
 /// `db::collections(options?: map) -> array`
-fn collections(options) { send("db", "_collections", [], options).map(|collection| collection._name) }
+fn collections(options) { sorted_names(get_body("/_api/collection", options).result) }
 
 /// Drops a collection, in the current database or that of the option `database`; a missing one is no error.
 ///
@@ -101,15 +115,23 @@ fn drop(target, options) {
         return target.drop(options.filter(|name, value| value != ()));
     }
 
-    in_database(options, |limit| send("db", "_drop", [target], limit))
+    let parts = #{ database: options.database, unless: [errors::ARANGO_DATA_SOURCE_NOT_FOUND] };
+    support::send("DELETE", path("collection", target), (), parts, options);
+    ()
 }
 
-/// Returns the document with an id, `NAME/KEY`.
+/// Returns the document with an id: `NAME/KEY`, or a map with `_id`.
 ///
-/// `db::document(id: string, options?: map) -> map`
+/// `db::document(selector: string | map, options?: map) -> map`
 ///
 /// Errors: 1202 if there is none.
-fn document(id, options) { send("db", "_document", [id], options) }
+fn document(selector, options) {
+    let id = if type_of(selector) == "map" { selector?._id } else { selector };
+    if type_of(id) != "string" || !id.contains("/") {
+        throw support::error(errors::ARANGO_DOCUMENT_HANDLE_BAD);
+    }
+    support::collection(#{ name: id.split("/")[0] }, name(), ()).get(selector, options)
+}
 
 /// Runs an AQL query, and returns all rows.
 ///
@@ -129,9 +151,7 @@ fn document(id, options) { send("db", "_document", [id], options) }
 /// Option `allow_dirty_reads: boolean`.
 /// Options of `databases`.
 fn query(text) { query(text, #{}, #{}) }
-fn query(text, bind_vars, options) {
-    adapter::rows(js::require("arangosh/db"), "_query", text, take(bind_vars), options)
-}
+fn query(text, bind_vars, options) { support::rows(#{}, text, take(bind_vars), options) }
 
 /// Like `query`, but returns a cursor, for rows one by one and for statistics; its methods are in `db/cursor`.
 ///
@@ -140,7 +160,10 @@ fn query(text, bind_vars, options) {
 /// Options of `query`.
 fn cursor(text) { cursor(text, #{}, #{}) }
 fn cursor(text, bind_vars, options) {
-    adapter::cursor(js::require("arangosh/db"), "_query", text, take(bind_vars), options)
+    let batch = support::first_batch(#{}, text, take(bind_vars), options);
+    let properties = #{ _database: name(), _count: batch?.count };
+    properties._state = support::shared_state(#{ batch: take(batch), position: 0 });
+    new_handle("Cursor", "cursor", properties)
 }
 
 /// Returns `plan`, `warnings` and `stats` of a query without running it.
@@ -148,29 +171,28 @@ fn cursor(text, bind_vars, options) {
 /// `db::explain(text: string, bind_vars?: map, options?: map) -> map`
 fn explain(text) { explain(text, #{}) }
 fn explain(text, bind_vars, options) {
-    let statement = handle("db", "_createStatement", [#{ query: text, bindVars: bind_vars }], #{});
-    adapter::value(statement, "explain", [], options)
+    support::without_status(send("POST", "/_api/explain", #{ query: text, bindVars: bind_vars }, options))
 }
 
 /// Checks the syntax of a query, and returns `bindVars`, `collections` and `ast`.
 ///
 /// `db::parse(text: string, options?: map) -> map`
-fn parse(text, options) { send("db", "_parse", [text], options) }
+fn parse(text, options) { support::without_status(send("POST", "/_api/query", #{ query: text }, options)) }
 
 /// Lists the running queries.
 ///
 /// `db::running_queries(options?: map) -> array`
-fn running_queries(options) { send("aql/queries", "current", [], options) }
+fn running_queries(options) { get_body("/_api/query/current", options) }
 
 /// Lists the slow queries.
 ///
 /// `db::slow_queries(options?: map) -> array`
-fn slow_queries(options) { send("aql/queries", "slow", [], options) }
+fn slow_queries(options) { get_body("/_api/query/slow", options) }
 
 /// Kills a running query.
 ///
 /// `db::kill_query(id: string, options?: map) -> ()`
-fn kill_query(id, options) { send("aql/queries", "kill", [id], options); () }
+fn kill_query(id, options) { send("DELETE", path("query", id), (), options); () }
 
 /// Begins a stream transaction; its methods are in `db/transaction`.
 ///
@@ -183,15 +205,15 @@ fn kill_query(id, options) { send("aql/queries", "kill", [id], options); () }
 /// Option `wait_for_sync: boolean`.
 /// Options of `databases`.
 fn begin(collections, options) {
-    let spec = adapter::options(options) + #{ collections: collections };
-    let object = handle("db", "_createTransaction", [spec], options);
-    new_handle("Transaction", `transaction ${object._id}`, #{ id: object._id, _handle: object })
+    let id = send("POST", "/_api/transaction/begin", transaction_body(collections, options), options).result.id;
+    let state = support::shared_state(#{ has_ended: false });
+    new_handle("Transaction", `transaction ${id}`, #{ id: id, _database: name(), _state: state })
 }
 
 /// Lists `id` and `state` of the stream transactions.
 ///
 /// `db::transactions(options?: map) -> array`
-fn transactions(options) { send("db", "_transactions", [], options) }
+fn transactions(options) { get_body("/_api/transaction", options).transactions }
 
 /// Runs the text of a JavaScript function as a transaction in the server, and returns its result.
 ///
@@ -201,8 +223,7 @@ fn transactions(options) { send("db", "_transactions", [], options) }
 /// Option `params: any`: the argument of the function.
 /// Options of `begin`.
 fn execute_transaction(collections, action, options) {
-    let spec = adapter::options(options) + #{ collections: collections, action: action };
-    send("db", "_executeTransaction", [spec], options)
+    send("POST", "/_api/transaction", transaction_body(collections, options) + #{ action: action }, options)?.result
 }
 
 /// Creates a view.
@@ -210,15 +231,15 @@ fn execute_transaction(collections, action, options) {
 /// `db::create_view(name: string, type: string, properties?: map, options?: map) -> ()`
 fn create_view(name, type) { create_view(name, type, #{}) }
 fn create_view(name, type, properties, options) {
-    adapter::check_maps("db::create_view(name, type, properties, options)", properties, options);
-    send("db", "_createView", [name, type, properties], options);
+    support::check_maps("db::create_view(name, type, properties, options)", properties, options);
+    send("POST", "/_api/view", (properties ?? #{}) + #{ name: name, type: type }, options);
     ()
 }
 
 /// Lists the names of the views.
 ///
 /// `db::views(options?: map) -> array`
-fn views(options) { send("db", "_views", [], options).map(|view| view._name) }
+fn views(options) { sorted_names(get_body("/_api/view", options).result) }
 
 /// Returns the properties of a view, after applying any `changes`.
 ///
@@ -227,18 +248,22 @@ fn views(options) { send("db", "_views", [], options).map(|view| view._name) }
 /// Errors: 1203 if there is no such view.
 fn view_properties(name) { view_properties(name, ()) }
 fn view_properties(view_name, changes, options) {
-    adapter::check_maps("db::view_properties(name, changes, options)", changes, options);
-    adapter::within(options, || {
-        let existing = handle("db", "_view", [view_name], #{});
-        let view = existing ?? missing(`view '${view_name}'`);
-        adapter::value(view, "properties", [changes])
-    })
+    support::check_maps("db::view_properties(name, changes, options)", changes, options);
+    let method = if changes == () { "GET" } else { "PATCH" };
+    let parts = #{ unless: [errors::ARANGO_DATA_SOURCE_NOT_FOUND] };
+    let existing = support::send(method, path("view", view_name) + "/properties", changes, parts, options);
+
+    let all = support::without_status(existing ?? missing(`view '${view_name}'`, name()));
+    all.filter(|key, value| key !in ["globallyUniqueId", "id", "name", "type"])
 }
 
 /// Drops a view; a missing one is no error.
 ///
 /// `db::drop_view(name: string, options?: map) -> ()`
-fn drop_view(name, options) { send("db", "_dropView", [name], options) }
+fn drop_view(name, options) {
+    support::send("DELETE", path("view", name), (), #{ unless: [errors::ARANGO_DATA_SOURCE_NOT_FOUND] }, options);
+    ()
+}
 
 /// Creates an analyzer, and returns its definition.
 ///
@@ -246,74 +271,98 @@ fn drop_view(name, options) { send("db", "_dropView", [name], options) }
 fn create_analyzer(name, type) { create_analyzer(name, type, (), ()) }
 fn create_analyzer(name, type, properties) { create_analyzer(name, type, properties, ()) }
 fn create_analyzer(name, type, properties, features, options) {
-    send("analyzers", "save", [name, type, properties, features], options)
+    let fields = #{ name: name, type: type, properties: properties, features: features };
+    support::without_status(send("POST", "/_api/analyzer", fields.filter(|key, value| value != ()), options))
 }
 
 /// Lists the definitions of the analyzers.
 ///
 /// `db::analyzers(options?: map) -> array`
-fn analyzers(options) { send("analyzers", "toArray", [], options).map(|analyzer| analyzer._data) }
+fn analyzers(options) { get_body("/_api/analyzer", options).result }
 
 /// Drops an analyzer that is not in use.
 ///
 /// `db::drop_analyzer(name: string, options?: map) -> ()`
-fn drop_analyzer(name, options) { send("analyzers", "remove", [name], options) }
+fn drop_analyzer(name, options) { send("DELETE", path("analyzer", name), (), options); () }
 
 /// Creates a user.
 ///
 /// `db::create_user(name: string, password: string, options?: map) -> ()`
-fn create_user(name, password, options) { send("users", "save", [name, password], options); () }
+fn create_user(name, password, options) { send("POST", "/_api/user", #{ user: name, passwd: password }, options); () }
 
 /// Lists `user`, `active` and `extra` of all users.
 ///
 /// `db::users(options?: map) -> array`
-fn users(options) { send("users", "all", [], options) }
+fn users(options) { get_body("/_api/user", options).result }
 
 /// Sets the access level of a user for a database: "rw", "ro" or "none".
 ///
 /// `db::grant(user: string, database: string, level: string, options?: map) -> ()`
-fn grant(user, database, level, options) { send("users", "grantDatabase", [user, database, level], options); () }
+fn grant(user, database, level, options) {
+    send("PUT", `${path("user", user)}/database/${http::percent_encode(database)}`, #{ grant: level }, options);
+    ()
+}
 
 /// Removes a user.
 ///
 /// `db::drop_user(name: string, options?: map) -> ()`
-fn drop_user(name, options) { send("users", "remove", [name], options) }
+fn drop_user(name, options) { send("DELETE", path("user", name), (), options); () }
 
 /// Registers a task, whose `command` is JavaScript that runs in the server, and returns its description.
 ///
 /// `db::create_task(definition: map, options?: map) -> map`
-fn create_task(definition, options) { send("tasks", "register", [definition], options) }
+fn create_task(definition, options) {
+    let task = if definition.id == () {
+        send("POST", "/_api/tasks", definition, options)
+    } else {
+        send("PUT", path("tasks", definition.id), definition, options)
+    };
+    support::without_status(task)
+}
 
 /// Lists the tasks.
 ///
 /// `db::tasks(options?: map) -> array`
-fn tasks(options) { send("tasks", "get", [], options) }
+fn tasks(options) { get_body("/_api/tasks", options) }
 
 /// Removes a task.
 ///
 /// `db::drop_task(id: string, options?: map) -> ()`
-fn drop_task(id, options) { send("tasks", "unregister", [id], options); () }
+fn drop_task(id, options) { send("DELETE", path("tasks", id), (), options); () }
 
-/// Calls a function of a module of `arangosh`, and returns the result as maps and arrays.
-private fn send(library, method, arguments, limit) {
-    adapter::value(js::require("arangosh/" + library), method, arguments, limit)
+private fn send(method, path, body, limit) { support::send(method, path, body, #{}, limit) }
+
+private fn get_body(path, limit) { send("GET", path, (), limit) }
+
+private fn path(api, name) {
+    // Without the name, the path would stand for all of them.
+    if name == "" {
+        throw errors::of_kind("argument.invalid", "the name must not be empty");
+    }
+    `/_api/${api}/${http::percent_encode(name)}`
 }
 
-/// Like `send`, for a result that is an object with methods.
-private fn handle(library, method, arguments, limit) {
-    adapter::handle(js::require("arangosh/" + library), method, arguments, limit)
+private fn flag(option) { if option != () { if option { 1 } else { 0 } } }
+
+private fn sorted_names(descriptions) {
+    let names = descriptions.map(|description| description.name);
+    names.sort(|first, second| if first.to_lower() < second.to_lower() { -1 } else { 1 });
+    names
 }
 
-/// Calls `action` in the database of the options, with the options as the argument.
-private fn in_database(options, action) {
-    let current = name();
-    arango::set_database(options.database ?? current);
-    errors::finally(|| action.call(options), || arango::set_database(current))
+/// The server takes the collections of each kind of access as an array.
+private fn transaction_body(collections, given) {
+    support::check_map(collections, `the collections of a transaction, such as #{ write: "orders" },`);
+    for access in ["read", "write", "exclusive"] {
+        if collections[access] != () && type_of(collections[access]) != "array" {
+            collections[access] = [collections[access]];
+        }
+    }
+    support::options(given) + #{ collections: collections }
 }
 
 /// Throws the error that the server has for something that does not exist.
-private fn missing(description) {
-    let message = `there is no ${description} in database '${name()}'`;
-    let error = errors::make(errors::ARANGO_DATA_SOURCE_NOT_FOUND, message);
-    throw error + #{ kind: "arango.error", code: 404 };
+private fn missing(description, database) {
+    let message = `there is no ${description} in database '${database}'`;
+    throw support::error(errors::ARANGO_DATA_SOURCE_NOT_FOUND, message) + #{ code: 404 };
 }

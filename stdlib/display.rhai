@@ -16,23 +16,24 @@ const EDGE_TYPE = 3;
 ///
 /// The map has `rows`, `has_more`, `warnings`, and `reader`: the method that returns all remaining rows.
 fn cursor(kind, handle) {
-    let cursor = switch kind {
-        "arangosh/cursor" => handle,
-        "Cursor" => handle._handle,
-        "arangosh/example_cursor" => {
-            // This runs the query.
-            handle.hasNext();
-            handle._cursor
-        }
-        _ => return,
+    if kind !in ["Cursor", "arangosh/cursor", "arangosh/example_cursor"] {
+        return;
+    }
+
+    // This runs the query of an example cursor, and fetches the next batch if the script has read all of the last one.
+    let state = if kind == "Cursor" {
+        handle.has_next();
+        handle._state.call(|| this)
+    } else {
+        handle.hasNext();
+        let cursor = handle._cursor ?? handle;
+        #{ batch: js::plain(cursor.data), position: cursor._position }
     };
 
-    // This fetches the next batch if the script has read all of the last one.
-    cursor.hasNext();
     #{
-        rows: js::plain(js::drop(cursor.data.result, cursor._position)),
-        has_more: cursor.data.hasMore == true,
-        warnings: (js::plain(cursor.getExtra().warnings) ?? []).map(|warning| warning.message),
+        rows: state.batch.result.extract(state.position),
+        has_more: state.batch?.hasMore == true,
+        warnings: (state.batch?.extra?.warnings ?? []).map(|warning| warning.message),
         reader: if kind == "Cursor" { "rest" } else { "toArray" },
     }
 }
@@ -50,8 +51,7 @@ fn states(kind, handles) {
         "Log" => logs(handles),
         "arangosh/replicated_log" => logs(handles.map(|of| store::log_handle(cluster::current(), of._dbName, of._id))),
         "Job" => jobs(handles),
-        "arangosh/collection" => collections(handles),
-        "Collection" => collections(handles.map(|collection| collection._handle)),
+        "arangosh/collection" | "Collection" => collections(handles),
     }
 }
 
@@ -78,7 +78,7 @@ private fn jobs(handles) {
 
 private fn collections(handles) {
     let identify = |collection| #{
-        name: collection._name,
+        name: name_of(collection),
         type: if collection._type == global::EDGE_TYPE { "edge" } else { "document" },
     };
     let columns = ["type", "shards", "replicas", "documents"];
@@ -155,9 +155,11 @@ private fn job_state(job) {
     record + #{ server: if server != () { store::server_name(job, server) } }
 }
 
+private fn name_of(collection) { if type_of(collection) == "Collection" { collection.name } else { collection._name } }
+
 private fn collection_state(collection) {
     let properties = collection.properties();
     // The emulator keeps its users elsewhere, and would report this count as an unsupported request.
-    let documents = if collection._name != "_users" { collection.count() };
-    #{ shards: properties.numberOfShards, replicas: properties.replicationFactor, documents: documents }
+    let documents = if name_of(collection) != "_users" { collection.count() };
+    #{ shards: properties?.numberOfShards, replicas: properties?.replicationFactor, documents: documents }
 }

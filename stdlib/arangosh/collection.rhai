@@ -16,6 +16,7 @@ import "<stdlib>/arangosh/support/data_sources" as data_sources;
 import "<stdlib>/arangosh/support/documents" as documents;
 import "<stdlib>/arangosh/support/queries" as queries;
 import "<stdlib>/arangosh/support/values" as values;
+import "<stdlib>/db/support" as support;
 
 export const isArangoCollection = true;
 
@@ -33,16 +34,6 @@ const EDGE_TYPE = 3;
 const STATUS_DELETED = 5;
 
 const BATCH_TTL_SECONDS = 3600;
-
-const CHANGEABLE_PROPERTIES = [
-    "cacheEnabled", "computedValues", "minReplicationFactor", "replicationFactor", "schema", "waitForSync",
-    "writeConcern",
-];
-
-const FIXED_PROPERTIES = [
-    "distributeShardsLike", "globallyUniqueId", "groupId", "isDisjoint", "isSmart", "isSystem", "keyOptions",
-    "numberOfShards", "shardKeys", "shardingStrategy", "smartGraphAttribute", "smartJoinAttribute", "syncByRevision",
-];
 
 /// Returns the name.
 ///
@@ -73,9 +64,9 @@ fn properties(changes) {
     let all = if js::is_nil(changes) {
         send(this, "GET", "/properties", #{})
     } else {
-        send(this, "PUT", "/properties", #{ body: js::pick(changes, global::CHANGEABLE_PROPERTIES) })
+        send(this, "PUT", "/properties", #{ body: js::pick(changes, support::CHANGEABLE_PROPERTIES) })
     };
-    js::pick(all, global::CHANGEABLE_PROPERTIES + global::FIXED_PROPERTIES)
+    js::pick(all, support::CHANGEABLE_PROPERTIES + support::FIXED_PROPERTIES)
 }
 
 /// Lists the names of the shards, or returns the servers by shard.
@@ -201,7 +192,7 @@ fn document(selector, options) { documents::read(this, selector, options, []) }
 ///
 /// Errors: 1221 for an invalid key.
 fn documentId(key) {
-    if !js::truthy(key) || !documents::KEY.test(js::text(key)) {
+    if !js::truthy(key) || !arango::is_document_key(js::text(key)) {
         throw api::error(errors::ARANGO_DOCUMENT_KEY_BAD);
     }
     `${this._name}/${js::text(key)}`

@@ -38,6 +38,7 @@ fn save(first, second, third) { this.insert(first, second, third) }
 ///
 /// `graph_collection.remove(id: string, options?: Object) -> boolean`
 fn remove(id, options) {
-    let target = js::assign(documents::target_of(this, id), #{ graph: this._graph._name });
-    api::send(target, "DELETE /_api/gharial/{graph}/{_kind}/{_name}/{key}", #{ query: options }).removed
+    let target = js::assign(js::create(this), #{ graph: this._graph._name });
+    let route = "DELETE /_api/gharial/{graph}/{_kind}/{_name}/" + documents::key_of(this, id);
+    api::send(target, route, #{ query: options }).removed
 }

@@ -12,9 +12,7 @@
 //! assert::equal(orders.update(order, #{ paid: true }, #{ return_new: true })["new"].coins, 3);
 //! ```
 
-import "<stdlib>/db/adapter" as adapter;
-
-const DOCUMENT_COLLECTION = 2;
+import "<stdlib>/db/support" as support;
 
 /// Inserts a document or an array of them, and returns `_id`, `_key` and `_rev`.
 ///
@@ -23,7 +21,10 @@ const DOCUMENT_COLLECTION = 2;
 /// Option `overwrite_mode: string`: what happens if the key exists: "conflict" (1210), "ignore", "replace" or "update".
 /// Options of `update` except `overwrite`.
 fn insert(data, options) {
-    adapter::value(this._handle, "insert", [take(data), adapter::options(options)], options)
+    check_type(type_of(data));
+    let parts = scope_of(this) + #{ query: support::options(options) };
+    let result = support::send("POST", documents_path(this), take(data), take(parts), options);
+    if options.silent == true { true } else { take(result) }
 }
 
 /// Returns the document for a selector, or the documents for an array of selectors.
@@ -31,12 +32,17 @@ fn insert(data, options) {
 /// `collection.get(selector: any, options?: map) -> map | array`
 ///
 /// Errors: 1202 if there is none.
-fn get(selector, options) { adapter::value(this._handle, "document", [take(selector)], options) }
+fn get(selector, options) { read(this, take(selector), (), options) }
 
 /// Returns whether a document exists.
 ///
 /// `collection.exists(selector: any, options?: map) -> boolean`
-fn exists(selector, options) { adapter::value(this._handle, "exists", [selector], options) != false }
+fn exists(selector, options) {
+    if type_of(selector) == "array" {
+        throw support::error(errors::ARANGO_DOCUMENT_HANDLE_BAD);
+    }
+    read(this, selector, [errors::ARANGO_DOCUMENT_NOT_FOUND], options) != ()
+}
 
 /// Replaces a document, or one for each selector of an array.
 ///
@@ -46,9 +52,7 @@ fn exists(selector, options) { adapter::value(this._handle, "exists", [selector]
 /// Option `skip_document_validation: boolean`.
 /// Option `version_attribute: string`.
 /// Options of `remove`.
-fn replace(selector, data, options) {
-    adapter::value(this._handle, "replace", [take(selector), take(data), adapter::options(options)], options)
-}
+fn replace(selector, data, options) { change(this, "PUT", take(selector), take(data), options) }
 
 /// Like `replace`, but keeps the attributes that the patch lacks.
 ///
@@ -57,9 +61,7 @@ fn replace(selector, data, options) {
 /// Option `keep_null: boolean`.
 /// Option `merge_objects: boolean`.
 /// Options of `replace`.
-fn update(selector, patch, options) {
-    adapter::value(this._handle, "update", [take(selector), take(patch), adapter::options(options)], options)
-}
+fn update(selector, patch, options) { change(this, "PATCH", take(selector), take(patch), options) }
 
 /// Removes the document for a selector, or one for each selector in an array.
 ///
@@ -71,21 +73,20 @@ fn update(selector, patch, options) {
 /// Option `refill_index_caches: boolean`.
 /// Option `overwrite: boolean`: ignores `_rev`.
 /// Options of `get`.
-fn remove(selector, options) {
-    adapter::value(this._handle, "remove", [take(selector), adapter::options(options)], options)
-}
+fn remove(selector, options) { change(this, "DELETE", take(selector), (), options) }
 
 /// Returns all documents, in no defined order.
 ///
 /// `collection.all(options?: map) -> array`
-fn all(options) { adapter::value(this._handle, "toArray", [], options) }
+fn all(options) { this.find(#{}, options) }
 
 /// Returns the documents whose attributes equal those of an example; a dotted name refers to a nested attribute.
 ///
 /// `collection.find(example: map, options?: map) -> array`
 fn find(example, options) {
-    let object = this._handle;
-    adapter::within(options, || adapter::value(adapter::handle(object, "byExample", [example]), "toArray", []))
+    support::check_map(example, "an example");
+    let search = support::by_example(this.name, example.keys(), example.values());
+    support::rows(scope_of(this), search.query + " RETURN doc", search.bindVars, options)
 }
 
 /// Returns the number of documents; with `by_shard`, a map of numbers.
@@ -93,12 +94,14 @@ fn find(example, options) {
 /// `collection.count(by_shard?: boolean, options?: map) -> integer | map`
 fn count() { this.count(false) }
 fn count(by_shard) { if type_of(by_shard) == "map" { this.count(false, by_shard) } else { this.count(by_shard, #{}) } }
-fn count(by_shard, options) { adapter::value(this._handle, "count", [by_shard], options) }
+fn count(by_shard, options) {
+    send(this, "GET", if by_shard == true { "/count?details=true" } else { "/count" }, (), options).count
+}
 
 /// Removes all documents.
 ///
 /// `collection.truncate(options?: map) -> ()`
-fn truncate(options) { adapter::value(this._handle, "truncate", [], options) }
+fn truncate(options) { send(this, "PUT", "/truncate", (), options); () }
 
 /// Returns the properties, after applying any `changes`; they have ArangoDB's names, such as `writeConcern`.
 ///
@@ -107,8 +110,13 @@ fn truncate(options) { adapter::value(this._handle, "truncate", [], options) }
 /// Properties that cannot change, such as `numberOfShards`, are not sent. With `()` as `changes`, nothing is changed.
 fn properties() { this.properties(()) }
 fn properties(changes, options) {
-    adapter::check_maps("collection.properties(changes, options)", changes, options);
-    adapter::value(this._handle, "properties", [changes], options)
+    support::check_maps("collection.properties(changes, options)", changes, options);
+    let all = if changes == () {
+        send(this, "GET", "/properties", (), options)
+    } else {
+        send(this, "PUT", "/properties", support::members(changes, support::CHANGEABLE_PROPERTIES), options)
+    };
+    support::members(all, support::CHANGEABLE_PROPERTIES + support::FIXED_PROPERTIES)
 }
 
 /// Lists the shards in `cluster::current()`, each with its leader, followers and wait methods.
@@ -132,13 +140,16 @@ fn diverged_shards(options) { cluster::diverged_shards(cluster::current(), this.
 /// The document need not exist. `agencysh doc shard` lists the methods.
 fn shard(document, options) {
     let collection = this;
-    adapter::within(options, || cluster::shard(cluster::current(), collection.shard_of(document), options))
+    support::within(options, || cluster::shard(cluster::current(), collection.shard_of(document), options))
 }
 
 /// Returns the name of the shard that a document or a key belongs to.
 ///
 /// `collection.shard_of(document: map | string, options?: map) -> string`
-fn shard_of(document, options) { adapter::value(this._handle, "getResponsibleShard", [document], options) }
+fn shard_of(document, options) {
+    let body = if type_of(document) in ["string", "i64"] { #{ _key: `${document}` } } else { document };
+    send(this, "PUT", "/responsibleShard", body, options).shardId
+}
 
 /// Starts to write documents in the background; `writer.anomalies()` then checks that none was lost.
 ///
@@ -151,9 +162,9 @@ fn shard_of(document, options) { adapter::value(this._handle, "getResponsibleSha
 /// Errors: `argument.invalid` unless this is a document collection that accepts the writer's keys.
 fn start_writer(options) {
     // Otherwise every write would fail, and a test would find that none was lost.
-    let properties = this.properties((), #{ timeout: options.timeout });
+    let properties = send(this, "GET", "/properties", (), options);
     let accepts_keys = (properties.shardKeys ?? ["_key"]) == ["_key"] && properties.keyOptions?.allowUserKeys != false;
-    if !accepts_keys || adapter::value(this._handle, "type", []) != global::DOCUMENT_COLLECTION {
+    if !accepts_keys || properties.type != support::DOCUMENT_COLLECTION {
         let needed = "a document collection that is sharded by _key and allows user keys";
         throw errors::of_kind("argument.invalid", `cannot write to '${this.name}': a writer needs ${needed}`);
     }
@@ -164,29 +175,145 @@ fn start_writer(options) {
 /// Returns the statistics of the collection.
 ///
 /// `collection.figures(options?: map) -> map`
-fn figures(options) { adapter::value(this._handle, "figures", [], options) }
+fn figures(options) { send(this, "GET", "/figures", (), options).figures }
 
 /// Returns a checksum of the keys, revisions and contents of all documents.
 ///
 /// `collection.checksum(options?: map) -> string`
-fn checksum(options) { adapter::value(this._handle, "checksum", [true, true], options).checksum }
+fn checksum(options) { send(this, "GET", "/checksum?withData=true&withRevisions=true", (), options).checksum }
 
 /// Lists the indexes.
 ///
 /// `collection.indexes(options?: map) -> array`
-fn indexes(options) { adapter::value(this._handle, "indexes", [], options) }
+fn indexes(options) { send_to_indexes(this, "GET", (), options).indexes }
 
 /// Creates an index unless it exists, and returns its description with `isNewlyCreated`.
 ///
 /// `collection.ensure_index(description: map, options?: map) -> map`
-fn ensure_index(description, options) { adapter::value(this._handle, "ensureIndex", [description], options) }
+fn ensure_index(description, options) {
+    support::check_map(description, "the description of an index");
+    support::without_status(send_to_indexes(this, "POST", description, options))
+}
 
 /// Drops an index, given by its id, name or description.
 ///
 /// `collection.drop_index(index: string | map, options?: map) -> ()`
-fn drop_index(index, options) { adapter::value(this._handle, "dropIndex", [index], options); () }
+fn drop_index(index, options) {
+    let given = if type_of(index) == "map" { index.id ?? index?.name } else { index };
+    let id = without_collection(this, if type_of(given) == "i64" { `${given}` } else { given });
+    if id in [(), ""] {
+        throw support::error(errors::ARANGO_INDEX_HANDLE_BAD);
+    }
+
+    let path = `/_api/index/${http::percent_encode(this.name)}/${http::percent_encode(id)}`;
+    support::send("DELETE", path, (), scope_of(this), options);
+    ()
+}
 
 /// Drops the collection, which may be gone already.
 ///
 /// `collection.drop(options?: map) -> ()`
-fn drop(options) { adapter::value(this._handle, "drop", [], options) }
+fn drop(options) {
+    let parts = scope_of(this) + #{ unless: [errors::ARANGO_DATA_SOURCE_NOT_FOUND] };
+    support::send("DELETE", collection_path(this), (), parts, options);
+    ()
+}
+
+private fn scope_of(collection) {
+    let transaction = collection._transaction;
+    if transaction == () { #{ database: collection.database } } else { support::scope_of(transaction) }
+}
+
+private fn collection_path(collection) { `/_api/collection/${http::percent_encode(collection.name)}` }
+
+private fn documents_path(collection) { `/_api/document/${http::percent_encode(collection.name)}` }
+
+private fn send(collection, method, path, body, limit) {
+    support::send(method, collection_path(collection) + path, body, scope_of(collection), limit)
+}
+
+private fn send_to_indexes(collection, method, body, limit) {
+    let parts = scope_of(collection) + #{ query: #{ collection: collection.name } };
+    support::send(method, "/_api/index", body, parts, limit)
+}
+
+/// The result is `()` for the error numbers in `unless`.
+private fn read(collection, selector, unless, limit) {
+    let parts = scope_of(collection) + #{ unless: unless };
+    if type_of(selector) == "array" {
+        parts.query = #{ onlyget: true, ignoreRevs: false };
+        return support::send("PUT", documents_path(collection), take(selector), parts, limit);
+    }
+
+    parts.headers = precondition(selector);
+    support::send("GET", document_path(collection, selector), (), take(parts), limit)
+}
+
+/// Replaces (PUT), updates (PATCH) or removes (DELETE) the documents for a selector or an array of selectors.
+private fn change(collection, method, selector, data, given) {
+    if method != "DELETE" {
+        check_type(type_of(data));
+    }
+    let parts = scope_of(collection) + #{ query: support::options(given + #{ overwrite: () }) };
+    parts.query.ignoreRevs = given.overwrite == true;
+
+    let result = if type_of(selector) == "array" {
+        let body = if method == "DELETE" { take(selector) } else { with_identities(selector, take(data)) };
+        support::send(method, documents_path(collection), take(body), parts, given)
+    } else {
+        parts.headers = if !parts.query.ignoreRevs { precondition(selector) };
+        support::send(method, document_path(collection, selector), take(data), parts, given)
+    };
+    if given.silent == true { true } else { take(result) }
+}
+
+private fn check_type(type) {
+    if type !in ["map", "array", "Object"] {
+        throw support::error(errors::ARANGO_DOCUMENT_TYPE_INVALID);
+    }
+}
+
+private fn id_of(selector) { if type_of(selector) == "map" { selector._id ?? selector?._key } else { selector } }
+
+private fn revision_of(selector) { if type_of(selector) == "map" { selector?._rev } }
+
+private fn precondition(selector) {
+    let revision = revision_of(selector);
+    if revision != () { #{ "if-match": json::stringify(revision) } }
+}
+
+private fn document_path(collection, selector) {
+    let key = without_collection(collection, id_of(selector));
+    if !arango::is_document_key(key) {
+        throw support::error(errors::ARANGO_DOCUMENT_HANDLE_BAD);
+    }
+    `${documents_path(collection)}/${http::percent_encode(key)}`
+}
+
+/// Returns `KEY` for `KEY` and for `NAME/KEY`, and `()` for any other value.
+private fn without_collection(collection, id) {
+    let segments = if type_of(id) == "string" { id.split("/") } else { [] };
+    if segments.len() == 2 && segments[0] != collection.name {
+        throw support::error(errors::ARANGO_CROSS_COLLECTION_REQUEST);
+    }
+    if segments.len() in 1..=2 { segments[-1] }
+}
+
+/// Gives each document the key and the revision of its selector. The server reports invalid ones one by one.
+private fn with_identities(selectors, documents) {
+    if type_of(documents) != "array" || documents.len() != selectors.len() {
+        throw support::error(errors::ARANGO_DOCUMENT_TYPE_INVALID, "there must be one document for each selector");
+    }
+
+    selectors.zip(documents, |selector, document| {
+        if type_of(document) != "map" {
+            return document;
+        }
+        let id = id_of(selector);
+        let identity = #{
+            _key: if type_of(id) == "string" { id.split("/")[-1] },
+            _rev: if type_of(selector) == "map" { selector._rev ?? document?._rev },
+        };
+        document.filter(|name, value| name !in ["_id", "_key", "_rev"]) + identity.filter(|name, value| value != ())
+    })
+}

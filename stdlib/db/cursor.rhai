@@ -9,12 +9,23 @@
 //! assert::equal(cursor.rest(), [2, 3]);
 //! ```
 
-import "<stdlib>/db/adapter" as adapter;
+import "<stdlib>/db/support" as support;
 
 /// Returns whether there is another row.
 ///
 /// `cursor.has_next(options?: map) -> boolean`
-fn has_next(options) { adapter::value(this._handle, "hasNext", [], options) }
+fn has_next(options) {
+    let state = this._state;
+    let database = this._database;
+    support::within(options, || state.call(|| {
+        // A batch of a streaming query may be empty.
+        while this.position >= this.batch.result.len() && this.batch?.hasMore == true {
+            this.batch = support::next_batch(database, this.batch.id);
+            this.position = 0;
+        }
+        this.position < this.batch.result.len()
+    }))
+}
 
 /// Returns the next row; it is an error if there is none.
 ///
@@ -23,25 +34,43 @@ fn next(options) {
     if !this.has_next(options) {
         throw errors::make(errors::FAILED, "the cursor has no more results");
     }
-    adapter::value(this._handle, "next", [])
+    this._state.call(|| {
+        this.position += 1;
+        this.batch.result[this.position - 1]
+    })
 }
 
 /// Returns the rows that have not been read yet.
 ///
 /// `cursor.rest(options?: map) -> array`
-fn rest(options) { adapter::value(this._handle, "toArray", [], options) }
+fn rest(options) {
+    let cursor = this;
+    support::within(options, || {
+        let rows = [];
+        while cursor.has_next() {
+            rows += cursor._state.call(|| this.batch.result.split(this.position));
+        }
+        take(rows)
+    })
+}
 
 /// Returns the number of all rows; `()` without the option `count`.
 ///
 /// `cursor.count() -> integer | ()`
-fn count() { adapter::value(this._handle, "count", []) }
+fn count() { this._count }
 
 /// Returns `stats` and `warnings` of the query.
 ///
 /// `cursor.extra() -> map`
-fn extra() { adapter::value(this._handle, "getExtra", []) }
+fn extra() { this._state.call(|| this.batch.extra ?? #{}) }
 
 /// Deletes the cursor on the server if the server still has batches to send.
 ///
 /// `cursor.close(options?: map) -> ()`
-fn close(options) { adapter::value(this._handle, "dispose", [], options) }
+fn close(options) {
+    let id = this._state.call(|| if this.batch?.hasMore == true { this.batch.id });
+    if id != () {
+        support::send("DELETE", `/_api/cursor/${id}`, (), #{ database: this._database }, options);
+        this._state.call(|| { this.batch.hasMore = false; });
+    }
+}

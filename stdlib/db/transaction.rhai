@@ -12,12 +12,15 @@
 //! }
 //! ```
 
-import "<stdlib>/db/adapter" as adapter;
+import "<stdlib>/db/support" as support;
 
 /// Returns a collection whose operations belong to the transaction.
 ///
-/// `transaction.collection(name: string, options?: map) -> Collection`
-fn collection(name, options) { adapter::collection(adapter::handle(this._handle, "collection", [name], options)) }
+/// `transaction.collection(collection: Collection | string, options?: map) -> Collection`
+fn collection(collection, options) {
+    let name = if type_of(collection) == "Collection" { collection.name } else { collection };
+    support::collection(#{ name: name }, this._database, this)
+}
 
 /// Like `db::query`, in the transaction.
 ///
@@ -25,19 +28,28 @@ fn collection(name, options) { adapter::collection(adapter::handle(this._handle,
 ///
 /// Options of `db::query`.
 fn query(text) { this.query(text, #{}, #{}) }
-fn query(text, bind_vars, options) { adapter::rows(this._handle, "query", text, take(bind_vars), options) }
+fn query(text, bind_vars, options) { support::rows(support::scope_of(this), text, take(bind_vars), options) }
 
 /// Requests the status: "running", "committed" or "aborted".
 ///
 /// `transaction.status(options?: map) -> string`
-fn status(options) { adapter::value(this._handle, "status", [], options).status }
+fn status(options) { send(this, "GET", options).result.status }
 
 /// Commits the transaction.
 ///
 /// `transaction.commit(options?: map) -> ()`
-fn commit(options) { adapter::value(this._handle, "commit", [], options); () }
+fn commit(options) { end(this, "PUT", options) }
 
 /// Aborts the transaction.
 ///
 /// `transaction.abort(options?: map) -> ()`
-fn abort(options) { adapter::value(this._handle, "abort", [], options); () }
+fn abort(options) { end(this, "DELETE", options) }
+
+private fn send(transaction, method, limit) {
+    support::send(method, `/_api/transaction/${transaction.id}`, (), #{ database: transaction._database }, limit)
+}
+
+private fn end(transaction, method, limit) {
+    send(transaction, method, limit);
+    transaction._state.call(|| { this.has_ended = true; });
+}

@@ -58,7 +58,7 @@ fn internal_modules_are_not_in_the_reference() {
     let is_listed = |module: &str| all.lines().any(|line| line == module);
     assert!(is_listed("db/collection"), "{all}");
     assert!(
-        !["agency/support/requests", "db/adapter", "arangosh/support/api"]
+        !["agency/support/requests", "db/support", "arangosh/support/api"]
             .into_iter()
             .any(is_listed),
         "{all}"

@@ -160,7 +160,7 @@ fn views() {
         (r#"plain::create_view("search", "arangosearch", #{ links: #{} })"#, "POST /_api/view", created, NONE),
         (r#"db._view("9").name()"#, "GET /_api/view/9", NONE, value!("search")),
         (r#"db._view("9").properties()"#, "GET /_api/view/search/properties", NONE, properties.clone()),
-        (r#"plain::view_properties("9")"#, "GET /_api/view/search/properties", NONE, properties.clone()),
+        (r#"plain::view_properties("9")"#, "GET /_api/view/9/properties", NONE, properties.clone()),
         (r#"db._view("9").properties(#{ commitIntervalMsec: 5 })"#,
             "PATCH /_api/view/search/properties", changes.clone(), properties.clone()),
         (r#"db._view("9").properties(#{ commitIntervalMsec: 5 }, false)"#,
@@ -230,7 +230,7 @@ fn explaining_and_tracking_queries() {
             value!({"query": "RETURN @n", "bindVars": {"n": 1}, "options": {"fullCount": true, "allPlans": false}}),
             explained.clone()),
         (r#"plain::explain("RETURN @n", #{ n: () })"#, "POST /_api/explain",
-            value!({"query": "RETURN @n", "bindVars": {"n": null}, "options": {}}), explained.clone()),
+            value!({"query": "RETURN @n", "bindVars": {"n": null}}), explained.clone()),
     ]);
 
     let parsed = value!({"bindVars": ["n"], "collections": [], "ast": []});
@@ -475,4 +475,27 @@ fn a_cursor_with_allow_retry_asks_for_a_lost_batch_again() {
         run(&network, &server, &format!("error_num(|| {})", rows(false))),
         value!(22)
     );
+}
+
+/// `documents/`
+#[test]
+#[rustfmt::skip]
+fn documents_in_rhai() {
+    // A document may have an attribute `error`, and a whole number is an integer.
+    let requests = check(&value!({"name": "orders", "error": true, "n": 4.0}), &[
+        (r#"let d = plain::document("orders/a"); [d.error, type_of(d.n)]"#,
+            "GET /_api/document/orders/a", NONE, value!([true, "i64"])),
+        (r#"plain::collection("orders").update(#{ _id: "orders/a:1", _rev: "r" }, #{ n: () }, #{ keep_null: false });"#,
+            "PATCH /_api/document/orders/a%3A1?ignoreRevs=false&keepNull=false", value!({"n": null}), NONE),
+        (r#"plain::collection("orders").remove(#{ _key: "a", _rev: "r" }, #{ overwrite: true, silent: true })"#,
+            "DELETE /_api/document/orders/a?ignoreRevs=true&silent=true", NONE, value!(true)),
+        (r#"plain::collection("orders").replace(["orders/a", #{ _key: "b", _rev: "r" }], [#{ _rev: "x" }, #{}]);"#,
+            "PUT /_api/document/orders?ignoreRevs=false", value!([{"_key": "a"}, {"_key": "b", "_rev": "r"}]), NONE),
+        (r#"let c = plain::collection("orders"); ["a b", "stock/a", 5].map(|key| error_num(|| c.get(key)))"#,
+            "GET /_api/collection/orders", NONE, value!([1205, 1213, 1205])),
+    ]);
+
+    assert_eq!(requests[0].header("authorization"), Some("Basic cm9vdDo="));
+    assert_eq!(requests[1].header("if-match"), Some("\"r\""));
+    assert_eq!(requests[2].header("if-match"), None);
 }

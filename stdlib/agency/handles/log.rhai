@@ -374,7 +374,7 @@ private fn established_leader(log) {
     find_leader(log, if status.readable == true { status.leader })
 }
 
-private fn route(log, end) { `/_db/${js::encode_uri_component(log.database)}/_api/log/${log.id}/${end}` }
+private fn route(log, end) { `/_db/${http::percent_encode(log.database)}/_api/log/${log.id}/${end}` }
 
 /// Returns the id of a server that must be one of `participants`.
 private fn participant_id(log, participants, server) {

@@ -124,7 +124,7 @@ private fn fail_point_path(point) {
     if type_of(point) != "string" || point == "" {
         throw errors::of_kind("argument.invalid", `a failure point needs a name, not ${term::compact(point)}`);
     }
-    `${global::FAIL_POINTS_PATH}/${js::encode_uri_component(point)}`
+    `${global::FAIL_POINTS_PATH}/${http::percent_encode(point)}`
 }
 
 /// Sends a request about failure points, and returns the body of the response.

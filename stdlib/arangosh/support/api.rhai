@@ -19,7 +19,7 @@ const VELOCYPACK = "application/x-velocypack";
 /// `target`, a handle or a map. If `target` has `_dbName` or `_transaction`, the request belongs to that database and
 /// transaction. The other parts of the request are optional:
 ///
-/// * `query`, `headers`: maps or objects, whose undefined and null members are left out.
+/// * `query`, a map or an object, and `headers`, a map: their undefined and null members are left out.
 /// * `body`: any value. `fields`: a map to use as the body, without its undefined and null members.
 /// * `unless`: error numbers for which the result is `()`.
 /// * `verbatim`: true if the response is data of the user, in which `error` has no special meaning.
@@ -28,23 +28,25 @@ const VELOCYPACK = "application/x-velocypack";
 fn send(target, route) { send(target, route, #{}) }
 fn send(target, route, parts) {
     let words = route.split(" ");
-    let path = path_of(target, words[1]) + values::query(parts?.query);
-    let body = if "fields" in parts { values::members(parts.fields) } else { parts?.body };
-    let headers = transaction_header(target?._transaction) + values::members(parts?.headers);
-
     requests::check_not_replaced(words[0]);
-    let response = requests::raw(words[0], path, body, headers);
-    if response.error {
-        if response.errorNum in (parts.unless ?? []) {
-            return ();
-        }
-        requests::checked(response);
+
+    let body = if "fields" in parts { values::members(parts.fields) } else { parts?.body };
+    let response = requests::exchange(words[0], path_of(target, words[1]), body, #{
+        database: target?._dbName,
+        transaction: id_of(target?._transaction),
+        query: parts?.query,
+        headers: parts.headers ?? #{},
+    });
+    if response.error && response.error_num in (parts.unless ?? []) {
+        return ();
     }
-    // A caller would read missing members from the bytes. Decoding them throws an error that names the reason.
-    if response.parsedBody == () && response.body != () && response.headers["content-type"] == global::VELOCYPACK {
-        js::parse_vpack(response.body);
-    }
-    if parts?.verbatim == true { requests::body_of(response) } else { requests::checked(requests::body_of(response)) }
+
+    let result = if response.error || "parsed_body" !in response {
+        unusual_body(requests::result_of(take(response)))
+    } else {
+        js::value(response.parsed_body)
+    };
+    if parts?.verbatim == true { result } else { requests::checked(result) }
 }
 
 /// Creates a handle whose methods are those of a module; it is bound to the current database unless `_dbName` is given.
@@ -76,25 +78,36 @@ fn error(number, message, code) {
     js::arango_error(#{ error: true, code: code, errorNum: number, errorMessage: message })
 }
 
-/// Replaces each `{name}` in a path by that member of `target`, and prefixes the database.
+/// Throws the error of a response, or returns a body that is neither JSON nor VelocyPack.
+private fn unusual_body(response) {
+    if response.error {
+        requests::checked(response);
+    }
+    // A caller would read missing members from the bytes. Decoding them throws an error that names the reason.
+    if response.body != () && response.headers["content-type"] == global::VELOCYPACK {
+        js::parse_vpack(response.body);
+    }
+    requests::body_of(response)
+}
+
+/// Replaces each `{name}` in a path by that member of `target`.
 private fn path_of(target, template) {
     let pieces = template.split("{");
     let path = pieces.shift();
     for piece in pieces {
         let name_and_rest = piece.split("}");
-        path += values::encoded(target[name_and_rest[0]]) + name_and_rest[1];
+        path += js::encode_uri_component(target[name_and_rest[0]]) + name_and_rest[1];
     }
-
-    if target._dbName == () { path } else { requests::database_path(target._dbName) + path }
+    path
 }
 
-private fn transaction_header(transaction) {
+private fn id_of(transaction) {
     if transaction == () {
-        return #{};
+        return;
     }
     if transaction._done {
         let number = errors::TRANSACTION_INTERNAL;
         throw error(number, `transaction ${transaction._id} has ended`, number);
     }
-    #{ "x-arango-trx-id": transaction._id }
+    js::text(transaction._id)
 }

@@ -8,15 +8,13 @@
 //! ```
 
 import "<stdlib>/arangosh/support/api" as api;
-import "<stdlib>/arangosh/support/values" as values;
-
-export const KEY = js::regex(`^[a-zA-Z0-9_:.@()+,=;$!*'%-]{1,254}$`);
+import "<stdlib>/db/support" as support;
 
 const WRITE_OPTIONS = [
     "keepNull", "mergeObjects", "refillIndexCaches", "returnNew", "returnOld", "silent", "skipDocumentValidation",
     "versionAttribute", "waitForSync",
 ];
-const INSERT_OPTIONS = ["isRestore", "overwrite", "overwriteMode"];
+const INSERT_OPTIONS = WRITE_OPTIONS + ["isRestore", "overwrite", "overwriteMode"];
 
 /// Inserts a document, or a list of them.
 ///
@@ -26,9 +24,10 @@ fn insert(collection, data, options) {
         throw api::error(errors::ARANGO_DOCUMENT_TYPE_INVALID);
     }
 
-    let options = if js::is_object(options) { options } else { #{} };
-    let query = js::pick(options, global::WRITE_OPTIONS + global::INSERT_OPTIONS);
-    let parts = #{ query: query, headers: headers_of(options), body: data };
+    let parts = #{ body: data };
+    if js::is_object(options) {
+        parts += #{ query: js::pick(options, global::INSERT_OPTIONS), headers: headers_of(options) };
+    }
     unless_silent(api::send(collection, "POST /_api/document/{_name}", parts), options)
 }
 
@@ -36,14 +35,14 @@ fn insert(collection, data, options) {
 ///
 /// `documents::read(collection: Object, selector: any, options: any, unless: array) -> any`
 fn read(collection, selector, options, unless) {
-    let parts = #{ headers: headers_of(values::given_or(options, #{})), unless: unless, verbatim: true };
+    let parts = #{ headers: headers_of(options), unless: unless, verbatim: true };
     if js::is_list(selector) {
         parts += #{ query: #{ onlyget: true, ignoreRevs: false }, body: selector };
         return api::send(collection, "PUT /_api/document/{_name}", parts);
     }
 
     parts.headers += precondition(selector);
-    api::send(target_of(collection, selector), "GET /_api/document/{_name}/{key}", parts)
+    api::send(collection, "GET /_api/document/{_name}/" + key_of(collection, selector), take(parts))
 }
 
 /// Replaces (PUT), updates (PATCH) or removes (DELETE) the documents for a selector or a list of selectors.
@@ -51,23 +50,23 @@ fn read(collection, selector, options, unless) {
 /// `documents::change(collection: Object, method: string, selector: any, data: any, options: any) -> any`
 fn change(collection, method, selector, data, options) {
     let ignores_revisions = js::truthy(options?.overwrite);
-    let query = values::members(js::pick(options, global::WRITE_OPTIONS)) + #{ ignoreRevs: ignores_revisions };
+    let query = js::assign(js::pick(options, global::WRITE_OPTIONS), #{ ignoreRevs: ignores_revisions });
     let parts = #{ query: query, headers: headers_of(options) };
     if js::is_list(selector) {
         parts.body = if method == "DELETE" { selector } else { with_identities(selector, data) };
         return unless_silent(api::send(collection, method + " /_api/document/{_name}", parts), options);
     }
 
-    let target = target_of(collection, selector);
+    let key = key_of(collection, selector);
     if method != "DELETE" {
-        // `requests::raw` would treat a plain string as JSON text.
+        // `api::send` would treat a plain string as JSON text.
         parts.body = js::serialize(data);
     }
     if !ignores_revisions {
         parts.headers += precondition(selector);
     }
 
-    unless_silent(api::send(target, method + " /_api/document/{_name}/{key}", parts), options)
+    unless_silent(api::send(collection, method + " /_api/document/{_name}/" + key, parts), options)
 }
 
 /// Returns the collection in `NAME/KEY`, or in the `_id` of an object.
@@ -101,37 +100,27 @@ fn example_query(collection, example, ending, bind_vars) {
         throw api::error(errors::BAD_PARAMETER, "an example must be an object");
     }
 
-    let text = "FOR doc IN @@collection";
-    bind_vars["@collection"] = collection._name;
-    for (attribute, position) in js::plain(js::keys(example)) {
-        text += " FILTER doc";
-        for (name, depth) in attribute.split(".") {
-            text += `.@name${position}_${depth}`;
-            bind_vars[`name${position}_${depth}`] = name;
-        }
-        text += ` == @value${position}`;
-        bind_vars[`value${position}`] = example[attribute] ?? js::NULL;
-    }
-
-    js::object(#{ query: `${text} ${ending}`, bindVars: bind_vars })
+    let attributes = js::plain(js::keys(example));
+    let search = support::by_example(collection._name, attributes, attributes.map(|name| example[name] ?? js::NULL));
+    js::object(#{ query: `${search.query} ${ending}`, bindVars: bind_vars + search.bindVars })
 }
 
 private fn id_of(selector) { if js::is_object(selector) { selector._id ?? selector?._key } else { selector } }
 
-/// Returns the collection handle extended with the selector's `key`, for `api::send`.
+/// Returns the key of a selector, encoded for a path.
 ///
-/// `documents::target_of(collection: Object, selector: any) -> Object`
-fn target_of(collection, selector) {
+/// `documents::key_of(collection: Object, selector: any) -> string`
+fn key_of(collection, selector) {
     let id = id_of(selector);
     let segments = if js::is_string(id) { id.split("/") } else { [] };
-    if segments.len() !in [1, 2] || !global::KEY.test(segments[-1]) {
+    if segments.len() !in 1..=2 || !arango::is_document_key(segments[-1]) {
         throw api::error(errors::ARANGO_DOCUMENT_HANDLE_BAD);
     }
     if segments.len() == 2 && segments[0] != collection._name {
         throw api::error(errors::ARANGO_CROSS_COLLECTION_REQUEST);
     }
 
-    js::assign(js::create(collection), #{ key: segments[-1] })
+    js::encode_uri_component(segments[-1])
 }
 
 private fn precondition(selector) {
@@ -140,6 +129,9 @@ private fn precondition(selector) {
 }
 
 private fn headers_of(options) {
+    if !js::is_object(options) {
+        return #{};
+    }
     let allows_dirty_reads = if js::truthy(options?.allowDirtyReads) { true } else { () };
     #{ "x-arango-allow-dirty-read": allows_dirty_reads, "x-arango-trx-id": options?.transactionId }
 }

@@ -7,9 +7,6 @@
 
 import "<stdlib>/arangosh/support/values" as values;
 
-// arangosh's default is the user `root` with an empty password. Even a server without authentication notes the name.
-const DEFAULT_AUTHORIZATION = "Basic " + crypto::base64_encode("root:");
-
 /// Sends a request and returns `code`, `error`, `headers`, `body` and `parsedBody`, whatever the status.
 ///
 /// `requests::raw(method: string, path: string, body: any, headers: any) -> Object`
@@ -20,25 +17,21 @@ const DEFAULT_AUTHORIZATION = "Basic " + crypto::base64_encode("root:");
 fn raw(method, path, body, headers) {
     // arangosh sends any value as its text, even null.
     let headers = values::headers(js::map_values(values::given_or(headers, #{}), |value| js::text(value)));
-    if !arango::has_credentials() {
-        headers.authorization = headers.authorization ?? global::DEFAULT_AUTHORIZATION;
-    }
-    let body = encoded_body(body, headers?["content-type"]);
+    result_of(exchange(method, path, body, #{ headers: headers }))
+}
 
-    let response = switch method {
-        "GET" => arango::get_raw(path, headers),
-        "HEAD" => arango::head_raw(path, headers),
-        "DELETE" => arango::delete_raw(path, body, headers),
-        "OPTIONS" => arango::options_raw(path, body, headers),
-        "PATCH" => arango::patch_raw(path, body, headers),
-        "POST" => arango::post_raw(path, body, headers),
-        "PUT" => arango::put_raw(path, body, headers),
-    };
-    // There is no status without a response; `check` throws the transport error.
-    if response.code == 0 {
-        arango::check(response);
-    }
+/// Encodes a body as `raw` does, and calls `arango::request_raw` with the options in `parts`, which include `headers`.
+///
+/// `requests::exchange(method: string, path: string, body: any, parts: map) -> map`
+fn exchange(method, path, body, parts) {
+    let encoded = if body != () { encoded_body(body, parts.headers?["content-type"]) };
+    arango::request_raw(method, path, take(encoded), take(parts))
+}
 
+/// Converts a result of `exchange` to one of `raw`.
+///
+/// `requests::result_of(response: map) -> Object`
+fn result_of(response) {
     // arangosh's connection reports the media types that it knows without their parameters.
     let media_type = response.headers["content-type"]?.split(";")?[0];
     if media_type in ["application/json", "text/plain"] {
@@ -55,9 +48,7 @@ fn raw(method, path, body, headers) {
         result.body = response.body;
     }
     if "parsed_body" in response {
-        // `parsed_body` has lost the order of the members of objects
-        let is_json = type_of(response.body) == "string";
-        result.parsedBody = if is_json { js::parse(response.body) } else { js::parse_vpack(response.body) };
+        result.parsedBody = response.parsed_body;
     }
     result
 }
@@ -152,7 +143,7 @@ fn if_connected(action) {
 }
 
 private fn encoded_body(body, media_type) {
-    if type_of(body) in ["()", "string", "blob"] {
+    if type_of(body) in ["string", "blob"] {
         body
     } else if js::instance_of(body, "Buffer") {
         js::plain(body)

@@ -3,6 +3,7 @@
 //! At first this is the server that the run was started with; `arango::reconnect` selects another one.
 //! Functions named after HTTP methods return the body; their `_raw` variants return the complete response.
 
+pub mod api;
 pub mod connections;
 mod error;
 pub mod requests;

@@ -31,29 +31,51 @@ fn response_of(run: &Run, method: &'static str, path: &str, body: Dynamic, heade
         request = request.header(&name, value.to_string());
     }
 
+    match send(run, method, path, request)? {
+        Ok(response) => converted(run, response, |response| to_map(response, from_json)),
+        Err(failure) => Ok(failure),
+    }
+}
+
+/// Sends a request. The inner error is the map that stands for a missing response.
+pub(super) fn send(
+    run: &Run,
+    method: &str,
+    path: &str,
+    request: ServerRequest,
+) -> Result<std::result::Result<ServerResponse, Map>> {
     run.check_send_to_arangodb(method, path)?;
     run.control.check()?;
     let target = run.extension::<ArangoTarget>();
     let connection = target.current(&run.control)?;
 
-    match connection.send(request, target.connections.settings(), &run.control) {
-        // The deadline may pass while a large response is converted.
-        Ok(response) if response.is_large() => Ok(run.control.run_detached(move || to_map(response))?),
-        Ok(response) => Ok(to_map(response)),
-        Err(error) => {
-            let kind = tls_kind(&error);
-            let (error_num, message) = to_number_and_message(error, path)?;
-            let mut map = error_map(0, error_num, &message);
-            if let Some(kind) = kind {
-                map.insert("error_kind".into(), kind.into());
-            }
-            map.insert("headers".into(), Map::new().into());
-            Ok(map)
-        }
+    let error = match connection.send(request, target.connections.settings(), &run.control) {
+        Ok(response) => return Ok(Ok(response)),
+        Err(error) => error,
+    };
+    let kind = tls_kind(&error);
+    let (error_num, message) = to_number_and_message(error, path)?;
+    let mut map = error_map(0, error_num, &message);
+    if let Some(kind) = kind {
+        map.insert("error_kind".into(), kind.into());
     }
+    map.insert("headers".into(), Map::new().into());
+    Ok(Err(map))
 }
 
-fn request_body(value: &Dynamic) -> Result<RequestBody> {
+/// Converts a large response on a thread that can be abandoned, since the deadline may pass meanwhile.
+pub(super) fn converted<T: Send + 'static>(
+    run: &Run,
+    response: ServerResponse,
+    convert: fn(ServerResponse) -> T,
+) -> Result<T> {
+    if response.is_large() {
+        return Ok(run.control.run_detached(move || convert(response))?);
+    }
+    Ok(convert(response))
+}
+
+pub(super) fn request_body(value: &Dynamic) -> Result<RequestBody> {
     Ok(if value.is_unit() {
         RequestBody::None
     } else if let Some(text) = value.read_lock::<ImmutableString>() {
@@ -65,12 +87,12 @@ fn request_body(value: &Dynamic) -> Result<RequestBody> {
     })
 }
 
-fn to_map(response: ServerResponse) -> Map {
+pub(super) fn to_map(response: ServerResponse, convert: fn(serde_json::Value) -> Dynamic) -> Map {
     let mut map = status(&response);
     map.insert("message".into(), response.reason.into());
     map.insert("headers".into(), headers_map(response.headers));
     if let Some(parsed) = response.parsed {
-        map.insert("parsed_body".into(), from_json(parsed));
+        map.insert("parsed_body".into(), convert(parsed));
     }
 
     match response.content {

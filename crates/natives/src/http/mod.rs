@@ -14,7 +14,7 @@ use request::{failure, prepare_request};
 use super::fs::{StagedFile, cannot_write, exists, resolve};
 use crate::response::response_map;
 
-pub(crate) use request::{DEFAULT_TIMEOUT, new_request, set_body};
+pub(crate) use request::{DEFAULT_TIMEOUT, new_request, percent_encoded, set_body};
 
 const DOWNLOADING: &str = "downloading to";
 
@@ -238,5 +238,26 @@ pub(super) mod natives {
             "ssl" | "https" | "http+ssl" => format!("https://{rest}"),
             _ => format!("http://{rest}"),
         }
+    }
+
+    /// Encodes the text of a value for one segment of a path, or for a parameter of a query.
+    ///
+    /// `http::percent_encode(value: any) -> string`
+    ///
+    /// Only letters, digits and `-._~` stay as they are (RFC 3986). A handle stands for its name or id.
+    /// Errors: `argument.invalid` unless the value is a string, a number or such a handle.
+    /// arangosh equivalent: `encodeURIComponent(value)`.
+    ///
+    /// ```rhai
+    /// assert::equal(http::percent_encode("shop/a b"), "shop%2Fa%20b");
+    /// ```
+    fn percent_encode(value: Dynamic) -> Result<String> {
+        let value = agencysh_runtime::handle::key(&value).unwrap_or(value);
+        ensure!(
+            value.is_string() || value.is_int() || value.is_float(),
+            "a name in a URL must be a string or a number, not {}",
+            agencysh_runtime::argument::type_with_article(&value)
+        );
+        Ok(percent_encoded(&value.to_string()))
     }
 }

@@ -1,0 +1,191 @@
+//! The requests on which `db` and the modules of `arangosh` are built.
+
+use std::cell::RefCell;
+
+use agencysh_client::ClientAuth;
+use agencysh_client::connection::{RequestBody, ResponseContent, ServerRequest, ServerResponse, with_database};
+use agencysh_runtime::convert::{AsJson, OrderedJson};
+use agencysh_runtime::into_plain;
+use agencysh_runtime::prelude::*;
+use serde_json::Value;
+
+use super::ArangoTarget;
+use super::error::to_error;
+use super::requests::{converted, request_body, send, to_map};
+use crate::http::percent_encoded;
+
+const METHODS: [&str; 7] = ["DELETE", "GET", "HEAD", "OPTIONS", "PATCH", "POST", "PUT"];
+
+/// The user `root` with an empty password, which is ArangoDB's default. A server without authentication notes the name.
+const DEFAULT_AUTHORIZATION: &str = "Basic cm9vdDo=";
+
+const MAX_KEY_BYTES: usize = 254;
+
+/// 2^53. Above this limit, floats cannot represent every integer.
+const MAX_EXACT_INTEGER: f64 = 9_007_199_254_740_992.0;
+
+/// Sends a request, and fails if there is no response.
+fn exchange(run: &Run, method: &str, path: &str, body: &Dynamic, options: &CallOptions) -> Result<ServerResponse> {
+    let Some(method) = METHODS.into_iter().find(|known| *known == method) else {
+        bail!("'{method}' is no HTTP method; use one of {}", METHODS.join(", "));
+    };
+
+    let mut path = match options.string("database")? {
+        Some(database) => with_database(&database, path),
+        None => path.to_owned(),
+    };
+    for (name, value) in texts(options, "query")? {
+        let separator = if path.contains('?') { '&' } else { '?' };
+        path += &format!("{separator}{}={}", percent_encoded(&name), percent_encoded(&value));
+    }
+
+    let mut request = ServerRequest::new(method, &path).body(json_body(body)?);
+    if let Some(id) = options.string("transaction")? {
+        request = request.header("x-arango-trx-id", id);
+    }
+    if matches!(
+        run.extension::<ArangoTarget>().current(&run.control)?.auth(),
+        ClientAuth::None
+    ) {
+        request = request.header("authorization", DEFAULT_AUTHORIZATION);
+    }
+    for (name, value) in texts(options, "headers")? {
+        request = request.header(&name, value);
+    }
+    send(run, method, &path, request)?.map_err(|failure| to_error(&failure))
+}
+
+/// Returns the members of an option as texts, without those that are `()` or null.
+fn texts(options: &CallOptions, option: &str) -> Result<Vec<(String, String)>> {
+    let Some(given) = options.value(option)? else {
+        return Ok(Vec::new());
+    };
+
+    let mut texts = Vec::new();
+    let members = into_plain(given.clone());
+    ensure!(
+        members.is_map() || members.is_unit(),
+        "the option '{option}' must be a map"
+    );
+    for (name, value) in members.try_cast::<Map>().unwrap_or_default() {
+        let value = into_plain(value);
+        ensure!(
+            !value.is_map() && !value.is_array(),
+            "'{name}' must be a string, a number or a boolean"
+        );
+        if !value.is_unit() {
+            texts.push((name.into(), value.to_string()));
+        }
+    }
+    Ok(texts)
+}
+
+fn json_body(body: &Dynamic) -> Result<RequestBody> {
+    if body.is_unit() || body.is_string() || body.is_blob() {
+        return request_body(body);
+    }
+
+    // serde passes on only a message, so the error for a value without a JSON form is kept here.
+    let not_json = RefCell::new(None);
+    let text = serde_json::to_string(&AsJson::new(body, &not_json)).unwrap_or_default();
+    not_json.into_inner().map_or(Ok(RequestBody::Text(text)), Err)
+}
+
+fn body_of(response: ServerResponse) -> Dynamic {
+    match (response.parsed, response.content) {
+        (Some(mut parsed), _) => {
+            make_integers(&mut parsed);
+            from_json(parsed)
+        }
+        (None, ResponseContent::Text(text)) => text.into(),
+        (None, ResponseContent::Bytes(bytes)) => Dynamic::from_blob(bytes),
+        (None, ResponseContent::Empty) => Dynamic::UNIT,
+    }
+}
+
+/// AQL computes with floats, but a script needs an integer to index an array, for example.
+fn make_integers(value: &mut Value) {
+    match value {
+        Value::Array(elements) => elements.iter_mut().for_each(make_integers),
+        Value::Object(members) => members.values_mut().for_each(make_integers),
+        Value::Number(number) if number.is_f64() => {
+            if let Some(whole) = number
+                .as_f64()
+                .filter(|float| float.fract() == 0.0 && float.abs() <= MAX_EXACT_INTEGER)
+            {
+                *value = Value::from(whole as INT);
+            }
+        }
+        _ => {}
+    }
+}
+
+#[natives("arango")]
+pub mod natives {
+    /// Sends a request to the current server, and returns the body of a successful response.
+    ///
+    /// `arango::request(method: string, path: string, body: any, options?: map) -> any`
+    ///
+    /// A `body` that is a string or a blob is sent as it is, and any other value but `()` as JSON. In the result, a
+    /// number without a fraction is an integer. Without credentials, the user is `root` with an empty password. The
+    /// request is never retried.
+    /// Option `database: string`: the current one by default.
+    /// Option `transaction: string`: the id of a stream transaction.
+    /// Option `query: any`: a map of parameters; those that are `()` are left out.
+    /// Option `headers: any`: a map, as for `query`.
+    /// Option `unless: array`: the error numbers for which the result is `()`.
+    /// Errors: `arango.error` with the server's number and status; `arango.timeout`, `arango.unreachable` and other
+    /// transport errors; those of `arango::get`.
+    /// arangosh equivalent: `arangosh.checkRequestResult(arango.POST(path, body))`.
+    ///
+    /// ```rhai
+    /// let query = #{ query: #{ details: true } };
+    /// assert::equal(arango::request("GET", "/_api/version", (), query).server, "arango");
+    /// assert::equal(arango::request("GET", "/_api/collection/orders", (), #{ unless: [1203] }), ());
+    /// ```
+    fn request(run: &Run, method: &str, path: &str, body: Dynamic, options: CallOptions) -> Result<Dynamic> {
+        let response = exchange(run, method, path, &body, &options)?;
+        if !response.is_error() {
+            return converted(run, response, body_of);
+        }
+
+        let number = response.error_num();
+        let unless = options.value("unless")?.and_then(|numbers| numbers.as_array_ref().ok());
+        if unless.is_some_and(|numbers| numbers.iter().any(|known| known.as_int() == Ok(number))) {
+            return Ok(Dynamic::UNIT);
+        }
+        Err(NativeError::arango("arango.error", number, response.error_message()).with_code(response.status.into()))
+    }
+
+    /// Like `arango::request`, but returns the complete response of any status, for the modules of `arangosh`.
+    ///
+    /// `arango::request_raw(method: string, path: string, body: any, options?: map) -> map`
+    ///
+    /// The result is that of `arango::get_raw`, but `parsed_body` is still to be converted by `js::value`. A map would
+    /// have lost the order of its members.
+    /// Options of `request` except `unless`.
+    /// Errors: those of `arango::request`, apart from `arango.error`.
+    ///
+    /// ```rhai
+    /// assert::equal(arango::request_raw("GET", "/_api/collection/orders", ()).error_num, 1203);
+    /// ```
+    fn request_raw(run: &Run, method: &str, path: &str, body: Dynamic, options: CallOptions) -> Result<Map> {
+        let response = exchange(run, method, path, &body, &options)?;
+        Ok(to_map(response, |parsed| Dynamic::from(OrderedJson(parsed.into()))))
+    }
+
+    /// Returns whether a value is a string that ArangoDB accepts as the key of a document.
+    ///
+    /// `arango::is_document_key(value: any) -> boolean`
+    ///
+    /// A key has 1 to 254 ASCII letters, digits and characters of `_-:.@()+,=;$!*'%`.
+    ///
+    /// ```rhai
+    /// assert(arango::is_document_key("order:17") && !arango::is_document_key("order 17"));
+    /// ```
+    fn is_document_key(value: Dynamic) -> Result<bool> {
+        let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"_-:.@()+,=;$!*'%".contains(&byte);
+        let key = value.into_immutable_string().unwrap_or_default();
+        Ok((1..=MAX_KEY_BYTES).contains(&key.len()) && key.bytes().all(is_allowed))
+    }
+}

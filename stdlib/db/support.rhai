@@ -1,0 +1,196 @@
+//! What the modules of `db` have in common: requests with a timeout, options, queries and handles.
+//!
+//! A *scope* is a map with the `database` and the `transaction` of a request, as `arango::request` takes them.
+//!
+//! ```rhai
+//! import "<stdlib>/db/support" as support;
+//! assert::equal(support::options(#{ return_new: true, silent: (), timeout: 5 }), #{ returnNew: true });
+//! ```
+
+export const DOCUMENT_COLLECTION = 2;
+export const EDGE_COLLECTION = 3;
+
+export const CHANGEABLE_PROPERTIES = [
+    "cacheEnabled", "computedValues", "minReplicationFactor", "replicationFactor", "schema", "waitForSync",
+    "writeConcern",
+];
+
+export const FIXED_PROPERTIES = [
+    "distributeShardsLike", "globallyUniqueId", "groupId", "isDisjoint", "isSmart", "isSystem", "keyOptions",
+    "numberOfShards", "shardKeys", "shardingStrategy", "smartGraphAttribute", "smartJoinAttribute", "syncByRevision",
+];
+
+/// Calls `arango::request` with the options in `parts`. Of the caller's options, `limit`, only `timeout` counts.
+///
+/// `support::send(method: string, path: string, body: any, parts: map, limit: map) -> any`
+fn send(method, path, body, parts, limit) {
+    if limit.timeout == () {
+        return arango::request(method, path, take(body), take(parts));
+    }
+    within(limit, || arango::request(method, path, body, parts))
+}
+
+/// Calls `action` once, with the `timeout` in `limit` for all its requests together.
+///
+/// `support::within(limit: map, action: function) -> any`
+///
+/// Errors: those of `action`.
+fn within(limit, action) {
+    if limit.timeout == () {
+        return action.call();
+    }
+
+    // The option may be longer than the timeout of the connection.
+    let usual = arango::timeout();
+    let attempt = || {
+        arango::set_timeout(limit.timeout);
+        errors::finally(action, || arango::set_timeout(usual))
+    };
+    wait::retry(attempt, #{ timeout: limit.timeout, attempts: 1 })
+}
+
+/// Throws `argument.invalid` unless a value is a map. `subject` names it in the message.
+///
+/// `support::check_map(value: any, subject: string) -> ()`
+fn check_map(value, subject) {
+    if type_of(value) != "map" {
+        throw errors::of_kind("argument.invalid", `${subject} must be a map, not ${term::compact(value)}`);
+    }
+}
+
+/// Checks that the map for ArangoDB's properties has none of the options of a call, and only ArangoDB's spelling.
+///
+/// `support::check_maps(usage: string, properties: map | (), given: map) -> ()`
+///
+/// Errors: `argument.invalid`, which quotes `usage`. A server would ignore a misplaced key.
+fn check_maps(usage, properties, given) {
+    let option_names = given.keys().map(|name| camel_case(name));
+    let invalid = |problem| errors::of_kind("argument.invalid", `${problem} of ${usage}`);
+
+    for key in properties?.keys() ?? [] {
+        if camel_case(key) in option_names {
+            throw invalid.call(`'${key}' is no property: it belongs in the options`);
+        }
+        if key != camel_case(key) {
+            throw invalid.call(`'${key}' is not ArangoDB's spelling: write '${camel_case(key)}' in the properties`);
+        }
+    }
+}
+
+/// Returns the handle for the server's description of a collection. `transaction` is a handle, or `()`.
+///
+/// `support::collection(description: map, database: string, transaction: any) -> Collection`
+fn collection(description, database, transaction) {
+    new_handle("Collection", `collection ${description.name}`, #{
+        name: description.name,
+        id: description?.id,
+        database: database,
+        _type: description?.type,
+        _transaction: transaction,
+    })
+}
+
+/// Returns the scope of a transaction.
+///
+/// `support::scope_of(transaction: Transaction) -> map`
+///
+/// Errors: 1650 if it has ended.
+fn scope_of(transaction) {
+    if transaction._state.call(|| this.has_ended) {
+        throw error(errors::TRANSACTION_INTERNAL, `transaction ${transaction.id} has ended`);
+    }
+    #{ database: transaction._database, transaction: transaction.id }
+}
+
+/// Returns a function that calls its argument with `state` as `this`.
+///
+/// `support::shared_state(state: map) -> function`
+///
+/// The properties of a handle are constant. This is how its copies get one state that can change.
+fn shared_state(state) { |action| state.call(action) }
+
+/// Runs a query, and returns the response with its first batch. The last arguments are those of `db::query`.
+///
+/// `support::first_batch(scope: map, text: string, bind_vars: map, given: map) -> map`
+fn first_batch(scope, text, bind_vars, given) {
+    let sent = options(given);
+    let body = members(sent, ["batchSize", "cache", "count", "ttl"]);
+    body += #{ query: text, bindVars: take(bind_vars) ?? #{}, options: sent };
+    if sent?.allowDirtyReads == true {
+        scope.headers = #{ "x-arango-allow-dirty-read": true };
+    }
+    send("POST", "/_api/cursor", take(body), scope, given)
+}
+
+/// Requests the next batch of a cursor.
+///
+/// `support::next_batch(database: string | (), id: string) -> map`
+fn next_batch(database, id) { arango::request("POST", `/_api/cursor/${id}`, (), #{ database: database }) }
+
+/// Like `first_batch`, but returns all rows; the timeout covers all batches.
+///
+/// `support::rows(scope: map, text: string, bind_vars: map, given: map) -> array`
+fn rows(scope, text, bind_vars, given) {
+    within(given, || {
+        let batch = first_batch(scope, text, take(bind_vars), given + #{ timeout: () });
+        let rows = batch.remove("result");
+        while batch?.hasMore == true {
+            batch = next_batch(scope?.database, batch.id);
+            rows += batch.remove("result");
+        }
+        take(rows)
+    })
+}
+
+/// Returns `query` and `bindVars` for a loop over the documents, each as `doc`, whose attributes have some values.
+///
+/// `support::by_example(collection: string, attributes: array, values: array) -> map`
+///
+/// A dotted name refers to a nested attribute.
+fn by_example(collection, attributes, values) {
+    let text = "FOR doc IN @@collection";
+    let bind_vars = #{ "@collection": collection };
+    for (attribute, position) in attributes {
+        text += " FILTER doc";
+        for (name, depth) in attribute.split(".") {
+            text += `.@name${position}_${depth}`;
+            bind_vars[`name${position}_${depth}`] = name;
+        }
+        text += ` == @value${position}`;
+        bind_vars[`value${position}`] = values[position];
+    }
+    #{ query: text, bindVars: bind_vars }
+}
+
+/// Returns a map of options with the names that ArangoDB has for them: `returnNew` for `return_new`.
+///
+/// `support::options(given: map) -> map`
+///
+/// Those that are `()` are left out, and so is `timeout`, which is not meant for the server.
+fn options(given) {
+    let sent = given.filter(|name, value| value != () && name != "timeout");
+    sent.keys().map(|name| [camel_case(name), given[name]]).to_map()
+}
+
+/// Returns those members of a map that have one of the `names`.
+///
+/// `support::members(map: map, names: array) -> map`
+fn members(map, names) { map.filter(|name, value| name in names) }
+
+/// Returns the body of a response without the members that only repeat its status.
+///
+/// `support::without_status(body: map) -> map`
+fn without_status(body) { body.filter(|name, value| name !in ["code", "error"]) }
+
+/// Returns an error like those of the server, for a mistake that needs no request.
+///
+/// `support::error(number: integer, message?: string) -> map`
+fn error(number) { error(number, errors::message_of(number)) }
+fn error(number, message) { errors::make(number, message) + #{ kind: "arango.error", code: 400 } }
+
+private fn camel_case(name) {
+    let words = name.split("_").map(|word, position| if position == 0 { word } else { capitalized(word) });
+    words.join("")
+}
+
+private fn capitalized(word) { word.sub_string(0, 1).to_upper() + word.sub_string(1) }
