@@ -168,8 +168,14 @@ fn by_example(collection, attributes, values) {
 ///
 /// Those that are `()` are left out, and so is `timeout`, which is not meant for the server.
 fn options(given) {
-    let sent = given.filter(|name, value| value != () && name != "timeout");
-    sent.keys().map(|name| [camel_case(name), given[name]]).to_map()
+    // Each write comes here with a dozen unset options, and a closure for each would be slow.
+    let sent = #{};
+    for name in given.keys() {
+        if given[name] != () && name != "timeout" {
+            sent[camel_case(name)] = given[name];
+        }
+    }
+    sent
 }
 
 /// Returns those members of a map that have one of the `names`.

@@ -34,7 +34,12 @@ const NATIVE_PERMISSIONS: &[Row] = &[
         &[Processes],
         "delete delete_raw patch patch_raw put put_raw",
     ),
-    ("arango", &[], &[AgencyWrites, Processes], "post post_raw"),
+    (
+        "arango",
+        &[],
+        &[AgencyWrites, Processes],
+        "post post_raw request request_raw",
+    ),
     ("arango", &[Files], &[AgencyWrites, Processes], "send_file"),
     ("arango", &[Network], &[Files], "reconnect"),
     (

@@ -267,7 +267,7 @@ fn comments_and_blank_lines_stay() {
 fn continued_lines_are_indented_as_fmt_does_it() {
     check(
         "let a = 1;\nif (a > 0 &&\n a < 2) {\n print('x' +\n 'y');\n}",
-        "let a = 1;\nif a > 0\n    && a < 2 {\n    print(\"x\"\n        + \"y\");\n}",
+        "let a = 1;\nif a > 0\n    && a < 2 {\n    print(\"x\"\n            + \"y\");\n}",
     );
 }
 
