@@ -85,7 +85,7 @@ enum Task {
     Book,
     /// Measure the program, and print the table of docs/explanation/performance.md
     ///
-    /// Takes about six minutes after the build. The peers are node, Python, curl and etcd, as far as they are
+    /// Takes about six minutes after the build. The peers are arangosh, Python, curl and etcd, as far as they are
     /// installed.
     Bench(bench::Options),
 }

@@ -52,6 +52,9 @@ pub(crate) struct Options {
     /// Measure this program instead of building one with the profile `dist`
     #[arg(long, value_name = "PATH", value_parser = workspace::parse_program)]
     program: Option<PathBuf>,
+    /// ArangoDB's own shell, with which the scripts in JavaScript are compared
+    #[arg(long, value_name = "PATH", value_parser = workspace::parse_program, default_value = "arangosh")]
+    arangosh: PathBuf,
     /// One short round on a small tree, to test the benchmarks themselves
     #[arg(long)]
     quick: bool,
@@ -71,7 +74,7 @@ struct Bench {
     size: Size,
     /// The numbers of collections in the runs of `large-cluster`.
     cluster_sizes: Vec<usize>,
-    node: Peer,
+    arangosh: Peer,
     python: Peer,
     curl: Peer,
     etcd: Peer,
@@ -86,8 +89,6 @@ struct Size {
     simulated_collections: [usize; 2],
     /// Number of requests that a script sends in each round.
     requests: usize,
-    /// Number of documents that a script creates in memory.
-    documents: usize,
     /// Number of lines in the smaller of two texts.
     text_lines: usize,
     /// The duration of a round of load.
@@ -100,7 +101,6 @@ impl Size {
         collections: 10_000,
         simulated_collections: [800, 8000],
         requests: 10_000,
-        documents: 100_000,
         text_lines: 5000,
         load_seconds: 2.0,
     };
@@ -109,7 +109,6 @@ impl Size {
         collections: 500,
         simulated_collections: [2, 20],
         requests: 500,
-        documents: 500,
         text_lines: 20,
         load_seconds: 0.3,
     };
@@ -157,7 +156,7 @@ pub(crate) fn run(options: &Options) -> Result<()> {
         }
     }
 
-    let peers = [&bench.node, &bench.python, &bench.curl, &bench.etcd];
+    let peers = [&bench.arangosh, &bench.python, &bench.curl, &bench.etcd];
     let versions = peers.map(|peer| format!("{} {}", peer.name, peer.version.as_deref().unwrap_or("not installed")));
     println!(
         "\nMeasured on {} cores; {}.",
@@ -190,7 +189,7 @@ fn prepare(options: &Options) -> Result<Bench> {
             .clone()
             .unwrap_or_else(|| size.simulated_collections.into()),
         size,
-        node: Peer::find(&sh, "node", "node"),
+        arangosh: Peer::find(&sh, "arangosh", &options.arangosh),
         python: Peer::find(&sh, "Python", &options.python.interpreter),
         curl: Peer::find(&sh, "curl", "curl"),
         etcd: Peer::find(&sh, "etcd", "etcd"),

@@ -8,6 +8,7 @@ use xshell::{Cmd, cmd};
 use super::stores::{Agency, Store};
 use super::table::{Row, Unit};
 use super::{Bench, large_tree};
+use crate::cluster::Cluster;
 
 /// Start-up takes only milliseconds, so it varies more than other tasks, and extra rounds are cheap.
 const STARTUP_ROUNDS_FACTOR: usize = 5;
@@ -17,11 +18,10 @@ pub(super) fn startup(bench: &Bench) -> Result<Vec<Row>> {
     let rounds = bench.size.rounds * STARTUP_ROUNDS_FACTOR;
 
     let alone = cmd!(sh, "{program} eval 1");
-    let node = bench.node.installed().map(|node| cmd!(sh, "{node} -e 1"));
     let with_agents = cmd!(sh, "{program} eval 'agency::current().leader(); 0'");
 
     Ok(vec![
-        compare_commands("Start, evaluate `1`, exit", rounds, &alone, bench.node.name, node)?,
+        Row::measure("Start, evaluate `1`, exit", Unit::Seconds, rounds, || seconds(&alone))?,
         Row::measure(
             "The same with three embedded agents and their election",
             Unit::Seconds,
@@ -48,43 +48,43 @@ pub(super) fn tree(bench: &Bench) -> Result<Vec<Row>> {
     Ok(vec![row])
 }
 
-/// Runs the same JavaScript in agencysh and in node.
+/// Runs the same JavaScript in agencysh and in arangosh, against one emulated cluster.
 pub(super) fn javascript(bench: &Bench) -> Result<Vec<Row>> {
     let Bench { sh, program, size, .. } = bench;
-    let file = large_tree::file(bench)?;
-    let megabytes = file.metadata()?.len() / 1_000_000;
-    let inputs = [
-        ("TREE_FILE", file.display().to_string()),
-        ("DOCUMENTS", size.documents.to_string()),
-    ];
+    let servers = ["--agents", "1", "--dbservers", "1", "--coordinators", "1"];
+    let cluster = Cluster::start(program, &bench.folder.join("javascript"), &servers)?;
+    let coordinators = cluster.topology()?.coordinators;
+    let url = &coordinators.first().context("the cluster has no coordinator")?.url;
+    let endpoint = url.replace("http:", "tcp:");
 
     let mut rows = Vec::new();
     for (name, work) in [
-        (
-            "plan_current",
-            format!("compare `Plan` and `Current` in {megabytes} MB of JSON"),
-        ),
-        ("visit", "visit all nodes of that JSON".to_owned()),
-        (
-            "documents",
-            format!("create, group and sort {} documents", size.documents),
-        ),
+        ("start", "connect, ask for the version, exit"),
+        ("requests", "insert and read 1500 documents, one at a time"),
+        ("batches", "insert and query 40000 documents in batches"),
+        ("assertions", "120000 assertions"),
+        ("plan", "build and compare `Plan` and `Current` of 4000 collections"),
+        ("expected", "search a graph of 30000 vertices, and sort them"),
     ] {
         let script = format!("xtask/benches/javascript/{name}.js");
-        let own = cmd!(sh, "{program} run --endpoint none {script}").envs(inputs.clone());
-        let node = bench.node.installed().map(|node| {
-            cmd!(sh, "{node} --require ./xtask/benches/javascript/node_print.js {script}").envs(inputs.clone())
+        let own = cmd!(sh, "{program} run --endpoint {endpoint} {script}");
+        let peer = bench.arangosh.installed().map(|arangosh| {
+            cmd!(
+                sh,
+                "{arangosh} --quiet --server.endpoint {endpoint} --server.authentication false"
+            )
+            .args(["--javascript.execute", &script])
         });
 
-        if let Some(node) = &node {
-            let (actual, expected) = (own.read()?, node.read()?);
+        if let Some(peer) = &peer {
+            let (actual, expected) = (own.read()?, peer.read()?);
             ensure!(
                 actual == expected,
-                "{script} prints '{actual}', but '{expected}' in node"
+                "{script} prints '{actual}', but '{expected}' in arangosh"
             );
         }
         let task = format!("JavaScript: {work}");
-        rows.push(compare_commands(&task, size.rounds, &own, bench.node.name, node)?);
+        rows.push(compare_commands(&task, size.rounds, &own, bench.arangosh.name, peer)?);
     }
     Ok(rows)
 }

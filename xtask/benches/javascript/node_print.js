@@ -1,2 +1,0 @@
-// Gives node the `print` of arangosh.
-global.print = console.log;
