@@ -499,3 +499,13 @@ fn documents_in_rhai() {
     assert_eq!(requests[1].header("if-match"), Some("\"r\""));
     assert_eq!(requests[2].header("if-match"), None);
 }
+
+#[test]
+fn a_document_keeps_the_order_of_its_attributes_for_javascript() {
+    let network = MockNetwork::new();
+    let server = serve(&network, |_| json(200, r#"{"name": "orders", "b": 1, "a": 2}"#));
+
+    let script = r#"[js::keys(db.orders.document("k")), js::keys(db.orders.insert(#{}, true))]"#;
+    let keys = ["name", "b", "a"];
+    assert_eq!(run(&network, &server, script), value!([keys, keys]));
+}

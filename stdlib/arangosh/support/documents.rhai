@@ -136,7 +136,9 @@ private fn headers_of(options) {
     #{ "x-arango-allow-dirty-read": allows_dirty_reads, "x-arango-trx-id": options?.transactionId }
 }
 
-private fn unless_silent(response, options) { if js::truthy(options?.silent) { true } else { response } }
+private fn unless_silent(response, options) {
+    if js::is_object(options) && js::truthy(options?.silent) { true } else { response }
+}
 
 /// The documents of a write for a list of selectors, each with the key and revision of its selector.
 private fn with_identities(selectors, documents) {

@@ -170,7 +170,14 @@ pub mod natives {
     /// assert::equal(arango::request_raw("GET", "/_api/collection/orders", ()).error_num, 1203);
     /// ```
     fn request_raw(run: &Run, method: &str, path: &str, body: Dynamic, options: CallOptions) -> Result<Map> {
-        let response = exchange(run, method, path, &body, &options)?;
+        let mut response = exchange(run, method, path, &body, &options)?;
+        // The client keeps the order of VelocyPack, which is the usual format, but sorts the members of JSON.
+        if let (ResponseContent::Text(text), Some(parsed)) = (&response.content, &mut response.parsed) {
+            match serde_json::from_str(text) {
+                Ok(ordered) => *parsed = ordered,
+                Err(problem) => bail!("the response to '{path}' is beyond a limit of agencysh: {problem}"),
+            }
+        }
         Ok(to_map(response, |parsed| Dynamic::from(OrderedJson(parsed.into()))))
     }
 
