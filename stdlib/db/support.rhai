@@ -1,4 +1,4 @@
-//! What the modules of `db` have in common: requests with a timeout, options, queries and handles.
+//! The shared helpers of `db`: requests with a timeout, options, queries and handles.
 //!
 //! A *scope* is a map with the `database` and the `transaction` of a request, as `arango::request` takes them.
 //!

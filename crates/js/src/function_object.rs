@@ -23,7 +23,7 @@ use crate::object::JsObject;
 use crate::recursion::release;
 use crate::{Call, Result, error, properties};
 
-/// What one evaluation of `js::function` adds to a closure.
+/// The identity and origin that `js::function` attaches to a closure.
 pub(crate) struct ClosureIdentity {
     pub(crate) origin: Arc<FunctionOrigin>,
     object: OnceLock<JsObject>,

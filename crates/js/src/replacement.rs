@@ -11,7 +11,7 @@ use crate::function::get_property;
 use crate::object::JsObject;
 use crate::{Call, Result, error, globals, modules, run_of};
 
-/// What an object stands for, if code can reach its members without it.
+/// The owner of an object whose members can also be reached by early binding.
 #[derive(Clone)]
 pub(crate) enum Owner {
     /// The built-in name with this path.

@@ -139,7 +139,7 @@ pub enum TranslateError {
         line: Line,
         /// Its column in characters, from 1.
         column: usize,
-        /// What is wrong there.
+        /// The error message.
         message: String,
     },
     /// The run has ended, for example because of its deadline or its memory limit.

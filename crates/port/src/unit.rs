@@ -58,7 +58,7 @@ pub(crate) fn translate(text: Text<'_>, lookup: &Lookup<'_>) -> Result<Translati
     Ok(translation)
 }
 
-/// What the files that are ported together assign to.
+/// The assignment targets of the files that are ported together.
 #[derive(Default)]
 pub(crate) struct Assignments {
     /// Members of modules, which an import would not see.

@@ -398,7 +398,7 @@ impl<'o> EntryRunner<'o> {
             });
         }
 
-        // What runs is the exact form, so that a later entry can still get the source of a function, for example.
+        // The exact form runs, so that a later entry can still get the source of a function, for example.
         let exact = translated.script.text.clone();
         let name = self.session.borrow().next_input_name();
         self.session.borrow().host().add_translation(&name, translated.script);

@@ -149,7 +149,7 @@ pub(crate) enum Expr {
     },
 }
 
-/// What the translator knows about a call of `js`.
+/// An annotation on a call of `js`, which allows a short form.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Fact {
     /// For `js::function`: the file needs nothing of the origin but this name.

@@ -17,7 +17,7 @@ pub(crate) const BREAKPOINT: &str = "breakpoint";
 /// Common built-in functions that leave their first argument as it is.
 const READING_FUNCTIONS: [&str; 6] = [rhai::OP_CONTAINS, "get", "is_empty", "keys", "len", "values"];
 
-/// What the linker has to know about the names in a text while it runs.
+/// The symbol information of a text that the linker needs at run time.
 #[derive(Debug, Default)]
 pub(crate) struct Names {
     /// The alias and the member of each `alias::member`.
