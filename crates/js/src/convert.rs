@@ -6,6 +6,7 @@ use agencysh_runtime::LargeInteger;
 use agencysh_runtime::convert::OrderedJson;
 use agencysh_runtime::tree::{of_tree, open_tree};
 use agencysh_runtime::{DataHandle, HandleContent, SharedData};
+use agencysh_store::json::MAX_EXACT_INTEGER;
 use rhai::{Array, Dynamic, INT, ImmutableString, Map};
 
 use crate::coercion::{non_array_to_string, primitive_to_string};
@@ -13,9 +14,6 @@ use crate::collection::iterable_elements;
 use crate::null::null;
 use crate::object::{Accessor, Content, Inner, JsObject, Kind, Properties, define, new_array, new_object};
 use crate::{buffer, date, inspection};
-
-/// 2^53. Above this limit, floats cannot represent every integer.
-const MAX_EXACT_INTEGER: f64 = 9_007_199_254_740_992.0;
 
 /// JavaScript's `Number.MAX_SAFE_INTEGER`: the largest integer whose successor is exact too.
 pub(crate) const MAX_SAFE_INTEGER: f64 = MAX_EXACT_INTEGER - 1.0;

@@ -18,8 +18,8 @@ pub const MAX_VALUES: usize = 1 << 24;
 
 const UTF8_BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
 
-/// 2^53. Whole doubles below this limit are written without a fraction.
-const MAX_WHOLE_DOUBLE: f64 = 9_007_199_254_740_992.0;
+/// 2^53. Above this limit, doubles cannot represent every integer.
+pub const MAX_EXACT_INTEGER: f64 = 9_007_199_254_740_992.0;
 
 /// Parses one JSON value with an optional byte order mark.
 ///
@@ -87,6 +87,18 @@ pub fn parse_lenient(text: &[u8], cancel: CancelCheck<'_>) -> Result<Value, Leni
         return Err(LenientParseError::Cancelled);
     }
     Ok(value?)
+}
+
+/// Like [`parse_lenient`], but keeps the order of the members.
+///
+/// # Errors
+/// Invalid JSON, or more than 500 levels of nesting.
+pub fn parse_ordered(text: &[u8]) -> serde_json::Result<serde_json::Value> {
+    if text.len() > MAX_LENIENT_DEPTH && JsonComplexity::measure(text).depth > MAX_LENIENT_DEPTH {
+        let message = format!("the value is nested over {MAX_LENIENT_DEPTH} levels deep");
+        return Err(serde::de::Error::custom(message));
+    }
+    deserialize(text, std::marker::PhantomData)
 }
 
 /// Converts UTF-16 with a byte order mark, which PowerShell writes, to UTF-8; returns other text unchanged.
@@ -173,7 +185,7 @@ struct AgencyFormatter;
 
 impl Formatter for AgencyFormatter {
     fn write_f64<W: ?Sized + io::Write>(&mut self, writer: &mut W, value: f64) -> io::Result<()> {
-        if value.fract() == 0.0 && value.abs() < MAX_WHOLE_DOUBLE {
+        if value.fract() == 0.0 && value.abs() < MAX_EXACT_INTEGER {
             write!(writer, "{value:.0}")
         } else {
             serde_json::to_writer(writer, &value).map_err(io::Error::from)
@@ -237,7 +249,7 @@ mod tests {
     #[test]
     fn doubles_read_back_identical() {
         for double in [0.1, 1.0 / 3.0, f64::MAX, f64::MIN_POSITIVE, 5e-324, 1e15, 1e16, -2.5e-7] {
-            let expected = if double.fract() == 0.0 && double.abs() < MAX_WHOLE_DOUBLE {
+            let expected = if double.fract() == 0.0 && double.abs() < 9_007_199_254_740_992.0 {
                 Value::Int(double as i64)
             } else {
                 Value::Double(double)

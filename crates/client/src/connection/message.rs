@@ -1,7 +1,6 @@
 //! Requests and responses: bodies, default headers and error objects.
 
 use std::io::Write;
-use std::ops::ControlFlow;
 
 use agencysh_store::vpack::{self, VpackError, VpackProblem};
 use agencysh_store::{Value, json};
@@ -169,9 +168,9 @@ impl ServerResponse {
                 if json::has_too_many_values(&bytes) {
                     return Err(too_many().into());
                 }
-                let parsed = json::parse_lenient(&bytes, &|| ControlFlow::Continue(()));
+                let parsed = json::parse_ordered(&bytes);
                 let parsed = parsed.map_err(|error| invalid(format!("{error} in {}", excerpt(&bytes))))?;
-                (text(bytes), Some(parsed.into()))
+                (text(bytes), Some(parsed))
             }
             VELOCYPACK if bytes == VELOCYPACK_NONE => (ResponseContent::Empty, None),
             VELOCYPACK => match vpack::decode_lenient(&bytes) {

@@ -39,7 +39,7 @@ const MAX_IDLE_CONNECTIONS: usize = 64;
 /// Maximum number of idle connections to one server.
 const MAX_IDLE_CONNECTIONS_PER_HOST: usize = 16;
 /// Size of the buffer that copies response bodies.
-const CHUNK_BYTES: usize = 64 * 1024;
+const CHUNK_BYTES: usize = 8 * 1024;
 
 /// Sends requests over a pool of kept-alive connections; clones share the pool.
 #[derive(Debug, Clone)]
@@ -395,7 +395,7 @@ impl<R: Read> Read for CompleteBody<R> {
 /// Copies a body in chunks.
 fn copy(reader: &mut dyn Read, sink: &mut dyn Write, limit: u64, url: &str) -> Result<()> {
     let mut remaining = limit;
-    let mut buffer = vec![0; CHUNK_BYTES];
+    let mut buffer = [0; CHUNK_BYTES];
     loop {
         let amount = match reader.read(&mut buffer) {
             Ok(0) => return Ok(()),
