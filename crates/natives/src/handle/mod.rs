@@ -34,6 +34,8 @@ pub(crate) struct Declaration {
     pub(crate) noun: &'static str,
     pub(crate) module: Option<&'static str>,
     pub(crate) properties: &'static [&'static str],
+    /// The properties that only its methods in Rhai use.
+    pub(crate) private_properties: &'static [&'static str],
     pub(crate) key_property: Option<&'static str>,
     pub(crate) alternatives: &'static [(&'static str, &'static str)],
 }
@@ -46,6 +48,7 @@ impl Declaration {
             noun,
             module: None,
             properties: &[],
+            private_properties: &[],
             key_property: None,
             alternatives: &[],
         }
@@ -174,6 +177,7 @@ fn describe<T: Handle>() -> HandleType {
         properties,
         key_property,
         alternatives,
+        ..
     } = T::DECLARATION;
     let id = TypeId::of::<T>();
 
@@ -209,13 +213,13 @@ fn register_type<T: Handle>(module: &mut Module) {
     module.set_native_fn("to_string", |handle: T| Ok(handle.text()));
     module.set_native_fn("to_debug", |handle: T| Ok(handle.debug_text()));
 
-    // Rhai falls back to the indexer for a property without a getter, so the indexer can suggest a similar name.
-    module.set_native_fn("index$get$", |ctx: Call, handle: &mut T, name: &str| {
-        call(&ctx, T::DECLARATION.name, |_| {
-            let unknown = || NativeError::bad_parameter(unknown_property(&describe::<T>(), name));
-            handle.property(name)?.ok_or_else(unknown)
-        })
-    });
+    // For a property without a getter, Rhai builds an error and then tries the indexer, which suggests a similar name.
+    module.set_native_fn("index$get$", read_property::<T>);
+    for name in [T::DECLARATION.properties, T::DECLARATION.private_properties].concat() {
+        module.set_native_fn(format!("get${name}"), move |ctx: Call, handle: &mut T| {
+            read_property(ctx, handle, name)
+        });
+    }
 
     for (operator, if_equal) in [("==", true), ("!=", false)] {
         module.set_native_fn(operator, move |ctx: Call, left: T, right: T| {
@@ -228,6 +232,13 @@ fn register_type<T: Handle>(module: &mut Module) {
     if let Some(path) = T::DECLARATION.module {
         add_library_functions(module, path, Some(TypeId::of::<T>()));
     }
+}
+
+fn read_property<T: Handle>(ctx: Call, handle: &mut T, name: &str) -> EngineResult<Dynamic> {
+    call(&ctx, T::DECLARATION.name, |_| {
+        let unknown = || NativeError::bad_parameter(unknown_property(&describe::<T>(), name));
+        handle.property(name)?.ok_or_else(unknown)
+    })
 }
 
 /// Lets a handle equal its names, and be `in` a map that has one of them as a key. For arrays, Rhai calls `==`.

@@ -22,6 +22,7 @@ impl Kind for Collection {
     const DECLARATION: Declaration = Declaration {
         module: Some("db/collection"),
         properties: &["database", "id", "name"],
+        private_properties: &["_transaction", "_type"],
         key_property: Some("name"),
         alternatives: &[
             ("contains", "exists(…)"),
@@ -41,6 +42,7 @@ pub(super) struct Cursor;
 impl Kind for Cursor {
     const DECLARATION: Declaration = Declaration {
         module: Some("db/cursor"),
+        private_properties: &["_count", "_database", "_state"],
         alternatives: &[
             ("all", "rest()"),
             ("is_empty", "has_next() == false"),
@@ -100,6 +102,7 @@ impl Kind for Transaction {
     const DECLARATION: Declaration = Declaration {
         module: Some("db/transaction"),
         properties: &["id"],
+        private_properties: &["_database", "_state"],
         key_property: Some("id"),
         alternatives: &[("rollback", "abort()"), ("state", "status()")],
         ..Declaration::new("Transaction", "a transaction")
@@ -109,7 +112,6 @@ impl Kind for Transaction {
 #[derive(Clone)]
 pub(super) struct ScriptedHandle<K> {
     label: ImmutableString,
-    /// The declared properties, and any that only its methods use. The names of those begin with an underscore.
     properties: Arc<Map>,
     kind: PhantomData<K>,
 }
