@@ -358,7 +358,7 @@ private fn transaction_body(collections, given) {
             collections[access] = [collections[access]];
         }
     }
-    support::options(given) + #{ collections: collections }
+    arango::parameters(given) + #{ collections: collections }
 }
 
 /// Throws the error that the server has for something that does not exist.

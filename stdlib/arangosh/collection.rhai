@@ -192,7 +192,7 @@ fn document(selector, options) { documents::read(this, selector, options, []) }
 ///
 /// Errors: 1221 for an invalid key.
 fn documentId(key) {
-    if !js::truthy(key) || !arango::is_document_key(js::text(key)) {
+    if !js::truthy(key) || !js::regex(`^[\w:.@()+,=;$!*'%-]{1,254}$`).test(key) {
         throw api::error(errors::ARANGO_DOCUMENT_KEY_BAD);
     }
     `${this._name}/${js::text(key)}`

@@ -22,7 +22,7 @@ import "<stdlib>/db/support" as support;
 /// Options of `update` except `overwrite`.
 fn insert(data, options) {
     check_type(type_of(data));
-    let parts = scope_of(this) + #{ query: support::options(options) };
+    let parts = scope_of(this) + #{ query: arango::parameters(options) };
     let result = support::send("POST", documents_path(this), take(data), take(parts), options);
     if options.silent == true { true } else { take(result) }
 }
@@ -200,12 +200,15 @@ fn ensure_index(description, options) {
 /// `collection.drop_index(index: string | map, options?: map) -> ()`
 fn drop_index(index, options) {
     let given = if type_of(index) == "map" { index.id ?? index?.name } else { index };
-    let id = without_collection(this, if type_of(given) == "i64" { `${given}` } else { given });
-    if id in [(), ""] {
+    let segments = if type_of(given) in ["i64", "string"] { `${given}`.split("/") } else { [""] };
+    if segments.len() == 2 && segments[0] != this.name {
+        throw support::error(errors::ARANGO_CROSS_COLLECTION_REQUEST);
+    }
+    if segments.len() > 2 || segments[-1] == "" {
         throw support::error(errors::ARANGO_INDEX_HANDLE_BAD);
     }
 
-    let path = `/_api/index/${http::percent_encode(this.name)}/${http::percent_encode(id)}`;
+    let path = `/_api/index/${http::percent_encode(this.name)}/${http::percent_encode(segments[-1])}`;
     support::send("DELETE", path, (), scope_of(this), options);
     ()
 }
@@ -254,7 +257,7 @@ private fn change(collection, method, selector, data, given) {
     if method != "DELETE" {
         check_type(type_of(data));
     }
-    let parts = scope_of(collection) + #{ query: support::options(given + #{ overwrite: () }) };
+    let parts = scope_of(collection) + #{ query: arango::parameters(given + #{ overwrite: () }) };
     parts.query.ignoreRevs = given.overwrite == true;
 
     let result = if type_of(selector) == "array" {
@@ -283,20 +286,7 @@ private fn precondition(selector) {
 }
 
 private fn document_path(collection, selector) {
-    let key = without_collection(collection, id_of(selector));
-    if !arango::is_document_key(key) {
-        throw support::error(errors::ARANGO_DOCUMENT_HANDLE_BAD);
-    }
-    `${documents_path(collection)}/${http::percent_encode(key)}`
-}
-
-/// Returns `KEY` for `KEY` and for `NAME/KEY`, and `()` for any other value.
-private fn without_collection(collection, id) {
-    let segments = if type_of(id) == "string" { id.split("/") } else { [] };
-    if segments.len() == 2 && segments[0] != collection.name {
-        throw support::error(errors::ARANGO_CROSS_COLLECTION_REQUEST);
-    }
-    if segments.len() in 1..=2 { segments[-1] }
+    `${documents_path(collection)}/${arango::document_key(collection.name, id_of(selector))}`
 }
 
 /// Gives each document the key and the revision of its selector. The server reports invalid ones one by one.

@@ -4,7 +4,7 @@
 //!
 //! ```rhai
 //! import "<stdlib>/db/support" as support;
-//! assert::equal(support::options(#{ return_new: true, silent: (), timeout: 5 }), #{ returnNew: true });
+//! assert::equal(support::without_status(#{ code: 200, count: 3 }), #{ count: 3 });
 //! ```
 
 export const DOCUMENT_COLLECTION = 2;
@@ -113,7 +113,7 @@ fn shared_state(state) { |action| state.call(action) }
 ///
 /// `support::first_batch(scope: map, text: string, bind_vars: map, given: map) -> map`
 fn first_batch(scope, text, bind_vars, given) {
-    let sent = options(given);
+    let sent = arango::parameters(given);
     let body = members(sent, ["batchSize", "cache", "count", "ttl"]);
     body += #{ query: text, bindVars: take(bind_vars) ?? #{}, options: sent };
     if sent?.allowDirtyReads == true {
@@ -162,22 +162,6 @@ fn by_example(collection, attributes, values) {
     #{ query: text, bindVars: bind_vars }
 }
 
-/// Returns a map of options with the names that ArangoDB has for them: `returnNew` for `return_new`.
-///
-/// `support::options(given: map) -> map`
-///
-/// Those that are `()` are left out, and so is `timeout`, which is not meant for the server.
-fn options(given) {
-    // Each write comes here with a dozen unset options, and a closure for each would be slow.
-    let sent = #{};
-    for name in given.keys() {
-        if given[name] != () && name != "timeout" {
-            sent[camel_case(name)] = given[name];
-        }
-    }
-    sent
-}
-
 /// Returns those members of a map that have one of the `names`.
 ///
 /// `support::members(map: map, names: array) -> map`
@@ -194,9 +178,4 @@ fn without_status(body) { body.filter(|name, value| name !in ["code", "error"]) 
 fn error(number) { error(number, errors::message_of(number)) }
 fn error(number, message) { errors::make(number, message) + #{ kind: "arango.error", code: 400 } }
 
-private fn camel_case(name) {
-    let words = name.split("_").map(|word, position| if position == 0 { word } else { capitalized(word) });
-    words.join("")
-}
-
-private fn capitalized(word) { word.sub_string(0, 1).to_upper() + word.sub_string(1) }
+private fn camel_case(name) { arango::parameters([[name, true]].to_map()).keys().get(0) ?? name }

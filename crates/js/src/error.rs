@@ -419,6 +419,7 @@ pub mod natives {
             converted.insert("errorMessage", message.into());
         }
         if name.as_deref() == Some("ArangoError") {
+            converted.insert("error", true.into());
             converted.insert_hidden(IS_ARANGO_ERROR, true.into());
         }
         for key in ["code", "kind", "context"] {

@@ -28,25 +28,32 @@ const VELOCYPACK = "application/x-velocypack";
 fn send(target, route) { send(target, route, #{}) }
 fn send(target, route, parts) {
     let words = route.split(" ");
-    requests::check_not_replaced(words[0]);
+    let body = if "fields" in parts { values::members(parts.remove("fields")) } else { parts.remove("body") };
+    let is_verbatim = parts.remove("verbatim") == true;
 
-    let body = if "fields" in parts { values::members(parts.fields) } else { parts?.body };
-    let response = requests::exchange(words[0], path_of(target, words[1]), body, #{
-        database: target?._dbName,
-        transaction: id_of(target?._transaction),
-        query: parts?.query,
-        headers: parts.headers ?? #{},
-    });
-    if response.error && response.error_num in (parts.unless ?? []) {
-        return ();
+    let result = exchange(target, words[0], path_of(target, words[1]), body, take(parts));
+    if is_verbatim || js::is_undefined(result) { result } else { requests::checked(result) }
+}
+
+/// The core of `send`, which takes a finished path and returns the body as it is.
+///
+/// `api::exchange(target: any, method: string, path: string, body: any, parts: map) -> any`
+///
+/// `parts` may have `query`, `headers` and `unless`.
+fn exchange(target, method, path, body, parts) {
+    // arangosh's `db` sends its requests through the methods of `arango`.
+    if js::is_replaced("arangosh/arango", method) {
+        js::unsupported(`arango.${method} is replaced, but db would still use the original: replace a method of db`);
     }
 
-    let result = if response.error || "parsed_body" !in response {
-        unusual_body(requests::result_of(take(response)))
-    } else {
+    let unless = parts.remove("unless");
+    parts += #{ database: target?._dbName, transaction: id_of(target?._transaction) };
+    let response = requests::exchange(method, path, body, take(parts));
+    if !response.error && "parsed_body" in response {
         js::value(response.parsed_body)
-    };
-    if parts?.verbatim == true { result } else { requests::checked(result) }
+    } else if response?.error_num !in (unless ?? []) {
+        unusual_body(requests::result_of(take(response)))
+    }
 }
 
 /// Creates a handle whose methods are those of a module; it is bound to the current database unless `_dbName` is given.

@@ -24,25 +24,25 @@ fn insert(collection, data, options) {
         throw api::error(errors::ARANGO_DOCUMENT_TYPE_INVALID);
     }
 
-    let parts = #{ body: data };
+    let parts = #{};
     if js::is_object(options) {
-        parts += #{ query: js::pick(options, global::INSERT_OPTIONS), headers: headers_of(options) };
+        parts = #{ query: js::pick(options, global::INSERT_OPTIONS), headers: headers_of(options) };
     }
-    unless_silent(api::send(collection, "POST /_api/document/{_name}", parts), options)
+    unless_silent(api::exchange(collection, "POST", path_of(collection), data, parts), options)
 }
 
 /// Reads the documents for a selector or a list of selectors; the result is `()` for the error numbers in `unless`.
 ///
 /// `documents::read(collection: Object, selector: any, options: any, unless: array) -> any`
 fn read(collection, selector, options, unless) {
-    let parts = #{ headers: headers_of(options), unless: unless, verbatim: true };
+    let parts = #{ headers: headers_of(options), unless: unless };
     if js::is_list(selector) {
-        parts += #{ query: #{ onlyget: true, ignoreRevs: false }, body: selector };
-        return api::send(collection, "PUT /_api/document/{_name}", parts);
+        parts.query = #{ onlyget: true, ignoreRevs: false };
+        return api::exchange(collection, "PUT", path_of(collection), selector, parts);
     }
 
     parts.headers += precondition(selector);
-    api::send(collection, "GET /_api/document/{_name}/" + key_of(collection, selector), take(parts))
+    api::exchange(collection, "GET", `${path_of(collection)}/${key_of(collection, selector)}`, (), take(parts))
 }
 
 /// Replaces (PUT), updates (PATCH) or removes (DELETE) the documents for a selector or a list of selectors.
@@ -110,18 +110,9 @@ private fn id_of(selector) { if js::is_object(selector) { selector._id ?? select
 /// Returns the key of a selector, encoded for a path.
 ///
 /// `documents::key_of(collection: Object, selector: any) -> string`
-fn key_of(collection, selector) {
-    let id = id_of(selector);
-    let segments = if js::is_string(id) { id.split("/") } else { [] };
-    if segments.len() !in 1..=2 || !arango::is_document_key(segments[-1]) {
-        throw api::error(errors::ARANGO_DOCUMENT_HANDLE_BAD);
-    }
-    if segments.len() == 2 && segments[0] != collection._name {
-        throw api::error(errors::ARANGO_CROSS_COLLECTION_REQUEST);
-    }
+fn key_of(collection, selector) { arango::document_key(js::text(collection._name), id_of(selector)) }
 
-    js::encode_uri_component(segments[-1])
-}
+private fn path_of(collection) { "/_api/document/" + js::encode_uri_component(collection._name) }
 
 private fn precondition(selector) {
     let has_revision = js::is_object(selector) && !js::is_nil(selector?._rev);

@@ -20,7 +20,7 @@ fn raw(method, path, body, headers) {
     result_of(exchange(method, path, body, #{ headers: headers }))
 }
 
-/// Encodes a body as `raw` does, and calls `arango::request_raw` with the options in `parts`, which include `headers`.
+/// Encodes a body as `raw` does, and calls `arango::request_raw` with the options in `parts`.
 ///
 /// `requests::exchange(method: string, path: string, body: any, parts: map) -> map`
 fn exchange(method, path, body, parts) {
@@ -51,15 +51,6 @@ fn result_of(response) {
         result.parsedBody = response.parsed_body;
     }
     result
-}
-
-/// Ends the run if a script has replaced a method of `arango`, through which arangosh's `db` would send its request.
-///
-/// `requests::check_not_replaced(method: string) -> ()`
-fn check_not_replaced(method) {
-    if js::is_replaced("arangosh/arango", method) {
-        js::unsupported(`arango.${method} is replaced, but db would still use the original: replace a method of db`);
-    }
 }
 
 /// Returns the body of a result of `raw`, parsed if possible; the status if there is no body.

@@ -7,6 +7,7 @@ use agencysh_client::connection::{RequestBody, ResponseContent, ServerRequest, S
 use agencysh_runtime::convert::{AsJson, OrderedJson};
 use agencysh_runtime::into_plain;
 use agencysh_runtime::prelude::*;
+use agencysh_store::json::MAX_EXACT_INTEGER;
 use serde_json::Value;
 
 use super::ArangoTarget;
@@ -20,9 +21,6 @@ const METHODS: [&str; 7] = ["DELETE", "GET", "HEAD", "OPTIONS", "PATCH", "POST",
 const DEFAULT_AUTHORIZATION: &str = "Basic cm9vdDo=";
 
 const MAX_KEY_BYTES: usize = 254;
-
-/// 2^53. Above this limit, floats cannot represent every integer.
-const MAX_EXACT_INTEGER: f64 = 9_007_199_254_740_992.0;
 
 /// Sends a request, and fails if there is no response.
 fn exchange(run: &Run, method: &str, path: &str, body: &Dynamic, options: &CallOptions) -> Result<ServerResponse> {
@@ -120,6 +118,16 @@ fn make_integers(value: &mut Value) {
     }
 }
 
+fn camel_case(name: &str) -> String {
+    let mut words = name.split('_');
+    let mut joined = words.next().unwrap_or_default().to_owned();
+    for mut letters in words.map(str::chars) {
+        joined.extend(letters.next().map(|first| first.to_ascii_uppercase()));
+        joined.extend(letters);
+    }
+    joined
+}
+
 #[natives("arango")]
 pub mod natives {
     /// Sends a request to the current server, and returns the body of a successful response.
@@ -170,29 +178,48 @@ pub mod natives {
     /// assert::equal(arango::request_raw("GET", "/_api/collection/orders", ()).error_num, 1203);
     /// ```
     fn request_raw(run: &Run, method: &str, path: &str, body: Dynamic, options: CallOptions) -> Result<Map> {
-        let mut response = exchange(run, method, path, &body, &options)?;
-        // The client keeps the order of VelocyPack, which is the usual format, but sorts the members of JSON.
-        if let (ResponseContent::Text(text), Some(parsed)) = (&response.content, &mut response.parsed) {
-            match serde_json::from_str(text) {
-                Ok(ordered) => *parsed = ordered,
-                Err(problem) => bail!("the response to '{path}' is beyond a limit of agencysh: {problem}"),
-            }
-        }
+        let response = exchange(run, method, path, &body, &options)?;
         Ok(to_map(response, |parsed| Dynamic::from(OrderedJson(parsed.into()))))
     }
 
-    /// Returns whether a value is a string that ArangoDB accepts as the key of a document.
+    /// Returns the key in `KEY` or `NAME/KEY`, percent-encoded for the path of a request.
     ///
-    /// `arango::is_document_key(value: any) -> boolean`
+    /// `arango::document_key(collection: string, id: any) -> string`
     ///
     /// A key has 1 to 254 ASCII letters, digits and characters of `_-:.@()+,=;$!*'%`.
+    /// Errors: `arango.error` with 1205 for any other value, and with 1213 if `NAME` is not `collection`.
     ///
     /// ```rhai
-    /// assert(arango::is_document_key("order:17") && !arango::is_document_key("order 17"));
+    /// assert::equal(arango::document_key("orders", "orders/no:17"), "no%3A17");
     /// ```
-    fn is_document_key(value: Dynamic) -> Result<bool> {
+    fn document_key(collection: &str, id: Dynamic) -> Result<String> {
+        let id = id.into_immutable_string().unwrap_or_default();
+        let (name, key) = id.split_once('/').unwrap_or((collection, &id));
+
         let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"_-:.@()+,=;$!*'%".contains(&byte);
-        let key = value.into_immutable_string().unwrap_or_default();
-        Ok((1..=MAX_KEY_BYTES).contains(&key.len()) && key.bytes().all(is_allowed))
+        let code = if !(1..=MAX_KEY_BYTES).contains(&key.len()) || !key.bytes().all(is_allowed) {
+            ErrorCode::ArangoDocumentHandleBad
+        } else if name != collection {
+            ErrorCode::ArangoCrossCollectionRequest
+        } else {
+            return Ok(percent_encoded(key));
+        };
+        Err(NativeError::arango("arango.error", code, code.message()).with_code(400))
+    }
+
+    /// Returns a map with the names that ArangoDB has for its keys: `returnNew` for `return_new`.
+    ///
+    /// `arango::parameters(given: map) -> map`
+    ///
+    /// Members that are `()` are left out, and so is `timeout`, which is not meant for the server.
+    ///
+    /// ```rhai
+    /// assert::equal(arango::parameters(#{ return_new: true, silent: (), timeout: 5 }), #{ returnNew: true });
+    /// ```
+    fn parameters(given: Map) -> Result<Map> {
+        let sent = given
+            .into_iter()
+            .filter(|(name, value)| !value.is_unit() && name != "timeout");
+        Ok(sent.map(|(name, value)| (camel_case(&name).into(), value)).collect())
     }
 }
