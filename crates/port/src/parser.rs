@@ -3,22 +3,21 @@
 mod errors;
 mod expressions;
 mod identifiers;
+mod tree;
 
 use std::ops::ControlFlow;
 
 use agencysh_js::ITERATOR_KEY;
 use errors::SyntaxError;
 use expressions::with_holes;
-use tree_sitter::{Node, ParseOptions, ParseState, Parser, Tree};
+use tree::{FlatTree, Node};
+use tree_sitter::{ParseOptions, ParseState, Parser, Tree};
 
 use crate::syntax::{
     Body, Case, Class, Comment, DeclKind, Declarator, Expr, ExprKind, Function, Handler, Intrinsic, Key, Member,
     MemberKind, Name, Pattern, PatternEntry, Program, Span, Stmt, StmtKind,
 };
 use crate::{cancel, wrapper};
-
-/// Maximum nesting, since the tree is traversed recursively.
-const MAX_DEPTH: usize = 400;
 
 pub(crate) fn parse(source: &str) -> Result<Program, SyntaxError> {
     Ok(parse_again(source, None)?.0)
@@ -27,15 +26,26 @@ pub(crate) fn parse(source: &str) -> Result<Program, SyntaxError> {
 /// Like [`parse`], but reuses the unchanged parts of an `edited` tree, and also returns the new one.
 pub(crate) fn parse_again(source: &str, edited: Option<&Tree>) -> Result<(Program, Tree), SyntaxError> {
     let tree = tree_of(source, edited);
-    let root = tree.root_node();
+    let flat = FlatTree::of(&tree, source)?;
+
     let mut comments = Vec::new();
-    check(root, source, &mut comments)?;
+    for node in flat.nodes() {
+        if is_comment(node) {
+            let text = source[node.byte_range()].to_owned();
+            comments.push(Comment { span: span(node), text });
+        }
+        // The grammar accepts a `try` that has neither `catch` nor `finally`.
+        if node.kind() == "try_statement" && named(node).len() < 2 {
+            let (offset, message) = (node.byte_range().end, "Missing catch or finally after try".to_owned());
+            return Err(SyntaxError { offset, message });
+        }
+    }
 
     let reader = Reader {
         source,
         comments: &comments,
     };
-    let body = reader.statements(root);
+    let body = reader.statements(flat.root());
     Ok((Program { body, comments }, tree))
 }
 
@@ -89,59 +99,18 @@ pub fn has_open_end(source: &str) -> bool {
     depth > 0 || is_in_template
 }
 
-/// Collects the comments, and checks for syntax errors and excessive nesting. Does not recurse.
-fn check(root: Node<'_>, source: &str, comments: &mut Vec<Comment>) -> Result<(), SyntaxError> {
-    let mut cursor = root.walk();
-    let mut depth = 0;
-    loop {
-        let node = cursor.node();
-        if node.is_error() || node.is_missing() {
-            return Err(errors::first_error(new_parser(), source, node.start_byte()));
-        }
-        // The grammar accepts a `try` that has neither `catch` nor `finally`.
-        if node.kind() == "try_statement" && named(node).len() < 2 && !root.has_error() {
-            let (offset, message) = (node.end_byte(), "Missing catch or finally after try".to_owned());
-            return Err(SyntaxError { offset, message });
-        }
-        if depth > MAX_DEPTH {
-            let (offset, message) = (
-                node.start_byte(),
-                format!("The code is nested over {MAX_DEPTH} levels deep"),
-            );
-            return Err(SyntaxError { offset, message });
-        }
-        if is_comment(node) {
-            let text = source[node.byte_range()].to_owned();
-            comments.push(Comment { span: span(node), text });
-        }
-
-        if cursor.goto_first_child() {
-            depth += 1;
-            continue;
-        }
-
-        while !cursor.goto_next_sibling() {
-            if !cursor.goto_parent() {
-                return Ok(());
-            }
-            depth -= 1;
-        }
-    }
-}
-
 fn span(node: Node<'_>) -> Span {
     cancel::check();
     Span {
-        start: node.start_byte(),
-        end: node.end_byte(),
+        start: node.byte_range().start,
+        end: node.byte_range().end,
     }
 }
 
 /// Returns the named children, without comments.
 fn named<'t>(node: Node<'t>) -> Vec<Node<'t>> {
-    let mut cursor = node.walk();
-    node.named_children(&mut cursor)
-        .filter(|child| !is_comment(*child))
+    node.children()
+        .filter(|child| child.is_named() && !is_comment(*child))
         .collect()
 }
 
@@ -153,7 +122,7 @@ fn is_comment(node: Node<'_>) -> bool {
     matches!(node.kind(), "comment" | "html_comment")
 }
 
-/// Converts tree-sitter's nodes, which [`check`] has found free of errors.
+/// Converts the nodes of a tree without errors.
 struct Reader<'s> {
     source: &'s str,
     comments: &'s [Comment],
@@ -328,10 +297,9 @@ impl Reader<'_> {
     }
 
     fn case(&self, node: Node<'_>) -> Case {
-        let mut cursor = node.walk();
         let body = node
-            .children_by_field_name("body", &mut cursor)
-            .filter(|child| child.is_named() && !is_comment(*child));
+            .children()
+            .filter(|child| child.field_name() == "body" && child.is_named() && !is_comment(*child));
         Case {
             test: node.child_by_field_name("value").map(|value| self.expr(value)),
             body: body.map(|child| self.statement(child)).collect(),
@@ -454,7 +422,7 @@ impl Reader<'_> {
             Some(body) if body.kind() == "statement_block" => Body::Block(self.statements(body), span(body)),
             body => Body::Expr(Box::new(self.optional(body))),
         };
-        let has_word = |word| node.children(&mut node.walk()).any(|child| child.kind() == word);
+        let has_word = |word| node.children().any(|child| child.kind() == word);
         let mut unsupported = has_word("async").then_some("an async function");
         if let (true, Body::Block(statements, span)) = (has_word("*"), &body) {
             let variables = wrapper::top_level_names(statements);
@@ -618,9 +586,8 @@ fn decl_kind(word: &str) -> DeclKind {
 
 /// The kind of a member, and whether it is static, from the keywords before its name.
 fn method_kind(node: Node<'_>) -> (MemberKind, bool) {
-    let mut cursor = node.walk();
     let words: Vec<&str> = node
-        .children(&mut cursor)
+        .children()
         .take_while(|child| !child.is_named())
         .map(|child| child.kind())
         .collect();

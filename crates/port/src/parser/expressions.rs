@@ -1,8 +1,8 @@
 //! Expressions.
 
-use tree_sitter::Node;
-
-use super::{ITERATOR_KEY, Reader, first_named, intrinsic, is_comment, is_iterator_symbol, method_kind, named, span};
+use super::{
+    ITERATOR_KEY, Node, Reader, first_named, intrinsic, is_comment, is_iterator_symbol, method_kind, named, span,
+};
 use crate::operator::{BinaryOp, UnaryOp};
 use crate::syntax::{Expr, ExprKind, Intrinsic, Key, MemberKind, Part, Property, Span};
 
@@ -113,7 +113,7 @@ impl Reader<'_> {
             }
             "update_expression" => ExprKind::Update {
                 by: if operator(node) == "++" { 1 } else { -1 },
-                prefix: node.child(0).is_some_and(|first| !first.is_named()),
+                prefix: node.children().next().is_some_and(|first| !first.is_named()),
                 target: boxed("argument"),
             },
             "assignment_expression" => ExprKind::Assign {
@@ -169,7 +169,7 @@ impl Reader<'_> {
             }
             "await_expression" => ExprKind::Unsupported("await"),
             "yield_expression" => {
-                let delegates = node.child(1).is_some_and(|star| star.kind() == "*");
+                let delegates = node.children().nth(1).is_some_and(|star| star.kind() == "*");
                 let kind = if delegates {
                     Intrinsic::Delegate
                 } else {
@@ -225,8 +225,8 @@ impl Reader<'_> {
     }
 
     pub(super) fn string(&self, node: Node<'_>) -> String {
-        let mut cursor = node.walk();
-        node.named_children(&mut cursor)
+        node.children()
+            .filter(|part| part.is_named())
             .map(|part| match part.kind() {
                 "escape_sequence" => self.escape_sequence(part),
                 _ => self.text(part),
@@ -245,7 +245,7 @@ impl Reader<'_> {
         if let Some(character) = surrogate_pair(unit(Some(node)), unit(node.next_sibling())) {
             return character.to_string();
         }
-        if surrogate_pair(unit(node.prev_sibling()), unit(Some(node))).is_some() {
+        if surrogate_pair(unit(node.previous_leaf()), unit(Some(node))).is_some() {
             return String::new();
         }
         unescape(&self.text(node))
@@ -296,8 +296,7 @@ impl Reader<'_> {
 
     pub(super) fn template(&self, node: Node<'_>, escapes: Escapes) -> Vec<Part> {
         let mut parts = Vec::new();
-        let mut cursor = node.walk();
-        for part in node.named_children(&mut cursor) {
+        for part in node.children().filter(|part| part.is_named()) {
             let text = match part.kind() {
                 "template_substitution" => {
                     parts.push(Part::Value(self.optional(first_named(part))));
@@ -332,8 +331,7 @@ fn compound_operator(node: Node<'_>) -> Option<BinaryOp> {
 pub(super) fn with_holes<'t>(node: Node<'t>) -> Vec<Option<Node<'t>>> {
     let mut items = Vec::new();
     let mut expects_item = true;
-    let mut cursor = node.walk();
-    for child in node.children(&mut cursor).filter(|child| !is_comment(*child)) {
+    for child in node.children().filter(|child| !is_comment(*child)) {
         if child.is_named() {
             items.push(Some(child));
             expects_item = false;

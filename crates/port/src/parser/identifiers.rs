@@ -1,10 +1,9 @@
 //! The names of variables and members.
 
 use agencysh_js::private_members;
-use tree_sitter::Node;
 
 use super::expressions::unescape;
-use super::{Reader, named};
+use super::{Node, Reader, named};
 
 impl Reader<'_> {
     /// The name that an identifier stands for: `\u0061b` and `\u{61}b` are `ab`.
@@ -32,7 +31,7 @@ impl Reader<'_> {
         let class = body.and_then(|body| body.parent()).unwrap_or(node);
         let owner = match class.child_by_field_name("name") {
             Some(owner) => self.identifier(owner),
-            None => class.start_byte().to_string(),
+            None => class.byte_range().start.to_string(),
         };
         private_members::key(&owner, &name)
     }
