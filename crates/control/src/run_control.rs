@@ -593,6 +593,7 @@ impl RunControl {
     }
 
     /// Returns whether an earlier check has found that the run must end; cheap enough for each operation of a script.
+    #[inline]
     pub fn is_stopped(&self) -> bool {
         self.inner.stopped.load(Ordering::Relaxed)
     }

@@ -51,9 +51,9 @@ pub(crate) struct RuntimeChecks {
     counts_operations: bool,
     call_depth: usize,
     memory_limit: u64,
-    /// Operations since the clock last ticked.
-    operations: AtomicU32,
-    /// All operations; unlike `operations`, this does not depend on real time.
+    /// How many of the next operations each read the clock.
+    watched_operations: AtomicU32,
+    /// All operations. This number does not depend on real time.
     total_operations: AtomicU32,
     /// Virtual time after the last call of `pass_virtual_time`.
     virtual_time: Mutex<Option<Instant>>,
@@ -86,7 +86,7 @@ impl RuntimeChecks {
             counts_operations: limits.operations.is_some(),
             call_depth: limits.call_depth.min(MAX_CALL_DEPTH),
             memory_limit: limits.memory,
-            operations: AtomicU32::new(0),
+            watched_operations: AtomicU32::new(WATCHED_OPERATIONS),
             total_operations: AtomicU32::new(0),
             virtual_time: Mutex::new(None),
             tick: AtomicU64::new(0),
@@ -99,6 +99,20 @@ impl RuntimeChecks {
     /// operation is terminated too, since a script may catch the first error.
     #[inline]
     pub(crate) fn on_operation(&self) -> Option<Dynamic> {
+        let total = self.total_operations.load(Ordering::Relaxed).wrapping_add(1);
+        self.total_operations.store(total, Ordering::Relaxed);
+
+        // Most operations only test these flags, which needs no call.
+        let is_watched = self.counts_operations || self.watched_operations.load(Ordering::Relaxed) > 0;
+        let is_ending = self.exit.is_set() || self.control.is_stopped();
+        if is_watched || is_ending || total.is_multiple_of(OPERATIONS_BETWEEN_READINGS) {
+            return self.check_operation(total);
+        }
+        None
+    }
+
+    #[inline(never)]
+    fn check_operation(&self, total: u32) -> Option<Dynamic> {
         if self.exit.is_set() {
             return Some(Dynamic::UNIT);
         }
@@ -107,18 +121,16 @@ impl RuntimeChecks {
             self.control.count_operation();
         }
 
-        let total = self.total_operations.load(Ordering::Relaxed).wrapping_add(1);
-        self.total_operations.store(total, Ordering::Relaxed);
         if total.is_multiple_of(OPERATIONS_PER_MILLISECOND)
             && let Err(stop) = self.pass_virtual_time()
         {
             return self.terminate(stop);
         }
 
-        let operations = self.operations.load(Ordering::Relaxed).wrapping_add(1);
-        self.operations.store(operations, Ordering::Relaxed);
-        let is_watched = operations <= WATCHED_OPERATIONS || operations.is_multiple_of(OPERATIONS_BETWEEN_READINGS);
-        if self.control.is_stopped() || is_watched && self.has_ticked() {
+        let watched = self.watched_operations.load(Ordering::Relaxed);
+        self.watched_operations
+            .store(watched.saturating_sub(1), Ordering::Relaxed);
+        if self.control.is_stopped() || self.has_ticked() {
             return self.check_run().err().and_then(|stop| self.terminate(stop));
         }
         None
@@ -186,7 +198,7 @@ impl RuntimeChecks {
         let has_ticked = now.abs_diff(self.tick.load(Ordering::Relaxed)) >= TICK_MS;
         if has_ticked {
             self.tick.store(now, Ordering::Relaxed);
-            self.operations.store(0, Ordering::Relaxed);
+            self.watched_operations.store(WATCHED_OPERATIONS, Ordering::Relaxed);
         }
         has_ticked
     }
