@@ -146,7 +146,10 @@ impl Resolver {
         self.sources.add_text(name, text);
 
         let prepare = || {
-            let mut tree = self.parser.parse(scope, text)?;
+            let mut tree = match role {
+                Role::Library(_) => self.parser.parse(scope, &without_comment_lines(text))?,
+                _ => self.parser.parse(scope, text)?,
+            };
             if let Role::Input(functions) = role {
                 tree.survey.add_session(functions);
             }
@@ -423,6 +426,14 @@ fn not_found(path: &str, tried: &[PathBuf]) -> NativeError {
         format!("module '{path}' not found: it is not in the standard library, and there is no file {files}")
     };
     NativeError::without_number("import.not_found", ErrorName::Error, message).with_context("module", path.to_owned())
+}
+
+/// Empties the lines that begin with a comment. They are half of the standard library, and slow for Rhai to read.
+fn without_comment_lines(text: &str) -> String {
+    let lines = text.split_inclusive('\n');
+    lines
+        .map(|line| if line.starts_with("//") { "\n" } else { line })
+        .collect()
 }
 
 /// Prepares a module of the standard library once for all hosts of the process.
