@@ -151,6 +151,7 @@ fn call_pointer(ctx: &Call, pointer: &FnPtr, this: Option<&Dynamic>, mut argumen
         if this.as_ref().is_some_and(is_nil) {
             match ClosureIdentity::of(pointer) {
                 Some(identity) if identity.origin.has_global_this => this = Some(crate::globals::object(ctx)?.into()),
+                Some(identity) if identity.origin.ignores_this => this = None,
                 // A plain closure does not say whether it was in strict mode, so a use of `this` has to fail.
                 None if pointer.is_anonymous() && !linked.file().name().starts_with(SOURCE_PREFIX) => this = None,
                 _ => {}

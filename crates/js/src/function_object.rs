@@ -80,7 +80,7 @@ pub(crate) fn written_origin(map: &Map) -> Arc<FunctionOrigin> {
         file_text: source.into(),
         is_constructor: map.contains_key("constructor"),
         has_global_this: map.contains_key("global_this"),
-        declaration: None,
+        ..FunctionOrigin::default()
     })
 }
 

@@ -111,7 +111,8 @@ impl<'a> Writer<'a> {
     fn replace(&self, holder: &Dynamic, key: impl Fn() -> Dynamic, value: &Dynamic) -> Result {
         let mut value = to_js(value.clone());
         if let Some(object) = JsObject::of(&value) {
-            value = match invoke(self.ctx, &object, "toJSON", &[key()])? {
+            let arguments = object.property("toJSON").map(|_| key());
+            value = match invoke(self.ctx, &object, "toJSON", arguments.as_slice())? {
                 Some(replaced) => replaced,
                 None if date::time_of(&object).is_some() => date::iso_string(&object).map_or_else(null, Into::into),
                 None => buffer::to_json(&object).unwrap_or_else(|| unwrapped(value)),

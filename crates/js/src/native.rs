@@ -78,9 +78,13 @@ impl Native {
     pub(crate) fn call(&self, ctx: &Call, mut args: Vec<Dynamic>) -> Result {
         drop_callback_arguments(ctx, self.name(), &mut args)?;
 
-        let fixed = self.required + self.optional;
-        let (given, rest) = (args.len(), args.split_off(fixed.min(args.len())));
-        args.resize(fixed, Dynamic::UNIT);
+        let (given, fixed) = (args.len(), self.required + self.optional);
+        let rest = if given > fixed {
+            args.split_off(fixed)
+        } else {
+            Vec::new()
+        };
+        args.resize_with(fixed, Dynamic::default);
         for (index, argument) in args.iter_mut().enumerate().skip(self.required) {
             *argument = Dynamic::from((index < given).then(|| argument.take()));
         }

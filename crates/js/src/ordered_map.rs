@@ -1,8 +1,9 @@
 //! A hash map that keeps the insertion order, and adds and removes entries in constant time.
 
 use std::borrow::Borrow;
-use std::collections::HashMap;
 use std::hash::Hash;
+
+use foldhash::HashMap;
 
 /// Most objects are this small. Comparing their keys takes less time and memory than hashing them.
 const MAX_UNINDEXED_SLOTS: usize = 8;
@@ -19,7 +20,7 @@ impl<K, V> Default for OrderedMap<K, V> {
     fn default() -> Self {
         Self {
             slots: Vec::new(),
-            indexes: HashMap::new(),
+            indexes: HashMap::default(),
         }
     }
 }

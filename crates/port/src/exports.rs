@@ -4,7 +4,7 @@
 //! a Rhai module, which others `import`. All other modules keep CommonJS's objects, and others `js::require` them.
 //! The choice must not depend on the files that use a module: they may be translated another day.
 
-use std::collections::HashSet;
+use foldhash::HashSet;
 
 use crate::TranslateError;
 use crate::names::export_name;
@@ -56,7 +56,7 @@ pub(crate) fn rewrite(source: Source, cycle: Cycle) -> Result<(Source, Exports),
         scopes: &scopes,
         names: Vec::new(),
         edits: Vec::new(),
-        seen: HashSet::new(),
+        seen: HashSet::default(),
         keeps_object: cycle == Cycle::Unknown,
     };
 
@@ -120,7 +120,7 @@ impl<'a> Rewriter<'a> {
         }
 
         let is_in_cycle = cycle == Cycle::UsedByFunctions;
-        let mut functions = HashSet::new();
+        let mut functions = HashSet::default();
         let mut may_have_returned = false;
         for stmt in body {
             let Some((target, value)) = assignment(stmt).filter(|(target, _)| self.is_export(target)) else {
@@ -151,8 +151,12 @@ impl<'a> Rewriter<'a> {
                 .iter()
                 .filter(|(_, value)| self.scopes.function_in(value).is_some());
             functions.extend(declared_functions.map(|(name, _)| *name));
+            let earlier_edits = self.edits.len();
             self.declare(stmt, &members)?;
-            if self.keeps_object {
+            if self.keeps_object && self.edits.len() == earlier_edits + 1 {
+                // All values have their declarations already. A file without edits need not be parsed again.
+                self.edits.pop();
+            } else if self.keeps_object {
                 self.assign(&members, self.is_exports(target))?;
             }
         }

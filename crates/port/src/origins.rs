@@ -73,6 +73,7 @@ impl Origins {
             range: span.start..span.end,
             is_constructor,
             has_global_this: true,
+            ignores_this: false,
             declaration: None,
         };
         // The parser wraps the value of a class field in a function with the same span. The value is visited first.

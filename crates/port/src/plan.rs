@@ -4,7 +4,9 @@
 //! shared variables become members of one constant object. An inner function stays where it is, as a closure. Only
 //! a recursive one is lifted to the top level if it needs nothing else, since it reads much better as a `fn`.
 
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::BTreeSet;
+
+use foldhash::{HashMap, HashSet};
 
 use crate::exports::Exports;
 use crate::interface::{self, Interface, Member};
@@ -125,7 +127,7 @@ impl Plan {
     /// Chooses the Rhai names. A name is kept unless Rhai would misread it, and distinct names stay distinct.
     fn choose_names(&mut self, scopes: &Scopes<'_>, suite: Option<&Suite>) {
         self.taken = scopes.bindings.iter().map(|binding| binding.name.clone()).collect();
-        let mut renamed: HashMap<(&str, bool), String> = HashMap::new();
+        let mut renamed: HashMap<(&str, bool), String> = HashMap::default();
         let function_names: HashSet<&str> = self
             .functions
             .keys()

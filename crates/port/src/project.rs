@@ -2,12 +2,12 @@
 //!
 //! Each file is translated as it is for running. A `require` becomes an `import` where that has the same effect.
 
-use std::collections::{HashMap, HashSet};
 use std::path::{Path as FilePath, PathBuf};
 use std::sync::Arc;
 
 use agencysh_runtime::script::lookup::{Files, Importer, Lookup, Search, normalized};
 use agencysh_runtime::source::translation::Form;
+use foldhash::{HashMap, HashSet};
 
 use crate::emit::Audience;
 use crate::exports::Cycle;
@@ -173,7 +173,7 @@ impl Graph {
 
     /// Returns whether `from` depends on `to`, directly or indirectly.
     fn reaches(&self, from: FileId, to: FileId) -> bool {
-        let mut seen = HashSet::new();
+        let mut seen = HashSet::default();
         let mut pending = self.needs[from].clone();
         while let Some(id) = pending.pop() {
             if seen.insert(id) {

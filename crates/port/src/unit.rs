@@ -1,11 +1,11 @@
 //! The translation of one text, which needs no other file.
 
-use std::collections::HashSet;
 use std::path::Path as FilePath;
 
 use agencysh_js::globals;
 use agencysh_runtime::script::lookup::{Lookup, is_file_path};
 use agencysh_runtime::source::translation::Form;
+use foldhash::HashSet;
 
 use crate::emit::{self, Analysis, Audience};
 use crate::exports::{self, Cycle, Exports};
@@ -236,7 +236,7 @@ impl Unit {
 
 /// Returns the names in `global.NAME`, and whether the file also uses the global object in another way.
 fn members_of_global(scopes: &Scopes<'_>) -> (HashSet<String>, bool) {
-    let mut members = HashSet::new();
+    let mut members = HashSet::default();
     let mut uses_any_member = scopes.functions[FILE].uses_this;
 
     let uses = globals::OWN_NAMES

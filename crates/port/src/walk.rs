@@ -1,6 +1,6 @@
 //! Visits everything in a syntax tree.
 
-use std::collections::HashSet;
+use foldhash::HashSet;
 
 use crate::syntax::{Body, Class, Expr, ExprKind, Function, Key, Name, Part, Pattern, Property, Stmt, StmtKind};
 

@@ -1,6 +1,6 @@
 //! Unwraps files that consist of one function that is called at once: `(function () { … }());`.
 
-use std::collections::HashSet;
+use foldhash::HashSet;
 
 use crate::scopes::{BindingKind, FILE, Scopes};
 use crate::syntax::{Body, ExprKind, Program, Span, Stmt, StmtKind, has_return};

@@ -93,6 +93,7 @@ impl<'a> Emitter<'a> {
             return value;
         };
         origin.has_global_this &= function.is_some_and(|function| self.scopes.info(function).uses_this);
+        origin.ignores_this = function.is_some_and(|function| function.arrow && !self.scopes.info(function).uses_this);
 
         let index = self.out.functions.len();
         if let rhai::Expr::Closure { params, .. } = &mut value {

@@ -4,7 +4,7 @@
 //! closures that return the steps of `js::generator`. Rhai's variables are not hoisted, so the closures keep their
 //! meaning.
 
-use std::collections::HashSet;
+use foldhash::HashSet;
 
 use super::Emitter;
 use super::jumps::{FrameKind, Tail};
@@ -68,7 +68,7 @@ impl<'a> Emitter<'a> {
         let mut cutter = Cutter {
             sent: self.unused_name("sent"),
             line: self.source.line_of(function.span.start),
-            yields: HashSet::new(),
+            yields: HashSet::default(),
         };
         let start = cutter.closure(Vec::new(), body);
         if yields != Some(cutter.yields.len()) {

@@ -1,6 +1,6 @@
 //! Array and object literals.
 
-use std::collections::HashSet;
+use foldhash::HashSet;
 
 use super::Emitter;
 use super::calls::MAX_ARGUMENTS;
@@ -189,7 +189,7 @@ fn is_map(properties: &[Property]) -> bool {
         return false;
     }
 
-    let mut seen = HashSet::new();
+    let mut seen = HashSet::default();
     values(properties).all(|(_, (key, kind, value))| match key {
         Key::Name(name) => (value.is_literal() || !has_kind_prefix(name)) && seen.insert(member_key(name, kind)),
         Key::Computed(_) => false,

@@ -40,10 +40,11 @@ mod strings;
 mod switch;
 
 use std::cell::Cell;
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use agencysh_runtime::source::translation::{Form, FunctionOrigin};
+use foldhash::{HashMap, HashSet};
 use jumps::{Frame, Tail};
 
 use crate::exports::Exports;

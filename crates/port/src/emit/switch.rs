@@ -1,6 +1,6 @@
 //! `switch`. Cases do not fall through in Rhai, so each case is followed by copies of the cases that it falls into.
 
-use std::collections::HashSet;
+use foldhash::HashSet;
 
 use super::Emitter;
 use super::jumps::{FrameKind, Jump, Tail};
@@ -148,7 +148,7 @@ impl<'a> Emitter<'a> {
 
 /// Returns whether all cases are different strings or integers.
 fn has_literal_cases(branches: &[Branch<'_>]) -> bool {
-    let mut seen = HashSet::new();
+    let mut seen = HashSet::default();
     branches
         .iter()
         .flat_map(|branch| &branch.tests)

@@ -5,7 +5,9 @@
 
 mod builder;
 
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::BTreeSet;
+
+use foldhash::{HashMap, HashSet};
 
 use crate::SessionNames;
 use crate::exports::Exports;

@@ -225,6 +225,12 @@ impl Tracker {
             if let Stmt::TryCatch(flow, _) = statement {
                 self.watch(&mut flow.body);
             }
+            if let Some(bound) = self
+                .access
+                .and_then(|access| early_binding::bind_assignment(statement, access))
+            {
+                *statement = Stmt::Expr(Box::new(bound));
+            }
         }
     }
 

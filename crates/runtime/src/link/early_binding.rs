@@ -1,4 +1,4 @@
-//! Binds the calls of `js` and the reads of members in JavaScript that is run, once instead of at each evaluation.
+//! Binds the calls of `js` and the accesses to members in JavaScript that is run, once instead of at each evaluation.
 //!
 //! For `js::f(a, b)`, Rhai searches the imports, and then tries a hash for each combination of the arguments' types.
 //! For `x.a[i]`, it collects the steps, resolves a function for each, and looks up the name of each type for an error
@@ -6,12 +6,12 @@
 //!
 //! They evaluate operands from left to right, as JavaScript does. Rhai's order differs, so the rule is not for Rhai.
 
-use rhai::{ASTFlags, EvalContext, Expr, FnCallExpr, Position};
+use rhai::{ASTFlags, EvalContext, Expr, FnCallExpr, Position, Stmt, StmtBlock};
 
 use super::MemberAccess;
 use crate::DataHandle;
 use crate::prelude::*;
-use crate::rewrite::node::{self, evaluate};
+use crate::rewrite::node::{self, Operand, evaluate};
 use crate::rewrite::visit::{self, Part};
 
 /// Applies the rule to an expression and to everything in it.
@@ -35,48 +35,102 @@ fn bind_call(call: &mut FnCallExpr, position: Position, access: MemberAccess) ->
         return None;
     }
     let function = (access.function)(&call.name, call.args.len())?;
-    let (name, arguments) = (call.name.clone(), std::mem::take(&mut call.args));
+    let (name, arguments) = (call.name.clone(), Vec::from_iter(call.args.drain(..).map(Operand::new)));
 
     Some(node::new(position, move |context| {
         let mut values = Vec::with_capacity(arguments.len());
         for argument in &arguments {
-            values.push(evaluate(context, argument)?.flatten());
+            values.push(argument.evaluate(context)?.flatten());
         }
         call_at(context, &name, position, |call| function(call, values))
     }))
 }
 
-/// Binds a chain that begins with a variable, and that has neither a method nor an optional step.
-fn bind_read(chain: &mut Expr, access: MemberAccess) -> Option<Expr> {
-    let is_optional = has_optional_step(chain);
-    let parts = visit::chain(chain);
-    let variable = match &parts[0] {
-        Expr::Variable(variable, ..) if variable.2.is_empty() => Some(variable.1.clone()),
-        Expr::ThisPtr(_) => None,
-        _ => return None,
-    };
-    if is_optional || parts.iter().any(|part| matches!(part, Expr::MethodCall(..))) {
-        return None;
-    }
+/// A chain that begins with a variable or `this`, and that has neither a method nor an optional step.
+struct Chain {
+    root: Expr,
+    steps: Vec<Expr>,
+}
 
-    let (position, chain) = (chain.position(), chain.take());
-    Some(node::new(position, move |context| {
-        let root = match &variable {
-            Some(name) => context.scope().get(name),
-            None => context.this_ptr(),
+impl Chain {
+    fn of(chain: &mut Expr) -> Option<Self> {
+        let is_optional = has_optional_step(chain);
+        let parts = visit::chain(chain);
+        let has_variable = match &parts[0] {
+            Expr::Variable(variable, ..) => variable.2.is_empty(),
+            root => matches!(root, Expr::ThisPtr(_)),
         };
-        // Rhai reads its own arrays, maps and strings in place, without a copy.
-        if root.is_none_or(|value| value.read_lock::<DataHandle>().is_none()) {
-            return evaluate(context, &chain);
+        if !has_variable || is_optional || parts.iter().any(|part| matches!(part, Expr::MethodCall(..))) {
+            return None;
         }
 
-        let mut parts = visit::parts_of(&chain);
-        let mut value = parts.next().map_or(Ok(Dynamic::UNIT), |root| evaluate(context, root))?;
-        for step in parts {
+        let mut parts = parts.into_iter().map(|part| part.clone());
+        Some(Self {
+            root: parts.next()?,
+            steps: parts.collect(),
+        })
+    }
+
+    /// Any other root is left to Rhai, which uses its arrays, maps and strings in place, without a copy.
+    fn begins_with_object(&self, context: &EvalContext) -> bool {
+        let root = match &self.root {
+            Expr::Variable(variable, ..) => context.scope().get(&variable.1),
+            _ => context.this_ptr(),
+        };
+        root.is_some_and(|value| value.read_lock::<DataHandle>().is_some())
+    }
+
+    fn follow(&self, context: &mut EvalContext, access: MemberAccess) -> EngineResult<Dynamic> {
+        let mut value = evaluate(context, &self.root)?;
+        for step in &self.steps {
             value = read(context, value, step, access)?;
         }
         Ok(value)
+    }
+}
+
+fn bind_read(expression: &mut Expr, access: MemberAccess) -> Option<Expr> {
+    let chain = Chain::of(expression)?;
+    let original = expression.take();
+    Some(node::new(original.position(), move |context| {
+        if chain.begins_with_object(context) {
+            chain.follow(context, access)
+        } else {
+            evaluate(context, &original)
+        }
     }))
+}
+
+/// Binds `a.b[c] = value`, after which Rhai would also write `a.b` back to `a`. As in Rhai, the value comes first.
+pub(super) fn bind_assignment(statement: &mut Stmt, access: MemberAccess) -> Option<Expr> {
+    let Stmt::Assignment(parts) = statement else {
+        return None;
+    };
+    let (operator, sides) = &mut **parts;
+    if operator.is_op_assignment() {
+        return None;
+    }
+    let mut chain = Chain::of(&mut sides.lhs)?;
+    let (last, value) = (chain.steps.pop()?, sides.rhs.clone());
+    let set_member = (access.function)("set_member", 3)?;
+
+    let position = last.start_position();
+    let original = Expr::Stmt(Box::new(StmtBlock::new([statement.take()], position, position)));
+    Some(node::new(position, move |context| {
+        if !chain.begins_with_object(context) {
+            return evaluate(context, &original);
+        }
+        let value = evaluate(context, &value)?.flatten();
+        let arguments = vec![chain.follow(context, access)?.flatten(), key(context, &last)?, value];
+        call_at(context, "set_member", position, |call| set_member(call, arguments)).map(|_| Dynamic::UNIT)
+    }))
+}
+
+fn key(context: &mut EvalContext, step: &Expr) -> EngineResult<Dynamic> {
+    match step {
+        Expr::Property(names, _) => Ok(names.2.clone().into()),
+        index => evaluate(context, index).map(Dynamic::flatten),
+    }
 }
 
 fn has_optional_step(chain: &Expr) -> bool {
@@ -97,8 +151,7 @@ fn read(context: &mut EvalContext, mut value: Dynamic, step: &Expr, access: Memb
                 error
             });
         }
-        Expr::Property(names, _) => names.2.clone().into(),
-        index => evaluate(context, index)?.flatten(),
+        _ => key(context, step)?,
     };
     call_at(context, "index", step.start_position(), |call| {
         (access.get)(call, &value, &key)

@@ -158,6 +158,36 @@ pub(crate) fn evaluate(context: &mut EvalContext, expression: &Expr) -> EngineRe
     context.eval_expression_tree(&Expression::from(expression))
 }
 
+/// An expression that a node evaluates, and to which no further rule is applied.
+pub(crate) enum Operand {
+    /// Another node, which is called directly. Rhai would look up the custom syntax each time.
+    Node(Arc<Evaluate>),
+    Expression(Expr),
+}
+
+impl Operand {
+    pub(crate) fn new(expression: Expr) -> Self {
+        if let Expr::Custom(custom, _) = &expression
+            && custom.inputs.is_empty()
+            && let Some(node) = custom.state.read_lock::<Node>()
+        {
+            return Self::Node(Arc::clone(&node.1));
+        }
+        Self::Expression(expression)
+    }
+
+    pub(crate) fn evaluate(&self, context: &mut EvalContext) -> EngineResult<Dynamic> {
+        match self {
+            Self::Node(node) => {
+                let value = node(context, &[])?;
+                context.engine().ensure_data_size_within_limits(&value)?;
+                Ok(value)
+            }
+            Self::Expression(expression) => evaluate(context, expression),
+        }
+    }
+}
+
 /// Returns the context of a call at `position`, through which a node calls functions as a built-in function does.
 pub(crate) fn call_at<'a>(context: &'a EvalContext, name: &'a str, position: Position) -> Call<'a> {
     Call::new_with_all_fields(context.engine(), name, None, context.global_runtime_state(), position)

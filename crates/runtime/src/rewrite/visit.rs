@@ -120,18 +120,6 @@ pub(crate) fn chain(expression: &mut Expr) -> Vec<&mut Expr> {
     parts
 }
 
-/// Like [`chain`], for reading.
-pub(crate) fn parts_of(chain: &Expr) -> impl Iterator<Item = &Expr> {
-    let mut rest = Some((chain, false));
-    std::iter::from_fn(move || match rest.take()? {
-        (Expr::Dot(pair, flags, _) | Expr::Index(pair, flags, _), false) => {
-            rest = Some((&pair.rhs, flags.contains(ASTFlags::BREAK)));
-            Some(&pair.lhs)
-        }
-        (last, _) => Some(last),
-    })
-}
-
 fn children_of_statement(statement: &mut Stmt, visit: &mut dyn FnMut(Part<'_>)) {
     match statement {
         Stmt::If(flow, _) | Stmt::While(flow, _) | Stmt::Do(flow, ..) => flow_control(flow, visit),

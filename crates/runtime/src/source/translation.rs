@@ -63,6 +63,8 @@ pub struct FunctionOrigin {
     pub is_constructor: bool,
     /// Whether a call without a receiver gives it the global object as `this`, as happens outside of strict mode.
     pub has_global_this: bool,
+    /// Whether it is known not to use `this`. Rhai calls a function faster than a method.
+    pub ignores_this: bool,
     /// The name and the parameter count of its `fn`, unless it has become a closure.
     pub declaration: Option<(String, usize)>,
 }

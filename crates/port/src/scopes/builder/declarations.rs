@@ -1,6 +1,6 @@
 //! Declares the names of functions and blocks before their code is read.
 
-use std::collections::HashMap;
+use foldhash::HashMap;
 
 use super::{Block, Walker};
 use crate::scopes::{Binding, BindingId, BindingKind, Source};
@@ -9,7 +9,7 @@ use crate::syntax::{DeclKind, Name, Pattern, Span, Stmt, StmtKind};
 impl<'a> Walker<'a> {
     pub(super) fn open(&mut self, span: Span) {
         self.blocks.push(Block {
-            names: HashMap::new(),
+            names: HashMap::default(),
             span,
             assigned_before: self.assigned.len(),
         });

@@ -2,7 +2,7 @@
 
 mod declarations;
 
-use std::collections::{HashMap, HashSet};
+use foldhash::{HashMap, HashSet};
 
 use super::{
     Binding, BindingId, BindingKind, FILE, FunctionId, FunctionInfo, Parent, Reference, Scopes, Source, address,
@@ -27,7 +27,7 @@ pub(super) fn build(program: &Program) -> Scopes<'_> {
         function: FILE,
         block: Span::default(),
         assigned: Vec::new(),
-        initialized: HashSet::new(),
+        initialized: HashSet::default(),
     };
 
     walker.scopes.functions.push(FunctionInfo::default());
