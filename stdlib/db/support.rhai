@@ -178,4 +178,5 @@ fn without_status(body) { body.filter(|name, value| name !in ["code", "error"]) 
 fn error(number) { error(number, errors::message_of(number)) }
 fn error(number, message) { errors::make(number, message) + #{ kind: "arango.error", code: 400 } }
 
+/// `arango::parameters` leaves out `timeout`, which has no other spelling.
 private fn camel_case(name) { arango::parameters([[name, true]].to_map()).keys().get(0) ?? name }

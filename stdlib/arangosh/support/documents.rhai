@@ -8,6 +8,7 @@
 //! ```
 
 import "<stdlib>/arangosh/support/api" as api;
+import "<stdlib>/arangosh/support/requests" as requests;
 import "<stdlib>/db/support" as support;
 
 const WRITE_OPTIONS = [
@@ -28,7 +29,7 @@ fn insert(collection, data, options) {
     if js::is_object(options) {
         parts = #{ query: js::pick(options, global::INSERT_OPTIONS), headers: headers_of(options) };
     }
-    unless_silent(api::exchange(collection, "POST", path_of(collection), data, parts), options)
+    unless_silent(requests::checked(api::exchange(collection, "POST", path_of(collection), data, parts)), options)
 }
 
 /// Reads the documents for a selector or a list of selectors; the result is `()` for the error numbers in `unless`.

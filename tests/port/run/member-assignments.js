@@ -18,6 +18,6 @@ for (const name of ["nothing", "missing"]) {
   try {
     outer[name].value = 1;
   } catch (error) {
-    print(error.name, error.message);
+    print(error.name, error.message, error.stack.includes("member-assignments.js:19:"));
   }
 }

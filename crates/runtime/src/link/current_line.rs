@@ -229,7 +229,8 @@ impl Tracker {
                 .access
                 .and_then(|access| early_binding::bind_assignment(statement, access))
             {
-                *statement = Stmt::Expr(Box::new(bound));
+                let start = bound.position();
+                *statement = Stmt::Expr(Box::new(node::new(start, self.evaluator(bound, start, Tracked::Line))));
             }
         }
     }

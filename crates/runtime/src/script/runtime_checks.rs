@@ -22,8 +22,11 @@ const GRACE_PERIOD: Duration = Duration::from_millis(250);
 /// Processor time after which a script that has used no variable, and so cannot get the error, is terminated.
 const MAX_OVERRUN: Duration = GRACE_PERIOD.saturating_mul(4);
 
-/// Speed of a script in a simulation, which is about its real speed.
+/// Speed of a script in a simulation, which is about its real speed. It is a multiple of the constant below.
 const OPERATIONS_PER_MILLISECOND: u32 = 1 << 14;
+
+/// The clock is read once in this many operations. A reading takes about a third as long as a short operation.
+const OPERATIONS_BETWEEN_READINGS: u32 = 8;
 
 /// Milliseconds between two checks of deadline and memory.
 const TICK_MS: u64 = 4;
@@ -36,9 +39,6 @@ const TICK_CLOCK: ClockId = ClockId::CLOCK_MONOTONIC;
 
 /// One string may use the memory limit divided by this. Strings are checked once the script uses twice that amount.
 const STRING_MEMORY_DIVISOR: u64 = 8;
-
-/// The clock is read once in this many operations. A reading takes about a third as long as a short operation.
-const OPERATIONS_BETWEEN_READINGS: u32 = 8;
 
 /// After a tick, this many operations each read the clock, since each may be slow or double the size of a value.
 const WATCHED_OPERATIONS: u32 = 64;
