@@ -294,11 +294,12 @@ const EMBEDDED: &[&str] = &["--embedded=1,1,1"];
 fn load_runs_in_the_background_and_is_checked_later() {
     let code = r#"
         import "assert" as assert;
-        let work = `print("working"); arango::post("/_api/database", #{ name: "load" }); sleep(600)`;
-        let load = c.start_tool("arangobench", ["--script", work]);
-        while !c.agency().exists("Plan/Databases/load") { sleep(0.05); }
+        let started = fs::temp_file();
+        let load = c.start_tool("arangobench", ["--idle", started]);
+        while !fs::exists(started) { sleep(0.05); }
+        fs::remove_file(started);
         let result = c.stop_tool(load);
-        assert::equal([result.stopped, result.output.contains("\nworking\n")], [true, true]);
+        assert::equal([result.stopped, result.signal, result.output], [true, process::SIGINT, "working\n"]);
 
         let short = c.start_tool("arangobench", ["--script", "exit(7)"]);
         assert::equal(c.wait_tool(short, #{ check: false }).exit, 7);

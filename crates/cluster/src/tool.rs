@@ -155,6 +155,8 @@ impl ToolCall {
         if !self.has_argument("-c") {
             // This machine's configuration files may have the credentials of another deployment.
             options.push(("--configuration", "none".into()));
+            // Without its configuration file, a tool logs only to a terminal.
+            options.push(("--log.file", "-".into()));
         }
 
         // The tools reject a user together with a secret or token.
@@ -241,11 +243,11 @@ impl ToolProcess {
         }))
     }
 
-    /// Sends SIGTERM, unless the program has ended.
-    pub fn terminate(&mut self) {
+    /// Sends SIGINT, unless the program has ended. The tools block SIGTERM.
+    pub fn interrupt(&mut self) {
         if matches!(self.child.try_wait(), Ok(None)) {
             // This fails if the process ends at this moment.
-            let _ = kill(Pid::from_raw(self.child.id().cast_signed()), Signal::SIGTERM);
+            let _ = kill(Pid::from_raw(self.child.id().cast_signed()), Signal::SIGINT);
         }
     }
 

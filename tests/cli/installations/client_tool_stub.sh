@@ -1,8 +1,11 @@
 # Takes the connection options of a client tool as the manual describes them, and runs the script in `--script` with
 # that connection. The test puts the variable `agencysh` before this text.
+# Like the real tools, it ends at SIGINT but not at SIGTERM, and it logs only if an option says where.
+trap '' TERM
+log=
 
 fatal() {
-    echo "FATAL $1" >&2
+    [ "$log" != - ] || echo "FATAL $1"
     exit 3
 }
 
@@ -12,6 +15,8 @@ unset password
 while [ $# -gt 0 ]; do
     case ${0##*/}:$1 in
         *:--configuration) ;;
+        *:--log.file) log=$2 ;;
+        *:--idle) echo working; touch "$2"; exec sleep 600 ;;
         *:--server.endpoint) endpoint=$2 ;;
         *:--server.username) username=$2 ;;
         *:--server.password) password=$2 ;;

@@ -15,7 +15,7 @@ use crate::env::inherited_environment;
 use crate::program_arguments::argument_strings;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
-/// Time between SIGTERM and SIGKILL.
+/// Time between SIGINT and SIGKILL.
 const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 /// Lines at the end of a tool's output that an error message shows.
 const MESSAGE_LINES: usize = 10;
@@ -123,7 +123,7 @@ impl RunningTool {
             return self.finish(run, None, check);
         }
 
-        self.process.terminate();
+        self.process.interrupt();
         if self.wait(run, Some(STOP_TIMEOUT))?.is_none() {
             self.process.kill();
         }
@@ -207,9 +207,9 @@ pub mod natives {
     ///
     /// ```rhai
     /// let cluster = cluster::current();
-    /// let load = cluster.start_tool("arangobench", ["--test-case", "document", "--duration", 600]);
+    /// let load = cluster.start_tool("arangobench", ["--test-case", "document", "--duration", 60]);
     /// cluster.find("dbserver1").restart();
-    /// print(cluster.stop_tool(load).output);
+    /// print(cluster.wait_tool(load).output);
     /// ```
     fn start_tool(run: &Run, cluster: &mut Cluster, tool: &str, args: Dynamic, options: CallOptions) -> Result<Map> {
         run.require(Permission::Processes)?;
@@ -243,12 +243,13 @@ pub mod natives {
         RunningTool::take(run, &started)?.finish(run, timeout, check)
     }
 
-    /// Stops a client tool in the background: by SIGTERM, and after 5 seconds by SIGKILL.
+    /// Stops a client tool in the background: by SIGINT, and after 5 seconds by SIGKILL.
     ///
     /// `cluster.stop_tool(started: map, options?: map) -> map`
     ///
     /// `started` is the result of `cluster.start_tool`. Returns the map of `cluster.run_tool`; its `stopped` is true if
-    /// the tool was still running.
+    /// the tool was still running. arangobench reports failed requests only at its own end, so use `wait_tool` to
+    /// judge a load.
     /// Option `check: boolean = true`: if false, even a tool that has failed before this call gives a result.
     /// Errors: `cluster.tool_failed` (4); `argument.invalid` (10) for a tool whose result has been returned before;
     /// `permission.processes` (11).
