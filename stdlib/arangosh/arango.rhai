@@ -1,7 +1,8 @@
 //! arangosh's `arango`: the connection to the current server.
 //!
-//! The functions named after HTTP methods return what the server responds, even if that is an error. They throw an
-//! ArangoError only if there is no response. A body that is neither a string nor a buffer is sent as JSON.
+//! The functions named after HTTP methods return what the server responds, even if that is an error. A timeout or
+//! a closed connection gives a result with `error`, too. They throw an ArangoError only if they cannot connect. A body
+//! that is neither a string nor a buffer is sent as JSON.
 //!
 //! ```rhai
 //! import "arangosh/arango" as connection;
@@ -12,6 +13,8 @@
 import "<stdlib>/arangosh/support/requests" as requests;
 import "<stdlib>/arangosh/support/values" as values;
 
+const LOST = ["http.broken", "http.closed", "http.timeout", "http.truncated"];
+
 // Has the `secret` of `setJwtSecret`.
 const STATE = js::object();
 
@@ -19,97 +22,97 @@ const STATE = js::object();
 ///
 /// `arango::GET(path: string, headers?: Object) -> any`
 fn GET(path) { GET(path, ()) }
-fn GET(path, headers) { requests::body_of(GET_RAW(path, headers)) }
+fn GET(path, headers) { body_for("GET", path, (), headers) }
 
 /// Sends a HEAD request and returns `code` and `error`.
 ///
 /// `arango::HEAD(path: string, headers?: Object) -> Object`
 fn HEAD(path) { HEAD(path, ()) }
-fn HEAD(path, headers) { requests::body_of(HEAD_RAW(path, headers)) }
+fn HEAD(path, headers) { body_for("HEAD", path, (), headers) }
 
 /// Sends a DELETE request and returns the parsed body.
 ///
 /// `arango::DELETE(path: string, body?: any, headers?: Object) -> any`
 fn DELETE(path) { DELETE(path, (), ()) }
 fn DELETE(path, body) { DELETE(path, body, ()) }
-fn DELETE(path, body, headers) { requests::body_of(DELETE_RAW(path, body, headers)) }
+fn DELETE(path, body, headers) { body_for("DELETE", path, body, headers) }
 
 /// Sends an OPTIONS request and returns the parsed body.
 ///
 /// `arango::OPTIONS(path: string, body?: any, headers?: Object) -> any`
 fn OPTIONS(path) { OPTIONS(path, (), ()) }
 fn OPTIONS(path, body) { OPTIONS(path, body, ()) }
-fn OPTIONS(path, body, headers) { requests::body_of(OPTIONS_RAW(path, body, headers)) }
+fn OPTIONS(path, body, headers) { body_for("OPTIONS", path, body, headers) }
 
 /// Sends a PATCH request and returns the parsed body.
 ///
 /// `arango::PATCH(path: string, body?: any, headers?: Object) -> any`
 fn PATCH(path) { PATCH(path, (), ()) }
 fn PATCH(path, body) { PATCH(path, body, ()) }
-fn PATCH(path, body, headers) { requests::body_of(PATCH_RAW(path, body, headers)) }
+fn PATCH(path, body, headers) { body_for("PATCH", path, body, headers) }
 
 /// Sends a POST request and returns the parsed body.
 ///
 /// `arango::POST(path: string, body?: any, headers?: Object) -> any`
 fn POST(path) { POST(path, (), ()) }
 fn POST(path, body) { POST(path, body, ()) }
-fn POST(path, body, headers) { requests::body_of(POST_RAW(path, body, headers)) }
+fn POST(path, body, headers) { body_for("POST", path, body, headers) }
 
 /// Sends a PUT request and returns the parsed body.
 ///
 /// `arango::PUT(path: string, body?: any, headers?: Object) -> any`
 fn PUT(path) { PUT(path, (), ()) }
 fn PUT(path, body) { PUT(path, body, ()) }
-fn PUT(path, body, headers) { requests::body_of(PUT_RAW(path, body, headers)) }
+fn PUT(path, body, headers) { body_for("PUT", path, body, headers) }
 
 /// Sends a GET request and returns `code`, `error`, `headers`, `body` and `parsedBody`.
 ///
 /// `arango::GET_RAW(path: string, headers?: Object) -> Object`
 ///
-/// A status of 400 or more adds `errorNum` and `errorMessage`.
+/// A status of 400 or more is also the `errorNum`; the server's own number is in `parsedBody`.
 fn GET_RAW(path) { GET_RAW(path, ()) }
-fn GET_RAW(path, headers) { requests::raw("GET", path, (), headers) }
+fn GET_RAW(path, headers) { response_for("GET", path, (), headers) }
 
 /// Sends a HEAD request and returns the response, like `GET_RAW`.
 ///
 /// `arango::HEAD_RAW(path: string, headers?: Object) -> Object`
 fn HEAD_RAW(path) { HEAD_RAW(path, ()) }
-fn HEAD_RAW(path, headers) { requests::raw("HEAD", path, (), headers) }
+fn HEAD_RAW(path, headers) { response_for("HEAD", path, (), headers) }
 
 /// Sends a DELETE request and returns the response, like `GET_RAW`.
 ///
 /// `arango::DELETE_RAW(path: string, body?: any, headers?: Object) -> Object`
 fn DELETE_RAW(path) { DELETE_RAW(path, (), ()) }
 fn DELETE_RAW(path, body) { DELETE_RAW(path, body, ()) }
-fn DELETE_RAW(path, body, headers) { requests::raw("DELETE", path, body, headers) }
+fn DELETE_RAW(path, body, headers) { response_for("DELETE", path, body, headers) }
 
 /// Sends an OPTIONS request and returns the response, like `GET_RAW`.
 ///
 /// `arango::OPTIONS_RAW(path: string, body?: any, headers?: Object) -> Object`
 fn OPTIONS_RAW(path) { OPTIONS_RAW(path, (), ()) }
 fn OPTIONS_RAW(path, body) { OPTIONS_RAW(path, body, ()) }
-fn OPTIONS_RAW(path, body, headers) { requests::raw("OPTIONS", path, body, headers) }
+fn OPTIONS_RAW(path, body, headers) { response_for("OPTIONS", path, body, headers) }
 
 /// Sends a PATCH request and returns the response, like `GET_RAW`.
 ///
 /// `arango::PATCH_RAW(path: string, body?: any, headers?: Object) -> Object`
 fn PATCH_RAW(path) { PATCH_RAW(path, (), ()) }
 fn PATCH_RAW(path, body) { PATCH_RAW(path, body, ()) }
-fn PATCH_RAW(path, body, headers) { requests::raw("PATCH", path, body, headers) }
+fn PATCH_RAW(path, body, headers) { response_for("PATCH", path, body, headers) }
 
 /// Sends a POST request and returns the response, like `GET_RAW`.
 ///
 /// `arango::POST_RAW(path: string, body?: any, headers?: Object) -> Object`
 fn POST_RAW(path) { POST_RAW(path, (), ()) }
 fn POST_RAW(path, body) { POST_RAW(path, body, ()) }
-fn POST_RAW(path, body, headers) { requests::raw("POST", path, body, headers) }
+fn POST_RAW(path, body, headers) { response_for("POST", path, body, headers) }
 
 /// Sends a PUT request and returns the response, like `GET_RAW`.
 ///
 /// `arango::PUT_RAW(path: string, body?: any, headers?: Object) -> Object`
 fn PUT_RAW(path) { PUT_RAW(path, (), ()) }
 fn PUT_RAW(path, body) { PUT_RAW(path, body, ()) }
-fn PUT_RAW(path, body, headers) { requests::raw("PUT", path, body, headers) }
+fn PUT_RAW(path, body, headers) { response_for("PUT", path, body, headers) }
 
 /// Sends a POST request with the content of a file, and returns the parsed body.
 ///
@@ -131,7 +134,7 @@ fn setJwtSecret(secret) {
 ///
 /// `arango::reconnect(endpoint, database?, user?, password?, warn?: boolean, secret?: string) -> boolean`
 ///
-/// Errors: an ArangoError (10) if the server does not respond or rejects the credentials; nothing has changed then.
+/// Errors: an ArangoError (10) if the server does not respond or rejects the credentials. It is current even then.
 fn reconnect(endpoint) { reconnect(endpoint, (), (), (), (), ()) }
 fn reconnect(endpoint, database) { reconnect(endpoint, database, (), (), (), ()) }
 fn reconnect(endpoint, database, user) { reconnect(endpoint, database, user, (), (), ()) }
@@ -148,7 +151,7 @@ fn reconnect(endpoint, database, user, password, warn, secret) {
         options.keep_credentials = true;
     }
 
-    arango::reconnect(endpoint, options + #{ arangosh_defaults: true })
+    arango::reconnect(endpoint, options + #{ arangosh_defaults: true, force: true })
 }
 
 /// Returns whether the server responds and accepts the credentials.
@@ -245,4 +248,28 @@ fn compressTransfer(on) {
 fn toString() {
     let state = if isConnected() { `${getVersion()},connected` } else { "unconnected" };
     `[object ArangoConnection:${getEndpoint()},${state}]`
+}
+
+private fn body_for(method, path, body, headers) {
+    try {
+        return requests::body_of(requests::raw(method, path, body, headers));
+    } catch (error) {
+        return js::assign(lost_response(error), #{ code: errors::HTTP_SERVER_ERROR, errorNum: error.error_num });
+    }
+}
+
+private fn response_for(method, path, body, headers) {
+    try {
+        return requests::raw(method, path, body, headers);
+    } catch (error) {
+        return lost_response(error);
+    }
+}
+
+/// Returns the result for a timeout or a closed connection, and throws any other error again.
+private fn lost_response(error) {
+    if type_of(error) != "map" || error?.context?.transport !in global::LOST {
+        throw error;
+    }
+    js::object(#{ error: true, errorNum: errors::HTTP_SERVICE_UNAVAILABLE, errorMessage: error.message })
 }

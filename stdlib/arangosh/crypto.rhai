@@ -62,7 +62,7 @@ fn constantEquals(a, b) { crypto::constant_time_eq(a, b) }
 /// Errors: those of `jwt::encode`.
 fn jwtEncode(key, claims) { jwtEncode(key, claims, ()) }
 fn jwtEncode(key, claims, algorithm) {
-    jwt::encode(values::given_or(key, ""), values::data(claims), values::given_or(algorithm, "HS256"))
+    jwt::encode(values::given_or(key, ""), values::ordered(claims), values::given_or(algorithm, "HS256"))
 }
 
 /// Returns the claims of a JWT, after verifying it unless told not to.
@@ -72,7 +72,10 @@ fn jwtEncode(key, claims, algorithm) {
 /// Errors: those of `jwt::decode`.
 fn jwtDecode(key, token) { jwtDecode(key, token, ()) }
 fn jwtDecode(key, token, noVerify) {
-    js::value(if js::truthy(noVerify) { jwt::decode_unverified(token).claims } else { jwt::decode(key, token) })
+    if js::truthy(noVerify) { jwt::decode_unverified(token) } else { jwt::decode(key, token) };
+
+    // The map of those functions has lost the order of the claims.
+    js::parse(js::buffer(token.split(".")[1], "base64").toString())
 }
 
 /// Returns the canonical name of a JWT algorithm, such as `HS256`.

@@ -26,15 +26,24 @@ const CREATE_OPTIONS = ["waitForSyncReplication", "enforceReplicationFactor"];
 
 const MAY_BE_MISSING = #{ unless: [errors::ARANGO_DATA_SOURCE_NOT_FOUND] };
 
-/// Returns the name of the current database.
+// The names of the databases that a server has confirmed.
+const CONFIRMED = js::set();
+
+/// Returns the name of the current database. The first call for each database asks the server.
 ///
 /// `db::_name() -> string`
-fn _name() { requests::if_connected(|| arango::database()) ?? "_system" }
+fn _name() {
+    let name = arango::database();
+    if !js::handle(global::CONFIRMED).has(name) {
+        _useDatabase(name);
+    }
+    name
+}
 
 /// Returns `[object ArangoDatabase "NAME"]`, which is also what `print` shows.
 ///
 /// `db::toString() -> string`
-fn toString() { `[object ArangoDatabase "${_name()}"]` }
+fn toString() { `[object ArangoDatabase "${requests::if_connected(|| arango::database()) ?? "_system"}"]` }
 
 /// Changes the current database.
 ///
@@ -43,7 +52,8 @@ fn toString() { `[object ArangoDatabase "${_name()}"]` }
 /// Errors: 1228 if it does not exist; nothing has changed then.
 fn _useDatabase(name) {
     api::send(#{ _dbName: js::text(name) }, "GET /_api/database/current");
-    if name != _name() {
+    js::handle(global::CONFIRMED).add(name);
+    if name != arango::database() {
         _flushCache();
     }
     arango::set_database(name)
@@ -458,7 +468,10 @@ private fn change_document(method, id, arguments) {
         let number = if is_removal { errors::ARANGO_DOCUMENT_HANDLE_BAD } else { errors::ARANGO_DOCUMENT_TYPE_INVALID };
         throw api::error(number, errors::message_of(number), number);
     }
-    js::apply_method(collection_of(id), method, js::chain([id], arguments))
+
+    // Unlike the methods of a collection, these functions ignore a `_rev` in the data.
+    let collection = js::assign(js::create(collection_of(id)), #{ _ignoresRevisionInData: method != "remove" });
+    js::apply_method(collection, method, js::chain([id], arguments))
 }
 
 private fn collection_of_index(index) {

@@ -130,10 +130,12 @@ fn readBuffer(path) { js::value(fs::read_blob(path)) }
 /// `fs::read64(path: string) -> string`
 fn read64(path) { crypto::base64_encode(fs::read_blob(path)) }
 
-/// Reads a gzip file.
+/// Reads a file, and unpacks it if it begins like gzip.
 ///
 /// `fs::readGzip(path: string) -> string`
-fn readGzip(path) { fs::read_gzip(path) }
+fn readGzip(path) {
+    if crypto::hex_encode(fs::read_blob(path).extract(0, 2)) == "1f8b" { fs::read_gzip(path) } else { fs::read(path) }
+}
 
 /// Writes a file; with `flush` it waits until the data is on disk.
 ///
@@ -189,8 +191,8 @@ fn linkFile(target, link) { fs::symlink(target, link); }
 
 /// Sets the permission bits of a file, given as octal digits.
 ///
-/// `fs::chmod(path: string, mode: string) -> ()`
-fn chmod(path, mode) { fs::set_mode(path, mode); }
+/// `fs::chmod(path: string, mode: string) -> boolean`
+fn chmod(path, mode) { fs::set_mode(path, mode); true }
 
 /// Removes a file.
 ///

@@ -75,7 +75,7 @@ fn NORMALIZE_STRING(text) { js::apply_method(js::text(text), "normalize", ["NFC"
 /// Encodes a value as VelocyPack.
 ///
 /// `globals::V8_TO_VPACK(value: any) -> Buffer`
-fn V8_TO_VPACK(value) { js::value(vpack::encode(values::data(value))) }
+fn V8_TO_VPACK(value) { js::value(vpack::encode(values::ordered(value))) }
 
 /// Decodes VelocyPack, such as the `body` of a response.
 ///

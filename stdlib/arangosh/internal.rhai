@@ -31,17 +31,7 @@ export const version = build::API_VERSION;
 // arangosh no longer defines this, but tests still read it.
 export const valgrind = ();
 
-export const COLORS = js::object(#{
-    COLOR_BLACK: "\x1b[30m", COLOR_BOLD_BLACK: "\x1b[1;30m",
-    COLOR_RED: "\x1b[31m", COLOR_BOLD_RED: "\x1b[1;31m",
-    COLOR_GREEN: "\x1b[32m", COLOR_BOLD_GREEN: "\x1b[1;32m",
-    COLOR_YELLOW: "\x1b[33m", COLOR_BOLD_YELLOW: "\x1b[1;33m",
-    COLOR_BLUE: "\x1b[34m", COLOR_BOLD_BLUE: "\x1b[1;34m",
-    COLOR_MAGENTA: "\x1b[35m", COLOR_BOLD_MAGENTA: "\x1b[1;35m",
-    COLOR_CYAN: "\x1b[36m", COLOR_BOLD_CYAN: "\x1b[1;36m",
-    COLOR_WHITE: "\x1b[37m", COLOR_BOLD_WHITE: "\x1b[1;37m",
-    COLOR_BLINK: "\x1b[5m", COLOR_BRIGHT: "\x1b[1m", COLOR_RESET: "\x1b[0m",
-});
+export const COLORS = colors();
 
 // What arangosh reports for a program that does not exist.
 const NOT_STARTED = #{ pid: 0, status: "TERMINATED", exit: 1, errorMessage: "the program was not found" };
@@ -209,10 +199,11 @@ fn processCsvFile(path, action, options) {
 ///
 /// `internal::processJsonFile(path: string, action: function) -> ()`
 ///
-/// The members of objects are sorted by name.
-/// Errors: those of `fs::each_json_line`.
+/// Errors: those of `fs::read_lines`; a SyntaxError for a line that is not JSON.
 fn processJsonFile(path, action) {
-    fs::each_json_line(path, |value, index| js::invoke(action, js::parse(json::stringify(value)), index));
+    for (line, index) in fs::read_lines(path).filter(|line| line.trimStart() != "") {
+        js::invoke(action, js::parse(line), index);
+    }
 }
 
 /// Formats a value as `print` does; option: `prettyPrint` (true).
@@ -327,7 +318,10 @@ fn download(url, body, options, file) {
         http::download(url, file, native)
     };
 
-    let result = js::pick(response, ["code", "message", "headers"]);
+    let result = js::pick(response, ["code", "message"]);
+    if response.transport_error == () {
+        result.headers = downloads::headers_of(response);
+    }
     if response.body != () && (native.body_on_error || response.code in 200..300) {
         result.body = response.body;
     }
@@ -354,7 +348,12 @@ fn isIP(text) { net::ip_version(js::text(text)) }
 /// Encodes a string as base64.
 ///
 /// `internal::base64Encode(text: string) -> string`
-fn base64Encode(text) { crypto::base64_encode(text) }
+fn base64Encode(text) {
+    if type_of(text) == "()" {
+        throw errors::of_kind("argument.invalid", "usage: base64Encode(<value>)");
+    }
+    crypto::base64_encode(if js::instance_of(text, "Buffer") { js::plain(text) } else { js::text(text) })
+}
 
 /// Decodes base64 to a string.
 ///
@@ -553,8 +552,9 @@ fn getExternalSpawned() { js::list(process::children().map(|child| status_of(chi
 /// Returns the resource usage of a process, as `process::statistics` does, with names such as `residentSize`.
 ///
 /// `internal::statisticsExternal(pid: any) -> Object`
-fn statisticsExternal(pid) {
-    let usage = process::statistics(pid_of(values::given_or(pid, 0)));
+fn statisticsExternal(pid) { usage_object(process::statistics(pid_of(values::given_or(pid, 0)))) }
+
+private fn usage_object(usage) {
     js::object(#{
         majorPageFaults: usage.major_page_faults,
         minorPageFaults: usage.minor_page_faults,
@@ -570,7 +570,7 @@ fn statisticsExternal(pid) {
 /// Returns the resource usage of the shell, like `statisticsExternal`.
 ///
 /// `internal::thisProcessStatistics() -> Object`
-fn thisProcessStatistics() { statisticsExternal(process::id()) }
+fn thisProcessStatistics() { usage_object(process::statistics()) }
 
 /// Sets the nice value of a process; values outside of -20 to 19 mean the nearest limit.
 ///
@@ -659,6 +659,19 @@ fn debugTerminate() { call_instance_manager("debugTerminate"); }
 fn debugTerminate(message) {
     js::console_log(message);
     debugTerminate();
+}
+
+/// The escape sequences by their names, such as `COLOR_BOLD_RED`. They are empty unless the output has colours.
+private fn colors() {
+    let hues = ["black", "red", "green", "yellow", "blue", "magenta", "cyan", "white"];
+    let colors = js::object(#{ COLOR_PUNCTUATION: term::color("reset") });
+    for name in hues + hues.map(|hue| `bold_${hue}`) + ["blink", "bright", "reset"] {
+        colors[`COLOR_${name.to_upper()}`] = term::color(name);
+    }
+    for kind in ["STRING", "NUMBER", "INDEX", "TRUE", "FALSE", "NULL", "UNDEFINED"] {
+        colors[`COLOR_${kind}`] = colors.COLOR_BRIGHT;
+    }
+    colors
 }
 
 /// A method call would mean the function of this file with the same name.

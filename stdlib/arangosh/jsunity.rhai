@@ -216,6 +216,17 @@ private fn run_all(name, tests, hooks) {
 }
 
 private fn run_and_record(tests, hooks) {
+    // The log of a job that CI has killed must show which test hung.
+    if env::options()?["as-arangosh"] == true {
+        let set_up = hooks?.set_up;
+        hooks.set_up = |name| {
+            print(`${js::date().toISOString()} [ RUN        ] ${name}`);
+            if set_up != () {
+                set_up.call(name);
+            }
+        };
+    }
+
     let options = #{ contained: results::current().path != () };
     let result = test::run_suite(tests, hooks, |test| results::add_test(test), options);
 

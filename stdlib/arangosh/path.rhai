@@ -24,6 +24,20 @@ fn resolve(rest) {
     if resolved != "/" && resolved.ends_with("/") { resolved.sub_string(0, resolved.len - 1) } else { resolved }
 }
 
+/// Returns the path that leads from one directory to another; empty if they are the same.
+///
+/// `path::relative(from: string, to: string) -> string`
+fn relative(from, to) {
+    let start = resolve([from]).split("/").filter(|name| name != "");
+    let end = resolve([to]).split("/").filter(|name| name != "");
+    while !start.is_empty() && start[0] == end.get(0) {
+        start.shift();
+        end.shift();
+    }
+    let steps = start.map(|name| "..") + end;
+    if steps.is_empty() { "" } else { fs::join(steps) }
+}
+
 /// Resolves `.` and `..` in a path.
 ///
 /// `path::normalize(path: string) -> string`

@@ -9,10 +9,9 @@ import "<stdlib>/arangosh/support/downloads" as downloads;
 import "<stdlib>/arangosh/support/values" as values;
 
 // Options that `internal.download` has under the same names.
-const DOWNLOAD_OPTIONS = ["maxRedirects", "returnBodyOnError", "timeout", "verifyCertificates", "verifyDepth"];
-
-const OWN_OPTIONS = [
-    "auth", "body", "encoding", "followRedirect", "form", "headers", "json", "method", "qs", "uri", "url",
+const DOWNLOAD_OPTIONS = [
+    "addContentLength", "maxRedirects", "returnBodyOnError", "sslProtocol", "timeout", "verifyCertificates",
+    "verifyDepth",
 ];
 
 const MAX_REDIRECTS = 10;
@@ -30,20 +29,21 @@ export const Response = js::class("IncomingResponse", #{
 ///
 /// `request::request(options: string | Object) -> Object`
 ///
-/// Options: `url` or `uri`, `method`, `headers`, `qs`, `body`, `json` (true sends `body` as JSON; false does not parse
-/// the response), `form`, `auth` (`username` and `password`, or `bearer`), `encoding` ("utf-8", or null for bytes),
-/// `timeout`, `followRedirect`, `maxRedirects`, `returnBodyOnError`, `verifyCertificates`, `verifyDepth`.
-/// Returns `status`, `statusCode`, `message`, `headers`, `body`, `json` and the method `throw`. The status is 500 if
-/// the server does not respond.
-/// Errors: `argument.invalid` for another option; those of `http::request`.
+/// Options: `url` or `uri`, `method`, `headers`, `qs`, `form`, `useQuerystring`, `body`, `json` (true sends `body` as
+/// JSON; false does not parse the response), `auth` (`username` and `password`, or `bearer`), `encoding` (null for
+/// bytes), `followRedirect`, `maxRedirects`, `returnBodyOnError`, `timeout`, `sslProtocol`, `verifyCertificates` and
+/// `verifyDepth`. As in arangosh, unknown ones are ignored.
+/// Returns `status`, `statusCode`, `message`, `headers`, `body`, `rawBody`, `json` and the method `throw`. The status
+/// is 500 if the server does not respond.
+/// Errors: `argument.invalid` for `addContentLength`; those of `http::request`.
 fn request(options) {
     if type_of(options) == "string" {
         return request(#{ url: options });
     }
 
-    let given = values::options(options, global::OWN_OPTIONS + global::DOWNLOAD_OPTIONS);
-    if !(given?.encoding in [(), "utf-8", "utf8"]) {
-        throw errors::of_kind("argument.invalid", `the encoding must be "utf-8" or null, not "${given.encoding}"`);
+    let given = values::members(options);
+    if "formData" in given || "multipart" in given {
+        throw js::error("multipart encoding is not supported");
     }
 
     let content = content_of(given);
@@ -51,11 +51,11 @@ fn request(options) {
         followRedirects: given?.followRedirect,
         headers: content.headers + values::headers(given?.headers),
         maxRedirects: given.maxRedirects ?? global::MAX_REDIRECTS,
-        returnBodyAsBuffer: js::is_null(options?.encoding),
+        returnBodyAsBuffer: true,
     });
     let native = downloads::native_options(download) + #{ body: content.body };
 
-    response_of(http::request(given["method"] ?? "GET", url_of(given), native), given?.json != false)
+    response_of(http::request(given["method"] ?? "GET", url_of(given), native), options)
 }
 
 /// Sends a GET request, like `request`.
@@ -106,7 +106,7 @@ private fn url_of(options) {
         throw js::error("the request has no URL");
     }
 
-    let query = form_text(options?.qs);
+    let query = form_text(options?.qs, options);
     if query == "" { url } else { `${url.split("?")[0]}?${query}` }
 }
 
@@ -120,7 +120,7 @@ private fn content_of(options) {
     switch type_of(body) {
         "string" => typed_body("text/plain; charset=utf-8", body),
         "blob" => typed_body("application/octet-stream", body),
-        "()" if "form" in options => typed_body("application/x-www-form-urlencoded", form_text(options.form)),
+        "()" if "form" in options => typed_body("application/x-www-form-urlencoded", form_text(options.form, options)),
         // arangosh sends an object only with `json`.
         _ => #{ body: "", headers: #{} },
     }
@@ -128,9 +128,34 @@ private fn content_of(options) {
 
 private fn typed_body(type, body) { #{ body: body, headers: #{ "content-type": type } } }
 
-private fn form_text(form) {
-    let text = if type_of(form) == "string" { form } else { values::query(form) };
-    if text.starts_with("?") { text.sub_string(1) } else { text }
+private fn form_text(form, options) {
+    if type_of(form) == "string" {
+        return if form.starts_with("?") { form.sub_string(1) } else { form };
+    }
+
+    let pairs = [];
+    for name in js::keys(form ?? #{}) {
+        pairs += pairs_of(name, form[name], js::truthy(options?.useQuerystring));
+    }
+    pairs.join("&")
+}
+
+/// Encodes a nested value as `a[0][b]=1`. The flat form repeats the name for a list, and leaves an object empty.
+private fn pairs_of(name, value, is_flat) {
+    if js::instance_of(value, "Date") && !is_flat {
+        return pairs_of(name, value.toISOString(), is_flat);
+    }
+
+    let pairs = [];
+    if js::is_list(value) || js::is_object(value) && !is_flat {
+        for entry in js::entries(value) {
+            pairs += pairs_of(if is_flat { name } else { `${name}[${entry[0]}]` }, entry[1], is_flat);
+        }
+    } else if is_flat || !js::is_undefined(value) {
+        let text = if js::is_nil(value) || js::is_object(value) { "" } else { js::text(value) };
+        pairs.push(`${http::percent_encode(name)}=${http::percent_encode(text)}`);
+    }
+    pairs
 }
 
 private fn credentials_of(auth) {
@@ -139,17 +164,22 @@ private fn credentials_of(auth) {
     if token == () { auth } else { #{ jwt: token } }
 }
 
-private fn response_of(received, parses_json) {
+private fn response_of(received, options) {
+    let bytes = js::value(received?.body);
     let response = js::assign(js::construct(global::Response), #{
-        body: received.body,
-        headers: received.headers,
+        body: bytes,
+        rawBody: bytes,
+        headers: downloads::headers_of(received),
         message: received.message,
         status: received.code,
         statusCode: received.code,
     });
 
-    if parses_json && type_of(received.body) == "string" && received.body != "" {
-        response.json = parsed(received.body);
+    if bytes != () && !js::is_null(options?.encoding) {
+        response.body = bytes.toString(options?.encoding);
+        if options?.json != false {
+            response.json = parsed(response.body);
+        }
     }
     response
 }

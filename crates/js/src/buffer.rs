@@ -160,6 +160,21 @@ pub(crate) fn call(ctx: &Call, buffer: &JsObject, name: &str, args: &[Dynamic]) 
     }))
 }
 
+/// The text that `print` shows for a buffer.
+pub(crate) fn printed(bytes: &[u8]) -> String {
+    const SHOWN_BYTES: usize = 50;
+
+    let digits: String = bytes
+        .iter()
+        .take(SHOWN_BYTES)
+        .map(|byte| format!(" {byte:02x}"))
+        .collect();
+    format!(
+        "<Buffer{digits}{}>",
+        if bytes.len() > SHOWN_BYTES { "... " } else { "" }
+    )
+}
+
 #[natives("js")]
 pub mod natives {
     /// Creates a buffer from a string, from a list of bytes, or as a copy of another buffer.

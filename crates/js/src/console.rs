@@ -4,13 +4,14 @@ use std::collections::HashMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
+use agencysh_logging::secrets::mask;
 use agencysh_macros::natives;
 use agencysh_runtime::log::{GENERAL_TOPIC, LogLevel, LogLevels, log};
 use agencysh_runtime::{OutputSink, lock};
 use rhai::{Dynamic, ImmutableString};
 
-use crate::coercion::{to_number, to_string, truthy};
-use crate::number::{number_to_string, parse_float, parse_int};
+use crate::coercion::{as_number, to_string, truthy};
+use crate::number::number_to_string;
 use crate::printing::{PrintStyle, printed};
 use crate::{Call, Optional, Rest, Result, date, error, json, run_of};
 
@@ -20,20 +21,20 @@ fn words(ctx: &Call, values: &[Dynamic], style: PrintStyle) -> Result<Vec<String
 
 /// Formats a value for a placeholder such as `%d`. Returns `None` if `letter` is not a known placeholder.
 fn placeholder(ctx: &Call, letter: char, value: &Dynamic, style: PrintStyle) -> Result<Option<String>> {
+    let number = as_number(value).unwrap_or(f64::NAN);
     Ok(Some(match letter {
         's' | 'o' | 'O' => printed(ctx, value, style)?,
-        'd' => number_to_string(to_number(ctx, value)?),
-        'i' => number_to_string(parse_int(&to_string(ctx, value)?, 0.0)),
-        'f' => number_to_string(parse_float(&to_string(ctx, value)?)),
+        'd' | 'i' => number_to_string(number.trunc()),
+        'f' => format!("{number:.6}"),
         'j' => to_string(ctx, &json::stringify(ctx, value, &Dynamic::UNIT, Dynamic::UNIT)?)?.into(),
         _ => return Ok(None),
     }))
 }
 
-/// The line for the arguments of `console.log`. If there are several, the first one can have placeholders.
+/// The line for the arguments of `console.log`. The first one can have placeholders.
 fn format(ctx: &Call, values: &[Dynamic], style: PrintStyle) -> Result<String> {
     let (template, mut values) = match values {
-        [template, values @ ..] if template.is_string() && !values.is_empty() => (to_string(ctx, template)?, values),
+        [template, values @ ..] if template.is_string() => (to_string(ctx, template)?, values),
         _ => return Ok(words(ctx, values, style)?.join(" ")),
     };
 
@@ -62,14 +63,44 @@ fn write_line(ctx: &Call, line: &str) -> Result<()> {
     Ok(())
 }
 
-fn write_log(ctx: &Call, level: LogLevel, topic: &str, values: &[Dynamic]) -> Result<()> {
-    let logged = log(
-        &*run_of(ctx)?,
-        level,
-        topic,
-        &format(ctx, values, PrintStyle::Log)?.into(),
-    );
-    logged.map_err(|problem| problem.into_engine_error(ctx.call_position()))
+/// Formats a message at a level. It is masked unless it goes to the output, which is the script's data.
+fn message(ctx: &Call, level: LogLevel, values: &[Dynamic]) -> Result<String> {
+    let style = if is_output(ctx, level)? {
+        PrintStyle::Console
+    } else {
+        PrintStyle::Log
+    };
+    format(ctx, values, style)
+}
+
+fn is_output(ctx: &Call, level: LogLevel) -> Result<bool> {
+    Ok(level == LogLevel::Info && !run_of(ctx)?.logs_console)
+}
+
+/// Writes a message of `console`, indented by the open groups.
+fn write_message(ctx: &Call, level: LogLevel, text: &str) -> Result<()> {
+    let indent = "  ".repeat(run_of(ctx)?.extension::<Groups>().0.load(Ordering::Relaxed));
+    let text = format!("{indent}{}", text.replace('\n', &format!("\n{indent}")));
+    if is_output(ctx, level)? {
+        write_line(ctx, &text)
+    } else {
+        write_log(ctx, level, GENERAL_TOPIC, text)
+    }
+}
+
+fn write_values(ctx: &Call, level: LogLevel, values: &[Dynamic]) -> Result<()> {
+    write_message(ctx, level, &message(ctx, level, values)?)
+}
+
+fn write_lines(ctx: &Call, level: LogLevel, values: &[Dynamic]) -> Result<()> {
+    let text = message(ctx, level, values)?;
+    // A private key has several lines, and is only recognized as a whole.
+    let text = if is_output(ctx, level)? { text } else { mask(&text) };
+    text.split('\n').try_for_each(|line| write_message(ctx, level, line))
+}
+
+fn write_log(ctx: &Call, level: LogLevel, topic: &str, text: String) -> Result<()> {
+    log(&*run_of(ctx)?, level, topic, &text.into()).map_err(|problem| problem.into_engine_error(ctx.call_position()))
 }
 
 /// The start times of `console.time` by label, in milliseconds since 1970.
@@ -113,18 +144,15 @@ pub mod natives {
     ///
     /// `js::console_log(value…: any) -> ()`
     ///
-    /// `%s`, `%o` and `%O` are a value as it is printed, `%d` a number, `%i` an integer, `%f` a float, `%j` JSON, and
-    /// `%%` a percent sign.
+    /// `%s`, `%o` and `%O` are a value as it is printed, `%d` and `%i` an integer, `%f` six decimals, `%j` JSON, and
+    /// `%%` a percent sign. If the program is named arangosh, the line goes to the log, at the level `info`.
     /// arangosh equivalent: `console.log(format, value)`, `console.info(format, value)`.
     ///
     /// ```rhai
     /// assert::equal(term::capture(|| js::console_log("%s leads %d", "A", 4, "shards")), "A leads 4 shards\n");
     /// ```
     fn console_log(ctx: &Call, values: Rest) -> Result<()> {
-        let depth = run_of(ctx)?.extension::<Groups>().0.load(Ordering::Relaxed);
-        let indent = "  ".repeat(depth);
-        let text = format(ctx, &values.0, PrintStyle::Console)?;
-        write_line(ctx, &format!("{indent}{}", text.replace('\n', &format!("\n{indent}"))))
+        write_values(ctx, LogLevel::Info, &values.0)
     }
 
     /// Like `js::console_log`, and indents the following lines until `js::console_group_end`.
@@ -158,7 +186,7 @@ pub mod natives {
         Ok(())
     }
 
-    /// Returns the line that `js::console_log` would print, without its end.
+    /// Fills placeholders as `js::console_log` does, but converts objects as `js::text` does.
     ///
     /// `js::sprintf(values: List) -> string`
     ///
@@ -168,7 +196,7 @@ pub mod natives {
     /// assert::equal(js::sprintf(["%s leads %d", "A", 4]), "A leads 4");
     /// ```
     fn sprintf(ctx: &Call, values: Dynamic) -> Result<String> {
-        format(ctx, &crate::collection::iterate(ctx, &values)?, PrintStyle::Console)
+        format(ctx, &crate::collection::iterate(ctx, &values)?, PrintStyle::Text)
     }
 
     /// Collects the output from now on instead of writing it, and returns whether it was being collected already.
@@ -250,7 +278,7 @@ pub mod natives {
         if message.is_empty() {
             message.push_str("the assertion has failed");
         }
-        write_log(ctx, LogLevel::Error, GENERAL_TOPIC, &[message.as_str().into()])?;
+        write_message(ctx, LogLevel::Error, &message)?;
         Err(error::thrown(ctx, "AssertionError", &message))
     }
 
@@ -265,7 +293,7 @@ pub mod natives {
     /// js::console_fatal("%d servers are left", 0);
     /// ```
     fn console_fatal(ctx: &Call, values: Rest) -> Result<()> {
-        write_log(ctx, LogLevel::Fatal, GENERAL_TOPIC, &values.0)
+        write_values(ctx, LogLevel::Fatal, &values.0)
     }
 
     /// Logs values at the level `error`.
@@ -279,7 +307,7 @@ pub mod natives {
     /// js::console_error("%d servers are left", 2);
     /// ```
     fn console_error(ctx: &Call, values: Rest) -> Result<()> {
-        write_log(ctx, LogLevel::Error, GENERAL_TOPIC, &values.0)
+        write_values(ctx, LogLevel::Error, &values.0)
     }
 
     /// Logs values at the level `warning`.
@@ -293,7 +321,7 @@ pub mod natives {
     /// js::console_warn("%d servers are left", 2);
     /// ```
     fn console_warn(ctx: &Call, values: Rest) -> Result<()> {
-        write_log(ctx, LogLevel::Warning, GENERAL_TOPIC, &values.0)
+        write_values(ctx, LogLevel::Warning, &values.0)
     }
 
     /// Logs values at the level `debug`.
@@ -307,7 +335,7 @@ pub mod natives {
     /// js::console_debug("%d servers are left", 2);
     /// ```
     fn console_debug(ctx: &Call, values: Rest) -> Result<()> {
-        write_log(ctx, LogLevel::Debug, GENERAL_TOPIC, &values.0)
+        write_values(ctx, LogLevel::Debug, &values.0)
     }
 
     /// Logs values at the level `trace`.
@@ -321,7 +349,46 @@ pub mod natives {
     /// js::console_trace("%d servers are left", 2);
     /// ```
     fn console_trace(ctx: &Call, values: Rest) -> Result<()> {
-        write_log(ctx, LogLevel::Trace, GENERAL_TOPIC, &values.0)
+        write_values(ctx, LogLevel::Trace, &values.0)
+    }
+
+    /// Like `js::console_error`, but each line of the text is a message of its own.
+    ///
+    /// `js::console_error_lines(value…: any) -> ()`
+    ///
+    /// arangosh equivalent: `console.errorLines(format, value)`.
+    ///
+    /// ```rhai
+    /// js::console_error_lines("%d servers are left:\nA\nB", 2);
+    /// ```
+    fn console_error_lines(ctx: &Call, values: Rest) -> Result<()> {
+        write_lines(ctx, LogLevel::Error, &values.0)
+    }
+
+    /// Like `js::console_warn`, but each line of the text is a message of its own.
+    ///
+    /// `js::console_warn_lines(value…: any) -> ()`
+    ///
+    /// arangosh equivalent: `console.warnLines(format, value)`.
+    ///
+    /// ```rhai
+    /// js::console_warn_lines("%d servers are left:\nA\nB", 2);
+    /// ```
+    fn console_warn_lines(ctx: &Call, values: Rest) -> Result<()> {
+        write_lines(ctx, LogLevel::Warning, &values.0)
+    }
+
+    /// Like `js::console_log`, but each line of the text is a message of its own.
+    ///
+    /// `js::console_log_lines(value…: any) -> ()`
+    ///
+    /// arangosh equivalent: `console.infoLines(format, value)`.
+    ///
+    /// ```rhai
+    /// js::console_log_lines("%d servers are left:\nA\nB", 2);
+    /// ```
+    fn console_log_lines(ctx: &Call, values: Rest) -> Result<()> {
+        write_lines(ctx, LogLevel::Info, &values.0)
     }
 
     /// Logs values with a topic and a level.
@@ -344,7 +411,12 @@ pub mod natives {
             .all()
             .contains_key(&topic.to_ascii_lowercase());
         let topic = if is_known { topic } else { GENERAL_TOPIC };
-        write_log(ctx, level.parse().unwrap_or(LogLevel::Info), topic, &values.0)
+        write_log(
+            ctx,
+            level.parse().unwrap_or(LogLevel::Info),
+            topic,
+            format(ctx, &values.0, PrintStyle::Log)?,
+        )
     }
 
     /// Starts a timer for `js::console_time_end`.
@@ -378,8 +450,12 @@ pub mod natives {
         let start = lock(&run_of(ctx)?.extension::<Timers>().0).remove(&label);
         let Some(start) = start else {
             let message = format!("there is no timer '{label}'");
-            return write_log(ctx, LogLevel::Warning, GENERAL_TOPIC, &[message.into()]);
+            return write_message(ctx, LogLevel::Warning, &message);
         };
-        write_line(ctx, &format!("{label}: {}ms", date::current_time(ctx)? - start))
+        write_message(
+            ctx,
+            LogLevel::Info,
+            &format!("{label}: {}ms", date::current_time(ctx)? - start),
+        )
     }
 }

@@ -139,6 +139,9 @@ impl SharedData for Inner {
         if let Some(label) = inspection::label(&object) {
             return HandleContent::Text(label.into());
         }
+        if let Some(text) = buffer::with_bytes(&object, |bytes| buffer::printed(bytes)) {
+            return HandleContent::Text(text.into());
+        }
         if let Some(elements) = iterable_elements(&object) {
             return HandleContent::Elements(elements.into_iter().map(printable).collect());
         }
@@ -146,12 +149,7 @@ impl SharedData for Inner {
             return HandleContent::Text(non_array_to_string(&object));
         }
 
-        // The members of a plain object are sorted, as `print` shows maps.
-        let mut keys = object.own_keys();
-        if script_class(&object).is_none() {
-            keys.sort();
-        }
-        let members = keys.into_iter().filter_map(|key| {
+        let members = object.own_keys().into_iter().filter_map(|key| {
             let value = object.own_property(&key).filter(|value| !value.is::<Accessor>())?;
             Some((key, printable(value)))
         });

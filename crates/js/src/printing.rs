@@ -21,10 +21,16 @@ pub(crate) enum PrintStyle {
     Console,
     /// As `Console`, for a line of the log, which must not show a secret.
     Log,
+    /// `sprintf` converts as `String(value)` does.
+    Text,
 }
 
 /// Formats one argument of `print` or `console.log`.
 pub(crate) fn printed(ctx: &Call, value: &Dynamic, style: PrintStyle) -> Result<String> {
+    if style == PrintStyle::Text {
+        return Ok(to_string(ctx, value)?.into());
+    }
+
     let failure = OnceCell::new();
     let custom = |part: &Dynamic, depth: usize| {
         if failure.get().is_some() {

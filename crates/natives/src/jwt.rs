@@ -184,8 +184,12 @@ pub(super) mod natives {
     /// assert::equal(token.split(".").len, 3);
     /// assert::equal(jwt::decode("secret", token).user, "root");
     /// ```
-    fn encode(key: Dynamic, claims: Map, algorithm: Option<&str>) -> Result<String> {
-        super::encode(&bytes(&key, "the key")?, &to_json(&claims.into())?, algorithm)
+    fn encode(key: Dynamic, claims: Ordered, algorithm: Option<&str>) -> Result<String> {
+        let claims = to_json(&claims.0)?;
+        if !claims.is_object() {
+            return Err(NativeError::wrong_type("the claims must be a map"));
+        }
+        super::encode(&bytes(&key, "the key")?, &claims, algorithm)
     }
 
     /// Verifies a JWT and returns its claims.

@@ -171,8 +171,8 @@ pub(super) mod natives {
     /// ```rhai
     /// assert::equal(term::pretty([1]), "[ \n  1 \n]");
     /// ```
-    fn pretty(run: &Run, value: Dynamic) -> Result<String> {
-        format_value(run, &value, true)
+    fn pretty(run: &Run, value: Ordered) -> Result<String> {
+        format_value(run, &value.0, true)
     }
 
     /// Formats a value on one line.
@@ -184,8 +184,8 @@ pub(super) mod natives {
     /// ```rhai
     /// assert::equal(term::compact(#{ a: 1, b: [1, "x"] }), `{ "a" : 1, "b" : [ 1, "x" ] }`);
     /// ```
-    fn compact(run: &Run, value: Dynamic) -> Result<String> {
-        format_value(run, &value, false)
+    fn compact(run: &Run, value: Ordered) -> Result<String> {
+        format_value(run, &value.0, false)
     }
 
     /// Returns the escape sequence of a colour.

@@ -1,7 +1,6 @@
 //! `vpack`: values to VelocyPack, the binary JSON of ArangoDB, and back.
 
 use agencysh_runtime::prelude::*;
-use agencysh_store::value::Value;
 use agencysh_store::vpack;
 
 #[natives("vpack")]
@@ -19,8 +18,8 @@ pub(super) mod natives {
     /// assert::equal(vpack::decode(bytes), [1, "a", ()]);
     /// assert::equal(vpack::encode("abc").len, 4);
     /// ```
-    fn encode(value: Dynamic) -> Result<Blob> {
-        Ok(vpack::encode(&Value::from(to_json(&value)?)))
+    fn encode(value: Ordered) -> Result<Blob> {
+        Ok(vpack::encode_ordered(&to_json(&value.0)?))
     }
 
     /// Decodes a VelocyPack value.

@@ -36,6 +36,8 @@ pub struct NativeContext {
     pub color: bool,
     /// Makes `print` format values on several lines; scripts can change it.
     pub pretty: bool,
+    /// Makes JavaScript's `console.log` write to the log, as in arangosh, and not to the output.
+    pub logs_console: bool,
     pub(super) allows_missing_keys: bool,
     invocation: Mutex<Invocation>,
     output: Mutex<OutputSink>,
@@ -167,6 +169,8 @@ pub struct NativeContextBuilder {
     pub color: bool,
     /// Makes `print` format values on several lines.
     pub pretty: bool,
+    /// See [`NativeContext::logs_console`].
+    pub logs_console: bool,
     /// Reads a key that a map lacks as `()`, as plain Rhai does.
     pub allows_missing_keys: bool,
     /// Receives the output; `None` discards it.
@@ -219,6 +223,7 @@ impl NativeContextBuilder {
             control: self.control,
             color: self.color,
             pretty: self.pretty,
+            logs_console: self.logs_console,
             allows_missing_keys: self.allows_missing_keys,
             invocation: Mutex::new(self.invocation),
             output: Mutex::new(self.output.unwrap_or_else(|| Arc::new(|_: &str| {}))),

@@ -15,6 +15,10 @@ use super::into_plain;
 use super::tree::open_tree;
 use crate::prelude::*;
 
+/// A parameter of any type. Unlike `Dynamic`, it does not turn a `js` object into a map, which would sort its members.
+#[derive(Debug, Clone)]
+pub struct Ordered(pub Dynamic);
+
 /// Converts an argument, if given, to `Option<T>`.
 type ToOption = fn(Option<Dynamic>) -> Dynamic;
 
@@ -150,7 +154,8 @@ impl Fallback {
         // Rhai passes a pure function copies of all its arguments, even the first
         let mut values: Vec<Dynamic> = arguments
             .iter_mut()
-            .map(|argument| to_argument(argument.take()))
+            .zip(&self.types)
+            .map(|(argument, expected)| to_argument(argument.take(), *expected))
             .collect();
 
         // Options may take the place of an optional argument, as in `agency.increment(path, #{ timeout: 2 })`.
@@ -206,8 +211,13 @@ impl Fallback {
 }
 
 /// Converts a handle or tree argument to a map or an array. The values inside a tree remain trees.
-fn to_argument(value: Dynamic) -> Dynamic {
-    into_plain(open_tree(value.flatten()))
+fn to_argument(value: Dynamic, expected: TypeId) -> Dynamic {
+    let value = open_tree(value.flatten());
+    if expected == TypeId::of::<Ordered>() {
+        Dynamic::from(Ordered(value))
+    } else {
+        into_plain(value)
+    }
 }
 
 /// Returns whether a parameter of type `expected` accepts `value`.

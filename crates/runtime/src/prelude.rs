@@ -5,6 +5,7 @@ pub use rhai::{Array, Blob, Dynamic, FLOAT, FnPtr, INT, ImmutableString, Map};
 
 pub use crate::argument::{integer_in_range, wrong_type};
 pub use crate::convert::{from_json, headers_map, map_of, to_json};
+pub use crate::dispatch::Ordered;
 pub use crate::{
     CallOptions, EngineResult, ErrorCode, ErrorName, FinalSymlink, NativeError, Permission, PermittedPath, bail,
     ensure, lock, with_causes,

@@ -69,18 +69,18 @@ pub fn format_printed(run: &Run, values: &[&mut Dynamic]) -> Result<String> {
 /// Gets a value and its depth, and returns the text to print in its place, or `None` for the usual form.
 pub type CustomFormat<'a> = &'a dyn Fn(&Dynamic, usize) -> Option<ImmutableString>;
 
-/// Like [`format_printed`], but asks `custom` first for each value and each of its parts. A line for the log
-/// needs `masks_secrets`.
+/// Like [`format_printed`], but asks `custom` first for each value and each of its parts. A text for the log
+/// is one line, and has its secrets masked.
 pub fn format_printed_with(
     run: &Run,
     values: &[&mut Dynamic],
     custom: CustomFormat<'_>,
-    masks_secrets: bool,
+    is_for_log: bool,
 ) -> Result<String> {
-    let over_lines = lock(&run.extension::<OutputStyle>().pretty).unwrap_or(run.pretty);
+    let over_lines = !is_for_log && lock(&run.extension::<OutputStyle>().pretty).unwrap_or(run.pretty);
     let printer = Printer {
         max_string_chars: Some(MAX_STRING_CHARS),
-        masks_secrets,
+        masks_secrets: is_for_log,
         custom: Some(custom),
         ..Printer::of_run(run, over_lines)
     };

@@ -84,6 +84,8 @@ pub struct ScriptError {
     pub message: String,
     /// The `name` member of the error map in scripts.
     pub name: ErrorName,
+    /// The `name` of a thrown error, which in JavaScript may be that of any class.
+    pub class: Option<String>,
     /// Underlying error, if known.
     pub cause: Option<Box<Cause>>,
     /// ArangoDB error number.

@@ -51,7 +51,8 @@ fn read(collection, selector, options, unless) {
 /// `documents::change(collection: Object, method: string, selector: any, data: any, options: any) -> any`
 fn change(collection, method, selector, data, options) {
     let ignores_revisions = js::truthy(options?.overwrite);
-    let query = js::assign(js::pick(options, global::WRITE_OPTIONS), #{ ignoreRevs: ignores_revisions });
+    let query = js::pick(options, global::WRITE_OPTIONS);
+    query.ignoreRevs = ignores_revisions || collection._ignoresRevisionInData == true;
     let parts = #{ query: query, headers: headers_of(options) };
     if js::is_list(selector) {
         parts.body = if method == "DELETE" { selector } else { with_identities(selector, data) };

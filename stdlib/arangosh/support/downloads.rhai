@@ -28,8 +28,11 @@ const NATIVE_NAMES = #{
 /// Errors: `argument.invalid` for an unknown option.
 fn native_options(options) {
     let names = global::NATIVE_NAMES;
-    let given = values::options(options, names.keys() + ["method", "verifyCertificates"]);
+    let given = values::options(options, names.keys() + ["method", "sslProtocol", "verifyCertificates"]);
     given.remove("method");
+    if given.remove("sslProtocol") !in [(), 5, 9] {
+        throw errors::of_kind("argument.invalid", "sslProtocol must be 5 or 9, as both TLS 1.2 and 1.3 are accepted");
+    }
 
     let native = #{ arangosh_defaults: true };
     let verifies = given.remove("verifyCertificates");
@@ -41,4 +44,12 @@ fn native_options(options) {
         native[names[name]] = if name == "headers" { values::headers(given[name]) } else { given[name] };
     }
     native
+}
+
+/// Returns the headers of a response, among which arangosh has the status line.
+///
+/// `downloads::headers_of(response: map) -> map`
+fn headers_of(response) {
+    let status = if response.transport_error == () { #{ "http/1.1": `${response.code} ${response.message}` } };
+    response.headers + (status ?? #{})
 }

@@ -12,7 +12,7 @@ import "<stdlib>/arangosh/support/values" as values;
 /// `requests::raw(method: string, path: string, body: any, headers: any) -> Object`
 ///
 /// A body that is neither a string nor a buffer is sent as JSON, unless `content-type` says VelocyPack. The response is
-/// VelocyPack unless JSON is forced. A status of 400 or more adds `errorNum` and `errorMessage`.
+/// VelocyPack unless JSON is forced. A status of 400 or more is also the `errorNum`.
 /// Errors: `arango.unreachable`, `arango.timeout` and other transport errors.
 fn raw(method, path, body, headers) {
     // arangosh sends any value as its text, even null.
@@ -41,8 +41,8 @@ fn result_of(response) {
     response.headers["http/1.1"] = `${response.code} ${response.message}`;
     let result = js::object(#{ code: response.code, error: response.error, headers: response.headers });
     if response.error {
-        result.errorNum = response.error_num;
-        result.errorMessage = response.error_message;
+        result.errorNum = response.code;
+        result.errorMessage = response.headers["http/1.1"];
     }
     if "body" in response {
         result.body = response.body;
@@ -76,7 +76,9 @@ fn checked(result) {
     if js::truthy(result.error) {
         // The error object of a proxy has neither number nor status.
         let has_error_body = js::truthy(js::get(result, "parsedBody.errorNum"));
-        throw js::arango_error(if has_error_body { result.parsedBody } else { result });
+        let message = js::get(result, "parsedBody.message", result.errorMessage);
+        let status = js::assign(js::clone(result), #{ errorMessage: message });
+        throw js::arango_error(if has_error_body { result.parsedBody } else { status });
     }
 
     js::delete(result, "error");
@@ -97,7 +99,8 @@ fn send(method, path, body) { successful_body(raw(method, path, body, ())) }
 fn send_unless(error_num, method, path) { send_unless(error_num, method, path, ()) }
 fn send_unless(error_num, method, path, body) {
     let response = raw(method, path, body, ());
-    if response.errorNum == error_num { () } else { successful_body(response) }
+    let is_expected = js::get(response, "parsedBody.errorNum", response.errorNum) == error_num;
+    if is_expected { () } else { successful_body(response) }
 }
 
 /// Returns the prefix of paths in a database.
@@ -139,7 +142,7 @@ private fn encoded_body(body, media_type) {
     } else if js::instance_of(body, "Buffer") {
         js::plain(body)
     } else if media_type == "application/x-velocypack" {
-        vpack::encode(values::data(body))
+        vpack::encode(values::ordered(body))
     } else {
         js::serialize(body)
     }

@@ -20,6 +20,11 @@ fn or_null(value) { js::value(value) ?? js::NULL }
 /// `values::data(value: any) -> any`
 fn data(value) { if js::is_nil(value) { () } else { json::parse(js::serialize(value)) } }
 
+/// Like `data`, but returns objects, which keep the order of their members.
+///
+/// `values::ordered(value: any) -> any`
+fn ordered(value) { if js::is_nil(value) { () } else { js::parse(js::serialize(value)) } }
+
 /// Returns the members of an optional object that are neither undefined nor null.
 ///
 /// `values::members(object: any) -> map`

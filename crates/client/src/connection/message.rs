@@ -2,8 +2,8 @@
 
 use std::io::Write;
 
+use agencysh_store::json;
 use agencysh_store::vpack::{self, VpackError, VpackProblem};
-use agencysh_store::{Value, json};
 use serde_json::Value as Json;
 
 use super::ConnectionError;
@@ -73,7 +73,7 @@ impl ServerRequest {
             RequestBody::Text(text) => (Some(JSON), text.into_bytes()),
             RequestBody::Bytes(bytes) => (None, bytes),
             RequestBody::Value(value) if settings.force_json => (Some(JSON), value.to_string().into_bytes()),
-            RequestBody::Value(value) => (Some(VELOCYPACK), vpack::encode(&Value::from(value))),
+            RequestBody::Value(value) => (Some(VELOCYPACK), vpack::encode_ordered(&value)),
         };
 
         let mut headers = self.headers;

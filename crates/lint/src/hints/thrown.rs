@@ -34,7 +34,8 @@ pub(crate) fn explain(value: &Dynamic) -> ScriptError {
     let name = text("name").filter(|_| map.contains_key("kind"));
 
     let mut error = ScriptError::new(kind, message);
-    error.name = name.and_then(|name| ErrorName::parse(&name)).unwrap_or_default();
+    error.name = name.as_deref().and_then(ErrorName::parse).unwrap_or_default();
+    error.class = name;
     error.error_num = number("error_num");
     error.code = number("code");
     error.cause = cause;

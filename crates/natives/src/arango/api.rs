@@ -50,7 +50,8 @@ fn exchange(run: &Run, method: &str, path: &str, body: &Dynamic, options: &CallO
     for (name, value) in texts(options, "headers")? {
         request = request.header(&name, value);
     }
-    send(run, method, &path, request)?.map_err(|failure| to_error(&failure))
+    send(run, method, &path, request)?
+        .map_err(|failure| to_error(&failure.result).with_context("transport", failure.cause))
 }
 
 /// Returns the members of an option as texts, without those that are `()` or null.
@@ -143,7 +144,7 @@ pub mod natives {
     /// Option `headers: any`: a map, as for `query`.
     /// Option `unless: array`: the error numbers for which the result is `()`.
     /// Errors: `arango.error` with the server's number and status; `arango.timeout`, `arango.unreachable` and other
-    /// transport errors; those of `arango::get`.
+    /// transport errors, whose `context.transport` is a kind such as `http.closed`; those of `arango::get`.
     /// arangosh equivalent: `arangosh.checkRequestResult(arango.POST(path, body))`.
     ///
     /// ```rhai

@@ -399,10 +399,11 @@ pub mod natives {
     ///   priority over all others.
     /// Options of `agency::connect` only `jwt_secret_file`, `ca_file`, `insecure`, `client_cert` and `client_key`.
     /// Option `arangosh_defaults: boolean = false`: accepts any certificate unless there is a CA file.
+    /// Option `force: boolean = false`: the server becomes the current one even if the call fails.
     /// Option `warn: boolean = true`: logs a failure.
     /// Errors: all 10: `endpoint.invalid`; `arango.unreachable`, `arango.timeout` and other transport errors;
     /// `arango.refused` with the server's message and its status as `code`; `argument.invalid`. Also
-    /// `permission.network` (11); `deadline.script` (36). The previous connection stays current then.
+    /// `permission.network` (11); `deadline.script` (36). The previous connection stays current without `force`.
     /// arangosh equivalent: `arango.reconnect(endpoint, database, username, password, warn, jwtSecret)`.
     ///
     /// ```rhai
@@ -428,6 +429,10 @@ pub mod natives {
         }
 
         let endpoint = server.configured_address.clone();
+        if options.is_set("force")? {
+            target.replace(server.clone())?;
+            target.forget_initial();
+        }
         if let Err(error) = target.connections.reconnect(server, &run.control) {
             let error = to_script_error(error, &endpoint, Some(ErrorCode::BadParameter));
             // A deadline or an interrupt says nothing about the server.

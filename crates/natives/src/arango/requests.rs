@@ -1,6 +1,6 @@
 //! Functions named after HTTP methods.
 
-use agencysh_client::connection::{RequestBody, ResponseContent, ServerRequest, ServerResponse};
+use agencysh_client::connection::{ConnectionError, RequestBody, ResponseContent, ServerRequest, ServerResponse};
 use agencysh_runtime::prelude::*;
 
 use super::error::tls_kind;
@@ -33,17 +33,25 @@ fn response_of(run: &Run, method: &'static str, path: &str, body: Dynamic, heade
 
     match send(run, method, path, request)? {
         Ok(response) => converted(run, response, |response| to_map(response, from_json)),
-        Err(failure) => Ok(failure),
+        Err(failure) => Ok(failure.result),
     }
 }
 
-/// Sends a request. The inner error is the map that stands for a missing response.
+/// A request without a response.
+pub(super) struct Failure {
+    /// The map that stands for the response.
+    pub(super) result: Map,
+    /// The kind of the HTTP client's error, which tells a refused connection from a lost one.
+    pub(super) cause: &'static str,
+}
+
+/// Sends a request.
 pub(super) fn send(
     run: &Run,
     method: &str,
     path: &str,
     request: ServerRequest,
-) -> Result<std::result::Result<ServerResponse, Map>> {
+) -> Result<std::result::Result<ServerResponse, Failure>> {
     run.check_send_to_arangodb(method, path)?;
     run.control.check()?;
     let target = run.extension::<ArangoTarget>();
@@ -54,13 +62,17 @@ pub(super) fn send(
         Err(error) => error,
     };
     let kind = tls_kind(&error);
+    let cause = match &error {
+        ConnectionError::Http(error) => error.kind(),
+        other => other.kind(),
+    };
     let (error_num, message) = to_number_and_message(error, path)?;
     let mut map = error_map(0, error_num, &message);
     if let Some(kind) = kind {
         map.insert("error_kind".into(), kind.into());
     }
     map.insert("headers".into(), Map::new().into());
-    Ok(Err(map))
+    Ok(Err(Failure { result: map, cause }))
 }
 
 /// Converts a large response on a thread that can be abandoned, since the deadline may pass meanwhile.

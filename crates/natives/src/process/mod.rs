@@ -171,7 +171,7 @@ pub(super) mod natives {
     /// `pid` defaults to this process. Returns `minor_page_faults`, `major_page_faults`, `user_time` and `system_time`
     /// (seconds), `number_of_threads`, `resident_size` and `virtual_size` (bytes), `resident_size_percent` (fraction of
     /// the memory, 0 to 1). All are 0 for an unknown process, and on systems without `/proc`.
-    /// Errors: `permission.processes` (11).
+    /// Errors: `permission.processes` (11) if `pid` is given.
     /// arangosh equivalent: `SYS_PROCESS_STATISTICS_EXTERNAL`, `SYS_PROCESS_STATISTICS`,
     /// `internal.statisticsExternal(pid)`, `internal.thisProcessStatistics()`.
     ///
@@ -179,7 +179,9 @@ pub(super) mod natives {
     /// print(`${process::statistics().resident_size} bytes of memory in use`);
     /// ```
     fn statistics(run: &Run, pid: Option<INT>) -> Result<Dynamic> {
-        run.require(Permission::Processes)?;
+        if pid.is_some() {
+            run.require(Permission::Processes)?;
+        }
         let pid = i32::try_from(pid.unwrap_or(std::process::id().into())).ok();
         let statistics = pid.filter(|pid| *pid > 0).and_then(read_statistics).unwrap_or_default();
         Ok(rhai::serde::to_dynamic(statistics)?)

@@ -804,7 +804,6 @@ fn p18_without_the_process_permission_all_but_four_functions_raise_11() {
         "suspend(1)",
         "resume(1)",
         "children()",
-        "statistics()",
         "statistics(1)",
         "set_priority(1, 1)",
         "monitor(1)",

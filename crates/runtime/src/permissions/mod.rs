@@ -121,6 +121,8 @@ pub struct Permissions {
     network: Option<Arc<AllowedHosts>>,
     /// Variable names, or prefixes followed by `*`.
     environment: Option<Arc<Vec<String>>>,
+    /// Allows the requests that control a server even without [`Permission::Processes`].
+    keeps_server_control: bool,
     pinned: PinnedPaths,
 }
 
@@ -160,6 +162,7 @@ impl Permissions {
             files: None,
             network: None,
             environment: None,
+            keeps_server_control: false,
             pinned: PinnedPaths::default(),
         }
     }
@@ -181,7 +184,8 @@ impl Permissions {
             Permission::Files => self.files = None,
             Permission::Network => self.network = None,
             Permission::Environment => self.environment = None,
-            Permission::Ports | Permission::Processes | Permission::AgencyWrites => {}
+            Permission::Processes => self.keeps_server_control = false,
+            Permission::Ports | Permission::AgencyWrites => {}
         }
         self
     }
@@ -234,6 +238,15 @@ impl Permissions {
         self.deny(Permission::AgencyWrites)
     }
 
+    /// Revokes the control of processes, but not the requests that shut a server down or set its failure points.
+    ///
+    /// arangosh equivalent: `--javascript.allow-external-process-control false`.
+    #[must_use]
+    pub fn without_local_processes(mut self) -> Self {
+        self.keeps_server_control |= self.granted.remove(&Permission::Processes);
+        self
+    }
+
     /// Returns the allowed servers besides the target; `None` means all.
     pub fn hosts(&self) -> Option<Arc<AllowedHosts>> {
         if self.includes(Permission::Network) {
@@ -241,6 +254,10 @@ impl Permissions {
         } else {
             Some(Arc::default())
         }
+    }
+
+    fn controls_servers(&self) -> bool {
+        self.keeps_server_control || self.includes(Permission::Processes)
     }
 
     fn includes(&self, permission: Permission) -> bool {
@@ -371,7 +388,7 @@ impl NativeContext {
 
     /// Like [`Self::check_send`] for a known ArangoDB server, where other paths can write as well: Foxx services, say.
     pub fn check_send_to_arangodb(&self, method: &str, target: &str) -> Result<()> {
-        if !self.permissions.includes(Permission::Processes) && !is_safe_method(method) && may_control_server(target) {
+        if !self.permissions.controls_servers() && !is_safe_method(method) && may_control_server(target) {
             return Err(NativeError::denied(Permission::Processes, Some(target)));
         }
 
@@ -384,7 +401,7 @@ impl NativeContext {
     /// Returns whether redirects may be followed: they could turn an allowed POST into a write or a shutdown.
     pub fn may_follow_redirects(&self, method: &str) -> bool {
         is_safe_method(method)
-            || (self.permissions.includes(Permission::Processes) && self.permissions.includes(Permission::AgencyWrites))
+            || (self.permissions.controls_servers() && self.permissions.includes(Permission::AgencyWrites))
     }
 
     /// Fails with `permission.environment` if the run may not access this environment variable.

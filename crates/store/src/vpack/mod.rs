@@ -31,4 +31,4 @@ mod tests;
 
 pub use error::{VpackError, VpackProblem};
 pub use reader::{decode, decode_lenient};
-pub use writer::encode;
+pub use writer::{encode, encode_ordered};

@@ -1,7 +1,7 @@
 //! Encodes VelocyPack.
 
 use super::head::{self, SHORT_STRING_MAX};
-use crate::{Object, Value};
+use crate::Value;
 
 /// Encodes a value.
 ///
@@ -11,6 +11,21 @@ pub fn encode(value: &Value) -> Vec<u8> {
     let mut bytes = Vec::new();
     write(value, &mut bytes);
     bytes
+}
+
+/// Like [`encode`], but stores the attributes of each object in their given order.
+pub fn encode_ordered(value: &serde_json::Value) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    write_ordered(value, &mut bytes);
+    bytes
+}
+
+fn write_ordered(value: &serde_json::Value, bytes: &mut Vec<u8>) {
+    match value {
+        serde_json::Value::Array(elements) if !elements.is_empty() => write_array(elements, write_ordered, bytes),
+        serde_json::Value::Object(object) if !object.is_empty() => write_object(object.iter(), write_ordered, bytes),
+        other => write(&other.clone().into(), bytes),
+    }
 }
 
 fn write(value: &Value, bytes: &mut Vec<u8>) {
@@ -27,13 +42,13 @@ fn write(value: &Value, bytes: &mut Vec<u8>) {
         Value::Double(_) => bytes.push(head::NULL),
         Value::String(text) => write_string(text, bytes),
         Value::Array(elements) if elements.is_empty() => bytes.push(head::EMPTY_ARRAY),
-        Value::Array(elements) => write_array(elements, bytes),
+        Value::Array(elements) => write_array(elements, write, bytes),
         Value::Object(object) if object.is_empty() => bytes.push(head::EMPTY_OBJECT),
-        Value::Object(object) => write_object(object, bytes),
+        Value::Object(object) => write_object(object.iter(), write, bytes),
     }
 }
 
-fn write_array(elements: &[Value], bytes: &mut Vec<u8>) {
+fn write_array<T>(elements: &[T], write: fn(&T, &mut Vec<u8>), bytes: &mut Vec<u8>) {
     let mut members = Members::default();
     for element in elements {
         members.offsets.push(members.bytes.len());
@@ -47,16 +62,23 @@ fn write_array(elements: &[Value], bytes: &mut Vec<u8>) {
     }
 }
 
-fn write_object(object: &Object, bytes: &mut Vec<u8>) {
+fn write_object<'a, T: 'a>(
+    attributes: impl Iterator<Item = (impl AsRef<str> + Ord, &'a T)>,
+    write: fn(&T, &mut Vec<u8>),
+    bytes: &mut Vec<u8>,
+) {
     let mut members = Members::default();
-    // The keys are already sorted.
-    for (name, value) in object.iter() {
-        members.offsets.push(members.bytes.len());
-        write_string(name, &mut members.bytes);
+    let mut index = Vec::new();
+    for (name, value) in attributes {
+        let offset = members.bytes.len();
+        write_string(name.as_ref(), &mut members.bytes);
         write(value, &mut members.bytes);
+        index.push((name, offset));
     }
+    index.sort_unstable();
+    members.offsets = index.into_iter().map(|(_, offset)| offset).collect();
 
-    if object.len() == 1 {
+    if members.offsets.len() == 1 {
         members.write_compact(bytes);
     } else {
         members.write(head::SORTED_OBJECT, bytes);
