@@ -9,7 +9,7 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use super::config_file::ConfigFiles;
-use super::profile::Profile;
+use super::profile::{Profile, VERSION_OPTIONS};
 use super::{CommandResult, UsageError};
 
 /// An option of arangosh.
@@ -72,7 +72,7 @@ const ARANGOSH_OPTIONS: &[(&str, ArangoshOption)] = &[
     ("javascript.execution-deadline", Value(Some("--deadline="))),
     (
         "javascript.allow-external-process-control",
-        Flag(None, Some("--no-exec")),
+        Flag(None, Some("--no-local-exec")),
     ),
     ("javascript.allow-port-testing", Flag(None, Some("--no-port-test"))),
     (STARTUP_DIRECTORY, Value(None)),
@@ -361,9 +361,15 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandRe
 
     let mut config = ConfigFiles::default();
     let mut options = rest.iter().take_while(|arg| *arg != "--");
-    if !options.any(|arg| CONFIG_OPTIONS.contains(&split_option(&arg.to_string_lossy()).0)) {
-        config.defaults = profile.default_config_files();
+    if !options.any(|arg| CONFIG_OPTIONS.contains(&split_option(&arg.to_string_lossy()).0))
+        && let Some(file) = result
+            .args
+            .first()
+            .and_then(|program| profile.default_config_file(program.as_ref()))
+    {
+        config.add(file);
     }
+    config.reads_local = profile.is_arangosh();
     // These are the names of the options that have been translated.
     let mut given = Vec::new();
     let mut has_command = false;
@@ -377,6 +383,10 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandRe
         let has_steps = !result.steps.is_empty();
         match text {
             "--" if has_steps => result.script_args.extend(rest.drain(..).map(lossy)),
+            "--version" if profile.is_arangosh() => {
+                let program = result.args.into_iter().take(1);
+                return rewrite(program.chain(VERSION_OPTIONS.map(OsString::from)).collect(), command);
+            }
             "-e" if !has_steps => {
                 has_command = true;
                 result.args.push("eval".into());
@@ -400,13 +410,11 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandRe
             // In arangosh, the arguments of a script may precede the option that names it.
             _ if text != "--"
                 && has_script_option(&rest)
-                && (profile.prefers_script_arguments || !is_command_or_file(text, command)) =>
+                && (profile.is_arangosh() || !is_command_or_file(text, command)) =>
             {
                 result.script_args.push(lossy(arg));
             }
-            _ if profile.prefers_script_arguments
-                && !configured_options(&config, &[], &[], command)?.steps.is_empty() =>
-            {
+            _ if profile.is_arangosh() && !configured_options(&config, &[], &[], &[], command)?.steps.is_empty() => {
                 let words = if text == "--" {
                     rest.drain(..).collect()
                 } else {
@@ -446,11 +454,21 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandRe
     let end = result.args.len() - result.script_tail;
     let end = result.args[..end].iter().position(|arg| arg == "--").unwrap_or(end);
     result.has_arangosh_options |= expand_aliases(&mut result.args[..end], command, &config);
-    result.has_arangosh_options |= !has_command && profile.speaks_javascript;
+    result.has_arangosh_options |= !has_command && profile.is_arangosh();
 
-    let from_files = configured_options(&config, &given, &result.args[..end], command)?;
+    let defaults = if has_command { &[] } else { profile.settings() };
+    let from_files = configured_options(&config, defaults, &given, &result.args[..end], command)?;
     if !has_command && result.steps.is_empty() {
         result.steps = from_files.steps;
+    }
+
+    if let Profile::Arangosh(name @ ("arangoinspect" | "foxx-manager")) = profile
+        && result.steps.is_empty()
+    {
+        return Err(UsageError::Other(format!(
+            "{name} is a link to agencysh, which has found no {name}.conf that names a script to run; \
+             give that file with -c, or use ArangoDB's own program"
+        )));
     }
 
     let runs_tests = result
@@ -608,6 +626,7 @@ fn expand_aliases(args: &mut [OsString], command: &clap::Command, config: &Confi
 /// `given` or by one of `args`.
 fn configured_options(
     config: &ConfigFiles,
+    defaults: &[(&str, &str)],
     given: &[&str],
     args: &[OsString],
     command: &clap::Command,
@@ -620,10 +639,10 @@ fn configured_options(
         .collect();
 
     let mut result = RewrittenArgs::default();
-    let options = config
-        .read(&known)
-        .map_err(|error| UsageError::option("--configuration", error))?;
-    for (name, value) in options {
+    let defaults = defaults
+        .iter()
+        .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
+    for (name, value) in defaults.chain(config.read(&known)?) {
         let is_replaced = given.contains(&name.as_str()) || is_overridden(&name, args, command);
         if !is_replaced && !result.record(&name, &value)? {
             result.args.push(format!("--{name}={value}").into());
@@ -824,7 +843,10 @@ mod tests {
         for (line, ours) in [
             ("a --quiet true", "a"),
             ("a --quiet x.rhai --quiet", "a run x.rhai --quiet"),
-            ("a --javascript.allow-external-process-control false", "a --no-exec"),
+            (
+                "a --javascript.allow-external-process-control false",
+                "a --no-local-exec",
+            ),
             ("a --javascript.allow-external-process-control=true", "a"),
             ("a --log.use-json-format", "a --log-json"),
             ("a --log.use-json-format off", "a"),

@@ -16,8 +16,8 @@ const BYTE_ORDER_MARK: char = '\u{feff}';
 #[derive(Debug, Default)]
 pub(super) struct ConfigFiles {
     files: Vec<PathBuf>,
-    /// The files that are read because no option names one. An option in one replaces that of the files before it.
-    pub(super) defaults: Vec<PathBuf>,
+    /// Whether each `FILE` is followed by `FILE.local`, if that exists. An option there replaces the earlier values.
+    pub(super) reads_local: bool,
     definitions: BTreeMap<String, String>,
     edition: OnceCell<&'static str>,
 }
@@ -59,14 +59,16 @@ impl ConfigFiles {
     /// Returns the name and value of the options in all files. A name that is not in `known` is an error.
     pub(super) fn read(&self, known: &[&str]) -> Result<Vec<(String, String)>, ConfigFileError> {
         let mut options = Vec::new();
-        for file in &self.defaults {
-            let mut own = Vec::new();
-            self.read_file(file, known, 0, &mut own)?;
-            options.retain(|(earlier, _)| own.iter().all(|(name, _)| name != earlier));
-            options.append(&mut own);
-        }
         for file in &self.files {
             self.read_file(file, known, 0, &mut options)?;
+
+            let local = file.with_added_extension("local");
+            if self.reads_local && local.is_file() {
+                let mut own = Vec::new();
+                self.read_file(&local, known, 0, &mut own)?;
+                options.retain(|(earlier, _)| own.iter().all(|(name, _)| name != earlier));
+                options.append(&mut own);
+            }
         }
         Ok(options)
     }

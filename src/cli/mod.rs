@@ -272,8 +272,7 @@ pub fn run_command_line(argv: impl IntoIterator<Item = OsString>) -> u8 {
         return arangod::run(vec!["--help".into()]).0;
     }
 
-    let code =
-        parse_and_run(&argv).unwrap_or_else(|error| profile::Profile::of(&argv).exit_code(print_clap_error(&error)));
+    let code = parse_and_run(&argv).unwrap_or_else(|error| print_clap_error(&error, profile::Profile::of(&argv)));
     output::failure().unwrap_or(code).0
 }
 
@@ -283,8 +282,7 @@ fn parse_and_run(argv: &[OsString]) -> clap::error::Result<ExitCode> {
     let is_mentioned = |name: &str| wants_help || argv.iter().any(|arg| arg == name);
     let mut program = script_commands::add(base_command(), is_mentioned);
 
-    let rewritten = argv::rewrite(argv.to_vec(), &program)
-        .map_err(|problem| program.error(clap::error::ErrorKind::InvalidValue, problem))?;
+    let rewritten = argv::rewrite(argv.to_vec(), &program).map_err(|problem| program.error(problem.kind(), problem))?;
     let command = SelectedCommand::find(&program, &rewritten)
         .map_err(|problem| program.error(clap::error::ErrorKind::ArgumentConflict, problem))?;
     if wants_help || command.is_incomplete {
@@ -358,8 +356,12 @@ fn seed_note(command: &str, seed: u64, has_seed: bool) -> String {
 }
 
 /// Prints an error of the command line, the help or the version, and returns the exit code.
-fn print_clap_error(error: &clap::Error) -> ExitCode {
-    let code = ExitCode(u8::try_from(error.exit_code()).unwrap_or(ExitCode::USAGE.0));
+fn print_clap_error(error: &clap::Error, profile: profile::Profile) -> ExitCode {
+    let code = if error.use_stderr() {
+        profile.usage_code(error.kind())
+    } else {
+        ExitCode::OK
+    };
     match secrets::print_masked(error) {
         // The user asked for the help, and it could not be written.
         Err(lost) if code == ExitCode::OK && lost.kind() != ErrorKind::BrokenPipe => ExitCode::FAILED,
@@ -404,6 +406,14 @@ fn run_steps(options: &GlobalOptions, rewritten: &RewrittenArgs) -> ExitCode {
         {
             permissions.pin_script(file);
         }
+    }
+
+    let is_javascript = |step: &ScriptAction| match step {
+        ScriptAction::RunFile(file) => options.is_javascript(file),
+        other => matches!(other, ScriptAction::RunCode(_)),
+    };
+    if options.profile.is_arangosh() && steps.len() > 1 && steps.iter().all(is_javascript) {
+        return usage_error(options, run::run_together(options, steps, arguments));
     }
 
     let mut test_files = Vec::new();
@@ -487,7 +497,7 @@ fn dispatch(cli: Cli, name: &str, command: Option<Command>) -> ExitCode {
         Some(Command::Completions { shell }) => Ok(completions::print(Some(shell))),
         Some(Command::Man) => Ok(completions::print(None)),
         None if output::is_interactive() => repl::run(&options, &repl),
-        None if options.profile.speaks_javascript => repl::run_piped(&options, &repl),
+        None if options.profile.is_arangosh() => repl::run_piped(&options, &repl),
         None if options.connection.has_arangosh_options => run::run_javascript_from_stdin(&options),
         None => run::run_stdin(&options, &[]),
     };

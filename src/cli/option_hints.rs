@@ -12,9 +12,9 @@ pub(super) fn for_kind(kind: &str) -> Option<&'static str> {
     Some(match kind {
         "permission.files" => "name its directory with --fs-root",
         "permission.network" => "name the server with --endpoint or --net, or remove --no-net",
-        "permission.ports" => "remove --no-net and --no-port-test",
+        "permission.ports" => "remove --no-net and --no-port-test; arangosh needs --javascript.allow-port-testing",
         "permission.environment" => "name the variable with --env",
-        "permission.processes" => "remove --no-exec",
+        "permission.processes" => "remove --no-exec; arangosh needs --javascript.allow-external-process-control",
         "permission.agency_writes" => "remove --read-only",
 
         "deadline.reached" => "--deadline sets the time limit",

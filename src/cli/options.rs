@@ -81,6 +81,9 @@ pub(super) struct GlobalOptions {
     pub(super) target_option: Option<&'static str>,
     #[arg(skip)]
     pub(super) profile: Profile,
+    /// Whether `print` writes a line for each element even if the output is not a terminal
+    #[arg(skip)]
+    prints_pretty: bool,
     /// Set if scripts can pause for the REPL
     #[arg(skip)]
     pub(super) debugging: Option<Debugging>,
@@ -111,10 +114,11 @@ impl GlobalOptions {
         self.connection.prefer_command_line(matches);
 
         self.profile = rewritten.profile;
-        self.profile.prints_pretty = rewritten.flag(argv::PRETTY_PRINT).unwrap_or(self.profile.prints_pretty);
-        self.connection.asks_for_root =
-            self.profile.asks_for_root && rewritten.flag(argv::AUTHENTICATION) != Some(false);
-        if self.profile.trusts_any_server {
+        let is_arangosh = self.profile.is_arangosh();
+        self.prints_pretty = rewritten.flag(argv::PRETTY_PRINT).unwrap_or(is_arangosh);
+        if is_arangosh {
+            self.arangosh_settings.insert("as-arangosh".to_owned(), true.into());
+            self.connection.asks_for_root = rewritten.flag(argv::AUTHENTICATION) != Some(false);
             self.connection.trust_like_arangosh();
         }
     }
@@ -227,7 +231,7 @@ impl GlobalOptions {
             .notes(output::eprintln)
             .log_sink(move |record| output::log(record, json, &logs))
             .color(self.colors_stdout())
-            .pretty(self.profile.prints_pretty || std::io::stdout().is_terminal())
+            .pretty(self.prints_pretty || std::io::stdout().is_terminal())
             .deadline(self.deadline))
     }
 
@@ -261,6 +265,7 @@ impl GlobalOptions {
             .tls(self.connection.tls_options())
             .operation_timeout(self.connection.timeout);
         builder.javascript_files.clone_from(&self.javascript_files);
+        builder.context.logs_console = self.profile.is_arangosh();
         builder.debugging.clone_from(&self.debugging);
         if let Some(seed) = self.connection.seed {
             builder = builder.seed(seed);

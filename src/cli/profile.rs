@@ -3,88 +3,140 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
+use clap::error::ErrorKind;
+
 use super::ExitCode;
+use crate::host::{Host, HostError, ScriptOutcome};
 
-/// Everything that depends on whether the program is named `arangosh`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Profile {
-    /// Whether a session starts in JavaScript. It then also runs on a pipe, one statement after the other.
-    pub(super) speaks_javascript: bool,
-    /// The file in the home directory that a session runs first.
-    pub(super) init_file: &'static str,
-    /// Where the configuration file is searched if no option names one. The first file that exists is read.
-    config_files: &'static [&'static str],
-    /// Whether a word is an argument of the configured script even if it is the name of a command.
-    pub(super) prefers_script_arguments: bool,
-    /// Whether the user is root, and is asked for a password on a terminal, unless there are other credentials.
-    pub(super) asks_for_root: bool,
-    /// Whether any certificate is accepted unless there is a CA file.
-    pub(super) trusts_any_server: bool,
-    /// Whether `print` writes a line for each element even if the output is not a terminal.
-    pub(super) prints_pretty: bool,
-    /// The code of every failure, if it does not depend on the cause.
-    failure_code: Option<ExitCode>,
-}
+/// An installation has the other two as links to arangosh. Their configuration files name the scripts to run.
+const ARANGOSH_NAMES: [&str; 3] = ["arangosh", "arangoinspect", "foxx-manager"];
 
-const AGENCYSH: Profile = Profile {
-    speaks_javascript: false,
-    init_file: ".agencyshrc",
-    config_files: &[],
-    prefers_script_arguments: false,
-    asks_for_root: false,
-    trusts_any_server: false,
-    prints_pretty: false,
-    failure_code: None,
-};
+/// The settings of an installed arangosh in which it differs from agencysh.
+const ARANGOSH_SETTINGS: [(&str, &str); 3] = [
+    ("javascript.allow-external-process-control", "false"),
+    ("javascript.allow-port-testing", "false"),
+    ("log.file", "-"),
+];
 
-const ARANGOSH: Profile = Profile {
-    speaks_javascript: true,
-    init_file: ".arangosh.rc",
-    config_files: &[
-        "etc/relative/arangosh.conf",
-        "arangosh.conf",
-        "~/.arangodb/arangosh.conf",
-        "/etc/arangodb3/arangosh.conf",
-    ],
-    prefers_script_arguments: true,
-    asks_for_root: true,
-    trusts_any_server: true,
-    prints_pretty: true,
-    failure_code: Some(ExitCode::FAILED),
-};
+/// The options that `arangosh --version` stands for. The facts about a build come from the standard library.
+pub(super) const VERSION_OPTIONS: [&str; 4] = [
+    "--configuration=none",
+    "--server.endpoint=none",
+    "--javascript.allow-external-process-control",
+    concat!(
+        "--javascript.execute-string=print(`${internal.version}\\n\\nagencysh-version: ",
+        env!("CARGO_PKG_VERSION"),
+        "`); const facts = { ...ARANGODB_CLIENT_VERSION(true), 'server-version': internal.version };",
+        "for (const name in facts) { print(`${name}: ${facts[name]}`); }"
+    ),
+];
 
-impl Default for Profile {
-    fn default() -> Self {
-        AGENCYSH
-    }
+/// The program that this one stands for.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) enum Profile {
+    #[default]
+    Agencysh,
+    /// It has this one of [`ARANGOSH_NAMES`], and so arangosh's language and defaults.
+    Arangosh(&'static str),
 }
 
 impl Profile {
     /// Returns the profile for a command line, which starts with the program's name.
     pub(super) fn of(argv: &[OsString]) -> Self {
-        match argv.first() {
-            Some(program) if Path::new(program).ends_with("arangosh") => ARANGOSH,
-            _ => AGENCYSH,
+        let is_called = |name: &&str| argv.first().is_some_and(|program| Path::new(program).ends_with(name));
+        ARANGOSH_NAMES
+            .into_iter()
+            .find(is_called)
+            .map_or(Self::Agencysh, Self::Arangosh)
+    }
+
+    pub(super) fn is_arangosh(self) -> bool {
+        self != Self::Agencysh
+    }
+
+    /// The file in the home directory that a session runs first.
+    pub(super) fn init_file(self) -> &'static str {
+        if self.is_arangosh() {
+            ".arangosh.rc"
+        } else {
+            ".agencyshrc"
         }
     }
 
-    /// Returns the configuration file that is read by default, and its companion `NAME.local` if that exists.
-    pub(super) fn default_config_files(self) -> Vec<PathBuf> {
-        let mut files = self
-            .config_files
-            .iter()
-            .filter_map(|file| match file.strip_prefix("~/") {
-                Some(file) => Some(std::env::home_dir()?.join(file)),
-                None => Some(file.into()),
-            });
-        let found = files.find(|file| file.is_file());
-        let local = found.as_ref().map(|file| file.with_extension("conf.local"));
-        found.into_iter().chain(local.filter(|file| file.is_file())).collect()
+    /// The settings that apply unless a configuration file or an option replaces them.
+    pub(super) fn settings(self) -> &'static [(&'static str, &'static str)] {
+        if self.is_arangosh() { &ARANGOSH_SETTINGS } else { &[] }
+    }
+
+    /// Returns the configuration file that is read if no option names one. `program` is the first word of argv.
+    pub(super) fn default_config_file(self, program: &Path) -> Option<PathBuf> {
+        let Self::Arangosh(name) = self else { return None };
+
+        // `current_exe` would resolve a link, and thus leave the installation.
+        let search_path = std::env::var_os("PATH").unwrap_or_default();
+        let bin = match program.parent() {
+            Some(folder) if folder != Path::new("") => Some(folder.to_owned()),
+            _ => std::env::split_paths(&search_path).find(|folder| folder.join(name).is_file()),
+        };
+        let folders = [
+            Some("etc/relative".into()),
+            bin.map(|bin| bin.join("../etc/arangodb3")),
+            Some(PathBuf::new()),
+            std::env::home_dir().map(|home| home.join(".arangodb")),
+            Some(std::env::var_os("ARANGODB_CONFIG_PATH").map_or("/etc/arangodb3".into(), PathBuf::from)),
+        ];
+        let mut files = folders
+            .into_iter()
+            .flatten()
+            .map(|folder| folder.join(format!("{name}.conf")));
+        files.find(|file| file.is_file())
     }
 
     /// Returns the code with which the program ends for this outcome.
     pub(super) fn exit_code(self, code: ExitCode) -> ExitCode {
         let is_failure = ![ExitCode::OK, ExitCode::INTERRUPTED].contains(&code);
-        self.failure_code.filter(|_| is_failure).unwrap_or(code)
+        if self.is_arangosh() && is_failure {
+            ExitCode::FAILED
+        } else {
+            code
+        }
+    }
+
+    /// Returns the code for a command line that cannot be parsed.
+    pub(super) fn usage_code(self, kind: ErrorKind) -> ExitCode {
+        match kind {
+            _ if !self.is_arangosh() => ExitCode::USAGE,
+            ErrorKind::UnknownArgument => ExitCode(3),
+            ErrorKind::Io => ExitCode(6),
+            _ => ExitCode(4),
+        }
+    }
+
+    /// Returns the code for the value of `--javascript.execute-string`. In arangosh, only a number can fail.
+    pub(super) fn code_of_value(self, outcome: &ScriptOutcome) -> ExitCode {
+        if !self.is_arangosh() || outcome.exit_code.is_some() {
+            return ExitCode::of_integer(outcome);
+        }
+        match agencysh_runtime::argument::as_float(&outcome.value) {
+            Some(number) if number.trunc() != 0.0 => ExitCode::FAILED,
+            _ => ExitCode::OK,
+        }
+    }
+
+    /// Logs an uncaught error in arangosh's words, since harnesses search the log for them.
+    pub(super) fn log_exception(self, host: &Host, error: &HostError) {
+        let Some(error) = crate::host::script_error(error).filter(|error| self.is_arangosh() && error.stop.is_none())
+        else {
+            return;
+        };
+
+        let place = error.location.as_ref().map_or(String::new(), |at| {
+            format!(" in file '{}' at {},{}", at.source, at.line, at.column.unwrap_or(1))
+        });
+        let class = match (error.class.as_deref().unwrap_or(error.name.as_str()), error.error_num) {
+            ("ArangoError", Some(number)) => format!("ArangoError {number}"),
+            (class, _) => class.to_owned(),
+        };
+        host.log_error(&format!("JavaScript exception{place}: {class}: {}", error.message));
     }
 }

@@ -23,6 +23,9 @@ pub(super) struct Restrictions {
     /// Do not start or signal processes
     #[arg(long, env = "AGENCYSH_NO_EXEC", alias = "no-process-control")]
     no_exec: bool,
+    /// Like --no-exec, but allow the requests that control a server, as arangosh does
+    #[arg(long)]
+    no_local_exec: bool,
     /// Connect to the target only
     #[arg(long, env = "AGENCYSH_NO_NET", conflicts_with = "net")]
     no_net: bool,
@@ -90,7 +93,7 @@ impl Restrictions {
             read_only: self.read_only,
         };
 
-        let permissions = PermissionSettings::Some(granted).permissions().map_err(|error| {
+        let mut permissions = PermissionSettings::Some(granted).permissions().map_err(|error| {
             let option = match error {
                 PermissionError::Folder { .. } => "--fs-root",
                 PermissionError::Host(_) => "--net",
@@ -98,6 +101,9 @@ impl Restrictions {
             };
             UsageError::option(option, with_causes(&error))
         })?;
+        if self.no_local_exec {
+            permissions = permissions.without_local_processes();
+        }
         Ok(self.permissions.get_or_init(|| permissions).clone())
     }
 

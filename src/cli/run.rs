@@ -12,6 +12,7 @@ use agencysh_runtime::source::translation::is_javascript;
 use agencysh_syntax::index::ScriptIndex;
 use agencysh_testing::{ClusterRequirements, is_ported_suite};
 
+use super::argv::ScriptAction;
 use super::inspect::SourceOptions;
 use super::project::{Project, ProjectHosts};
 use super::repl::show::print_handles;
@@ -289,11 +290,38 @@ pub(super) fn run_javascript(options: &GlobalOptions, code: &str, arguments: &[S
     drop(host);
 
     Ok(exit_code(options, &result, |outcome| {
-        match ExitCode::of_integer(outcome) {
+        match options.profile.code_of_value(outcome) {
             ExitCode::OK => exit_code_of_script(outcome, has_failed_tests),
             failed => failed,
         }
     }))
+}
+
+/// Runs files and texts of JavaScript in one global scope, until one of them fails or exits.
+pub(super) fn run_together(options: &GlobalOptions, steps: &[ScriptAction], arguments: &[String]) -> CommandResult {
+    let host = options.script_host()?;
+    for step in steps {
+        let name = step.file().map_or("<eval>".into(), Path::to_string_lossy);
+        let read = || match step {
+            ScriptAction::RunCode(code) => Ok(code.clone()),
+            _ => host.source_text(Path::new(&*name)),
+        };
+        let result = read_and_run(options, &host, read, |text| {
+            let entry = agencysh_port::global_entry(&name, text);
+            host.run(Script::of_kind(ScriptKind::Snippet, "<arangosh>", &entry).arguments(arguments))
+        });
+
+        let code = exit_code(options, &result, |outcome| {
+            match options.profile.code_of_value(outcome) {
+                failed if failed != ExitCode::OK && step.file().is_none() => failed,
+                _ => exit_code_of_script(outcome, host.has_failed_suites()),
+            }
+        });
+        if code != ExitCode::OK || result.is_ok_and(|outcome| outcome.exit_code.is_some()) {
+            return Ok(code);
+        }
+    }
+    Ok(ExitCode::OK)
 }
 
 /// Runs the files of `--javascript.unit-tests`, if there are any.
@@ -354,6 +382,7 @@ fn read_and_run(
     print_failure_notes(host, &result);
     options.connection.record_seed_use(host, result.as_ref().err());
     if let Err(error) = &result {
+        options.profile.log_exception(host, error);
         host.pause_at(error);
     }
     result

@@ -2,12 +2,18 @@
 
 use std::fmt::Display;
 
+use clap::error::ErrorKind;
+
+use super::config_file::ConfigFileError;
+
 /// An error in how a command was called. The message is complete, and the exit code is
 /// [`USAGE`](super::ExitCode::USAGE).
 #[derive(Debug, thiserror::Error)]
 pub(super) enum UsageError {
     #[error("{option}: {problem}")]
     InvalidOption { option: String, problem: String },
+    #[error("--configuration: {0}")]
+    Configuration(#[from] ConfigFileError),
     #[error("{0} cannot be used with {1}")]
     Conflict(&'static str, &'static str),
     #[error("{0} needs {1}")]
@@ -27,6 +33,15 @@ impl UsageError {
         Self::InvalidOption {
             option: option.to_owned(),
             problem: problem.to_string(),
+        }
+    }
+
+    /// The kind of error that clap has for this.
+    pub(super) fn kind(&self) -> ErrorKind {
+        match self {
+            Self::Configuration(ConfigFileError::Unreadable { .. }) => ErrorKind::Io,
+            Self::Configuration(ConfigFileError::UnknownOption { .. }) => ErrorKind::UnknownArgument,
+            _ => ErrorKind::InvalidValue,
         }
     }
 

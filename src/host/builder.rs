@@ -49,7 +49,7 @@ pub struct HostBuilder {
     pub(super) timeout: Option<Duration>,
     pub(super) backoff: Backoff,
     pub(super) target_settings: SharedTargetSettings,
-    pub(super) context: NativeContextBuilder,
+    pub(crate) context: NativeContextBuilder,
     pub(super) warnings: Option<WarningSink>,
     pub(super) log: Option<LogFunction>,
     pub(super) log_levels: LogLevels,

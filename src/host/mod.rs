@@ -48,6 +48,7 @@ use agencysh_os::{OwnerProcess, lock};
 
 use agencysh_natives::{Invocation, NativeContext};
 use agencysh_runtime::link::CurrentLine;
+use agencysh_runtime::log::{GENERAL_TOPIC, LogLevel, log};
 use agencysh_runtime::script::ExitRequest;
 use agencysh_runtime::script::debugger::Debugger;
 use agencysh_runtime::script::interpreter::Interpreter;
@@ -146,6 +147,12 @@ impl Host {
         environment
             .simulation()
             .is_some_and(|simulation| simulation.seed() == seed)
+    }
+
+    /// Writes an error to the log of the scripts.
+    pub(crate) fn log_error(&self, message: &str) {
+        // Only an unknown topic would fail.
+        let _ = log(&self.context, LogLevel::Error, GENERAL_TOPIC, &message.into());
     }
 
     /// Starts the configuration of a host; see [`HostBuilder`] for the defaults.

@@ -134,6 +134,13 @@ impl Host {
         self.read_code(path)
     }
 
+    /// Returns a script file as it is written.
+    #[expect(clippy::disallowed_methods, reason = "the host names the script")]
+    pub(crate) fn source_text(&self, path: &Path) -> Result<String, HostError> {
+        self.context.check_script_path(path).map_err(ScriptError::from)?;
+        Ok(read_script(path)?)
+    }
+
     /// Returns the Rhai code of a script file: its text, or the translation of its JavaScript.
     #[expect(clippy::disallowed_methods, reason = "the host names the script")]
     fn read_code(&self, path: &Path) -> Result<String, HostError> {

@@ -33,12 +33,12 @@ pub(crate) struct PredefinedVariable {
 }
 
 impl PredefinedVariable {
-    fn declaration(self) -> String {
-        let Self { name, namespace } = self;
-        if namespace.starts_with("arangosh/") {
-            format!("let {name} = js::require(\"{namespace}\");")
+    /// The Rhai code for its value.
+    fn value(self) -> String {
+        if self.namespace.starts_with("arangosh/") {
+            format!("js::require(\"{}\")", self.namespace)
         } else {
-            format!("let {name} = {namespace}::current();")
+            format!("{}::current()", self.namespace)
         }
     }
 }
@@ -173,7 +173,25 @@ impl ReplSession {
     pub(crate) fn missing_declarations(&self, text: &str) -> Vec<String> {
         let (globals, _) = self.parse(text).unwrap_or((Vec::new(), Ok(())));
         let used = Self::predefined_variables().filter(|variable| globals.contains(&variable.name));
-        used.map(PredefinedVariable::declaration).collect()
+        used.map(|variable| format!("let {} = {};", variable.name, variable.value()))
+            .collect()
+    }
+
+    /// As [`Self::missing_declarations`], for an entry of a session in JavaScript.
+    pub(crate) fn missing_globals(&self, text: &str) -> Vec<String> {
+        let entry = self.host.translate_entry("<entry>", text, &Default::default());
+        let undeclared = entry.map(|entry| entry.undeclared_names).unwrap_or_default();
+        Self::predefined_variables()
+            .filter(|variable| undeclared.iter().any(|name| name == variable.name))
+            .filter(|variable| self.variable(variable.name).is_none())
+            .map(|variable| {
+                format!(
+                    "js::set_member(js::globals(), \"{}\", {});",
+                    variable.name,
+                    variable.value()
+                )
+            })
+            .collect()
     }
 
     /// Parses an input as if the predefined variables were declared, and returns those that it needs.

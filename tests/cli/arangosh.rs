@@ -293,7 +293,7 @@ fn the_exit_codes_of_arangosh_apply_only_under_its_name() {
         ("--server.endpoint=tcp://127.0.0.1:1", "db._databases()", 3, 1),
         ("--server.endpoint=tcp://0.0.0.0:1", "db._databases()", 2, 1),
         ("--javascript.execution-deadline=0.1", "while (true) {}", 124, 1),
-        ("--bogus", "0", 2, 1),
+        ("--bogus", "0", 2, 3),
         ("--quiet", "require('internal').exit(4)", 4, 4),
     ] {
         let args = [option, "--javascript.execute-string", code];
@@ -304,6 +304,36 @@ fn the_exit_codes_of_arangosh_apply_only_under_its_name() {
             "{option}"
         );
     }
+}
+
+#[test]
+fn another_name_runs_the_script_of_its_configuration_or_fails() {
+    let folder = Folder::new();
+    let link = folder.path().join("foxx-manager");
+    std::os::unix::fs::symlink(program().get_program(), &link).unwrap();
+    let run = || {
+        let mut command = std::process::Command::new(&link);
+        command
+            .current_dir(folder.path())
+            .env("ARANGODB_CONFIG_PATH", ".")
+            .output()
+            .unwrap()
+    };
+
+    let refused = run();
+    assert!(!refused.status.success());
+    assert_contains(&String::from_utf8_lossy(&refused.stderr), "no foxx-manager.conf");
+
+    folder.file("main.js", "print('main')");
+    folder.file(
+        "foxx-manager.conf",
+        "[server]\nendpoint = none\n[javascript]\nexecute = main.js\n",
+    );
+    assert_eq!(run().stdout, b"main\n");
+
+    folder.file("local.js", "print('local')");
+    folder.file("foxx-manager.conf.local", "[javascript]\nexecute = local.js\n");
+    assert_eq!(run().stdout, b"local\n");
 }
 
 #[test]

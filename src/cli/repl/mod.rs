@@ -73,7 +73,7 @@ enum Ending {
 pub(super) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
     let target = options.connection.target_summary()?;
     let mut session = ReplSession::new(super::options::build(options.announcing_builder()?)?);
-    session.speaks_javascript = options.profile.speaks_javascript;
+    session.speaks_javascript = options.profile.is_arangosh();
     interrupt::on_ctrl_c_in_repl(session.interrupt_handle());
     output::eprintln(concat!(
         "agencysh ",
@@ -97,7 +97,7 @@ pub(super) fn run_piped(options: &GlobalOptions, args: &ReplArgs) -> CommandResu
     let probe = session.probe(target.exists);
     let session = Rc::new(RefCell::new(session));
     let mut runner = EntryRunner::new(options, Rc::clone(&session), probe, target);
-    if let Some(file) = in_home(options.profile.init_file).filter(|file| !args.no_init && file.exists())
+    if let Some(file) = in_home(options.profile.init_file()).filter(|file| !args.no_init && file.exists())
         && runner.run_init_file(&file).is_break()
     {
         return Ok(runner.code);
@@ -178,7 +178,7 @@ fn read_entries(options: &GlobalOptions, args: &ReplArgs, session: ReplSession, 
     prompt.request_status();
 
     let mut runner = EntryRunner::new(options, Rc::clone(&session), entry_probe, target);
-    if let Some(file) = in_home(options.profile.init_file).filter(|file| !args.no_init && file.exists())
+    if let Some(file) = in_home(options.profile.init_file()).filter(|file| !args.no_init && file.exists())
         && runner.run_init_file(&file).is_break()
     {
         return Ending::Exit(runner.code);

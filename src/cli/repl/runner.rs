@@ -411,7 +411,10 @@ impl<'o> EntryRunner<'o> {
 
     fn run_entry(&mut self, code: &str, saved: Saved<'_>, show: impl Fn(&mut Self, &Dynamic)) -> ControlFlow<()> {
         // Run the declarations as separate entries, so that `:save` includes them.
-        let declarations = self.session.borrow().missing_declarations(code);
+        let declarations = match saved {
+            Saved::Rhai(_) => self.session.borrow().missing_declarations(code),
+            Saved::JavaScript(text) => self.session.borrow().missing_globals(text),
+        };
         for declaration in declarations {
             let result = self.session.borrow_mut().eval_aside(&declaration);
             if result.is_err() {
@@ -429,6 +432,11 @@ impl<'o> EntryRunner<'o> {
             }
         }
 
+        if let Err(error) = &result
+            && !output::is_interactive()
+        {
+            self.options.profile.log_exception(self.session.borrow().host(), error);
+        }
         if let Err(HostError { error, .. }) = &mut result
             && ["script.unknown_variable", "script.unknown_function"].contains(&error.kind.as_str())
             && error
