@@ -18,6 +18,7 @@ pub(crate) static NODE: Requirement = Requirement::new("node", || find_program("
 pub(crate) static NPM: Requirement = Requirement::new("npm", || find_program("npm").is_some());
 pub(crate) static NVIM: Requirement = Requirement::new("nvim", || find_program("nvim").is_some());
 pub(crate) static PTRACE: Requirement = Requirement::new("the permission to attach a debugger", may_attach);
+pub(crate) static PYTHON: Requirement = Requirement::new("python3", || find_program("python3").is_some());
 pub(crate) static SANITIZERS: Requirement = Requirement::new("cc with sanitizers", has_sanitizers);
 
 pub(crate) fn find_chromium() -> Option<PathBuf> {

@@ -6,6 +6,7 @@
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 #![allow(clippy::disallowed_methods, reason = "tests prepare files and start programs")]
 
+mod arangosh;
 mod browser;
 mod commands_page;
 mod crashes;
@@ -20,6 +21,7 @@ use agencysh_test_support::{page, program, requirements, running_cluster, walkth
 
 fn main() -> ExitCode {
     requirements::run(&[
+        arangosh::TESTS,
         commands_page::TESTS,
         crashes::TESTS,
         neovim::TESTS,

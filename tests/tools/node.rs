@@ -40,7 +40,7 @@ fn our_lodash_does_the_same_as_the_real_one() {
     );
 }
 
-fn assert_succeeds(command: &mut Command) {
+pub(crate) fn assert_succeeds(command: &mut Command) {
     let output = command.output().unwrap();
     assert!(
         output.status.success(),

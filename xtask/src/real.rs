@@ -16,6 +16,9 @@ pub(crate) struct Options {
     /// The server to test against [default: the emulator, `agencysh arangod`]
     #[arg(long, value_name = "PROGRAM", value_parser = workspace::parse_program)]
     arangod: Option<PathBuf>,
+    /// The real shell, whose answers the part `shell` records anew
+    #[arg(long, value_name = "PROGRAM", value_parser = workspace::parse_program)]
+    arangosh: Option<PathBuf>,
     /// Run only the tests, and the subjects of exchanges, with this word in their name
     #[arg(long, value_name = "WORD")]
     filter: Option<String>,
@@ -44,6 +47,10 @@ enum Part {
     Incidents,
     /// The play of fixes, after which all collections must work
     Fixes,
+    /// The client tools beside arangod; skipped without --arangod
+    Tools,
+    /// The probes in tests/recordings/arangosh, which must get the answers of the real arangosh
+    Shell,
 }
 
 pub(crate) fn run(options: &Options) -> Result<()> {
@@ -68,6 +75,9 @@ pub(crate) fn run(options: &Options) -> Result<()> {
             Part::Work => play(&sh, &program, "work", options),
             Part::Incidents => play(&sh, &program, "incidents", options),
             Part::Fixes => play(&sh, &program, "fixes", options),
+            Part::Tools if options.arangod.is_none() => continue,
+            Part::Tools => test(&sh, &program, "xtask/real/tools_test.rhai", options),
+            Part::Shell => shell(&sh, &program, options),
         };
         if let Err(error) = result {
             failed.push(format!("{part:?}: {error:#}"));
@@ -111,6 +121,14 @@ fn exchanges(sh: &Shell, program: &Path, options: &Options) -> Result<()> {
         command = command.arg("--record").arg(folder.as_deref().unwrap_or(recordings));
     }
     Ok(with_arangod(command, options).run()?)
+}
+
+fn shell(sh: &Shell, program: &Path, options: &Options) -> Result<()> {
+    let mut command = cmd!(sh, "python3 tests/recordings/arangosh/compare.py {program}");
+    if let Some(arangosh) = &options.arangosh {
+        command = command.args(["--record", "--real"]).arg(arangosh);
+    }
+    Ok(command.run()?)
 }
 
 /// Runs a file from `xtask/real` that checks the live cluster, then checks its dumps like the committed recordings.

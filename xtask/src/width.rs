@@ -45,7 +45,7 @@ pub(crate) fn run() -> Result<()> {
 
 fn is_checked(path: &Path, contents: &[u8]) -> bool {
     let is_source = EXTENSIONS.iter().any(|extension| has_extension(path, extension));
-    let is_script = has_extension(path, "sh") || contents.starts_with(b"#!");
+    let is_script = has_extension(path, "sh") || contents.starts_with(b"#!/");
     let is_snapshot = path.starts_with(SNAPSHOT_FOLDER) && has_extension(path, "rhai");
     (is_source || is_script) && !is_snapshot && !contents.starts_with(GENERATED_MARK)
 }
