@@ -41,7 +41,7 @@ const EMULATOR: &str = "#!/bin/sh\nexec \"$(dirname \"$0\")/agencysh\" arangod \
 const REPORT: &str = "out/UNITTEST_RESULT.json";
 
 pub(super) fn run(sh: &Shell, program: &Path, arangod: Option<&Path>, tally: &mut Tally<'_>) -> Result<()> {
-    install(sh, program, arangod)?;
+    install(sh, "build", program, arangod)?;
 
     sh.write_file("tests/js/client/agency/deliberate-failure.js", FAILING_SUITE)?;
     tally.check("deliberate-failure", 0, || {
@@ -64,12 +64,20 @@ pub(super) fn run(sh: &Shell, program: &Path, arangod: Option<&Path>, tally: &mu
     Ok(())
 }
 
-/// Creates the files that the framework expects of a build.
-fn install(sh: &Shell, program: &Path, arangod: Option<&Path>) -> Result<()> {
+/// Creates the files that the framework expects of a build. The client tools are those beside arangod.
+pub(super) fn install(sh: &Shell, build: &str, program: &Path, arangod: Option<&Path>) -> Result<()> {
     sh.copy_file("etc/testing/server.pem", sh.create_dir("UnitTests")?)?;
-    let bin = sh.create_dir("build/bin")?;
+    sh.remove_path(build)?;
+    let bin = sh.create_dir(format!("{build}/bin"))?;
     for tool in ["bench", "dump", "export", "import", "restore"] {
-        sh.write_file(bin.join(format!("arango{tool}")), "")?;
+        let name = format!("arango{tool}");
+        match arangod
+            .map(|arangod| arangod.with_file_name(&name))
+            .filter(|real| real.is_file())
+        {
+            Some(real) => symlink(real, bin.join(name))?,
+            None => sh.write_file(bin.join(name), "")?,
+        }
     }
 
     // The framework would resolve a link, and the program needs this name.

@@ -1,15 +1,14 @@
-// Prints a table of ArangoDB's CI jobs, with what `agencysh check` finds in their tests. Run it in a checkout.
-// Its arguments are the file with the definitions of the jobs, and the program.
+// Renews the table of ArangoDB's CI jobs: the result with both shells, or else what `agencysh check` finds in the
+// tests. Run it in a checkout. Its argument has the settings of `renew_jobs` in mod.rs.
 'use strict';
 
 const fs = require('fs');
 const internal = require('internal');
 const yaml = require('js-yaml');
+const { compareJob } = require('./both_shells');
 
-const [definitions, program] = ARGUMENTS;
-
-/** The jobs whose suites have all been run in full on a real server. */
-const RUN = ['replication_aql', 'server_secrets', 'shell_client_traffic'];
+const settings = JSON.parse(ARGUMENTS[0]);
+const program = settings.program;
 
 /** Findings in code that a test sends to the server, which has these names. */
 const OF_THE_SERVER =
@@ -69,16 +68,46 @@ const paths = suitePaths();
 const known = {};
 const obstaclesOf = (folder) => known[folder] ??= testFiles(folder).length > 0 ? findObstacles(testFiles(folder)) : [];
 
-print('| Job | Deployment | State |\n|---|---|---|');
-for (const [name, job] of yaml.load(fs.read(definitions)).flatMap(Object.entries)) {
+const results = JSON.parse(fs.read(settings.results));
+const rows = new Map();
+let hasDifferences = false;
+for (const [name, job] of yaml.load(fs.read(settings.definitions)).flatMap(Object.entries)) {
   const type = job?.options?.type ?? 'both';
-  const suites = (job?.suites ?? [name]).map((suite) => typeof suite === 'string' ? suite : Object.keys(suite)[0]);
-  const otherDeployment = { single: /-cluster/, cluster: /-noncluster/ }[type];
+  const title = `\`${name}\` | ${type}${job?.options?.suffix ? `, ${job.options.suffix}` : ''}`;
+  // The tests of the C++ code need no shell, and a nightly job may repeat another.
+  if (name.startsWith('gtest') || rows.has(title)) {
+    continue;
+  }
 
-  // Some suites register only in maintainer mode.
-  const sources = suites.flatMap((suite) => paths[suite] ?? [`tests/js/client/${suite}`]);
-  const found = sources.flatMap((folder) => obstaclesOf(folder));
-  const names = _.uniq(found.filter(([file]) => !otherDeployment?.test(file)).map(([, name]) => shortName(name)));
-  const listed = names.sort().slice(0, 3).join(', ') + (names.length > 3 ? ', …' : '');
-  print(`| \`${name}\` | ${type} | ${listed || (RUN.includes(name) ? 'run' : 'no known obstacle')} |`);
+  const otherDeployment = { single: /-cluster/, cluster: /-noncluster/ }[type];
+  const isOfJob = (file) => !otherDeployment?.test(file);
+  const suites = (job?.suites ?? [name]).map((entry) => {
+    const [suite, own] = typeof entry === 'string' ? [entry, {}] : Object.entries(entry)[0];
+    // Some suites register only in maintainer mode.
+    const sources = paths[suite] ?? [`tests/js/client/${suite}`];
+    const files = sources.filter((path) => path.startsWith('tests/')).flatMap(testFiles).filter(isOfJob);
+    return { name: suite, sources, files, options: { cluster: type === 'cluster', ...job?.args, ...own?.args } };
+  });
+
+  if (settings.compares && title.includes(settings.filter ?? '')) {
+    const result = compareJob(suites, settings.sample);
+    print(`${title}: ${result.state}`);
+    hasDifferences ||= result.differences > 0;
+    results[title] = result;
+    fs.write(settings.results, `${JSON.stringify(results, null, 2)}\n`);
+  }
+  rows.set(title, () => {
+    const found = suites.flatMap((suite) => suite.sources).flatMap((folder) => obstaclesOf(folder));
+    const names = _.uniq(found.filter(([file]) => isOfJob(file)).map(([, obstacle]) => shortName(obstacle)));
+    const listed = names.sort().slice(0, 3).join(', ') + (names.length > 3 ? ', …' : '');
+    return _.compact([results[title]?.state, listed && `lacks ${listed}`]).join('; ') || 'not run';
+  });
 }
+
+// The check of all tests takes minutes, so a run of some jobs leaves the table for later.
+if (!settings.filter) {
+  const table = [...rows].map(([title, state]) => `| ${title} | ${state()} |\n`).join('');
+  const before = fs.read(settings.guide).split('| Job |')[0];
+  fs.write(settings.guide, `${before}| Job | Deployment | State |\n|---|---|---|\n${table}`);
+}
+internal.exit(hasDifferences ? 1 : 0);

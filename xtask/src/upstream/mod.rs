@@ -41,7 +41,13 @@ pub(crate) struct Options {
     /// The server for the framework [default: the emulator, which serves only the agency's suite]
     #[arg(long, value_name = "FILE", value_parser = workspace::parse_path)]
     arangod: Option<PathBuf>,
-    /// Run only the suites and tasks with this word in their name
+    /// The real shell. With it, the part `jobs` runs each job with both shells, and compares the verdicts of its tests
+    #[arg(long, value_name = "FILE", value_parser = workspace::parse_path, requires = "arangod")]
+    arangosh: Option<PathBuf>,
+    /// Draw files of a job at random until the real shell has run for this long [default: all files]
+    #[arg(long, value_name = "SECONDS", requires = "arangosh")]
+    sample: Option<u32>,
+    /// Run only the suites, tasks and jobs with this word in their name
     #[arg(long, value_name = "WORD")]
     filter: Option<String>,
     /// The agencysh to run [default: a development build]
@@ -99,7 +105,7 @@ pub(crate) fn run(options: &Options) -> Result<()> {
                 )
                 .run()?;
             }
-            Part::Jobs => renew_jobs(&sh, &program, &options.checkout)?,
+            Part::Jobs => renew_jobs(&sh, &program, options)?,
             Part::Framework => framework::run(&sh, &program, options.arangod.as_deref(), &mut unittest)?,
         }
     }
@@ -120,20 +126,28 @@ pub(crate) fn run(options: &Options) -> Result<()> {
     Ok(())
 }
 
-/// Replaces the last table of the guide by the output of `jobs.js`.
-fn renew_jobs(sh: &Shell, program: &Path, checkout: &Path) -> Result<()> {
-    let script = workspace::root().join("xtask/src/upstream/jobs.js");
-    let definitions = checkout.join("tests/test-definitions.yml");
-    let table = cmd!(
-        sh,
-        "{program} --server.endpoint none --javascript.startup-directory js {script} {definitions} {program}"
-    )
-    .read()?;
+/// Runs `jobs.js`, which compares the shells and replaces the last table of the guide.
+fn renew_jobs(sh: &Shell, program: &Path, options: &Options) -> Result<()> {
+    if let Some(arangosh) = &options.arangosh {
+        framework::install(sh, "build", program, options.arangod.as_deref())?;
+        framework::install(sh, "build-real", arangosh, options.arangod.as_deref())?;
+    }
 
-    let guide = workspace::root().join("docs/guides/replace_arangosh.md");
-    let text = sh.read_file(&guide)?;
-    let (before, _) = text.split_once("| Job |").context("the guide has no table of jobs")?;
-    Ok(sh.write_file(guide, format!("{before}{table}\n"))?)
+    let settings = serde_json::json!({
+        "definitions": options.checkout.join("tests/test-definitions.yml"),
+        "results": workspace::root().join("tests/recordings/arangosh/jobs.json"),
+        "guide": workspace::root().join("docs/guides/replace_arangosh.md"),
+        "program": program,
+        "compares": options.arangosh.is_some(),
+        "filter": options.filter,
+        "sample": options.sample,
+    });
+    let script = workspace::root().join("xtask/src/upstream/jobs.js");
+    let command = cmd!(
+        sh,
+        "{program} --server.endpoint none --javascript.startup-directory js {script}"
+    );
+    Ok(command.arg(settings.to_string()).run()?)
 }
 
 /// Makes a new copy of the checkout, which becomes the directory of the shell.

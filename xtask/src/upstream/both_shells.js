@@ -1,0 +1,82 @@
+// Runs a job through `scripts/unittest` with the shells in `build-real` and `build`, and compares each test.
+'use strict';
+
+const fs = require('fs');
+const internal = require('internal');
+
+/** The members of a report that have a status without being tests. */
+const NOT_TESTS = ['processStats', 'FATAL', 'setUp', 'tearDown', 'setUpAll', 'tearDownAll'];
+
+/** A sample skips a file that takes this many times as long as the sample should. Our shell gets that much more. */
+const TIMEOUT_FACTOR = 3;
+
+/** Returns pairs of name and verdict for the tests in a report, which nests them in suites and files. */
+function verdicts(report, path) {
+  return Object.entries(report).flatMap(([name, value]) => {
+    if (!_.isPlainObject(value) || NOT_TESTS.includes(name)) {
+      return [];
+    }
+    const inner = verdicts(value, [...path, name]);
+    if (inner.length > 0 || !('status' in value) || path.length === 0) {
+      return inner;
+    }
+    const verdict = value.status ? 'passed' : 'failed';
+    return [[[...path, name].join(' / '), value.skipped ? 'skipped' : verdict]];
+  });
+}
+
+/** Runs a suite, or one `file` of it, and returns the verdicts. After `seconds` there are none; 0 means no limit. */
+function run(build, { suite, file }, seconds) {
+  const output = `logs/${suite.name}-${file?.split('/').pop() ?? 'all'}-${build}`;
+  const report = `${output}/UNITTEST_RESULT.json`;
+  const options = { ...suite.options, build, testOutput: output, writeXmlReport: false, test: file };
+  // A value such as `$EncryptionAtRest` is a variable of ArangoDB's CI.
+  const given = Object.entries(options).filter(([, value]) => value !== undefined && !`${value}`.startsWith('$'));
+
+  // `timeout` kills its whole process group, and so the servers, too.
+  const command = 'rm -rf "$0"; mkdir -p "$0"; export TMPDIR=$(mktemp -d); ' +
+    `timeout -s KILL ${seconds} bash scripts/unittest "$@" >"$0/log" 2>&1 </dev/null; rm -rf "$TMPDIR"`;
+  const words = given.flatMap(([name, value]) => [`--${name}`, `${value}`]);
+  internal.executeExternalAndWait('sh', ['-c', command, output, suite.name, ...words]);
+  return new Map(fs.exists(report) ? verdicts(JSON.parse(fs.read(report)), []) : []);
+}
+
+/** Returns the `state` for the table, and the numbers of `tests` and `differences`. `sample` is seconds or null. */
+exports.compareJob = function (suites, sample) {
+  // The files of some suites are the steps of one test, between which the runner calls the client tools.
+  const parts = _.shuffle(suites.flatMap((suite) => {
+    const isDivisible = sample && suite.files.length > 1 && !/dump|import|export|backup/i.test(suite.name);
+    return isDivisible ? suite.files.map((file) => ({ suite, file })) : [{ suite }];
+  }));
+  const limit = (sample ?? 0) * TIMEOUT_FACTOR;
+
+  const compared = [];
+  let [seconds, tests, differences] = [0, 0, 0];
+  for (const part of parts) {
+    if (sample && seconds >= sample) {
+      break;
+    }
+    const start = internal.time();
+    const real = run('build-real', part, limit);
+    seconds += internal.time() - start;
+    // A run in which nothing passes says nothing about the shells.
+    if (![...real.values()].includes('passed')) {
+      continue;
+    }
+
+    const ours = run('build', part, limit * TIMEOUT_FACTOR);
+    for (const [name, verdict] of real) {
+      if (ours.get(name) !== verdict) {
+        print(`${name}: ${verdict} with arangosh, but ${ours.get(name) ?? 'missing'} with agencysh`);
+        differences += 1;
+      }
+    }
+    compared.push(part);
+    tests += real.size;
+  }
+
+  const files = _.sumBy(compared, (part) => part.file ? 1 : Math.max(part.suite.files.length, 1));
+  const extent = compared.length < parts.length ? ` in a sample of ${files} file${files === 1 ? '' : 's'}` : '';
+  const outcome = differences === 0 ? 'same results' : `${differences} of ${tests} results differ`;
+  return { state: tests > 0 ? outcome + extent : 'not run', tests, differences };
+};
