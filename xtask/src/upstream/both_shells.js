@@ -17,11 +17,9 @@ function verdicts(report, path) {
       return [];
     }
     const inner = verdicts(value, [...path, name]);
-    if (inner.length > 0 || !('status' in value) || path.length === 0) {
-      return inner;
-    }
+    // A file or a suite has a status of its own, which a hook or a check for leftovers can spoil.
     const verdict = value.status ? 'passed' : 'failed';
-    return [[[...path, name].join(' / '), value.skipped ? 'skipped' : verdict]];
+    return 'status' in value ? [...inner, [[...path, name].join(' / '), value.skipped ? 'skipped' : verdict]] : inner;
   });
 }
 
@@ -59,8 +57,9 @@ exports.compareJob = function (suites, sample) {
     const start = internal.time();
     const real = run('build-real', part, limit);
     seconds += internal.time() - start;
-    // A run in which nothing passes says nothing about the shells.
-    if (![...real.values()].includes('passed')) {
+    // A run in which most tests fail says little about the shells.
+    const passed = [...real.values()].filter((verdict) => verdict === 'passed').length;
+    if (real.size < 2 || passed < real.size / 2) {
       continue;
     }
 

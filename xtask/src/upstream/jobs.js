@@ -93,7 +93,9 @@ for (const [name, job] of yaml.load(fs.read(settings.definitions)).flatMap(Objec
     const result = compareJob(suites, settings.sample);
     print(`${title}: ${result.state}`);
     hasDifferences ||= result.differences > 0;
-    results[title] = result;
+    if (result.tests > 0) {
+      results[title] = { ...result, state: result.state + (type === 'both' ? ' on a single server' : '') };
+    }
     fs.write(settings.results, `${JSON.stringify(results, null, 2)}\n`);
   }
   rows.set(title, () => {
