@@ -24,10 +24,11 @@ pub(super) const VERSION_OPTIONS: [&str; 4] = [
     "--server.endpoint=none",
     "--javascript.allow-external-process-control",
     concat!(
-        "--javascript.execute-string=print(`${internal.version}\\n\\nagencysh-version: ",
+        "--javascript.execute-string=",
+        "const facts = { 'server-version': internal.version, ...ARANGODB_CLIENT_VERSION(true) };",
+        "print(`${facts['server-version']}\\n\\nagencysh-version: ",
         env!("CARGO_PKG_VERSION"),
-        "`); const facts = { ...ARANGODB_CLIENT_VERSION(true), 'server-version': internal.version };",
-        "for (const name in facts) { print(`${name}: ${facts[name]}`); }"
+        "`); for (const name in facts) { print(`${name}: ${facts[name]}`); }"
     ),
 ];
 

@@ -299,8 +299,11 @@ pub(super) fn run_javascript(options: &GlobalOptions, code: &str, arguments: &[S
 
 /// Runs files and texts of JavaScript in one global scope, until one of them fails or exits.
 pub(super) fn run_together(options: &GlobalOptions, steps: &[ScriptAction], arguments: &[String]) -> CommandResult {
-    let host = options.script_host()?;
-    for step in steps {
+    let host = match steps.iter().find_map(ScriptAction::file) {
+        Some(file) => super::options::build(file_builder(options, file)?)?,
+        None => options.script_host()?,
+    };
+    for step in steps.iter().take_while(|_| output::failure().is_none()) {
         let name = step.file().map_or("<eval>".into(), Path::to_string_lossy);
         let read = || match step {
             ScriptAction::RunCode(code) => Ok(code.clone()),

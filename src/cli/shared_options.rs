@@ -28,7 +28,14 @@ const TLS: OptionSet = &["ca-file", "client-cert", "client-key", "insecure"];
 const TIMEOUTS: OptionSet = &["timeout", "connect-timeout"];
 const DEADLINE: OptionSet = &["deadline"];
 const NETWORK: OptionSet = &["no-net", "net"];
-const PERMISSIONS: OptionSet = &["read-only", "no-exec", "no-port-test", "fs-root", "env"];
+const PERMISSIONS: OptionSet = &[
+    "read-only",
+    "no-exec",
+    "no-local-exec",
+    "no-port-test",
+    "fs-root",
+    "env",
+];
 const LIMITS: OptionSet = &[
     "max-operations",
     "max-string",

@@ -146,6 +146,10 @@ private fn pairs_of(name, value, is_flat) {
         return pairs_of(name, value.toISOString(), is_flat);
     }
 
+    if js::instance_of(value, "Buffer") && !is_flat {
+        return pairs_of(name, value.toString(), is_flat);
+    }
+
     let pairs = [];
     if js::is_list(value) || js::is_object(value) && !is_flat {
         for entry in js::entries(value) {

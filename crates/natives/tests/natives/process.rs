@@ -789,7 +789,7 @@ fn new_group_creates_a_process_group() {
 }
 
 #[test]
-fn p18_without_the_process_permission_all_but_four_functions_raise_11() {
+fn p18_without_the_process_permission_functions_for_other_processes_raise_11() {
     let engine = TestEngine::with(|builder| builder.permissions(Permissions::all().deny(Permission::Processes)));
     for call in [
         r#"start("true", [])"#,
