@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
-use agencysh_runtime::standard_functions;
+use agencysh_runtime::overrides::standard_functions;
 use rhai::packages::{Package, StandardPackage};
 use rhai::{Engine, FnNamespace, FuncInfo};
 

@@ -10,8 +10,7 @@
 //! | [`argument`], [`options`], [`convert`], [`dispatch`] | arguments, options, JSON, the module of a namespace |
 //! | `context`, `permissions`, `limits` | state, permissions and resource limits of a run |
 //! | [`error`], [`printing`], [`difference`] | errors, values and their differences as text |
-//! | [`standard_functions`], `bounded_functions`, `sorting` | additions to Rhai's functions; limits for them |
-//! | `callbacks` | faster calls of closures by `map`, `filter` and similar functions |
+//! | [`overrides`] | additions to Rhai's functions, and replacements for them |
 //! | [`tree`], [`missing_key`] | read-only views of large JSON; the error of a key that a map or a tree lacks |
 //! | [`handle`], `data_handle` | opaque values, such as servers; values that refer to shared data |
 //!
@@ -47,8 +46,6 @@ macro_rules! ensure {
 }
 
 pub mod argument;
-mod bounded_functions;
-mod callbacks;
 mod client_error;
 mod context;
 pub mod convert;
@@ -68,6 +65,7 @@ pub mod link;
 pub mod log;
 pub mod missing_key;
 pub mod options;
+pub mod overrides;
 mod permissions;
 pub mod prelude;
 pub mod printing;
@@ -75,9 +73,7 @@ pub mod random;
 pub mod rewrite;
 pub mod script;
 mod script_error;
-mod sorting;
 pub mod source;
-pub mod standard_functions;
 mod suggestion;
 pub mod tree;
 
@@ -90,7 +86,6 @@ use argument::type_with_article;
 pub use agencysh_os::lock;
 pub use agencysh_os::{causes, with_causes};
 pub use agencysh_store::ErrorCode;
-pub use bounded_functions::too_large;
 pub use context::{Invocation, NativeContext, NativeContextBuilder, OutputSink, stop_error};
 pub use convert::{from_json, to_json};
 pub use data_handle::{DataHandle, HandleContent, SharedData, into_plain, to_plain};
@@ -100,12 +95,13 @@ pub use json_parser::JsonParser;
 pub use large_integer::LargeInteger;
 pub use limits::{Limits, MAX_CALL_DEPTH};
 pub use options::{CallOptions, check_keys};
+pub use overrides::bounded_functions::too_large;
+pub use overrides::sorting::merge_sort;
 pub use permissions::{
     FinalSymlink, Permission, PermissionError, Permissions, PermittedPath, TempDirectory, check_variable, resolve,
     resolve_no_follow, temp_directory,
 };
 pub use printing::{compact, masked, pretty};
-pub use sorting::merge_sort;
 pub use suggestion::{did_you_mean, nearest};
 
 /// Result of a built-in function for the engine.
@@ -114,11 +110,7 @@ pub type EngineResult<T> = Result<T, Box<rhai::EvalAltResult>>;
 /// Registers our additions to Rhai's standard package, and the context that all built-in functions get.
 pub fn register(engine: &mut Engine, context: Arc<NativeContext>) {
     static FUNCTIONS: LazyLock<Shared<Module>> = LazyLock::new(|| {
-        let mut module = standard_functions::module();
-        standard_functions::replace_index_of(&mut module);
-        bounded_functions::register(&mut module);
-        callbacks::register(&mut module);
-        sorting::register(&mut module);
+        let mut module = overrides::module();
         tree::register(&mut module);
         large_integer::register(&mut module);
         link::register_functions(&mut module);

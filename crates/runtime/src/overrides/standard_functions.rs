@@ -5,14 +5,14 @@ use std::any::TypeId;
 use rhai::plugin::*;
 use rhai::{FuncRegistration, Module};
 
-use super::argument::type_with_article;
 use super::bounded_functions::{check_array, check_string, ordered, replace};
-use super::call;
-use super::decimals::fixed;
-use super::dispatch::add_function;
-use super::tree::{of_tree, open_tree, top_level};
+use crate::argument::type_with_article;
+use crate::call;
+use crate::decimals::fixed;
+use crate::dispatch::add_function;
 use crate::handle::HandleType;
 use crate::prelude::*;
+use crate::tree::{of_tree, open_tree, top_level};
 
 /// Maximum number of decimals; a float has no more.
 const MAX_DECIMALS: INT = 1100;

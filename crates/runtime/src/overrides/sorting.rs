@@ -8,13 +8,13 @@ use std::cmp::Ordering;
 
 use rhai::{EvalAltResult, Module};
 
-use super::argument::as_float;
 use super::bounded_functions::changing;
 use super::callbacks::verdict;
-use super::tree::expand_trees;
-use super::type_with_article;
+use crate::argument::as_float;
 use crate::large_integer::as_integer;
 use crate::prelude::*;
+use crate::tree::expand_trees;
+use crate::type_with_article;
 
 pub(super) fn register(module: &mut Module) {
     for name in ["sort", "sort_by"] {

@@ -9,10 +9,10 @@ use std::ops::{Range, RangeInclusive};
 
 use rhai::{EvalAltResult, Module, Position};
 
-use crate::bounded_functions::{changing, collect};
+use super::bounded_functions::{changing, collect};
+use super::sorting::wrong_result;
+use super::standard_functions::start_index;
 use crate::prelude::*;
-use crate::sorting::wrong_result;
-use crate::standard_functions::start_index;
 
 pub(super) fn register(module: &mut Module) {
     module.set_native_fn("map", map);

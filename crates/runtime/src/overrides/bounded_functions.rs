@@ -8,8 +8,8 @@ use std::fmt::Display;
 
 use rhai::{FuncRegistration, ImmutableString as Text, Module, Variant};
 
-use super::argument::as_float;
-use super::call;
+use crate::argument::as_float;
+use crate::call;
 use crate::handle::HandleType;
 use crate::prelude::*;
 
