@@ -154,59 +154,68 @@ describe('others', () => it('three', () => {}));",
 
 #[test]
 fn only_what_came_before_a_failure_makes_a_test_unsupported() {
+    const FAILED: i32 = 1;
+    const UNSUPPORTED: i32 = 8;
+
     let cleanup = "errors::finally(|| assert(false), || inert(1));";
     for (script, code) in [
-        ("fn test_a() { assert(false); } fn tear_down() { inert(1); }", 1),
+        ("fn test_a() { assert(false); } fn tear_down() { inert(1); }", FAILED),
         (
             "fn test_a() {} fn set_up() { throw 1; } fn tear_down() { inert(1); throw 2; }",
-            1,
+            FAILED,
         ),
-        ("fn test_a() { assert::soft(|| assert(false)); inert(1); }", 1),
-        ("fn test_a() { CLEANUP }", 1),
+        ("fn test_a() { assert::soft(|| assert(false)); inert(1); }", FAILED),
+        ("fn test_a() { CLEANUP }", FAILED),
         (
             "fn test_a() { errors::finally(|| assert(false, `password=x`), || inert(1)); }",
-            1,
+            FAILED,
         ),
         (
             "fn test_a() { try { assert::equal(1, 2); } catch (e) { try { CLEANUP } catch {} throw e; } }",
-            1,
+            FAILED,
         ),
         (
             "fn test_a() { try { assert(false, `a`); } catch {} inert(1); assert(false, `ab`); }",
-            8,
+            UNSUPPORTED,
         ),
         (
             "fn test_a() { try { assert::equal(1, 2); } catch (e) { inert(1); throw e; } }",
-            1,
+            FAILED,
         ),
         (
             "fn test_a() { try { js::assert_equal(1, 2); } catch (e) { e = js::caught(e); inert(1); throw e; } }",
-            1,
+            FAILED,
         ),
         (
             "fn test_a() { js::finally(|| { throw js::object(#{ a: 1 }); }, || inert(1)); }",
-            1,
+            FAILED,
         ),
         (
             "fn test_a() { try { assert(false); } catch {} inert(1); assert(false); }",
-            8,
+            UNSUPPORTED,
         ),
-        ("fn test_a() { errors::finally(|| [][1], || inert(1)); }", 1),
-        ("fn test_a() {} fn set_up_all() { CLEANUP }", 1),
-        ("fn test_a() {} fn tear_down_all() { CLEANUP }", 1),
-        ("fn test_a() {} CLEANUP", 1),
+        ("fn test_a() { errors::finally(|| [][1], || inert(1)); }", FAILED),
+        ("fn test_a() {} fn set_up_all() { CLEANUP }", FAILED),
+        ("fn test_a() {} fn tear_down_all() { CLEANUP }", FAILED),
+        ("fn test_a() {} CLEANUP", FAILED),
         (
             "fn test_a() { js::finally(|| js::assert_equal(1, 2), || inert(1)); }",
-            1,
+            FAILED,
         ),
         (
             "fn test_a() { js::finally(|| assert(false), || { inert(1); throw `second`; }); }",
-            1,
+            FAILED,
         ),
-        ("fn test_a() { try { CLEANUP } catch {} throw `a consequence`; }", 8),
-        ("fn test_a() { inert(1); assert::soft(|| assert(false)); }", 8),
-        ("fn test_a() { assert(false); } fn set_up() { inert(1); }", 8),
-        ("fn test_a() { assert(false); } fn set_up_all() { inert(1); }", 8),
+        (
+            "fn test_a() { try { CLEANUP } catch {} throw `a consequence`; }",
+            UNSUPPORTED,
+        ),
+        ("fn test_a() { inert(1); assert::soft(|| assert(false)); }", UNSUPPORTED),
+        ("fn test_a() { assert(false); } fn set_up() { inert(1); }", UNSUPPORTED),
+        (
+            "fn test_a() { assert(false); } fn set_up_all() { inert(1); }",
+            UNSUPPORTED,
+        ),
     ] {
         let result = test(&folder_with(&script.replace("CLEANUP", cleanup)), &["--no-dump"]);
         assert_eq!(result.code, Some(code), "{script}: {result:?}");

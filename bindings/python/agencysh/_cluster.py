@@ -39,6 +39,9 @@ class _ClusterShell(Shell):
             finally:
                 self._in_use.release()
 
+        # A shell runs one call at a time, so a thread that waits for a failover would block the thread that is to
+        # cause it. A spare shell can find a cluster or a server again by its name. Any other handle, such as a cursor,
+        # exists only in this shell, so its call has to wait here.
         if equivalent_of(variables.get("handle")) is None:
             return super()._evaluate(expression, variables, receiver)
 

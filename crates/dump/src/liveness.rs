@@ -48,7 +48,7 @@ pub(super) fn record_liveness(client: &AgencyClient, timeout: Duration, manifest
     manifest.reported_agents = is_coordinator.then_some(snapshot.agents);
 }
 
-/// Reads the servers from one agent. The other agents are not surveyed, because a suspended one would delay the dump.
+/// Reads the servers from one agent. The other agents are not probed, because a suspended one would delay the dump.
 fn snapshot_of_agent(client: &AgencyClient, agent: &AgentRecord, endpoint: Endpoint) -> Option<Snapshot> {
     let route = if agent.leader == Some(true) {
         Route::Leader

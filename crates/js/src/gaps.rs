@@ -44,12 +44,19 @@ const MEMBERS: [(&str, &str); 12] = [
 /// The modules besides those of [`MEMBERS`] whose parameters have been compared.
 const SIGNATURES: [&str; 2] = ["arango", "instance_manager"];
 
-/// The functions of compared modules and of JavaScript that have more parameters in arangosh. A name that ends in a dot
-/// stands for all below it.
-const PARAMETERS: &str = "Array.from Buffer Buffer. lodash. underscore. collection.load db._getLicense \
-    internal.pathForTesting users.replace users.save users.update";
+/// The functions of compared modules and of JavaScript that have more parameters in arangosh.
+const WITH_MORE_PARAMETERS: [&str; 8] = [
+    "Array.from",
+    "Buffer",
+    "collection.load",
+    "db._getLicense",
+    "internal.pathForTesting",
+    "users.replace",
+    "users.save",
+    "users.update",
+];
 
-/// The functions of lodash that are known to have all of their parameters.
+/// The beginnings of the functions of lodash that are known to have all of their parameters.
 const COMPLETE_IN_LODASH: [&str; 6] = ["clone", "flatten", "is", "keys", "size", "values"];
 
 /// Returns whether arangosh may have a member that our module with this path lacks.
@@ -62,17 +69,17 @@ pub fn may_have_member(module: &str, name: &str) -> bool {
 
 /// Returns whether a function, such as `arangosh/db._drop` or `Array.from`, may have more parameters in arangosh.
 pub fn may_have_more_parameters(function: &str) -> bool {
-    if let Some((module, _)) = function.strip_prefix("arangosh/").and_then(|path| path.split_once('.'))
-        && !SIGNATURES.contains(&module)
-        && MEMBERS.iter().all(|(compared, _)| *compared != module)
-    {
-        return true;
+    let short = function.trim_start_matches("arangosh/");
+    match short.split_once('.') {
+        Some((module, _)) if function.starts_with("arangosh/") && !has_compared_parameters(module) => true,
+        Some(("Buffer" | "underscore", _)) => true,
+        // A function such as `cloneWith` takes a customizer besides.
+        Some(("lodash", name)) if name.ends_with("With") => true,
+        Some(("lodash", name)) => !COMPLETE_IN_LODASH.iter().any(|start| name.starts_with(start)),
+        _ => WITH_MORE_PARAMETERS.contains(&short),
     }
+}
 
-    let function = function.trim_start_matches("arangosh/");
-    let of_lodash = function.strip_prefix("lodash.").filter(|name| !name.ends_with("With"));
-    let is_complete = of_lodash.is_some_and(|name| COMPLETE_IN_LODASH.iter().any(|start| name.starts_with(start)));
-
-    let mut listed = PARAMETERS.split_whitespace();
-    !is_complete && listed.any(|name| function == name || name.ends_with('.') && function.starts_with(name))
+fn has_compared_parameters(module: &str) -> bool {
+    SIGNATURES.contains(&module) || MEMBERS.iter().any(|(compared, _)| *compared == module)
 }

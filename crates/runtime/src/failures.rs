@@ -3,6 +3,10 @@
 //! Each error gets a number, which is the tag of the thrown value. So it stays the same error if a script catches it,
 //! changes its message and throws it again. Rhai's own errors have no value to carry a number, so the run keeps theirs
 //! by the place at which they were raised.
+//!
+//! The numbers also order errors against requests that the emulator does not support. A test that fails after such a
+//! request is "unsupported", since the failure may be a consequence. But a cleanup may send one while an earlier error
+//! is still on its way up, and that error is a real failure. So the order is noted when an error is raised.
 
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -68,8 +72,8 @@ impl RecordedFailure {
 #[derive(Default)]
 pub struct Failures {
     numbers: Mutex<Numbers>,
-    /// Tells whether an error that is raised now is early.
-    is_early: OnceLock<fn(&Run) -> bool>,
+    /// Tells whether the emulator has supported all requests of the current test so far.
+    is_all_supported: OnceLock<fn(&Run) -> bool>,
     recorded: Mutex<Vec<RecordedFailure>>,
     /// The number of conditions of waits that are being evaluated.
     conditions: AtomicUsize,
@@ -78,7 +82,7 @@ pub struct Failures {
 #[derive(Default)]
 struct Numbers {
     latest: i32,
-    latest_early: Option<ErrorId>,
+    latest_before_unsupported: Option<ErrorId>,
     /// The numbers of Rhai's own errors, by [`place`].
     of_engine: BTreeMap<Option<Position>, ErrorId>,
     foreign: BTreeMap<ErrorId, ForeignError>,
@@ -101,12 +105,12 @@ fn innermost(error: &mut EvalAltResult) -> &mut EvalAltResult {
 impl Failures {
     /// Returns the number for an error that is raised now.
     pub fn new_id(&self, run: &Run) -> ErrorId {
-        let is_early = self.is_early.get().is_some_and(|is_early| is_early(run));
+        let is_all_supported = self.is_all_supported.get().is_some_and(|check| check(run));
         let mut numbers = lock(&self.numbers);
         numbers.latest = numbers.latest.checked_add(1).unwrap_or(1);
         let id = ErrorId(numbers.latest);
-        if is_early {
-            numbers.latest_early = Some(id);
+        if is_all_supported {
+            numbers.latest_before_unsupported = Some(id);
         }
         id
     }
@@ -132,19 +136,21 @@ impl Failures {
     pub fn set_id(&self, error: &mut EvalAltResult, id: ErrorId) {
         match innermost(error) {
             EvalAltResult::ErrorRuntime(thrown, _) => *thrown = ErrorId::attach(Some(id), thrown.take()),
-            other => drop(lock(&self.numbers).of_engine.insert(place(other), id)),
+            other => {
+                lock(&self.numbers).of_engine.insert(place(other), id);
+            }
         }
     }
 
-    /// Begins a test or a hook, in which errors are early for as long as `is_early` holds.
-    pub fn observe(&self, is_early: fn(&Run) -> bool) {
-        self.is_early.get_or_init(|| is_early);
+    /// Begins a test or a hook.
+    pub fn observe(&self, is_all_supported: fn(&Run) -> bool) {
+        self.is_all_supported.get_or_init(|| is_all_supported);
         lock(&self.numbers).of_engine.clear();
     }
 
-    /// Returns whether an error was raised while the condition of [`Self::observe`] held.
-    pub fn was_early(&self, id: ErrorId) -> bool {
-        Some(id) <= lock(&self.numbers).latest_early
+    /// Returns whether an error was raised before the first unsupported request of its test.
+    pub fn precedes_unsupported(&self, id: ErrorId) -> bool {
+        Some(id) <= lock(&self.numbers).latest_before_unsupported
     }
 
     pub(crate) fn keep_foreign(&self, id: ErrorId, error: ForeignError) {
@@ -166,7 +172,13 @@ impl Failures {
     }
 
     /// Records an error that is about to be thrown, so that it counts even if the script catches it.
-    pub fn insist(&self, run: &Run, error: NativeError, source: Option<&str>, position: Position) -> NativeError {
+    pub fn record_even_if_caught(
+        &self,
+        run: &Run,
+        error: NativeError,
+        source: Option<&str>,
+        position: Position,
+    ) -> NativeError {
         let id = Some(self.new_id(run));
         let mut map = error.to_map();
         let hint = format!(
@@ -199,7 +211,7 @@ impl Failures {
     }
 
     /// Calls `work`, and returns the failures that it has recorded instead of keeping them.
-    pub fn apart(&self, work: impl FnOnce()) -> Vec<RecordedFailure> {
+    pub fn collect_during(&self, work: impl FnOnce()) -> Vec<RecordedFailure> {
         let outer = self.take(|_| true);
         work();
         std::mem::replace(&mut *lock(&self.recorded), outer)

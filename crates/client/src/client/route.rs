@@ -208,10 +208,10 @@ impl AgencyClient {
     }
 
     /// Asks all agents that can be reached; does not wait for an election.
-    pub fn survey(&self) -> Result<(Agents, Route)> {
+    pub fn probe_agents(&self) -> Result<(Agents, Route)> {
         match self.first_contact() {
             Err(error @ ClientError::NotAnAgent { .. }) => Ok((self.agents_of_coordinator(error)?, Route::Coordinator)),
-            first => self.survey_agents(&first?),
+            first => self.probe_from(&first?),
         }
     }
 
@@ -221,11 +221,11 @@ impl AgencyClient {
         match self.first_contact() {
             Err(ClientError::NotAnAgent { .. }) => Ok(Route::Coordinator),
             Ok(first) if first.is_leader() => Ok(Route::Leader),
-            first => Ok(self.survey_agents(&first?)?.1),
+            first => Ok(self.probe_from(&first?)?.1),
         }
     }
 
-    fn survey_agents(&self, first: &Contact) -> Result<(Agents, Route)> {
+    fn probe_from(&self, first: &Contact) -> Result<(Agents, Route)> {
         let members = self.agents_in(&first.config)?;
         let mut contacts = self.forwarded_contacts(first)?;
 

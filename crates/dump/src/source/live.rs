@@ -25,7 +25,7 @@ pub(crate) fn snapshot(client: &AgencyClient, paths: &[&str]) -> Result<Snapshot
         return Ok(recorded.clone());
     }
 
-    let (agents, route) = client.survey()?;
+    let (agents, route) = client.probe_agents()?;
     let mut gaps: Vec<_> = route.gap().cloned().into_iter().collect();
     let (root, index) = match (tree_by(client, &route, paths), gaps.first_mut()) {
         // Even without the tree, the state of the agents shows what is wrong.

@@ -105,7 +105,7 @@ pub(crate) mod natives {
         }
         Err(run
             .extension::<Failures>()
-            .insist(run, error, ctx.call_source(), ctx.call_position()))
+            .record_even_if_caught(run, error, ctx.call_source(), ctx.call_position()))
     }
 
     /// Calls a function, and records its error as a failure of the running test, which continues.

@@ -16,8 +16,10 @@ pub fn begin(run: &NativeContext) {
 /// Returns whether `error` was raised before all unsupported features that [`Clusters::take_unsupported`] would return
 /// now.
 pub fn precedes_unsupported(run: &NativeContext, error: &ScriptError) -> bool {
-    let was_early = error.id.is_some_and(|id| run.extension::<Failures>().was_early(id));
-    error.kind != SKIPPED_KIND && (was_early || unsupported_so_far(run).is_empty())
+    let came_first = error
+        .id
+        .is_some_and(|id| run.extension::<Failures>().precedes_unsupported(id));
+    error.kind != SKIPPED_KIND && (came_first || unsupported_so_far(run).is_empty())
 }
 
 /// The unsupported features that the runner has not taken yet. They remain for it to take.

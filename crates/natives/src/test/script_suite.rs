@@ -240,7 +240,7 @@ impl Suite for ScriptSuite<'_, '_> {
             failures.extend(failure);
             has_passed
         };
-        for recorded in record.apart(|| sequence::run_test(&mut run_step)) {
+        for recorded in record.collect_during(|| sequence::run_test(&mut run_step)) {
             let report = self.is_contained.then(|| self.contain(&recorded.thrown()));
             failures.push(Thrown {
                 phase: "test",

@@ -14,7 +14,7 @@ use rhai::{Engine, FnNamespace, FuncRegistration, Module, RhaiFunc};
 
 use crate::DataHandle;
 use crate::prelude::*;
-use crate::rewrite::{Signature, Survey};
+use crate::rewrite::{Analysis, Signature};
 
 /// A function of the library `js`, which takes its arguments as they are.
 pub type BoundFunction = Box<dyn Fn(&Call, Vec<Dynamic>) -> EngineResult<Dynamic> + Send + Sync>;
@@ -42,8 +42,9 @@ pub(super) struct Members {
 
 impl Members {
     /// Returns the getters, setters and methods for a file; `None` if it uses no objects.
-    pub(super) fn functions(&self, engine: &Engine, survey: &Survey, is_javascript: bool) -> Option<Module> {
-        let MemberAccess { get, set, call, .. } = *self.access.get().filter(|_| survey.has_objects || is_javascript)?;
+    pub(super) fn functions(&self, engine: &Engine, analysis: &Analysis, is_javascript: bool) -> Option<Module> {
+        let MemberAccess { get, set, call, .. } =
+            *self.access.get().filter(|_| analysis.has_objects || is_javascript)?;
         let registered = self.registered.get_or_init(|| registered_methods(engine));
         let (object, any) = (TypeId::of::<DataHandle>(), TypeId::of::<Dynamic>());
 
@@ -54,14 +55,14 @@ impl Members {
             }
         };
 
-        for name in survey.properties.iter().map(|name| Dynamic::from(name.clone())) {
+        for name in analysis.properties.iter().map(|name| Dynamic::from(name.clone())) {
             add(
                 format!("get${name}").into(),
                 &[if is_javascript { any } else { object }],
                 function(move |context, arguments| get(context, arguments[0], &name)),
             );
         }
-        for name in &survey.assigned_properties {
+        for name in &analysis.assigned_properties {
             let key = name.clone();
             add(
                 format!("set${name}").into(),
@@ -69,7 +70,7 @@ impl Members {
                 function(move |context, arguments| set(context, arguments[0], &key, arguments[1]).map(Into::into)),
             );
         }
-        for (name, count) in survey.methods.iter().cloned() {
+        for (name, count) in analysis.methods.iter().cloned() {
             add(
                 name.clone(),
                 &[vec![object], vec![any; count]].concat(),

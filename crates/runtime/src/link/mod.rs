@@ -225,17 +225,17 @@ impl Linker {
         );
         tracking.apply(&mut tree.code);
 
-        let (mut ast, survey) = tree.into_parts();
+        let (mut ast, analysis) = tree.into_parts();
         ast.set_source(name);
-        if let Some(functions) = self.members.functions(engine, &survey, is_javascript) {
+        if let Some(functions) = self.members.functions(engine, &analysis, is_javascript) {
             ast.combine(AST::new_from_module(functions));
         }
         let hides_methods = hidden_methods::find(&ast).next().is_some();
         Prepared {
             ast,
-            nesting: survey.nesting,
-            needs_linking: tracking.is_enabled() || survey.meets_other_files() || hides_methods,
-            names: Arc::new(survey.names),
+            nesting: analysis.nesting,
+            needs_linking: tracking.is_enabled() || analysis.meets_other_files() || hides_methods,
+            names: Arc::new(analysis.names),
         }
     }
 

@@ -34,7 +34,7 @@ pub fn function_name(function: &FnPtr) -> &str {
 /// Gives the closures names that depend on `file`, and replaces the pointers to them.
 pub(super) fn apply(tree: &mut SyntaxTree, file: impl Hash) {
     let owners = owners(&mut tree.code);
-    let required_parameters = &mut tree.survey.names.required_parameters;
+    let required_parameters = &mut tree.analysis.names.required_parameters;
 
     let mut signatures = HashMap::new();
     for closure in tree.code.closures() {
@@ -59,7 +59,7 @@ pub(super) fn apply(tree: &mut SyntaxTree, file: impl Hash) {
         }
         Part::Expression(expression) => {
             if let Expr::FnCall(call, _) = expression
-                && tree.survey.is_built_in(call, "Fn", 1)
+                && tree.analysis.is_built_in(call, "Fn", 1)
             {
                 *expression = named(call.args[0].take());
             }

@@ -8,9 +8,9 @@ use std::sync::Mutex;
 
 use rhai::{Expr, FnCallExpr, OP_CONTAINS, Position, Stmt, Token};
 
+use super::analysis::Analysis;
 use super::ordering::Operator;
 use super::secrets::Keys;
-use super::survey::Survey;
 use super::visit::{self, Code, Part};
 use super::{membership, node};
 use crate::prelude::*;
@@ -68,21 +68,21 @@ struct Claim {
 }
 
 struct Rule<'a> {
-    survey: &'a Survey,
+    analysis: &'a Analysis,
     is_in_test: bool,
     /// The closures whose result is a part of a condition, and that have yet to be visited.
     closures: Vec<(ImmutableString, Claim)>,
 }
 
-pub(super) fn apply(code: &mut Code, survey: &Survey, is_in_test: bool) {
+pub(super) fn apply(code: &mut Code, analysis: &Analysis, is_in_test: bool) {
     let mut rule = Rule {
-        survey,
+        analysis,
         is_in_test,
         closures: Vec::new(),
     };
     code.walk_up(&mut |part| {
         if let Part::Expression(Expr::FnCall(call, assertion)) = part
-            && survey.is_built_in(call, "assert", call.args.len())
+            && analysis.is_built_in(call, "assert", call.args.len())
             && let Some(condition) = call.args.first_mut()
         {
             rule.condition(
@@ -118,9 +118,9 @@ impl Rule<'_> {
                 let expected = !claim.expected;
                 self.condition(&mut call.args[0], Claim { expected, ..claim });
             }
-            Expr::FnCall(call, _) if self.survey.is_built_in(call, OP_CONTAINS, 2) => {
+            Expr::FnCall(call, _) if self.analysis.is_built_in(call, OP_CONTAINS, 2) => {
                 *condition = node::unwrapped(condition).take();
-                claim.membership(condition, self.survey);
+                claim.membership(condition, self.analysis);
             }
             chain => {
                 if let Some(Expr::MethodCall(call, _)) = visit::chain(chain).pop() {
@@ -131,7 +131,7 @@ impl Rule<'_> {
     }
 
     fn method(&mut self, call: &mut FnCallExpr, claim: Claim) {
-        if self.survey.is_built_in(call, OP_CONTAINS, 1) && !claim.expected {
+        if self.analysis.is_built_in(call, OP_CONTAINS, 1) && !claim.expected {
             claim.search_by_method(call);
         } else if let ("all" | "some", [argument]) = (call.name.as_str(), &call.args[..]) {
             // The result of `list.all(f)` and `list.some(f)` rests on those of `f`.
@@ -190,10 +190,10 @@ impl Claim {
     }
 
     /// Replaces `item in container` or `item !in container`, which is the negation of a call of `contains`.
-    fn membership(self, test: &mut Expr, survey: &Survey) {
+    fn membership(self, test: &mut Expr, analysis: &Analysis) {
         let is_negated = matches!(test, Expr::FnCall(call, _) if call.op_token == Some(Token::NotIn));
         let (keys, position) = (Keys::of_operands(test), test.position());
-        membership::replace(test, survey, move |context, test| {
+        membership::replace(test, analysis, move |context, test| {
             let failed = std::cell::Cell::new(None);
             let observe = |item: &Dynamic, container: &Dynamic, result: &Dynamic| {
                 failed.set(

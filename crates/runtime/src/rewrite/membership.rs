@@ -7,8 +7,8 @@ use std::sync::OnceLock;
 
 use rhai::{EvalAltResult, EvalContext, Expr, FnCallExpr, Namespace, OP_CONTAINS, OP_EQUALS, Position};
 
+use super::analysis::{Analysis, variable_name};
 use super::node::{self, evaluate};
-use super::survey::{Survey, variable_name};
 use super::visit::{self, Code, Part};
 use crate::prelude::*;
 
@@ -26,14 +26,14 @@ pub(super) struct Membership {
     path: Option<(Expr, Vec<Expr>)>,
 }
 
-pub(super) fn apply(code: &mut Code, survey: &Survey) {
+pub(super) fn apply(code: &mut Code, analysis: &Analysis) {
     code.walk_up(&mut |part| {
         if let Part::Expression(test) = part
             && let Expr::FnCall(call, _) = test
-            && survey.is_built_in(call, OP_CONTAINS, 2)
-            && is_in_place(call, survey)
+            && analysis.is_built_in(call, OP_CONTAINS, 2)
+            && is_in_place(call, analysis)
         {
-            replace(test, survey, |context, test| test.test(context, None));
+            replace(test, analysis, |context, test| test.test(context, None));
         }
     });
 }
@@ -41,11 +41,11 @@ pub(super) fn apply(code: &mut Code, survey: &Survey) {
 /// Replaces a call of `contains` by a node that passes it to `evaluate`.
 pub(super) fn replace(
     test: &mut Expr,
-    survey: &Survey,
+    analysis: &Analysis,
     evaluate: impl Fn(&mut EvalContext, &Membership) -> EngineResult<Dynamic> + Send + Sync + 'static,
 ) {
     let Expr::FnCall(call, _) = test else { return };
-    let is_in_place = is_in_place(call, survey);
+    let is_in_place = is_in_place(call, analysis);
     // The call is taken apart on first use, when all rules have been applied to its arguments.
     let parts = OnceLock::new();
     node::wrap(test, move |context, test| match test {
@@ -58,7 +58,7 @@ pub(super) fn replace(
 }
 
 /// Returns whether the container of `call` is a variable or a member of one, which may be read after the item.
-fn is_in_place(call: &mut FnCallExpr, survey: &Survey) -> bool {
+fn is_in_place(call: &mut FnCallExpr, analysis: &Analysis) -> bool {
     let is_item_first = is_item_first(call);
     let [container, item] = &mut call.args[..] else {
         return false;
@@ -70,13 +70,13 @@ fn is_in_place(call: &mut FnCallExpr, survey: &Survey) -> bool {
     };
 
     // In `list.pop() !in list`, Rhai searches the array as it was before. Any call may lead to a closure.
-    let is_changed_by_calls = survey.has_dynamic_names || survey.changed_by_closures.contains(&root);
+    let is_changed_by_calls = analysis.has_dynamic_names || analysis.changed_by_closures.contains(&root);
     let may_change = Part::Expression(item).any(|part| {
         let is_call = match &*part {
             Part::Expression(Expr::FnCall(call, _) | Expr::MethodCall(call, _)) => !call.is_operator_call(),
             other => matches!(other, Part::Expression(Expr::InterpolatedString(..))),
         };
-        is_call && is_changed_by_calls || survey.changed_variable(part).is_some_and(|name| name == root)
+        is_call && is_changed_by_calls || analysis.changed_variable(part).is_some_and(|name| name == root)
     });
     is_item_first || !may_change
 }

@@ -13,11 +13,12 @@
 //! | `receivers` | a closure can use the variable with which its chain begins |
 //! | `library_options` | the functions of the standard library check their options |
 //!
-//! `visit` knows the shape of the tree, `survey` collects facts about the whole text, and `node` makes the
+//! `visit` knows the shape of the tree, `analysis` collects facts about the whole text, and `node` makes the
 //! replacements. A node keeps the expressions that it evaluates as its children, so later rules still reach them. To
 //! add a rule, write a file like `caught_errors`, and apply it in `SyntaxTree::rewrite`. The linker and the debugger
 //! have rules of their own.
 
+mod analysis;
 mod assertions;
 mod caught_errors;
 mod key_order;
@@ -29,7 +30,6 @@ pub(crate) mod node;
 mod ordering;
 mod receivers;
 mod secrets;
-mod survey;
 mod templates;
 pub(crate) mod visit;
 
@@ -37,13 +37,13 @@ use rhai::{AST, Module, ParseError, Shared};
 
 use visit::{Code, Part};
 
+pub(crate) use analysis::{Analysis, BREAKPOINT, Names, Signature};
 pub use assertions::{Comparison, Operands};
 pub use key_order::written_key;
 pub use map_literals::MAX_POSITION;
 pub(crate) use map_literals::MapLiterals;
 pub use ordering::CONVERSION;
 pub use secrets::has_secret_argument;
-pub(crate) use survey::{BREAKPOINT, Names, Signature, Survey};
 
 /// Prefix of the engine's names for closures.
 pub const CLOSURE_PREFIX: &str = "anon$";
@@ -51,7 +51,7 @@ pub const CLOSURE_PREFIX: &str = "anon$";
 /// A parsed text.
 pub struct SyntaxTree {
     pub(crate) code: Code,
-    pub(crate) survey: Survey,
+    pub(crate) analysis: Analysis,
     literals: MapLiterals,
 }
 
@@ -80,8 +80,12 @@ impl SyntaxTree {
 
         let mut code = Code { statements, functions };
         literals.remove_numbers(&mut code)?;
-        let survey = Survey::of(&mut code);
-        Ok(Self { code, survey, literals })
+        let analysis = Analysis::of(&mut code);
+        Ok(Self {
+            code,
+            analysis,
+            literals,
+        })
     }
 
     /// Returns the tree for a reader, such as `check`: no rule is applied, and map literals have all their members.
@@ -98,8 +102,12 @@ impl SyntaxTree {
 
     /// Applies the rules. Those that look for an operator come before those that replace it.
     pub(crate) fn rewrite(&mut self, kind: TextKind<'_>) {
-        let Self { code, survey, literals } = self;
-        if survey.has_objects {
+        let Self {
+            code,
+            analysis,
+            literals,
+        } = self;
+        if analysis.has_objects {
             key_order::apply(code, literals);
             code.walk_up(&mut templates::apply);
         }
@@ -110,22 +118,22 @@ impl SyntaxTree {
             }
         });
         code.walk_up(&mut caught_errors::apply);
-        membership::apply(code, survey);
+        membership::apply(code, analysis);
         if matches!(kind, TextKind::Script | TextKind::Test) {
-            assertions::apply(code, survey, kind == TextKind::Test);
+            assertions::apply(code, analysis, kind == TextKind::Test);
             secrets::apply(code);
         }
         if kind == TextKind::Test {
             code.walk_up(&mut ordering::apply);
         }
-        receivers::apply(code, survey);
+        receivers::apply(code, analysis);
         if let TextKind::Library(module) = kind {
             library_options::apply(module, &mut code.functions);
         }
     }
 
-    pub(crate) fn into_parts(self) -> (AST, Survey) {
+    pub(crate) fn into_parts(self) -> (AST, Analysis) {
         let functions = Module::from(self.code.functions.into_iter().map(Shared::new));
-        (AST::new(self.code.statements, functions), self.survey)
+        (AST::new(self.code.statements, functions), self.analysis)
     }
 }

@@ -89,7 +89,7 @@ impl Operator {
             && let failures = run.extension::<Failures>()
             && !failures.is_in_condition()
         {
-            let error = failures.insist(&run, self.error(left, &right), context.source(), self.position);
+            let error = failures.record_even_if_caught(&run, self.error(left, &right), context.source(), self.position);
             return Err(error.into_engine_error(self.position));
         }
         node::call_at(context, self.symbol, self.position).call_native_fn_raw(

@@ -10,8 +10,8 @@ use std::sync::OnceLock;
 
 use rhai::{EvalAltResult, Expr, Position, Stmt, StmtBlock};
 
+use super::analysis::{Analysis, variable_name};
 use super::node;
-use super::survey::{Survey, variable_name};
 use super::visit::{self, Code, Part};
 use crate::handle::HandleType;
 use crate::prelude::*;
@@ -20,24 +20,24 @@ use crate::{DataHandle, tree};
 /// The variables that each closure changes, including `this`, by the name of the closure.
 type Changes = HashMap<ImmutableString, HashSet<ImmutableString>>;
 
-pub(super) fn apply(code: &mut Code, survey: &Survey) {
+pub(super) fn apply(code: &mut Code, analysis: &Analysis) {
     let mut changes = Changes::new();
     for closure in code.closures() {
         let changed = changes.entry(closure.name.clone()).or_default();
         for statement in visit::body(closure).statements_mut() {
-            Part::Statement(statement).walk(&mut |part| changed.extend(changed_variable(part, survey)));
+            Part::Statement(statement).walk(&mut |part| changed.extend(changed_variable(part, analysis)));
         }
     }
 
     code.walk_up(&mut |part| {
         if let Part::Expression(chain @ (Expr::Dot(..) | Expr::Index(..))) = part
-            && let Some(root) = captured_root(chain, survey)
+            && let Some(root) = captured_root(chain, analysis)
             && !matches!(&visit::chain(chain)[1], Expr::MethodCall(call, _) if is_for_any_value(call))
         {
             // A function that assigns to `this` has to change the variable, and not a copy.
             let may_assign =
-                matches!(&visit::chain(chain)[1], Expr::MethodCall(call, _) if survey.may_assign_this(call));
-            let reader = reading_method(chain, &root, survey, &changes);
+                matches!(&visit::chain(chain)[1], Expr::MethodCall(call, _) if analysis.may_assign_this(call));
+            let reader = reading_method(chain, &root, analysis, &changes);
             replace(chain, root, reader, may_assign);
         }
     });
@@ -50,8 +50,8 @@ fn is_for_any_value(method: &rhai::FnCallExpr) -> bool {
 
 /// Returns the variable that a part of a closure changes. For `this`, a possible change counts, since it would be lost
 /// in the copy. A change of any other variable reaches the original, and so counts only if it is sure.
-fn changed_variable(part: &mut Part<'_>, survey: &Survey) -> Option<ImmutableString> {
-    let name = survey.changed_variable(part)?;
+fn changed_variable(part: &mut Part<'_>, analysis: &Analysis) -> Option<ImmutableString> {
+    let name = analysis.changed_variable(part)?;
     let is_writer = |step: &&mut Expr| matches!(step, Expr::MethodCall(call, _) if tree::is_writer(&call.name));
     let counts = match part {
         Part::Expression(chain) if name != "this" => {
@@ -67,15 +67,15 @@ fn changed_variable(part: &mut Part<'_>, survey: &Survey) -> Option<ImmutableStr
 }
 
 /// Returns the captured variable with which a chain begins, if it has a method, which may run a closure.
-fn captured_root(chain: &mut Expr, survey: &Survey) -> Option<ImmutableString> {
+fn captured_root(chain: &mut Expr, analysis: &Analysis) -> Option<ImmutableString> {
     let parts = visit::chain(chain);
-    let root = variable_name(parts[0]).filter(|name| survey.captured.contains(name))?;
+    let root = variable_name(parts[0]).filter(|name| analysis.captured.contains(name))?;
     let is_local = matches!(&parts[0], Expr::Variable(variable, ..) if variable.2.is_empty());
     (is_local && parts.iter().any(|part| matches!(part, Expr::MethodCall(..)))).then_some(root)
 }
 
 /// Returns the first method of a chain, if a closure that is written in it captures `root`, and neither changes that.
-fn reading_method(chain: &mut Expr, root: &str, survey: &Survey, changes: &Changes) -> Option<ImmutableString> {
+fn reading_method(chain: &mut Expr, root: &str, analysis: &Analysis, changes: &Changes) -> Option<ImmutableString> {
     let methods = visit::chain(chain).into_iter().filter_map(|step| match step {
         Expr::MethodCall(call, _) => Some(call),
         _ => None,
@@ -91,7 +91,7 @@ fn reading_method(chain: &mut Expr, root: &str, survey: &Survey, changes: &Chang
         Some((closure, _)) => changes_variable(&closure, "this"),
         None => !argument.is_constant() && changes.keys().any(|closure| changes_variable(closure, "this")),
     };
-    if survey.defines(first) || !tree::is_reader(&first.name) || first.args.iter().any(may_change_this) {
+    if analysis.defines(first) || !tree::is_reader(&first.name) || first.args.iter().any(may_change_this) {
         return None;
     }
 

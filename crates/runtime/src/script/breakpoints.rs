@@ -17,7 +17,7 @@ use crate::source::Sources;
 pub(super) fn apply(tree: &mut SyntaxTree) {
     tree.code.walk_up(&mut |part| {
         if let Part::Expression(expression) = part
-            && matches!(expression, Expr::FnCall(call, _) if tree.survey.is_built_in(call, BREAKPOINT, 0))
+            && matches!(expression, Expr::FnCall(call, _) if tree.analysis.is_built_in(call, BREAKPOINT, 0))
         {
             node::wrap(expression, |context, call| {
                 if let Some(run) = Run::in_tag(context.tag()) {

@@ -58,8 +58,8 @@ impl Parser {
         };
 
         // A function can use a module that is imported below it.
-        let is_imported = module.is_some_and(|name| tree.survey.aliases.iter().any(|alias| alias == name));
-        if tree.survey.has_dynamic_names || is_imported {
+        let is_imported = module.is_some_and(|name| tree.analysis.aliases.iter().any(|alias| alias == name));
+        if tree.analysis.has_dynamic_names || is_imported {
             Ok(tree)
         } else {
             Err(error)

@@ -151,7 +151,7 @@ impl Resolver {
                 _ => self.parser.parse(scope, text)?,
             };
             if let Role::Input(functions) = role {
-                tree.survey.add_session(functions);
+                tree.analysis.add_session(functions);
             }
             breakpoints::apply(&mut tree);
             Ok(self.linker.prepare(engine, tree, name, role))

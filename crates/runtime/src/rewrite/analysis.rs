@@ -30,7 +30,7 @@ pub(crate) struct Names {
 
 /// The constructs that occur in a text.
 #[derive(Default)]
-pub(crate) struct Survey {
+pub(crate) struct Analysis {
     /// The aliases of its imports.
     pub(crate) aliases: Vec<ImmutableString>,
     /// Whether `f!(…)` or `eval` may give it names that it does not declare.
@@ -60,24 +60,24 @@ pub(crate) struct Survey {
     assigns_this: bool,
 }
 
-impl Survey {
+impl Analysis {
     pub(super) fn of(Code { statements, functions }: &mut Code) -> Self {
         let signatures = functions
             .iter()
             .map(|function| (function.name.clone(), function.params.len()));
-        let mut survey = Self {
+        let mut analysis = Self {
             functions: signatures.collect(),
             ..Self::default()
         };
-        survey.add_code(statements, &Signature::default());
+        analysis.add_code(statements, &Signature::default());
         for function in functions {
             let signature = (function.name.clone(), function.params.len());
-            survey.add_code(visit::body(function).statements_mut(), &signature);
+            analysis.add_code(visit::body(function).statements_mut(), &signature);
             if let Some(count) = first_default(function) {
-                survey.names.required_parameters.insert(signature.0, count);
+                analysis.names.required_parameters.insert(signature.0, count);
             }
         }
-        survey
+        analysis
     }
 
     /// Adds the functions of the earlier inputs of a session. The code of other inputs may do anything.
