@@ -9,7 +9,6 @@ use crate::support::agencysh;
 const RECORDINGS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/recordings/exchanges");
 
 #[test]
-#[ignore = "run by .ci/run: replays recordings"]
 fn the_emulator_differs_from_arangodb_only_by_the_listed_exceptions() {
     let player = format!("{RECORDINGS}/play.rhai");
     let subjects: Vec<String> = std::fs::read_dir(RECORDINGS)

@@ -93,7 +93,6 @@ fn snapshot_mismatches(copy: &Folder) -> Vec<String> {
 }
 
 #[test]
-#[ignore = "run by .ci/run: replays a corpus"]
 fn translations_equal_their_snapshots_and_print_what_the_originals_print() {
     let (copy, mut failures) = translated_copy();
     failures.extend(snapshot_mismatches(&copy));

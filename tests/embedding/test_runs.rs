@@ -67,6 +67,27 @@ fn tests_run_on_new_servers_and_on_existing_ones() {
 }
 
 #[test]
+fn tests_run_on_the_cluster_that_the_host_was_given() {
+    let cluster = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
+    cluster.agency().unwrap().set("Test/Number", 7.into()).unwrap();
+    let script = r#"fn test_number() { assert::equal(agency::current().get("Test/Number"), 7); }"#;
+    let folder = folder(&[("a_test.rhai", script)]);
+
+    let run = run(&Host::builder().target(cluster).build().unwrap(), folder.path());
+    assert_eq!(run.count(Verdict::Passed), 1, "{}", run.to_json());
+}
+
+#[test]
+fn several_hosts_run_tests_in_parallel() {
+    let folder = folder(&[("a_test.rhai", SCRIPT)]);
+    std::thread::scope(|scope| {
+        for _ in 0..2 {
+            scope.spawn(|| expect_all_three(&run(&Host::builder().build().unwrap(), folder.path())));
+        }
+    });
+}
+
+#[test]
 fn an_interrupted_run_undoes_its_faults_on_shared_servers() {
     let script = r#"
         fn set_up_all() { cluster::current().find("dbserver1").fail_at("point"); }

@@ -94,7 +94,6 @@ fn scenarios() {
 }
 
 #[test]
-#[ignore = "run by .ci/run: replays recordings"]
 fn incidents_end_as_on_arangodb() {
     let selection = Selection {
         filters: vec![Glob::parse("outcome")],
