@@ -5,11 +5,12 @@
 //! in arangosh, they may come from a configuration file, and `@NAME@` in their values is an environment variable.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::ffi::OsString;
+use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
 use super::config_file::ConfigFiles;
 use super::profile::{Profile, VERSION_OPTIONS};
+use super::tokens::{Token, long_names, words};
 use super::{CommandResult, UsageError};
 
 /// An option of arangosh.
@@ -56,6 +57,7 @@ const TIMEOUTS: [&str; 2] = ["--server.request-timeout", "--server.connection-ti
 const NO_LIMIT: &str = "315360000";
 
 const CONFIG_OPTIONS: [&str; 3] = ["-c", "--config", "--configuration"];
+pub(super) const DEFINE: &str = "--define";
 
 const LEAVE_OUT: &str = "leave it out";
 
@@ -202,8 +204,10 @@ impl ScriptAction {
 
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct RewrittenArgs {
-    /// Arguments for clap.
-    pub(super) args: Vec<OsString>,
+    /// Our own arguments, beginning with the program's name.
+    pub(super) args: Vec<Token>,
+    /// The arguments of a script file, or else `--` and all after it.
+    pub(super) tail: Vec<Token>,
     pub(super) profile: Profile,
     /// Scripts to run in order instead of a command.
     pub(super) steps: Vec<ScriptAction>,
@@ -214,9 +218,7 @@ pub(super) struct RewrittenArgs {
     /// The values of [`ARANGOSH_OPTIONS`] by name, except for the scripts. Booleans are `true` or `false`.
     settings: BTreeMap<&'static str, Vec<String>>,
     /// Those of `args` that come from configuration files.
-    configured: Vec<OsString>,
-    /// The number of arguments at the end that belong to a script file.
-    pub(super) script_tail: usize,
+    configured: Vec<Token>,
 }
 
 impl RewrittenArgs {
@@ -286,7 +288,7 @@ impl RewrittenArgs {
 
     /// Records one of [`ARANGOSH_OPTIONS`]. Returns false for other options.
     fn record(&mut self, name: &str, value: &str) -> CommandResult<bool> {
-        let Some((name, option)) = ARANGOSH_OPTIONS.iter().find(|(known, _)| *known == name) else {
+        let Some((name, option)) = arangosh_option(name) else {
             return Ok(false);
         };
 
@@ -315,7 +317,7 @@ impl RewrittenArgs {
     }
 
     /// The agencysh options that the recorded settings stand for.
-    fn translated_settings(&self) -> CommandResult<Vec<OsString>> {
+    fn translated_settings(&self) -> CommandResult<Vec<Token>> {
         let mut args = Vec::new();
         for (name, option) in ARANGOSH_OPTIONS {
             for value in self.values(name) {
@@ -327,16 +329,13 @@ impl RewrittenArgs {
 
     /// Returns whether an option comes from a configuration file.
     pub(super) fn is_configured(&self, option: &clap::Arg) -> bool {
-        contains_option(&self.configured, option)
+        self.configured.iter().any(|token| token.names(option))
     }
 
     /// Lets the last value of an option count, as in arangosh, if only arangosh's spelling repeats it.
     pub(super) fn allow_repetition(&self, option: clap::Arg) -> clap::Arg {
-        let args = &self.args[..self.args.len() - self.script_tail];
-        let names = args.iter().filter_map(|arg| Some(split_option(arg.to_str()?).0));
-        let (aliases, ours): (Vec<_>, Vec<_>) = names
-            .filter(|name| is_named(&option, name))
-            .partition(|name| name.contains('.'));
+        let given = self.args.iter().filter(|token| token.names(&option));
+        let (aliases, ours): (Vec<_>, Vec<_>) = given.partition(|token| token.option.contains('.'));
         if aliases.is_empty() || ours.len() > 1 || matches!(option.get_action(), clap::ArgAction::Append) {
             return option;
         }
@@ -344,126 +343,143 @@ impl RewrittenArgs {
         let id = option.get_id().clone();
         option.overrides_with(id)
     }
+
+    /// Takes an option that stands before the command. One without its value is left for clap to report.
+    fn add_option(&mut self, token: Token, config: &mut ConfigFiles) -> CommandResult<()> {
+        match (arangosh_option(&token.option), &token.value) {
+            (_, Some(file)) if CONFIG_OPTIONS.contains(&token.option.as_str()) => {
+                config.add(config.expand(file).into())
+            }
+            (_, Some(definition)) if token.option == DEFINE => config.define(definition),
+            (Some((name, _)), Some(value)) => {
+                self.record(name, &config.expand(value))?;
+            }
+            (Some((name, Flag(..) | FixedFlag(..))), None) => {
+                self.record(name, "true")?;
+            }
+            _ if token.words[0].as_encoded_bytes().starts_with(b"----") => {
+                self.args.push(token.replaced(&token.option, token.value.as_deref()));
+                return Ok(());
+            }
+            _ => {
+                self.args.push(token);
+                return Ok(());
+            }
+        }
+        self.has_arangosh_options = true;
+        Ok(())
+    }
+
+    /// Takes the command or its short form, and all that follows.
+    fn add_command(&mut self, mut tokens: Vec<Token>, program: &clap::Command) {
+        if tokens[0].is("-e") {
+            tokens[0] = Token::new("eval");
+        } else if !is_command(&tokens[0], program) {
+            tokens.insert(0, Token::new("run"));
+        }
+
+        let mut end = tokens.iter().position(|token| token.is("--")).unwrap_or(tokens.len());
+        if tokens[0].is("run")
+            && let Some(script) = (1..end).find(|index| !tokens[*index].is_option())
+        {
+            end = script + 1;
+            // Without `--`, clap would parse script arguments that look like our options.
+            if tokens.get(end).is_some_and(|next| is_option_of_run(next, program)) {
+                tokens.insert(end, Token::new("--"));
+            }
+        }
+        self.tail = tokens.split_off(end);
+        self.args.extend(tokens);
+    }
 }
 
 /// Rewrites everything before the first command or script; their own arguments stay as they are.
 ///
 /// # Errors
 /// A configuration file cannot be read or is invalid, or an option of arangosh has a value that we cannot honour.
-pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandResult<RewrittenArgs> {
-    let profile = Profile::of(&argv);
-    let mut rest = VecDeque::from(argv);
-    let mut result = RewrittenArgs {
-        profile,
-        ..RewrittenArgs::default()
-    };
-    result.args.extend(rest.pop_front());
+pub(super) fn rewrite(tokens: &[Token], command: &clap::Command) -> CommandResult<RewrittenArgs> {
+    let mut rest = VecDeque::from(tokens.to_vec());
+    let program = rest.pop_front().unwrap_or_else(|| Token::new("agencysh"));
+    let profile = Profile::of(&program.words);
 
     let mut config = ConfigFiles::default();
-    let mut options = rest.iter().take_while(|arg| *arg != "--");
-    if !options.any(|arg| CONFIG_OPTIONS.contains(&split_option(&arg.to_string_lossy()).0))
-        && let Some(file) = result
-            .args
-            .first()
-            .and_then(|program| profile.default_config_file(program.as_ref()))
+    config.reads_local = profile.is_arangosh();
+    if !rest.iter().any(|token| CONFIG_OPTIONS.contains(&token.option.as_str()))
+        && let Some(file) = profile.default_config_file(program.words[0].as_ref())
     {
         config.add(file);
     }
-    config.reads_local = profile.is_arangosh();
-    // These are the names of the options that have been translated.
-    let mut given = Vec::new();
-    let mut has_command = false;
-    while let Some(arg) = rest.pop_front() {
-        let arg = arg
-            .to_str()
-            .map(without_extra_dashes)
-            .map(OsString::from)
-            .unwrap_or(arg);
-        let text = arg.to_str().unwrap_or_default();
-        let has_steps = !result.steps.is_empty();
-        match text {
-            "--" if has_steps => result.script_args.extend(rest.drain(..).map(lossy)),
-            "--version" if profile.is_arangosh() => {
-                let program = result.args.into_iter().take(1);
-                return rewrite(program.chain(VERSION_OPTIONS.map(OsString::from)).collect(), command);
-            }
-            "-e" if !has_steps => {
-                has_command = true;
-                result.args.push("eval".into());
-                break;
-            }
-            _ if text.len() > 1 && text.starts_with('-') && text != "--" => {
-                if take_config_option(text, &mut rest, &mut config) {
-                    result.has_arangosh_options = true;
-                } else if let Some((name, value)) = take_arangosh_option(text, &mut rest)
-                    && result.record(name, &config.expand(&value))?
-                {
-                    result.has_arangosh_options = true;
-                    given.push(name);
-                } else {
-                    let value = take_value(text, &mut rest, command);
-                    result.args.push(arg);
-                    result.args.extend(value);
-                }
-            }
-            _ if has_steps => result.script_args.push(lossy(arg)),
-            // In arangosh, the arguments of a script may precede the option that names it.
-            _ if text != "--"
-                && has_script_option(&rest)
-                && (profile.is_arangosh() || !is_command_or_file(text, command)) =>
-            {
-                result.script_args.push(lossy(arg));
-            }
-            _ if profile.is_arangosh() && !configured_options(&config, &[], &[], &[], command)?.steps.is_empty() => {
-                let words = if text == "--" {
-                    rest.drain(..).collect()
-                } else {
-                    vec![arg]
-                };
-                result.script_args.extend(words.into_iter().map(lossy));
-            }
-            _ => {
-                has_command = true;
-                let is_script = text != "help" && command.find_subcommand(text).is_none();
-                if is_script {
-                    result.args.push("run".into());
-                }
 
-                let is_run = text == "run";
-                result.args.push(arg);
-                if is_script || is_run && take_script(&mut rest, &mut result, command) {
-                    // Without `--`, clap would parse script arguments that look like our options.
-                    let next = rest.front().and_then(|next| next.to_str());
-                    if next.is_some_and(|next| is_known_option(next, command)) {
-                        result.args.push("--".into());
-                    }
-                    result.script_tail = rest.len();
-                }
-
-                break;
-            }
+    let mut result = RewrittenArgs {
+        profile,
+        args: vec![program.clone()],
+        ..RewrittenArgs::default()
+    };
+    while let Some(token) = rest.pop_front() {
+        if token.is("--version") && profile.is_arangosh() {
+            return rewrite(&[&[program], &VERSION_OPTIONS.map(Token::new)[..]].concat(), command);
         }
+        if token.is_option() && !(token.is("-e") && result.steps.is_empty()) {
+            result.add_option(token, &mut config)?;
+            continue;
+        }
+
+        // In arangosh, the arguments of a script may precede the option that names it, which may also be in a file.
+        let precedes_script = rest.iter().any(is_script_option);
+        let is_argument = if !result.steps.is_empty() {
+            true
+        } else if token.is("-e") {
+            false
+        } else if profile.is_arangosh() {
+            precedes_script || !configured_options(&config, &[], &result, command)?.steps.is_empty()
+        } else {
+            precedes_script && !is_command(&token, command) && !token.is("-") && !Path::new(&token.words[0]).is_file()
+        };
+        if !is_argument {
+            rest.push_front(token);
+            break;
+        }
+
+        let arguments = if token.is("--") {
+            words(&std::mem::take(&mut rest))
+        } else {
+            token.words
+        };
+        result
+            .script_args
+            .extend(arguments.iter().map(|word| word.to_string_lossy().into_owned()));
     }
-    result.args.extend(rest);
 
-    let after_program = result.args.len().min(1);
-    let translated = result.translated_settings()?;
-    result.args.splice(after_program..after_program, translated);
-
-    // Our own arguments end where those of the script begin, or at `--`.
-    let end = result.args.len() - result.script_tail;
-    let end = result.args[..end].iter().position(|arg| arg == "--").unwrap_or(end);
-    result.has_arangosh_options |= expand_aliases(&mut result.args[..end], command, &config);
+    let has_command = !rest.is_empty();
+    let defaults = match rest.front() {
+        Some(first) if is_command(first, command) => &[],
+        _ => profile.settings(),
+    };
+    if has_command {
+        result.add_command(rest.into(), command);
+    }
+    result.args.splice(1..1, result.translated_settings()?);
     result.has_arangosh_options |= !has_command && profile.is_arangosh();
 
-    let defaults = if has_command { &[] } else { profile.settings() };
-    let from_files = configured_options(&config, defaults, &given, &result.args[..end], command)?;
+    // clap does not tell which alias it has matched; only those of arangosh have dots.
+    let is_alias = |token: &&mut Token| token.option.contains('.') && token.declared_in(command).is_some();
+    for alias in result.args.iter_mut().filter(is_alias) {
+        result.has_arangosh_options = true;
+        // Another encoding would not survive the expansion.
+        if alias.words.iter().all(|word| word.to_str().is_some()) {
+            let value = alias.value.as_deref().map(|value| config.expand(value));
+            *alias = alias.replaced(&alias.option, value.as_deref());
+        }
+    }
+
+    let from_files = configured_options(&config, defaults, &result, command)?;
     if !has_command && result.steps.is_empty() {
         result.steps = from_files.steps;
     }
 
     if let Profile::Arangosh(name @ ("arangoinspect" | "foxx-manager")) = profile
         && result.steps.is_empty()
+        && !tokens.iter().any(Token::is_help_option)
     {
         return Err(UsageError::Other(format!(
             "{name} is a link to agencysh, which has found no {name}.conf that names a script to run; \
@@ -475,7 +491,7 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandRe
         .steps
         .iter()
         .any(|step| matches!(step, ScriptAction::RunTests(_)));
-    if given.contains(&TEST_FILTER) && !runs_tests {
+    if result.settings.contains_key(TEST_FILTER) && !runs_tests {
         return Err(UsageError::Needs(
             "--javascript.unit-test-filter",
             "--javascript.unit-tests",
@@ -485,98 +501,59 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandRe
     result.configured.clone_from(&from_files.args);
     result.settings.extend(from_files.settings);
 
-    let end = end + from_files.args.len();
-    result.args.splice(after_program..after_program, from_files.args);
-    replace_zero_timeouts(&mut result.args[..end]);
+    result.args.splice(1..1, from_files.args);
+    for token in &mut result.args {
+        let is_zero = token
+            .value
+            .as_ref()
+            .is_some_and(|value| value.trim().parse() == Ok(0.0));
+        if is_zero && TIMEOUTS.contains(&token.option.as_str()) {
+            *token = token.replaced(&token.option, Some(NO_LIMIT));
+        }
+    }
     Ok(result)
 }
 
-/// Returns whether an option such as `--javascript.execute` is among the arguments before `--`.
-fn has_script_option(args: &VecDeque<OsString>) -> bool {
-    let options = args.iter().take_while(|arg| *arg != "--");
-    let mut names = options.filter_map(|arg| split_option(arg.to_str()?).0.strip_prefix("--"));
-    names.any(|name| {
-        ARANGOSH_OPTIONS
-            .iter()
-            .any(|(known, option)| *known == name && matches!(option, Script(_)))
-    })
+/// Looks up a name, with or without its dashes, in [`ARANGOSH_OPTIONS`].
+fn arangosh_option(name: &str) -> Option<&'static (&'static str, ArangoshOption)> {
+    let name = name.trim_start_matches("--");
+    ARANGOSH_OPTIONS.iter().find(|(known, _)| *known == name)
 }
 
-fn is_command_or_file(word: &str, command: &clap::Command) -> bool {
-    ["help", "-"].contains(&word) || command.find_subcommand(word).is_some() || Path::new(word).is_file()
-}
-
-/// Replaces the value 0 of arangosh's timeouts, which means that there is no limit.
-fn replace_zero_timeouts(args: &mut [OsString]) {
-    let mut is_timeout = false;
-    for arg in args {
-        let text = arg.to_string_lossy().into_owned();
-        let is_zero = |value: &str| value.trim().parse() == Ok(0.0);
-        match split_option(&text) {
-            (name, Some(value)) if TIMEOUTS.contains(&name) && is_zero(value) => {
-                *arg = format!("{name}={NO_LIMIT}").into()
-            }
-            (value, None) if is_timeout && is_zero(value) => *arg = NO_LIMIT.into(),
-            _ => {}
-        }
-        is_timeout = TIMEOUTS.contains(&text.as_str());
+/// Returns whether `word` is the value of the option of arangosh before it. That of a boolean option is optional.
+pub(super) fn takes_word(option: &str, word: &OsStr) -> bool {
+    match arangosh_option(option) {
+        Some((_, Flag(..) | FixedFlag(..))) => word.to_str().and_then(parse_bool).is_some(),
+        Some(_) => true,
+        None => option == DEFINE || CONFIG_OPTIONS.contains(&option),
     }
 }
 
-/// arangosh accepts `----NAME`, which `internal.toArgv` makes of a key that has its dashes already.
-fn without_extra_dashes(text: &str) -> &str {
-    text.strip_prefix("--")
-        .filter(|rest| rest.starts_with("--"))
-        .unwrap_or(text)
+fn is_script_option(token: &Token) -> bool {
+    matches!(arangosh_option(&token.option), Some((_, Script(_))))
 }
 
-/// Takes `-c FILE` or `--define KEY=VALUE`; returns false for other options, and if the value is missing.
-fn take_config_option(text: &str, rest: &mut VecDeque<OsString>, config: &mut ConfigFiles) -> bool {
-    let (name, value) = split_option(text);
-    if !CONFIG_OPTIONS.contains(&name) && name != "--define" {
-        return false;
-    }
-    let Some(value) = value.map(str::to_owned).or_else(|| rest.pop_front().map(lossy)) else {
-        return false;
-    };
-
-    if name == "--define" {
-        config.define(&value);
-    } else {
-        config.add(config.expand(&value).into());
-    }
-    true
+fn is_command(token: &Token, program: &clap::Command) -> bool {
+    token.is("help") || token.is("-e") || program.find_subcommand(&token.words[0]).is_some()
 }
 
-/// Returns the name and value of one of [`ARANGOSH_OPTIONS`]; the value may be the first of `rest`.
-fn take_arangosh_option(text: &str, rest: &mut VecDeque<OsString>) -> Option<(&'static str, String)> {
-    let (name, value) = split_option(text.strip_prefix("--")?);
-    let (name, option) = ARANGOSH_OPTIONS.iter().find(|(known, _)| *known == name)?;
-
-    let value = match (value, option) {
-        (Some(value), _) => value.to_owned(),
-        (None, Flag(..) | FixedFlag(..)) => {
-            let value = rest.pop_front_if(|next| next.to_str().and_then(parse_bool).is_some());
-            value.map_or_else(|| "true".to_owned(), lossy)
-        }
-        // clap reports an option without its value.
-        (None, _) => lossy(rest.pop_front()?),
-    };
-    Some((name, value))
+fn is_option_of_run(token: &Token, program: &clap::Command) -> bool {
+    let mut commands = program.find_subcommand("run").into_iter().chain([program]);
+    token.is("--help") || token.is("-h") || commands.any(|command| token.declared_in(command).is_some())
 }
 
 /// Returns the agencysh option, if any, that a setting of arangosh stands for.
-fn translate_option(name: &str, option: ArangoshOption, value: &str) -> CommandResult<Option<OsString>> {
+fn translate_option(name: &str, option: ArangoshOption, value: &str) -> CommandResult<Option<Token>> {
     let refuse = |problem: String| Err(UsageError::option(&format!("--{name}"), problem));
     match option {
-        Flag(if_true, _) if value == "true" => Ok(if_true.map(OsString::from)),
-        Flag(_, if_false) => Ok(if_false.map(OsString::from)),
+        Flag(if_true, _) if value == "true" => Ok(if_true.map(Token::new)),
+        Flag(_, if_false) => Ok(if_false.map(Token::new)),
         Value(None) if name == COMPRESS_THRESHOLD && value.parse::<usize>().is_err() => refuse(format!(
             "'{value}' is not a size; give a number of bytes, or 0 for no compression"
         )),
         // 0 seconds mean no deadline
         Value(Some("--deadline=")) if value == "0" => Ok(None),
-        Value(ours) | List(ours) => Ok(ours.map(|ours| format!("{ours}{value}").into())),
+        Value(ours) | List(ours) => Ok(ours.map(|ours| Token::new(format!("{ours}{value}")))),
         Fixed(values, reason) if !values.contains(&value) => {
             let values = values.join(" or ");
             refuse(format!(
@@ -593,42 +570,17 @@ fn translate_option(name: &str, option: ArangoshOption, value: &str) -> CommandR
 
 /// Returns the agencysh flag that an option of arangosh, such as `--console.history`, stands for if it is false.
 pub(super) fn flag_for_false(option: &str) -> Option<&'static str> {
-    let name = option.strip_prefix("--")?;
-    match ARANGOSH_OPTIONS.iter().find(|(known, _)| *known == name)? {
+    match arangosh_option(option)? {
         (_, Flag(_, if_false)) => *if_false,
         _ => None,
     }
 }
 
-/// Expands the values of options that are aliases of agencysh options, and returns whether there are any.
-fn expand_aliases(args: &mut [OsString], command: &clap::Command, config: &ConfigFiles) -> bool {
-    let mut has_alias = false;
-    // This tells whether the argument is the value of the alias before it.
-    let mut is_value = false;
-    for arg in args {
-        let text = arg.to_str().unwrap_or_default();
-        let (name, value) = split_option(text);
-        // clap does not tell which alias it has matched; only those of arangosh have dots.
-        let is_alias = !is_value && name.contains('.') && is_known_option(name, command);
-        let has_value = is_value || (is_alias && value.is_some());
-
-        has_alias |= is_alias;
-        is_value = is_alias && takes_value(text, command);
-        if has_value && text.contains('@') {
-            *arg = config.expand(text).into();
-        }
-    }
-
-    has_alias
-}
-
-/// Returns the options from the configuration files, except those that the command line overrides, either by a name in
-/// `given` or by one of `args`.
+/// Returns the `defaults` and the options from the configuration files, except those that the `typed` ones override.
 fn configured_options(
     config: &ConfigFiles,
     defaults: &[(&str, &str)],
-    given: &[&str],
-    args: &[OsString],
+    typed: &RewrittenArgs,
     command: &clap::Command,
 ) -> CommandResult<RewrittenArgs> {
     let known: Vec<&str> = command
@@ -643,114 +595,33 @@ fn configured_options(
         .iter()
         .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
     for (name, value) in defaults.chain(config.read(&known)?) {
-        let is_replaced = given.contains(&name.as_str()) || is_overridden(&name, args, command);
+        let is_replaced = typed.settings.contains_key(name.as_str()) || is_overridden(&name, &typed.args, command);
         if !is_replaced && !result.record(&name, &value)? {
-            result.args.push(format!("--{name}={value}").into());
+            result.args.push(Token::new(format!("--{name}={value}")));
         }
     }
 
     result.args.extend(result.translated_settings()?);
-    result.args.retain(|arg| match split_option(&arg.to_string_lossy()).0 {
+    result.args.retain(|token| match token.option.as_str() {
         // This was `log.file`, to which `--log.output` adds further destinations.
-        name @ "--log-output" => !args.iter().any(|arg| split_option(&arg.to_string_lossy()).0 == name),
-        name => !is_given(name, args, command),
+        name @ "--log-output" => typed.args.iter().all(|other| other.option != name),
+        name => !is_given(name, &typed.args, command),
     });
     Ok(result)
 }
 
-fn long_names(argument: &clap::Arg) -> impl Iterator<Item = &str> {
-    let aliases = argument.get_all_aliases().unwrap_or_default();
-    aliases.into_iter().chain(argument.get_long())
-}
-
 /// Returns whether `args` contain an agencysh option, under any of its names.
-fn is_given(option: &str, args: &[OsString], command: &clap::Command) -> bool {
-    command
-        .get_arguments()
-        .any(|argument| is_named(argument, option) && contains_option(args, argument))
-}
-
-pub(super) fn contains_option(args: &[OsString], argument: &clap::Arg) -> bool {
-    args.iter()
-        .filter_map(|arg| Some(split_option(arg.to_str()?).0))
-        .any(|name| name.starts_with('-') && is_named(argument, name))
+fn is_given(name: &str, args: &[Token], command: &clap::Command) -> bool {
+    let option = Token::new(name).declared_in(command);
+    option.is_some_and(|option| args.iter().any(|token| token.names(option)))
 }
 
 /// Returns whether `args` contain one of the [`OVERRIDES`] for an option of a configuration file.
-fn is_overridden(name: &str, args: &[OsString], command: &clap::Command) -> bool {
+fn is_overridden(name: &str, args: &[Token], command: &clap::Command) -> bool {
     OVERRIDES
         .iter()
         .filter(|(option, _)| *option == name)
         .any(|(_, ours)| ours.iter().any(|option| is_given(option, args, command)))
-}
-
-/// Takes the next argument if it is the value of this option.
-fn take_value(option: &str, rest: &mut VecDeque<OsString>, command: &clap::Command) -> Option<OsString> {
-    rest.pop_front_if(|_| takes_value(option, command))
-}
-
-/// Splits `NAME=VALUE` or `NAME`.
-pub(super) fn split_option(text: &str) -> (&str, Option<&str>) {
-    text.split_once('=')
-        .map_or((text, None), |(name, value)| (name, Some(value)))
-}
-
-/// Takes the options of `run` and its script from `rest`; returns false if the script's arguments are separated
-/// already.
-fn take_script(rest: &mut VecDeque<OsString>, result: &mut RewrittenArgs, command: &clap::Command) -> bool {
-    while let Some(arg) = rest.pop_front() {
-        let text = arg.to_str().unwrap_or_default();
-        let is_option = text.len() > 1 && text.starts_with('-');
-        let value = if is_option {
-            take_value(text, rest, command)
-        } else {
-            None
-        };
-
-        let is_separator = text == "--";
-        result.args.push(arg);
-        result.args.extend(value);
-        if is_separator || !is_option {
-            return !is_separator;
-        }
-    }
-    false
-}
-
-/// Returns whether an argument is a shared option or an option of `run`, with or without a value.
-fn is_known_option(text: &str, command: &clap::Command) -> bool {
-    let (option, _) = split_option(text);
-    // clap adds these only when it parses.
-    if ["--help", "-h"].contains(&option) {
-        return true;
-    }
-
-    let run = command
-        .find_subcommand("run")
-        .into_iter()
-        .flat_map(clap::Command::get_arguments);
-    command
-        .get_arguments()
-        .chain(run)
-        .any(|argument| is_named(argument, option))
-}
-
-/// Returns whether an option such as `--format` or `-o` is this one.
-pub(super) fn is_named(argument: &clap::Arg, option: &str) -> bool {
-    match option.strip_prefix("--") {
-        Some(name) => long_names(argument).any(|long| long == name),
-        None => {
-            let name = option.strip_prefix('-').unwrap_or_default();
-            argument.get_short().is_some_and(|short| name == short.to_string())
-        }
-    }
-}
-
-/// Returns whether the next argument is the value of this option.
-pub(super) fn takes_value(option: &str, command: &clap::Command) -> bool {
-    command.get_arguments().any(|argument| {
-        is_named(argument, option) && argument.get_action().takes_values() && !argument.is_require_equals_set()
-    })
 }
 
 fn parse_bool(text: &str) -> Option<bool> {
@@ -761,25 +632,17 @@ fn parse_bool(text: &str) -> Option<bool> {
     }
 }
 
-fn lossy(arg: OsString) -> String {
-    arg.to_string_lossy().into_owned()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     fn rewritten(line: &str) -> RewrittenArgs {
-        let argv = line.split_whitespace().map(OsString::from).collect();
-        rewrite(argv, &crate::cli::full_command()).unwrap()
+        rewrite(&crate::cli::tokens::of_line(line), &crate::cli::full_command()).unwrap()
     }
 
     fn args(line: &str) -> String {
-        let args = rewritten(line).args;
-        args.iter()
-            .map(|arg| arg.to_string_lossy())
-            .collect::<Vec<_>>()
-            .join(" ")
+        let RewrittenArgs { args, tail, .. } = rewritten(line);
+        words(args.iter().chain(&tail)).join(" ".as_ref()).display().to_string()
     }
 
     #[test]
@@ -793,6 +656,7 @@ mod tests {
             ),
             ("a --embedded x.rhai", "a --embedded run x.rhai"),
             ("a --embedded=1 x.rhai", "a --embedded=1 run x.rhai"),
+            ("a ----seed 1 x.rhai ----y", "a --seed 1 run x.rhai ----y"),
             ("a --insecure -", "a --insecure run -"),
             ("a -o json x.rhai", "a -o json run x.rhai"),
             ("a x.rhai --endpoint x", "a run x.rhai -- --endpoint x"),

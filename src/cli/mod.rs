@@ -3,7 +3,7 @@
 //! This file lists the commands and calls them. Each has a file or directory named after it, except for those in
 //! `inspect`, `admin` and `script_commands`; `run` is the one to read first. They share:
 //!
-//! * `argv`, `options`, `connection`, `restrictions`, `project`: from the command line to a host
+//! * `tokens`, `argv`, `options`, `connection`, `restrictions`, `project`: from the command line to a host
 //! * `shared_options`, `option_checks`: the shared options that each command takes
 //! * `output`, `report`, `option_hints`, `exit`: stdout and stderr, errors, the options that help with them, exit codes
 //! * `command_context`: the cluster of `inspect` and `admin`; it also runs their commands, and so knows both
@@ -45,6 +45,7 @@ mod seconds;
 mod secrets;
 mod shared_options;
 mod test;
+mod tokens;
 mod ui;
 mod usage;
 mod watch;
@@ -278,11 +279,13 @@ pub fn run_command_line(argv: impl IntoIterator<Item = OsString>) -> u8 {
 
 /// Parses the command line and runs it. As usual with clap, the help and the version are errors, too.
 fn parse_and_run(argv: &[OsString]) -> clap::error::Result<ExitCode> {
-    let wants_help = argv.iter().filter_map(|arg| arg.to_str()).any(may_ask_for_help);
-    let is_mentioned = |name: &str| wants_help || argv.iter().any(|arg| arg == name);
-    let mut program = script_commands::add(base_command(), is_mentioned);
+    let program = base_command();
+    let tokens = tokens::tokenize(argv.to_vec(), &program);
+    let wants_help = tokens.iter().any(|token| token.is("help") || token.is_help_option());
+    let is_mentioned = |name: &str| wants_help || tokens.iter().any(|token| token.is(name));
+    let mut program = script_commands::add(program, is_mentioned);
 
-    let rewritten = argv::rewrite(argv.to_vec(), &program).map_err(|problem| program.error(problem.kind(), problem))?;
+    let rewritten = argv::rewrite(&tokens, &program).map_err(|problem| program.error(problem.kind(), problem))?;
     let command = SelectedCommand::find(&program, &rewritten)
         .map_err(|problem| program.error(clap::error::ErrorKind::ArgumentConflict, problem))?;
     if wants_help || command.is_incomplete {
@@ -291,14 +294,15 @@ fn parse_and_run(argv: &[OsString]) -> clap::error::Result<ExitCode> {
 
     program = without_empty_variables(program).mut_args(|option| rewritten.allow_repetition(option));
     program = command.add_options(program);
+    let words = tokens::words(&command.args);
     let matches = program
-        .try_get_matches_from_mut(&command.args)
-        .map_err(|error| command.explain(help::with_suggestion(error, &command.args), &program))?;
+        .try_get_matches_from_mut(&words)
+        .map_err(|error| command.explain(help::with_suggestion(error, &words), &program))?;
 
     let mut cli = Cli::from_arg_matches(&matches)?;
     cli.options.complete(&matches, &rewritten);
     let target_option = option_checks::check_restrictions(&program, &command, &matches)
-        .and_then(|()| option_checks::check_script_arguments(&program, argv, &matches))
+        .and_then(|()| option_checks::check_script_arguments(&program, &tokens, &matches))
         .and_then(|()| option_checks::target_option(&program, &command, &rewritten, &matches));
     cli.options.target_option = match target_option {
         Ok(option) => option,
@@ -334,12 +338,6 @@ fn parse_and_run(argv: &[OsString]) -> clap::error::Result<ExitCode> {
         output::note(&seed_note(name, seed, has_seed));
     }
     Ok(code)
-}
-
-/// Returns whether a word may make clap show a help page. `-h` can be combined with other short options, as in `-wh`.
-fn may_ask_for_help(word: &str) -> bool {
-    let has_short_options = word.starts_with('-') && !word.starts_with("--");
-    word == "help" || word == "--help" || has_short_options && word.contains('h')
 }
 
 /// Says how to repeat a failed command. `has_seed` is true if an option or the environment has set the seed.

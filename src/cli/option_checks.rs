@@ -1,6 +1,5 @@
 //! Refuses shared options that a command takes, but that would be lost or broken where they stand.
 
-use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use clap::parser::ValueSource;
@@ -8,6 +7,7 @@ use clap::{Arg, ArgMatches, Command};
 
 use super::argv::{self, RewrittenArgs};
 use super::shared_options::{OWN_SERVERS, RUNNING_SERVERS, SelectedCommand, is_protective};
+use super::tokens::{Token, takes_next_word, words};
 use super::{CommandResult, UsageError, output};
 
 /// Refuses a restriction from a variable or a file that the command would break.
@@ -75,8 +75,8 @@ pub(super) fn target_option(
     Ok(RUNNING_SERVERS.iter().copied().chain(own_servers).find(is_typed))
 }
 
-/// Refuses a protective option among the arguments of a script, unless `--` precedes it. `argv` is as typed.
-pub(super) fn check_script_arguments(program: &Command, argv: &[OsString], matches: &ArgMatches) -> CommandResult<()> {
+/// Refuses a protective option among the arguments of a script, unless `--` precedes it. `tokens` are as typed.
+pub(super) fn check_script_arguments(program: &Command, tokens: &[Token], matches: &ArgMatches) -> CommandResult<()> {
     let (script, matches) = match matches.subcommand() {
         Some(("eval", matches)) => ("eval CODE".to_owned(), matches),
         Some(("run", matches)) => match matches.get_one::<PathBuf>("file") {
@@ -88,10 +88,12 @@ pub(super) fn check_script_arguments(program: &Command, argv: &[OsString], match
     };
 
     let count = matches.get_raw("arguments").map_or(0, Iterator::count);
-    let before_separator = argv.iter().take_while(|arg| *arg != "--");
-    for arg in before_separator.skip(argv.len().saturating_sub(count)) {
-        let (name, _) = argv::split_option(arg.to_str().unwrap_or_default());
-        if let Some(value) = protective_value(program, name) {
+    // A script's `-c` or `--log` may take no value, unlike ours. So each word counts by itself.
+    let words = words(tokens);
+    let before_separator = words.iter().take_while(|word| *word != "--");
+    for word in before_separator.skip(words.len().saturating_sub(count)) {
+        let name = Token::new(word).option;
+        if let Some(value) = protective_value(program, &name) {
             return Err(UsageError::Other(format!(
                 "{name} after the script would be passed to the script, and have no effect on the run; write \
                  `agencysh {name}{value} {script}` to apply it, or `agencysh {script} -- {name}{value}` to pass it on"
@@ -109,14 +111,13 @@ fn protective_value(program: &Command, name: &str) -> Option<String> {
     }
 
     let flag = argv::flag_for_false(name);
-    let option = program
-        .get_arguments()
-        .find(|option| argv::is_named(option, flag.unwrap_or(name)))
+    let option = Token::new(flag.unwrap_or(name))
+        .declared_in(program)
         .filter(|option| is_protective(option))?;
 
     Some(match option.get_value_names() {
         _ if flag.is_some() => " false".to_owned(),
-        Some([value]) if argv::takes_value(name, program) => format!(" {value}"),
+        Some([value]) if takes_next_word(option) => format!(" {value}"),
         _ => String::new(),
     })
 }

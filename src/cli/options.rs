@@ -55,7 +55,7 @@ pub(super) struct GlobalOptions {
     #[arg(long, env = "AGENCYSH_NO_WARNINGS")]
     no_warnings: bool,
     /// Output format; `--json` is short for `--format json`
-    #[arg(short = 'o', long, value_enum, default_value_t)]
+    #[arg(short = 'o', long, value_enum, default_value_t, overrides_with = "format")]
     #[arg(value_name = "FORMAT", env = "AGENCYSH_FORMAT")]
     pub(super) format: OutputFormat,
     #[arg(long, hide = true)]

@@ -2,19 +2,16 @@
 
 use agencysh_logging::secrets::{self, MASK, is_secret_option, mask_argument, mask_endpoint};
 
-use super::argv::split_option;
+use super::argv::DEFINE;
 use super::config_file::ConfigFiles;
+use super::tokens::{Token, tokenize};
 
 /// Options whose value is a URL, even if it has no scheme.
 const ENDPOINT_OPTIONS: [&str; 2] = ["--endpoint", "--server.endpoint"];
 
-const DEFINE: &str = "--define";
-const SERVER_OPTION: &str = "--server-option";
-
 /// The arguments of this process, with their secrets masked.
 pub(super) fn masked_arguments() -> Vec<String> {
-    let arguments = std::env::args_os().skip(1);
-    mask(arguments.map(|argument| argument.to_string_lossy().into_owned()))
+    mask(&tokenize(std::env::args_os(), &super::base_command()))
 }
 
 /// Prints the help, or an error that may quote an argument.
@@ -28,48 +25,51 @@ pub(super) fn print_masked(error: &clap::Error) -> std::io::Result<()> {
     Ok(())
 }
 
-fn mask(arguments: impl Iterator<Item = String>) -> Vec<String> {
-    let words: Vec<String> = arguments.flat_map(separate_value).collect();
+fn mask(tokens: &[Token]) -> Vec<String> {
     let mut definitions = ConfigFiles::default();
-    for pair in words.windows(2).filter(|pair| pair[0] == DEFINE) {
-        definitions.define(&pair[1]);
+    for token in tokens.iter().filter(|token| token.option == DEFINE) {
+        definitions.define(token.value.as_deref().unwrap_or_default());
     }
 
+    // A script's options are unknown, and may follow `--`. So any word may be the value of the one before it.
     let mut masked: Vec<String> = Vec::new();
-    for word in &words {
-        let option = masked.last().map_or("", String::as_str);
-        let is_endpoint = ENDPOINT_OPTIONS.contains(&option);
-        masked.push(if is_secret_option(option) {
-            MASK.to_owned()
-        } else if option == DEFINE {
-            // A configuration file can make any definition a secret, or a part of one.
-            format!("{}={MASK}", split_option(word).0)
-        } else if is_arangosh_option(option) {
-            // Show the expanded value, since the definitions themselves are masked.
-            without_credentials(&definitions.expand(word), is_endpoint)
+    for word in tokens.iter().skip(1).flat_map(|token| &token.words) {
+        let before = Token::new(masked.last().map_or("", String::as_str));
+        let owner = if before.value.is_none() {
+            before.option.as_str()
         } else {
-            without_credentials(word, is_endpoint)
-        });
+            ""
+        };
+        if let Token {
+            option,
+            value: Some(value),
+            ..
+        } = Token::new(word)
+            && !is_secret_option(owner)
+            && let shown = masked_value(&option, &value, &definitions)
+            && shown != value
+        {
+            masked.extend([option, shown]);
+        } else {
+            masked.push(masked_value(owner, &word.to_string_lossy(), &definitions));
+        }
     }
     masked
 }
 
-/// Splits `--option=VALUE` into two words if the option affects how its value is masked.
-fn separate_value(argument: String) -> Vec<String> {
-    let (option, Some(value)) = split_option(&argument) else {
-        return vec![argument];
-    };
-
-    let may_hide_secret = value.contains('@') && (is_arangosh_option(option) || ENDPOINT_OPTIONS.contains(&option));
-    if may_hide_secret || [DEFINE, SERVER_OPTION].contains(&option) || is_secret_option(option) {
-        return vec![option.to_owned(), value.to_owned()];
+fn masked_value(option: &str, value: &str, definitions: &ConfigFiles) -> String {
+    let is_endpoint = ENDPOINT_OPTIONS.contains(&option);
+    if is_secret_option(option) {
+        MASK.to_owned()
+    } else if option == DEFINE {
+        // A configuration file can make any definition a secret, or a part of one.
+        format!("{}={MASK}", value.split('=').next().unwrap_or_default())
+    } else if option.contains('.') {
+        // In arangosh's spelling, `@NAME@` is replaced. Show the result, since the definitions are masked.
+        without_credentials(&definitions.expand(value), is_endpoint)
+    } else {
+        without_credentials(value, is_endpoint)
     }
-    vec![argument]
-}
-
-/// Returns whether a word is an option in arangosh's spelling, in whose value `@NAME@` is replaced.
-fn is_arangosh_option(word: &str) -> bool {
-    word.starts_with("--") && word.contains('.') && !word.contains('=')
 }
 
 /// Masks user and password in a word such as `http://root:secret@localhost:8529`.
@@ -90,6 +90,7 @@ mod tests {
         for (line, expected) in [
             ("--server.password=a=b test", "--server.password SECRET test"),
             ("--server.jwt-token x test", "--server.jwt-token SECRET test"),
+            ("x.rhai -- --password x", "x.rhai -- --password SECRET"),
             ("--define=P=x -c a.conf", "--define P=SECRET -c a.conf"),
             (
                 "--define P=x --server.password @P@",
@@ -111,7 +112,10 @@ mod tests {
             ("--endpoint=u:x@h:1", "--endpoint SECRET@h:1"),
             ("--log-output=file://a@2/log a@2", "--log-output=file://a@2/log a@2"),
         ] {
-            assert_eq!(mask(line.split(' ').map(str::to_owned)).join(" "), expected);
+            assert_eq!(
+                mask(&crate::cli::tokens::of_line(&format!("a {line}"))).join(" "),
+                expected
+            );
         }
     }
 }

@@ -5,13 +5,13 @@
 //! command skips the settings that do not concern it.
 
 use std::collections::VecDeque;
-use std::ffi::OsString;
 
 use clap::builder::{CommandExt, Resettable};
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, Command};
 
-use super::argv::{RewrittenArgs, contains_option, is_named, split_option, takes_value};
+use super::argv::RewrittenArgs;
+use super::tokens::{Token, takes_next_word};
 
 /// The long names of options that belong together.
 type OptionSet = &'static [&'static str];
@@ -222,7 +222,7 @@ pub(super) struct SelectedCommand {
     /// Whether it only leads to subcommands, as `shard` does.
     pub(super) is_incomplete: bool,
     /// The command line, with the shared options behind the command.
-    pub(super) args: Vec<OsString>,
+    pub(super) args: Vec<Token>,
 }
 
 impl SelectedCommand {
@@ -235,48 +235,44 @@ impl SelectedCommand {
         let mut args = Vec::from_iter(rest.pop_front());
         let (mut command, mut shared) = (program, NONE);
         let mut path = Vec::new();
-        // Each shared option comes with its words, and with the number of commands before it.
-        let mut options: Vec<(&Arg, Vec<OsString>, usize)> = Vec::new();
+        // Each shared option comes with its token, and with the number of commands before it.
+        let mut options: Vec<(&Arg, Token, usize)> = Vec::new();
 
-        while let Some(word) = rest.front().map(|word| word.to_string_lossy().into_owned()) {
-            let (name, _) = split_option(&word);
-            let named = |command| Command::get_arguments(command).find(|option| is_named(option, name));
-            let count = if takes_value(&word, program) { 2 } else { 1 };
-            if let Some(inner) = command.find_subcommand(&word) {
+        while command.has_subcommands()
+            && let Some(mut token) = rest.front().cloned()
+        {
+            if path.is_empty() && token.option == "-o" {
+                // The command may have another `-o`.
+                token = token.replaced("--format", token.value.as_deref());
+            }
+
+            if let Some(inner) = command.find_subcommand(&token.words[0]) {
                 (command, shared) = (inner, shared.of_subcommand(inner));
                 path.push(inner.get_name().to_owned());
-                rest.pop_front();
-            } else if !command.has_subcommands() || rest.len() < count {
-                break;
-            } else if let Some(value) = word.strip_prefix("-o").filter(|_| path.is_empty()) {
-                // The command may have another `-o`.
-                let separator = if value.is_empty() || value.starts_with('=') {
-                    ""
-                } else {
-                    "="
-                };
-                rest[0] = format!("--format{separator}{value}").into();
-            } else if let Some(option) = named(program).filter(|_| path.is_empty() || named(command).is_none()) {
-                options.push((option, rest.drain(..count).collect(), path.len()));
-            } else if path.is_empty() && word.starts_with('-') && word != "--" {
-                args.extend(rest.pop_front());
+            } else if let Some(option) = token.declared_in(program) {
+                let lacks_value = token.value.is_none() && takes_next_word(option);
+                if lacks_value || !path.is_empty() && token.declared_in(command).is_some() {
+                    break;
+                }
+                options.push((option, token, path.len()));
+            } else if path.is_empty() && token.is_option() {
+                args.push(token);
             } else {
                 break;
             }
+            rest.pop_front();
         }
 
-        let rest = Vec::from(rest);
-        let own = &rest[..rest.len().saturating_sub(rewritten.script_tail)];
-        let own = own.split(|word| word == "--").next().unwrap_or_default();
-        let is_help = own.iter().any(|word| word == "--help" || word == "-h")
-            || command.has_subcommands() && own.first().is_some_and(|word| word == "help");
+        // A word such as `-path` may be a value, and must not switch off the checks below.
+        let is_help = rest.iter().any(|token| token.is("--help") || token.is("-h"))
+            || command.has_subcommands() && rest.front().is_some_and(|token| token.is("help"));
         let is_incomplete = command.is_subcommand_required_set();
         // `arangod` refuses all options before its name with a message of its own.
         let has_options = !is_incomplete && !is_help && path != ["arangod"];
 
         let mut moved = Vec::new();
-        for (option, words, depth) in &options {
-            let is_repeated = *depth < path.len() && contains_option(own, option)
+        for (option, token, depth) in &options {
+            let is_repeated = *depth < path.len() && rest.iter().any(|other| other.names(option))
                 || options.iter().any(|(other, _, later)| other == option && later > depth);
             let is_list = matches!(option.get_action(), clap::ArgAction::Append);
             if is_repeated && is_list && has_options && !rewritten.is_configured(option) {
@@ -293,10 +289,11 @@ impl SelectedCommand {
                 rewritten.is_configured(option)
             };
             let place = if has_options && !stays { &mut moved } else { &mut args };
-            place.extend_from_slice(words);
+            place.push(token.clone());
         }
 
-        args.extend(path.iter().map(OsString::from).chain(moved).chain(rest));
+        args.extend(path.iter().map(Token::new).chain(moved).chain(rest));
+        args.extend_from_slice(&rewritten.tail);
         Ok(Self {
             path,
             shared,
@@ -333,13 +330,8 @@ impl SelectedCommand {
 
     /// Returns whether the command line has an option, and with no other value than this one.
     fn gives_only(&self, option: &Arg, value: &str) -> bool {
-        let words = self.args.iter().filter_map(|word| word.to_str());
-        let words = Vec::from_iter(words.flat_map(|word| word.splitn(2, '=')));
-        let mut given = words
-            .windows(2)
-            .filter(|pair| pair[0].starts_with('-') && is_named(option, pair[0]))
-            .peekable();
-        given.peek().is_some() && given.all(|pair| pair[1] == value)
+        let mut given = self.args.iter().filter(|token| token.names(option)).peekable();
+        given.peek().is_some() && given.all(|token| token.value.as_deref() == Some(value))
     }
 
     /// Explains an error about a shared option that the command does not take. clap would call it unknown.
@@ -347,7 +339,7 @@ impl SelectedCommand {
         let Some(ContextValue::String(word)) = error.get(ContextKind::InvalidArg) else {
             return error;
         };
-        let option = program.get_arguments().find(|option| is_named(option, word));
+        let option = Token::new(word).declared_in(program);
         let name = option
             .filter(|option| !self.shared.takes(option))
             .and_then(Arg::get_long);
@@ -383,7 +375,7 @@ mod tests {
     use clap::CommandFactory;
 
     use super::*;
-    use crate::cli::{Cli, argv, base_command, full_command, restrictions};
+    use crate::cli::{Cli, argv, base_command, full_command, restrictions, tokens};
 
     #[test]
     fn options_are_moved_behind_the_command() {
@@ -402,9 +394,9 @@ mod tests {
             ("a --seed 1 x.rhai y --seed 2", "a run --seed 1 x.rhai y --seed 2"),
         ] {
             let program = base_command();
-            let rewritten = argv::rewrite(line.split(' ').map(OsString::from).collect(), &program).unwrap();
+            let rewritten = argv::rewrite(&tokens::of_line(line), &program).unwrap();
             let args = SelectedCommand::find(&program, &rewritten).unwrap().args;
-            assert_eq!(args.join(" ".as_ref()), expected);
+            assert_eq!(tokens::words(&args).join(" ".as_ref()), expected);
         }
     }
 

@@ -228,6 +228,12 @@ fn the_last_value_of_an_option_counts() {
 }
 
 #[test]
+fn the_last_format_counts() {
+    assert_prints(&agencysh(&["--format", "json", "-o", "text", "eval", "`a`"]), "a\n");
+    assert_prints(&agencysh(&["eval", "-o", "text", "--format", "json", "`a`"]), "\"a\"\n");
+}
+
+#[test]
 fn checking_the_configuration_runs_nothing() {
     for (option, code) in [
         ("--quiet", 0),

@@ -3,8 +3,8 @@
 use std::ffi::OsString;
 
 use super::*;
-use crate::cli::argv;
 use crate::cli::shared_options::SelectedCommand;
+use crate::cli::{argv, tokens};
 
 const SHELL_OPERATORS: [&str; 6] = ["|", "&", "&&", ">", "<", "<<<"];
 
@@ -51,8 +51,14 @@ fn parse(words: &[String], program: &Command) -> String {
         return "arangod".to_owned();
     }
 
-    let command = SelectedCommand::find(program, &argv::rewrite(args, program).unwrap()).unwrap();
-    let matches = command.add_options(program.clone()).try_get_matches_from(&command.args);
+    let command = SelectedCommand::find(
+        program,
+        &argv::rewrite(&tokens::tokenize(args, program), program).unwrap(),
+    )
+    .unwrap();
+    let matches = command
+        .add_options(program.clone())
+        .try_get_matches_from(tokens::words(&command.args));
     matches.unwrap_or_else(|error| panic!("{words:?}: {error}"));
     command.path.join(" ")
 }
