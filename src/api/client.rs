@@ -1,8 +1,10 @@
 //! The agency, for programs that use it without a script.
 
+use std::ops::ControlFlow;
 use std::time::Duration;
 
 use agencysh_client::{Agent, ClientError, Outcome};
+use agencysh_store::path::absolute_path;
 use serde_json::Value;
 
 use crate::{HostError, InterruptHandle};
@@ -21,6 +23,22 @@ impl AgencyClient {
     /// Returns the value at a path, or `None` if the key does not exist.
     pub fn get(&self, path: &str) -> Result<Option<Value>, HostError> {
         Ok(self.0.get(path)?)
+    }
+
+    /// Returns whether a key exists, even with the value null.
+    pub fn exists(&self, path: &str) -> Result<bool, HostError> {
+        Ok(self.0.exists(path)?)
+    }
+
+    /// Reads several paths at one moment, and returns one tree that begins at the root of the agency.
+    pub fn read(&self, paths: &[&str]) -> Result<Value, HostError> {
+        let paths = Vec::from_iter(paths.iter().map(|path| absolute_path(path)));
+        Ok(self.0.read(&Vec::from_iter(paths.iter().map(String::as_str)))?)
+    }
+
+    /// Appends to the array at a path, and returns the log index of the write.
+    pub fn push(&self, path: &str, value: Value) -> Result<u64, HostError> {
+        Ok(self.0.push(path, value)?)
     }
 
     /// Replaces the value at a path, and returns the log index of the write.
@@ -64,6 +82,33 @@ impl AgencyClient {
             Outcome::Forbidden => Err(ClientError::Forbidden { path: paths() }.into()),
             Outcome::OperationFailed => Err(ClientError::OperationFailed { path: paths() }.into()),
         }
+    }
+
+    /// Runs transactions, as for [`Self::write`], and lists of paths, as for [`Self::read`], in order and in one
+    /// request. Returns the tree of each read and the log index of each write, or `None` for a rejected write.
+    pub fn transact(&self, items: &[Value]) -> Result<Vec<Option<Value>>, HostError> {
+        let parsed = items
+            .iter()
+            .map(agencysh_client::AgencyClient::parse_transact_request_item);
+        let items = parsed.collect::<Result<Vec<_>, _>>()?;
+        let (_, results) = self.0.transact(&items)?;
+
+        let outcomes = results.into_iter().zip(&items).map(|(result, item)| {
+            let is_rejected = item[0].is_object() && result.as_u64().unwrap_or(0) == 0;
+            if is_rejected { None } else { Some(result) }
+        });
+        Ok(outcomes.collect())
+    }
+
+    /// Calls `changed` with the value at a path, and then with each new one; quick changes may count as one. Returns
+    /// true when it breaks, and false when the timeout has passed.
+    pub fn watch(
+        &self,
+        path: &str,
+        timeout: Duration,
+        mut changed: impl FnMut(Option<&Value>) -> ControlFlow<()>,
+    ) -> Result<bool, HostError> {
+        self.0.watch(path, timeout, |value| Ok(changed(value)))
     }
 
     /// Waits until `predicate` accepts the value at a path, and returns that value. It is an error if the timeout

@@ -129,3 +129,26 @@ fn rhai_agrees_with_the_table() {
         call_in_rhai(&host, name, arguments)
     });
 }
+
+#[test]
+fn the_client_reads_transacts_and_watches() {
+    let cluster = agencysh::Cluster::launch(agencysh::LaunchOptions::embedded(1, 0, 0)).unwrap();
+    let agency = cluster.agency().unwrap();
+    assert!(!agency.exists("list").unwrap());
+    agency.push("list", json!(1)).unwrap();
+    assert_eq!(agency.read(&["list"]).unwrap(), json!({"arango": {"list": [1]}}));
+
+    let items = [json!([{"n": 1}]), json!([{"n": 2}, {"n": {"old": 7}}]), json!(["n"])];
+    let results = agency.transact(&items).unwrap();
+    assert!(results[0].is_some());
+    assert_eq!(results[1..], [None, Some(json!({"arango": {"n": 1}}))]);
+
+    let has_ended = agency.watch("n", crate::TIMEOUT, |value| {
+        if value == Some(&json!(2)) {
+            return std::ops::ControlFlow::Break(());
+        }
+        agency.set("n", json!(2)).unwrap();
+        std::ops::ControlFlow::Continue(())
+    });
+    assert!(has_ended.unwrap());
+}
