@@ -221,16 +221,7 @@ impl GlobalOptions {
 
     fn host_builder(&self, target: Target) -> CommandResult<HostBuilder> {
         let json = self.log_json;
-        // An option may name stdout, which is the default under the name arangosh.
-        let mut destinations = self.log_output.clone();
-        for destination in &mut destinations {
-            if destination == "file://-" {
-                "-".clone_into(destination);
-            }
-        }
-        destinations.sort();
-        destinations.dedup();
-        let logs = LogOutput::open_all(&destinations, self.color);
+        let logs = LogOutput::open_all(&self.log_output, self.color);
         let logs = logs.map_err(|problem| UsageError::option("--log-output", problem))?;
 
         Ok(self

@@ -138,7 +138,7 @@ pub(super) fn json_text(json: &serde_json::Value) -> String {
 }
 
 /// Destination of log lines.
-#[derive(Debug)]
+#[derive(Debug, PartialEq)]
 pub(super) enum LogDestination {
     Stdout,
     Stderr,
@@ -194,8 +194,13 @@ pub(super) struct LogOutput {
 impl LogOutput {
     /// Opens destinations, each `DEST` or `TOPIC=DEST`. If all have a topic, the other topics go to stderr.
     pub(super) fn open_all(texts: &[String], color: ColorChoice) -> Result<Vec<Self>, LogDestinationError> {
-        let outputs = texts.iter().map(|text| Self::open(text, color));
-        let mut outputs = outputs.collect::<Result<Vec<_>, _>>()?;
+        let mut outputs: Vec<Self> = Vec::new();
+        for text in texts {
+            // An option may name stdout, which is also the default under the name arangosh.
+            let new = Self::open(text, color)?;
+            outputs.retain(|old| old.topic != new.topic || old.destination != new.destination);
+            outputs.push(new);
+        }
         if outputs.iter().all(|output| output.topic.is_some()) {
             outputs.push(Self::open("+", color)?);
         }
