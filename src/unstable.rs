@@ -16,13 +16,17 @@ pub use {
     agencysh_runtime::script::ScriptError,
     agencysh_runtime::source::stdlib::PRELUDE,
     agencysh_store::path::{absolute_path, segments},
+};
+
+pub use crate::host::{Target, call_function, eval_with, on_caller_stack, script_error};
+
+#[cfg(feature = "testing")]
+#[doc(no_inline)]
+pub use {
+    crate::host::testing::{collect_tests, list_tests, run_tests},
     agencysh_testing::{
         Event, FileTags, Glob, Observer, Selection, TestRun, TestSettings, TestShard, validate_isolation_check,
     },
-};
-
-pub use crate::host::{
-    Target, call_function, collect_tests, eval_with, list_tests, on_caller_stack, run_tests, script_error,
 };
 
 /// Implements the conversions in both directions between a public type and the type that it wraps.

@@ -7,7 +7,8 @@ mod cluster;
 mod function;
 mod permissions;
 mod target;
-mod testing;
+#[cfg(feature = "testing")]
+pub(crate) mod testing;
 
 pub use client::AgencyClient;
 #[cfg(feature = "emulator")]
@@ -16,4 +17,3 @@ pub use cluster::{Cluster, Server};
 pub use function::{NativeContext, native_call, to_json};
 pub use permissions::Permissions;
 pub use target::{RunningServers, Target};
-pub use testing::{TestOptions, TestResult, TestRun};

@@ -118,6 +118,7 @@ pub(super) fn own_functions() -> impl Iterator<Item = &'static NativeDoc> {
 pub(super) fn namespaces() -> &'static [&'static str] {
     static NAMES: LazyLock<Vec<&str>> = LazyLock::new(|| {
         let mut names: Vec<&str> = NAMESPACES.iter().map(|(name, _)| *name).collect();
+        names.sort_unstable();
         names.dedup();
         names
     });

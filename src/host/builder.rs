@@ -10,7 +10,6 @@ use agencysh_natives::ChildShell;
 use agencysh_natives::env::HostOptions;
 use agencysh_natives::fs::TempDirectory;
 use agencysh_natives::log::{LogFunction, LogLevels, LogRecord, LogSink};
-use agencysh_natives::test::TestRegistry;
 use agencysh_natives::{NAMESPACES, NativeContext, NativeContextBuilder, Permissions};
 use agencysh_os::{OwnerProcess, lock};
 use agencysh_runtime::script::ExitRequest;
@@ -20,7 +19,6 @@ use rhai::{Module, Shared};
 
 use super::interrupt::TestRunCancelHandle;
 use super::target_settings::SharedTargetSettings;
-use super::testing::services::HostTestServices;
 use super::{Host, HostError, InterruptHandle, Limits, Target, stdlib};
 
 /// Called with the warnings for scripts, before they run.
@@ -190,6 +188,7 @@ impl HostBuilder {
 
     /// Called with the warnings for each script that is run and for the files that it imports, as [`Host::check_file`]
     /// returns them. Each source text is reported only once.
+    #[cfg(feature = "lint")]
     pub fn warnings(mut self, sink: impl Fn(&HostError) + Send + Sync + 'static) -> Self {
         self.warnings = Some(WarningSink {
             report: Arc::new(sink),
@@ -411,8 +410,8 @@ impl HostBuilder {
         }
 
         let interpreter = interpreter.into_shared();
-        let services = HostTestServices::new(&builder, &interpreter);
-        context.extension::<TestRegistry>().set_services(Box::new(services));
+        #[cfg(feature = "testing")]
+        super::testing::services::register(&builder, &interpreter);
 
         let interrupt_handle = InterruptHandle::new(context.control.clone());
         Ok(Host {

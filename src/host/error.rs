@@ -11,7 +11,6 @@ use agencysh_control::Stop;
 use agencysh_natives::{NativeError, PermissionError, causes, cluster_error};
 use agencysh_os::ForkedError;
 use agencysh_runtime::script::{Cause, Frame, Location, ScriptError, ScriptFileError};
-use agencysh_testing::DiscoveryError;
 use serde_json::{Map, Value};
 
 const NO_TARGET_KIND: &str = "agency.no_target";
@@ -179,7 +178,7 @@ impl HostError {
     }
 
     /// Keeps the message and the causes of an error, but not its type, which users of the library cannot name.
-    fn describing(kind: &str, source: &(dyn std::error::Error + 'static)) -> Self {
+    pub(super) fn describing(kind: &str, source: &(dyn std::error::Error + 'static)) -> Self {
         let mut error = ScriptError::new(kind, source.to_string());
         error.cause = Cause::chain(causes(source).collect::<Vec<_>>());
         Self::outside_scripts(error)
@@ -219,12 +218,6 @@ impl From<ScriptFileError> for HostError {
 impl From<SettingsError> for HostError {
     fn from(error: SettingsError) -> Self {
         Self::describing(error.kind(), &error)
-    }
-}
-
-impl From<DiscoveryError> for HostError {
-    fn from(error: DiscoveryError) -> Self {
-        Self::describing("test.not_found", &error)
     }
 }
 

@@ -10,14 +10,16 @@
 //! * `target`: the agency and the cluster that scripts use; `target_settings`: what applies to every target
 //! * `clusters`: creates the clusters of a run, within its permissions
 //! * `script`: the description of a run; `run`: runs of scripts; `script_stack`: their stack
-//! * `javascript`: JavaScript, translated in memory
+//! * `javascript`: JavaScript, translated in memory; `checks`: the linter
 //! * `future`: runs for async programs
-//! * `handles`: the agency, the cluster and test runs of a host; `interrupt`: ends runs from other threads
+//! * `handles`: the agency and the cluster of a host; `interrupt`: ends runs from other threads
 //! * `session`: a REPL session; `probe`: quick requests to its target; `debugging`: sessions in paused runs
 //! * `error`: errors of all of these
 //! * `testing`: the test runner
 
 mod builder;
+#[cfg(feature = "lint")]
+mod checks;
 #[cfg(feature = "emulator")]
 mod clusters;
 #[cfg(feature = "cli")]
@@ -37,6 +39,7 @@ mod session;
 mod settings;
 mod target;
 mod target_settings;
+#[cfg(feature = "testing")]
 pub(crate) mod testing;
 
 use std::path::Path;
@@ -60,7 +63,6 @@ pub(crate) use agencysh_runtime::{Limits, MAX_CALL_DEPTH};
 pub use builder::HostBuilder;
 pub(crate) use error::SettingsError;
 pub use error::{HostError, script_error};
-pub use handles::{collect_tests, run_tests};
 pub use interrupt::InterruptHandle;
 use interrupt::TestRunCancelHandle;
 #[cfg(feature = "cli")]
@@ -75,7 +77,6 @@ pub use script_stack::on_caller_stack;
 pub(crate) use session::ReplSession;
 pub(crate) use settings::{AllowList, GrantedPermissions, HostSettings, PermissionSettings};
 pub use target::Target;
-pub use testing::hosts::list_tests;
 
 /// Runs scripts, one at a time.
 ///

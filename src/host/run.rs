@@ -1,21 +1,19 @@
 //! Runs of scripts and calls of their functions.
 
-use std::collections::HashSet;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use agencysh_control::Stop;
-use agencysh_lint::{BREAKPOINT_KIND, Diagnostic, Linter, stop_error};
+use agencysh_natives::explain::{Explainer, stop_error};
 use agencysh_natives::test::TestRegistry;
 use agencysh_natives::{Invocation, NativeError, from_json, into_plain, to_json};
 use agencysh_os::lock;
 use agencysh_runtime::failures::Failures;
 use agencysh_runtime::link::CurrentLine;
 use agencysh_runtime::script::interpreter::{CompileResult, Interpreter, without_top_level_code};
-use agencysh_runtime::script::{CallState, read_script, strip_bom_and_shebang};
+use agencysh_runtime::script::{CallState, read_script};
 use agencysh_runtime::source::translation::{Form, is_javascript};
-use agencysh_syntax::tokens::tokenize;
 use rhai::{AST, CallFnOptions, Dynamic, EvalAltResult, FnPtr, Position, Scope};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -104,10 +102,15 @@ fn without_location(mut error: HostError) -> HostError {
     error
 }
 
-fn catches_errors(text: &str) -> bool {
-    tokenize(text)
-        .iter()
-        .any(|token| matches!(token.text(text), "try" | "throws"))
+/// Errors have their kind, location and trace in every build. The linter adds advice.
+pub(super) fn explainer(interpreter: &Interpreter) -> Explainer<'_> {
+    Explainer {
+        interpreter,
+        #[cfg(feature = "lint")]
+        adviser: Some(agencysh_lint::advise),
+        #[cfg(not(feature = "lint"))]
+        adviser: None,
+    }
 }
 
 impl Host {
@@ -188,73 +191,6 @@ impl Host {
         self.eval(code)?.deserialize()
     }
 
-    /// Compiles a script file and the files that it imports, and returns all errors that are found without running it:
-    /// syntax, unknown variables, modules, functions and options.
-    ///
-    /// # Errors
-    /// The file cannot be read.
-    pub fn check_file(&self, path: impl AsRef<Path>) -> Result<Vec<HostError>, HostError> {
-        let findings = self.check_new_files(path.as_ref(), &mut HashSet::new())?;
-        Ok(findings.into_iter().map(HostError::from).collect())
-    }
-
-    /// As [`Self::check_file`], but skips the files in `checked`, and adds each newly checked file to that set.
-    pub(crate) fn check_new_files(
-        &self,
-        path: &Path,
-        checked: &mut HashSet<PathBuf>,
-    ) -> Result<Vec<ScriptError>, HostError> {
-        let mut is_new = |path: &Path| checked.insert(path.canonicalize().unwrap_or_else(|_| path.to_owned()));
-        let text = self.script_text(path)?;
-        if !is_new(path) {
-            return Ok(Vec::new());
-        }
-
-        let mut findings = self.check_script(path, &text)?;
-        for (name, text) in self.linter().imported_files(&path.to_string_lossy(), &text) {
-            if !is_new(Path::new(&name)) {
-                continue;
-            }
-            for finding in self.check_script(Path::new(&name), &text)? {
-                // The first syntax error of a module is also reported as an error of the importing script.
-                let is_known = findings
-                    .iter()
-                    .any(|known| known.location == finding.location && known.message == finding.message);
-                if !is_known {
-                    findings.push(finding);
-                }
-            }
-        }
-
-        Ok(findings)
-    }
-
-    /// Checks one text, without the files that it imports. Places of JavaScript without a translation come first.
-    fn check_script(&self, path: &Path, text: &str) -> Result<Vec<ScriptError>, HostError> {
-        let diagnostics = self.diagnostics(path, &strip_bom_and_shebang(text.to_owned()))?;
-        let sources = &self.interpreter.sources;
-        let translation = sources.translation(&path.to_string_lossy());
-
-        // Warnings are advice for authors of Rhai, except the one about `debugger`.
-        let is_translated = translation.is_some();
-        let errors = diagnostics.into_iter().map(|diagnostic| diagnostic.error);
-        let errors = errors.filter(|error| !(is_translated && error.is_warning() && error.kind != BREAKPOINT_KIND));
-
-        let mut findings = translation.map(|script| script.findings.clone()).unwrap_or_default();
-        findings.extend(errors.map(|error| sources.with_original_locations(error)));
-        Ok(findings)
-    }
-
-    /// As [`Self::check_script`], with ranges and fixes, for a text without byte order mark and shebang.
-    pub(crate) fn diagnostics(&self, path: &Path, text: &str) -> Result<Vec<Diagnostic>, HostError> {
-        let _running = self.lock_run()?;
-        self.start_run(Some(path), self.timeout);
-
-        let name = path.to_string_lossy().into_owned();
-        let text = text.to_owned();
-        self.run_on_script_stack(move |interpreter| Linter::new(interpreter).check(&name, &text))
-    }
-
     /// Returns the name and source text of the module that the script `importer` imports as `path`; `None` if it cannot
     /// be read.
     pub(crate) fn module_text(&self, importer: impl AsRef<Path>, path: &str) -> Option<(String, String)> {
@@ -318,12 +254,8 @@ impl Host {
         self.explain_error(&error, &name.unwrap_or_default())
     }
 
-    pub(super) fn linter(&self) -> Linter<'_> {
-        Linter::new(&self.interpreter)
-    }
-
     fn explain_error(&self, error: &EvalAltResult, name: &str) -> HostError {
-        self.linter().explain_run(error, name).into()
+        explainer(&self.interpreter).explain_run(error, name).into()
     }
 
     /// A control without a deadline, for clients that write to the log of this host.
@@ -444,12 +376,8 @@ impl Host {
             Ok(ast) => ast,
             Err(error) => return self.to_outcome(name, Err(error)),
         };
-        if kind != ScriptKind::Snippet {
-            self.report_warnings(name, text)?;
-        }
-        if !matches!(kind, ScriptKind::Text | ScriptKind::Snippet) {
-            self.refuse_certain_error(name, text)?;
-        }
+        #[cfg(feature = "lint")]
+        self.check_before_run(kind, name, text)?;
 
         // Store the functions now, so that `call` finds them even after a panic.
         *lock(&self.last_script) = ast
@@ -480,66 +408,6 @@ impl Host {
         self.to_outcome(name, result.map(without_objects))
     }
 
-    /// Fails if the run would stop halfway for a reason that is known now.
-    fn refuse_certain_error(&self, name: &str, text: &str) -> Result<(), HostError> {
-        let sources = &self.interpreter.sources;
-        if sources
-            .translation(name)
-            .is_some_and(|script| script.findings.is_empty())
-        {
-            return Ok(());
-        }
-
-        let (name, text) = (name.to_owned(), text.to_owned());
-        let error =
-            self.run_on_script_stack(move |interpreter| Linter::new(interpreter).certain_error(&name, &text))?;
-        error.map_or(Ok(()), |mut error| {
-            error.message.push_str("; the script was not started");
-            error.prevented_start = true;
-            Err(HostError::from(sources.with_original_locations(error)))
-        })
-    }
-
-    /// Passes the warnings for a script and its imports to the sink, unless they have been reported before.
-    fn report_warnings(&self, name: &str, text: &str) -> Result<(), HostError> {
-        let Some(sink) = &self.builder.warnings else {
-            return Ok(());
-        };
-
-        let warnings = self.warnings(name, text, |name, text| sink.is_new(name, text))?;
-        // A breakpoint is intended in a run that may pause at it.
-        for warning in warnings.into_iter().filter(|warning| warning.kind != BREAKPOINT_KIND) {
-            (sink.report)(&warning.into());
-        }
-        Ok(())
-    }
-
-    /// Returns the warnings about those of a script and its imports that are `wanted`, which gets a name and a text.
-    pub(super) fn warnings(
-        &self,
-        name: &str,
-        text: &str,
-        wanted: impl Fn(&str, &str) -> bool,
-    ) -> Result<Vec<ScriptError>, HostError> {
-        // Following the modules of JavaScript would translate those that the run never loads.
-        if self.interpreter.sources.is_translated(name) {
-            return Ok(Vec::new());
-        }
-
-        let mut files = vec![(name.to_owned(), text.to_owned())];
-        files.extend(self.linter().imported_files(name, text));
-        let has_try_block = files.iter().any(|(_, text)| catches_errors(text));
-
-        files.retain(|(name, text)| !self.interpreter.sources.is_translated(name) && wanted(name, text));
-        self.run_on_script_stack(move |interpreter| {
-            let linter = Linter::new(interpreter);
-            files
-                .iter()
-                .flat_map(|(name, text)| linter.warnings(name, text, has_try_block))
-                .collect()
-        })
-    }
-
     pub(super) fn compile(&self, name: &str, text: &str) -> Result<CompileResult, HostError> {
         let (name, text) = (name.to_owned(), text.to_owned());
         self.run_on_script_stack(move |interpreter| interpreter.compile(&Scope::new(), &name, &text))
@@ -552,7 +420,9 @@ impl Host {
             .extension::<TestRegistry>()
             .take_failure(&self.context.extension());
         let outcome = match (self.outcome_of_script(name, result), recorded) {
-            (Ok(_), Some(failure)) => Err(self.linter().explain(&failure.thrown(), &failure.source).into()),
+            (Ok(_), Some(failure)) => Err(explainer(&self.interpreter)
+                .explain(&failure.thrown(), &failure.source)
+                .into()),
             (outcome, _) => outcome,
         };
 
@@ -584,7 +454,9 @@ impl Host {
 
         if let Some(mut error) = self.exit.error() {
             // The engine's error has a better location, unless it comes from a `catch` block that was refused.
-            let traced = result.err().map(|last| self.linter().explain_run(&last, name));
+            let traced = result
+                .err()
+                .map(|last| explainer(&self.interpreter).explain_run(&last, name));
             let traced = traced.filter(|traced| traced.kind == error.kind || error.location.is_none());
             if let Some(traced) = traced {
                 error.location = traced.location;

@@ -1,12 +1,12 @@
-//! `cargo xtask features`: lints the library and the binary with each combination of features.
+//! `cargo xtask features`: lints the library and the binary with combinations of features.
 
 use anyhow::Result;
 use xshell::cmd;
 
 use crate::workspace;
 
-/// `cli` includes the other two, so there are no further combinations.
-const COMBINATIONS: [&str; 5] = ["", "emulator", "javascript", "emulator,javascript", "cli"];
+/// Each feature is off in one of these, and on without those that include it in another. The default has all.
+const COMBINATIONS: [&str; 4] = ["", "emulator,doctor,lint", "testing", "emulator,javascript"];
 
 pub(crate) fn run() -> Result<()> {
     let sh = workspace::shell()?;

@@ -37,7 +37,7 @@ const PACKAGE_VARIABLE_PREFIXES: [&str; 2] = ["CARGO_PKG_", "CARGO_MANIFEST_"];
 #[derive(Parser)]
 #[command(bin_name = "cargo xtask")]
 enum Task {
-    /// Lint library and program with each combination of features
+    /// Lint library and program with combinations of features
     Features,
     /// Build the documentation, and compare the public signatures with tests/embedding/api.txt
     ///

@@ -6,7 +6,7 @@
 //! | `semantic` | the syntax tree with resolved variables, types and origins of values |
 //! | `rules` | a file for each rule |
 //! | `names` | what a script can call: its own functions, the host's, and functions from its modules |
-//! | `explain`, `hints` | errors of the engine with location, trace and advice |
+//! | `explain`, `hints` | advice for the errors of the engine |
 //! | `diagnostic` | findings, with their fixes as data |
 
 mod certain;
@@ -28,11 +28,10 @@ use agencysh_runtime::script::interpreter::Interpreter;
 use rhai::{AST, ParseError, Scope};
 
 pub use diagnostic::{Diagnostic, Edit, Fix};
-pub use hints::stop_error;
-pub use hints::thrown::hint_for;
+pub use explain::advise;
 pub use rules::breakpoint::BREAKPOINT_KIND;
 
-/// Checks scripts for an interpreter, and explains its errors.
+/// Checks scripts for an interpreter.
 pub struct Linter<'a> {
     interpreter: &'a Interpreter,
     /// Collected on first use: most runs never need them.

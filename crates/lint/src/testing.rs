@@ -36,7 +36,11 @@ pub(crate) fn error_of(text: &str) -> ScriptError {
     let error = compiled
         .and_then(|ast| interpreter.engine.run_ast(&ast))
         .expect_err(text);
-    Linter::new(&interpreter).explain(&error, "a.rhai")
+    let explainer = agencysh_natives::explain::Explainer {
+        interpreter: &interpreter,
+        adviser: Some(crate::advise),
+    };
+    explainer.explain(&error, "a.rhai")
 }
 
 fn kinds(text: &str) -> Vec<String> {

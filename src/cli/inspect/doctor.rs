@@ -66,8 +66,8 @@ impl From<MinimumSeverity> for Severity {
     }
 }
 
-fn finding_id(id: &str) -> Result<String, natives::UnknownFinding> {
-    natives::check_finding_id(id).map(|()| id.to_owned())
+fn finding_id(id: &str) -> Result<String, natives::doctor::UnknownFinding> {
+    natives::doctor::check_finding_id(id).map(|()| id.to_owned())
 }
 
 fn as_strs(ids: &[String]) -> Vec<&str> {

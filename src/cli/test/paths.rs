@@ -8,7 +8,7 @@ use agencysh_runtime::nearest;
 
 use crate::cli::{CommandResult, UsageError};
 use crate::host::Permissions;
-use crate::host::list_tests;
+use crate::host::testing::list_tests;
 use crate::host::testing::{FileResult, find_files};
 
 /// What the command line names.

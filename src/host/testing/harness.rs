@@ -13,8 +13,9 @@ use agencysh_os::lock;
 use agencysh_testing::{Event, Failure, FileResult, Observer, TestResult, Verdict};
 
 use super::harness_options::HarnessOptions;
+use super::run_tests;
 use super::{Selection, TestRunner, TestTarget, find_files};
-use crate::host::{Host, HostBuilder, HostError, run_tests};
+use crate::host::{Host, HostBuilder, HostError};
 use crate::{Permissions, TestOptions};
 
 /// Exit code of Rust's test programs after failures.

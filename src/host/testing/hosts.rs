@@ -19,7 +19,7 @@ use super::cluster_source::TestTarget;
 use super::runner::TestRunner;
 #[cfg(feature = "cli")]
 use crate::host::debugging::PausedFailures;
-use crate::host::run::Callee;
+use crate::host::run::{Callee, explainer};
 use crate::host::{Host, HostBuilder, HostError, Script, ScriptError, ScriptKind, Target, TargetProbe, script_stack};
 
 /// The tests of a file in their order, each with its first line, counted from 1. No code in the file runs.
@@ -187,7 +187,11 @@ impl ScriptHost for RecordingHost {
         };
         client.map_err(|error| {
             let error = error.into_engine_error(Position::NONE);
-            Box::new(self.host.linter().explain_run(&error, "").without_secrets())
+            Box::new(
+                explainer(&self.host.interpreter)
+                    .explain_run(&error, "")
+                    .without_secrets(),
+            )
         })
     }
 
@@ -196,7 +200,7 @@ impl ScriptHost for RecordingHost {
     }
 
     fn explain(&self, error: &EvalAltResult, script: &str) -> ScriptError {
-        self.host.linter().explain(error, script)
+        explainer(&self.host.interpreter).explain(error, script)
     }
 
     fn take_output(&self) -> String {

@@ -2,7 +2,7 @@
 //!
 //! The runner is the crate `agencysh-testing`. This module gives it hosts and clusters:
 //!
-//! * `runner`, `hosts`: a run and its hosts
+//! * `runs`, `runner`, `hosts`: a run and its hosts
 //! * `cluster_source`, `launch_overrides`: the cluster that a file gets
 //! * `services`: tests that a script runs
 //! * `harness`, `harness_options`: test programs for `cargo test`
@@ -14,6 +14,7 @@ pub(super) mod hosts;
 #[cfg(feature = "emulator")]
 mod launch_overrides;
 mod runner;
+mod runs;
 pub(super) mod services;
 
 pub(crate) use agencysh_testing::{
@@ -22,8 +23,10 @@ pub(crate) use agencysh_testing::{
 };
 pub(crate) use cluster_source::TestTarget;
 pub use harness::Harness;
+pub use hosts::list_tests;
 #[cfg(feature = "emulator")]
 pub(crate) use launch_overrides::{IdleClusters, LaunchOverrides};
 pub(crate) use runner::{FileSettings, TestRunner};
+pub use runs::{collect_tests, run_tests};
 
 pub(crate) use super::interrupt::TestRunCancelHandle;

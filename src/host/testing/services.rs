@@ -4,8 +4,7 @@ use std::path::Path;
 use std::sync::{Arc, Weak};
 
 use agencysh_cluster::Cluster;
-use agencysh_lint::Linter;
-use agencysh_natives::test::TestServices;
+use agencysh_natives::test::{TestRegistry, TestServices};
 use agencysh_natives::{NativeContext, NativeError, NativeResult, with_causes};
 use agencysh_runtime::script::interpreter::Interpreter;
 use rhai::EvalAltResult;
@@ -15,36 +14,39 @@ use super::{
     Event, Failure, FileResult, Glob, Observer, Selection, TestResult, TestRun, TestRunner, TestSettings, TestTarget,
     Verdict,
 };
+use crate::host::run::explainer;
 use crate::host::{HostBuilder, ScriptError, Target};
 
 #[derive(derive_more::Debug)]
 #[debug("HostTestServices")]
-pub(in crate::host) struct HostTestServices {
+struct HostTestServices {
     builder: HostBuilder,
     /// The interpreter owns these services.
     interpreter: Weak<Interpreter>,
 }
 
-impl HostTestServices {
-    pub(in crate::host) fn new(builder: &HostBuilder, interpreter: &Arc<Interpreter>) -> Self {
-        Self {
-            builder: HostBuilder {
-                target: Target::None,
-                leaks_data: false,
-                keeps_objects: false,
-                #[cfg(feature = "cli")]
-                debugging: None,
-                ..builder.clone()
-            },
-            interpreter: Arc::downgrade(interpreter),
-        }
-    }
+pub(in crate::host) fn register(builder: &HostBuilder, interpreter: &Arc<Interpreter>) {
+    let services = HostTestServices {
+        builder: HostBuilder {
+            target: Target::None,
+            leaks_data: false,
+            keeps_objects: false,
+            #[cfg(feature = "cli")]
+            debugging: None,
+            ..builder.clone()
+        },
+        interpreter: Arc::downgrade(interpreter),
+    };
+    interpreter
+        .context
+        .extension::<TestRegistry>()
+        .set_services(Box::new(services));
 }
 
 impl TestServices for HostTestServices {
     fn explain(&self, error: &EvalAltResult, script: &str) -> Option<ScriptError> {
         let interpreter = self.interpreter.upgrade()?;
-        Some(Linter::new(&interpreter).explain(error, script))
+        Some(explainer(&interpreter).explain(error, script))
     }
 
     fn run_file(&self, run: &NativeContext, file: &Path, cluster: Cluster, filters: &[String]) -> NativeResult<Value> {

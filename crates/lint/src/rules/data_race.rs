@@ -4,8 +4,8 @@ use agencysh_natives::handle;
 use agencysh_runtime::tree;
 
 use crate::diagnostic::{Diagnostic, Hint};
-use crate::hints::DATA_RACE_HINT;
 use crate::semantic::{Kind, Node, Variable};
+use agencysh_natives::explain::DATA_RACE_HINT;
 
 pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
     let variable = locked_variable(call)?;

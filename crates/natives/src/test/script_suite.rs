@@ -151,7 +151,7 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
             None => self.explain(error),
         };
         let Some(mut explained) = explained else {
-            return error.to_string();
+            return agencysh_logging::secrets::mask(&error.to_string());
         };
 
         explained.trace.retain(|frame| {

@@ -1,14 +1,15 @@
 //! Errors thrown by scripts and built-in functions.
 
 use agencysh_logging::secrets::{MASK, mask_json};
-use agencysh_natives::{ErrorName, js, to_json};
 use agencysh_runtime::DataHandle;
 use agencysh_runtime::script::{ScriptError, split_causes};
 use rhai::{Dynamic, Map as RhaiMap};
 use serde_json::{Map, Value};
 
+use crate::{ErrorName, js, to_json};
+
 /// Converts a thrown value to a script error.
-pub(crate) fn explain(value: &Dynamic) -> ScriptError {
+pub(super) fn explain(value: &Dynamic) -> ScriptError {
     let thrown = js::thrown_to_error_map(value).map(Dynamic::from);
     let value = thrown.as_ref().unwrap_or(value);
     let Some(map) = value.read_lock::<RhaiMap>().map(|map| map.clone()) else {

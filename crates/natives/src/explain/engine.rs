@@ -1,0 +1,100 @@
+//! The kinds and messages of the engine's own errors.
+
+use agencysh_control::Stop;
+use agencysh_runtime::script::ScriptError;
+use agencysh_runtime::script::interpreter::Interpreter;
+use rhai::{EvalAltResult, ParseErrorType, Position};
+
+use super::thrown;
+
+/// The remedy for the error `script.data_race`.
+pub const DATA_RACE_HINT: &str = "a closure may only read the variable with which its chain of methods begins, \
+    and only if it is written in that chain and the chain changes nothing\n\
+    store what the closure needs in another variable first, or use a `for` loop\n\
+    a closure that is stored in a map reaches that map as `this`";
+
+/// Describes an error without looking at the script. `error` must be the innermost one, not a call or import wrapper.
+pub fn describe(interpreter: &Interpreter, error: &EvalAltResult) -> ScriptError {
+    let simple = |kind: &str, message: &str, hint: &str| ScriptError::new(kind, message).with_hint(hint.to_owned());
+
+    match error {
+        EvalAltResult::ErrorRuntime(value, _) => thrown::explain(value),
+        EvalAltResult::ErrorTerminated(token, _) => {
+            let stopped = token.clone().try_cast::<Stop>().map(stop_error);
+            stopped.unwrap_or_else(|| ScriptError::new("run.ended", "the run was ended"))
+        }
+        EvalAltResult::ErrorParsing(ParseErrorType::ModuleUndefined(name), _)
+        | EvalAltResult::ErrorModuleNotFound(name, _) => {
+            let message = crate::missing_feature(name).unwrap_or_else(|| format!("unknown module '{name}'"));
+            ScriptError::new("script.unknown_module", message)
+        }
+        EvalAltResult::ErrorParsing(ParseErrorType::VariableUndefined(_), _)
+        | EvalAltResult::ErrorVariableNotFound(..) => ScriptError::new("script.unknown_variable", message_of(error)),
+        EvalAltResult::ErrorParsing(..) => ScriptError::new("script.syntax", message_of(error)),
+        EvalAltResult::ErrorFunctionNotFound(..) => ScriptError::new("script.unknown_function", message_of(error)),
+        EvalAltResult::ErrorDataRace(..) => simple(
+            "script.data_race",
+            "a closure uses a variable that is locked",
+            DATA_RACE_HINT,
+        ),
+        EvalAltResult::ErrorStackOverflow(_) => {
+            let limits = &interpreter.context.limits;
+            let levels = limits.call_depth.min(agencysh_runtime::MAX_CALL_DEPTH);
+            let message = format!("functions call each other more than {levels} levels deep");
+            simple("script.stack_overflow", &message, "is there an infinite recursion?")
+        }
+        EvalAltResult::ErrorDataTooLarge(part, _) => simple(
+            "limit.size",
+            &format!("a value became too large: {}", part.to_lowercase()),
+            "the run's limits can be raised",
+        ),
+        EvalAltResult::ErrorUnboundThis(_) => simple(
+            "script.unbound_this",
+            "'this' has no value here",
+            "call the function as a method: value.function(); a closure does not get the `this` around it",
+        ),
+        _ => ScriptError::new("script.failed", message_of(error)),
+    }
+}
+
+/// Rebuilds an error from its message, which is all that a `catch` block received.
+pub(super) fn from_message(message: String) -> EvalAltResult {
+    match message.strip_prefix("Function not found: ") {
+        Some(signature) => EvalAltResult::ErrorFunctionNotFound(signature.to_owned(), Position::NONE),
+        None if message.contains(" property '") => EvalAltResult::ErrorDotExpr(message, Position::NONE),
+        None if let Some(types) = message.strip_prefix("Indexer unavailable: ") => {
+            EvalAltResult::ErrorIndexingType(types.to_owned(), Position::NONE)
+        }
+        None => EvalAltResult::ErrorSystem(String::new(), message.into()),
+    }
+}
+
+/// Returns the error of a run that a deadline, a limit or an interrupt has ended.
+pub fn stop_error(stop: Stop) -> ScriptError {
+    let (kind, hint) = match &stop {
+        Stop::Interrupted => ("run.interrupted", None),
+        Stop::TooManyOperations { .. } => (
+            "limit.operations",
+            Some("is there an infinite loop? the run's limits can be raised"),
+        ),
+        Stop::TooMuchMemory { .. } => ("limit.memory", Some("the run's limits can be raised")),
+        Stop::TooMuchOutput { .. } => ("limit.output", Some("print less, or raise the run's limits")),
+        Stop::ScriptDeadline { .. } => (stop.kind(), None),
+        _ => (
+            "deadline.reached",
+            Some("give the run a later deadline, or find what it waits for"),
+        ),
+    };
+
+    let mut error = ScriptError::new(kind, stop.to_string());
+    error.hint = hint.map(str::to_owned);
+    error.stop = Some(stop);
+    error
+}
+
+/// Returns the engine's message without the position at its end.
+fn message_of(error: &EvalAltResult) -> String {
+    let text = error.to_string();
+    let end = text.rfind(" (line ").filter(|_| !error.position().is_none());
+    text[..end.unwrap_or(text.len())].trim_end().to_owned()
+}

@@ -1,0 +1,160 @@
+//! Converts errors of the engine to script errors with location, stack trace and hint.
+
+mod engine;
+mod thrown;
+
+use std::sync::Arc;
+
+use agencysh_runtime::link::{closure_name, written_name};
+use agencysh_runtime::rewrite::{CLOSURE_PREFIX, MAX_POSITION};
+use agencysh_runtime::script::interpreter::Interpreter;
+use agencysh_runtime::script::{Frame, Location, ScriptError};
+use agencysh_runtime::source::stdlib::SOURCE_PREFIX;
+use agencysh_runtime::{EngineError, ErrorName, NativeError, missing_key};
+use agencysh_syntax::index::ScriptIndex;
+use rhai::{EvalAltResult, Position};
+
+use crate::js;
+
+pub use engine::{DATA_RACE_HINT, describe, stop_error};
+pub use thrown::hint_for;
+
+/// Describes an error at a position of the script with this name, with advice that needs an analysis of that script.
+pub type Adviser = fn(&Interpreter, &EvalAltResult, &str, Position) -> ScriptError;
+
+/// Explains the errors of an interpreter.
+pub struct Explainer<'a> {
+    /// The interpreter that has run the scripts.
+    pub interpreter: &'a Interpreter,
+    /// The linter's advice, if the host has it.
+    pub adviser: Option<Adviser>,
+}
+
+impl Explainer<'_> {
+    /// Explains the error that ended a run of the script called `script`.
+    pub fn explain_run(&self, error: &EvalAltResult, script: &str) -> ScriptError {
+        // The script may have replaced the error that ended the run.
+        let stop = self.interpreter.context.control.check_run().err();
+        self.explain_as(error, script, stop.map(stop_error))
+    }
+
+    /// Adds location, stack trace and hint to an error of the script called `script`.
+    pub fn explain(&self, error: &EvalAltResult, script: &str) -> ScriptError {
+        self.explain_as(error, script, None)
+    }
+
+    /// With a `replacement`, only location and trace are taken from the error.
+    fn explain_as(&self, error: &EvalAltResult, script: &str, replacement: Option<ScriptError>) -> ScriptError {
+        let (error, mut name, trace) = self.unwind(error, script);
+
+        // A script may have caught an engine error and thrown it again.
+        let rethrown = match error {
+            EvalAltResult::ErrorRuntime(value, _) => EngineError::from_caught(value),
+            _ => None,
+        };
+        let position = rethrown.as_ref().map_or(error.position(), EngineError::position);
+        if let Some(source) = rethrown.as_ref().and_then(|rethrown| rethrown.source.clone()) {
+            name = source;
+        }
+
+        let message = match (&rethrown, error) {
+            (Some(rethrown), _) => rethrown.message.clone(),
+            (None, EvalAltResult::ErrorRuntime(..)) => String::new(),
+            (None, other) => other.to_string(),
+        };
+        let type_error = js::type_error_message(&message).filter(|_| self.interpreter.sources.is_translated(&name));
+
+        // Most errors can be explained without analyzing the script, which is slow for large ones.
+        let complete = replacement.or_else(|| match error {
+            EvalAltResult::ErrorRuntime(value, _) if rethrown.is_none() => Some(thrown::explain(value)),
+            _ => type_error
+                .map(|message| NativeError::without_number("script.thrown", ErrorName::TypeError, message).into()),
+        });
+        let mut explained = match complete {
+            Some(mut complete) => {
+                complete.location = self.interpreter.sources.location(&name, position);
+                complete
+            }
+            None => {
+                let restored = rethrown.map(|rethrown| engine::from_message(rethrown.message));
+                self.explain_at(restored.as_ref().unwrap_or(error), &name, position)
+            }
+        };
+
+        let uses_js = |text: Arc<str>| ScriptIndex::new(text.to_string()).has_tokens(&["js", "::"]);
+        let sources = &self.interpreter.sources;
+        let is_ported = || sources.is_users_rhai(&name) && sources.text(&name).is_some_and(uses_js);
+        // A ported file expects the objects of JavaScript, whose missing members are `()`.
+        if explained.kind == missing_key::KIND && name != script && is_ported() {
+            explained.hint =
+                Some("code that was ported from JavaScript expects js::object(map) in place of a map".into());
+        } else if let Some(exact) = js::exact_form(&message).filter(|_| js::type_error_message(&message).is_none())
+            && is_ported()
+        {
+            explained.hint = Some(explained.hint.map_or(exact.clone(), |hint| format!("{hint}\n{exact}")));
+        } else if position.line() == Some(MAX_POSITION) {
+            explained.hint = Some("the error may be in a later line: they are counted only up to here".into());
+        }
+
+        explained.location = user_location(explained.location, &trace);
+        explained.trace = trace;
+        let explained = explained.standing_for(error, &self.interpreter.context);
+        self.interpreter.sources.with_original_locations(explained)
+    }
+
+    /// Returns the innermost error, the name of its source, and the calls and imports around it.
+    fn unwind<'e>(&self, mut error: &'e EvalAltResult, script: &str) -> (&'e EvalAltResult, String, Vec<Frame>) {
+        let sources = &self.interpreter.sources;
+        let mut source = script.to_owned();
+        let mut trace = Vec::new();
+
+        loop {
+            let (function, inner, inner_source) = match error {
+                EvalAltResult::ErrorInFunctionCall(name, reported, inner, _) => {
+                    let reported = if reported.is_empty() { &source } else { reported };
+                    let defining = sources.repl_input_defining(reported, written_name(name));
+                    let shown = match closure_name(name) {
+                        _ if !name.starts_with(CLOSURE_PREFIX) => written_name(name),
+                        _ if !sources.is_translated(reported) => "a closure",
+                        "" => "an anonymous function",
+                        own => own,
+                    };
+                    (shown.to_owned(), inner, defining.unwrap_or_else(|| reported.clone()))
+                }
+                EvalAltResult::ErrorInModule(name, inner, _) => (format!("import of {name}"), inner, name.clone()),
+                _ => return (error, source, trace),
+            };
+
+            let is_added = matches!(error, EvalAltResult::ErrorInFunctionCall(name, ..)
+                if sources.is_added_call(&source, error.position(), name));
+            // An entry in JavaScript is run by a line of Rhai that the user has not typed.
+            let is_entry = matches!(error, EvalAltResult::ErrorInModule(name, ..)
+                if sources.is_translated(name) && !sources.is_translated(&source) && name.starts_with('<'));
+            if !is_added && !is_entry {
+                let location = sources.location(&source, error.position());
+                trace.push(Frame { function, location });
+            }
+            (error, source) = (inner, inner_source);
+        }
+    }
+
+    fn explain_at(&self, error: &EvalAltResult, name: &str, position: Position) -> ScriptError {
+        if let Some(advise) = self.adviser {
+            return advise(self.interpreter, error, name, position);
+        }
+        let mut described = describe(self.interpreter, error);
+        described.location = self.interpreter.sources.location(name, position);
+        described
+    }
+}
+
+/// Returns the innermost location outside the standard library. If there is none, returns the innermost location.
+fn user_location(innermost: Option<Location>, trace: &[Frame]) -> Option<Location> {
+    let callers = trace.iter().rev().filter_map(|frame| frame.location.as_ref());
+    let locations: Vec<&Location> = innermost.iter().chain(callers).collect();
+
+    let of_user = locations
+        .iter()
+        .find(|location| !location.source.starts_with(SOURCE_PREFIX));
+    of_user.or(locations.first()).copied().cloned()
+}

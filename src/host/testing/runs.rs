@@ -1,0 +1,95 @@
+//! The test runs that a host starts.
+
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::path::PathBuf;
+use std::time::Duration;
+
+use agencysh_testing::DiscoveryError;
+
+use super::{Observer, Selection, TestRun, TestRunner, TestSettings, TestTarget, find_files};
+use crate::{Host, HostError, TestOptions};
+
+impl From<DiscoveryError> for HostError {
+    fn from(error: DiscoveryError) -> Self {
+        Self::describing("test.not_found", &error)
+    }
+}
+
+impl Host {
+    /// Runs the tests in script files, and in the files `*_test.rhai` below directories. Failed tests are part of the
+    /// result, not errors.
+    ///
+    /// If the target starts servers, each file gets its own; running servers are shared by all files, which then run
+    /// one at a time. Output, log messages and errors are part of the result and not passed to the callbacks of the
+    /// host. The deadline of the host does not apply to tests; see [`TestOptions::timeout`].
+    ///
+    /// ```
+    /// use agencysh::{Host, TestOptions, Verdict};
+    ///
+    /// let folder = tempfile::tempdir()?;
+    /// let file = folder.path().join("sum_test.rhai");
+    /// std::fs::write(&file, "fn test_sum() { if 1 + 1 != 2 { throw 2; } }\nfn test_no() { throw \"no\"; }")?;
+    ///
+    /// let host = Host::builder().build()?;
+    /// let run = host.tests(&[file], TestOptions::default())?;
+    /// assert_eq!((run.count(Verdict::Passed), run.count(Verdict::Failed)), (1, 1));
+    /// assert_eq!(run.results()[1].failures[0].line(), Some(2));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    ///
+    /// # Errors
+    /// A path does not exist, or a thread cannot be started.
+    ///
+    /// # Panics
+    /// Propagates a panic in the hook of [`HostBuilder::while_waiting`](crate::HostBuilder::while_waiting) after
+    /// interrupting all tests. A panic in an added function only fails its test.
+    pub fn tests(&self, paths: &[PathBuf], options: TestOptions) -> Result<crate::TestRun, HostError> {
+        run_tests(self, paths, options.settings, &options.selection, &()).map(crate::TestRun)
+    }
+}
+
+/// As [`Host::tests`], with all settings, and with an observer that is notified during the run.
+pub fn run_tests(
+    host: &Host,
+    paths: &[PathBuf],
+    settings: TestSettings,
+    selection: &Selection,
+    observer: &dyn Observer,
+) -> Result<TestRun, HostError> {
+    host.owner.check()?;
+    if host.run_lock.is_held_by_this_thread() {
+        return Err(HostError::busy());
+    }
+
+    let files = find_files(paths)?;
+    host.builder.pinned_permissions().pin_found_scripts(paths, &files);
+    let target = TestTarget::from_target(&host.builder.target);
+    let runner = TestRunner::new(host.builder.clone(), target, settings);
+    let cancel = runner.cancel_handle();
+    host.interrupt_handle.add_test_run(&cancel);
+    let run = catch_unwind(AssertUnwindSafe(|| {
+        runner.run_while(&files, selection, observer, || host.context.control.run_wait_hook())
+    }));
+    host.interrupt_handle.remove_test_run(&cancel);
+    run.unwrap_or_else(|panic| resume_unwind(panic))
+}
+
+/// Lists the tests of a file as a run in which all are skipped. The code that adds suites runs, but no hook does.
+pub fn collect_tests(host: &Host, file: PathBuf) -> TestRun {
+    let target = TestTarget::from_target(&host.builder.target);
+    let runner = TestRunner::new(host.builder.clone(), target, TestSettings::default());
+    let selection = Selection {
+        named: [file.clone()].into(),
+        ..Selection::default()
+    };
+
+    let cancel = runner.cancel_handle();
+    host.interrupt_handle.add_test_run(&cancel);
+    let files = runner.list(&[file], &selection);
+    host.interrupt_handle.remove_test_run(&cancel);
+    TestRun {
+        files,
+        duration: Duration::ZERO,
+        stopped: None,
+    }
+}
