@@ -12,9 +12,7 @@ fn commands_work_in_their_order() {
     let (introduction, examples) = README.split_once("\n## ").unwrap();
     assert_eq!(introduction.matches("```sh").count(), 1);
 
-    // The reader is in a checkout, and opens one of its recorded dumps.
     let folder = Folder::new();
-    std::os::unix::fs::symlink(concat!(env!("CARGO_MANIFEST_DIR"), "/tests"), folder.path_of("tests")).unwrap();
     run_page(examples, &folder, &[("AGENCYSH_SEED", "1")]);
 
     assert!(folder.path().join("owner.rhai").exists());
