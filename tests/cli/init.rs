@@ -27,6 +27,17 @@ fn a_new_project_passes_the_commands_of_its_workflow() {
 }
 
 #[test]
+fn the_workflow_caches_the_program_before_a_test_can_fail() {
+    let folder = Folder::new();
+    agencysh_in(&folder, &["init"]);
+
+    let workflow = folder.read(".github/workflows/agencysh.yml");
+    let steps = ["cache/restore@", "install --locked", "cache/save@", "- run: agencysh"];
+    let positions = steps.map(|step| workflow.find(step).expect(step));
+    assert!(positions.is_sorted(), "{workflow}");
+}
+
+#[test]
 fn the_page_about_tests_shows_the_first_test() {
     let folder = Folder::new();
     agencysh_in(&folder, &["init"]);
