@@ -78,7 +78,7 @@ const VERSION: &str = match option_env!("AGENCYSH_VERSION") {
     None => env!("CARGO_PKG_VERSION"),
 };
 
-/// Inspects and changes an ArangoDB cluster through its agency, and runs scripts and tests in Rhai.
+/// Runs scripts for ArangoDB's agency in Rhai, and ports them from arangosh's JavaScript.
 ///
 /// `agencysh FILE` runs a script, `agencysh` alone starts the REPL.
 #[derive(Debug, Parser)]

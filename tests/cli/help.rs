@@ -43,10 +43,7 @@ fn the_overview_has_a_line_for_each_command_in_its_group() {
     let overview = help(&["--help"]);
 
     assert_fits(&overview);
-    assert!(
-        overview.starts_with("Inspects and changes an ArangoDB cluster"),
-        "{overview}"
-    );
+    assert!(overview.starts_with("Runs scripts for ArangoDB's agency"), "{overview}");
     assert_eq!(help(&["-h"]), overview);
     assert_eq!(help(&["help"]), overview);
     for (heading, commands) in [
@@ -60,6 +57,16 @@ fn the_overview_has_a_line_for_each_command_in_its_group() {
         ("Servers of your own", "cluster arangod"),
     ] {
         assert_eq!(group(&overview, heading).join(" "), commands);
+    }
+}
+
+#[test]
+fn the_overview_begins_with_scripts_the_repl_and_embedding() {
+    let overview = help(&["--help"]);
+    let (introduction, _) = overview.split_once("\nScripts:\n").unwrap();
+
+    for text in ["agencysh run ", "agencysh port ", "# start the REPL", "To embed"] {
+        assert!(introduction.contains(text), "{text}: {introduction}");
     }
 }
 

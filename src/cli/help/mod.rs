@@ -25,11 +25,12 @@ const OVERVIEW_USAGE: &str = "agencysh [OPTIONS] COMMAND [ARGUMENTS]...
        agencysh [OPTIONS] [FILE [ARGUMENTS]...]    runs a script; without FILE, starts the REPL";
 
 const OVERVIEW_EXAMPLES: &[&str] = &[
-    "status --endpoint http://127.0.0.1:8531    # is anything unavailable?",
-    "doctor dump.zip                            # why, and what to do",
-    "events dump.zip                            # what has happened",
-    "test failover_test.rhai                    # on a simulated cluster",
+    "run script.rhai    # run a script; on an emulated cluster unless you give --endpoint",
+    "port script.js     # translate a script for arangosh into script.rhai",
+    "                   # start the REPL",
 ];
+
+const EMBEDDING_NOTE: &str = "To embed agencysh in a harness in Rust, C or Python, see docs/guides/embedding.md.";
 
 /// The section with the examples of a command; each is what follows `agencysh`.
 pub(super) fn examples(lines: &[&str]) -> String {
@@ -87,8 +88,9 @@ fn overview(program: &Command) -> StyledStr {
 
     // Writing to a string does not fail.
     let mut text = StyledStr::new();
+    let _ = write!(text, "{}\n\n{EMBEDDING_NOTE}", examples(OVERVIEW_EXAMPLES));
     for group in COMMAND_GROUPS {
-        let _ = write!(text, "{header}{}:{header:#}", group.heading);
+        let _ = write!(text, "\n\n{header}{}:{header:#}", group.heading);
         if group.has_summaries {
             for command in group.commands.iter().filter_map(|name| program.find_subcommand(name)) {
                 let name = command.get_name();
@@ -98,9 +100,7 @@ fn overview(program: &Command) -> StyledStr {
         } else {
             let _ = write!(text, " {literal}{}{literal:#}", group.commands.join(", "));
         }
-        text.push_str("\n\n");
     }
-    text.push_str(&examples(OVERVIEW_EXAMPLES));
 
     let page = Command::new("agencysh")
         .about(program.get_about().cloned().unwrap_or_default())

@@ -110,8 +110,10 @@ fn every_command_has_examples_that_parse() {
     }
 
     for words in command_lines(&examples(OVERVIEW_EXAMPLES)) {
-        // An unknown command would parse as the name of a script.
-        assert_eq!(parse(&words, &program), words[1]);
+        // The example of the REPL has no command. An unknown command would parse as the name of a script.
+        if let Some(command) = words.get(1) {
+            assert_eq!(&parse(&words, &program), command);
+        }
     }
 }
 
