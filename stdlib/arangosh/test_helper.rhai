@@ -9,7 +9,6 @@
 import "arangosh/test_helper_common" as common;
 
 export const agency = js::require("arangosh/test_helper_agency");
-export const helper = js::require("arangosh/test_helper_wal");
 
 /// Returns the URL, not the endpoint, of the server with an id or a short name.
 ///
@@ -17,11 +16,6 @@ export const helper = js::require("arangosh/test_helper_wal");
 ///
 /// Errors: `cluster.unknown_server`.
 fn getEndpointById(id) { common::getUrlById(id) }
-
-/// Same as `test_helper_common::getInstanceInfo`.
-///
-/// `test_helper::getInstanceInfo() -> Object`
-fn getInstanceInfo() { common::getInstanceInfo() }
 
 /// Same as `test_helper_common::getServersByType`.
 ///
@@ -48,20 +42,10 @@ fn getDBServers() { common::getDBServers() }
 /// `test_helper::getCoordinators() -> [server]`
 fn getCoordinators() { common::getCoordinators() }
 
-/// Same as `test_helper_common::getCtrlAgents`.
-///
-/// `test_helper::getCtrlAgents() -> [server]`
-fn getCtrlAgents() { common::getCtrlAgents() }
-
 /// Same as `test_helper_common::getCtrlDBServers`.
 ///
 /// `test_helper::getCtrlDBServers() -> [server]`
 fn getCtrlDBServers() { common::getCtrlDBServers() }
-
-/// Same as `test_helper_common::getCtrlCoordinators`.
-///
-/// `test_helper::getCtrlCoordinators() -> [server]`
-fn getCtrlCoordinators() { common::getCtrlCoordinators() }
 
 /// Same as `test_helper_common::getServerById`.
 ///
@@ -73,20 +57,10 @@ fn getServerById(id) { common::getServerById(id) }
 /// `test_helper::getUrlById(id: string) -> string`
 fn getUrlById(id) { common::getUrlById(id) }
 
-/// Same as `test_helper_common::getEndpointsByType`.
-///
-/// `test_helper::getEndpointsByType(role: string) -> List`
-fn getEndpointsByType(role) { common::getEndpointsByType(role) }
-
 /// Same as `test_helper_common::getEndpoints`.
 ///
 /// `test_helper::getEndpoints(role: string) -> List`
 fn getEndpoints(role) { common::getEndpoints(role) }
-
-/// Same as `test_helper_common::getAgentEndpoints`.
-///
-/// `test_helper::getAgentEndpoints() -> List`
-fn getAgentEndpoints() { common::getAgentEndpoints() }
 
 /// Same as `test_helper_common::getDBServerEndpoints`.
 ///
@@ -166,11 +140,6 @@ fn getAllMetricsFromEndpoints(roles) { common::getAllMetricsFromEndpoints(roles)
 fn getCompleteMetricsValues(names) { getCompleteMetricsValues(names, ()) }
 fn getCompleteMetricsValues(names, roles) { common::getCompleteMetricsValues(names, roles) }
 
-/// Same as `test_helper_common::getChecksum`.
-///
-/// `test_helper::getChecksum(endpoint: string, shard: string) -> string`
-fn getChecksum(endpoint, shard) { common::getChecksum(endpoint, shard) }
-
 /// Same as `test_helper_common::logServer`.
 ///
 /// `test_helper::logServer(message: string, level?: string, id?: string, topic?: string) -> any`
@@ -178,11 +147,6 @@ fn logServer(message) { logServer(message, (), (), ()) }
 fn logServer(message, level) { logServer(message, level, (), ()) }
 fn logServer(message, level, id) { logServer(message, level, id, ()) }
 fn logServer(message, level, id, topic) { common::logServer(message, level, id, topic) }
-
-/// Same as `test_helper_common::waitForEstimatorSync`.
-///
-/// `test_helper::waitForEstimatorSync() -> Object`
-fn waitForEstimatorSync() { common::waitForEstimatorSync() }
 
 /// Same as `test_helper_common::reconnectRetry`.
 ///
@@ -212,75 +176,20 @@ fn debugRemoveFailAt(server, point) { common::debugRemoveFailAt(server, point) }
 /// `test_helper::debugClearFailAt(server: string) -> boolean`
 fn debugClearFailAt(server) { common::debugClearFailAt(server) }
 
-/// Same as `test_helper_common::runWithRetry`.
-///
-/// `test_helper::runWithRetry(action: Fn, onFailure: Fn, retries?: integer) -> ()`
-fn runWithRetry(action, onFailure) { runWithRetry(action, onFailure, ()) }
-fn runWithRetry(action, onFailure, retries) { common::runWithRetry(action, onFailure, retries) }
-
-/// Same as `test_helper_common::deriveTestSuiteWithnamespace`.
-///
-/// `test_helper::deriveTestSuiteWithnamespace(from: Object, to: Object, suffix: string) -> Object`
-fn deriveTestSuiteWithnamespace(from, to, suffix) { common::deriveTestSuiteWithnamespace(from, to, suffix) }
-
-/// Same as `test_helper_common::triggerMetrics`.
-///
-/// `test_helper::triggerMetrics() -> ()`
-fn triggerMetrics() { common::triggerMetrics() }
-
-/// Same as `test_helper_common::activateFailure`.
-///
-/// `test_helper::activateFailure(point: string) -> ()`
-fn activateFailure(point) { common::activateFailure(point) }
-
 /// Same as `test_helper_common::clearAllFailurePoints`.
 ///
 /// `test_helper::clearAllFailurePoints() -> ()`
 fn clearAllFailurePoints() { common::clearAllFailurePoints() }
-
-/// Same as `test_helper_common::debugResetRaceControl`.
-///
-/// `test_helper::debugResetRaceControl(server: string) -> ()`
-fn debugResetRaceControl(server) { common::debugResetRaceControl(server) }
-
-/// Same as `test_helper_common::AQL_EXPLAIN`.
-///
-/// `test_helper::AQL_EXPLAIN(text: string, bindVars?: Object, options?: Object) -> Object`
-fn AQL_EXPLAIN(text) { AQL_EXPLAIN(text, (), ()) }
-fn AQL_EXPLAIN(text, bindVars) { AQL_EXPLAIN(text, bindVars, ()) }
-fn AQL_EXPLAIN(text, bindVars, options) { common::AQL_EXPLAIN(text, bindVars, options) }
 
 /// Same as `test_helper_common::isEqual`.
 ///
 /// `test_helper::isEqual(a: any, b: any) -> boolean`
 fn isEqual(a, b) { common::isEqual(a, b) }
 
-/// Same as `test_helper_common::compareStringIds`.
-///
-/// `test_helper::compareStringIds(a: string, b: string) -> integer`
-fn compareStringIds(a, b) { common::compareStringIds(a, b) }
-
 /// Same as `test_helper_common::endpointToURL`.
 ///
 /// `test_helper::endpointToURL(endpoint: string) -> string`
 fn endpointToURL(endpoint) { common::endpointToURL(endpoint) }
-
-/// Same as `test_helper_common::insertManyDocumentsIntoCollection`.
-///
-/// `test_helper::insertManyDocumentsIntoCollection(database, name, maker, limit, batchSize, abort?) -> ()`
-fn insertManyDocumentsIntoCollection(database, name, maker, limit, batchSize) {
-    insertManyDocumentsIntoCollection(database, name, maker, limit, batchSize, ())
-}
-fn insertManyDocumentsIntoCollection(database, name, maker, limit, batchSize, abort) {
-    common::insertManyDocumentsIntoCollection(database, name, maker, limit, batchSize, abort)
-}
-
-/// Same as `test_helper_common::transactionFailure`.
-///
-/// `test_helper::transactionFailure(spec: Object, errorNum: integer, message?, crash?) -> integer`
-fn transactionFailure(spec, errorNum) { transactionFailure(spec, errorNum, (), ()) }
-fn transactionFailure(spec, errorNum, message) { transactionFailure(spec, errorNum, message, ()) }
-fn transactionFailure(spec, errorNum, message, crash) { common::transactionFailure(spec, errorNum, message, crash) }
 
 /// Same as `test_helper_common::executeExternalAndWaitWithSanitizer`.
 ///

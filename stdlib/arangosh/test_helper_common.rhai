@@ -1,5 +1,7 @@
 //! arangosh's module `@arangodb/test-helper-common`: finds the servers of the run, and reads their metrics.
 //!
+//! It has only a part of the original, which wins if it is on the module path. The suites of replication 2 need ours,
+//! because the original lacks `agency` and `uniqid`.
 //! A role is "agent", "dbserver", "coordinator" or "single".
 //!
 //! ```rhai
@@ -18,20 +20,11 @@ import "<stdlib>/arangosh/support/servers" as servers;
 import "<stdlib>/arangosh/support/values" as values;
 
 export const agency = js::require("arangosh/test_helper_agency");
-export const helper = js::require("arangosh/test_helper_wal");
 
 // The members of a suite that are not tests.
 const SUITE_HOOKS = ["internal", "setUp", "setUpAll", "tearDown", "tearDownAll"];
 
 const RECONNECT_PAUSES_SECONDS = [0.2, 0.4, 0.8, 1.6, 3.2];
-
-// The digits of revision ids, in the order of their values.
-const REVISION_DIGITS = "-_ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
-
-/// Returns `instanceManager`.
-///
-/// `test_helper_common::getInstanceInfo() -> Object`
-fn getInstanceInfo() { js::require("arangosh/instance_manager") }
 
 /// Lists the servers with a role.
 ///
@@ -66,20 +59,10 @@ fn getDBServers() { getServers("dbserver") }
 /// `test_helper_common::getCoordinators() -> [server]`
 fn getCoordinators() { getServers("coordinator") }
 
-/// Lists the agents.
-///
-/// `test_helper_common::getCtrlAgents() -> [server]`
-fn getCtrlAgents() { getServersByType("agent") }
-
 /// Lists the DB-servers.
 ///
 /// `test_helper_common::getCtrlDBServers() -> [server]`
 fn getCtrlDBServers() { getServersByType("dbserver") }
-
-/// Lists the coordinators.
-///
-/// `test_helper_common::getCtrlCoordinators() -> [server]`
-fn getCtrlCoordinators() { getServersByType("coordinator") }
 
 /// Returns the server with an id; undefined if there is none.
 ///
@@ -100,20 +83,10 @@ fn getUrlById(id) { servers::instance_of(id).url }
 /// Errors: `cluster.unknown_server`.
 fn getEndpointById(id) { servers::instance_of(id).endpoint }
 
-/// Lists the URLs of the servers with a role.
-///
-/// `test_helper_common::getEndpointsByType(role: string) -> List`
-fn getEndpointsByType(role) { js::map(getServersByType(role), "url") }
-
 /// Lists the URLs of the servers with a role, like `getServers`.
 ///
 /// `test_helper_common::getEndpoints(role: string) -> List`
 fn getEndpoints(role) { js::map(getServers(role), "url") }
-
-/// Lists the URLs of the agents.
-///
-/// `test_helper_common::getAgentEndpoints() -> List`
-fn getAgentEndpoints() { getEndpoints("agent") }
 
 /// Lists the URLs of the DB-servers.
 ///
@@ -250,14 +223,6 @@ fn getCompleteMetricsValues(names, roles) {
     if js::is_list(names) { js::map(names, |name| sum_of_samples(texts, name)) } else { sum_of_samples(texts, names) }
 }
 
-/// Returns the checksum of a shard's copy on one server, in the current database.
-///
-/// `test_helper_common::getChecksum(endpoint: string, shard: string) -> string`
-fn getChecksum(endpoint, shard) {
-    let path = `${requests::database_path(arango::database())}/_api/collection/${values::encoded(shard)}/checksum`;
-    requests::on_server(endpoint, || requests::send("GET", path).checksum)
-}
-
 /// Writes a message to the log of the current server; the response is not checked.
 ///
 /// `test_helper_common::logServer(message: string, level?: string, id?: string, topic?: string) -> any`
@@ -268,11 +233,6 @@ fn logServer(message, level, id, topic) {
     let entry = #{ message: message, level: level ?? "info", ID: id ?? "aaaaa", topic: topic ?? "general" };
     connection::POST_RAW("/_admin/log", [entry])
 }
-
-/// Waits until the current server has updated the estimates of its indexes, and returns its response unchecked.
-///
-/// `test_helper_common::waitForEstimatorSync() -> Object`
-fn waitForEstimatorSync() { servers::privileged_request("GET", "/_admin/wal/wait_for_estimator_sync", ()).parsedBody }
 
 /// Like `arango.reconnect`, with up to six tries.
 ///
@@ -322,51 +282,6 @@ fn debugRemoveFailAt(server, point) {
 /// `test_helper_common::debugClearFailAt(server: string) -> boolean`
 fn debugClearFailAt(server) { debugRemoveFailAt(server, ()) }
 
-/// Calls a function until it does not throw, and `onFailure` before each retry; by default there are three retries.
-///
-/// `test_helper_common::runWithRetry(action: Fn, onFailure: Fn, retries?: integer) -> ()`
-fn runWithRetry(action, onFailure) { runWithRetry(action, onFailure, ()) }
-fn runWithRetry(action, onFailure, retries) {
-    for retry in 0..values::given_or(retries, 3) {
-        try {
-            js::invoke(action);
-            return;
-        } catch {
-            js::invoke(onFailure);
-        }
-    }
-    js::invoke(action);
-}
-
-/// Returns a suite with the members of two others, in which the names of all tests have a suffix.
-///
-/// `test_helper_common::deriveTestSuiteWithnamespace(from: Object, to: Object, suffix: string) -> Object`
-fn deriveTestSuiteWithnamespace(from, to, suffix) {
-    let suite = js::object();
-    deriveTestSuite(to, suite, suffix);
-    deriveTestSuite(from, suite, suffix);
-    suite
-}
-
-/// Lets the coordinators collect the metrics of the DB-servers, and gives them two seconds for it.
-///
-/// `test_helper_common::triggerMetrics() -> ()`
-fn triggerMetrics() {
-    for (url, index) in js::plain(getCoordinatorEndpoints()) {
-        getRawMetric(url, if index == 0 { "?mode=write_global" } else { "?mode=trigger_global" });
-    }
-    time::sleep(2);
-}
-
-/// Sets a failure point on all servers but the agents.
-///
-/// `test_helper_common::activateFailure(point: string) -> ()`
-fn activateFailure(point) {
-    for instance in non_agents() {
-        fail_points::set_on(point, (), instance);
-    }
-}
-
 /// Removes the failure points of all servers but the agents.
 ///
 /// `test_helper_common::clearAllFailurePoints() -> ()`
@@ -374,23 +289,6 @@ fn clearAllFailurePoints() {
     for instance in non_agents() {
         fail_points::clear_on((), (), instance);
     }
-}
-
-/// Resets the race control of a server.
-///
-/// `test_helper_common::debugResetRaceControl(server: string) -> ()`
-fn debugResetRaceControl(server) {
-    requests::on_server(server, || requests::send("DELETE", "/_admin/debug/raceControl"));
-}
-
-/// Returns the plans of a query, like `explain` of a statement.
-///
-/// `test_helper_common::AQL_EXPLAIN(text: string, bindVars?: Object, options?: Object) -> Object`
-fn AQL_EXPLAIN(text) { AQL_EXPLAIN(text, (), ()) }
-fn AQL_EXPLAIN(text, bindVars) { AQL_EXPLAIN(text, bindVars, ()) }
-fn AQL_EXPLAIN(text, bindVars, options) {
-    let query = js::object(#{ query: text, bindVars: bindVars });
-    js::require("arangosh/db")._createStatement(query).explain(options)
 }
 
 /// Returns whether two values have the same contents; numbers are compared to ten decimal places.
@@ -409,71 +307,10 @@ fn isEqual(a, b) {
         && js::every(js::keys(a), |key| isEqual(js::property(a, key), js::property(b, key)))
 }
 
-/// Compares two revision ids by their age: -1, 0 or 1.
-///
-/// `test_helper_common::compareStringIds(a: string, b: string) -> integer`
-fn compareStringIds(a, b) {
-    let left = sortable_revision(a);
-    let right = sortable_revision(b);
-    if left == right { 0 } else if js::less(left, right) { -1 } else { 1 }
-}
-
 /// Converts an endpoint such as `tcp://127.0.0.1:8529` to a URL.
 ///
 /// `test_helper_common::endpointToURL(endpoint: string) -> string`
 fn endpointToURL(endpoint) { http::endpoint_to_url(endpoint) }
-
-/// Inserts in batches the documents or lists from `maker(0)`, `maker(1)` …, until `limit` or a falsy result is reached.
-///
-/// `test_helper_common::insertManyDocumentsIntoCollection(database, name, maker, limit, batchSize, abort?) -> ()`
-fn insertManyDocumentsIntoCollection(database, name, maker, limit, batchSize) {
-    insertManyDocumentsIntoCollection(database, name, maker, limit, batchSize, ())
-}
-fn insertManyDocumentsIntoCollection(database, name, maker, limit, batchSize, abort) {
-    let path = `${requests::database_path(database)}/_api/document/${values::encoded(name)}`;
-    let batch = js::list();
-    let total = 0;
-    let round = 0;
-
-    loop {
-        let made = js::invoke(maker, round);
-        let documents = if js::truthy(made) { js::flatten([made]) } else { js::list() };
-        js::apply_method(batch, "push", documents);
-        total += js::size(documents);
-        round += 1;
-
-        let is_done = !js::truthy(made) || js::at_least(total, limit);
-        if is_done || js::at_least(js::size(batch), batchSize) {
-            if !js::is_empty(batch) {
-                requests::send("POST", path, batch.splice(0));
-            }
-            if is_done || !js::is_nil(abort) && js::truthy(js::invoke(abort)) {
-                return;
-            }
-        }
-    }
-}
-
-/// Runs a transaction. Returns 0 if it fails with this error, or else 1. With `crash`, that error crashes all servers.
-///
-/// `test_helper_common::transactionFailure(spec: Object, errorNum: integer, message?, crash?) -> integer`
-fn transactionFailure(spec, errorNum) { transactionFailure(spec, errorNum, (), ()) }
-fn transactionFailure(spec, errorNum, message) { transactionFailure(spec, errorNum, message, ()) }
-fn transactionFailure(spec, errorNum, message, crash) {
-    try {
-        js::require("arangosh/db")._executeTransaction(spec);
-    } catch (error) {
-        let error = js::caught(error);
-        if error.errorNum == errorNum && (!js::truthy(message) || error.message == message) {
-            if js::truthy(crash) {
-                internal::debugTerminate();
-            }
-            return 0;
-        }
-        js::console_log(error);
-    }
-    1
-}
 
 /// Like `internal.executeExternalAndWait`; a report of the program's sanitizers fails the running test.
 ///
@@ -502,13 +339,6 @@ fn executeExternalAndWaitWithSanitizer(program, words, name, options) {
         }
     }
     status
-}
-
-/// A text that sorts like the number that a revision id encodes, which has at most 11 digits.
-private fn sortable_revision(id) {
-    let digits = if id == "0" { [] } else { id.to_chars() };
-    let text = digits.map(|digit| js::text(global::REVISION_DIGITS.index_of(digit)).padStart(2, "0")).join("");
-    text.padStart(22, "0")
 }
 
 private fn sum_of_samples(texts, name) {

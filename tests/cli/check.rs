@@ -41,7 +41,6 @@ fn the_scripts_of_the_project_pass_without_a_warning() {
         "stdlib",
         "stdlib/arangosh",
         "stdlib/arangosh/support",
-        "stdlib/arangosh/testutils",
         "stdlib/commands",
         "tests/recordings/exchanges",
         "tests/stdlib",

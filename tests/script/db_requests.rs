@@ -438,22 +438,11 @@ fn helpers_of_tests() {
     check(&value!({"revision": 4, "plan": {"nodes": []}}), &[
         (r#"js::require("arangosh/cluster_info").getAnalyzersRevision("a b").revision"#,
             "GET /_api/cluster/cluster-info/get_analyzers_revision/a%20b", NONE, value!(4)),
-        (r#"js::require("arangosh/test_helper").AQL_EXPLAIN("RETURN @n", #{ n: 1 }, #{ allPlans: false }).plan"#,
-            "POST /_api/explain", value!({"query": "RETURN @n", "bindVars": {"n": 1}, "options": {"allPlans": false}}),
-            value!({"nodes": []})),
-        (r#"js::require("arangosh/test_helper").helper.waitUnload("orders")"#,
-            "PUT /_admin/wal/flush?waitForCollector=false&waitForSync=true", NONE, NONE),
         (r#"js::require("arangosh/wal").properties(#{ historicLogfiles: 0 }).revision"#,
             "PUT /_admin/wal/properties", value!({"historicLogfiles": 0}), value!(4)),
         (r#"js::require("arangosh/wal").properties().revision"#, "GET /_admin/wal/properties", NONE, value!(4)),
         (r#"js::require("arangosh/wal").transactions().revision"#, "GET /_admin/wal/transactions", NONE, value!(4)),
     ]);
-
-    let network = MockNetwork::new();
-    let server = serve(&network, |_| json(500, r#"{"error": true, "errorNum": 22, "errorMessage": "debug"}"#));
-    let script = r#"let spec = #{ collections: #{}, action: "() => 1" };
-        [22, 1200].map(|number| js::require("arangosh/test_helper").transactionFailure(spec, number))"#;
-    assert_eq!(run(&network, &server, script), value!([0, 1]));
 }
 
 /// `queries/aql-queries/#read-a-batch-from-the-cursor-again`

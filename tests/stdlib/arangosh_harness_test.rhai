@@ -119,41 +119,9 @@ fn test_cluster_info_has_plan_and_current() {
     }
 }
 
-fn test_many_documents_are_inserted_up_to_the_limit_or_the_end() {
-    let orders = db::_create("orders");
-    helper::insertManyDocumentsIntoCollection("_system", "orders", |n| #{ n: n }, 25, 10);
-    assert::equal(orders.count(), 25);
-
-    helper::insertManyDocumentsIntoCollection("_system", "orders", |n| if n < 2 { [#{}, #{}, #{}] }, 100, 10);
-    assert::equal(orders.count(), 31);
-
-    helper::insertManyDocumentsIntoCollection("_system", "orders", |n| #{}, 100, 10, || true);
-    assert::equal(orders.count(), 41);
-}
-
-fn test_values_and_revisions_are_compared() {
+fn test_values_are_compared() {
     assert(helper::isEqual(js::value([0.1 + 0.2, #{ a: "x" }]), js::value([0.3, #{ a: "x" }])));
     for pair in [[1, "1"], [[], #{}], [#{ a: 1 }, #{ b: 1 }], [[1], [1, 2]], [1.0, 1.001], [js::NULL, ()]] {
         assert(!helper::isEqual(js::value(pair[0]), js::value(pair[1])));
     }
-
-    let ascending = ["0", "_", "Z", "a", "9", "_-", "_hV2oH--", "_hV2oH-_", "_hV2oH-A", "_hV2oH-a", "_hV2oH-0"];
-    for at in 1..ascending.len() {
-        let older = ascending[at - 1];
-        let newer = ascending[at];
-        assert::equal([helper::compareStringIds(older, newer), helper::compareStringIds(newer, older)], [-1, 1]);
-        assert::equal(helper::compareStringIds(newer, newer), 0);
-    }
-}
-
-fn test_run_with_retry_throws_the_error_of_the_last_retry() {
-    let calls = js::list();
-    let action = || {
-        calls.push("action");
-        throw errors::of_kind("test.attempt", "no");
-    };
-
-    let helper = js::require("arangosh/test_helper");
-    assert::throws(|| helper.runWithRetry(action, || calls.push("failure"), 1), "test.attempt");
-    assert::equal(js::plain(calls), ["action", "failure", "action"]);
 }

@@ -3,7 +3,6 @@
 import "arangosh/aql" as aql;
 import "arangosh/arangodb" as arangodb;
 import "arangosh/db" as shell;
-import "arangosh/replication_common" as replication;
 import "assert" as assert;
 
 fn cluster() {
@@ -216,11 +215,6 @@ fn test_users() {
     assert("clerk" in db::users().map(|user| user.user));
     assert::equal(arango::get("/_api/user/clerk/database/_system").result, "ro");
     db::drop_user("clerk");
-}
-
-fn test_ticks_compare_as_numbers() {
-    let pairs = [["9", "10"], ["12", "11"], [js::NULL, "0"]];
-    assert::equal(pairs.map(|pair| replication::compareTicks(pair[0], pair[1])), [-1, 1, 0]);
 }
 
 fn test_a_collection_is_created_in_another_database() {

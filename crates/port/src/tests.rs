@@ -154,7 +154,7 @@ fn places_without_a_translation_are_reported_and_end_the_run() {
         ),
         (
             "new (require('@arangodb/testutils/instance-manager').instanceManager)();",
-            "instance_manager.instanceManager",
+            "the module @arangodb/testutils/instance-manager",
         ),
         ("print(Math.noSuchFunction(1));", "Math.noSuchFunction"),
         ("print(undeclared);", "the name undeclared"),

@@ -11,12 +11,7 @@ use crate::source::translation::is_javascript;
 use crate::{NativeError, with_causes};
 
 /// The beginnings of our modules that are only fallbacks: ArangoDB's test support, and its graphs.
-const FALLBACKS: [&str; 4] = [
-    "arangosh/general_graph",
-    "arangosh/replication_common",
-    "arangosh/test_helper",
-    "arangosh/testutils/",
-];
+const FALLBACKS: [&str; 2] = ["arangosh/general_graph", "arangosh/test_helper"];
 
 /// The directories of ArangoDB's tree that have the source of the shell's native modules, such as `internal`.
 const BOOTSTRAP_FOLDERS: [&str; 2] = ["client/bootstrap/modules", "common/bootstrap/modules"];
