@@ -48,7 +48,7 @@ const NETWORK_FAULTS = ["partition", "cut", "delay", "lose_responses"];
 /// So a second call needs another `seed` to give other faults.
 /// Option `count: integer = 10`.
 /// Option `faults: array`: by default those of "kill", "suspend", "restart", "election" and "move_shard" that the
-///   cluster is large enough for, and whose actions a harness has lent.
+///   cluster is large enough for, and whose actions a harness provides.
 /// Option `roles: array = ["agent", "dbserver", "coordinator"]`: those of the servers that are affected.
 /// Option `max_seconds: integer = 30`: of one fault.
 /// Option `max_active: integer = 1`: the number of faults that may overlap.

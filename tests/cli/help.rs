@@ -54,7 +54,7 @@ fn the_overview_has_a_line_for_each_command_in_its_group() {
         ),
         ("Change", "shard server collection maintenance"),
         ("Keys", "get ls search watch set rm cas txn"),
-        ("Servers of your own", "cluster arangod"),
+        ("Local servers", "cluster arangod"),
     ] {
         assert_eq!(group(&overview, heading).join(" "), commands);
     }

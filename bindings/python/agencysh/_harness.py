@@ -1,4 +1,4 @@
-"""`ServerControl`: how a harness lends control of its servers."""
+"""`ServerControl`: how a harness shares the control of its servers."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ _ACTIONS = ("kill", "stop", "restart", "suspend", "resume")
 class ServerControl(Protocol):
     """The actions that a harness performs on its own servers. See `Cluster.attach`.
 
-    Inherit from this class and override the actions that you lend, or pass any object that has some of these methods.
+    Inherit from this class and override the actions that you offer, or pass any object that has some of these methods.
     Each gets the name of a server, and runs on the thread that has requested it. No deadline interrupts it.
     Its exception becomes the ``__cause__`` of an `AgencyshError` of the kind ``cluster.harness_failed``.
     """
@@ -28,7 +28,7 @@ class ServerControl(Protocol):
     def restart(self, name: str, /) -> None:
         """Starts a server with the same endpoint and data. It need not wait until the server is ready.
 
-        A running server gets `stop` first. If the harness does not lend that, this method has to end the server.
+        A running server gets `stop` first. If the harness lacks that, this method has to end the server.
         """
         raise _not_lent("restart")
 
@@ -42,7 +42,7 @@ class ServerControl(Protocol):
 
 
 def _not_lent(action: str) -> NotImplementedError:
-    return NotImplementedError(f"this harness does not lend '{action}'")
+    return NotImplementedError(f"this harness does not provide '{action}'")
 
 
 def _act(action: str, method: Callable[[str], object], name: str) -> None:
@@ -67,5 +67,5 @@ def lent_actions(harness: ServerControl) -> dict[str, Callable[[str], None]]:
         actions[action] = functools.partial(_act, action, method)
 
     if not actions:
-        raise TypeError(f"the harness lends nothing: give it one of the methods {', '.join(_ACTIONS)}")
+        raise TypeError(f"the harness provides no action: give it one of the methods {', '.join(_ACTIONS)}")
     return actions

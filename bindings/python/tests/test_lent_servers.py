@@ -71,7 +71,7 @@ def test_a_harness_without_usable_actions_is_refused():
         async def kill(self, name):
             pass
 
-    for harness, problem in ((Asynchronous(), "not async"), (object(), "lends nothing")):
+    for harness, problem in ((Asynchronous(), "not async"), (object(), "provides no action")):
         with pytest.raises(TypeError, match=problem):
             agencysh.Cluster.attach({"agents": ["tcp://127.0.0.1:1"]}, harness)
 

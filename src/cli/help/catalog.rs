@@ -42,7 +42,7 @@ pub(super) const COMMAND_GROUPS: &[CommandGroup] = &[
         commands: &["get", "ls", "search", "watch", "set", "rm", "cas", "txn"],
     },
     CommandGroup {
-        heading: "Servers of your own",
+        heading: "Local servers",
         has_summaries: true,
         commands: &["cluster", "arangod"],
     },

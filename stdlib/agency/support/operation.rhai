@@ -47,7 +47,7 @@ fn controlled_cluster_in(options, actions) {
     let possible = cluster.capabilities().actions;
     let missing = actions.find(|action| action !in possible);
     if missing != () {
-        let needs = `their topology file and the permission to start programs, or a harness that lends '${missing}'`;
+        let needs = `their topology file and the permission to start programs, or a harness that has '${missing}'`;
         throw errors::of_kind("cluster.not_ours", `this run cannot ${missing} these servers: it needs ${needs}`);
     }
     cluster

@@ -156,7 +156,7 @@ impl Owner for LentServers {
         if !self.actions.contains(action) {
             let name = action.name();
             return Err(ClusterError::NotOurs(format!(
-                "this run cannot {name} these servers: their harness has to lend `{name}`"
+                "this run cannot {name} these servers: their harness has to provide `{name}`"
             )));
         }
         Ok(())
