@@ -19,10 +19,9 @@ const ARANGOSH_SETTINGS: [(&str, &str); 3] = [
 ];
 
 /// The options that `arangosh --version` stands for. The facts about a build come from the standard library.
-pub(super) const VERSION_OPTIONS: [&str; 4] = [
+pub(super) const VERSION_OPTIONS: [&str; 3] = [
     "--configuration=none",
     "--server.endpoint=none",
-    "--javascript.allow-external-process-control",
     concat!(
         "--javascript.execute-string=",
         "const facts = { 'server-version': internal.version, ...ARANGODB_CLIENT_VERSION(true) };",

@@ -10,8 +10,6 @@ import "<stdlib>/arangosh/support/requests" as requests;
 // The release of arangosh whose API these modules have.
 export const API_VERSION = "3.12.0";
 
-const VERSION_TIMEOUT_SECONDS = 60;
-
 // The facts of the `program` beside the shell, and those of each server by its endpoint.
 const CACHE = js::object();
 
@@ -49,12 +47,15 @@ private fn ask_program() {
     let program = fs::join(env::program(), "..", "arangod");
     let result = ();
     try {
-        result = process::run(program, ["--version"], #{ capture: true, timeout: global::VERSION_TIMEOUT_SECONDS });
+        result = process::arangod_version();
     } catch (error) {
-        if error.kind in ["process.not_found", "simulation.unsupported"] || error.kind.starts_with("permission.") {
+        if error.kind == "simulation.unsupported" || error.kind.starts_with("permission.") {
             return;
         }
         throw error;
+    }
+    if result == () {
+        return;
     }
     if result?.exit != 0 {
         throw js::error(`'${program} --version' failed; repair or remove that program: ${result.stderr}`);

@@ -50,7 +50,8 @@ impl SpawnRequest {
     /// # Errors
     /// `permission.processes`, `process.not_found`, `process.not_started`, and `argument.invalid` for a NUL character.
     pub(super) fn spawn(&self, run: &Run) -> Result<i32> {
-        run.require(Permission::Processes)?;
+        // A function that starts a program of the script's choice has asked for the whole permission.
+        run.require_server_control()?;
         run.require_real_time("other processes")?;
 
         let arguments = &self.c_strings().map_err(|_| {

@@ -67,6 +67,34 @@ fn start_in_background(run: &Run, request: SpawnRequest, options: &CallOptions) 
     Ok(status_map(pid, "RUNNING", None))
 }
 
+const VERSION_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(60);
+
+/// Starts a child, waits for its end, and returns its status with the output that was captured.
+fn run_to_end(
+    run: &Run,
+    request: SpawnRequest,
+    stdio: &[StdioTarget; 3],
+    input: Option<Vec<u8>>,
+    capture: bool,
+    timeout: Option<std::time::Duration>,
+) -> Result<Map> {
+    let (pid, pipes) = spawn(run, request, stdio, capture)?;
+    let mut communication = Communication::new(pipes, input, capture);
+    let status = communication.wait_for_end(run, pid, timeout);
+    let Communication { pipes, captured, .. } = communication;
+
+    // The child may still be running after a timeout or an error.
+    store_pipes(&run.extension::<Children>(), pid, pipes);
+    let mut map = status.map_err(with_pid(pid))?;
+
+    for (key, output) in ["stdout", "stderr"].into_iter().zip(captured) {
+        if let Some(output) = output {
+            map.insert(key.into(), String::from_utf8_lossy(&output).into_owned().into());
+        }
+    }
+    Ok(map)
+}
+
 /// Starts a program; returns its pid and our ends of its pipes.
 fn spawn(
     run: &Run,
@@ -371,20 +399,35 @@ pub(crate) mod natives {
         ];
 
         let request = spawn_request(run, program, argument_strings(&args)?, &options)?;
-        let (pid, pipes) = spawn(run, request, &stdio, capture)?;
-        let mut communication = Communication::new(pipes, input, capture);
-        let status = communication.wait_for_end(run, pid, timeout);
-        let Communication { pipes, captured, .. } = communication;
+        run_to_end(run, request, &stdio, input, capture, timeout)
+    }
 
-        // The child may still be running after a timeout or an error.
-        store_pipes(&run.extension::<Children>(), pid, pipes);
-        let mut map = status.map_err(with_pid(pid))?;
-
-        for (key, output) in ["stdout", "stderr"].into_iter().zip(captured) {
-            if let Some(output) = output {
-                map.insert(key.into(), String::from_utf8_lossy(&output).into_owned().into());
-            }
+    /// Runs `arangod --version` in the directory of this program, and returns the result of `process::run`.
+    ///
+    /// `process::arangod_version() -> map | ()`
+    ///
+    /// The result is `()` if there is no such file. arangosh knows its build without the permission to start
+    /// programs, so this also works with `--no-local-exec`.
+    /// Errors: those of `process::run`.
+    ///
+    /// ```rhai
+    /// print(process::arangod_version()?.stdout ?? "no server is installed here");
+    /// ```
+    fn arangod_version(run: &Run) -> Result<Dynamic> {
+        run.require_server_control()?;
+        let program = std::env::current_exe().unwrap_or_default().with_file_name("arangod");
+        let request = SpawnRequest {
+            program: program.to_string_lossy().into_owned(),
+            arguments: vec!["--version".to_owned()],
+            environment: std::env::vars_os().collect(),
+            directory: None,
+            stdio: [None, None, None],
+            new_group: false,
+        };
+        let stdio = [StdioTarget::Null, StdioTarget::Pipe, StdioTarget::Pipe];
+        match run_to_end(run, request, &stdio, None, true, Some(VERSION_TIMEOUT)) {
+            Err(error) if error.kind() == "process.not_found" => Ok(Dynamic::UNIT),
+            result => result.map(Dynamic::from),
         }
-        Ok(map)
     }
 }

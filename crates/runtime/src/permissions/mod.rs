@@ -275,6 +275,14 @@ impl NativeContext {
         }
     }
 
+    /// Like [`Self::require`] for processes, but accepts [`Permissions::without_local_processes`].
+    pub fn require_server_control(&self) -> Result<()> {
+        if self.permissions.keeps_server_control {
+            return Ok(());
+        }
+        self.require(Permission::Processes)
+    }
+
     /// Fails with number 9 in a simulated run, because virtual time would stand still while the system handles `what`.
     pub fn require_real_time(&self, what: &str) -> Result<()> {
         if self.control.environment().simulation().is_none() {
