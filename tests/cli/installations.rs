@@ -405,7 +405,7 @@ fn arangosh_answers_each_statement_on_a_pipe() {
     let folder = Folder::new();
     folder.file(".arangosh.rc", "var coins = 7;");
     let mut command = arangosh(&folder);
-    command.args(["--server.endpoint", "none"]);
+    command.args(["--server.endpoint", "none", "--log.file", "+"]);
     let mut shell = command
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())

@@ -78,10 +78,10 @@ fn other_namespaces_get_null_and_no_undefined_members() {
 #[test]
 fn console_fills_in_placeholders() {
     for (arguments, line) in [
-        ("`%s: %d%%`, `A`, `4`", "A: 4%"),
-        ("`%i %f %j`, 2.7, `2.5 s`, #{ a: [1] }", r#"2 2.5 {"a":[1]}"#),
+        ("`%s: %d%%`, `A`, 4", "A: 4%"),
+        ("`%i %f %j`, 2.7, 2.5, #{ a: [1] }", r#"2 2.500000 {"a":[1]}"#),
         ("`%s and %s, 5%x`, ()", "undefined and %s, 5%x"),
-        ("`100%%`", "100%%"),
+        ("`100%%`", "100%"),
         ("1, `%s`, js::NULL", "1 %s null"),
     ] {
         assert_eq!(

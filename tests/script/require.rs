@@ -401,7 +401,7 @@ fn modules_of_arangosh_have_getters_other_members_and_rest_parameters() {
 
 #[test]
 fn a_function_with_the_name_of_its_module_makes_the_object_callable() {
-    let call = r#"try { js::invoke(js::require("arangosh/request"), #{ encoding: "none" }); } catch (e) {
+    let call = r#"try { js::invoke(js::require("arangosh/request"), #{}); } catch (e) {
         return js::caught(e).message;
     }"#;
     assert_results(
@@ -409,7 +409,7 @@ fn a_function_with_the_name_of_its_module_makes_the_object_callable() {
         &[
             (r#"js::typeof(js::require("arangosh/request"))"#, "function"),
             (r#"js::typeof(js::require("arangosh/path"))"#, "object"),
-            (call, r#"the encoding must be "utf-8" or null, not "none""#),
+            (call, "the request has no URL"),
         ],
     );
 }

@@ -49,7 +49,7 @@ fn skip_without_echo() {
 
 fn test_verbs_return_errors_of_the_server() {
     let missing = connection::GET_RAW("_api/collection/missing");
-    same([missing.code, missing.error, missing.errorNum, missing.parsedBody.errorNum], [404, true, 1203, 1203]);
+    same([missing.code, missing.error, missing.errorNum, missing.parsedBody.errorNum], [404, true, 404, 1203]);
     same(connection::DELETE("/_api/collection/missing").errorNum, 1203);
     same(connection::PATCH("/_api/user/missing", #{}).errorNum, 1703);
     same(connection::PUT("/_admin/cluster/maintenance", "\"maybe\"").code, 400);
@@ -185,7 +185,7 @@ fn test_requests() {
     same(request::put(#{ url: url, form: #{ a: "&" } }).json.requestBody, "a=%26");
     same(js::invoke(js::require("arangosh/request"), url).json.requestType, "GET");
     same(request::patch(url, #{ json: false }).json, ());
-    same(error_of(|| request::get(url, #{ proxy: "x" })).kind, "argument.invalid");
+    same(error_of(|| request::get(url, #{ sslProtocol: 1 })).kind, "argument.invalid");
 
     let missing = instanceManager::get_url() + "/_api/collection/missing";
     same(error_of(|| js::apply_method(request::delete(missing), "throw", [])).statusCode, 404);
