@@ -20,7 +20,7 @@ impl ServerControl for Actions {
     }
 
     fn act(&self, server: &str, action: &Action) -> Result<(), Box<dyn Error + Send + Sync>> {
-        let function = self.0.get(action.name()).ok_or("this action is not lent")?;
+        let function = self.0.get(action.name()).ok_or("the harness lacks this action")?;
         agencysh::unstable::on_caller_stack(|| attach_unless_exiting(|py| call(py, function, server)).ok())
             .ok_or("Python has shut down")?
             .map_err(Into::into)

@@ -20,7 +20,7 @@ const FIRST_PID: i64 = 2 * FIRST_PSEUDO_PID;
 ///
 /// It is never asked to power a server off, to send a signal other than SIGKILL, or to restart with arguments.
 pub trait ServerControl: Send + Sync {
-    /// Returns whether the harness lends this action. It is asked once for each, when the cluster is attached.
+    /// Returns whether the harness provides this action. It is asked once for each, when the cluster is attached.
     fn supports(&self, action: &Action) -> bool;
 
     /// Performs a supported action on the server with this name, on the thread that has requested it. No deadline or

@@ -189,7 +189,7 @@ impl Linker {
         }
     }
 
-    /// Makes it an error to order unlike values, in the user's Rhai files that are compiled from now on.
+    /// Makes it an error to order values of different types, in the user's Rhai files that are compiled from now on.
     pub fn prepare_for_tests(&self) {
         self.runs_tests.store(true, Ordering::Relaxed);
     }

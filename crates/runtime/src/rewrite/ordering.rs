@@ -1,4 +1,4 @@
-//! Fails a test that orders unlike values, for which Rhai's `<`, `<=`, `>` and `>=` are always false.
+//! Fails a test that orders values of different types, for which Rhai's `<`, `<=`, `>` and `>=` are always false.
 //!
 //! The rule for assertions uses the same [`Operator`], also for `==` and `!=`.
 
