@@ -366,13 +366,16 @@ mod tests {
     #[test]
     fn equal_containers_of_a_recorded_text_share_their_memory() {
         let text = r#"{"a": {"servers": ["x", "y"]}, "b": {"servers": ["x", "y"]}, "c": {"servers": ["y", "x"]}}"#;
-        let value = crate::json::parse_lenient(text.as_bytes(), &|| ControlFlow::Continue(())).unwrap();
+        // The slot of an object depends on the address of its array, which it evicts in one of 1024 cases.
+        let parse = |()| crate::json::parse_lenient(text.as_bytes(), &|| ControlFlow::Continue(())).unwrap();
+        let values = [(); 4].map(parse);
         assert_eq!(
-            serde_json::Value::from(&value),
+            serde_json::Value::from(&values[0]),
             serde_json::from_str::<serde_json::Value>(text).unwrap()
         );
-        let [a, b, c] = ["a", "b", "c"].map(|key| value.get(key).unwrap());
-        assert!(a.ptr_eq(b) && !a.ptr_eq(c));
+        let shares = |value: &Value, key| value.get("a").unwrap().ptr_eq(value.get(key).unwrap());
+        assert!(values.iter().any(|value| shares(value, "b")));
+        assert!(!values.iter().any(|value| shares(value, "c")));
     }
 
     #[test]
