@@ -349,10 +349,9 @@ fn isIP(text) { net::ip_version(js::text(text)) }
 ///
 /// `internal::base64Encode(text: string) -> string`
 fn base64Encode(text) {
-    if type_of(text) == "()" {
-        throw errors::of_kind("argument.invalid", "usage: base64Encode(<value>)");
-    }
-    crypto::base64_encode(if js::instance_of(text, "Buffer") { js::plain(text) } else { js::text(text) })
+    // Any other value is converted to a string, but a missing one is an error.
+    let is_kept = js::instance_of(text, "Buffer") || js::is_undefined(text);
+    crypto::base64_encode(if is_kept { js::plain(text) } else { js::text(text) })
 }
 
 /// Decodes base64 to a string.
