@@ -271,5 +271,9 @@ private fn lost_response(error) {
     if type_of(error) != "map" || error?.context?.transport !in global::LOST {
         throw error;
     }
+    // arangosh connects again, and throws if that fails. ArangoDB's framework relies on this when it crashes a server.
+    if error.context.transport != "http.timeout" && !arango::is_connected() {
+        throw error;
+    }
     js::object(#{ error: true, errorNum: errors::HTTP_SERVICE_UNAVAILABLE, errorMessage: error.message })
 }

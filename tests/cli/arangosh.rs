@@ -368,3 +368,19 @@ fn the_help_of_db_lists_its_methods() {
     let output = agencysh(&["--simulated=1", "--javascript.execute-string", "db._help()"]);
     assert!(output.stdout.contains("  _createDatabase\n"), "{}", output.stderr);
 }
+
+#[test]
+fn a_lost_response_throws_if_the_server_is_gone() {
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let endpoint = format!("--server.endpoint=tcp://{}", listener.local_addr().unwrap());
+    let server = std::thread::spawn(move || {
+        let (stream, _) = listener.accept().unwrap();
+        drop(listener);
+        let lines = std::io::BufRead::lines(std::io::BufReader::new(stream)).map(Result::unwrap);
+        Vec::from_iter(lines.take_while(|line| !line.is_empty()))
+    });
+
+    let code = "try { arango.PUT_RAW('/crash', ''); } catch (error) { print(error.errorNum); }";
+    assert_prints(&agencysh(&[&endpoint, "--javascript.execute-string", code]), "2001\n");
+    assert_contains(&server.join().unwrap()[0], "/crash");
+}
