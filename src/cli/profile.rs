@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use clap::error::ErrorKind;
 
 use super::ExitCode;
-use crate::host::{Host, HostError, ScriptOutcome};
+use crate::host::{HostError, ScriptOutcome};
 
 /// An installation has the other two as links to arangosh. Their configuration files name the scripts to run.
 const ARANGOSH_NAMES: [&str; 3] = ["arangosh", "arangoinspect", "foxx-manager"];
@@ -123,12 +123,9 @@ impl Profile {
         }
     }
 
-    /// Logs an uncaught error in arangosh's words, since harnesses search the log for them.
-    pub(super) fn log_exception(self, host: &Host, error: &HostError) {
-        let Some(error) = crate::host::script_error(error).filter(|error| self.is_arangosh() && error.stop.is_none())
-        else {
-            return;
-        };
+    /// Describes an uncaught error in arangosh's words, since harnesses search the output and the log for them.
+    pub(super) fn exception_text(self, error: &HostError) -> Option<String> {
+        let error = crate::host::script_error(error).filter(|error| self.is_arangosh() && error.stop.is_none())?;
 
         let place = error.location.as_ref().map_or(String::new(), |at| {
             format!(" in file '{}' at {},{}", at.source, at.line, at.column.unwrap_or(1))
@@ -137,6 +134,6 @@ impl Profile {
             ("ArangoError", Some(number)) => format!("ArangoError {number}"),
             (class, _) => class.to_owned(),
         };
-        host.log_error(&format!("JavaScript exception{place}: {class}: {}", error.message));
+        Some(format!("JavaScript exception{place}: {class}: {}", error.message))
     }
 }

@@ -385,7 +385,9 @@ fn read_and_run(
     print_failure_notes(host, &result);
     options.connection.record_seed_use(host, result.as_ref().err());
     if let Err(error) = &result {
-        options.profile.log_exception(host, error);
+        if let Some(text) = options.profile.exception_text(error) {
+            host.log_error(&text);
+        }
         host.pause_at(error);
     }
     result

@@ -405,7 +405,7 @@ fn arangosh_answers_each_statement_on_a_pipe() {
     let folder = Folder::new();
     folder.file(".arangosh.rc", "var coins = 7;");
     let mut command = arangosh(&folder);
-    command.args(["--server.endpoint", "none", "--log.file", "+"]);
+    command.args(["--server.endpoint", "none"]);
     let mut shell = command
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
@@ -416,7 +416,11 @@ fn arangosh_answers_each_statement_on_a_pipe() {
 
     for (entry, answer) in [
         ("coins /= 2", "3.5"),
-        ("function twice(n) {\n return 2 * n;\n}\nthrow 1\ntwice(coins)", "7"),
+        (
+            "function twice(n) {\n return 2 * n;\n}\nthrow 1",
+            "JavaScript exception in file '<JavaScript 4>' at 1,1: Error: 1",
+        ),
+        ("twice(coins)", "7"),
         ("for (let n = 0; n < 3; n++) { n * 10; }", "20"),
         (
             "function early() { return late(); }\nvar late = () => match\nvar match = 5\nearly()",

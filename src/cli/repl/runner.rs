@@ -434,8 +434,9 @@ impl<'o> EntryRunner<'o> {
 
         if let Err(error) = &result
             && !output::is_interactive()
+            && let Some(text) = self.options.profile.exception_text(error)
         {
-            self.options.profile.log_exception(self.session.borrow().host(), error);
+            output::write(&format!("{text}\n"));
         }
         if let Err(HostError { error, .. }) = &mut result
             && ["script.unknown_variable", "script.unknown_function"].contains(&error.kind.as_str())
