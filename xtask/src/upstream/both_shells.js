@@ -27,7 +27,10 @@ function verdicts(report, path) {
 function run(build, { suite, file }, seconds) {
   const output = `logs/${suite.name}-${file?.split('/').pop() ?? 'all'}-${build}`;
   const report = `${output}/UNITTEST_RESULT.json`;
-  const options = { ...suite.options, build, testOutput: output, writeXmlReport: false, test: file };
+  // The framework assumes that the server has V8 if the real shell has it.
+  const hasV8 = 'build/bin/arangod --version | grep -q "^v8-version: [0-9]"';
+  const skipServerJS = internal.executeExternalAndWait('sh', ['-c', hasV8]).exit !== 0;
+  const options = { ...suite.options, skipServerJS, build, testOutput: output, writeXmlReport: false, test: file };
   // A value such as `$EncryptionAtRest` is a variable of ArangoDB's CI.
   const given = Object.entries(options).filter(([, value]) => value !== undefined && !`${value}`.startsWith('$'));
 
