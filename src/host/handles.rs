@@ -1,4 +1,4 @@
-//! What a host offers besides running scripts: its interrupt handle, the agency and the cluster.
+//! Accessors of a host: its interrupt handle, its agency and its cluster.
 
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::cluster::Clusters;

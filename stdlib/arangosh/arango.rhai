@@ -271,7 +271,7 @@ private fn lost_response(error) {
     if type_of(error) != "map" || error?.context?.transport !in global::LOST {
         throw error;
     }
-    // arangosh connects again, and throws if that fails. ArangoDB's framework relies on this when it crashes a server.
+    // arangosh throws if the server is gone. ArangoDB's framework relies on this when it crashes a server.
     if error.context.transport != "http.timeout" && !arango::is_connected() {
         throw error;
     }

@@ -1,4 +1,4 @@
-//! What the core asks of JavaScript's library, in a build without it: no value and no error is one of JavaScript.
+//! The no-op implementation of the module `js`, for builds without the feature `javascript`.
 
 use rhai::{Dynamic, Engine, Map};
 
