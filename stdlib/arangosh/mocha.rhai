@@ -1,7 +1,8 @@
 //! The globals of mocha, which files named `NAME-spec.js` have. Their translation ends with a call of `run`.
 //!
 //! A hook applies to the `describe` around it and to all nested ones. The name of a test is `test: `, followed by the
-//! titles of its groups and its own title.
+//! titles of its groups and its own title. A group that a running test or hook declares is added to the end of the
+//! file, as in mocha.
 //!
 //! ```rhai
 //! import "arangosh/mocha" as mocha;
@@ -69,6 +70,11 @@ fn xdescribe(title, body) { declare_group(title, body, true); }
 fn it(title) { it(title, ()) }
 fn it(title, body) {
     let group = innermost_group();
+    // Once the `before` hooks of a group have run, mocha ignores further tests for it.
+    if group.has_started == true {
+        return;
+    }
+
     let groups = js::clone(global::OPEN_GROUPS);
     let titles = js::concat(js::compact(js::map(groups, "title")), [title]);
 
@@ -76,10 +82,10 @@ fn it(title, body) {
     let tests = global::TESTS;
     let first_name = "test: " + js::join(titles, " ");
     let name = first_name;
-    let number = 1;
+    let number = 0;
     while name in tests {
         number += 1;
-        name = `${first_name} (${number})`;
+        name = `${first_name} ${number}`;
     }
 
     let is_skipped = group.is_skipped || js::is_nil(body);
@@ -125,18 +131,43 @@ fn afterEach(description, hook) { add_hook("afterEach", hook); }
 fn run() { run(()) }
 fn run(filter) {
     results::begin_suite();
-    let words = results::filters(filter);
-    let is_selected = |name| js::is_empty(words) || js::some(words, |word| word in name.sub_string("test: ".len));
+    let file = innermost_group();
+    file.filters = results::filters(filter);
 
+    // Tests may declare further groups, so they run in rounds. The file's own group stays entered between these.
+    do {
+        run_round();
+    } while !js::is_empty(global::ENTERED_GROUPS) && !js::is_empty(pending_names());
+
+    // A filter of the test runner may have left out the last round.
+    leave_groups(|group| true);
+    file.has_started = false;
+    jsunity::done()
+}
+
+/// The selected tests that no round has taken yet.
+private fn pending_names() {
+    let file = innermost_group();
+    let words = file.filters;
+    let tests = global::TESTS;
+    let is_selected = |name| js::is_empty(words) || js::some(words, |word| word in name.sub_string("test: ".len));
+    js::filter(js::filter(names_in_order(file), |name| tests[name].is_taken != true), is_selected)
+}
+
+/// Tells whether a group is the file's own one, and has to stay entered for another round.
+private fn awaits_round(group) { js::identical(group, innermost_group()) && !js::is_empty(pending_names()) }
+
+private fn run_round() {
     let tests = global::TESTS;
     let suite = js::object(#{
         setUp: |name| start_test(name),
         tearDown: |name| finish_test(name),
-        tearDownAll: || leave_groups(|group| true),
+        tearDownAll: || leave_groups(|group| !awaits_round(group)),
     });
 
-    for name in js::filter(names_in_order(innermost_group()), is_selected) {
+    for name in pending_names() {
         let test = tests[name];
+        test.is_taken = true;
         for group in test.groups {
             js::set_member(group, "last_test", name);
         }
@@ -151,7 +182,6 @@ fn run(filter) {
     }
 
     jsunity::run(|| suite);
-    jsunity::done()
 }
 
 private fn new_group(title, context, is_skipped) {
@@ -237,7 +267,7 @@ private fn finish_test(name) {
             }
         }
     };
-    js::finally(run_after_each, || leave_groups(|group| group.last_test == name));
+    js::finally(run_after_each, || leave_groups(|group| group.last_test == name && !awaits_round(group)));
 }
 
 private fn enter_group(group) {
@@ -252,6 +282,7 @@ private fn enter_group(group) {
         } catch (error) {
             group.failure = js::caught(error);
         }
+        group.has_started = true;
         group.unsupported = test::unsupported([]);
     }
 

@@ -294,6 +294,31 @@ describe('hook', () => { before((done) => {}); it('waits', () => {}); });",
     );
 }
 
+/// The order of the groups and the names of the tests are those of the real arangosh.
+#[test]
+fn groups_that_a_running_spec_declares_run_at_its_end() {
+    let folder = Folder::new();
+    folder.file(
+        "a-spec.js",
+        "const seen = [];
+const note = (word) => () => { seen.push(word); };
+before(() => { seen.push('before'); it('from a hook', () => {}); });
+after(() => assertEqual('before second late later', seen.join(' ')));
+describe('first', () => it('declares', () => {
+  it('is ignored', note('ignored'));
+  describe('late', () => {
+    it('runs', note('late'));
+    it('runs', () => fail('on purpose'));
+    after(() => describe('later', () => it('runs', note('later'))));
+  });
+}));
+describe('second', () => it('runs', note('second')));",
+    );
+
+    let result = test(&folder, &["--no-dump", "--simulated=1,1,1"]);
+    assert_in_order(&result.stdout, &["late runs 1", "on purpose", "5 passed, 1 failed"]);
+}
+
 #[test]
 fn reports_are_valid_for_any_text() {
     let folder = folder_with(
