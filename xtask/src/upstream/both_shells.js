@@ -16,6 +16,10 @@ function verdicts(report, path) {
     if (!_.isPlainObject(value) || NOT_TESTS.includes(name)) {
       return [];
     }
+    // A suite that needs another build of the server reports one passed test, whose message says so.
+    if (/please recompile/.test(value.message)) {
+      return [];
+    }
     const inner = verdicts(value, [...path, name]);
     // A file or a suite has a status of its own, which a hook or a check for leftovers can spoil.
     const verdict = value.status ? 'passed' : 'failed';
@@ -42,7 +46,10 @@ function run(build, { suite, file }, seconds) {
   return new Map(fs.exists(report) ? verdicts(JSON.parse(fs.read(report)), []) : []);
 }
 
-/** Returns the `state` for the table, and the numbers of `tests` and `differences`. `sample` is seconds or null. */
+/**
+ * Returns the `state` for the table, the numbers of `tests` and `differences`, and the `seconds` that the real shell
+ * took for the compared files. `sample` is seconds or null.
+ */
 exports.compareJob = function (suites, sample) {
   // The files of some suites are the steps of one test, between which the runner calls the client tools.
   const parts = _.shuffle(suites.flatMap((suite) => {
@@ -52,19 +59,22 @@ exports.compareJob = function (suites, sample) {
   const limit = (sample ?? 0) * TIMEOUT_FACTOR;
 
   const compared = [];
-  let [seconds, tests, differences] = [0, 0, 0];
+  let [seconds, lostSeconds, tests, differences] = [0, 0, 0, 0];
   for (const part of parts) {
-    if (sample && seconds >= sample) {
+    if (sample && (seconds >= sample || lostSeconds >= limit)) {
       break;
     }
     const start = internal.time();
     const real = run('build-real', part, limit);
-    seconds += internal.time() - start;
+    const elapsed = internal.time() - start;
     // A run in which most tests fail says little about the shells.
     const passed = [...real.values()].filter((verdict) => verdict === 'passed').length;
     if (real.size < 2 || passed < real.size / 2) {
+      print(`${part.file ?? part.suite.name}: no usable result with arangosh after ${Math.round(elapsed)} s`);
+      lostSeconds += elapsed;
       continue;
     }
+    seconds += elapsed;
 
     const ours = run('build', part, limit * TIMEOUT_FACTOR);
     for (const [name, verdict] of real) {
@@ -80,5 +90,5 @@ exports.compareJob = function (suites, sample) {
   const files = _.sumBy(compared, (part) => part.file ? 1 : Math.max(part.suite.files.length, 1));
   const extent = compared.length < parts.length ? ` in a sample of ${files} file${files === 1 ? '' : 's'}` : '';
   const outcome = differences === 0 ? 'same results' : `${differences} of ${tests} results differ`;
-  return { state: tests > 0 ? outcome + extent : 'not run', tests, differences };
+  return { state: tests > 0 ? outcome + extent : 'not run', tests, differences, seconds: Math.round(seconds) };
 };

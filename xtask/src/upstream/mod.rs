@@ -19,6 +19,9 @@ use crate::workspace;
 /// The directories of ArangoDB that the tests need.
 const DIRECTORIES: [&str; 4] = ["js", "tests/js", "etc", "scripts"];
 
+/// The dump suites create their data with this submodule, which a checkout may lack.
+const TEST_DATA_SUBMODULE: &str = "3rdParty/rta-makedata";
+
 /// Words that the fork `DarbotLM/ddb` has renamed, with ArangoDB's originals.
 const RENAMED_WORDS: [(&str, &str); 4] = [
     ("darbotdb", "arangodb"),
@@ -162,6 +165,9 @@ fn enter_copy(sh: &Shell, checkout: &Path) -> Result<()> {
             source.display()
         );
         workspace::copy_contents(sh, source, &copy.join(directory))?;
+    }
+    if checkout.join(TEST_DATA_SUBMODULE).is_dir() {
+        workspace::copy_contents(sh, checkout.join(TEST_DATA_SUBMODULE), &copy.join(TEST_DATA_SUBMODULE))?;
     }
     sh.change_dir(&copy);
 
