@@ -166,7 +166,7 @@ pub trait Backend: Send + Sync {
     }
 
     /// Returns whether the embedding harness performs the actions.
-    fn is_lent(&self) -> bool {
+    fn has_harness(&self) -> bool {
         false
     }
 

@@ -36,7 +36,7 @@ pub enum ClusterError {
     /// Only the process that has started the servers can do this.
     #[error("{0}")]
     NotOurs(String),
-    /// The harness has failed to perform an action that it lends.
+    /// The harness has failed to perform an action that it provides.
     #[error("the harness failed to {action} {server}")]
     Harness {
         server: String,

@@ -210,7 +210,7 @@ impl Action {
     /// Kill with SIGKILL.
     pub const KILL: Self = Self::Kill(9);
 
-    /// The actions that a harness can lend.
+    /// The actions that a harness can provide.
     pub const BASIC: [Self; 5] = [
         Self::KILL,
         Self::Stop,

@@ -1,4 +1,4 @@
-//! Servers that the embedding harness owns, and whose control it lends to us.
+//! Servers that the embedding harness owns, and controls on our request.
 
 use std::error::Error;
 use std::sync::{Arc, Mutex};
@@ -13,7 +13,7 @@ use super::{Attachment, Owner};
 use crate::server::FIRST_PSEUDO_PID;
 use crate::{Action, Capabilities, Cluster, ClusterError, Result, Server, State};
 
-/// Lent servers get pseudo process ids, so that JavaScript's `suspendExternal(server.pid)` reaches the harness.
+/// The servers get pseudo process ids, so that JavaScript's `suspendExternal(server.pid)` reaches the harness.
 const FIRST_PID: i64 = 2 * FIRST_PSEUDO_PID;
 
 /// How a harness kills, stops, restarts, suspends and resumes its own servers. See [`Cluster::attach`].
@@ -63,7 +63,7 @@ impl Cluster {
             server.pid = Some(pid);
         }
 
-        attachment.owner = Some(Arc::new(LentServers {
+        attachment.owner = Some(Arc::new(HarnessServers {
             actions: Action::BASIC
                 .into_iter()
                 .filter(|action| harness.supports(action))
@@ -77,7 +77,7 @@ impl Cluster {
     }
 }
 
-struct LentServers {
+struct HarnessServers {
     harness: Box<dyn ServerControl>,
     /// The actions that the harness supports.
     actions: Vec<Action>,
@@ -87,7 +87,7 @@ struct LentServers {
     probe: Probe,
 }
 
-impl LentServers {
+impl HarnessServers {
     fn find(&self, name: &str) -> Result<Server> {
         let servers = lock(&self.servers);
         let found = servers.iter().find(|server| server.name == name).cloned();
@@ -128,7 +128,7 @@ impl LentServers {
     }
 }
 
-impl Owner for LentServers {
+impl Owner for HarnessServers {
     fn capabilities(&self, known: Capabilities) -> Capabilities {
         Capabilities {
             real_servers: self.features.is_real,

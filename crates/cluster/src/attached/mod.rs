@@ -214,7 +214,7 @@ impl Backend for Attached {
         self.owner.as_ref().map_or(known, |owner| owner.capabilities(known))
     }
 
-    fn is_lent(&self) -> bool {
+    fn has_harness(&self) -> bool {
         self.owner.as_ref().is_some_and(|owner| owner.is_harness())
     }
 

@@ -50,7 +50,7 @@ pub(super) fn require_control(run: &Run, cluster: &Cluster) -> Result<()> {
         return Ok(());
     }
     // A harness permits an action by lending it, except to runs that may only read.
-    if cluster.backend().is_lent() {
+    if cluster.backend().has_harness() {
         return run.require(Permission::AgencyWrites);
     }
     run.require(Permission::Processes)
