@@ -1,6 +1,6 @@
 //! Certificates for clusters with TLS: a new authority, and one certificate for all servers of this machine.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use agencysh_os::atomic_file;
 use rcgen::{
@@ -13,50 +13,14 @@ use super::{Result, file_error};
 /// Subject alternative names.
 const SERVER_NAMES: [&str; 3] = ["127.0.0.1", "localhost", "::1"];
 
+/// Certificate of the authority, for clients.
 pub(super) const CA_FILE: &str = "ca.pem";
+/// Certificate and private key of the servers.
+pub(super) const KEY_FILE: &str = "server.pem";
 
-#[derive(Debug)]
-pub(super) struct Certificates {
-    /// Certificate of the authority, for clients.
-    pub(super) ca_file: PathBuf,
-    /// Certificate and private key of the servers.
-    pub(super) key_file: PathBuf,
-}
-
-impl Certificates {
-    /// Creates the files in `folder`. The authority's private key is not persisted, so that it can sign no other
-    /// certificate.
-    pub(super) fn create(folder: &Path) -> Result<Self> {
-        let GeneratedPem { authority, server } = generate()?;
-        let certificates = Self {
-            ca_file: folder.join(CA_FILE),
-            key_file: folder.join("server.pem"),
-        };
-
-        for (path, text, mode) in [
-            (&certificates.ca_file, authority, 0o644),
-            (&certificates.key_file, server, 0o600),
-        ] {
-            atomic_file::write(path, text.as_bytes(), mode).map_err(file_error(path))?;
-        }
-
-        Ok(certificates)
-    }
-
-    /// Returns whether the servers of this directory use TLS.
-    pub(super) fn exist_in(folder: &Path) -> bool {
-        folder.join(CA_FILE).exists()
-    }
-}
-
-struct GeneratedPem {
-    /// The certificate of the authority.
-    authority: String,
-    /// Certificate and key of the servers.
-    server: String,
-}
-
-fn generate() -> Result<GeneratedPem, rcgen::Error> {
+/// Creates both files in `folder`. The authority's private key is not persisted, so that it can sign no other
+/// certificate.
+pub(super) fn create(folder: &Path) -> Result<()> {
     let mut authority = valid_for_a_year(CertificateParams::default(), "agencysh test authority");
     authority.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
     authority.key_usages = vec![KeyUsagePurpose::KeyCertSign];
@@ -70,12 +34,13 @@ fn generate() -> Result<GeneratedPem, rcgen::Error> {
     server.key_usages = vec![KeyUsagePurpose::DigitalSignature];
     server.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
     let server_key = KeyPair::generate()?;
-    let server_pem = server.signed_by(&server_key, &issuer)?.pem();
+    let server_pem = server.signed_by(&server_key, &issuer)?.pem() + server_key.serialize_pem().as_str();
 
-    Ok(GeneratedPem {
-        authority: authority_pem,
-        server: server_pem + server_key.serialize_pem().as_str(),
-    })
+    for (name, text, mode) in [(CA_FILE, authority_pem, 0o644), (KEY_FILE, server_pem, 0o600)] {
+        let path = folder.join(name);
+        atomic_file::write(&path, text.as_bytes(), mode).map_err(file_error(&path))?;
+    }
+    Ok(())
 }
 
 /// The certificate is valid from yesterday, because clocks may differ.
@@ -96,10 +61,13 @@ mod tests {
     #[test]
     fn the_private_key_is_for_the_owner_alone() {
         let folder = tempfile::tempdir().unwrap();
-        let certificates = Certificates::create(folder.path()).unwrap();
-        let mode = std::fs::metadata(&certificates.key_file).unwrap().permissions().mode();
+        create(folder.path()).unwrap();
+        let mode = std::fs::metadata(folder.path().join(KEY_FILE))
+            .unwrap()
+            .permissions()
+            .mode();
         assert_eq!(mode & 0o777, 0o600);
-        let authority = std::fs::read_to_string(&certificates.ca_file).unwrap();
+        let authority = std::fs::read_to_string(folder.path().join(CA_FILE)).unwrap();
         assert!(
             authority.contains("CERTIFICATE") && !authority.contains("KEY"),
             "{authority}"

@@ -10,6 +10,7 @@ use agencysh_emulator::system_replication_factor;
 use agencysh_emulator::web::to_url;
 use agencysh_os::process_identity::own_identity;
 
+use super::certificates::KEY_FILE;
 use super::server::ServerCommand;
 use super::{Installation, LaunchOptions, Role, parent_lock};
 use crate::TopologyServer;
@@ -101,7 +102,6 @@ impl ClusterOptions {
         (role, number): (Role, usize),
         endpoint: &str,
         agents: &[String],
-        key_file: Option<PathBuf>,
     ) -> ServerCommand {
         let home = self.home_directory(role, number);
         let server = self.topology_server((role, number), endpoint);
@@ -113,7 +113,7 @@ impl ClusterOptions {
             agents: agents.to_vec(),
             home: home.clone(),
             jwt_secret_file: self.launch.jwt_secret_file.clone(),
-            key_file,
+            key_file: self.launch.tls.then(|| self.data.join(KEY_FILE)),
             supervision: self.launch.supervision.then(|| self.launch.supervision_config()),
             wait_for_sync: self.launch.wait_for_sync,
             election_timeout: if is_real {
@@ -353,7 +353,7 @@ mod tests {
             .map(|(own, number)| {
                 let server = (Role::Agent, number);
                 options
-                    .server_command(&Installation::default(), server, own, &agents, None)
+                    .server_command(&Installation::default(), server, own, &agents)
                     .arguments
             })
             .collect();
@@ -390,7 +390,7 @@ mod tests {
             ..LaunchOptions::default()
         });
         let (emulator, agent) = (Installation::default(), (Role::Agent, 1));
-        let command = options.server_command(&emulator, agent, "tcp://127.0.0.1:1", &[], None);
+        let command = options.server_command(&emulator, agent, "tcp://127.0.0.1:1", &[]);
         let levels = command.arguments.iter().filter(|word| *word == "--log.level").count();
         assert_eq!(
             (levels, command.arguments.last().unwrap().to_str()),
@@ -410,7 +410,7 @@ mod tests {
                 version,
                 ..Installation::default()
             };
-            let command = options.server_command(&installation, (Role::Agent, 1), "tcp://127.0.0.1:1", &[], None);
+            let command = options.server_command(&installation, (Role::Agent, 1), "tcp://127.0.0.1:1", &[]);
             let line = command.arguments.join(OsStr::new(" ")).into_string().unwrap();
             assert!(
                 line.contains("timeout-min 1 --agency.election-timeout-max 5 "),

@@ -6,7 +6,6 @@ use std::time::{Duration, Instant};
 use agencysh_emulator::directory_lock::DirectoryLock;
 use nix::sys::signal::Signal;
 
-use super::certificates::Certificates;
 use super::control::{ControlRequest, ControlResponse, ControlSocket, PendingRequest, ServerStatus};
 use super::options::{ClusterOptions, server_name};
 use super::server::{Process, UnexpectedExit};
@@ -25,7 +24,6 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(1);
 pub struct ProcessCluster {
     pub(super) options: ClusterOptions,
     pub(super) installation: Installation,
-    pub(super) certificates: Option<Certificates>,
     pub(super) processes: Vec<Process>,
     /// Unexpected exits so far.
     pub(super) exits: Vec<UnexpectedExit>,

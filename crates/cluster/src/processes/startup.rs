@@ -13,7 +13,7 @@ use agencysh_emulator::port_reservation::PortReservation;
 use agencysh_model::paths;
 use serde_json::Value;
 
-use super::certificates::Certificates;
+use super::certificates::{self, CA_FILE};
 use super::control::{ControlSocket, PendingRequest};
 use super::installation::Installation;
 use super::options::ClusterOptions;
@@ -83,7 +83,7 @@ impl ProcessCluster {
         })?;
 
         // The agents have persisted each other's endpoints, which include the protocol.
-        let tls = Certificates::exist_in(data);
+        let tls = data.join(CA_FILE).exists();
         if ports::are_saved(data) && tls != options.launch.tls {
             return Err(ProcessClusterError::TlsMismatch {
                 data: options.data,
@@ -92,11 +92,12 @@ impl ProcessCluster {
         }
 
         let control = ControlSocket::listen(requests)?;
-        let certificates = options.launch.tls.then(|| Certificates::create(data)).transpose()?;
+        if options.launch.tls {
+            certificates::create(data)?;
+        }
         Ok(Self {
             options,
             installation: Installation::default(),
-            certificates,
             processes: Vec::new(),
             exits: Vec::new(),
             control,
@@ -257,13 +258,9 @@ impl ProcessCluster {
 
     fn start_server(&mut self, server: (Role, usize), port: PortReservation, agents: &[String]) -> Result<()> {
         let endpoint = self.options.endpoint(port.port());
-        let key_file = self
-            .certificates
-            .as_ref()
-            .map(|certificates| certificates.key_file.clone());
         let mut command = self
             .options
-            .server_command(&self.installation, server, &endpoint, agents, key_file);
+            .server_command(&self.installation, server, &endpoint, agents);
 
         // `INSTANCEINFO` lists all agents, and the members up to this one
         let agents = agents
@@ -399,9 +396,7 @@ impl ProcessCluster {
 
     /// Certificate of the authority that signed the server certificates.
     pub(super) fn ca_file(&self) -> Option<PathBuf> {
-        self.certificates
-            .as_ref()
-            .map(|certificates| certificates.ca_file.clone())
+        self.options.launch.tls.then(|| self.options.data.join(CA_FILE))
     }
 }
 
