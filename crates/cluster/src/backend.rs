@@ -74,6 +74,18 @@ pub struct ServerAccess {
 }
 
 impl ServerAccess {
+    /// Signs tokens with `secret`, and trusts the authority in `ca_file`.
+    #[cfg(feature = "emulator")]
+    pub(crate) fn new(secret: Option<agencysh_client::JwtSecret>, ca_file: Option<PathBuf>) -> Self {
+        Self {
+            auth: secret.map_or(ClientAuth::None, ClientAuth::secret),
+            tls: TlsOptions {
+                ca_file,
+                ..TlsOptions::default()
+            },
+        }
+    }
+
     /// Takes what is not set from `defaults`.
     #[must_use]
     pub fn or(self, defaults: Self) -> Self {

@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
-use agencysh_client::http::{HttpClient, HttpOptions, Request, TlsOptions};
-use agencysh_client::{ClientAuth, JwtSecret};
+use agencysh_client::JwtSecret;
+use agencysh_client::http::{HttpClient, HttpOptions, Request};
 use agencysh_control::RunControl;
 use agencysh_os::foreign_process::{ForeignProcess, ForeignStatus};
 use nix::sys::signal::{Signal, kill};
@@ -189,13 +189,7 @@ impl ClusterSnapshot {
             .iter()
             .find_map(|instance| instance.jwt_secret_file.as_deref());
         let secret = secret.or_else(|| file.map(JwtSecret::from_file));
-        Ok(ServerAccess {
-            auth: secret.transpose()?.map_or(ClientAuth::None, ClientAuth::secret),
-            tls: TlsOptions {
-                ca_file: self.ca_file.clone(),
-                ..TlsOptions::default()
-            },
-        })
+        Ok(ServerAccess::new(secret.transpose()?, self.ca_file.clone()))
     }
 
     /// Creates the cluster, without any request to its servers.

@@ -4,8 +4,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh_client::http::TlsOptions;
-use agencysh_client::{ClientAuth, JwtSecret};
+use agencysh_client::JwtSecret;
 use agencysh_control::RunControl;
 use agencysh_emulator::temporary_folder;
 use agencysh_os::lock;
@@ -205,15 +204,8 @@ impl Backend for Processes {
         let ca_file = lock(&self.state)
             .running
             .as_ref()
-            .and_then(|running| running.cluster().topology().ca_file);
-        let tls = TlsOptions {
-            ca_file,
-            ..TlsOptions::default()
-        };
-        Ok(ServerAccess {
-            auth: secret.transpose()?.map_or(ClientAuth::None, ClientAuth::secret),
-            tls,
-        })
+            .and_then(|running| running.cluster().ca_file());
+        Ok(ServerAccess::new(secret.transpose()?, ca_file))
     }
 
     fn servers(&self, control: &RunControl) -> Result<Vec<Server>> {

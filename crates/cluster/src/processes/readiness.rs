@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use agencysh_client::http::{HttpClient, HttpError, HttpOptions, Request, Response, TlsOptions};
+use agencysh_client::http::{HttpClient, HttpError, HttpOptions, Request, Response};
 use agencysh_client::{AgencyClient, ClientAuth};
 use agencysh_control::RunControl;
 use agencysh_emulator::{BOOTSTRAP_PATHS, is_bootstrapped, system_collections_leader};
@@ -11,6 +11,7 @@ use serde_json::Value;
 
 use super::Result;
 use super::server::Process;
+use crate::ServerAccess;
 use crate::readiness::member_problem;
 
 /// Timeout of one request.
@@ -25,7 +26,7 @@ pub(super) struct ReadinessProbe {
 }
 
 impl ReadinessProbe {
-    pub(super) fn new(agency: Option<AgencyClient>, auth: ClientAuth, tls: TlsOptions) -> Result<Self> {
+    pub(super) fn new(agency: Option<AgencyClient>, ServerAccess { auth, tls }: ServerAccess) -> Result<Self> {
         let options = HttpOptions {
             timeout: PROBE_TIMEOUT,
             tls,

@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
 
-use agencysh_client::http::{Endpoint, TlsOptions};
-use agencysh_client::{AgencyClient, ClientAuth, ClientError, ClientOptions, JwtSecret};
+use agencysh_client::http::Endpoint;
+use agencysh_client::{AgencyClient, ClientError, ClientOptions, JwtSecret};
 use agencysh_control::RunControl;
 use agencysh_emulator::directory_lock::{DirectoryLock, LOCK_FILE, LockError};
 use agencysh_emulator::port_reservation::PortReservation;
@@ -21,7 +21,7 @@ use super::process_cluster::ProcessCluster;
 use super::readiness::{PROBE_TIMEOUT, ReadinessProbe};
 use super::server::{Process, UnexpectedExit};
 use super::{POLL_INTERVAL, ProcessClusterError, Result, control, file_error, import, ports, topology};
-use crate::{Role, TopologyServer, layout};
+use crate::{Role, ServerAccess, TopologyServer, layout};
 
 /// Time limit for the agents, and again for the members, to become ready.
 pub(super) const START_TIMEOUT: Duration = Duration::from_secs(60);
@@ -359,7 +359,7 @@ impl ProcessCluster {
 
     pub(super) fn readiness(&self) -> Result<ReadinessProbe> {
         let agency = (!self.options.launch.single).then(|| self.client(PROBE_TIMEOUT));
-        ReadinessProbe::new(agency.transpose()?, self.auth()?, self.tls())
+        ReadinessProbe::new(agency.transpose()?, self.access()?)
     }
 
     pub(super) fn agents(&self) -> Vec<String> {
@@ -367,26 +367,18 @@ impl ProcessCluster {
         agents.map(|agent| agent.status.server.endpoint.clone()).collect()
     }
 
-    fn auth(&self) -> Result<ClientAuth> {
-        Ok(match &self.options.launch.jwt_secret_file {
-            Some(file) => ClientAuth::secret(JwtSecret::from_file(file)?),
-            None => ClientAuth::None,
-        })
-    }
-
-    fn tls(&self) -> TlsOptions {
-        TlsOptions {
-            ca_file: self.ca_file(),
-            ..TlsOptions::default()
-        }
+    fn access(&self) -> Result<ServerAccess> {
+        let secret = self.options.launch.jwt_secret_file.as_deref().map(JwtSecret::from_file);
+        Ok(ServerAccess::new(secret.transpose()?, self.ca_file()))
     }
 
     fn client(&self, timeout: Duration) -> Result<AgencyClient> {
         let agents = self.agents();
+        let ServerAccess { auth, tls } = self.access()?;
         let options = ClientOptions {
             endpoints: agents.iter().filter_map(|text| Endpoint::parse(text).ok()).collect(),
-            auth: self.auth()?,
-            tls: self.tls(),
+            auth,
+            tls,
             timeout,
             connect_timeout: CONNECT_TIMEOUT,
             ..ClientOptions::default()
