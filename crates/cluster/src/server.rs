@@ -279,7 +279,8 @@ pub fn servers_in(fault: &mut Fault) -> Vec<&mut String> {
 }
 
 /// A crashed server.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, derive_more::Display)]
+#[display("{server} (process {pid}) crashed: {exit}")]
 pub struct Crash {
     /// Name of the server.
     pub server: String,
@@ -293,11 +294,4 @@ pub struct Crash {
     pub files: Vec<PathBuf>,
     /// Executable of its process, which a debugger needs for the core file.
     pub program: Option<PathBuf>,
-}
-
-impl fmt::Display for Crash {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { server, pid, exit, .. } = self;
-        write!(formatter, "{server} (process {pid}) crashed: {exit}")
-    }
 }

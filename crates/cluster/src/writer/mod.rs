@@ -7,9 +7,9 @@
 mod history;
 
 use std::collections::BTreeMap;
+use std::io;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
-use std::{fmt, io};
 
 use agencysh_client::connection::{Connection, PATH_SEGMENT, with_database};
 use agencysh_client::http::{HttpClient, HttpError, Request, Response};
@@ -187,7 +187,8 @@ impl Documents {
 }
 
 /// Writes documents at a steady rate and without retries, until it is stopped or dropped.
-#[derive(Debug)]
+#[derive(Debug, derive_more::Display)]
+#[display("writer to {name}")]
 pub struct Writer {
     /// `DATABASE/COLLECTION`
     name: String,
@@ -352,12 +353,6 @@ impl Writer {
 /// Rounds to milliseconds.
 fn seconds_between(start: Instant, end: Instant) -> f64 {
     (end.saturating_duration_since(start).as_secs_f64() * 1000.0).round() / 1000.0
-}
-
-impl fmt::Display for Writer {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "writer to {}", self.name)
-    }
 }
 
 impl Drop for Writer {
