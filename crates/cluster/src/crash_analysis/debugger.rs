@@ -112,11 +112,9 @@ pub(super) fn threads(
         };
 
         if status.is_none() {
-            if let Debuggee::Process(pid) = debuggee
-                && let Ok(pid) = i32::try_from(pid)
-            {
+            if let Debuggee::Process(pid) = debuggee {
                 // A debugger that is killed can leave its SIGSTOP behind.
-                let _ = kill(Pid::from_raw(pid), Signal::SIGCONT);
+                let _ = kill(Pid::from_raw(pid.cast_signed()), Signal::SIGCONT);
             }
             return Err(AnalysisError::DebuggerTimeout {
                 debugger: name,

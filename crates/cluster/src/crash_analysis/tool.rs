@@ -63,10 +63,8 @@ pub(super) fn run(command: &mut Command, output: &File, limit: TimeLimit<'_>) ->
         std::thread::sleep(POLL_INTERVAL);
     }
 
-    if let Ok(group) = i32::try_from(child.id()) {
-        // This fails if the process has just ended.
-        let _ = killpg(Pid::from_raw(group), Signal::SIGKILL);
-    }
+    // This fails if the process has just ended.
+    let _ = killpg(Pid::from_raw(child.id().cast_signed()), Signal::SIGKILL);
     child.wait().map(|_| None)
 }
 

@@ -189,9 +189,7 @@ impl ProcessCluster {
         let readiness = self.readiness()?;
         // A member has registered again when its reboot id has grown.
         let reboot_id = readiness.reboot_id(&self.processes[index]);
-        if self.processes[index].is_alive() {
-            stop(vec![&mut self.processes[index]], STOP_TIMEOUT);
-        }
+        stop(vec![&mut self.processes[index]], STOP_TIMEOUT);
 
         let process = &mut self.processes[index];
         let old_arguments = process.command.arguments.clone();

@@ -152,9 +152,8 @@ impl Process {
     /// Sends a signal, unless the process has ended: its pid may have been reused.
     pub(super) fn signal(&mut self, signal: Signal) {
         if matches!(self.child.try_wait(), Ok(None)) {
-            let pid = i32::try_from(self.child.id()).unwrap_or_default();
             // This fails if the process ends at this moment.
-            let _ = kill(Pid::from_raw(pid), signal);
+            let _ = kill(Pid::from_raw(self.child.id().cast_signed()), signal);
         }
     }
 
@@ -178,9 +177,7 @@ impl Process {
     /// Updates the state if another process has suspended or resumed the server.
     #[cfg(target_os = "linux")]
     pub(super) fn detect_suspension(&mut self) {
-        let Ok(pid) = i32::try_from(self.child.id()) else {
-            return;
-        };
+        let pid = self.child.id().cast_signed();
 
         // WEXITED is omitted, so that the exit status is left for `try_wait`.
         let changes = WaitPidFlag::WSTOPPED | WaitPidFlag::WCONTINUED | WaitPidFlag::WNOHANG;
