@@ -43,14 +43,10 @@ struct ClusterUp {
 }
 
 impl ClusterUp {
-    fn send(&self, request: &ControlRequest, control: &RunControl) -> Result<Vec<ServerStatus>> {
-        send_request(&self.topology, request, control)
-    }
-
     fn statuses(&self, control: &RunControl) -> Result<Vec<ServerStatus>> {
         match self.final_statuses.get() {
             Some(statuses) => Ok(statuses.clone()),
-            None => self.send(&ControlRequest::Status, control),
+            None => send_request(&self.topology, &ControlRequest::Status, control),
         }
     }
 }
@@ -82,7 +78,7 @@ impl Owner for ClusterUp {
             Action::Restart(arguments) => ControlRequest::Restart { server, arguments },
             action => ControlRequest::Act { server, action },
         };
-        self.send(&request, control).map(drop)
+        send_request(&self.topology, &request, control).map(drop)
     }
 
     fn crashes(&self, control: &RunControl) -> Result<Vec<Crash>> {
@@ -99,7 +95,7 @@ impl Owner for ClusterUp {
 
     /// `cluster up` applies its own timeout to the servers.
     fn shutdown(&self, control: &RunControl) -> Result<()> {
-        let statuses = self.send(&ControlRequest::Down, control)?;
+        let statuses = send_request(&self.topology, &ControlRequest::Down, control)?;
         self.final_statuses.get_or_init(|| statuses);
         Ok(())
     }

@@ -115,8 +115,8 @@ impl Drop for Processes {
 fn servers(running: &WatchedCluster) -> Vec<Server> {
     let cluster = running.cluster();
     let mut servers: Vec<Server> = cluster.status().into_iter().map(Server::from).collect();
-    for server in &mut servers {
-        let arguments = cluster.arguments(&server.name).unwrap_or_default();
+    for (server, process) in servers.iter_mut().zip(&cluster.processes) {
+        let arguments = &process.command.arguments;
         server.arguments = arguments
             .iter()
             .map(|argument| argument.to_string_lossy().into_owned())
@@ -126,8 +126,8 @@ fn servers(running: &WatchedCluster) -> Vec<Server> {
 }
 
 fn crashes(running: &WatchedCluster) -> Vec<Crash> {
-    running
-        .exits()
+    let exits = running.cluster().exits.clone();
+    exits
         .into_iter()
         .filter_map(|exit| exit.status.into_crash(exit.log))
         .collect()

@@ -333,11 +333,6 @@ impl WatchedCluster {
     pub fn is_down(&self) -> bool {
         self.thread.as_ref().is_none_or(JoinHandle::is_finished)
     }
-
-    /// Unexpected exits of servers so far.
-    pub fn exits(&self) -> Vec<UnexpectedExit> {
-        self.cluster().exits.clone()
-    }
 }
 
 impl Drop for WatchedCluster {

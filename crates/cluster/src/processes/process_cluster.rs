@@ -1,6 +1,5 @@
 //! The processes of a cluster: monitoring, control requests, restarts, additional servers and shutdown.
 
-use std::ffi::OsString;
 use std::time::{Duration, Instant};
 
 use agencysh_emulator::directory_lock::DirectoryLock;
@@ -169,14 +168,6 @@ impl ProcessCluster {
             }
         }
         Ok(())
-    }
-
-    /// Command-line arguments of a server.
-    ///
-    /// # Errors
-    /// There is no such server.
-    pub fn arguments(&self, server: &str) -> Result<Vec<OsString>> {
-        Ok(self.processes[self.index_of(server)?].command.arguments.clone())
     }
 
     /// Starts a server again, after stopping it if it runs; `arguments` replace options with the same names. Returns
