@@ -361,15 +361,7 @@ impl InProcess {
 
     /// Starts the DB-servers, the coordinators and the supervision, and waits until the cluster can be used.
     fn complete_cluster(&self, running: &Running, control: &RunControl) -> Result<()> {
-        let LaunchOptions {
-            dbservers,
-            coordinators,
-            ..
-        } = self.options;
-        let members = (1..=dbservers).map(|number| (Role::DbServer, number));
-        let members: Vec<_> = members
-            .chain((1..=coordinators).map(|number| (Role::Coordinator, number)))
-            .collect();
+        let members = self.options.members();
 
         // An earlier attempt may have been interrupted.
         let mut missing = members.clone();
@@ -381,7 +373,7 @@ impl InProcess {
         running.supervision.call_once(supervise);
         self.wait_good(running, &members, control)?;
 
-        if dbservers > 0 && coordinators > 0 {
+        if self.options.dbservers > 0 && self.options.coordinators > 0 {
             running.wait_ready(control, bootstrap_problem)?;
         }
         Ok(())

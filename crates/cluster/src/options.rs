@@ -14,7 +14,7 @@ use serde_json::{Map, Value};
 
 use crate::processes::import::has_files;
 use crate::processes::{ClusterOptions, ProcessClusterError, file_error, replace_options};
-use crate::{BackendKind, program_from_environment};
+use crate::{BackendKind, Role, program_from_environment};
 
 /// Reaction of a script to a crashed server.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -358,6 +358,13 @@ impl LaunchOptions {
             ("memory", self.memory.is_some()),
         ];
         given.into_iter().find(|(_, given)| *given).map(|(option, _)| option)
+    }
+
+    /// Role and number of each member; numbers start at 1.
+    pub(crate) fn members(&self) -> Vec<(Role, usize)> {
+        let dbservers = (1..=self.dbservers).map(|number| (Role::DbServer, number));
+        let coordinators = (1..=self.coordinators).map(|number| (Role::Coordinator, number));
+        dbservers.chain(coordinators).collect()
     }
 
     /// Configuration of the supervision.

@@ -44,12 +44,6 @@ impl ClusterOptions {
         self.launch.dbservers + self.launch.coordinators
     }
 
-    /// Role and number of each member; numbers start at 1.
-    pub(super) fn members(&self) -> impl Iterator<Item = (Role, usize)> + use<> {
-        let dbservers = (1..=self.launch.dbservers).map(|number| (Role::DbServer, number));
-        dbservers.chain((1..=self.launch.coordinators).map(|number| (Role::Coordinator, number)))
-    }
-
     pub(super) fn data_directory(&self, role: Role, number: usize) -> PathBuf {
         self.home_directory(role, number).join("data")
     }

@@ -196,7 +196,7 @@ impl ProcessCluster {
 
     /// Members may get new ports each time, because they register their endpoints in the agency.
     fn start_members(&mut self, in_order: bool, timeout: Duration, interrupted: &dyn Fn() -> bool) -> Result<()> {
-        let servers: Vec<_> = self.options.members().collect();
+        let servers = self.options.launch.members();
         let offset = self.options.launch.agents;
         let fixed = self.options.port_base;
         let fixed = fixed.map(|base| ports::consecutive_ports(base, offset, servers.len()));
