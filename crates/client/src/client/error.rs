@@ -188,6 +188,12 @@ impl ClientError {
     }
 }
 
+pub(super) fn bad_argument(reason: impl ToString) -> ClientError {
+    ClientError::BadArgument {
+        reason: reason.to_string(),
+    }
+}
+
 impl From<HttpError> for ClientError {
     fn from(error: HttpError) -> Self {
         match error {

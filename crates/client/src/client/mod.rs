@@ -153,9 +153,7 @@ impl AgencyClient {
     /// As [`AgencyClient::new`].
     pub fn of_snapshot(snapshot: Snapshot, control: RunControl) -> Result<Self> {
         // Nothing is sent there; the domain is reserved for names that do not exist.
-        let endpoint = Endpoint::parse("http://dump.invalid:8531").map_err(|error| ClientError::BadArgument {
-            reason: error.to_string(),
-        })?;
+        let endpoint = Endpoint::parse("http://dump.invalid:8531").map_err(error::bad_argument)?;
         let client = ClientOptions::default().endpoint(endpoint).build(control)?;
         Ok(Self {
             recorded: Some(Arc::new(snapshot)),

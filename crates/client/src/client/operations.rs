@@ -6,6 +6,7 @@ use agencysh_model::paths;
 use agencysh_store::{absolute_path, segments};
 use serde_json::{Map, Value, json};
 
+use super::error::bad_argument;
 use super::retry::MIN_ATTEMPT_TIMEOUT;
 use super::{AgencyClient, ClientError, Outcome, Result, RetryBudget, Transaction, finish};
 use crate::http::Response;
@@ -292,8 +293,7 @@ impl AgencyClient {
     /// and [`ClientError::CasExhausted`] if other writers keep changing the counter.
     pub fn unique_id(&self, count: u32) -> Result<u64> {
         if count == 0 {
-            let reason = "the number of ids must be at least 1".to_owned();
-            return Err(ClientError::BadArgument { reason });
+            return Err(bad_argument("the number of ids must be at least 1"));
         }
         self.update_counter(paths::LATEST_ID, |current| {
             let next = match current {

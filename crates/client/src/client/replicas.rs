@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 use agencysh_model::{Comparison, ReplicaChecksum, Server, Shard};
 use serde_json::Value as Json;
 
+use super::error::bad_argument;
 use super::{AgencyClient, AgencyRequest, ClientError, Result};
 use crate::connection::with_database;
 use crate::http::{Endpoint, Response};
@@ -122,7 +123,7 @@ impl AgencyClient {
         log: Option<&str>,
     ) -> Result<ReplicaState> {
         let get = |path: String| self.get_from_dbserver(server, &with_database(database, &path));
-        let missing = |attribute: &str| unusable(format!("its response has no '{attribute}'"));
+        let missing = |attribute: &str| bad_argument(format!("its response has no '{attribute}'"));
 
         let collection = format!("/_api/collection/{shard}");
         let summary = get(format!("{collection}/checksum?withRevisions=true&withData=true"))?;
@@ -151,11 +152,11 @@ impl AgencyClient {
     /// Sends one request with the client's credentials to a DB-server or a coordinator.
     pub(super) fn send_to_member(&self, server: &Server<'_>, target: &str) -> Result<Response> {
         let Some(Ok(endpoint @ Endpoint::Tcp { .. })) = server.endpoint().map(Endpoint::parse) else {
-            return Err(unusable("it has no registered TCP endpoint"));
+            return Err(bad_argument("it has no registered TCP endpoint"));
         };
         // The endpoint comes from the tree, which must not be able to send the credentials over plain HTTP.
         if self.is_downgrade(&endpoint) {
-            return Err(unusable("its endpoint has no TLS, unlike the one that was given"));
+            return Err(bad_argument("its endpoint has no TLS, unlike the one that was given"));
         }
 
         let request = AgencyRequest {
@@ -171,14 +172,10 @@ impl AgencyClient {
         let response = self.send_to_member(server, target)?;
         match response.status {
             200 => Ok(super::response::parse(&response.body).unwrap_or_default()),
-            401 | 403 => Err(unusable("it needs the cluster's JWT secret or a superuser's token")),
-            status => Err(unusable(format!("it responds with status {status}"))),
+            401 | 403 => Err(bad_argument("it needs the cluster's JWT secret or a superuser's token")),
+            status => Err(bad_argument(format!("it responds with status {status}"))),
         }
     }
-}
-
-fn unusable(reason: impl Into<String>) -> ClientError {
-    ClientError::BadArgument { reason: reason.into() }
 }
 
 /// The cause of an error. Its own message would speak of the agency, although a DB-server was asked.

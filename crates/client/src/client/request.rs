@@ -2,6 +2,7 @@
 
 use percent_encoding::percent_decode_str;
 
+use super::error::bad_argument;
 use super::retry::ApiCall;
 use super::{AgencyClient, ClientError, Result, finish};
 use crate::http::{Endpoint, Response};
@@ -46,9 +47,7 @@ impl AgencyClient {
             ..self.api_call(request)?
         };
         let endpoint = if agent.contains("://") {
-            Endpoint::parse(agent).map_err(|error| ClientError::BadArgument {
-                reason: error.to_string(),
-            })?
+            Endpoint::parse(agent).map_err(bad_argument)?
         } else {
             self.agent_endpoint(agent)?
         };
@@ -63,18 +62,18 @@ impl AgencyClient {
             headers,
         } = *request;
         if !target.starts_with('/') {
-            return Err(bad_request("the path of a request must begin with '/'"));
+            return Err(bad_argument("the path of a request must begin with '/'"));
         }
 
         match (method, body) {
-            ("GET" | "HEAD", Some(_)) => return Err(bad_request("a GET request must not have a body")),
+            ("GET" | "HEAD", Some(_)) => return Err(bad_argument("a GET request must not have a body")),
             ("POST", None) => {
-                return Err(bad_request(
+                return Err(bad_argument(
                     "a POST request needs a body: [[\"/\"]] reads the whole tree",
                 ));
             }
             ("GET" | "HEAD" | "POST" | "PUT" | "PATCH" | "DELETE", _) => {}
-            _ => return Err(bad_request("the method must be GET, HEAD, POST, PUT, PATCH or DELETE")),
+            _ => return Err(bad_argument("the method must be GET, HEAD, POST, PUT, PATCH or DELETE")),
         }
 
         let is_idempotent = is_read_only_request(method, target);
@@ -91,12 +90,6 @@ impl AgencyClient {
             accepts_status: |status| !matches!(status, 307 | 503),
             ..ApiCall::get(target)
         })
-    }
-}
-
-fn bad_request(reason: &str) -> ClientError {
-    ClientError::BadArgument {
-        reason: reason.to_owned(),
     }
 }
 

@@ -9,7 +9,7 @@ use agencysh_os::lock;
 use serde::Serialize;
 use serde_json::Value;
 
-use super::error::unknown_outcome;
+use super::error::{bad_argument, unknown_outcome};
 use super::write::{TRANSACT_PATH, WRITE_PATH};
 use super::{AgencyClient, ClientError, Discovery, Result, Runtime, classify, velocypack};
 use crate::http::{Endpoint, HttpError, Request, Response, recorded_path};
@@ -386,9 +386,7 @@ impl AgencyClient {
 }
 
 pub(super) fn to_json(value: &(impl Serialize + ?Sized)) -> Result<Vec<u8>> {
-    serde_json::to_vec(value).map_err(|error| ClientError::BadArgument {
-        reason: error.to_string(),
-    })
+    serde_json::to_vec(value).map_err(bad_argument)
 }
 
 /// Chooses the error to report when the operation's timeout has cut an attempt short. The earlier error is more
