@@ -145,10 +145,7 @@ impl AgencyClient {
     /// A firewall may drop the packets to it, so it gets only as much time as the operation has taken so far. A setup
     /// that works is then hardly delayed, while a distant agent gets more time with each round of failures.
     async fn probe_address(&self, address: &Endpoint, budget: &RetryBudget<'_>) -> Result<bool> {
-        let call = ApiCall {
-            attempt_timeout: Some(budget.elapsed().clamp(MIN_PROBE_TIMEOUT, HEALTH_TIMEOUT)),
-            ..ApiCall::get(CONFIG_PATH)
-        };
+        let call = ApiCall::get_within(CONFIG_PATH, budget.elapsed().clamp(MIN_PROBE_TIMEOUT, HEALTH_TIMEOUT));
         let is_verified = self.verify(address, &call, budget).await?.is_ok();
         if !is_verified {
             log::agency(self.control(), || format!("no agent responds at {}", address.url()));

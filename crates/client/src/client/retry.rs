@@ -57,6 +57,13 @@ impl<'a> ApiCall<'a> {
         }
     }
 
+    pub(super) fn get_within(target: &'a str, attempt_timeout: Duration) -> Self {
+        Self {
+            attempt_timeout: Some(attempt_timeout),
+            ..Self::get(target)
+        }
+    }
+
     pub(super) fn post(target: &'a str, body: &'a [u8]) -> Self {
         Self {
             method: "POST",

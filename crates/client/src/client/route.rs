@@ -159,27 +159,14 @@ impl AgencyClient {
 
     /// The error for a redirect to an unreachable address, if the cause is that `follower` is a forwarded port.
     pub(super) async fn leader_out_of_reach(&self, follower: &Endpoint) -> Option<ClientError> {
-        let call = ApiCall {
-            attempt_timeout: Some(HEALTH_TIMEOUT),
-            ..ApiCall::get(CONFIG_PATH)
-        };
-        let config = self.request_agent(follower, &call).await.ok()?.json().ok()?;
+        let config = self.fetch_config(follower, HEALTH_TIMEOUT).await.ok()?;
         let members = parse_agents(&config);
-        let contact = Contact {
-            endpoint: follower.clone(),
-            config,
-        };
 
         // An agent is behind a forwarded port if it does not respond at its own address in the pool.
-        let member = members.iter().find(|agent| Some(&*agent.id) == contact.id())?;
+        let member = members.iter().find(|agent| Some(&*agent.id) == own_id(&config))?;
         let address = self.pool_endpoint(member).ok().filter(|address| address != follower)?;
-        let call = ApiCall {
-            attempt_timeout: Some(POOL_PROBE_TIMEOUT),
-            ..call
-        };
-        let at_address = self.request_agent(&address, &call).await;
-        let at_address = at_address.and_then(|response| response.json()).unwrap_or_default();
-        if own_id(&at_address) == contact.id() || contact.is_leader() {
+        let at_address = self.fetch_config(&address, POOL_PROBE_TIMEOUT).await;
+        if own_id(&at_address.unwrap_or_default()) == own_id(&config) || member.is_leader {
             return None;
         }
 
@@ -194,7 +181,7 @@ impl AgencyClient {
     fn contact(&self, endpoint: &Endpoint, timeout: Duration) -> Result<Contact> {
         Ok(Contact {
             endpoint: endpoint.clone(),
-            config: self.fetch_config(endpoint, timeout)?,
+            config: finish(self.fetch_config(endpoint, timeout))?,
         })
     }
 
@@ -275,10 +262,7 @@ impl AgencyClient {
 
     /// The agents in a coordinator's report of the cluster's health; `not_an_agent` is the error for other servers.
     fn agents_of_coordinator(&self, not_an_agent: ClientError) -> Result<Agents> {
-        let call = ApiCall {
-            attempt_timeout: Some(COORDINATOR_HEALTH_TIMEOUT),
-            ..ApiCall::get(COORDINATOR_HEALTH_PATH)
-        };
+        let call = ApiCall::get_within(COORDINATOR_HEALTH_PATH, COORDINATOR_HEALTH_TIMEOUT);
         let report = match finish(self.request_agent(&self.inner.endpoints.current(), &call)) {
             Ok(response) => response.json()?,
             Err(ClientError::NotAnAgent { .. }) => return Err(not_an_agent),
@@ -319,10 +303,7 @@ impl AgencyClient {
 
     /// A request for tree and log. They can be very large, so one attempt may take the whole timeout.
     fn state_call(&self, target: &'static str) -> ApiCall<'static> {
-        ApiCall {
-            attempt_timeout: Some(self.timeout()),
-            ..ApiCall::get(target)
-        }
+        ApiCall::get_within(target, self.timeout())
     }
 
     /// Asks a coordinator for the state. The transfer may use the whole timeout, but waiting for a leader may not.

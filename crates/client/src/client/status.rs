@@ -148,18 +148,15 @@ impl AgencyClient {
     /// # Errors
     /// Fails if sending the credentials to this agent is not allowed. Any other failure counts as `false`.
     fn is_leader(&self, endpoint: &Endpoint, id: &str, timeout: Duration) -> Result<bool> {
-        match self.fetch_config(endpoint, timeout) {
+        match finish(self.fetch_config(endpoint, timeout)) {
             Err(error @ ClientError::Http(HttpError::PlaintextAuth { .. })) => Err(error),
             config => Ok(config.is_ok_and(|config| leader_id(&config) == Some(id))),
         }
     }
 
-    pub(super) fn fetch_config(&self, endpoint: &Endpoint, timeout: Duration) -> Result<Value> {
-        let call = ApiCall {
-            attempt_timeout: Some(timeout),
-            ..ApiCall::get(CONFIG_PATH)
-        };
-        finish(self.request_agent(endpoint, &call))?.json()
+    pub(super) async fn fetch_config(&self, endpoint: &Endpoint, timeout: Duration) -> Result<Value> {
+        let call = ApiCall::get_within(CONFIG_PATH, timeout);
+        self.request_agent(endpoint, &call).await?.json()
     }
 
     /// The members of the agency, sorted by id.
@@ -213,7 +210,7 @@ impl AgencyClient {
             Some(contact) => Ok(contact.config.clone()),
             None => self
                 .pool_endpoint(&agent)
-                .and_then(|endpoint| self.fetch_config(&endpoint, HEALTH_TIMEOUT)),
+                .and_then(|endpoint| finish(self.fetch_config(&endpoint, HEALTH_TIMEOUT))),
         };
 
         let (config, error) = match config {
