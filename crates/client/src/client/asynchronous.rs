@@ -7,7 +7,6 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use agencysh_store::absolute_path;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
@@ -114,8 +113,7 @@ impl AsyncAgencyClient {
 
     /// See [`AgencyClient::read`].
     pub async fn read(&self, paths: &[&str]) -> Result<Value> {
-        let paths: Vec<String> = paths.iter().map(|path| absolute_path(path)).collect();
-        self.0.read_with_budget(&paths, &self.0.budget()).await
+        self.0.read_with_budget(paths, &self.0.budget()).await
     }
 
     /// See [`AgencyClient::write`].

@@ -1,6 +1,6 @@
 //! Reads of large values: the response is deserialized straight into the caller's type.
 
-use agencysh_store::{absolute_path, json};
+use agencysh_store::json;
 use serde::de::DeserializeSeed;
 
 use super::{AgencyClient, Result, WRONG_RESULT_COUNT, finish};
@@ -18,8 +18,7 @@ impl AgencyClient {
         paths: &[&str],
         seed: impl for<'de> DeserializeSeed<'de, Value = T>,
     ) -> Result<(T, usize)> {
-        let paths: Vec<String> = paths.iter().map(|path| absolute_path(path)).collect();
-        let response = finish(self.send_read(&paths, &self.budget()))?;
+        let response = finish(self.send_read(paths, &self.budget()))?;
 
         // The result is the only element of an array.
         let result = response.body.trim_ascii().strip_prefix(b"[");

@@ -19,11 +19,10 @@ impl AgencyClient {
     /// # Errors
     /// [`ClientError`].
     pub fn read(&self, paths: &[&str]) -> Result<Value> {
-        let paths: Vec<String> = paths.iter().map(|path| absolute_path(path)).collect();
-        finish(self.read_with_budget(&paths, &self.budget()))
+        finish(self.read_with_budget(paths, &self.budget()))
     }
 
-    pub(super) async fn read_with_budget(&self, paths: &[String], budget: &RetryBudget<'_>) -> Result<Value> {
+    pub(super) async fn read_with_budget(&self, paths: &[&str], budget: &RetryBudget<'_>) -> Result<Value> {
         let response = self.send_read(paths, budget).await?;
         match response.json()? {
             Value::Array(mut trees) if trees.len() == 1 => Ok(trees.swap_remove(0)),
@@ -31,20 +30,21 @@ impl AgencyClient {
         }
     }
 
-    pub(super) async fn send_read(&self, paths: &[String], budget: &RetryBudget<'_>) -> Result<Response> {
+    pub(super) async fn send_read(&self, paths: &[&str], budget: &RetryBudget<'_>) -> Result<Response> {
+        let paths: Vec<String> = paths.iter().map(|path| absolute_path(path)).collect();
         if let Some(recorded) = &self.recorded {
             let tree = recorded.tree.root().clone();
-            return Response::of_read(self.inner.endpoints.current(), tree, paths);
+            return Response::of_read(self.inner.endpoints.current(), tree, &paths);
         }
-        match self.post_json("/_api/agency/read", &[paths], budget).await {
-            Err(error @ ClientError::NotAnAgent { .. }) => self.read_at_coordinator(paths, budget, error).await,
+        match self.post_json("/_api/agency/read", &[&paths], budget).await {
+            Err(error @ ClientError::NotAnAgent { .. }) => self.read_at_coordinator(&paths, budget, error).await,
             response => response,
         }
     }
 
     /// The value at an absolute path.
     pub(super) async fn get_with_budget(&self, path: &str, budget: &RetryBudget<'_>) -> Result<Option<Value>> {
-        Ok(value_at(self.read_with_budget(&[path.to_owned()], budget).await?, path))
+        Ok(value_at(self.read_with_budget(&[path], budget).await?, path))
     }
 
     /// The value at a path; `None` if the key does not exist.

@@ -1,7 +1,7 @@
 //! Reads the leader's tree into the model.
 
 use agencysh_model::{Snapshot, Tree, paths};
-use agencysh_store::{LenientParseError, Value, absolute_path, json};
+use agencysh_store::{LenientParseError, Value, json};
 
 use super::{AgencyClient, Result, WRONG_RESULT_COUNT, finish};
 use crate::http::Response;
@@ -33,8 +33,7 @@ impl AgencyClient {
     /// # Errors
     /// [`ClientError`](super::ClientError).
     pub fn read_value(&self, paths: &[&str]) -> Result<Value> {
-        let paths: Vec<String> = paths.iter().map(|path| absolute_path(path)).collect();
-        let response = finish(self.send_read(&paths, &self.budget()))?;
+        let response = finish(self.send_read(paths, &self.budget()))?;
         match self.parse_value(&response)?.as_array() {
             Some([tree]) => Ok(tree.clone()),
             _ => Err(response.rejected_or_invalid(WRONG_RESULT_COUNT)),
