@@ -205,12 +205,6 @@ impl TokenSource {
         &self.secret
     }
 
-    /// Returns a source with the same secret and another `server_id`.
-    #[must_use]
-    pub fn with_server_id(&self, server_id: impl Into<String>) -> Self {
-        Self::new(self.secret.clone(), server_id)
-    }
-
     /// A token that is valid for at least ten minutes.
     ///
     /// # Errors

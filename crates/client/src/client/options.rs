@@ -50,7 +50,7 @@ impl ClientAuth {
     /// Sets the `server_id` claim of signed tokens.
     pub fn with_server_id(self, server_id: &str) -> Self {
         match self {
-            Self::Signed(source) => Self::Signed(Arc::new(source.with_server_id(server_id))),
+            Self::Signed(source) => Self::Signed(Arc::new(TokenSource::new(source.secret().clone(), server_id))),
             other => other,
         }
     }

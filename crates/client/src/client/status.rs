@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde::Serialize;
 use serde_json::Value;
 
-use super::retry::ApiCall;
+use super::retry::{ApiCall, AttemptError};
 use super::route::Contact;
 use super::{AgencyClient, ClientError, Result, finish};
 use crate::http::{Endpoint, HttpError, Response};
@@ -134,11 +134,7 @@ impl AgencyClient {
 
             endpoints.rotate(&endpoints.current());
             if !finish(budget.backoff())? {
-                return Err(ClientError::NoLeader {
-                    after: budget.elapsed(),
-                    endpoints: self.endpoints().join(", "),
-                    source: None,
-                });
+                return Err(self.give_up(AttemptError::NoLeader(None), &budget));
             }
         }
     }
