@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use imbl::OrdMap;
 use imbl::ordmap::DiffItem;
+use serde::{Serialize, Serializer};
 
 use super::Value;
 use super::value::intern;
@@ -241,6 +242,12 @@ impl PartialEq for Object {
             (ObjectStorage::Tree(a), ObjectStorage::Tree(b)) => a == b,
             _ => self.len() == other.len() && self.iter().eq(other.iter()),
         }
+    }
+}
+
+impl Serialize for Object {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_map(self.iter())
     }
 }
 

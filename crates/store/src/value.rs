@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use foldhash::fast::FixedState;
 use serde::de::{DeserializeSeed, Error, MapAccess, SeqAccess, Visitor};
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde::{Deserialize, Deserializer, Serialize};
 
 use super::CancelCheck;
 
@@ -17,7 +17,8 @@ pub use super::object::Object;
 /// A JSON value. Clones are O(1) and share their memory.
 ///
 /// `==` is strict: `1` and `1.0` differ.
-#[derive(Clone, Debug, PartialEq, Default)]
+#[derive(Clone, Debug, PartialEq, Default, Serialize)]
+#[serde(untagged)]
 pub enum Value {
     /// `null`.
     #[default]
@@ -145,21 +146,6 @@ impl From<&Value> for serde_json::Value {
 impl From<Value> for serde_json::Value {
     fn from(value: Value) -> Self {
         Self::from(&value)
-    }
-}
-
-impl Serialize for Value {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        match self {
-            Self::Null => serializer.serialize_unit(),
-            Self::Bool(bool) => serializer.serialize_bool(*bool),
-            Self::Int(int) => serializer.serialize_i64(*int),
-            Self::UInt(uint) => serializer.serialize_u64(*uint),
-            Self::Double(double) => serializer.serialize_f64(*double),
-            Self::String(text) => serializer.serialize_str(text),
-            Self::Array(elements) => serializer.collect_seq(elements.iter()),
-            Self::Object(object) => serializer.collect_map(object.iter()),
-        }
     }
 }
 
