@@ -1,7 +1,7 @@
 //! Errors of clusters.
 
 use agencysh_client::ClientError;
-use agencysh_client::auth::{JwtSecretError, TokenError};
+use agencysh_client::auth::JwtSecretError;
 use agencysh_client::http::{EndpointError, HttpError};
 use agencysh_control::Stop;
 use agencysh_dump::DumpError;
@@ -79,9 +79,6 @@ pub enum ClusterError {
     /// The JWT secret cannot be read.
     #[error(transparent)]
     Secret(#[from] JwtSecretError),
-    /// A token cannot be signed.
-    #[error(transparent)]
-    Token(#[from] TokenError),
     /// A request to the agency has failed.
     #[error(transparent)]
     Agency(#[from] ClientError),
@@ -119,7 +116,6 @@ impl ClusterError {
             Self::Processes(error) => error.kind(),
             Self::Endpoint(error) => error.kind(),
             Self::Secret(error) => error.kind(),
-            Self::Token(_) => "auth.token",
             Self::Agency(error) => error.kind(),
             Self::Dump(error) => error.kind(),
             Self::Forked(_) => ForkedError::KIND,
@@ -146,7 +142,7 @@ impl ClusterError {
             | Self::Endpoint(_)
             | Self::Secret(_) => ErrorCode::BadParameter,
             Self::NotOurs(_) | Self::Forked(_) => ErrorCode::Forbidden,
-            Self::Request { .. } | Self::Token(_) => ErrorCode::SimpleClientCouldNotConnect,
+            Self::Request { .. } => ErrorCode::SimpleClientCouldNotConnect,
             _ => ErrorCode::Internal,
         }
     }
