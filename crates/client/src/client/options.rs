@@ -157,12 +157,6 @@ impl ClientOptions {
         self
     }
 
-    /// Sets the timeout of one operation, retries included; default 30 s.
-    pub fn timeout(mut self, timeout: Duration) -> Self {
-        self.timeout = timeout;
-        self
-    }
-
     /// Creates the client.
     ///
     /// # Errors
