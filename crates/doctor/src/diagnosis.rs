@@ -120,13 +120,17 @@ fn find(snapshot: &Snapshot, only: &[&str]) -> Vec<TracedProblem> {
             let Some(subject) = subject else { continue };
 
             for &(rank, check) in &checks {
-                let problems = (check.examine)(&watched, &subject);
+                let problems = check.examine(&watched, &subject);
                 if was_uncertain() {
                     continue;
                 }
                 for mut problem in problems {
                     if is_starting && check.needs_started_cluster() {
-                        problem = problem.in_progress_if(true).next("wait: the cluster is still starting");
+                        // The consequence of a problem without a subject is a whole sentence, which has to stay.
+                        if problem.has_subject() {
+                            problem = problem.in_progress_if(true);
+                        }
+                        problem = problem.downgraded().next("wait: the cluster is still starting");
                     }
                     let keys = keys.clone();
                     ranked.push((rank, TracedProblem { check, keys, problem }));
@@ -152,7 +156,8 @@ fn add_fixes<'a>(change: &mut Change, problems: impl Iterator<Item = &'a TracedP
 fn recheck(snapshot: &Snapshot, traced: &TracedProblem) -> Option<Step> {
     let TracedProblem { check, keys, problem } = traced;
     let subject = check.scope.subject(&snapshot.tree, keys)?;
-    (check.examine)(snapshot, &subject)
+    check
+        .examine(snapshot, &subject)
         .into_iter()
         .filter(|again| again.consequence == problem.consequence && again.cause == problem.cause)
         .find_map(|again| again.fix)

@@ -187,6 +187,10 @@ impl Subject {
 }
 
 impl Problem {
+    pub(crate) fn has_subject(&self) -> bool {
+        !self.subjects.is_empty()
+    }
+
     pub(crate) fn about(mut self, name: impl Into<String>) -> Self {
         self.subjects = vec![Subject {
             name: name.into(),
@@ -244,11 +248,16 @@ impl Problem {
             return self;
         }
 
-        if self.impact == Impact::Unavailable && !self.subjects.is_empty() {
+        if self.impact == Impact::Unavailable {
             self.consequence = "may delay requests for a moment".to_owned();
         }
+        self.downgraded().next("wait: the cluster is working on it")
+    }
+
+    /// Makes it at most a notice, without a fix.
+    pub(crate) fn downgraded(mut self) -> Self {
         self.impact = self.impact.max(Impact::Note);
-        self.fix(None).next("wait: the cluster is working on it")
+        self.fix(None)
     }
 
     pub(crate) fn servers<'a>(mut self, ids: impl IntoIterator<Item = &'a str>) -> Self {

@@ -81,7 +81,7 @@ fn missing_member(collection: &Collection<'_>, key: &str) -> Problem {
     let cause = format!("{key} is missing");
     if key != "shardingStrategy" {
         let impact = if matches!(key, "name" | "id") { Degraded } else { Note };
-        return impact.at(&collection.plan, NOT_LOADED, cause).of_collection(collection);
+        return impact.at(&collection.plan, NOT_LOADED, cause);
     }
 
     let consequence = "may not find documents, as the default depends on the edition";
@@ -89,10 +89,7 @@ fn missing_member(collection: &Collection<'_>, key: &str) -> Problem {
         "agencysh collection set {} --sharding-strategy STRATEGY",
         word(collection.database)
     );
-    Degraded
-        .at(&collection.plan, consequence, cause)
-        .of_collection(collection)
-        .next(next_step)
+    Degraded.at(&collection.plan, consequence, cause).next(next_step)
 }
 
 /// The ids of the hidden collections that have the shards of a smart edge collection.
@@ -147,7 +144,6 @@ fn without_shards(snapshot: &Snapshot, collection: &Collection<'_>) -> Option<Pr
     Some(
         Unavailable
             .at(&collection.plan, NO_ACCESS, "the Plan has no shards")
-            .of_collection(collection)
             .fix(fix),
     )
 }
@@ -160,10 +156,7 @@ fn part_missing(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem
     for id in missing {
         let node = collection.plan.at("shadowCollections");
         let cause = format!("the part {id} of this smart edge collection does not exist");
-        problems.push(
-            Note.at(&node, "may not return all edges", cause)
-                .of_collection(collection),
-        );
+        problems.push(Note.at(&node, "may not return all edges", cause));
     }
     problems
 }
@@ -171,15 +164,14 @@ fn part_missing(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem
 fn deleted(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
     let node = collection.plan.at("deleted");
     let cause = "the collection is marked as deleted, but still planned";
-    node.is_true()
-        .then(|| Note.at(&node, "may be invisible", cause).of_collection(collection))
+    node.is_true().then(|| Note.at(&node, "may be invisible", cause))
 }
 
 fn id_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
     let node = collection.plan.at("id");
     let id = node.non_null().filter(|id| id.as_str() != Some(collection.id))?;
     let cause = format!("its id is {}, but its key {}", shown(Some(id)), collection.id);
-    Some(Note.at(&node, NOT_LOADED, cause).of_collection(collection))
+    Some(Note.at(&node, NOT_LOADED, cause))
 }
 
 fn id_not_unique(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
@@ -248,10 +240,7 @@ fn number_of_shards_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Optio
         shown(node.value()),
         count(shards, "shard")
     );
-    Some(
-        Note.at(&node, "may not find documents", cause)
-            .of_collection(collection),
-    )
+    Some(Note.at(&node, "may not find documents", cause))
 }
 
 fn satellite_replication_factor(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
@@ -265,7 +254,6 @@ fn satellite_replication_factor(_: &Snapshot, collection: &Collection<'_>) -> Op
     Some(
         Degraded
             .at(&node, "may lose replicas, which the supervision removes", cause)
-            .of_collection(collection)
             .fix(fix),
     )
 }
@@ -289,12 +277,7 @@ fn write_concern_too_high(_: &Snapshot, collection: &Collection<'_>) -> Option<P
     });
 
     let cause = format!("writeConcern {write_concern} is higher than replicationFactor {factor}");
-    Some(
-        Degraded
-            .at(&node, "may be read-only, or become so", cause)
-            .of_collection(collection)
-            .fix(fix),
-    )
+    Some(Degraded.at(&node, "may be read-only, or become so", cause).fix(fix))
 }
 
 fn write_concern_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
@@ -306,8 +289,7 @@ fn write_concern_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Option<P
 
     let [former_text, present_text] = [former, present].map(|value| shown(Some(value)));
     let cause = format!("writeConcern is {present_text}, but minReplicationFactor, its former name, {former_text}");
-    let problem = Note.at(&node, "may be written with either write concern", cause);
-    Some(problem.of_collection(collection))
+    Some(Note.at(&node, "may be written with either write concern", cause))
 }
 
 fn unlike_prototype(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
@@ -320,11 +302,7 @@ fn unlike_prototype(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Pro
     };
 
     let link = collection.plan.at("distributeShardsLike");
-    let stuck = |impact: Impact, cause: String| {
-        impact
-            .at(&link, "may neither move nor fail over", cause)
-            .of_collection(collection)
-    };
+    let stuck = |impact: Impact, cause: String| impact.at(&link, "may neither move nor fail over", cause);
 
     let Some(prototype) = snapshot.tree.collection(collection.database, id) else {
         let fix = Step::removal(format!("distributeShardsLike of {}", collection.full_name()), &link);
@@ -391,7 +369,7 @@ fn differing_attributes(collection: &Collection<'_>, prototype: &Collection<'_>)
             "{key} is {own_text}, but {their_text} in the prototype {} in distributeShardsLike",
             prototype.id
         );
-        problems.push(Note.at(&own, WRONG_JOINS, cause).of_collection(collection));
+        problems.push(Note.at(&own, WRONG_JOINS, cause));
     }
     problems
 }
@@ -425,8 +403,7 @@ fn shard_leftover(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
     for name in reported {
         let node = collection.current.child(name);
         let cause = format!("the shard {name} is reported, but not planned");
-        let problem = Leftover.at(&node, "may use more disk space than needed", cause);
-        problems.push(problem.of_collection(collection));
+        problems.push(Leftover.at(&node, "may use more disk space than needed", cause));
     }
     problems
 }

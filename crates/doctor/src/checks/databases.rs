@@ -40,7 +40,7 @@ const SYSTEM_DATABASE: &str = "_system";
 const UNUSABLE: &str = "may be unusable";
 const DROPPED: &str = "what is dropped must not return";
 
-fn subject(name: &str) -> String {
+pub(super) fn subject(name: &str) -> String {
     format!("database {name}")
 }
 
@@ -143,12 +143,7 @@ fn without_collections(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem
     } else {
         "it has no collections, not even system collections, as its creation did not end"
     };
-    Some(
-        Degraded
-            .at(&entry.node, UNUSABLE, cause)
-            .about(subject(entry.key))
-            .fix(deletion(tree, entry)),
-    )
+    Some(Degraded.at(&entry.node, UNUSABLE, cause).fix(deletion(tree, entry)))
 }
 
 fn system_collection_missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
@@ -169,11 +164,7 @@ fn system_collection_missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<P
         "cannot serve the features that need them, such as graphs or Foxx",
         cause,
     );
-    Some(
-        problem
-            .about(subject(name))
-            .next("start a coordinator once with --database.auto-upgrade"),
-    )
+    Some(problem.next("start a coordinator once with --database.auto-upgrade"))
 }
 
 /// The planned DB-servers with their reports about a database.
@@ -192,8 +183,8 @@ fn missing_on_server(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
     let mut problems = Vec::new();
     for (server, report) in reports(tree, entry.key) {
         if !report.is_object() && server.is_good() {
-            let problem = unusable_on(Note, &server, &report, "the server has not created the database yet");
-            problems.push(problem.about(subject(entry.key)));
+            let cause = "the server has not created the database yet";
+            problems.push(unusable_on(Note, &server, &report, cause));
         }
     }
     problems
@@ -211,7 +202,7 @@ fn error(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
     for (server, report) in failed {
         let [number, message] = ["errorNum", "errorMessage"].map(|key| plain(report.at(key).value()));
         let cause = format!("the server could not create the database: error {number}, {message}");
-        problems.push(unusable_on(Blocked, &server, &report, &cause).about(subject(entry.key)));
+        problems.push(unusable_on(Blocked, &server, &report, &cause));
     }
     problems
 }
@@ -229,7 +220,7 @@ fn id_mismatch(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
         let node = entry.node.at(key);
         if expected.is_some() && node.value() != expected {
             let cause = format!("its {key} is {}, expected {}", plain(node.value()), plain(expected));
-            problems.push(Note.at(&node, UNUSABLE, cause).about(subject(name)));
+            problems.push(Note.at(&node, UNUSABLE, cause));
         }
     }
 
@@ -238,7 +229,7 @@ fn id_mismatch(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
         if id.is_some() && reported.exists() && reported.value() != id {
             let [reported_id, id] = [reported.value(), id].map(plain);
             let cause = format!("the server still has an older one with id {reported_id}, planned is {id}");
-            problems.push(unusable_on(Note, &server, &reported, &cause).about(subject(name)));
+            problems.push(unusable_on(Note, &server, &reported, &cause));
         }
     }
     problems
@@ -265,7 +256,7 @@ fn write_concern_too_high(_: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
 
     let cause = format!("its writeConcern {write_concern} is higher than its replicationFactor {factor}");
     let problem = Degraded.at(&node, "cannot get new collections with default settings", cause);
-    Some(problem.about(subject(entry.key)).fix(Step::replacement(&node, factor)))
+    Some(problem.fix(Step::replacement(&node, factor)))
 }
 
 fn replication_factor_too_high(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
@@ -277,8 +268,7 @@ fn replication_factor_too_high(snapshot: &Snapshot, entry: &Entry<'_>) -> Option
     }
 
     let cause = format!("replicationFactor {factor} is higher than the number of DB-servers, {servers}");
-    let problem = Degraded.at(&node, "cannot get new collections with default settings", cause);
-    Some(problem.about(subject(entry.key)))
+    Some(Degraded.at(&node, "cannot get new collections with default settings", cause))
 }
 
 fn analyzer_revision_missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
@@ -289,12 +279,11 @@ fn analyzer_revision_missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<P
         return None;
     }
 
-    let problem = Note.at(
+    Some(Note.at(
         &node,
         "will get a new analyzer revision with the next analyzer",
         "the analyzer revision is missing",
-    );
-    Some(problem.about(subject(entry.key)))
+    ))
 }
 
 fn analyzer_revision_stuck(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
@@ -308,10 +297,7 @@ fn analyzer_revision_stuck(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Pro
         "analyzer revision {} is being built, but by no running coordinator",
         plain(building)
     );
-    Some(
-        Note.at(&node, "cannot get or lose analyzers for now", cause)
-            .about(subject(entry.key)),
-    )
+    Some(Note.at(&node, "cannot get or lose analyzers for now", cause))
 }
 
 fn view_without_name(_: &Snapshot, view: &Entry<'_>) -> Option<Problem> {

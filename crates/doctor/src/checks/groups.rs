@@ -54,7 +54,7 @@ fn lacks_log(shard: &Shard<'_>) -> bool {
 fn misfit(collection: &Collection<'_>, node: &Node<'_>, cause: String) -> Problem {
     let shards: Vec<_> = collection.shards().filter(lacks_log).collect();
     if shards.is_empty() {
-        return Note.at(node, NOT_AS_REQUESTED, cause).of_collection(collection);
+        return Note.at(node, NOT_AS_REQUESTED, cause);
     }
     shards
         .iter()
@@ -211,8 +211,7 @@ fn version_mismatch(snapshot: &Snapshot, database: &Entry<'_>) -> Option<Problem
     }
 
     let cause = "it has collection groups, but not replication version 2, so that their logs are not maintained";
-    let problem = Note.at(&database.node.at("replicationVersion"), "may not fail over", cause);
-    Some(problem.about(format!("database {}", database.key)))
+    Some(Note.at(&database.node.at("replicationVersion"), "may not fail over", cause))
 }
 
 fn collection_mismatch(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
@@ -227,12 +226,11 @@ fn collection_mismatch(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<
 
     let targets = tree.node("Target/Collections");
     if targets.exists() && !targets.child(collection.database).child(collection.id).exists() {
-        let problem = Note.at(
+        problems.push(Note.at(
             &collection.plan,
             "will be dropped by the supervision",
             "it is planned, but not in Target",
-        );
-        problems.push(problem.of_collection(collection));
+        ));
     }
     if !group.at("collections").child(collection.id).exists() {
         return problems;
@@ -365,9 +363,5 @@ fn log_unused(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
         "it belongs to collection group {}, which does not use it",
         plain(Some(id))
     );
-    Some(
-        Leftover
-            .at(&log.plan, "may use disk space for nothing", cause)
-            .of_log(log),
-    )
+    Some(Leftover.at(&log.plan, "may use disk space for nothing", cause))
 }

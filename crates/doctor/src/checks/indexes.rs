@@ -62,8 +62,7 @@ fn primary_index_missing(_: &Snapshot, collection: &Collection<'_>) -> Option<Pr
     }
 
     let cause = "the Plan has no primary index on _key";
-    let problem = Note.at(&collection.plan.at("indexes"), "may be slow in lookups by key", cause);
-    Some(problem.of_collection(collection))
+    Some(Note.at(&collection.plan.at("indexes"), "may be slow in lookups by key", cause))
 }
 
 fn edge_index_broken(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
@@ -86,9 +85,7 @@ fn edge_index_broken(_: &Snapshot, collection: &Collection<'_>) -> Option<Proble
     let node = collection.plan.at("indexes");
     let fix = Step::new("restore", format!("the edge index of {}", collection.full_name())).set(&node, repaired);
     let cause = format!("there is no edge index on {field}");
-    let problem = Degraded
-        .at(&node, "may fail in graph queries", cause)
-        .of_collection(collection);
+    let problem = Degraded.at(&node, "may fail in graph queries", cause);
     Some(problem.fix((!collection.has_logs()).then_some(fix)))
 }
 
@@ -100,10 +97,7 @@ fn type_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
     }
 
     let cause = "the type is 2, for documents, but there are edge indexes";
-    Some(
-        Note.at(&node, "may be unusable in graphs", cause)
-            .of_collection(collection),
-    )
+    Some(Note.at(&node, "may be unusable in graphs", cause))
 }
 
 fn not_unique(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
@@ -114,11 +108,7 @@ fn not_unique(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
         if let Some(repeated) = first_repeated(indexes, key) {
             let cause = format!("several indexes have the {key} {}", plain(Some(repeated)));
             let problem = Degraded.at(&collection.plan.at("indexes"), "may use the wrong index", cause);
-            problems.push(
-                problem
-                    .of_collection(collection)
-                    .next("drop one of these indexes, and create it again"),
-            );
+            problems.push(problem.next("drop one of these indexes, and create it again"));
         }
     }
     problems
@@ -150,8 +140,7 @@ fn view_missing(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem
         if !view_exists(snapshot, collection.database, view) {
             let cause = format!("the index {} links the view {view}, which does not exist", label(link));
             let consequence = "may maintain a search index that nothing uses";
-            let problem = Leftover.at(&collection.plan.at("indexes"), consequence, cause);
-            problems.push(problem.of_collection(collection));
+            problems.push(Leftover.at(&collection.plan.at("indexes"), consequence, cause));
         }
     }
     problems
@@ -174,11 +163,7 @@ fn creation_stuck(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Probl
         if is_true(index, "isBuilding") && has_creator && !is_creator_running(&snapshot.tree, index) {
             let consequence = format!("cannot use the index {} yet", label(index));
             let problem = Note.at(&collection.plan.at("indexes"), consequence, cause);
-            problems.push(
-                problem
-                    .of_collection(collection)
-                    .next("wait until the supervision completes or drops it"),
-            );
+            problems.push(problem.next("wait until the supervision completes or drops it"));
         }
     }
     problems

@@ -2,7 +2,7 @@
 
 use agencysh_model::collection::{SHARDING_STRATEGIES, index_id};
 use agencysh_model::words::{plain, shown};
-use agencysh_model::{JobState, Log, Node, Role, SECTIONS, Snapshot, Step, Tree, is_valid_key};
+use agencysh_model::{JobState, Node, Role, SECTIONS, Snapshot, Step, Tree, is_valid_key};
 use agencysh_store::Value;
 
 use super::Entry;
@@ -22,7 +22,7 @@ checks! {
     "key-ill-typed": DatabaseEntries[
         "Plan/ReplicatedLogs", "Plan/CollectionGroups", "Plan/Views", "Target/ReplicatedLogs", "Target/CollectionGroups"
     ] => ill_typed_id;
-    "log-unreadable": Logs => unreadable_log_plan;
+    "log-unreadable": DatabaseEntries["Plan/ReplicatedLogs"] => unreadable_log_plan;
     "log-unreadable": DatabaseEntries["Target/ReplicatedLogs"] => unreadable_log_target;
 }
 
@@ -354,15 +354,15 @@ fn attributes(object: &Node<'_>, required: &[&'static str], optional: &[&str]) -
     problems
 }
 
-fn unreadable_log_plan(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
+fn unreadable_log_plan(snapshot: &Snapshot, log: &Entry<'_>) -> Option<Problem> {
     let version = snapshot.tree.node("ClusterUpgradeVersion").unrecorded().number();
     if version.is_some_and(|version| version < LOG_FORMAT_VERSION) {
         return None;
     }
 
-    let participants = log.plan.at("participantsConfig");
+    let participants = log.node.at("participantsConfig");
     let required: [(&Node<'_>, &[&'static str]); 3] = [
-        (&log.plan, &["id", "participantsConfig", "properties"]),
+        (&log.node, &["id", "participantsConfig", "properties"]),
         (&participants, &["generation", "config", "participants"]),
         (&participants.at("config"), &["effectiveWriteConcern", "waitForSync"]),
     ];
@@ -378,10 +378,10 @@ fn unreadable_log_plan(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     let cause = format!(
         "the entry of replicated log {}/{} is missing {}",
         log.database,
-        log.id,
+        log.key,
         missing.join(", ")
     );
-    Some(Blocked.at(&log.plan, consequence, cause))
+    Some(Blocked.at(&log.node, consequence, cause))
 }
 
 fn unreadable_log_target(_: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {

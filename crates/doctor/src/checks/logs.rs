@@ -36,12 +36,12 @@ fn has_database(log: &Log<'_>) -> bool {
 fn unavailable(snapshot: &Snapshot, log: &Log<'_>, node: &Node<'_>, consequence: &str, cause: String) -> Problem {
     let down = log.down_participants();
     if down.is_empty() {
-        let problem = Unavailable.at(node, consequence, cause).of_log(log);
+        let problem = Unavailable.at(node, consequence, cause);
         return problem.in_progress_if(log.is_in_transition(snapshot));
     }
 
     let cause = format!("{cause}, without {}", servers_with_state(snapshot, &down));
-    let problem = Unavailable.at(node, consequence, cause).of_log(log);
+    let problem = Unavailable.at(node, consequence, cause);
     problem.next(bring_back(snapshot, &down)).servers(down)
 }
 
@@ -81,7 +81,7 @@ fn leader_gone(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     let (node, leader) = (log.plan.at("currentTerm/leader"), snapshot.tree.server(log.leader()?));
     if let Outage::LeaderDown(_) = log.outage()? {
         let cause = format!("the leader is {}", server_with_state(snapshot, leader.id));
-        let problem = Unavailable.at(&node, NO_ACCESS, cause).of_log(log).servers([leader.id]);
+        let problem = Unavailable.at(&node, NO_ACCESS, cause).servers([leader.id]);
         return Some(problem.next(bring_back(snapshot, &[leader.id])));
     }
 
@@ -95,7 +95,7 @@ fn leader_gone(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     } else {
         return None;
     };
-    Some(Unavailable.at(&node, NO_ACCESS, cause).of_log(log).servers([leader.id]))
+    Some(Unavailable.at(&node, NO_ACCESS, cause).servers([leader.id]))
 }
 
 fn term_not_established(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
@@ -138,10 +138,7 @@ fn cannot_commit(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     if !servers.is_empty() {
         cause += &format!(" ({})", names(snapshot, servers.iter().copied()));
     }
-    let problem = Degraded
-        .at(&status, "may not complete writes", cause)
-        .of_log(log)
-        .servers(servers);
+    let problem = Degraded.at(&status, "may not complete writes", cause).servers(servers);
     Some(problem.in_progress_if(log.is_in_transition(snapshot)))
 }
 
@@ -174,7 +171,7 @@ fn write_concern_unmet(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
             "writeConcern is {required}, but Target has {}",
             count(wanted, "participant")
         );
-        problems.push(Note.at(&requested, "may stop accepting writes", cause).of_log(log));
+        problems.push(Note.at(&requested, "may stop accepting writes", cause));
     }
 
     let assumed = log.current.at("supervision/assumedWriteConcern");
@@ -183,7 +180,7 @@ fn write_concern_unmet(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
             "assumedWriteConcern is {required}, but the Plan has {}",
             count(total, "participant")
         );
-        problems.push(Note.at(&assumed, NO_ELECTION, cause).of_log(log));
+        problems.push(Note.at(&assumed, NO_ELECTION, cause));
     }
     problems
 }
@@ -232,7 +229,7 @@ fn leader_invalid(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
         );
         problems.push(problem.servers([wanted]).fix(retarget(fix, log)));
     }
-    problems.into_iter().map(|problem| problem.of_log(log)).collect()
+    problems
 }
 
 fn leader_mismatch(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
@@ -245,11 +242,7 @@ fn leader_mismatch(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
         .filter(|_| report.at("term").number() == log.term());
     if let Some(reported) = reported.filter(|reported| *reported != planned) {
         let cause = format!("the leader is {}, but {} is planned", name(reported), name(planned));
-        return Some(
-            Note.at(&report, CONTRADICTORY, cause)
-                .of_log(log)
-                .servers([reported, planned]),
-        );
+        return Some(Note.at(&report, CONTRADICTORY, cause).servers([reported, planned]));
     }
 
     let wanted = log.target.at("leader").string().filter(|wanted| *wanted != planned)?;
@@ -264,7 +257,7 @@ fn leader_mismatch(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
         name(wanted)
     );
     let problem = Note.at(&log.plan.at("currentTerm/leader"), "will get another leader", cause);
-    Some(problem.of_log(log).servers([planned, wanted]))
+    Some(problem.servers([planned, wanted]))
 }
 
 fn participant_unknown(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
@@ -298,7 +291,7 @@ fn unknown_participant(snapshot: &Snapshot, log: &Log<'_>, id: &str) -> Problem 
 
     let node = log.plan.at("participantsConfig/participants").child(id);
     let cause = format!("the participant {id} is not a DB-server of this cluster");
-    Degraded.at(&node, REPLICA_LESS, cause).of_log(log).fix(fix)
+    Degraded.at(&node, REPLICA_LESS, cause).fix(fix)
 }
 
 fn participant_not_ready(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
@@ -324,7 +317,7 @@ fn unready_participant(snapshot: &Snapshot, log: &Log<'_>, id: &str) -> Option<P
     }
     if server.is_down() {
         let cause = format!("a participant is {}", server_with_state(snapshot, id));
-        let problem = Degraded.at(&status, REPLICA_LESS, cause).of_log(log).servers([id]);
+        let problem = Degraded.at(&status, REPLICA_LESS, cause).servers([id]);
         return Some(problem.next(bring_back(snapshot, &[id])));
     }
 
@@ -345,7 +338,7 @@ fn unready_participant(snapshot: &Snapshot, log: &Log<'_>, id: &str) -> Option<P
     let cause = format!("the participant {} {reason}, and cannot take over", server.name());
     // A participant that a move adds may take a long time to get its snapshot.
     let is_joining = log.has_pending_request() && server.is_good();
-    let problem = Degraded.at(&status, REPLICA_LESS, cause).of_log(log);
+    let problem = Degraded.at(&status, REPLICA_LESS, cause);
     Some(problem.in_progress_if(is_joining || log.is_in_transition(snapshot)))
 }
 
@@ -368,7 +361,7 @@ fn participants_mismatch(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> 
         names(snapshot, wanted)
     );
     let node = log.plan.at("participantsConfig/participants");
-    Some(Note.at(&node, NOT_AS_REQUESTED, cause).of_log(log).servers(differing))
+    Some(Note.at(&node, NOT_AS_REQUESTED, cause).servers(differing))
 }
 
 fn unapplied_settings(log: &Log<'_>) -> Vec<String> {
@@ -443,7 +436,7 @@ fn not_converged(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     } else {
         return None;
     };
-    Some(Note.at(&node, NOT_AS_REQUESTED, cause).of_log(log))
+    Some(Note.at(&node, NOT_AS_REQUESTED, cause))
 }
 
 fn exists_in(snapshot: &Snapshot, parent: &'static str, entry: &Entry<'_>) -> bool {
@@ -468,7 +461,7 @@ fn not_planned(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
 fn leftover_plan(_: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     let cause = "it is planned, but not in Target: the supervision has not deleted it";
     let is_left = !log.target.exists() && log.plan.at("owner").string() == Some("target");
-    is_left.then(|| Leftover.at(&log.plan, "may still use disk space", cause).of_log(log))
+    is_left.then(|| Leftover.at(&log.plan, "may still use disk space", cause))
 }
 
 fn leftover_report(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {

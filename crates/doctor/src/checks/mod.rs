@@ -14,7 +14,7 @@ macro_rules! checks {
             id: $id,
             tags: &[$(super::Tag::$tag),*],
             scope: super::Scope::$scope $((&[$($parent),+]))?,
-            examine: |snapshot, subject| match subject {
+            function: |snapshot, subject| match subject {
                 super::Subject::$scope(subject) $(if $condition(subject))? => {
                     $function(snapshot, subject).into_iter().collect()
                 }
@@ -70,10 +70,25 @@ pub(crate) struct Check {
     pub(crate) tags: &'static [Tag],
     pub(crate) scope: Scope,
     /// Returns the problems of one entry in the check's scope.
-    pub(crate) examine: fn(&Snapshot, &Subject<'_>) -> Vec<Problem>,
+    function: fn(&Snapshot, &Subject<'_>) -> Vec<Problem>,
 }
 
 impl Check {
+    /// Runs the check on an entry. Unless a problem names its own subject, it is about the database, collection, shard
+    /// or log that was examined.
+    pub(crate) fn examine(&self, snapshot: &Snapshot, subject: &Subject<'_>) -> Vec<Problem> {
+        let problems = (self.function)(snapshot, subject).into_iter();
+        let named = problems.map(|problem| match subject {
+            _ if problem.has_subject() => problem,
+            Subject::Databases(database) => problem.about(databases::subject(database.key)),
+            Subject::Collections(collection) => problem.of_collection(collection),
+            Subject::Shards(shard) => problem.of_shard(shard),
+            Subject::Logs(log) => problem.of_log(log),
+            _ => problem,
+        });
+        named.collect()
+    }
+
     /// Returns whether the check looks at keys that servers create one by one during the first start of a cluster.
     pub(crate) fn needs_started_cluster(&self) -> bool {
         let tables = [servers::CHECKS, databases::CHECKS, shards::CHECKS, indexes::CHECKS];

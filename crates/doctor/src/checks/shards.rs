@@ -115,10 +115,7 @@ fn lost_server(snapshot: &Snapshot, shard: &Shard<'_>, lost: &str) -> Problem {
     let (recovery, state) = (bring_back(snapshot, &[lost]), server_with_state(snapshot, lost));
     if shard.leader() != Some(lost) {
         let problem = Degraded.at(&shard.plan(), REPLICA_LESS, format!("a follower is planned on {state}"));
-        return problem
-            .of_shard(shard)
-            .servers([lost])
-            .next(format!("{recovery}, or add a DB-server"));
+        return problem.servers([lost]).next(format!("{recovery}, or add a DB-server"));
     }
 
     let mut successors = shard.complete_copies();
@@ -151,7 +148,6 @@ fn lost_server(snapshot: &Snapshot, shard: &Shard<'_>, lost: &str) -> Problem {
 
     Unavailable
         .at(&shard.plan(), NO_ACCESS, cause)
-        .of_shard(shard)
         .servers([lost])
         .next(next_step)
 }
@@ -194,7 +190,7 @@ fn failed_replica(snapshot: &Snapshot, shard: &Shard<'_>, id: &str) -> Problem {
     let state = server_with_state(snapshot, id);
     if matches!(shard.outage(), Some(Outage::WaitsForFollowers(ids)) if ids.iter().any(|awaited| awaited == id)) {
         let cause = format!("writes wait for the follower on {state}, whose failover has not begun");
-        let problem = Unavailable.at(&shard.plan(), NO_WRITES, cause).of_shard(shard);
+        let problem = Unavailable.at(&shard.plan(), NO_WRITES, cause);
         let next_step = missed_failover_advice(snapshot, id).unwrap_or_else(|| bring_back(snapshot, &[id]));
         return problem.servers([id]).next(next_step);
     }
@@ -204,7 +200,6 @@ fn failed_replica(snapshot: &Snapshot, shard: &Shard<'_>, id: &str) -> Problem {
 
     let cause = format!("the replica on {state} has been replaced, but is still planned");
     Note.at(&shard.plan(), "got a new replica", cause)
-        .of_shard(shard)
         .servers([id])
         .next("nothing; the supervision removes it after the failover")
 }
@@ -240,7 +235,6 @@ fn unknown_replica(snapshot: &Snapshot, shard: &Shard<'_>, id: &str) -> Problem 
     );
     Degraded
         .at(&shard.plan(), "may not fail over", cause)
-        .of_shard(shard)
         .servers([id])
         .next(format!("restart {}", names(snapshot, [id])))
 }
@@ -286,17 +280,16 @@ fn on_cleaned_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
             cause,
         );
         let next_step = format!("agencysh shard move {} {} OTHER_SERVER", word(shard.name), word(name));
-        problems.push(problem.of_shard(shard).servers([server.id]).next(next_step));
+        problems.push(problem.servers([server.id]).next(next_step));
     }
     problems
 }
 
 fn without_servers(_: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
-    shard.servers.is_empty().then(|| {
-        Unavailable
-            .at(&shard.plan(), NO_ACCESS, "no server is planned")
-            .of_shard(shard)
-    })
+    shard
+        .servers
+        .is_empty()
+        .then(|| Unavailable.at(&shard.plan(), NO_ACCESS, "no server is planned"))
 }
 
 fn leader_resigned(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
@@ -326,7 +319,6 @@ fn leader_resigned(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
     Some(
         Unavailable
             .at(&shard.plan(), NO_ACCESS, cause)
-            .of_shard(shard)
             .servers([leader.id])
             .fix(fix),
     )
@@ -341,7 +333,7 @@ fn leader_change_stuck(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem
 
     let wait = why_waiting(snapshot, &job);
     let cause = format!("a {} job is changing the leader: {}", job.type_name(), wait.reason);
-    let problem = Unavailable.at(&shard.current(), NO_ACCESS, cause).of_shard(shard);
+    let problem = Unavailable.at(&shard.current(), NO_ACCESS, cause);
     Some(
         problem
             .servers(job.string("fromServer"))
@@ -366,7 +358,7 @@ fn server_repeated(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
     });
 
     let problem = Degraded.at(&shard.plan(), REPLICA_LESS, format!("{name} is planned twice"));
-    Some(problem.of_shard(shard).servers([*repeated]).fix(fix))
+    Some(problem.servers([*repeated]).fix(fix))
 }
 
 fn missing_in_current(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
@@ -379,10 +371,7 @@ fn missing_in_current(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem>
         "the shard is missing in Current: its leader {} has not created it",
         leader.name()
     );
-    let problem = Unavailable
-        .at(&shard.plan(), NO_ACCESS, cause)
-        .of_shard(shard)
-        .servers([leader.id]);
+    let problem = Unavailable.at(&shard.plan(), NO_ACCESS, cause).servers([leader.id]);
     Some(problem.next(format!("read the log of {}", leader.name())))
 }
 
@@ -393,15 +382,8 @@ fn error(_: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
     }
 
     let [number, message] = ["errorNum", "errorMessage"].map(|key| plain(report.at(key).value()));
-    Some(
-        Unavailable
-            .at(
-                &report,
-                NO_ACCESS,
-                format!("the leader reports error {number}: {message}"),
-            )
-            .of_shard(shard),
-    )
+    let cause = format!("the leader reports error {number}: {message}");
+    Some(Unavailable.at(&report, NO_ACCESS, cause))
 }
 
 fn leader_mismatch(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
@@ -422,7 +404,7 @@ fn leader_mismatch(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
         )
     };
 
-    let problem = Unavailable.at(&shard.current(), NO_ACCESS, cause).of_shard(shard);
+    let problem = Unavailable.at(&shard.current(), NO_ACCESS, cause);
     let problem = problem
         .servers([planned])
         .servers((planned != reported).then_some(reported));
@@ -452,7 +434,6 @@ fn write_concern_unmet(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem
     } else {
         Degraded.at(&shard.current(), "may reject writes", cause)
     };
-    let problem = problem.of_shard(shard);
     if !down.is_empty() {
         return Some(problem.next(bring_back(snapshot, &down)));
     }
@@ -498,10 +479,7 @@ fn follower_not_in_sync(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> 
     for server in behind {
         let cause = format!("the follower {} is planned, but not in sync", server.name());
         let resync = format!("agencysh shard resync {} {}", word(shard.name), word(server.name()));
-        let problem = Degraded
-            .at(&shard.current(), REPLICA_LESS, cause)
-            .of_shard(shard)
-            .servers([server.id]);
+        let problem = Degraded.at(&shard.current(), REPLICA_LESS, cause).servers([server.id]);
         let next_step = if shard.complete_copies().contains(&server.id) {
             format!(
                 "wait: it has all writes so far; if it does not return, read the log of {}",
@@ -539,7 +517,7 @@ fn replication_factor_unmet(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Pr
     );
     let required = count(required, "replica");
     let cause = format!("replicationFactor {factor} requires {required}, the Plan has {planned}");
-    let problem = impact.at(&shard.plan(), consequence, cause).of_shard(shard);
+    let problem = impact.at(&shard.plan(), consequence, cause);
     Some(problem.in_progress_if(will_get_follower(snapshot, shard)))
 }
 
@@ -566,11 +544,7 @@ fn failover_candidate_missing(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<
 
     let servers = names(snapshot, missing.iter().copied());
     let cause = format!("in sync, but no failover candidate: {servers}");
-    Some(
-        Note.at(&node, "may have an outdated report", cause)
-            .of_shard(shard)
-            .servers(missing),
-    )
+    Some(Note.at(&node, "may have an outdated report", cause).servers(missing))
 }
 
 fn unplanned_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
@@ -600,7 +574,7 @@ fn unplanned_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
 
         let cause = format!("Current lists {servers} as {role}, but the Plan has no replica there");
         let problem = Degraded.at(&node, format!("cannot be moved to {servers}"), cause);
-        let problem = problem.of_shard(shard).servers(unplanned).fix(fix);
+        let problem = problem.servers(unplanned).fix(fix);
         problems.push(problem.in_progress_if(shard.is_settling(snapshot)));
     }
     problems
