@@ -112,8 +112,8 @@ fn find(snapshot: &Snapshot, only: &[&str]) -> Vec<TracedProblem> {
     let is_starting = snapshot.is_starting();
     let mut ranked = Vec::new();
     for (scope, checks) in by_scope {
-        for keys in scope.keys(&snapshot.tree) {
-            let subject = scope.subject(&watched.tree, &keys);
+        for keys in scope.keys(snapshot) {
+            let subject = scope.subject(&watched, &keys);
             if was_uncertain() {
                 continue;
             }
@@ -155,7 +155,7 @@ fn add_fixes<'a>(change: &mut Change, problems: impl Iterator<Item = &'a TracedP
 /// Runs the check of a problem again, and returns its fix if the problem is still there.
 fn recheck(snapshot: &Snapshot, traced: &TracedProblem) -> Option<Step> {
     let TracedProblem { check, keys, problem } = traced;
-    let subject = check.scope.subject(&snapshot.tree, keys)?;
+    let subject = check.scope.subject(snapshot, keys)?;
     check
         .examine(snapshot, &subject)
         .into_iter()

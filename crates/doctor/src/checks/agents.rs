@@ -13,12 +13,12 @@ pub(crate) const AGENCY_WITHOUT_LEADER: &str = "agency-without-leader";
 
 checks! {
     AGENCY_WITHOUT_LEADER: Cluster => agency_without_leader, HealthUncertain;
-    "agent-unreachable": Cluster => agent_unreachable;
-    "agent-astray": Cluster => agent_astray;
-    "agent-lagging": Cluster => agent_lagging;
-    "agent-term-mismatch": Cluster => agent_term_mismatch;
-    "agent-log-not-compacted": Cluster => agent_log_not_compacted;
-    "agent-settings-mismatch": Cluster => agent_settings_mismatch;
+    "agent-unreachable": Agents => agent_unreachable;
+    "agent-astray": Agents => agent_astray;
+    "agent-lagging": Agents => agent_lagging;
+    "agent-term-mismatch": Agents if is_configured => agent_term_mismatch;
+    "agent-log-not-compacted": Agents => agent_log_not_compacted;
+    "agent-settings-mismatch": Agents if is_configured => agent_settings_mismatch;
     "agent-pool-mismatch": Cluster => agent_pool_mismatch;
     "agent-timeouts-invalid": Cluster => agent_timeouts_invalid;
     "supervision-disabled": Cluster => supervision_disabled, HealthUncertain;
@@ -43,11 +43,11 @@ fn settings(agent: &AgentState) -> Node<'_> {
 
 /// The agents that have reported their configuration.
 fn configured(snapshot: &Snapshot) -> impl Iterator<Item = &AgentState> {
-    snapshot
-        .agents
-        .agents
-        .iter()
-        .filter(|agent| settings(agent).is_object())
+    snapshot.agents.agents.iter().filter(|agent| is_configured(agent))
+}
+
+fn is_configured(agent: &AgentState) -> bool {
+    settings(agent).is_object()
 }
 
 /// The agent that the others are compared with: the leader, or else the first.
@@ -95,41 +95,31 @@ fn agency_without_leader(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
     )
 }
 
-fn agent_unreachable(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
-    let has_leader = snapshot.agents.leader_id.is_some();
-    let consequence = if has_leader {
+fn agent_unreachable(snapshot: &Snapshot, agent: &AgentState) -> Option<Problem> {
+    let error = agent.error.as_ref()?;
+    let consequence = if snapshot.agents.leader_id.is_some() {
         ONE_AGENT_LESS
     } else {
         "the agency lacks a vote for a leader"
     };
 
-    let mut problems = Vec::new();
-    for agent in &snapshot.agents.agents {
-        if let Some(error) = &agent.error {
-            let cause = format!("{} at {} is unreachable: {error}", agent.id, agent.endpoint);
-            let problem = Degraded.at(&location(tree, agent), consequence, cause);
-            problems.push(problem.next(format!("start {} again", agent.id)));
-        }
-    }
-    problems
+    let cause = format!("{} at {} is unreachable: {error}", agent.id, agent.endpoint);
+    let problem = Degraded.at(&location(&snapshot.tree, agent), consequence, cause);
+    Some(problem.next(format!("start {} again", agent.id)))
 }
 
-fn agent_astray(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
-    let Some(leader) = &snapshot.agents.leader_id else {
-        return Vec::new();
-    };
-
-    let mut problems = Vec::new();
-    for agent in &snapshot.agents.agents {
-        if let Some(problem) = agent_without_data(snapshot, agent) {
-            problems.push(problem);
-        } else if agent.reachable && agent.leader_id.as_ref() != Some(leader) {
-            let followed = agent.leader_id.as_deref().unwrap_or("no leader");
-            let cause = format!("{} follows {followed}, the majority follows {leader}", agent.id);
-            problems.push(Degraded.at(&location(tree, agent), ONE_AGENT_LESS, cause));
-        }
+fn agent_astray(snapshot: &Snapshot, agent: &AgentState) -> Option<Problem> {
+    let leader = snapshot.agents.leader_id.as_ref()?;
+    if let Some(problem) = agent_without_data(snapshot, agent) {
+        return Some(problem);
     }
-    problems
+    if !agent.reachable || agent.leader_id.as_ref() == Some(leader) {
+        return None;
+    }
+
+    let followed = agent.leader_id.as_deref().unwrap_or("no leader");
+    let cause = format!("{} follows {followed}, the majority follows {leader}", agent.id);
+    Some(Degraded.at(&location(&snapshot.tree, agent), ONE_AGENT_LESS, cause))
 }
 
 /// The problem of an agent that runs at the endpoint of a member, but under an id that the leader does not know.
@@ -158,59 +148,32 @@ fn agent_without_data(snapshot: &Snapshot, agent: &AgentState) -> Option<Problem
     )
 }
 
-struct Lag {
-    /// The last log index of the agent.
-    index: u64,
-    /// The number of entries that the agent is behind the leader.
-    behind: u64,
-}
-
-/// The lag of an agent, if it exceeds [`MAX_LAG`].
-fn lag(snapshot: &Snapshot, agent: &AgentState) -> Option<Lag> {
+fn agent_lagging(snapshot: &Snapshot, agent: &AgentState) -> Option<Problem> {
     let leader = snapshot.agents.leader()?;
     let acknowledged = leader.config.node("/lastAcked").child(&agent.id).at("lastAckedIndex");
 
     // The leader and the agent each have a view of its progress; the lower one counts.
     let index = acknowledged.number().into_iter().chain(agent.commit_index).min()?;
     let behind = leader.commit_index?.checked_sub(index)?;
-    (behind > MAX_LAG).then_some(Lag { index, behind })
-}
 
-fn agent_lagging(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
     let consequence = "writes to the agency would wait if another agent failed";
-
-    let mut problems = Vec::new();
-    for agent in &snapshot.agents.agents {
-        if let Some(Lag { index, behind }) = lag(snapshot, agent) {
-            let cause = format!(
-                "{} has the log up to index {index}, {behind} entries behind the leader",
-                agent.id
-            );
-            problems.push(Note.at(&location(tree, agent), consequence, cause));
-        }
-    }
-    problems
+    let cause = format!(
+        "{} has the log up to index {index}, {behind} entries behind the leader",
+        agent.id
+    );
+    (behind > MAX_LAG).then(|| Note.at(&location(&snapshot.tree, agent), consequence, cause))
 }
 
-fn agent_term_mismatch(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
-    let problems = configured(snapshot).filter_map(|agent| {
-        // An agent that follows another leader is reported by another check.
-        let leader = reference(snapshot).filter(|leader| leader.leader_id == agent.leader_id)?;
-        let (term, leaders_term) = agent.term.zip(leader.term).filter(|(own, leaders)| own != leaders)?;
+fn agent_term_mismatch(snapshot: &Snapshot, agent: &AgentState) -> Option<Problem> {
+    // An agent that follows another leader is reported by another check.
+    let leader = reference(snapshot).filter(|leader| leader.leader_id == agent.leader_id)?;
+    let (term, leaders_term) = agent.term.zip(leader.term).filter(|(own, leaders)| own != leaders)?;
 
-        let cause = format!("the term of {} is {term}, that of the leader {leaders_term}", agent.id);
-        Some(Note.at(&location(tree, agent), ONE_AGENT_LESS, cause))
-    });
-    problems.collect()
+    let cause = format!("the term of {} is {term}, that of the leader {leaders_term}", agent.id);
+    Some(Note.at(&location(&snapshot.tree, agent), ONE_AGENT_LESS, cause))
 }
 
-fn agent_log_not_compacted(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
-    configured(snapshot)
-        .filter_map(|agent| overdue_compaction(tree, agent))
-        .collect()
-}
-
-fn overdue_compaction(tree: &Tree, agent: &AgentState) -> Option<Problem> {
+fn agent_log_not_compacted(snapshot: &Snapshot, agent: &AgentState) -> Option<Problem> {
     let keep = settings(agent).at("compaction keep size").number()?;
     let due = agent.config.number("/nextCompactionAfter")?;
     let index = agent.commit_index?;
@@ -223,29 +186,19 @@ fn overdue_compaction(tree: &Tree, agent: &AgentState) -> Option<Problem> {
         "{} should have compacted its log at index {due}, and is at {index}",
         agent.id
     );
-    Some(Note.at(&location(tree, agent), consequence, cause))
+    Some(Note.at(&location(&snapshot.tree, agent), consequence, cause))
 }
 
-fn agent_settings_mismatch(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
-    let Some(leader) = reference(snapshot) else {
-        return Vec::new();
-    };
-    let consequence = "the agency may change its behaviour with its leader";
-
-    let mut problems = Vec::new();
-    for agent in configured(snapshot) {
-        let differing = differing_settings(agent, leader);
-        if !differing.is_empty() {
-            let cause = format!(
-                "{} has other settings than {}: {}",
-                agent.id,
-                leader.id,
-                differing.join(", ")
-            );
-            problems.push(Note.at(&location(tree, agent), consequence, cause));
-        }
+fn agent_settings_mismatch(snapshot: &Snapshot, agent: &AgentState) -> Option<Problem> {
+    let leader = reference(snapshot)?;
+    let differing = differing_settings(agent, leader).join(", ");
+    if differing.is_empty() {
+        return None;
     }
-    problems
+
+    let consequence = "the agency may change its behaviour with its leader";
+    let cause = format!("{} has other settings than {}: {differing}", agent.id, leader.id);
+    Some(Note.at(&location(&snapshot.tree, agent), consequence, cause))
 }
 
 /// The settings in which an agent differs from the leader, each as `key value (value of the leader)`.

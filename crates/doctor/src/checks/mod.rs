@@ -37,7 +37,7 @@ mod logs;
 mod servers;
 mod shards;
 
-use agencysh_model::{Collection, Job, JobState, Log, Node, Role, Server, Shard, Snapshot, Tree};
+use agencysh_model::{AgentState, Collection, Job, JobState, Log, Node, Role, Server, Shard, Snapshot, Tree};
 
 use crate::finding::Problem;
 pub(crate) use agents::AGENCY_WITHOUT_LEADER;
@@ -109,6 +109,8 @@ pub(crate) enum Tag {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Scope {
     Cluster,
+    /// The agents, by position, as their ids may not be unique.
+    Agents,
     /// The children of these paths.
     Entries(&'static [&'static str]),
     /// The entries of each database below these paths.
@@ -130,6 +132,7 @@ pub(crate) enum Scope {
 /// One entry of the [`Scope`] with the same name.
 pub(crate) enum Subject<'a> {
     Cluster(&'a Tree),
+    Agents(&'a AgentState),
     Entries(Entry<'a>),
     DatabaseEntries(Entry<'a>),
     Servers(Server<'a>),
@@ -190,9 +193,11 @@ impl<'a> Entry<'a> {
 
 impl Scope {
     /// The keys of all entries that may be in this scope.
-    pub(crate) fn keys(self, tree: &Tree) -> Vec<Keys> {
+    pub(crate) fn keys(self, snapshot: &Snapshot) -> Vec<Keys> {
+        let (tree, agents) = (&snapshot.tree, &snapshot.agents.agents);
         match self {
             Self::Cluster => vec![Keys::default()],
+            Self::Agents => (0..agents.len()).map(|at| keys(&at.to_string(), "", "")).collect(),
             Self::Entries(parents) => child_keys(tree, parents),
             Self::DatabaseEntries(parents) => database_entry_keys(tree, parents),
             Self::Servers => child_keys(tree, &["Plan/DBServers", "Plan/Coordinators"]),
@@ -207,7 +212,8 @@ impl Scope {
     }
 
     /// The entry with these keys, if it exists and is in this scope.
-    pub(crate) fn subject<'a>(self, tree: &'a Tree, [first, second, third]: &'a Keys) -> Option<Subject<'a>> {
+    pub(crate) fn subject<'a>(self, snapshot: &'a Snapshot, [first, second, third]: &'a Keys) -> Option<Subject<'a>> {
+        let (tree, agents) = (&snapshot.tree, &snapshot.agents.agents);
         let entry = || Entry::find(tree, first, second);
         let collection = |database, id| {
             tree.collection(database, id)
@@ -216,6 +222,7 @@ impl Scope {
 
         match self {
             Self::Cluster => Some(Subject::Cluster(tree)),
+            Self::Agents => agents.get(first.parse::<usize>().ok()?).map(Subject::Agents),
             Self::Entries(_) => entry().map(Subject::Entries),
             Self::DatabaseEntries(_) => {
                 let node = tree.node(first).child(second).child(third);
