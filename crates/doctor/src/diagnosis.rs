@@ -68,7 +68,7 @@ fn merge(snapshot: &Snapshot, group: &[&TracedProblem]) -> Finding {
         .map(|transaction| Json::Array(vec![transaction.to_value().into()]));
 
     let problems: Vec<&Problem> = group.iter().map(|traced| &traced.problem).collect();
-    Finding::new(snapshot, group[0].check, problems[0], &problems, body)
+    Finding::new(snapshot, group[0].check, &problems, body)
 }
 
 /// The change that fixes all findings with these ids that have a fix.

@@ -211,14 +211,10 @@ impl Problem {
     }
 
     pub(crate) fn of_shard(self, shard: &Shard<'_>) -> Self {
-        self.of_named_shard(&shard.collection, shard.name)
+        self.affecting(&shard.collection, Some(shard.name))
     }
 
-    pub(crate) fn of_named_shard(self, collection: &Collection<'_>, shard: &str) -> Self {
-        self.affecting(collection, Some(shard))
-    }
-
-    fn affecting(mut self, collection: &Collection<'_>, shard: Option<&str>) -> Self {
+    pub(crate) fn affecting(mut self, collection: &Collection<'_>, shard: Option<&str>) -> Self {
         self.subjects.push(Subject::of(collection, shard));
         self.affected.push(Affected::Collection {
             database: collection.database.to_owned(),
@@ -288,15 +284,10 @@ impl Finding {
         !self.subjects.is_empty() && self.subjects.iter().all(|subject| subject.is_system_collection)
     }
 
-    /// Merges problems with the same consequence and cause; `first` is one of them.
-    pub(crate) fn new(
-        snapshot: &Snapshot,
-        check: &Check,
-        first: &Problem,
-        problems: &[&Problem],
-        transaction: Option<Json>,
-    ) -> Self {
+    /// Merges problems with the same consequence and cause; there must be at least one.
+    pub(crate) fn new(snapshot: &Snapshot, check: &Check, problems: &[&Problem], transaction: Option<Json>) -> Self {
         let id = check.id;
+        let first = problems[0];
         let subjects: Vec<&Subject> = problems.iter().flat_map(|problem| &problem.subjects).collect();
         let consequence = match &subjects[..] {
             [] => first.consequence.clone(),

@@ -485,7 +485,7 @@ pub fn is_valid_key(string: &str) -> bool {
 }
 
 /// The members that differ between two objects, with both values.
-fn diff<'a>(
+pub fn diff<'a>(
     before: Option<&'a Value>,
     after: Option<&'a Value>,
 ) -> impl Iterator<Item = (&'a Arc<str>, Option<&'a Value>, Option<&'a Value>)> {

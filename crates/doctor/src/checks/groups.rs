@@ -33,7 +33,7 @@ fn subject(group: &Entry<'_>) -> String {
 }
 
 /// The entry with the same database and key below another path.
-fn counterpart<'a>(parent: &'static str, entry: &Entry<'a>) -> Node<'a> {
+pub(super) fn counterpart<'a>(parent: &'static str, entry: &Entry<'a>) -> Node<'a> {
     entry.node.tree().node(parent).child(entry.database).child(entry.key)
 }
 

@@ -209,7 +209,8 @@ fn compare_reports(
             .filter_map(|(plan, report)| compare(plan, report))
         {
             let node = collection.current.child(&**shard).at("indexes");
-            problems.push(impact.at(&node, consequence, cause).of_named_shard(collection, shard));
+            let problem = impact.at(&node, consequence, cause);
+            problems.push(problem.affecting(collection, Some(shard.as_ref())));
         }
         if problems.len() == known {
             faultless = reported;

@@ -3,6 +3,7 @@
 use agencysh_model::words::{bring_back, count, listed, names, plain, server_with_state, servers_with_state};
 use agencysh_model::{Log, Node, Outage, ParticipantFlags, Snapshot, Step, child_str};
 
+use super::groups::counterpart;
 use super::{Entry, NO_ACCESS, NO_WRITES, NOT_AS_REQUESTED, REPLICA_LESS};
 use crate::Impact::{Degraded, Leftover, Note, Unavailable};
 use crate::finding::Problem;
@@ -439,17 +440,8 @@ fn not_converged(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     Some(Note.at(&node, NOT_AS_REQUESTED, cause))
 }
 
-fn exists_in(snapshot: &Snapshot, parent: &'static str, entry: &Entry<'_>) -> bool {
-    snapshot
-        .tree
-        .node(parent)
-        .child(entry.database)
-        .child(entry.key)
-        .exists()
-}
-
-fn not_planned(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
-    if exists_in(snapshot, "Plan/ReplicatedLogs", entry) {
+fn not_planned(_: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+    if counterpart("Plan/ReplicatedLogs", entry).exists() {
         return None;
     }
 
@@ -464,8 +456,8 @@ fn leftover_plan(_: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     is_left.then(|| Leftover.at(&log.plan, "may still use disk space", cause))
 }
 
-fn leftover_report(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
-    if exists_in(snapshot, "Plan/ReplicatedLogs", entry) || exists_in(snapshot, "Target/ReplicatedLogs", entry) {
+fn leftover_report(_: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+    if counterpart("Plan/ReplicatedLogs", entry).exists() || counterpart("Target/ReplicatedLogs", entry).exists() {
         return None;
     }
 

@@ -125,7 +125,7 @@ fn changes(old: &Collection<'_>, new: &Collection<'_>) -> Vec<String> {
     }
 
     // Servers add the indexes of system collections on their own.
-    if new.name().is_some_and(|name| name.starts_with('_')) {
+    if new.is_system() {
         return changes;
     }
     let (before, after) = (indexes(old), indexes(new));

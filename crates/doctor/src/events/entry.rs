@@ -1,10 +1,10 @@
 //! The changes that one entry of the log makes to the tree.
 
 use std::cell::OnceCell;
-use std::sync::LazyLock;
 
+use agencysh_model::tree::diff;
 use agencysh_model::{Tree, is_valid_key};
-use agencysh_store::{Object, Value};
+use agencysh_store::Value;
 
 /// A key whose value may have changed, with its value before and after.
 #[derive(Clone, Copy)]
@@ -17,11 +17,7 @@ pub(super) struct Changed<'a> {
 impl<'a> Changed<'a> {
     /// The children that may have changed; the cost depends on their number, not on the size of the object.
     pub(super) fn children(self) -> impl Iterator<Item = Self> {
-        static EMPTY: LazyLock<Object> = LazyLock::new(Object::new);
-        let object = |value: Option<&'a Value>| value.and_then(Value::as_object).unwrap_or(&EMPTY);
-
-        let children = object(self.before).diff(object(self.after));
-        children
+        diff(self.before, self.after)
             .map(|(key, before, after)| Self { key, before, after })
             .filter(|child| is_valid_key(child.key))
     }

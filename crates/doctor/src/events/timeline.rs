@@ -216,11 +216,7 @@ impl Group<'_> {
 
         let occurrences = || members.iter().map(|member| &member.occurrence);
         let affected: BTreeSet<&Affected> = occurrences().flat_map(|occurrence| &occurrence.affected).collect();
-        let jobs = distinct(
-            occurrences()
-                .flat_map(|occurrence| &occurrence.jobs)
-                .map(String::as_str),
-        );
+        let jobs = distinct(occurrences().flat_map(|occurrence| &occurrence.jobs));
 
         let actor = match jobs.len() {
             _ if !begins_with_jobs => String::new(),
@@ -238,11 +234,7 @@ impl Group<'_> {
             kind: *kind,
             severity: *severity,
             text: without_control_characters(text),
-            servers: distinct(
-                occurrences()
-                    .flat_map(|occurrence| &occurrence.servers)
-                    .map(String::as_str),
-            ),
+            servers: distinct(occurrences().flat_map(|occurrence| &occurrence.servers)),
             collections: distinct(affected.iter().filter_map(|subject| subject.collection_name())),
             jobs,
         })
@@ -285,8 +277,8 @@ impl<'a> OrderGuard<'a> {
     }
 }
 
-fn distinct<'a>(names: impl Iterator<Item = &'a str>) -> Vec<String> {
-    names.collect::<BTreeSet<_>>().into_iter().map(str::to_owned).collect()
+fn distinct(names: impl Iterator<Item = impl Ord + Into<String>>) -> Vec<String> {
+    names.collect::<BTreeSet<_>>().into_iter().map(Into::into).collect()
 }
 
 /// Such as `shop/orders (2 of 9 shards) and 8 system collections, and 3 replicated logs`.

@@ -10,7 +10,8 @@ use agencysh_store::Value;
 use super::JobSummary;
 use crate::waiting::{stopped_by, why_waiting};
 
-pub(super) fn jobs(snapshot: &Snapshot) -> Vec<JobSummary> {
+/// Only the [`Overview::jobs`](super::Overview::jobs), without the cost of a diagnosis.
+pub fn job_summaries(snapshot: &Snapshot) -> Vec<JobSummary> {
     let unreadable = Job::all_open(&snapshot.tree).find(Job::blocks_all_jobs);
 
     let mut summaries = Vec::new();

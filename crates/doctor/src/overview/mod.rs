@@ -13,9 +13,11 @@ mod size;
 
 use agencysh_model::{Lease, Snapshot};
 
+pub use jobs::job_summaries;
 pub use report::{
     CollectionHealth, JobSummary, Overview, Problem, Replica, ReplicaCounts, ReplicaState, ServerHealth, ShardHealth,
 };
+pub use servers::server_health;
 pub use size::{Subtree, TreeSize, tree_size};
 
 use crate::waiting;
@@ -46,16 +48,6 @@ pub fn overview(snapshot: &Snapshot, events: &[Event]) -> Overview {
     };
     overview.date_problems(snapshot, events);
     overview
-}
-
-/// Only the [`Overview::servers`], without the cost of a diagnosis.
-pub fn server_health(snapshot: &Snapshot) -> Vec<ServerHealth> {
-    servers::servers(snapshot)
-}
-
-/// Only the [`Overview::jobs`], without the cost of a diagnosis.
-pub fn job_summaries(snapshot: &Snapshot) -> Vec<JobSummary> {
-    jobs::jobs(snapshot)
 }
 
 impl Overview {

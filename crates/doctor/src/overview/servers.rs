@@ -8,7 +8,8 @@ use agencysh_model::{Role, Server, Snapshot};
 
 use super::{ReplicaCounts, ServerHealth};
 
-pub(super) fn servers(snapshot: &Snapshot) -> Vec<ServerHealth> {
+/// Only the [`Overview::servers`](super::Overview::servers), without the cost of a diagnosis.
+pub fn server_health(snapshot: &Snapshot) -> Vec<ServerHealth> {
     let tree = &snapshot.tree;
     let shards = replica_counts(tree.shards().map(|shard| match shard.log() {
         Some(log) => (log.leader(), log.participants()),
