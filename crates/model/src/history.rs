@@ -1,7 +1,6 @@
 //! Revisions of the tree over time, the elections between them, and the gaps in what could be read.
 
 use std::collections::BTreeMap;
-use std::fmt;
 use std::sync::Arc;
 use std::time::SystemTime;
 
@@ -50,7 +49,8 @@ pub enum Ballot {
 }
 
 /// Something that could not be read. A command that encounters a gap reports it, and does not exit with 0.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, derive_more::Display, PartialEq, Eq, Serialize)]
+#[display("cannot read {what}: {reason}; next: {next_step}")]
 pub struct Gap {
     /// What is missing, such as `the agency's log`.
     pub what: String,
@@ -58,14 +58,4 @@ pub struct Gap {
     pub reason: String,
     /// How to get it.
     pub next_step: String,
-}
-
-impl fmt::Display for Gap {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            formatter,
-            "cannot read {}: {}; next: {}",
-            self.what, self.reason, self.next_step
-        )
-    }
 }

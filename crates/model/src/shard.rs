@@ -6,8 +6,7 @@
 
 use std::borrow::Cow;
 
-use agencysh_store::json;
-
+use crate::words::plain;
 use crate::{Lock, Log, Node, Role, Transaction, Tree, is_valid_key, paths};
 
 /// The name prefixes of the hidden parts of a SmartGraph edge collection.
@@ -167,9 +166,7 @@ impl<'a> Collection<'a> {
     /// The hidden collections that hold the shards of a SmartGraph's edge collection; none for other collections.
     pub fn parts(&self) -> Vec<Self> {
         let ids = self.plan.at("shadowCollections").unrecorded().elements().iter();
-        let ids: Vec<String> = ids
-            .map(|id| id.as_str().map_or_else(|| json::to_string(id), str::to_owned))
-            .collect();
+        let ids: Vec<String> = ids.map(|id| plain(Some(id))).collect();
         if ids.is_empty() {
             return Vec::new();
         }

@@ -4,10 +4,17 @@ use serde_json::{Map, Value as Json, json};
 
 use super::{Decision, refuse};
 use crate::timestamp::timestamp;
+use crate::words::word;
 use crate::{Job, JobKind, JobState, Refusal, Snapshot, Step, paths};
 
 /// The `creator` of jobs that these commands create.
 pub(super) const CREATOR: &str = "agencysh";
+
+/// The refusal to change a server or shard on which the job `id` is working.
+pub(super) fn busy(id: &str, subject: &str) -> Refusal {
+    let command = format!("agencysh jobs {}", word(id));
+    Refusal::WrongState(format!("job {id} is working on {subject}; wait for its end: {command}"))
+}
 
 /// Adds the creation of a job to a step; `parameters` are the attributes that belong to its type.
 pub(super) fn create<'a>(

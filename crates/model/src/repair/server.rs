@@ -6,7 +6,7 @@ use serde_json::json;
 use super::shard::needs_failover;
 use super::{Decision, find_server, job, refuse};
 use crate::timestamp::timestamp;
-use crate::words::{count, listed, server_with_state, word};
+use crate::words::{count, listed, server_with_state};
 use crate::{Job, JobKind, Refusal, Role, Server, Snapshot, Step, Tree};
 
 const SERVER_ENTRIES: [&str; 11] = [
@@ -74,12 +74,7 @@ fn server_job(
         if open.kind() == Some(kind) && undo_moves.is_none_or(|wanted| wanted == undoes_moves) {
             return Ok(job::resume(step, &open));
         }
-        refuse!(
-            "job {} is working on {}; wait for its end: agencysh jobs {}",
-            open.id,
-            server.name(),
-            word(&open.id)
-        );
+        return Err(job::busy(&open.id, server.name()));
     }
 
     if !server.is_good() || !server.is_planned() {

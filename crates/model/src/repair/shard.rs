@@ -35,13 +35,7 @@ fn idle_group<'a>(shard: &Shard<'a>) -> Result<ShardGroup<'a>, Refusal> {
 
     match group.busy_shard() {
         None => Ok(group),
-        Some((busy, id)) if Job::find_open(shard.tree(), id).is_some() => {
-            refuse!(
-                "job {id} is working on {}; wait for its end: agencysh jobs {}",
-                busy.name,
-                word(id)
-            )
-        }
+        Some((busy, id)) if Job::find_open(shard.tree(), id).is_some() => Err(job::busy(id, busy.name)),
         Some((busy, _)) => {
             refuse!("{} has a stale lock: agencysh doctor --fix lock-stale", busy.name)
         }
@@ -147,12 +141,7 @@ pub fn move_replica(snapshot: &Snapshot, shard: &str, from: &str, to: &str) -> D
         if open.kind() == Some(JobKind::MoveShard) && servers == [Some(from.id), Some(to.id)] {
             return Ok(job::resume(step, &open));
         }
-        refuse!(
-            "job {} is working on {}; wait for its end: agencysh jobs {}",
-            open.id,
-            prototype.name,
-            word(&open.id)
-        );
+        return Err(job::busy(&open.id, prototype.name));
     }
 
     let group = idle_group(&shard)?;
