@@ -14,10 +14,10 @@ use agencysh_os::{POLL_INTERVAL, lock};
 use time::OffsetDateTime;
 use time::macros::format_description;
 
-use super::fetch::{FetchedAgent, Fetcher, SourceAgent, new_record};
+use super::fetch::{FetchedAgent, Fetcher, SourceAgent};
 use super::liveness::record_liveness;
 use super::manifest::{self, Manifest};
-use super::options::{AgentProcessState, DumpDestination, DumpOptions, DumpTarget};
+use super::options::{DumpDestination, DumpOptions, DumpTarget};
 use super::pack::{DumpWriter, NamedPart};
 use super::{DumpError, Result};
 
@@ -151,7 +151,7 @@ fn fetch_all(
         received,
     });
 
-    let tasks = sources.map(|source| move || fetch_or_skip(fetcher, &source));
+    let tasks = sources.map(|source| move || fetcher.fetch_agent(&source));
     let fetched = run_tasks(tasks, &fetcher.control, || {
         let counts: Vec<u64> = received.iter().map(|count| count.load(Ordering::Relaxed)).collect();
         on_progress(DumpProgress {
@@ -214,29 +214,6 @@ fn run_tasks<T: Send>(
             None => Ok(results),
         }
     })
-}
-
-fn fetch_or_skip(fetcher: &Fetcher<'_>, source: &SourceAgent<'_>) -> io::Result<FetchedAgent> {
-    match source.target.state {
-        AgentProcessState::Alive => fetcher.fetch_agent(source),
-        _ => Ok(skipped(source.target)),
-    }
-}
-
-/// The record of an agent to which no requests were sent.
-fn skipped(agent: &DumpTarget) -> FetchedAgent {
-    let (state, exit, reason) = match &agent.state {
-        AgentProcessState::Dead { end } => ("dead", Some(end.clone()), format!("it exited: {end}")),
-        _ => ("suspended", None, "it is suspended".to_owned()),
-    };
-
-    let mut record = new_record(agent, state);
-    record.exit = exit;
-    record.skipped = Some(reason);
-    FetchedAgent {
-        record,
-        ..FetchedAgent::default()
-    }
 }
 
 /// Suffixes for the file names of each agent: its process id, or its name.

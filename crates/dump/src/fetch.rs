@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 use super::filter::Filter;
 use super::manifest::{AgentRecord, COORDINATOR, ErrorRecord, FileRecord};
-use super::options::DumpTarget;
+use super::options::{AgentProcessState, DumpTarget};
 use super::pack::{DumpWriter, NamedPart, PartWriter, finish_part};
 
 /// Maximum size of configurations and error responses that are kept in memory.
@@ -129,11 +129,14 @@ impl Fetcher<'_> {
     /// # Errors
     /// The dump cannot be written. Errors of the agent are recorded.
     pub(super) fn fetch_agent(&self, agent: &SourceAgent<'_>) -> io::Result<FetchedAgent> {
-        let record = new_record(agent.target, "alive");
+        let record = new_record(agent.target);
         let mut fetched = FetchedAgent {
             record: record.clone(),
             ..FetchedAgent::default()
         };
+        if record.skipped.is_some() {
+            return Ok(fetched);
+        }
 
         let config = self.fetch_file(agent, &mut fetched, CONFIG)?;
         // A server without the agency's API may be a coordinator.
@@ -294,13 +297,22 @@ fn means_no_agency_api(error: &ErrorRecord) -> bool {
     matches!(error.status, Some(404 | 405 | 501))
 }
 
-pub(super) fn new_record(agent: &DumpTarget, state: &str) -> AgentRecord {
+/// The record of an agent before any request. Only an agent that is alive gets requests.
+fn new_record(agent: &DumpTarget) -> AgentRecord {
+    let (state, exit, skipped) = match &agent.state {
+        AgentProcessState::Alive => ("alive", None, None),
+        AgentProcessState::Dead { end } => ("dead", Some(end.clone()), Some(format!("it exited: {end}"))),
+        AgentProcessState::Suspended => ("suspended", None, Some("it is suspended".to_owned())),
+    };
+
     AgentRecord {
         name: agent.name.clone(),
         id: agent.id.clone(),
         pid: agent.pid,
         url: agent.url.clone(),
         state: state.to_owned(),
+        exit,
+        skipped,
         ..AgentRecord::default()
     }
 }
