@@ -138,11 +138,7 @@ fn is_this_machine(host: &HeaderValue) -> bool {
 async fn page(State(state): State<Arc<ServerState>>) -> Response {
     // Browsers ignore `frame-ancestors` in a `<meta>` element, so it is not part of the page's own policy.
     let policy = format!("{}; frame-ancestors 'none'", state.page.policy);
-    let mut response = Html(state.page.html.clone()).into_response();
-    if let Ok(policy) = HeaderValue::from_str(&policy) {
-        response.headers_mut().insert(CONTENT_SECURITY_POLICY, policy);
-    }
-    response
+    ([(CONTENT_SECURITY_POLICY, policy)], Html(state.page.html.clone())).into_response()
 }
 
 #[derive(Deserialize)]
