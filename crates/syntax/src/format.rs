@@ -30,14 +30,8 @@ pub fn format(text: &str) -> Result<String, FormatError> {
     let mut formatter = Formatter {
         text,
         output: String::with_capacity(text.len() + text.len() / 8),
-        brackets: Vec::new(),
         statements: vec![None],
-        line_indent: 0,
-        previous: None,
-        previous_code: None,
-        next_code: None,
-        after_prefix: None,
-        in_parameters: false,
+        ..Formatter::default()
     };
 
     let mut index = 0;
@@ -102,6 +96,7 @@ enum Space {
     Unchanged,
 }
 
+#[derive(Default)]
 struct Formatter<'a> {
     text: &'a str,
     output: String,

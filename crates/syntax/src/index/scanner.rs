@@ -176,12 +176,12 @@ impl Scanner {
         }
     }
 
-    fn open_scope(&mut self, end: ScopeEnd, depth: usize, offset: usize, pending: PendingBlock) {
+    fn open_scope(&mut self, end: ScopeEnd, offset: usize, pending: PendingBlock) {
         let outer_function = self.function;
         self.function = pending.function.or(self.function);
         self.scopes.push(Scope {
             end,
-            depth,
+            depth: pending.depth,
             declarations: Vec::new(),
             outer_function,
         });
@@ -303,7 +303,7 @@ impl Scanner {
             declarations: Vec::new(),
             function: None,
         });
-        self.open_scope(ScopeEnd::Bracket, depth, offset, pending);
+        self.open_scope(ScopeEnd::Bracket, offset, pending);
     }
 
     fn close(&mut self, at: usize) {
@@ -372,7 +372,7 @@ impl Scanner {
         if self.text(next) == "{" {
             self.pending_blocks.push(block);
         } else {
-            self.open_scope(ScopeEnd::Expression, depth, self.range(next - 1).end, block);
+            self.open_scope(ScopeEnd::Expression, self.range(next - 1).end, block);
         }
         next
     }
