@@ -24,13 +24,6 @@ pub(crate) struct RecoveredScript {
 /// Compiles a script, retrying after each error. An unknown variable is declared; other bad statements are skipped.
 pub(crate) fn compile(names: &Names<'_>) -> RecoveredScript {
     let (parser, index) = (&names.linter.interpreter.resolver.parser, &names.source.index);
-    if let Ok(ast) = names.linter.parse(&index.text) {
-        return RecoveredScript {
-            ast: Some(ast),
-            is_complete: true,
-            errors: Vec::new(),
-        };
-    }
 
     let mut scope = Scope::new();
     let mut omitted: Vec<Range<usize>> = Vec::new();

@@ -163,7 +163,8 @@ fn variable_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
         return None;
     }
 
-    let declaration = match index.visible_at(call.offset).find(|variable| variable.name == name) {
+    let visible = index.visible_at(call.offset).find(|variable| variable.name == name);
+    let declaration = match visible {
         Some(visible) => visible,
         None => index
             .declarations
@@ -174,7 +175,7 @@ fn variable_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
         return None;
     }
 
-    Some(if index.visible_at(call.offset).any(|variable| variable.name == name) {
+    Some(if visible.is_some() {
         call_of_variable(name, names.source.range_at(call.offset))
     } else {
         Hint::new(format!(

@@ -34,10 +34,6 @@ pub(crate) fn explain(error: &EvalAltResult, offset: usize, names: &Names<'_>) -
         },
         EvalAltResult::ErrorParsing(error, _) => syntax::explain(error, offset, source),
         EvalAltResult::ErrorFunctionNotFound(signature, _) => functions::explain(signature, offset, names),
-        EvalAltResult::ErrorDataRace(..)
-        | EvalAltResult::ErrorStackOverflow(_)
-        | EvalAltResult::ErrorDataTooLarge(..)
-        | EvalAltResult::ErrorUnboundThis(_) => described(),
         EvalAltResult::ErrorMismatchDataType(expected, actual, _)
             if expected == "string"
                 && let Some(handle) = type_named(names.linter.interpreter.engine.map_type_name(actual)) =>
