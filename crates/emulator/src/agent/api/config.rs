@@ -1,5 +1,6 @@
 //! `/_api/agency/config`.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use agencysh_store::{LogEntry, Value};
@@ -13,7 +14,7 @@ use crate::web::{ApiError, ApiResult, response};
 use crate::{ARANGODB_VERSION, lock};
 
 /// Responds with the configuration. `PUT` first changes the supervision settings, and `POST` an agent's endpoint.
-pub(super) async fn config(agent: &Agent, mut request: ApiRequest) -> ApiResult {
+pub(super) async fn config(agent: Arc<Agent>, mut request: ApiRequest) -> ApiResult {
     if request.method != Method::GET {
         let body = request
             .parse_body()
@@ -21,13 +22,13 @@ pub(super) async fn config(agent: &Agent, mut request: ApiRequest) -> ApiResult 
             .map_err(|error| ApiError::internal(error.to_string()))?
             .unwrap_or_default();
         if request.method == Method::PUT {
-            change_supervision(agent, body)?;
+            change_supervision(&agent, body)?;
         } else {
-            post_endpoint(agent, &body).await?;
+            post_endpoint(&agent, &body).await?;
         }
     }
 
-    Ok(response::ok(&describe(agent)))
+    Ok(response::ok(&describe(&agent)))
 }
 
 /// Handles the body of `PUT`; anything but an object is ignored.

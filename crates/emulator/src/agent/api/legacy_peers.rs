@@ -3,6 +3,8 @@
 //! The emulated agents do not use them; see `peers`. A client of these endpoints is a foreign agent: it
 //! gets valid responses, but no vote and no log entries, and is not added to the pool.
 
+use std::sync::Arc;
+
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde_json::{Value as Json, json};
@@ -42,16 +44,16 @@ pub(super) fn request_vote(agent: &Agent, request: &ApiRequest) -> Response {
 }
 
 /// A candidate's vote request to the whole pool.
-pub(super) fn notify_all(agent: &Agent, request: &ApiRequest) -> ApiResult {
-    if has_parameters(request, &["term", "agencyId"]) {
-        Ok(deny_vote(agent))
+pub(super) async fn notify_all(agent: Arc<Agent>, request: ApiRequest) -> ApiResult {
+    if has_parameters(&request, &["term", "agencyId"]) {
+        Ok(deny_vote(&agent))
     } else {
         Err(ApiError::BadParameter)
     }
 }
 
 /// Rejects the entries of a foreign leader.
-pub(super) async fn append_entries(agent: &Agent, mut request: ApiRequest) -> ApiResult {
+pub(super) async fn append_entries(agent: Arc<Agent>, mut request: ApiRequest) -> ApiResult {
     let parameters = ["term", "leaderId", "prevLogIndex", "prevLogTerm", "leaderCommit"];
     if !has_parameters(&request, &parameters) {
         return Err(ApiError::BadParameter);
@@ -63,7 +65,11 @@ pub(super) async fn append_entries(agent: &Agent, mut request: ApiRequest) -> Ap
     let sent_at = request
         .parameter("senderTimeStamp")
         .and_then(|text| text.parse::<u64>().ok());
-    let mut body = if entries.is_empty() { json!({}) } else { identity(agent) };
+    let mut body = if entries.is_empty() {
+        json!({})
+    } else {
+        identity(&agent)
+    };
     body["success"] = false.into();
     body["term"] = agent.term().into();
     body["senderTimeStamp"] = sent_at.unwrap_or(0).into();
@@ -73,7 +79,7 @@ pub(super) async fn append_entries(agent: &Agent, mut request: ApiRequest) -> Ap
 /// Members of the pool receive its endpoints, and can announce a new endpoint of their own. Others are rejected,
 /// because the pool is complete from the start. The commit index tells an agent with no data that it has lost its data,
 /// so the index is not sent to an agent that is still starting for the first time.
-pub(super) async fn gossip(agent: &Agent, mut request: ApiRequest) -> ApiResult {
+pub(super) async fn gossip(agent: Arc<Agent>, mut request: ApiRequest) -> ApiResult {
     let message = serde_json::from_value(parse_json(&mut request).await?);
     let GossipMessage {
         id,
@@ -88,7 +94,7 @@ pub(super) async fn gossip(agent: &Agent, mut request: ApiRequest) -> ApiResult 
         return Ok(refusal);
     }
 
-    super::config::change_endpoint(agent, &id, &endpoint).await?;
+    super::config::change_endpoint(&agent, &id, &endpoint).await?;
 
     let incarnation = agent.config.incarnations.get(&id);
     let is_starting = incarnation.is_some() && incarnations.get(&id) == incarnation;
@@ -102,7 +108,7 @@ pub(super) async fn gossip(agent: &Agent, mut request: ApiRequest) -> ApiResult 
 }
 
 /// Checks and ignores a foreign leader's configuration.
-pub(super) async fn inform(agent: &Agent, mut request: ApiRequest) -> ApiResult {
+pub(super) async fn inform(agent: Arc<Agent>, mut request: ApiRequest) -> ApiResult {
     type TypeCheck = fn(&Json) -> bool;
 
     let message = parse_json(&mut request).await?;
@@ -117,7 +123,7 @@ pub(super) async fn inform(agent: &Agent, mut request: ApiRequest) -> ApiResult 
     ];
     match members.iter().find(|(name, has_type)| !has_type(&message[*name])) {
         Some((name, _)) => Err(ApiError::invalid_request(format!("message has no valid {name}"))),
-        None => Ok(response::ok(&identity(agent))),
+        None => Ok(response::ok(&identity(&agent))),
     }
 }
 

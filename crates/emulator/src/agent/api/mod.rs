@@ -123,36 +123,19 @@ fn database_routes() -> Routes<Agent> {
 
 /// The endpoints below `/_api/agency`.
 fn agency_routes() -> Routes<Agent> {
-    let config = async |agent: Arc<Agent>, request| config::config(&agent, request).await;
     Routes::<Agent>::new()
-        .post("/_api/agency/read", async |agent, request| {
-            transactions::read(&agent, request).await
-        })
-        .post("/_api/agency/write", async |agent, request| {
-            transactions::write(&agent, request).await
-        })
-        .post("/_api/agency/transact", async |agent, request| {
-            transactions::transact(&agent, request).await
-        })
-        .post("/_api/agency/transient", async |agent, request| {
-            transactions::transient(&agent, request).await
-        })
-        .post("/_api/agency/inquire", async |agent, request| {
-            transactions::inquire(&agent, request).await
-        })
-        .post("/_api/agency/store", async |agent, request| {
-            state::store(&agent, request).await
-        })
-        .get_only("/_api/agency/poll", async |agent, request| {
-            state::poll(&agent, request).await
-        })
-        .get_only("/_api/agency/state", async |agent, request| {
-            state::state(&agent, &request)
-        })
+        .post("/_api/agency/read", transactions::read)
+        .post("/_api/agency/write", transactions::write)
+        .post("/_api/agency/transact", transactions::transact)
+        .post("/_api/agency/transient", transactions::transient)
+        .post("/_api/agency/inquire", transactions::inquire)
+        .post("/_api/agency/store", state::store)
+        .get_only("/_api/agency/poll", state::poll)
+        .get_only("/_api/agency/state", state::state)
         .get_only("/_api/agency/stores", async |agent, _| Ok(state::stores(&agent)))
-        .get_only("/_api/agency/config", config)
-        .put("/_api/agency/config", config)
-        .post("/_api/agency/config", config)
+        .get_only("/_api/agency/config", config::config)
+        .put("/_api/agency/config", config::config)
+        .post("/_api/agency/config", config::config)
 }
 
 /// The endpoints below `/_api/agency_priv`: some carry this emulator's Raft messages, the others belong to arangod's
@@ -160,28 +143,14 @@ fn agency_routes() -> Routes<Agent> {
 fn peer_routes() -> Routes<Agent> {
     let path = |name: &str| format!("{PRIVATE_PREFIX}{name}");
     Routes::<Agent>::new()
-        .post(&path(APPEND_ROUTE), async |agent, request| {
-            peers::append_entries(&agent, request).await
-        })
-        .post(&path(VOTE_ROUTE), async |agent, request| {
-            peers::request_vote(&agent, request).await
-        })
+        .post(&path(APPEND_ROUTE), peers::append_entries)
+        .post(&path(VOTE_ROUTE), peers::request_vote)
         .get_only(&path(LAST_LOG_ROUTE), async |agent, _| peers::last_log_id(&agent))
-        .post(&path(SNAPSHOT_ROUTE), async |agent, request| {
-            peers::install_snapshot(&agent, request).await
-        })
-        .post(&path("appendEntries"), async |agent, request| {
-            legacy_peers::append_entries(&agent, request).await
-        })
-        .post(&path("gossip"), async |agent, request| {
-            legacy_peers::gossip(&agent, request).await
-        })
-        .post(&path("inform"), async |agent, request| {
-            legacy_peers::inform(&agent, request).await
-        })
-        .post(&path("notifyAll"), async |agent, request| {
-            legacy_peers::notify_all(&agent, &request)
-        })
+        .post(&path(SNAPSHOT_ROUTE), peers::install_snapshot)
+        .post(&path("appendEntries"), legacy_peers::append_entries)
+        .post(&path("gossip"), legacy_peers::gossip)
+        .post(&path("inform"), legacy_peers::inform)
+        .post(&path("notifyAll"), legacy_peers::notify_all)
         .get_only(&path("activeAgents"), async |agent, _| {
             Ok(legacy_peers::active_agents(&agent))
         })

@@ -15,13 +15,13 @@ use crate::web::auth::{self, Access};
 use crate::web::{ApiError, ApiRequest, ApiResult, body, response};
 
 /// Log entries or a heartbeat from the leader.
-pub(super) async fn append_entries(agent: &Agent, request: ApiRequest) -> ApiResult {
-    let message: AppendEntriesRequest<TypeConfig> = decode(agent, request).await?;
+pub(super) async fn append_entries(agent: Arc<Agent>, request: ApiRequest) -> ApiResult {
+    let message: AppendEntriesRequest<TypeConfig> = decode(&agent, request).await?;
     respond(agent.append_entries(message).await)
 }
 
-pub(super) async fn request_vote(agent: &Agent, request: ApiRequest) -> ApiResult {
-    let message: VoteRequest<NodeId> = decode(agent, request).await?;
+pub(super) async fn request_vote(agent: Arc<Agent>, request: ApiRequest) -> ApiResult {
+    let message: VoteRequest<NodeId> = decode(&agent, request).await?;
     if !agent.may_vote(message.last_log_id).await {
         return Err(ApiError::Starting);
     }
@@ -36,8 +36,8 @@ pub(super) fn last_log_id(agent: &Agent) -> ApiResult {
 }
 
 /// A complete snapshot: a line of JSON with its metadata, then the state.
-pub(super) async fn install_snapshot(agent: &Agent, request: ApiRequest) -> ApiResult {
-    check_address(agent, &request)?;
+pub(super) async fn install_snapshot(agent: Arc<Agent>, request: ApiRequest) -> ApiResult {
+    check_address(&agent, &request)?;
     let decoded = body::decode(request.body()?, decode_state::<SnapshotHeader>).await?;
     let (header, state) = decoded.map_err(|_| ApiError::BadParameter)?;
 

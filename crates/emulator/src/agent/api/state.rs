@@ -1,5 +1,6 @@
 //! `/_api/agency/state`, `stores`, `store` and `poll`: the trees and the log of an agent.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use agencysh_store::Value;
@@ -20,10 +21,10 @@ const DEFAULT_POLL_SECONDS: f64 = 60.0;
 const MAX_POLL_SECONDS: f64 = 600.0;
 
 /// `GET state`: the committed tree (stale at a follower), the retained log and the oldest snapshot.
-pub(super) fn state(agent: &Agent, request: &ApiRequest) -> ApiResult {
+pub(super) async fn state(agent: Arc<Agent>, request: ApiRequest) -> ApiResult {
     let needs_leader = request.parameter("redirectToLeader").as_deref() == Some("true");
     if needs_leader && agent.config.size() > 1 {
-        leader_term(agent, request)?;
+        leader_term(&agent, &request)?;
     }
 
     let term = agent.term();
@@ -103,7 +104,7 @@ pub(super) fn stores(agent: &Agent) -> Response {
 }
 
 /// `POST store`: the tree at a log index.
-pub(super) async fn store(agent: &Agent, mut request: ApiRequest) -> ApiResult {
+pub(super) async fn store(agent: Arc<Agent>, mut request: ApiRequest) -> ApiResult {
     // Without a valid index, respond with the current tree.
     let index = match request.parse_body().await? {
         Ok(Some(Value::Int(index))) => u64::try_from(index).unwrap_or(u64::MAX),
@@ -115,8 +116,8 @@ pub(super) async fn store(agent: &Agent, mut request: ApiRequest) -> ApiResult {
 }
 
 /// Responds with the entries from an index on; waits for the first one.
-pub(super) async fn poll(agent: &Agent, request: ApiRequest) -> ApiResult {
-    let term = serving_term(agent, &request).await?;
+pub(super) async fn poll(agent: Arc<Agent>, request: ApiRequest) -> ApiResult {
+    let term = serving_term(&agent, &request).await?;
     let index: u64 = request
         .parameter("index")
         .and_then(|text| text.parse().ok())
@@ -131,7 +132,7 @@ pub(super) async fn poll(agent: &Agent, request: ApiRequest) -> ApiResult {
     loop {
         let commit_index = progress.borrow_and_update().index;
         if index <= commit_index {
-            let mut response = entries_from(agent, index);
+            let mut response = entries_from(&agent, index);
             // Writers wait until this guard is dropped with the response.
             response.extensions_mut().insert(guard);
             return Ok(response);

@@ -61,10 +61,10 @@ pub(super) async fn parse_transactions(request: &mut ApiRequest) -> ApiResult<Ar
 
 /// Runs transactions. Waits for the commit of everything that their results depend on, as a
 /// precondition may fail because of a write that is never committed.
-pub(super) async fn write(agent: &Agent, mut request: ApiRequest) -> ApiResult {
+pub(super) async fn write(agent: Arc<Agent>, mut request: ApiRequest) -> ApiResult {
     let transactions = parse_transactions(&mut request).await?;
     let in_progress = agent.writes_in_progress.register(&transactions);
-    let term = agent.counters.writes.count(serving_term(agent, &request).await)?;
+    let term = agent.counters.writes.count(serving_term(&agent, &request).await)?;
 
     let mut results = Vec::with_capacity(transactions.len());
     let mut depends_on_index = 0;
@@ -189,10 +189,10 @@ fn writes_reserved_path(element: &Value) -> bool {
 
 /// Runs reads and writes on the speculative tree. A request with writes waits for the commit of
 /// everything that its results depend on. As in ArangoDB, the response is the same if that wait fails.
-pub(super) async fn transact(agent: &Agent, mut request: ApiRequest) -> ApiResult {
+pub(super) async fn transact(agent: Arc<Agent>, mut request: ApiRequest) -> ApiResult {
     let elements = parse_transactions(&mut request).await?;
     let in_progress = agent.writes_in_progress.register(&elements);
-    let term = serving_term(agent, &request).await?;
+    let term = serving_term(&agent, &request).await?;
     if elements.iter().any(writes_reserved_path) {
         return Err(ApiError::forbidden("forbidden"));
     }
@@ -243,9 +243,9 @@ pub(super) async fn transact(agent: &Agent, mut request: ApiRequest) -> ApiResul
 }
 
 /// Runs reads and writes on the leader's transient tree.
-pub(super) async fn transient(agent: &Agent, mut request: ApiRequest) -> ApiResult {
+pub(super) async fn transient(agent: Arc<Agent>, mut request: ApiRequest) -> ApiResult {
     let elements = parse_transactions(&mut request).await?;
-    serving_term(agent, &request).await?;
+    serving_term(&agent, &request).await?;
 
     let mut results = Vec::new();
     let mut transient = lock(&agent.transient);
@@ -264,10 +264,10 @@ pub(super) async fn transient(agent: &Agent, mut request: ApiRequest) -> ApiResu
 }
 
 /// Responds with one committed tree per query.
-pub(super) async fn read(agent: &Agent, mut request: ApiRequest) -> ApiResult {
+pub(super) async fn read(agent: Arc<Agent>, mut request: ApiRequest) -> ApiResult {
     let body = request.parse_body().await?;
     let body = body.map_err(|error| ApiError::agency_bad_request(error.to_string()))?;
-    agent.counters.reads.count(serving_term(agent, &request).await)?;
+    agent.counters.reads.count(serving_term(&agent, &request).await)?;
 
     let Some(Value::Array(queries)) = body else {
         return Err(ApiError::agency_bad_request(
@@ -294,27 +294,27 @@ fn run_query(store: &Store, paths: &[Value]) -> ApiResult<Value> {
 }
 
 /// Responds with the log index of each client id, 0 for unknown ones.
-pub(super) async fn inquire(agent: &Agent, mut request: ApiRequest) -> ApiResult {
+pub(super) async fn inquire(agent: Arc<Agent>, mut request: ApiRequest) -> ApiResult {
     let body = request.parse_body().await?.map_err(|_| ApiError::BadParameter)?;
-    let term = leader_term(agent, &request)?;
+    let term = leader_term(&agent, &request)?;
     let Some(Value::Array(ids)) = body else {
         return Err(ApiError::agency_internal_error("Expecting Array slice"));
     };
     let ids: Option<Vec<&str>> = ids.iter().map(Value::as_str).collect();
     let ids = ids.ok_or_else(|| ApiError::agency_internal_error("Expecting type String"))?;
 
-    wait_until_logged(agent, &request, term, &ids).await?;
+    wait_until_logged(&agent, &request, term, &ids).await?;
     let waits = WaitMode::from_request(&request) == WaitMode::Committed;
 
     let mut indices = agent.indices_of_clients(&ids);
     if waits && indices.contains(&0) {
         // The client repeats a write whose index is 0. Before reporting 0, make sure that entries accepted by an
         // earlier leader are really lost, and that there is no later leader.
-        if serving_term(agent, &request).await? != term {
+        if serving_term(&agent, &request).await? != term {
             return Err(ApiError::LeadershipLost);
         }
         // The write may have arrived meanwhile.
-        wait_until_logged(agent, &request, term, &ids).await?;
+        wait_until_logged(&agent, &request, term, &ids).await?;
         indices = agent.indices_of_clients(&ids);
     }
 
