@@ -1,5 +1,7 @@
 //! Requests from other DB-servers: `/_api/log/internal`.
 
+use std::sync::Arc;
+
 use agencysh_model::{LogName, ServerId};
 use agencysh_store::{DeserializeError, from_value};
 use axum::http::StatusCode;
@@ -20,13 +22,13 @@ pub(super) struct CompactRequest {
     pub(super) log: LogName,
 }
 
-pub(super) async fn respond(server: &DbServer, request: &ApiRequest) -> ApiResult {
+pub(super) async fn respond(server: Arc<DbServer>, request: ApiRequest) -> ApiResult {
     let body = request.value().await?.unwrap_or_default();
 
     match request.path_parameter("call") {
         "append" => {
             let batch: AppendBatch = from_value(&body).map_err(invalid_body)?;
-            check_receiver(server, &batch.to)?;
+            check_receiver(&server, &batch.to)?;
 
             let messages = batch
                 .messages
@@ -42,8 +44,8 @@ pub(super) async fn respond(server: &DbServer, request: &ApiRequest) -> ApiResul
         }
         "compact" => {
             let CompactRequest { to, log } = from_value(&body).map_err(invalid_body)?;
-            check_receiver(server, &to)?;
-            compact(server, log).await?;
+            check_receiver(&server, &to)?;
+            compact(&server, log).await?;
             Ok(response::empty_with_content_type(StatusCode::OK))
         }
         _ => Err(ApiError::NotImplemented {

@@ -22,47 +22,24 @@ use super::engine::{CommitReceiver, ReplicatedLogError};
 use super::log::message::CommitState;
 use super::shards::MESSAGE_PATH;
 use crate::documents::REQUEST_PATH;
+use crate::web::routes::not_implemented;
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes, response};
 
 /// The endpoints of a DB-server.
 pub(super) static ROUTES: LazyLock<Routes<DbServer>> = LazyLock::new(|| {
     Routes::<DbServer>::new()
-        .get("/_api/log/{log}", async |server, request| {
-            read::status(&server, log_name(&request)?).await
-        })
-        .get("/_api/log/{log}/local-status", async |server, request| {
-            read::status(&server, log_name(&request)?).await
-        })
-        .get("/_api/log/{log}/head", async |server, request| {
-            read::head(&server, &request, log_name(&request)?).await
-        })
-        .get("/_api/log/{log}/tail", async |server, request| {
-            read::tail(&server, &request, log_name(&request)?).await
-        })
-        .get("/_api/log/{log}/slice", async |server, request| {
-            read::slice(&server, &request, log_name(&request)?).await
-        })
-        .get("/_api/log/{log}/poll", async |server, request| {
-            read::poll(&server, &request, log_name(&request)?).await
-        })
-        .get("/_api/log/{log}/entry/{index}", async |server, request| {
-            read::entry(&server, log_name(&request)?, request.path_parameter("index")).await
-        })
-        .post("/_api/log/{log}/insert", async |server, request| {
-            write::insert(&server, &request, log_name(&request)?).await
-        })
-        .post("/_api/log/{log}/multi-insert", async |server, request| {
-            write::multi_insert(&server, &request, log_name(&request)?).await
-        })
-        .post("/_api/log/{log}/ping", async |server, request| {
-            write::ping(&server, &request, log_name(&request)?).await
-        })
-        .post("/_api/log/{log}/release", async |server, request| {
-            write::release(&server, &request, log_name(&request)?).await
-        })
-        .post("/_api/log/{log}/compact", async |server, request| {
-            write::compact(&server, log_name(&request)?).await
-        })
+        .get("/_api/log/{log}", read::status)
+        .get("/_api/log/{log}/local-status", read::status)
+        .get("/_api/log/{log}/head", read::head)
+        .get("/_api/log/{log}/tail", read::tail)
+        .get("/_api/log/{log}/slice", read::slice)
+        .get("/_api/log/{log}/poll", read::poll)
+        .get("/_api/log/{log}/entry/{index}", read::entry)
+        .post("/_api/log/{log}/insert", write::insert)
+        .post("/_api/log/{log}/multi-insert", write::multi_insert)
+        .post("/_api/log/{log}/ping", write::ping)
+        .post("/_api/log/{log}/release", write::release)
+        .post("/_api/log/{log}/compact", write::compact)
         // An invalid id is reported first.
         .other_methods(async |_, request| log_name(&request).and(Err(ApiError::MethodNotSupported)))
         .any("/_api/log/{log}/{*rest}", async |_, request| {
@@ -70,29 +47,13 @@ pub(super) static ROUTES: LazyLock<Routes<DbServer>> = LazyLock::new(|| {
                 path: request.path.text,
             }))
         })
-        .get("/_api/log", async |server, request| {
-            read::all_statuses(&server, &request).await
-        })
-        .post("/_api/log/internal/{call}", async |server, request| {
-            internal::respond(&server, &request).await
-        })
-        .post(REQUEST_PATH, async |server, request| {
-            shards::execute(&server, &request).await
-        })
-        .post(MESSAGE_PATH, async |server, request| {
-            shards::follow(&server, &request).await
-        })
-        .get("/_api/collection/{shard}/count", async |server, request| {
-            shards::count(&server, &request).await
-        })
-        .get("/_api/collection/{shard}/checksum", async |server, request| {
-            shards::checksum(&server, &request).await
-        })
-        .fallback(async |_, request| {
-            Err(ApiError::NotImplemented {
-                path: request.path.text,
-            })
-        })
+        .get("/_api/log", read::all_statuses)
+        .post("/_api/log/internal/{call}", internal::respond)
+        .post(REQUEST_PATH, shards::execute)
+        .post(MESSAGE_PATH, shards::follow)
+        .get("/_api/collection/{shard}/count", shards::count)
+        .get("/_api/collection/{shard}/checksum", shards::checksum)
+        .fallback(not_implemented)
 });
 
 /// The log that the path names.

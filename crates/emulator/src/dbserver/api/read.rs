@@ -7,7 +7,7 @@ use agencysh_store::ErrorCode;
 use axum::http::StatusCode;
 use serde_json::{Map, Value as Json, json};
 
-use super::{committed, result};
+use super::{committed, log_name, result};
 use crate::dbserver::DbServer;
 use crate::dbserver::log::message::{EntryContent, ReplicatedLogEntry};
 use crate::dbserver::log::persistent_state::PersistentState;
@@ -17,7 +17,7 @@ use crate::web::{ApiError, ApiRequest, ApiResult, unsupported};
 const DEFAULT_LIMIT: u64 = 10;
 
 /// Returns the local status of all logs of a database.
-pub(super) async fn all_statuses(server: &DbServer, request: &ApiRequest) -> ApiResult {
+pub(super) async fn all_statuses(server: Arc<DbServer>, request: ApiRequest) -> ApiResult {
     let database = request.database.clone();
     let statuses = server
         .engine
@@ -31,7 +31,8 @@ pub(super) async fn all_statuses(server: &DbServer, request: &ApiRequest) -> Api
     result(StatusCode::OK, Json::Object(by_id))
 }
 
-pub(super) async fn status(server: &DbServer, log: LogName) -> ApiResult {
+pub(super) async fn status(server: Arc<DbServer>, request: ApiRequest) -> ApiResult {
+    let log = log_name(&request)?;
     let status = server.engine.with_log(log, |running| Ok(running.participant.status()));
     result(StatusCode::OK, status.await?)
 }
@@ -66,18 +67,20 @@ async fn selected_entries(
     Ok(entries)
 }
 
-pub(super) async fn head(server: &DbServer, request: &ApiRequest, log: LogName) -> ApiResult {
+pub(super) async fn head(server: Arc<DbServer>, request: ApiRequest) -> ApiResult {
+    let log = log_name(&request)?;
     let limit = request.number("limit")?.unwrap_or(DEFAULT_LIMIT);
     let limit = usize::try_from(limit).unwrap_or(usize::MAX);
-    entries(server, log, move |state| {
+    entries(&server, log, move |state| {
         state.entries_from(0).take(limit).cloned().collect()
     })
     .await
 }
 
-pub(super) async fn tail(server: &DbServer, request: &ApiRequest, log: LogName) -> ApiResult {
+pub(super) async fn tail(server: Arc<DbServer>, request: ApiRequest) -> ApiResult {
+    let log = log_name(&request)?;
     let limit = request.number("limit")?.unwrap_or(DEFAULT_LIMIT);
-    entries(server, log, move |state| {
+    entries(&server, log, move |state| {
         let end = state.last().index.saturating_add(1);
         state.entries_from(end.saturating_sub(limit)).cloned().collect()
     })
@@ -85,13 +88,14 @@ pub(super) async fn tail(server: &DbServer, request: &ApiRequest, log: LogName) 
 }
 
 /// Returns the entries from index `start` up to, but not including, `stop`.
-pub(super) async fn slice(server: &DbServer, request: &ApiRequest, log: LogName) -> ApiResult {
+pub(super) async fn slice(server: Arc<DbServer>, request: ApiRequest) -> ApiResult {
+    let log = log_name(&request)?;
     let start = request.number("start")?.unwrap_or(0);
     let stop = request
         .number("stop")?
         .unwrap_or(start.saturating_add(DEFAULT_LIMIT + 1));
 
-    entries(server, log, move |state| {
+    entries(&server, log, move |state| {
         state
             .entries_from(start)
             .take_while(|entry| entry.index < stop)
@@ -102,16 +106,17 @@ pub(super) async fn slice(server: &DbServer, request: &ApiRequest, log: LogName)
 }
 
 /// Waits until the entry at `first` is committed, and returns committed entries from there on.
-pub(super) async fn poll(server: &DbServer, request: &ApiRequest, log: LogName) -> ApiResult {
+pub(super) async fn poll(server: Arc<DbServer>, request: ApiRequest) -> ApiResult {
+    let log = log_name(&request)?;
     let first = request.number("first")?.unwrap_or(0);
     let end = first.saturating_add(request.number("limit")?.unwrap_or(DEFAULT_LIMIT));
 
     let commit = server
         .engine
         .with_log(log.clone(), move |running| running.wait_for_commit(first));
-    let committed = committed(server, commit.await?).await?.commit_index;
+    let committed = committed(&server, commit.await?).await?.commit_index;
 
-    entries(server, log, move |state| {
+    entries(&server, log, move |state| {
         let requested = state.entries_from(first).take_while(|entry| entry.index < end);
         requested
             .take_while(|entry| entry.index <= committed)
@@ -121,12 +126,14 @@ pub(super) async fn poll(server: &DbServer, request: &ApiRequest, log: LogName) 
     .await
 }
 
-pub(super) async fn entry(server: &DbServer, log: LogName, index: &str) -> ApiResult {
+pub(super) async fn entry(server: Arc<DbServer>, request: ApiRequest) -> ApiResult {
+    let log = log_name(&request)?;
+    let index = request.path_parameter("index");
     let index: u64 = index
         .parse()
         .map_err(|_| ApiError::new(ErrorCode::HttpNotFound, format!("invalid log index '{index}'")))?;
 
-    let entries = selected_entries(server, log, move |state| Vec::from_iter(state.get(index).cloned()));
+    let entries = selected_entries(&server, log, move |state| Vec::from_iter(state.get(index).cloned()));
     match entries.await?.pop() {
         Some(entry) => result(StatusCode::OK, json!(entry)),
         None => Err(ApiError::NotFound),

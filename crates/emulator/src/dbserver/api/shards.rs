@@ -21,10 +21,10 @@ async fn read_body<T: DeserializeOwned>(request: &ApiRequest) -> ApiResult<T> {
 }
 
 /// A coordinator's request to the leader of a shard.
-pub(super) async fn execute(server: &DbServer, request: &ApiRequest) -> ApiResult {
-    check_receiver(server, &request.parameter("to").unwrap_or_default().into())?;
+pub(super) async fn execute(server: Arc<DbServer>, request: ApiRequest) -> ApiResult {
+    check_receiver(&server, &request.parameter("to").unwrap_or_default().into())?;
     let index = request.number("index")?.unwrap_or_default();
-    let mut request: ShardRequest = read_body(request).await?;
+    let mut request: ShardRequest = read_body(&request).await?;
 
     // Unique indexes come from this server's Plan, which must therefore have every index that the coordinator knows.
     let view = &server.member.view;
@@ -38,7 +38,7 @@ pub(super) async fn execute(server: &DbServer, request: &ApiRequest) -> ApiResul
 
     let log = request.shard.log(&server.member.view.tree());
     let response = match (log, server.shards.get(&request.shard)) {
-        (Some(log), _) => execute_in_log(server, log, request).await,
+        (Some(log), _) => execute_in_log(&server, log, request).await,
         (None, Some(shard)) => {
             // Use a separate task, so that the work continues if the connection closes.
             let executing = environment::spawn(async move { shard.execute(&mut request.operation, index).await });
@@ -86,9 +86,9 @@ fn has_write_concern(tree: &Tree, log: &LogName) -> bool {
 }
 
 /// A leader's message to a follower.
-pub(super) async fn follow(server: &DbServer, request: &ApiRequest) -> ApiResult {
-    let message: LeaderMessage = read_body(request).await?;
-    check_receiver(server, &message.to)?;
+pub(super) async fn follow(server: Arc<DbServer>, request: ApiRequest) -> ApiResult {
+    let message: LeaderMessage = read_body(&request).await?;
+    check_receiver(&server, &message.to)?;
 
     // A new follower may not have seen its Plan yet.
     let view = &server.member.view;
@@ -140,20 +140,20 @@ async fn own_copy(server: &DbServer, request: &ApiRequest) -> ApiResult<Replica>
 }
 
 /// `GET /_api/collection/<shard>/count`.
-pub(super) async fn count(server: &DbServer, request: &ApiRequest) -> ApiResult {
-    let count = own_copy(server, request).await?.documents.len();
+pub(super) async fn count(server: Arc<DbServer>, request: ApiRequest) -> ApiResult {
+    let count = own_copy(&server, &request).await?.documents.len();
     Ok(response::ok(
         &json!({ "error": false, "code": 200, "name": request.path_parameter("shard"), "count": count }),
     ))
 }
 
 /// `GET /_api/collection/<shard>/checksum`. It covers the keys, and on request the revisions and contents.
-pub(super) async fn checksum(server: &DbServer, request: &ApiRequest) -> ApiResult {
+pub(super) async fn checksum(server: Arc<DbServer>, request: ApiRequest) -> ApiResult {
     let with_revisions = request.flag("withRevisions", false);
     let with_data = request.flag("withData", false);
     let mut checksum = crc32fast::Hasher::new();
 
-    let copy = own_copy(server, request).await?;
+    let copy = own_copy(&server, &request).await?;
     for (_, document) in copy.documents.iter() {
         let attributes = document.as_object().into_iter().flat_map(|document| document.iter());
         let included = attributes.filter(|(name, _)| match &***name {

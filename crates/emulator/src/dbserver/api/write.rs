@@ -1,5 +1,6 @@
 //! Inserts, releases and compacts entries.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use agencysh_model::log::MAX_INSERT_BYTES;
@@ -9,7 +10,7 @@ use agencysh_store::{ErrorCode, Value};
 use axum::http::{Method, StatusCode};
 use serde_json::{Map, Value as Json, json};
 
-use super::{committed, internal, result};
+use super::{committed, internal, log_name, result};
 use crate::dbserver::DbServer;
 use crate::dbserver::engine::ReplicatedLogError;
 use crate::dbserver::log::message::{EntryContent, MetaPayload};
@@ -34,15 +35,24 @@ async fn body(request: &ApiRequest) -> ApiResult<Option<Value>> {
     Ok(value)
 }
 
-pub(super) async fn insert(server: &DbServer, request: &ApiRequest, log: LogName) -> ApiResult {
-    let payload = body(request).await?;
+pub(super) async fn insert(server: Arc<DbServer>, request: ApiRequest) -> ApiResult {
+    let log = log_name(&request)?;
+    let payload = body(&request).await?;
     let payload = payload.ok_or_else(|| ApiError::invalid_request("the body is missing"))?;
-    check_writable(server, &log).await?;
-    append(server, request, log, vec![EntryContent::Payload(payload)], single_index).await
+    check_writable(&server, &log).await?;
+    append(
+        &server,
+        &request,
+        log,
+        vec![EntryContent::Payload(payload)],
+        single_index,
+    )
+    .await
 }
 
-pub(super) async fn multi_insert(server: &DbServer, request: &ApiRequest, log: LogName) -> ApiResult {
-    let payloads = match body(request).await? {
+pub(super) async fn multi_insert(server: Arc<DbServer>, request: ApiRequest) -> ApiResult {
+    let log = log_name(&request)?;
+    let payloads = match body(&request).await? {
         Some(Value::Array(payloads)) if !payloads.is_empty() => payloads,
         _ => {
             return Err(ApiError::new(
@@ -52,14 +62,15 @@ pub(super) async fn multi_insert(server: &DbServer, request: &ApiRequest, log: L
         }
     };
 
-    check_writable(server, &log).await?;
+    check_writable(&server, &log).await?;
     let contents = payloads.iter().cloned().map(EntryContent::Payload).collect();
-    append(server, request, log, contents, |indices| ("indexes", json!(indices))).await
+    append(&server, &request, log, contents, |indices| ("indexes", json!(indices))).await
 }
 
 /// Appends an entry without a payload.
-pub(super) async fn ping(server: &DbServer, request: &ApiRequest, log: LogName) -> ApiResult {
-    let body = body(request).await?;
+pub(super) async fn ping(server: Arc<DbServer>, request: ApiRequest) -> ApiResult {
+    let log = log_name(&request)?;
+    let body = body(&request).await?;
     let message = body
         .as_ref()
         .and_then(Value::as_object)
@@ -68,7 +79,7 @@ pub(super) async fn ping(server: &DbServer, request: &ApiRequest, log: LogName) 
         message: message.cloned(),
         time: timestamp(environment::system_now()),
     };
-    append(server, request, log, vec![EntryContent::Meta(ping)], single_index).await
+    append(&server, &request, log, vec![EntryContent::Meta(ping)], single_index).await
 }
 
 fn single_index(indices: &[u64]) -> (&'static str, Json) {
@@ -111,11 +122,12 @@ async fn append(
 }
 
 /// Allows the entries before an index to be compacted.
-pub(super) async fn release(server: &DbServer, request: &ApiRequest, log: LogName) -> ApiResult {
+pub(super) async fn release(server: Arc<DbServer>, request: ApiRequest) -> ApiResult {
+    let log = log_name(&request)?;
     let index = request.number("index")?;
     let index = index.ok_or_else(|| ApiError::invalid_request("'index' is missing"))?;
 
-    check_writable(server, &log).await?;
+    check_writable(&server, &log).await?;
     server
         .engine
         .with_log(log, move |running| running.release(index))
@@ -127,15 +139,16 @@ pub(super) async fn release(server: &DbServer, request: &ApiRequest, log: LogNam
 }
 
 /// Compacts the log on this server. If this server is the leader, all followers compact their logs too.
-pub(super) async fn compact(server: &DbServer, log: LogName) -> ApiResult {
-    internal::compact(server, log.clone()).await?;
+pub(super) async fn compact(server: Arc<DbServer>, request: ApiRequest) -> ApiResult {
+    let log = log_name(&request)?;
+    internal::compact(&server, log.clone()).await?;
 
     let followers = server
         .engine
         .with_log(log.clone(), |running| Ok(running.participant.followers()));
     let mut requests = tokio::task::JoinSet::new();
     for follower in followers.await? {
-        let request = compact_follower(server, follower.clone(), log.clone());
+        let request = compact_follower(&server, follower.clone(), log.clone());
         environment::spawn_in(&mut requests, async move { (follower, request.await) });
     }
 
