@@ -21,7 +21,7 @@ use crate::web::{ApiError, ApiRequest, ApiResult, Routes, response};
 
 pub(super) fn routes() -> Routes<Coordinator> {
     Routes::<Coordinator>::new()
-        .post("/_api/cursor", async |this, request| this.create_cursor(&request).await)
+        .post("/_api/cursor", Coordinator::create_cursor)
         .post("/_api/cursor/{id}", async |this, request| {
             this.cursors.next_batch(&request)
         })
@@ -41,12 +41,12 @@ fn missing_id() -> ApiError {
 }
 
 impl Coordinator {
-    async fn create_cursor(&self, request: &ApiRequest) -> ApiResult {
-        reject_transaction(request)?;
+    async fn create_cursor(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        reject_transaction(&request)?;
         let body = QueryRequest::parse(&request.value().await?.unwrap_or_default())?;
 
         let start = Instant::now();
-        let mut result = self.run_query(request, &body).await?;
+        let mut result = self.run_query(&request, &body).await?;
         result.warnings.truncate(body.max_warnings);
 
         let cursor = Cursor {
@@ -62,7 +62,7 @@ impl Coordinator {
 
         // The id is not one of the cluster's unique ids, so that a read does not need a write to the agency.
         let id = forwarding::random_id(&self.view().tree(), &self.id);
-        let key = CursorKey::new(request, &id.to_string());
+        let key = CursorKey::new(&request, &id.to_string());
         Ok(self.cursors.respond_with_batch(key, cursor, StatusCode::CREATED))
     }
 }

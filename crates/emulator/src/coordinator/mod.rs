@@ -82,9 +82,7 @@ static ROUTES: LazyLock<Routes<Coordinator>> = LazyLock::new(|| {
         .merge(documents::routes())
         .merge(logs::routes())
         .merge(users::routes())
-        .get("/_api/replication/clusterInventory", async |this, request| {
-            this.inventory(&request)
-        })
+        .get("/_api/replication/clusterInventory", Coordinator::inventory)
         .any("/_admin/deployment/id", async |this, _| this.deployment_id())
         .any("/_admin/support-info", async |this, _| this.support_info())
         .fallback(async |_, request| Err(fallback_error(&request)))

@@ -1,5 +1,7 @@
 //! `GET /_api/replication/clusterInventory`: the planned collections of a database.
 
+use std::sync::Arc;
+
 use agencysh_model::{Tree, paths};
 use agencysh_store::{Object, Value};
 use serde_json::{Value as Json, json};
@@ -11,7 +13,7 @@ use super::lookup::child_at;
 use crate::web::{ApiRequest, ApiResult, response};
 
 impl Coordinator {
-    pub(super) fn inventory(&self, request: &ApiRequest) -> ApiResult {
+    pub(super) async fn inventory(self: Arc<Self>, request: ApiRequest) -> ApiResult {
         let tree = self.view().tree();
         let mut collections = all_collections(&tree, &request.database);
         if !request.flag("includeSystem", true) {
@@ -28,7 +30,7 @@ impl Coordinator {
         let views = views.and_then(Value::as_object).into_iter().flat_map(Object::iter);
 
         Ok(response::ok(&json!({
-            "properties": self.current_database(request)?,
+            "properties": self.current_database(&request)?,
             "collections": collections,
             "views": views.map(|(_, view)| view.into()).collect::<Vec<Json>>(),
             "tick": self.view().index().to_string(),

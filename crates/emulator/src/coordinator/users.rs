@@ -3,6 +3,7 @@
 //! Users are in the agency, outside of `/arango`. A new cluster has the user `root` with an empty password.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use agencysh_client::JwtSecret;
 use agencysh_client::auth::sign_session;
@@ -283,40 +284,28 @@ pub(super) fn routes() -> Routes<Coordinator> {
         "/_api/user/{user}/database/{database}/{collection}",
     ] {
         routes = routes
-            .get(path, async |this, request| this.show_level(&request))
-            .put(path, async |this, request| this.grant(&request).await)
-            .delete(path, async |this, request| this.revoke(&request).await);
+            .get(path, Coordinator::show_level)
+            .put(path, Coordinator::grant)
+            .delete(path, Coordinator::revoke);
     }
 
     routes
-        .get("/_api/user/{user}/database", async |this, request| {
-            this.list_levels(&request)
-        })
-        .any("/_api/user/{user}/{*rest}", async |this, request| {
-            this.other_user_path(&request)
-        })
+        .get("/_api/user/{user}/database", Coordinator::list_levels)
+        .any("/_api/user/{user}/{*rest}", Coordinator::other_user_path)
         .get("/_api/user", async |this, _| this.list_users())
-        .post("/_api/user", async |this, request| this.create_user(&request).await)
+        .post("/_api/user", Coordinator::create_user)
         .get("/_api/user/{user}", async |this, request| {
             http_json::ok(this.named_user(&request)?.summary())
         })
-        .post("/_api/user/{user}", async |this, request| {
-            this.check_password(&request).await
-        })
-        .put("/_api/user/{user}", async |this, request| {
-            this.update_user(&request).await
-        })
-        .patch("/_api/user/{user}", async |this, request| {
-            this.update_user(&request).await
-        })
-        .delete("/_api/user/{user}", async |this, request| {
-            this.delete_user(&request).await
-        })
+        .post("/_api/user/{user}", Coordinator::check_password)
+        .put("/_api/user/{user}", Coordinator::update_user)
+        .patch("/_api/user/{user}", Coordinator::update_user)
+        .delete("/_api/user/{user}", Coordinator::delete_user)
         .other_methods(async |_, request| Err(unknown_operation(&request)))
         // Users are read from the agency for each request, so there is nothing to reload.
         .post("/_admin/auth/reload", async |_, _| http_json::ok(json!({})))
-        .post("/_open/auth", async |this, request| this.log_in(&request).await)
-        .any("/_open/auth/renew", async |this, request| this.renew_session(&request))
+        .post("/_open/auth", Coordinator::log_in)
+        .any("/_open/auth/renew", Coordinator::renew_session)
 }
 
 fn unknown_operation(request: &ApiRequest) -> ApiError {
@@ -344,12 +333,12 @@ fn access_target(request: &ApiRequest) -> (&str, Option<&str>) {
 
 impl Coordinator {
     /// `POST /_open/auth`: a session token for a user with a password.
-    async fn log_in(&self, request: &ApiRequest) -> ApiResult {
+    async fn log_in(self: Arc<Self>, request: ApiRequest) -> ApiResult {
         let Some(secret) = &self.session_secret else {
             return Ok(without_session());
         };
 
-        let body = JsonBody::read(request).await?;
+        let body = JsonBody::read(&request).await?;
         let name = body.required_string("username")?;
         let password = body.required_string("password")?;
         if !AgencyUsers(self.view().clone()).has_password(name, password) {
@@ -359,9 +348,9 @@ impl Coordinator {
     }
 
     /// `POST /_api/user/<user>`: whether the user could log in with the password `passwd`.
-    async fn check_password(&self, request: &ApiRequest) -> ApiResult {
-        let user = self.named_user(request)?;
-        let body = JsonBody::read(request).await?;
+    async fn check_password(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let user = self.named_user(&request)?;
+        let body = JsonBody::read(&request).await?;
         let password = body.string("passwd")?.unwrap_or_default();
 
         let is_valid = AgencyUsers(self.view().clone()).has_password(&user.user, password);
@@ -369,7 +358,7 @@ impl Coordinator {
     }
 
     /// `POST /_open/auth/renew`: a new session token for the user of the current one.
-    fn renew_session(&self, request: &ApiRequest) -> ApiResult {
+    async fn renew_session(self: Arc<Self>, request: ApiRequest) -> ApiResult {
         let Some(secret) = &self.session_secret else {
             return Ok(without_session());
         };
@@ -504,11 +493,11 @@ impl Coordinator {
     }
 
     /// The paths below a user that do not concern access levels.
-    fn other_user_path(&self, request: &ApiRequest) -> ApiResult {
+    async fn other_user_path(self: Arc<Self>, request: ApiRequest) -> ApiResult {
         match request.path.segments()[..] {
-            [_, _, _, "config"] if request.is_read() => self.named_user(request).and(http_json::result(Json::Null)),
+            [_, _, _, "config"] if request.is_read() => self.named_user(&request).and(http_json::result(Json::Null)),
             [_, _, _, "config", ..] => Err(not_emulated("settings of users for the web interface")),
-            _ => Err(unknown_operation(request)),
+            _ => Err(unknown_operation(&request)),
         }
     }
 
@@ -516,8 +505,8 @@ impl Coordinator {
         http_json::result(users(&self.view().tree()).iter().map(User::summary).collect::<Vec<_>>())
     }
 
-    async fn create_user(&self, request: &ApiRequest) -> ApiResult {
-        let body = JsonBody::read(request).await?;
+    async fn create_user(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let body = JsonBody::read(&request).await?;
         let name = body.get("user").or(body.get("username"));
         let name = name.and_then(Json::as_str).unwrap_or_default();
         if name.is_empty() {
@@ -533,19 +522,19 @@ impl Coordinator {
     }
 
     /// `PATCH` changes a user; `PUT` replaces it, which also resets its access levels.
-    async fn update_user(&self, request: &ApiRequest) -> ApiResult {
-        let mut user = self.named_user(request)?;
+    async fn update_user(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let mut user = self.named_user(&request)?;
         if request.method == Method::PUT {
             user = User::new(request.path_parameter("user"));
         }
 
-        let user = user.apply(&JsonBody::read(request).await?);
+        let user = user.apply(&JsonBody::read(&request).await?);
         self.change_user(&user).await?;
         http_json::ok(user.summary())
     }
 
-    async fn delete_user(&self, request: &ApiRequest) -> ApiResult {
-        let user = self.named_user(request)?;
+    async fn delete_user(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let user = self.named_user(&request)?;
         if user.user == ROOT_USER {
             return Err(ErrorCode::Forbidden.into());
         }
@@ -555,8 +544,8 @@ impl Coordinator {
     }
 
     /// The access levels for the databases that a user may use. With `full`, returns all levels that were granted.
-    fn list_levels(&self, request: &ApiRequest) -> ApiResult {
-        let user = self.named_user(request)?;
+    async fn list_levels(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let user = self.named_user(&request)?;
         let tree = self.view().tree();
         let is_full = request.flag("full", false);
 
@@ -574,21 +563,21 @@ impl Coordinator {
         http_json::result(levels)
     }
 
-    fn show_level(&self, request: &ApiRequest) -> ApiResult {
-        let user = self.named_user(request)?;
-        http_json::result(match access_target(request) {
+    async fn show_level(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let user = self.named_user(&request)?;
+        http_json::result(match access_target(&request) {
             (database, None) => json!(user.level(database)),
             (database, Some(collection)) => json!(user.collection_level(database, collection)),
         })
     }
 
-    async fn grant(&self, request: &ApiRequest) -> ApiResult {
-        let mut user = self.named_user(request)?;
-        let body = JsonBody::read(request).await?;
+    async fn grant(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let mut user = self.named_user(&request)?;
+        let body = JsonBody::read(&request).await?;
         let level = serde_json::from_value(body.get("grant").cloned().unwrap_or_default());
         let level: AccessLevel = level.map_err(|_| bad_request("'grant' must be \"rw\", \"ro\" or \"none\""))?;
 
-        let (database, collection) = access_target(request);
+        let (database, collection) = access_target(&request);
         if let Some(name) = collection.filter(|&name| name != WILDCARD) {
             self.check_database(database)?;
             find_collection(&self.view().tree(), database, name)?;
@@ -607,9 +596,9 @@ impl Coordinator {
         http_json::ok(json!({ key: level }))
     }
 
-    async fn revoke(&self, request: &ApiRequest) -> ApiResult {
-        let mut user = self.named_user(request)?;
-        let (database, collection) = access_target(request);
+    async fn revoke(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let mut user = self.named_user(&request)?;
+        let (database, collection) = access_target(&request);
         user.set_level(database, collection, None);
         user.check_keeps_access()?;
         self.change_user(&user).await?;

@@ -1,5 +1,6 @@
 //! Plan and Current of collections as a coordinator sees them: `/_api/cluster/cluster-info`.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use agencysh_model::{Tree, paths};
@@ -52,9 +53,10 @@ pub(super) fn routes() -> Routes<Coordinator> {
         .get(&path("get_analyzers_revision/{database}"), async |this, request| {
             analyzers_revision(&this.view().tree(), request.path_parameter("database"))
         })
-        .get(&path("wait_for_plan_version/{version}"), async |this, request| {
-            this.wait_for_plan_version(request.path_parameter("version")).await
-        })
+        .get(
+            &path("wait_for_plan_version/{version}"),
+            Coordinator::wait_for_plan_version,
+        )
         .get(&path("get_max_number_of_shards"), async |this, _| {
             plain(json!({ "maxNumberOfShards": this.policy.max_number_of_shards }))
         })
@@ -90,7 +92,8 @@ impl Coordinator {
         plain(json!({ "OK": true }))
     }
 
-    async fn wait_for_plan_version(&self, version: &str) -> ApiResult {
+    async fn wait_for_plan_version(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let version = request.path_parameter("version");
         // arangosh sends `undefined` if a script names no version, and expects a success.
         let version = if version == "undefined" {
             Ok(0)

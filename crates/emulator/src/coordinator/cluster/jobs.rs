@@ -1,5 +1,7 @@
 //! Jobs for the supervision: creation, status, cancellation (cluster-model.md §7, §8.2).
 
+use std::sync::Arc;
+
 use agencysh_model::timestamp::timestamp;
 use agencysh_model::{JobKind, JobState, Transaction, Tree, paths};
 use agencysh_store::Value;
@@ -18,16 +20,16 @@ const JOB_STATES: [JobState; 4] = [JobState::Pending, JobState::Failed, JobState
 
 impl Coordinator {
     /// `POST cleanOutServer`.
-    pub(super) async fn clean_out_server(&self, request: &ApiRequest) -> ApiResult {
-        let body = JsonBody::read(request).await?;
+    pub(super) async fn clean_out_server(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let body = JsonBody::read(&request).await?;
         let server = server_id(&self.view().tree(), body.required_string("server")?);
         self.create_job(json!({ "type": JobKind::CleanOutServer, "server": &*server }))
             .await
     }
 
     /// `POST resignLeadership`.
-    pub(super) async fn resign_leadership(&self, request: &ApiRequest) -> ApiResult {
-        let body = JsonBody::read(request).await?;
+    pub(super) async fn resign_leadership(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let body = JsonBody::read(&request).await?;
         let server = server_id(&self.view().tree(), body.required_string("server")?);
         let mut job = json!({ "type": JobKind::ResignLeadership, "server": &*server });
         if let Some(undo) = body.bool("undoMoves")? {
@@ -63,7 +65,7 @@ impl Coordinator {
     }
 
     /// `GET queryAgencyJob`.
-    pub(super) fn query_job(&self, request: &ApiRequest) -> ApiResult {
+    pub(super) async fn query_job(self: Arc<Self>, request: ApiRequest) -> ApiResult {
         let id = request.parameter("id").ok_or_else(|| bad_request("'id' is missing"))?;
         let tree = self.view().tree();
         let (state, job) = find_job(&tree, &id)?;
@@ -76,8 +78,8 @@ impl Coordinator {
     }
 
     /// `POST cancelAgencyJob`.
-    pub(super) async fn cancel_job(&self, request: &ApiRequest) -> ApiResult {
-        let body = JsonBody::read(request).await?;
+    pub(super) async fn cancel_job(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let body = JsonBody::read(&request).await?;
         let id = body.required_string("id")?;
 
         let tree = self.view().tree();
@@ -100,8 +102,8 @@ impl Coordinator {
     }
 
     /// `POST moveShard`.
-    pub(super) async fn move_shard(&self, request: &ApiRequest) -> ApiResult {
-        let body = JsonBody::read(request).await?;
+    pub(super) async fn move_shard(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let body = JsonBody::read(&request).await?;
         let database = body.string("database")?.unwrap_or(&request.database);
         let name = body.required_string("collection")?;
         let shard = body.required_string("shard")?;

@@ -1,5 +1,6 @@
 //! Maintenance modes: of the supervision, which then does nothing, and of one DB-server (cluster-model.md §3.5).
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use agencysh_model::timestamp::timestamp;
@@ -39,8 +40,8 @@ impl Coordinator {
     }
 
     /// `PUT maintenance`.
-    pub(super) async fn set_supervision_mode(&self, request: &ApiRequest) -> ApiResult {
-        let body = http_json::read_json(request).await?;
+    pub(super) async fn set_supervision_mode(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let body = http_json::read_json(&request).await?;
         let seconds = body.as_ref().and_then(maintenance_seconds);
         let (transaction, mode, warning) = match seconds {
             None => return Err(bad_request("the body must be \"on\", \"off\" or seconds")),
@@ -67,7 +68,8 @@ impl Coordinator {
     }
 
     /// `GET maintenance/<dbserver>`.
-    pub(super) fn server_maintenance(&self, name: &str) -> ApiResult {
+    pub(super) async fn server_maintenance(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let name = request.path_parameter("server");
         let tree = self.view().tree();
         let server = server_id(&tree, name);
         match current_maintenance(&tree, &server) {
@@ -77,8 +79,9 @@ impl Coordinator {
     }
 
     /// `PUT maintenance/<dbserver>`.
-    pub(super) async fn set_server_maintenance(&self, request: &ApiRequest, name: &str) -> ApiResult {
-        let body = JsonBody::read(request).await?;
+    pub(super) async fn set_server_maintenance(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let name = request.path_parameter("server");
+        let body = JsonBody::read(&request).await?;
         let begins = match body.required_string("mode")? {
             "maintenance" => true,
             "normal" => false,

@@ -30,44 +30,24 @@ const STATISTICS: &str = "/_admin/statistics";
 pub(super) fn routes() -> Routes<Coordinator> {
     cluster_info::routes()
         .get("/_admin/cluster/health", async |this, _| this.health().await)
-        .post("/_admin/cluster/removeServer", async |this, request| {
-            this.remove_server(&request).await
-        })
-        .post("/_admin/cluster/cleanOutServer", async |this, request| {
-            this.clean_out_server(&request).await
-        })
-        .post("/_admin/cluster/resignLeadership", async |this, request| {
-            this.resign_leadership(&request).await
-        })
-        .post("/_admin/cluster/moveShard", async |this, request| {
-            this.move_shard(&request).await
-        })
-        .get("/_admin/cluster/queryAgencyJob", async |this, request| {
-            this.query_job(&request)
-        })
-        .post("/_admin/cluster/cancelAgencyJob", async |this, request| {
-            this.cancel_job(&request).await
-        })
+        .post("/_admin/cluster/removeServer", Coordinator::remove_server)
+        .post("/_admin/cluster/cleanOutServer", Coordinator::clean_out_server)
+        .post("/_admin/cluster/resignLeadership", Coordinator::resign_leadership)
+        .post("/_admin/cluster/moveShard", Coordinator::move_shard)
+        .get("/_admin/cluster/queryAgencyJob", Coordinator::query_job)
+        .post("/_admin/cluster/cancelAgencyJob", Coordinator::cancel_job)
         .get("/_admin/cluster/numberOfServers", async |this, _| {
             this.number_of_servers()
         })
-        .put("/_admin/cluster/numberOfServers", async |this, request| {
-            this.set_number_of_servers(&request).await
-        })
+        .put("/_admin/cluster/numberOfServers", Coordinator::set_number_of_servers)
         .get("/_admin/cluster/maintenance", async |this, _| this.supervision_mode())
-        .put("/_admin/cluster/maintenance", async |this, request| {
-            this.set_supervision_mode(&request).await
-        })
-        .get("/_admin/cluster/maintenance/{server}", async |this, request| {
-            this.server_maintenance(request.path_parameter("server"))
-        })
-        .put("/_admin/cluster/maintenance/{server}", async |this, request| {
-            this.set_server_maintenance(&request, request.path_parameter("server"))
-                .await
-        })
-        .put("/_admin/cluster/uniqId", async |this, request| {
-            this.allocate_ids(&request).await
-        })
+        .put("/_admin/cluster/maintenance", Coordinator::set_supervision_mode)
+        .get("/_admin/cluster/maintenance/{server}", Coordinator::server_maintenance)
+        .put(
+            "/_admin/cluster/maintenance/{server}",
+            Coordinator::set_server_maintenance,
+        )
+        .put("/_admin/cluster/uniqId", Coordinator::allocate_ids)
         .get("/_admin/cluster/nodeVersion", async |this, request| {
             this.forward_to_server(&request, "ServerID", "/_api/version").await
         })
@@ -80,26 +60,17 @@ pub(super) fn routes() -> Routes<Coordinator> {
         .get("/_admin/cluster/statistics", async |this, request| {
             this.forward_to_server(&request, "DBserver", STATISTICS).await
         })
-        .get("/_admin/cluster/shardDistribution", async |this, request| {
-            this.shard_distribution(&request)
-        })
+        .get("/_admin/cluster/shardDistribution", Coordinator::shard_distribution)
         .get("/_admin/cluster/collectionShardDistribution", not_implemented)
-        .put("/_admin/cluster/collectionShardDistribution", async |this, request| {
-            this.shards_of_collection(&request).await
-        })
-        .get("/_admin/cluster/shardStatistics", async |this, request| {
-            this.shard_statistics(&request)
-        })
+        .put(
+            "/_admin/cluster/collectionShardDistribution",
+            Coordinator::shards_of_collection,
+        )
+        .get("/_admin/cluster/shardStatistics", Coordinator::shard_statistics)
         .get("/_admin/cluster/rebalance", async |this, _| this.show_imbalance())
-        .post("/_admin/cluster/rebalance", async |this, request| {
-            this.rebalance(&request).await
-        })
-        .put("/_admin/cluster/rebalance", async |this, request| {
-            this.rebalance(&request).await
-        })
-        .post("/_admin/cluster/rebalance/execute", async |this, request| {
-            this.execute_moves(&request).await
-        })
+        .post("/_admin/cluster/rebalance", Coordinator::rebalance)
+        .put("/_admin/cluster/rebalance", Coordinator::rebalance)
+        .post("/_admin/cluster/rebalance/execute", Coordinator::execute_moves)
         .get("/_api/cluster/endpoints", async |this, _| this.endpoints())
         .get("/_api/cluster/agency-dump", async |this, _| this.agency_dump().await)
 }

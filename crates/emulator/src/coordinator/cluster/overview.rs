@@ -1,5 +1,7 @@
 //! Health of all servers, coordinator endpoints, agency dump, unique ids for clients, target numbers of servers.
 
+use std::sync::Arc;
+
 use agencysh_model::timestamp::timestamp;
 use agencysh_model::{Transaction, Tree, child_str, paths};
 use agencysh_store::Value;
@@ -61,7 +63,7 @@ impl Coordinator {
     }
 
     /// `PUT uniqId`.
-    pub(super) async fn allocate_ids(&self, request: &ApiRequest) -> ApiResult {
+    pub(super) async fn allocate_ids(self: Arc<Self>, request: ApiRequest) -> ApiResult {
         let minimum = request.number("minimum")?;
         let count = request.number("number")?.or(minimum.map(|_| 1));
         let count = count.ok_or_else(|| bad_request("'number' or 'minimum' is required"))?;
@@ -88,8 +90,8 @@ impl Coordinator {
     }
 
     /// `PUT numberOfServers`. A number that is `null` removes the target.
-    pub(super) async fn set_number_of_servers(&self, request: &ApiRequest) -> ApiResult {
-        let body = JsonBody::read(request).await?;
+    pub(super) async fn set_number_of_servers(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let body = JsonBody::read(&request).await?;
         let mut transaction = Transaction::new();
         for (name, path) in [
             ("numberOfDBServers", paths::NUMBER_OF_DB_SERVERS),

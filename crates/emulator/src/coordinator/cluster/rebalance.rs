@@ -1,6 +1,7 @@
 //! Balance of the shards among the DB-servers: `/_admin/cluster/rebalance`.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use agencysh_model::{Job, JobKind, JobState, ServerId, Tree, paths};
 use axum::http::{Method, StatusCode};
@@ -394,8 +395,8 @@ impl Coordinator {
     }
 
     /// `POST rebalance` computes moves, `PUT rebalance` also creates the jobs for them.
-    pub(super) async fn rebalance(&self, request: &ApiRequest) -> ApiResult {
-        let options = RebalanceOptions::parse(&JsonBody::read(request).await?)?;
+    pub(super) async fn rebalance(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let options = RebalanceOptions::parse(&JsonBody::read(&request).await?)?;
 
         let mut distribution = Distribution::read(&self.view().tree());
         if options.exclude_system {
@@ -412,8 +413,8 @@ impl Coordinator {
     }
 
     /// `POST rebalance/execute`.
-    pub(super) async fn execute_moves(&self, request: &ApiRequest) -> ApiResult {
-        let body = JsonBody::read(request).await?;
+    pub(super) async fn execute_moves(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let body = JsonBody::read(&request).await?;
         check_version(&body)?;
         let moves = body.get("moves").and_then(Json::as_array);
         let moves = moves.ok_or_else(|| bad_request("'moves' must be an array"))?;

@@ -1,5 +1,7 @@
 //! Removes a failed server from the cluster: `/_admin/cluster/removeServer` (cluster-model.md §8.1).
 
+use std::sync::Arc;
+
 use agencysh_model::timestamp::timestamp;
 use agencysh_model::{Transaction, Tree, child_str, paths};
 use agencysh_store::{Object, Value};
@@ -15,8 +17,8 @@ use crate::web::{ApiRequest, ApiResult};
 
 impl Coordinator {
     /// `POST removeServer`: retries while the server has shards, is the leader of a log or has not failed.
-    pub(super) async fn remove_server(&self, request: &ApiRequest) -> ApiResult {
-        let body = read_json(request).await?.unwrap_or_default();
+    pub(super) async fn remove_server(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let body = read_json(&request).await?.unwrap_or_default();
         let name = body.as_str().or_else(|| body.get("server")?.as_str());
         let name = name.ok_or_else(|| bad_request("the body must name a server"))?;
         let server = server_id(&self.view().tree(), name);

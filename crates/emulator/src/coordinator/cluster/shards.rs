@@ -1,6 +1,7 @@
 //! Where the shards are: `/_admin/cluster/shardDistribution`, `collectionShardDistribution` and `shardStatistics`.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use agencysh_model::{ServerId, Tree, paths};
 use serde_json::{Map, Value as Json, json};
@@ -28,7 +29,7 @@ fn distribution(tree: &Tree, collection: &PlannedCollection) -> Json {
 
 impl Coordinator {
     /// `GET shardDistribution`: planned and current servers of each shard, by their short names.
-    pub(super) fn shard_distribution(&self, request: &ApiRequest) -> ApiResult {
+    pub(super) async fn shard_distribution(self: Arc<Self>, request: ApiRequest) -> ApiResult {
         let tree = self.view().tree();
         let collections = all_collections(&tree, &request.database).into_iter();
         let results = collections.map(|collection| (collection.name.clone(), distribution(&tree, &collection)));
@@ -36,8 +37,8 @@ impl Coordinator {
     }
 
     /// `PUT collectionShardDistribution`: as `shardDistribution`, for one collection.
-    pub(super) async fn shards_of_collection(&self, request: &ApiRequest) -> ApiResult {
-        let body = JsonBody::read(request).await?;
+    pub(super) async fn shards_of_collection(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let body = JsonBody::read(&request).await?;
         let tree = self.view().tree();
         let collection = find_collection(&tree, &request.database, body.required_string("collection")?)?;
         let distribution = distribution(&tree, &collection);
@@ -46,7 +47,7 @@ impl Coordinator {
 
     /// `GET shardStatistics`: numbers of shards and leaders, for one server, for `all` of them, or in total. With
     /// `details`, they are listed by database.
-    pub(super) fn shard_statistics(&self, request: &ApiRequest) -> ApiResult {
+    pub(super) async fn shard_statistics(self: Arc<Self>, request: ApiRequest) -> ApiResult {
         let tree = self.view().tree();
         let keys = |path| tree.children(path).map(|(key, _)| key);
         if request.parameter("DBserver").as_deref() == Some("all") {
@@ -54,7 +55,7 @@ impl Coordinator {
             return http_json::result(by_server.collect::<Json>());
         }
 
-        let server = requested_server(&tree, request)?;
+        let server = requested_server(&tree, &request)?;
         let count = |database| statistics(&tree, database, server.as_deref());
         http_json::result(if request.flag("details", false) {
             keys(paths::PLAN_DATABASES)

@@ -1,5 +1,7 @@
 //! Finds collections in the Plan, lists them and shows their properties: `GET /_api/collection`.
 
+use std::sync::Arc;
+
 use agencysh_model::{ServerId, Shard, Tree, child_str, paths};
 use agencysh_store::{ErrorCode, Object, Value, from_value};
 use serde_json::{Map, Value as Json, json};
@@ -200,7 +202,7 @@ const PLAN_PROPERTIES: [&str; 16] = [
 
 impl Coordinator {
     /// `GET /_api/collection`.
-    pub(super) fn list_collections(&self, request: &ApiRequest) -> ApiResult {
+    pub(super) async fn list_collections(self: Arc<Self>, request: ApiRequest) -> ApiResult {
         let exclude_system = request.flag("excludeSystem", false);
         let mut collections = all_collections(&self.view().tree(), &request.database);
         collections.retain(|collection| !(exclude_system && collection.is_system()));
@@ -214,13 +216,15 @@ impl Coordinator {
     }
 
     /// `GET /_api/collection/<name>/properties`.
-    pub(super) fn show_properties(&self, request: &ApiRequest, name: &str) -> ApiResult {
+    pub(super) async fn show_properties(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let name = request.path_parameter("name");
         let tree = self.view().tree();
         ok(properties(&tree, &find_collection(&tree, &request.database, name)?).into())
     }
 
     /// `GET /_api/collection/<name>/shards`.
-    pub(super) fn show_shards(&self, request: &ApiRequest, name: &str) -> ApiResult {
+    pub(super) async fn show_shards(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let name = request.path_parameter("name");
         let tree = self.view().tree();
         let collection = find_collection(&tree, &request.database, name)?;
 

@@ -71,34 +71,20 @@ fn missing_operation(request: &ApiRequest) -> ApiError {
 /// The endpoints below `/_api/collection` and `/_api/index`.
 pub(super) fn routes() -> Routes<Coordinator> {
     indexes::routes()
-        .get("/_api/collection", async |this, request| {
-            this.list_collections(&request)
-        })
-        .post("/_api/collection", async |this, request| {
-            this.create_collection(&request).await
-        })
+        .get("/_api/collection", Coordinator::list_collections)
+        .post("/_api/collection", Coordinator::create_collection)
         // ArangoDB ignores the name in the path
-        .post("/_api/collection/{name}", async |this, request| {
-            this.create_collection(&request).await
-        })
+        .post("/_api/collection/{name}", Coordinator::create_collection)
         .delete("/_api/collection", async |_, _| Err(incomplete_path()))
         .put("/_api/collection", async |_, _| Err(incomplete_path()))
         .put("/_api/collection/{name}", async |_, _| Err(incomplete_path()))
         .get("/_api/collection/{name}", async |this, request| {
             this.show_collection(&request, request.path_parameter("name"))
         })
-        .delete("/_api/collection/{name}", async |this, request| {
-            this.drop_collection(&request, request.path_parameter("name")).await
-        })
-        .get("/_api/collection/{name}/properties", async |this, request| {
-            this.show_properties(&request, request.path_parameter("name"))
-        })
-        .put("/_api/collection/{name}/properties", async |this, request| {
-            this.update_properties(&request, request.path_parameter("name")).await
-        })
-        .get("/_api/collection/{name}/shards", async |this, request| {
-            this.show_shards(&request, request.path_parameter("name"))
-        })
+        .delete("/_api/collection/{name}", Coordinator::drop_collection)
+        .get("/_api/collection/{name}/properties", Coordinator::show_properties)
+        .put("/_api/collection/{name}/properties", Coordinator::update_properties)
+        .get("/_api/collection/{name}/shards", Coordinator::show_shards)
         .any("/_api/collection/{name}/{*rest}", async |this, request| {
             // An unknown collection is reported first.
             find_collection(&this.view().tree(), &request.database, request.path_parameter("name"))?;

@@ -1,5 +1,7 @@
 //! Changes and drops collections: `PUT /_api/collection/<name>/properties`, `DELETE /_api/collection/<name>`.
 
+use std::sync::Arc;
+
 use agencysh_model::{Transaction, Tree, paths};
 use agencysh_store::ErrorCode;
 use serde_json::{Value as Json, json};
@@ -111,8 +113,9 @@ impl UpdateProperties {
 
 impl Coordinator {
     /// `PUT /_api/collection/<name>/properties`.
-    pub(super) async fn update_properties(&self, request: &ApiRequest, name: &str) -> ApiResult {
-        let body = JsonBody(object(read_json(request).await?.unwrap_or_default()));
+    pub(super) async fn update_properties(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let name = request.path_parameter("name");
+        let body = JsonBody(object(read_json(&request).await?.unwrap_or_default()));
         let update = UpdateProperties::parse(&body)?;
         let database = &*request.database;
 
@@ -146,7 +149,8 @@ impl Coordinator {
     }
 
     /// `DELETE /_api/collection/<name>`.
-    pub(super) async fn drop_collection(&self, request: &ApiRequest, name: &str) -> ApiResult {
+    pub(super) async fn drop_collection(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let name = request.path_parameter("name");
         let database = &*request.database;
         let (id, dropped) = self
             .read_and_write(|tree| {

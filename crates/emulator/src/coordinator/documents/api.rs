@@ -1,6 +1,7 @@
 //! `/_api/document`, and the routes of a collection that count or remove its documents.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use agencysh_aql::{OverwriteMode, WriteKind};
 use agencysh_store::{ErrorCode, Value};
@@ -48,7 +49,7 @@ pub(in crate::coordinator) fn routes() -> Routes<Coordinator> {
         .any("/_api/document/{name}/{key}/{*rest}", async |_, _| {
             Err(superfluous_path())
         })
-        .get(SINGLE, async |this, request| this.read_single(&request).await)
+        .get(SINGLE, Coordinator::read_single)
         .put(SINGLE, async |this, request| {
             this.write_single(&request, WriteKind::Replace).await
         })
@@ -64,9 +65,10 @@ pub(in crate::coordinator) fn routes() -> Routes<Coordinator> {
         .put("/_api/collection/{name}/truncate", async |this, request| {
             this.truncate(&request).await
         })
-        .put("/_api/collection/{name}/responsibleShard", async |this, request| {
-            this.show_responsible_shard(&request).await
-        })
+        .put(
+            "/_api/collection/{name}/responsibleShard",
+            Coordinator::show_responsible_shard,
+        )
 }
 
 impl Coordinator {
@@ -81,13 +83,13 @@ impl Coordinator {
     }
 
     /// `GET /_api/document/<name>/<key>`.
-    async fn read_single(&self, request: &ApiRequest) -> ApiResult {
-        let collection = self.addressed_collection(request, Access::Read).await?;
-        let selector = with_key_and_revision(request, Value::Null);
+    async fn read_single(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let collection = self.addressed_collection(&request, Access::Read).await?;
+        let selector = with_key_and_revision(&request, Value::Null);
         let outcome = single_outcome(self.read_documents(&collection, &[selector], true).await?);
 
         Ok(match outcome {
-            Ok(document) if is_unchanged(request, &document) => {
+            Ok(document) if is_unchanged(&request, &document) => {
                 with_etag(response::empty(StatusCode::NOT_MODIFIED), &document)
             }
             Ok(document) => with_etag(response::value(StatusCode::OK, &document), &document),
@@ -224,9 +226,9 @@ impl Coordinator {
     }
 
     /// `PUT /_api/collection/<name>/responsibleShard`.
-    async fn show_responsible_shard(&self, request: &ApiRequest) -> ApiResult {
-        let collection = self.addressed_collection(request, Access::Read).await?;
-        let document = body(request).await?;
+    async fn show_responsible_shard(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let collection = self.addressed_collection(&request, Access::Read).await?;
+        let document = body(&request).await?;
         if document.as_object().is_none() {
             return Err(bad_request("the body must be an object"));
         }

@@ -1,8 +1,9 @@
 //! Creates, changes and deletes replicated logs, each time with one transaction on their Target.
 
+use std::sync::Arc;
+
 use agencysh_model::{
-    LogImplementation, LogName, LogProperties, LogTarget, LogTargetConfig, ParticipantFlags, ServerId, Transaction,
-    Tree, paths,
+    LogImplementation, LogProperties, LogTarget, LogTargetConfig, ParticipantFlags, ServerId, Transaction, Tree, paths,
 };
 use agencysh_store::{ErrorCode, Value, from_value};
 use axum::http::StatusCode;
@@ -13,6 +14,7 @@ use super::server_key;
 use crate::coordinator::Coordinator;
 use crate::coordinator::http_json::{self, JsonBody, bad_request, ok, precondition_failed};
 use crate::coordinator::lookup::check_server_count;
+use crate::dbserver::log_name;
 use crate::environment;
 use crate::web::{ApiError, ApiRequest, ApiResult};
 
@@ -29,7 +31,7 @@ const LOG_MEMBERS: [&str; 7] = [
 
 impl Coordinator {
     /// `POST /_api/log`.
-    pub(super) async fn create_log(&self, request: &ApiRequest) -> ApiResult {
+    pub(super) async fn create_log(self: Arc<Self>, request: ApiRequest) -> ApiResult {
         let server_error = |code: ErrorCode, message: &str| {
             ApiError::numbered(StatusCode::INTERNAL_SERVER_ERROR, code.number(), message)
         };
@@ -38,7 +40,7 @@ impl Coordinator {
             return Err(server_error(ErrorCode::HttpForbidden, message));
         }
 
-        let body = JsonBody::read_or_empty(request).await?;
+        let body = JsonBody::read_or_empty(&request).await?;
         if let Some(name) = body.0.keys().find(|name| !LOG_MEMBERS.contains(&name.as_str())) {
             let message = format!("unexpected attribute '{name}': a log has {}", LOG_MEMBERS.join(", "));
             return Err(server_error(ErrorCode::Deserialize, &message));
@@ -72,13 +74,16 @@ impl Coordinator {
     }
 
     /// `DELETE /_api/log/<id>`.
-    pub(super) async fn delete_log(&self, log: &LogName) -> ApiResult {
-        self.write(Transaction::new().delete_log(log)).await?;
+    pub(super) async fn delete_log(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let log = log_name(&request)?;
+        self.write(Transaction::new().delete_log(&log)).await?;
         ok(json!({}))
     }
 
     /// `POST /_api/log/<id>/leader/<server>`.
-    pub(super) async fn set_leader(&self, log: &LogName, server: &str) -> ApiResult {
+    pub(super) async fn set_leader(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let log = log_name(&request)?;
+        let server = request.path_parameter("server");
         let server = server_key(&self.view().tree(), server)?;
         let target = log.target();
         let transaction = Transaction::new()
@@ -96,7 +101,8 @@ impl Coordinator {
     }
 
     /// `DELETE /_api/log/<id>/leader`.
-    pub(super) async fn unset_leader(&self, log: &LogName) -> ApiResult {
+    pub(super) async fn unset_leader(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let log = log_name(&request)?;
         let leader = format!("{}/leader", log.target());
         self.write(Transaction::new().delete(leader).increment(paths::TARGET_VERSION))
             .await?;
@@ -104,7 +110,10 @@ impl Coordinator {
     }
 
     /// `POST /_api/log/<id>/participant/<old>/replace-with/<new>`.
-    pub(super) async fn replace_participant(&self, log: &LogName, old: &str, new: &str) -> ApiResult {
+    pub(super) async fn replace_participant(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let log = log_name(&request)?;
+        let old = request.path_parameter("old");
+        let new = request.path_parameter("new");
         let tree = self.view().tree();
         let (old, new) = (server_key(&tree, old)?, server_key(&tree, new)?);
         let target = log.target();

@@ -8,6 +8,8 @@ mod edit;
 mod forward;
 mod status;
 
+use std::sync::Arc;
+
 use agencysh_model::{LogName, LogPlan, ServerId, Tree, is_valid_key, paths};
 use agencysh_store::{ErrorCode, Value, from_value};
 use serde_json::Value as Json;
@@ -39,9 +41,7 @@ pub(super) fn routes() -> Routes<Coordinator> {
             let log = log_name(&request)?;
             http_json::result(this.global_status(&log, PlanSource::RemoteAgency).await?)
         })
-        .delete("/_api/log/{log}", async |this, request| {
-            this.delete_log(&log_name(&request)?).await
-        })
+        .delete("/_api/log/{log}", Coordinator::delete_log)
         .get("/_api/log/{log}/global-status", async |this, request| {
             let source = if request.flag("useLocalCache", false) {
                 PlanSource::LocalCache
@@ -50,19 +50,11 @@ pub(super) fn routes() -> Routes<Coordinator> {
             };
             http_json::result(this.global_status(&log_name(&request)?, source).await?)
         })
-        .post("/_api/log/{log}/leader/{server}", async |this, request| {
-            this.set_leader(&log_name(&request)?, request.path_parameter("server"))
-                .await
-        })
-        .delete("/_api/log/{log}/leader", async |this, request| {
-            this.unset_leader(&log_name(&request)?).await
-        })
+        .post("/_api/log/{log}/leader/{server}", Coordinator::set_leader)
+        .delete("/_api/log/{log}/leader", Coordinator::unset_leader)
         .post(
             "/_api/log/{log}/participant/{old}/replace-with/{new}",
-            async |this, request| {
-                let (old, new) = (request.path_parameter("old"), request.path_parameter("new"));
-                this.replace_participant(&log_name(&request)?, old, new).await
-            },
+            Coordinator::replace_participant,
         )
         // An invalid id is reported first.
         .other_methods(async |_, request| log_name(&request).and(Err(ApiError::MethodNotSupported)))
@@ -81,17 +73,15 @@ pub(super) fn routes() -> Routes<Coordinator> {
                 _ => Err(unknown_path(&request.path.text)),
             }
         })
-        .get("/_api/log", async |this, request| this.list_logs(&request))
-        .post("/_api/log", async |this, request| this.create_log(&request).await)
+        .get("/_api/log", Coordinator::list_logs)
+        .post("/_api/log", Coordinator::create_log)
         .delete("/_api/log", async |_, request| Err(unknown_path(&request.path.text)))
-        .get("/_api/log/collection-status/{name}", async |this, request| {
-            this.collection_status(&request, request.path_parameter("name")).await
-        })
+        .get("/_api/log/collection-status/{name}", Coordinator::collection_status)
 }
 
 impl Coordinator {
     /// `GET /_api/log`: the participants of each log.
-    fn list_logs(&self, request: &ApiRequest) -> ApiResult {
+    async fn list_logs(self: Arc<Self>, request: ApiRequest) -> ApiResult {
         let tree = self.view().tree();
         let path = paths::plan_logs(&request.database);
         let servers = tree.children(&path).filter_map(|(id, plan)| {

@@ -1,5 +1,7 @@
 //! Status of a replicated log on all participants, and of all logs of a collection.
 
+use std::sync::Arc;
+
 use agencysh_model::{LogName, LogPlan, Tree};
 use agencysh_store::{ErrorCode, from_value};
 use serde::Serialize;
@@ -62,7 +64,8 @@ impl Coordinator {
     }
 
     /// `GET /_api/log/collection-status/<collection>`.
-    pub(super) async fn collection_status(&self, request: &ApiRequest, name: &str) -> ApiResult {
+    pub(super) async fn collection_status(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let name = request.path_parameter("name");
         let tree = self.view().tree();
         let database = &*request.database;
         let collection = find_collection(&tree, database, name)?;

@@ -40,14 +40,8 @@ pub(super) async fn insert(server: Arc<DbServer>, request: ApiRequest) -> ApiRes
     let payload = body(&request).await?;
     let payload = payload.ok_or_else(|| ApiError::invalid_request("the body is missing"))?;
     check_writable(&server, &log).await?;
-    append(
-        &server,
-        &request,
-        log,
-        vec![EntryContent::Payload(payload)],
-        single_index,
-    )
-    .await
+    let contents = vec![EntryContent::Payload(payload)];
+    append(&server, &request, log, contents, single_index).await
 }
 
 pub(super) async fn multi_insert(server: Arc<DbServer>, request: ApiRequest) -> ApiResult {

@@ -4,6 +4,8 @@
 
 pub(super) mod system;
 
+use std::sync::Arc;
+
 use agencysh_model::{ServerId, Tree, paths};
 use agencysh_store::ErrorCode;
 use rand::seq::SliceRandom;
@@ -25,8 +27,8 @@ const MIN_RESERVED_SHARD_IDS: u64 = 1000;
 
 impl Coordinator {
     /// `POST /_api/collection`.
-    pub(super) async fn create_collection(&self, request: &ApiRequest) -> ApiResult {
-        let mut body = JsonBody(object(read_json(request).await?.unwrap_or_default()));
+    pub(super) async fn create_collection(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let mut body = JsonBody(object(read_json(&request).await?.unwrap_or_default()));
         let tree = self.view().tree();
         let defaults = DatabaseDefaults::from_plan(database(&tree, &request.database), &self.policy);
 
