@@ -46,7 +46,7 @@ use std::time::Duration;
 use agencysh_client::{JwtSecret, Outcome};
 use agencysh_model::{ServerId, Transaction, Tree};
 use agencysh_store::ErrorCode;
-use axum::http::{Method, StatusCode};
+use axum::http::Method;
 use serde_json::{Map, Value as Json, json};
 use tokio::task::JoinSet;
 
@@ -310,10 +310,9 @@ fn fallback_error(request: &ApiRequest) -> ApiError {
 
     match segments[..] {
         ["_admin", "cluster", "rebalanceShards" | "vpackSortMigration", ..]
-        | ["_api", "cluster", "agency-cache" | "cluster-info"] => ApiError::NotImplemented { path: path.clone() },
-        ["_admin", "cluster"] => ApiError::numbered(
-            StatusCode::BAD_REQUEST,
-            ErrorCode::HttpSuperfluousSuffices.number(),
+        | ["_api", "cluster", "agency-cache" | "cluster-info"] => request.not_implemented(),
+        ["_admin", "cluster"] => ApiError::new(
+            ErrorCode::HttpSuperfluousSuffices,
             "expecting /_admin/cluster/<command>",
         ),
         ["_admin", "cluster", ..] => ApiError::invalid_request(format!("unknown command '{path}'")),
@@ -325,7 +324,7 @@ fn fallback_error(request: &ApiRequest) -> ApiError {
             | "ttl" | "view" | "wal",
             ..,
         ] => documents_not_supported(path),
-        _ => ApiError::NotImplemented { path: path.clone() },
+        _ => request.not_implemented(),
     }
 }
 

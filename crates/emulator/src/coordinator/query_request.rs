@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use agencysh_aql::{MAX_WARNINGS, QueryError};
 use agencysh_store::{ErrorCode, Object, Value, from_value};
-use axum::http::StatusCode;
 
 use super::documents::not_emulated;
 use crate::web::{ApiError, ApiResult, unsupported};
@@ -127,7 +126,7 @@ fn parameters(body: &Value) -> ApiResult<Object> {
         None => Ok(Object::new()),
         Some(Value::Object(parameters)) => Ok(parameters.clone()),
         Some(Value::Null) => Err(ErrorCode::QueryBindParametersInvalid.into()),
-        Some(_) => Err(type_error("'bindVars' must be an object")),
+        Some(_) => Err(ApiError::new(ErrorCode::TypeError, "'bindVars' must be an object")),
     }
 }
 
@@ -135,7 +134,7 @@ fn batch_size(body: &Value) -> ApiResult<usize> {
     match number(body, "batchSize") {
         None => Ok(DEFAULT_BATCH_SIZE),
         Some(size) if size >= 1.0 => Ok(size as usize),
-        Some(_) => Err(type_error("'batchSize' must be at least 1")),
+        Some(_) => Err(ApiError::new(ErrorCode::TypeError, "'batchSize' must be at least 1")),
     }
 }
 
@@ -145,10 +144,6 @@ fn flag(object: &Value, name: &str) -> bool {
 
 fn number(object: &Value, name: &str) -> Option<f64> {
     from_value(object.get(name)?).ok()
-}
-
-fn type_error(message: &str) -> ApiError {
-    ApiError::numbered(StatusCode::BAD_REQUEST, ErrorCode::TypeError.number(), message)
 }
 
 #[cfg(test)]

@@ -188,6 +188,8 @@ fn status_of(code: ErrorCode) -> StatusCode {
         | ErrorCode::ResourceLimit
         | ErrorCode::HttpBadParameter
         | ErrorCode::HttpCorruptedJson
+        | ErrorCode::HttpSuperfluousSuffices
+        | ErrorCode::TypeError
         | ErrorCode::ArangoCollectionParameterMissing
         | ErrorCode::ArangoIllegalName
         | ErrorCode::ClusterTooManyShards

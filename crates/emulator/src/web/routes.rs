@@ -156,9 +156,7 @@ async fn call(router: &Router, segments: Segments, routed: RoutedRequest) -> Api
     let uri = router_path(path, segments);
     let Ok(mut request) = Request::builder().method(method).uri(uri).body(Body::empty()) else {
         // The path is too long after encoding.
-        return Err(ApiError::NotImplemented {
-            path: routed.request.path.text,
-        });
+        return Err(routed.request.not_implemented());
     };
 
     request.extensions_mut().insert(routed);
@@ -223,9 +221,7 @@ impl Handler<(), ()> for Endpoint {
 
 /// The handler for a method that ArangoDB supports on a path, but the emulator does not.
 pub(crate) async fn not_implemented<S>(_: Arc<S>, request: ApiRequest) -> ApiResult {
-    Err(ApiError::NotImplemented {
-        path: request.path.text,
-    })
+    Err(request.not_implemented())
 }
 
 async fn method_not_supported<S>(_: Arc<S>, _: ApiRequest) -> ApiResult {

@@ -74,6 +74,13 @@ impl ApiRequest {
         matches!(self.path.segments()[..], ["_admin" | "_api", "cluster", ..])
     }
 
+    /// The error for a path that the server does not serve.
+    pub(crate) fn not_implemented(&self) -> ApiError {
+        ApiError::NotImplemented {
+            path: self.path.text.clone(),
+        }
+    }
+
     /// The value of `{name}` in the path of the route; empty if the route has no such parameter.
     pub(crate) fn path_parameter(&self, name: &str) -> &str {
         let parameter = self.path_parameters.iter().find(|(key, _)| key == name);

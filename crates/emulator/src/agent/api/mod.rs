@@ -41,9 +41,7 @@ static ROUTES: LazyLock<Routes<Agent>> = LazyLock::new(|| {
             Err(match request.path.segments()[..] {
                 ["_api", "agency" | "agency_priv", ..] => ApiError::NotFound,
                 _ if request.is_for_coordinators() => ApiError::only_on_coordinators(),
-                _ => ApiError::NotImplemented {
-                    path: request.path.text,
-                },
+                _ => request.not_implemented(),
             })
         })
 });
@@ -113,9 +111,7 @@ fn database_routes() -> Routes<Agent> {
             std::future::ready(if request.is_read() {
                 Ok(response::ok(&body))
             } else {
-                Err(ApiError::NotImplemented {
-                    path: request.path.text,
-                })
+                Err(request.not_implemented())
             })
         })
     })

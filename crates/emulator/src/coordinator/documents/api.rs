@@ -45,9 +45,9 @@ pub(in crate::coordinator) fn routes() -> Routes<Coordinator> {
             this.write_body(&request, WriteKind::Remove).await
         })
         .get(LIST, async |_, _| Err(missing_key(ErrorCode::ArangoDataSourceNotFound)))
-        .post(SINGLE, async |_, _| Err(superfluous_path()))
+        .post(SINGLE, async |_, _| Err(ErrorCode::HttpSuperfluousSuffices.into()))
         .any("/_api/document/{name}/{key}/{*rest}", async |_, _| {
-            Err(superfluous_path())
+            Err(ErrorCode::HttpSuperfluousSuffices.into())
         })
         .get(SINGLE, Coordinator::read_single)
         .put(SINGLE, async |this, request| {
@@ -244,11 +244,6 @@ impl Coordinator {
 
 fn missing_key(code: ErrorCode) -> ApiError {
     ApiError::new(code, "the path must be /_api/document/COLLECTION/KEY")
-}
-
-fn superfluous_path() -> ApiError {
-    let code = ErrorCode::HttpSuperfluousSuffices;
-    ApiError::numbered(StatusCode::BAD_REQUEST, code.number(), code.message())
 }
 
 /// Fails the whole request if a replacement document lacks a shard key.

@@ -48,9 +48,7 @@ pub(super) async fn respond(server: Arc<DbServer>, request: ApiRequest) -> ApiRe
             compact(&server, log).await?;
             Ok(response::empty_with_content_type(StatusCode::OK))
         }
-        _ => Err(ApiError::NotImplemented {
-            path: request.path.text.clone(),
-        }),
+        _ => Err(request.not_implemented()),
     }
 }
 

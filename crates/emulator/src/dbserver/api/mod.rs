@@ -43,9 +43,7 @@ pub(super) static ROUTES: LazyLock<Routes<DbServer>> = LazyLock::new(|| {
         // An invalid id is reported first.
         .other_methods(async |_, request| log_name(&request).and(Err(ApiError::MethodNotSupported)))
         .any("/_api/log/{log}/{*rest}", async |_, request| {
-            log_name(&request).and(Err(ApiError::NotImplemented {
-                path: request.path.text,
-            }))
+            log_name(&request).and(Err(request.not_implemented()))
         })
         .get("/_api/log", read::all_statuses)
         .post("/_api/log/internal/{call}", internal::respond)
