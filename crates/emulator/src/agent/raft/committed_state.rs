@@ -359,12 +359,10 @@ impl AgencyLogPosition {
                 self.term = *term;
                 std::slice::from_ref(entry)
             }
-            RaftCommand::Write {
-                term,
-                first_index,
-                entries,
-            } if *term == self.term && *first_index == self.index + 1 => entries,
-            RaftCommand::Write { .. } => &[],
+            RaftCommand::Write(batch) if batch.term == self.term && batch.first_index == self.index + 1 => {
+                batch.entries.as_slice()
+            }
+            RaftCommand::Write(_) => &[],
         };
 
         let first = self.index + 1;
@@ -385,6 +383,7 @@ impl AgencyLogPosition {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::agent::raft::proposer::Batch;
 
     fn entry(client_id: &str) -> Arc<LogEntry> {
         Arc::new(LogEntry {
@@ -397,10 +396,12 @@ mod tests {
     /// A leader that is still preparing answers an inquiry as if it had already applied its log.
     #[test]
     fn i1_ids_in_the_log_are_known_before_they_are_committed() {
-        let write = |term, first_index, ids: &[&str]| RaftCommand::Write {
-            term,
-            first_index,
-            entries: ids.iter().map(|id| entry(id)).collect(),
+        let write = |term, first_index, ids: &[&str]| {
+            RaftCommand::Write(Batch {
+                term,
+                first_index,
+                entries: ids.iter().map(|id| entry(id)).collect(),
+            })
         };
         let mut state = CommittedState::new(CompactionRule::default());
         state.apply(&RaftCommand::Lead {

@@ -179,7 +179,7 @@ impl RaftLogReader<TypeConfig> for RaftLog {
         let mut agency_entries = 0;
         for (_, entry) in state.log.entries.range(start..end) {
             agency_entries += match &entry.payload {
-                EntryPayload::Normal(RaftCommand::Write { entries, .. }) => entries.len().max(1),
+                EntryPayload::Normal(RaftCommand::Write(batch)) => batch.entries.len().max(1),
                 _ => 1,
             };
             // At least one entry is taken, however large it is.

@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use agencysh_store::LogEntry;
+use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 
 use super::{Raft, RaftCommand};
@@ -14,7 +15,7 @@ use super::{Raft, RaftCommand};
 const MAX_ENTRIES: usize = 256;
 
 /// Transactions that are accepted and committed together.
-#[derive(Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Batch {
     /// Term of the leadership that accepted them.
     pub term: u64,
@@ -52,17 +53,7 @@ pub async fn run(raft: Raft, mut batches: mpsc::UnboundedReceiver<Batch>) {
             batch.entries.extend(next.entries);
         }
 
-        let Batch {
-            term,
-            first_index,
-            entries,
-        } = batch;
-        let command = RaftCommand::Write {
-            term,
-            first_index,
-            entries,
-        };
-        if let Err(error) = raft.client_write(command).await {
+        if let Err(error) = raft.client_write(RaftCommand::Write(batch)).await {
             tracing::debug!(%error, "transactions were not replicated");
         }
     }

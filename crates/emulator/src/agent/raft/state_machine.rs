@@ -138,13 +138,13 @@ impl StateMachine {
 
     /// Updates the pool with any endpoints that a committed command has written.
     fn apply_pool_change(&self, raft_index: u64, command: &RaftCommand, state: &CommittedState) {
-        let RaftCommand::Write { entries, .. } = command else {
+        let RaftCommand::Write(batch) = command else {
             return;
         };
 
         if let Some(updates) = self.0.pool_updates.get()
             && raft_index > updates.after
-            && entries.iter().any(|entry| sets_configuration(&entry.request))
+            && batch.entries.iter().any(|entry| sets_configuration(&entry.request))
             && let Some(configuration) = state.store().get(".agency")
         {
             updates.pool.update_endpoints(&configuration.into());

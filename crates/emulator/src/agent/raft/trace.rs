@@ -310,11 +310,9 @@ fn contents(entry: &Entry) -> String {
         EntryPayload::Blank => "no-op".to_owned(),
         EntryPayload::Membership(_) => "the set of agents".to_owned(),
         EntryPayload::Normal(RaftCommand::Lead { .. }) => "the new leadership".to_owned(),
-        EntryPayload::Normal(RaftCommand::Write {
-            first_index, entries, ..
-        }) => match entries.len() {
-            1 => format!("1 transaction (agency index {first_index})"),
-            count => format!("{count} transactions (from agency index {first_index})"),
+        EntryPayload::Normal(RaftCommand::Write(batch)) => match batch.entries.len() {
+            1 => format!("1 transaction (agency index {})", batch.first_index),
+            count => format!("{count} transactions (from agency index {})", batch.first_index),
         },
     }
 }

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use super::CommittedState;
+use super::proposer::Batch;
 
 /// An agent's id in openraft; elsewhere agents have their agency id (`AGNT-…`).
 pub type NodeId = u64;
@@ -27,12 +28,8 @@ pub struct AgentNode {
 pub enum RaftCommand {
     /// Begins the leadership of a term with one agency entry, whose operations are `{".agency":{…}}`.
     Lead { term: u64, entry: Arc<LogEntry> },
-    /// Transactions that the leader of a term accepted, in order, from the agency log index `first_index` on.
-    Write {
-        term: u64,
-        first_index: u64,
-        entries: Vec<Arc<LogEntry>>,
-    },
+    /// Transactions that the leader of a term accepted, in order.
+    Write(Batch),
 }
 
 openraft::declare_raft_types!(

@@ -18,6 +18,7 @@ use super::super::types::{Entry, LogId, RaftCommand, Vote, node_id};
 use super::record::RaftLogRecord;
 use super::segments::{Segments, segment_path};
 use super::*;
+use crate::agent::raft::proposer::Batch;
 use crate::wal::Frame;
 use crate::wal::frame::align;
 
@@ -35,11 +36,11 @@ fn entry(index: u64) -> Entry {
         client_id: Some("id".into()),
         epoch_millis: 1,
     };
-    let command = RaftCommand::Write {
+    let command = RaftCommand::Write(Batch {
         term: 1,
         first_index: index,
         entries: vec![Arc::new(entry)],
-    };
+    });
     Entry {
         log_id: log_id(index),
         payload: EntryPayload::Normal(command),
