@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use agencysh_aql::{MAX_WARNINGS, QueryError};
+use agencysh_model::collection::is_true;
 use agencysh_store::{ErrorCode, Object, Value, from_value};
 
 use super::documents::not_emulated;
@@ -77,10 +78,10 @@ impl QueryRequest {
             parameters: parameters(body)?,
             batch_size: batch_size(body)?,
             ttl: ttl.unwrap_or(DEFAULT_TTL),
-            count: flag(body, "count"),
-            full_count: flag(options, "fullCount"),
-            stream: flag(body, "stream") || flag(options, "stream"),
-            fail_on_warning: flag(options, "failOnWarning"),
+            count: is_true(body, "count"),
+            full_count: is_true(options, "fullCount"),
+            stream: is_true(body, "stream") || is_true(options, "stream"),
+            fail_on_warning: is_true(options, "failOnWarning"),
             max_warnings: number(options, "maxWarningCount").map_or(DEFAULT_MAX_WARNINGS, |count| count as usize),
             shards: shards.iter().filter_map(Value::as_str).map(str::to_owned).collect(),
         })
@@ -89,7 +90,7 @@ impl QueryRequest {
 
 fn check_support(body: &Value, options: &Value) -> ApiResult<()> {
     // A client that repeats a request would silently miss a batch.
-    if flag(options, "allowRetry") {
+    if is_true(options, "allowRetry") {
         return Err(retry_not_emulated());
     }
     if enabled_members(body)
@@ -136,10 +137,6 @@ fn batch_size(body: &Value) -> ApiResult<usize> {
         Some(size) if size >= 1.0 => Ok(size as usize),
         Some(_) => Err(ApiError::new(ErrorCode::TypeError, "'batchSize' must be at least 1")),
     }
-}
-
-fn flag(object: &Value, name: &str) -> bool {
-    object.get(name) == Some(&Value::Bool(true))
 }
 
 fn number(object: &Value, name: &str) -> Option<f64> {

@@ -40,7 +40,7 @@ impl Coordinator {
 }
 
 fn describe(tree: &Tree, collection: &PlannedCollection) -> Json {
-    let mut parameters = object(Value::Object(collection.entry.clone()).into());
+    let mut parameters = object(Json::from(&collection.entry));
     let mut indexes = parameters.remove("indexes").unwrap_or_else(|| json!([]));
     // The inventory has only the indexes that a client has created.
     if let Some(indexes) = indexes.as_array_mut() {

@@ -1,6 +1,6 @@
 //! Validated body of `POST /_api/collection`, and the collections that it creates.
 
-use agencysh_model::collection::SHARDING_STRATEGIES;
+use agencysh_model::collection::{EDGE_COLLECTION, SHARDING_STRATEGIES};
 use agencysh_store::{ErrorCode, Object, Value};
 use axum::http::StatusCode;
 use serde_json::{Map, Value as Json, json};
@@ -15,8 +15,6 @@ const MAX_NAME_BYTES: usize = 256;
 const MAX_SHARD_KEYS: usize = 8;
 /// `type` of document collections.
 const DOCUMENT_COLLECTION: u64 = 2;
-/// `type` of edge collections.
-pub(crate) const EDGE_COLLECTION: u64 = 3;
 
 /// The emulated members of a collection definition, followed by the members that ArangoDB ignores.
 #[rustfmt::skip]

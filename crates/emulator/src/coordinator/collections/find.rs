@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use agencysh_model::collection::is_true;
 use agencysh_model::{ServerId, Shard, Tree, child_str, paths};
 use agencysh_store::{ErrorCode, Object, Value, from_value};
 use serde_json::{Map, Value as Json, json};
@@ -18,23 +19,22 @@ pub(crate) struct PlannedCollection {
     pub(crate) id: String,
     pub(crate) name: String,
     /// Its properties in the Plan.
-    pub(crate) entry: Object,
+    pub(crate) entry: Value,
     pub(crate) database: String,
 }
 
 impl PlannedCollection {
     /// `None` if the entry is invalid, or the collection is being created.
     fn new(database: &str, id: &str, entry: &Value) -> Option<Self> {
-        if entry.get("isBuilding") == Some(&Value::Bool(true)) {
+        if is_true(entry, "isBuilding") {
             return None;
         }
 
         let name = child_str(entry, "name")?.to_owned();
-        let entry = entry.as_object()?.clone();
         Some(Self {
             id: id.to_owned(),
             name,
-            entry,
+            entry: entry.clone(),
             database: database.to_owned(),
         })
     }
@@ -55,7 +55,7 @@ impl PlannedCollection {
     }
 
     pub(super) fn is_system(&self) -> bool {
-        self.entry.get("isSystem") == Some(&Value::Bool(true))
+        is_true(&self.entry, "isSystem")
     }
 
     /// Its shards in the order of their numbers.

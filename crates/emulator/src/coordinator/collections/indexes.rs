@@ -1,7 +1,7 @@
 //! Indexes of collections: `/_api/index`. Queries do not use indexes; only unique indexes have an effect.
 
 use agencysh_model::{Transaction, Tree, paths};
-use agencysh_store::{ErrorCode, Value};
+use agencysh_store::ErrorCode;
 use axum::http::StatusCode;
 use serde_json::{Map, Value as Json, json};
 
@@ -15,11 +15,7 @@ use crate::web::routes::not_implemented;
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes, unsupported};
 
 fn indexes(collection: &PlannedCollection) -> Vec<Json> {
-    let indexes = collection
-        .entry
-        .get("indexes")
-        .and_then(Value::as_array)
-        .unwrap_or_default();
+    let indexes = agencysh_model::collection::indexes(&collection.entry);
     indexes.iter().map(Json::from).collect()
 }
 

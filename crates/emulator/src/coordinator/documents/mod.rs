@@ -11,12 +11,12 @@ mod sharding;
 use std::sync::Arc;
 
 use agencysh_aql::WriteKind;
-use agencysh_model::collection::{indexes, is_true};
+use agencysh_model::collection::{EDGE_COLLECTION, indexes, is_true};
 use agencysh_store::{ErrorCode, Value, from_value};
 use axum::http::StatusCode;
 
 use super::Coordinator;
-use super::collections::{EDGE_COLLECTION, PlannedCollection, find_collection, properties};
+use super::collections::{PlannedCollection, find_collection, properties};
 use crate::documents::{
     DocumentError, Item, KeySequence, MAX_DEPTH, Operation, Outcome, UniqueIndex, Write, WriteOptions, is_deeper,
     is_valid_key, padded_key,
@@ -172,7 +172,7 @@ impl Coordinator {
                 collection: collection.name.as_str().into(),
                 has_edges: collection.entry.get("type") == Some(&Value::Int(EDGE_COLLECTION as i64)),
                 shard_keys: sharding.keys.clone(),
-                unique_indexes: UniqueIndex::all_of(&Value::Object(collection.entry.clone())),
+                unique_indexes: UniqueIndex::all_of(&collection.entry),
                 key_sequence: key_sequence(collection, &sharding).filter(|_| kind == WriteKind::Insert),
                 kind,
                 options,
@@ -254,7 +254,7 @@ impl Coordinator {
 
 /// Records the effects that indexes have on documents in ArangoDB, but not here.
 fn note_index_effects(collection: &PlannedCollection, access: Access) {
-    for index in indexes(&Value::Object(collection.entry.clone())) {
+    for index in indexes(&collection.entry) {
         match (index.get("type").and_then(Value::as_str), access) {
             (Some("ttl"), Access::Read) => unsupported::note("expiry of documents by a TTL index"),
             (Some("mdi" | "zkd"), Access::Write) if !is_true(index, "sparse") => {

@@ -76,7 +76,7 @@ fn is_failover(kind: &str) -> bool {
 fn discard_invalid(round: &mut Round<'_>, validated: &mut Tree) -> RoundResult {
     let tree = round.tree()?;
     let mut invalid = Vec::new();
-    for state in OPEN_STATES {
+    for state in JobState::OPEN {
         let jobs = tree.get(&state.path());
         let changed = changed_keys(validated, &tree, &state.path());
         for id in changed.iter().map(|id| &**id).filter(|id| !id.is_empty()) {
@@ -266,8 +266,6 @@ impl From<DeserializeError> for EarlyExit {
     }
 }
 
-const OPEN_STATES: [JobState; 2] = [JobState::ToDo, JobState::Pending];
-
 /// Inputs of a step.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct JobContext<'a> {
@@ -357,7 +355,7 @@ impl JobContext<'_> {
 
     /// Returns whether subjobs are still running.
     pub(super) fn has_open_subjobs(&self) -> bool {
-        self.subjobs(&OPEN_STATES).next().is_some()
+        self.subjobs(&JobState::OPEN).next().is_some()
     }
 
     pub(super) fn has_failed_subjobs(&self) -> bool {
@@ -367,7 +365,7 @@ impl JobContext<'_> {
     /// Aborts all running subjobs.
     pub(super) fn abort_subjobs(&self, reason: &str) -> Vec<Transaction> {
         let jobs = self
-            .subjobs(&OPEN_STATES)
+            .subjobs(&JobState::OPEN)
             .filter_map(|id| Job::find_open(self.tree, id));
         jobs.flat_map(|job| self.abort_other(&job, reason)).collect()
     }
