@@ -30,13 +30,8 @@ pub(super) async fn respond(server: Arc<DbServer>, request: ApiRequest) -> ApiRe
             let batch: AppendBatch = from_value(&body).map_err(invalid_body)?;
             check_receiver(&server, &batch.to)?;
 
-            let messages = batch
-                .messages
-                .into_iter()
-                .map(|message| (message.log, message.append))
-                .collect();
             let batch = BatchResponse {
-                responses: server.engine.append(messages).await?,
+                responses: server.engine.append(batch).await?,
             };
 
             let body = serde_json::to_vec(&batch).map_err(|error| ApiError::internal(error.to_string()))?;

@@ -249,11 +249,12 @@ impl LogEngineHandle {
     }
 
     /// Handles requests from another server.
-    pub(crate) async fn append(&self, messages: Vec<(LogName, AppendEntries)>) -> LogResult<Vec<AppendResponse>> {
+    pub(crate) async fn append(&self, batch: AppendBatch) -> LogResult<Vec<AppendResponse>> {
         self.run(move |engine| {
-            messages
+            batch
+                .messages
                 .iter()
-                .map(|(name, message)| engine.append(name, message))
+                .map(|message| engine.append(&message.log, &message.append))
                 .collect()
         })
         .await

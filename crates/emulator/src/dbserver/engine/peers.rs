@@ -49,13 +49,6 @@ pub(super) struct PeerQueue {
     is_busy: bool,
 }
 
-/// Identifies a message of a batch, so that its log can be told of the response.
-struct SentAppend {
-    log: LogName,
-    term: u64,
-    sequence: u64,
-}
-
 impl LogEngine {
     /// Sends pending messages to all servers without a request in flight.
     pub(super) fn send_batches(&mut self, now: Instant) {
@@ -108,25 +101,18 @@ impl LogEngine {
         peer.is_busy = true;
         let peers = self.member.peers.clone();
         environment::spawn_in(&mut self.tasks, async move {
-            let sent = batch.messages.iter();
-            let sent = sent
-                .map(|message| SentAppend {
-                    log: message.log.clone(),
-                    term: message.append.term,
-                    sequence: message.append.sequence,
-                })
-                .collect();
             let response = peers
                 .send_json(&endpoint, Method::POST, APPEND_PATH, Some(&batch), REQUEST_TIMEOUT)
                 .await;
-            Box::new(move |engine: &mut Self| engine.handle_batch_response(&to, sent, response)) as EngineCommand
+            Box::new(move |engine: &mut Self| engine.handle_batch_response(&to, batch.messages, response))
+                as EngineCommand
         });
     }
 
     fn handle_batch_response(
         &mut self,
         to: &ServerId,
-        sent: Vec<SentAppend>,
+        sent: Vec<BatchedAppend>,
         response: Result<(StatusCode, BatchResponse), PeerError>,
     ) {
         let now = Instant::now();
@@ -143,11 +129,13 @@ impl LogEngine {
             }
         };
 
-        for (SentAppend { log, term, sequence }, response) in sent.into_iter().zip(responses) {
+        for (BatchedAppend { log, append }, response) in sent.into_iter().zip(responses) {
             if let Some(running) = self.logs.get_mut(&log) {
                 match response {
                     Some(response) => running.participant.handle_response(to, response, now),
-                    None => running.participant.request_failed(to, term, sequence, now),
+                    None => running
+                        .participant
+                        .request_failed(to, append.term, append.sequence, now),
                 }
                 self.dirty.insert(log);
             }
