@@ -1,5 +1,7 @@
 //! Indexes of collections: `/_api/index`. Queries do not use indexes; only unique indexes have an effect.
 
+use std::sync::Arc;
+
 use agencysh_model::{Transaction, Tree, paths};
 use agencysh_store::ErrorCode;
 use axum::http::StatusCode;
@@ -57,12 +59,8 @@ fn visible_indexes(collection: &PlannedCollection, with_hidden: bool) -> Vec<Jso
 /// The endpoints below `/_api/index`.
 pub(super) fn routes() -> Routes<Coordinator> {
     Routes::<Coordinator>::new()
-        .get("/_api/index", async |this, request| {
-            this.list_indexes(&request, &collection_parameter(&request)?)
-        })
-        .post("/_api/index", async |this, request| {
-            this.create_index(&request, &collection_parameter(&request)?).await
-        })
+        .get("/_api/index", Coordinator::list_indexes)
+        .post("/_api/index", Coordinator::create_index)
         .post("/_api/index/sync-caches", not_implemented)
         .get("/_api/index/selectivity", async |_, _| {
             Err(not_emulated("selectivity estimates"))
@@ -70,10 +68,7 @@ pub(super) fn routes() -> Routes<Coordinator> {
         .get("/_api/index/{collection}", async |_, _| Err(missing_id()))
         .delete("/_api/index/{collection}", async |_, _| Err(missing_id()))
         .delete("/_api/index", async |_, _| Err(missing_id()))
-        .get("/_api/index/{collection}/{id}", async |this, request| {
-            let collection = request.path_parameter("collection");
-            this.show_index(&request, collection, request.path_parameter("id"))
-        })
+        .get("/_api/index/{collection}/{id}", Coordinator::show_index)
         .delete("/_api/index/{collection}/{id}", async |this, request| {
             let collection = request.path_parameter("collection");
             this.drop_index(&request, collection, request.path_parameter("id"))
@@ -95,7 +90,8 @@ fn collection_parameter(request: &ApiRequest) -> ApiResult<String> {
 }
 
 impl Coordinator {
-    fn list_indexes(&self, request: &ApiRequest, name: &str) -> ApiResult {
+    async fn list_indexes(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let name = &collection_parameter(&request)?;
         let collection = find_collection(&self.view().tree(), &request.database, name)?;
 
         if request.flag("withStats", false) {
@@ -112,7 +108,9 @@ impl Coordinator {
         ok(json!({ "indexes": indexes, "identifiers": by_id }))
     }
 
-    fn show_index(&self, request: &ApiRequest, name: &str, id: &str) -> ApiResult {
+    async fn show_index(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let name = request.path_parameter("collection");
+        let id = request.path_parameter("id");
         let collection = find_collection(&self.view().tree(), &request.database, name)?;
         let index = visible_indexes(&collection, false)
             .into_iter()
@@ -121,23 +119,24 @@ impl Coordinator {
         ok(to_response(&collection, &index))
     }
 
-    async fn create_index(&self, request: &ApiRequest, name: &str) -> ApiResult {
+    async fn create_index(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let name = &collection_parameter(&request)?;
         let collection = self.known_collection(&request.database, name).await?;
-        self.authorize_documents(request, &collection.name, Access::Write)?;
+        self.authorize_documents(&request, &collection.name, Access::Write)?;
         let id = self.unique_id().await?;
-        let new = index_definition::parse(&JsonBody::read(request).await?, id)?;
+        let new = index_definition::parse(&JsonBody::read(&request).await?, id)?;
         index_definition::check_shard_keys(&collection, &new)?;
         if index_definition::ensure(&mut indexes(&collection), &new).is_ok_and(|index| index == new) {
             self.check_duplicates(&collection, &new).await?;
         }
 
         let ensure = |indexes: &mut Vec<Json>| index_definition::ensure(indexes, &new);
-        let (collection, index) = self.change_indexes(request, name, ensure).await?;
+        let (collection, index) = self.change_indexes(&request, name, ensure).await?;
         let is_new = index["id"] == new["id"];
 
         // A duplicate may have been written before the index took effect.
         if is_new && let Err(error) = self.check_duplicates(&collection, &new).await {
-            self.drop_index(request, name, &id.to_string()).await?;
+            self.drop_index(&request, name, &id.to_string()).await?;
             return Err(error);
         }
 

@@ -59,12 +59,8 @@ pub(in crate::coordinator) fn routes() -> Routes<Coordinator> {
         .delete(SINGLE, async |this, request| {
             this.write_single(&request, WriteKind::Remove).await
         })
-        .get("/_api/collection/{name}/count", async |this, request| {
-            this.count(&request).await
-        })
-        .put("/_api/collection/{name}/truncate", async |this, request| {
-            this.truncate(&request).await
-        })
+        .get("/_api/collection/{name}/count", Coordinator::count)
+        .put("/_api/collection/{name}/truncate", Coordinator::truncate)
         .put(
             "/_api/collection/{name}/responsibleShard",
             Coordinator::show_responsible_shard,
@@ -182,8 +178,8 @@ impl Coordinator {
     }
 
     /// `GET /_api/collection/<name>/count`.
-    async fn count(&self, request: &ApiRequest) -> ApiResult {
-        let collection = self.addressed_collection(request, Access::Read).await?;
+    async fn count(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let collection = self.addressed_collection(&request, Access::Read).await?;
         let counts = self.ask_all_shards(&collection, || Operation::Count).await?;
         let counts = counts
             .into_iter()
@@ -210,8 +206,8 @@ impl Coordinator {
     }
 
     /// `PUT /_api/collection/<name>/truncate`.
-    async fn truncate(&self, request: &ApiRequest) -> ApiResult {
-        let collection = self.addressed_collection(request, Access::Write).await?;
+    async fn truncate(self: Arc<Self>, request: ApiRequest) -> ApiResult {
+        let collection = self.addressed_collection(&request, Access::Write).await?;
         let wait_for_sync = request.flag("waitForSync", false) || self.always_syncs(&collection);
         let write_id = self.unique_id().await?;
 
@@ -222,7 +218,7 @@ impl Coordinator {
         for outcomes in self.ask_all_shards(&collection, operation).await? {
             single_outcome(outcomes)?;
         }
-        self.show_collection(request, &collection.name)
+        self.show_collection(&request, &collection.name)
     }
 
     /// `PUT /_api/collection/<name>/responsibleShard`.
