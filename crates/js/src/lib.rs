@@ -145,15 +145,9 @@ fn add_function(
     types: &[TypeId],
     function: impl Fn(Call, Vec<Dynamic>) -> Result + Send + Sync + 'static,
 ) {
-    dispatch::add_function(
-        module,
-        registration,
-        types,
-        move |ctx: Option<Call>, args: &mut [&mut Dynamic]| match ctx {
-            Some(ctx) => function(ctx, args.iter().map(|argument| argument.flatten_clone()).collect()),
-            None => Ok(Dynamic::UNIT),
-        },
-    );
+    dispatch::add_function(module, registration, types, move |ctx, args| {
+        function(ctx, args.iter().map(|argument| argument.flatten_clone()).collect())
+    });
 }
 
 /// Lets `engine` use objects and call JavaScript's methods.

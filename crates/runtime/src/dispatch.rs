@@ -110,20 +110,28 @@ fn registration(native: &FnManifestEntry) -> FuncRegistration {
     FuncRegistration::new(native.name()).with_namespace(native.namespace())
 }
 
+/// Makes a function that converts its arguments itself and changes none of them.
+pub(crate) fn pure_function(
+    run: impl Fn(Call, &mut [&mut Dynamic]) -> EngineResult<Dynamic> + Send + Sync + 'static,
+) -> RhaiFunc {
+    RhaiFunc::Pure {
+        func: Shared::new(move |call: Option<Call>, arguments: &mut [&mut Dynamic]| {
+            run(call.ok_or("a function was called without a context")?, arguments)
+        }),
+        has_context: true,
+        is_pure: true,
+        is_volatile: true,
+    }
+}
+
 /// Adds a function that converts its arguments itself and changes none of them.
 pub fn add_function(
     module: &mut Module,
     registration: FuncRegistration,
     types: impl AsRef<[TypeId]>,
-    call: impl Fn(Option<Call>, &mut [&mut Dynamic]) -> EngineResult<Dynamic> + Send + Sync + 'static,
+    run: impl Fn(Call, &mut [&mut Dynamic]) -> EngineResult<Dynamic> + Send + Sync + 'static,
 ) {
-    let func = RhaiFunc::Pure {
-        func: Shared::new(call),
-        has_context: true,
-        is_pure: true,
-        is_volatile: true,
-    };
-    registration.set_into_module_raw(module, types, func);
+    registration.set_into_module_raw(module, types, pure_function(run));
 }
 
 impl Fallback {
@@ -150,7 +158,7 @@ impl Fallback {
     }
 
     /// Calls the function if all arguments fit their parameters.
-    fn check_and_call(&self, call: Option<Call>, arguments: &mut [&mut Dynamic]) -> EngineResult<Dynamic> {
+    fn check_and_call(&self, call: Call, arguments: &mut [&mut Dynamic]) -> EngineResult<Dynamic> {
         // Rhai passes a pure function copies of all its arguments, even the first
         let mut values: Vec<Dynamic> = arguments
             .iter_mut()
@@ -168,7 +176,7 @@ impl Fallback {
             return self.call(call, values, options);
         };
 
-        let position = call.as_ref().map_or(rhai::Position::NONE, |call| call.call_position());
+        let position = call.call_position();
         Err(self.type_error(misfit, &values[misfit]).into_engine_error(position))
     }
 
@@ -190,7 +198,7 @@ impl Fallback {
     }
 
     /// Calls the function with all parameters. A whole float is converted if the parameter is an integer.
-    fn call(&self, context: Option<Call>, mut values: Vec<Dynamic>, options: Option<Dynamic>) -> EngineResult<Dynamic> {
+    fn call(&self, context: Call, mut values: Vec<Dynamic>, options: Option<Dynamic>) -> EngineResult<Dynamic> {
         for (expected, value) in self.types.iter().zip(values.iter_mut()) {
             if *expected == TypeId::of::<i64>()
                 && let Some(number) = as_integer(value)
@@ -206,7 +214,7 @@ impl Fallback {
         }
 
         let mut arguments: Vec<&mut Dynamic> = values.iter_mut().collect();
-        self.native.func().call(context, &mut arguments)
+        self.native.func().call(Some(context), &mut arguments)
     }
 }
 

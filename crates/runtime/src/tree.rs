@@ -314,10 +314,7 @@ fn add_method(
 ) {
     let types = [vec![tree], vec![TypeId::of::<Dynamic>(); count]].concat();
     add_function(module, FuncRegistration::new(name), types, move |ctx, arguments| {
-        let (Some(ctx), [tree, others @ ..]) = (ctx, arguments) else {
-            return Ok(Dynamic::UNIT);
-        };
-        method(&ctx, of_tree(tree).unwrap_or_default(), others)
+        method(&ctx, of_tree(arguments[0]).unwrap_or_default(), &mut arguments[1..])
     });
 }
 

@@ -8,11 +8,12 @@
 
 use std::any::TypeId;
 use std::collections::HashSet;
-use std::sync::{Arc, OnceLock};
+use std::sync::OnceLock;
 
 use rhai::{Engine, FnNamespace, FuncRegistration, Module, RhaiFunc};
 
 use crate::DataHandle;
+use crate::dispatch::pure_function;
 use crate::prelude::*;
 use crate::rewrite::{Analysis, Signature};
 
@@ -59,7 +60,7 @@ impl Members {
             add(
                 format!("get${name}").into(),
                 &[if is_javascript { any } else { object }],
-                function(move |context, arguments| get(context, arguments[0], &name)),
+                pure_function(move |context, arguments| get(&context, arguments[0], &name)),
             );
         }
         for name in &analysis.assigned_properties {
@@ -67,28 +68,19 @@ impl Members {
             add(
                 format!("set${name}").into(),
                 &[object, any],
-                function(move |context, arguments| set(context, arguments[0], &key, arguments[1]).map(Into::into)),
+                pure_function(move |context, arguments| {
+                    set(&context, arguments[0], &key, arguments[1]).map(Into::into)
+                }),
             );
         }
         for (name, count) in analysis.methods.iter().cloned() {
             add(
                 name.clone(),
                 &[vec![object], vec![any; count]].concat(),
-                function(move |context, arguments| call(context, &name, arguments)),
+                pure_function(move |context, arguments| call(&context, &name, arguments)),
             );
         }
         Some(library)
-    }
-}
-
-fn function(run: impl Fn(&Call, &mut [&mut Dynamic]) -> EngineResult<Dynamic> + Send + Sync + 'static) -> RhaiFunc {
-    RhaiFunc::Pure {
-        func: Arc::new(move |call: Option<Call>, arguments: &mut [&mut Dynamic]| {
-            run(&call.ok_or("a member was used without a context")?, arguments)
-        }),
-        has_context: true,
-        is_pure: true,
-        is_volatile: true,
     }
 }
 

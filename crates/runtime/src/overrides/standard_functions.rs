@@ -36,9 +36,7 @@ fn add_extract(module: &mut Module) {
     let (text, any) = (TypeId::of::<ImmutableString>(), TypeId::of::<Dynamic>());
     for types in [&[text, any][..], &[text, any, any]] {
         add_function(module, FuncRegistration::new("extract"), types, |ctx, arguments| {
-            ctx.map_or(Ok(Dynamic::UNIT), |ctx| {
-                ctx.call_native_fn_raw("sub_string", true, arguments)
-            })
+            ctx.call_native_fn_raw("sub_string", true, arguments)
         });
     }
 }

@@ -34,7 +34,6 @@ pub fn add_library_functions(module: &mut Module, path: &'static str, receiver: 
         let types: Vec<TypeId> = receiver.into_iter().chain(any).collect();
 
         add_function(module, FuncRegistration::new(name), types, move |call, arguments| {
-            let call = call.ok_or("a function was called without a context")?;
             let missing = || format!("the module '{path}' has no function '{name}'");
             let pointer = load(&call, path)?
                 .and_then(|file| file.pointer_to(name))
