@@ -8,7 +8,7 @@ use crate::failures::ErrorId;
 use crate::source::translation::{FunctionOrigin, TranslatedScript};
 
 /// A tracked function, or the top level of a file.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct TrackedCode {
     pub(super) source: ImmutableString,
     pub(super) translation: Option<Arc<TranslatedScript>>,

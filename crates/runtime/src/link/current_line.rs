@@ -20,7 +20,7 @@ use crate::failures::{ErrorId, Failures};
 use crate::rewrite::visit::{self, Code, Part};
 use crate::rewrite::{CLOSURE_PREFIX, node};
 use crate::source::stdlib::SOURCE_PREFIX;
-use crate::source::translation::{FunctionOrigin, TranslatedScript};
+use crate::source::translation::TranslatedScript;
 use crate::{EngineResult, lock};
 
 /// Functions of the library `js` that stand for tests of a value. They neither fail nor run a script.
@@ -124,15 +124,16 @@ pub(super) fn identify(context: &EvalContext, error: &mut EvalAltResult) -> Opti
     Some(run.extension::<Failures>().identify(&run, error))
 }
 
-/// Decides which code of a file is tracked.
-pub(super) struct Tracking {
+/// Makes the nodes of one function, or of the top level of a file.
+pub(super) struct Tracker {
     line: Arc<CurrentLine>,
-    source: ImmutableString,
-    translation: Option<Arc<TranslatedScript>>,
+    code: Arc<TrackedCode>,
+    /// Set for JavaScript. Tracking hides an expression from later rules, so [`early_binding`] has to happen here.
     access: Option<MemberAccess>,
 }
 
-impl Tracking {
+impl Tracker {
+    /// Creates the tracker for the top level of a file.
     pub(super) fn new(
         line: &Arc<CurrentLine>,
         source: &str,
@@ -142,20 +143,29 @@ impl Tracking {
         Self {
             access: access.filter(|_| translation.is_some()),
             line: Arc::clone(line),
-            source: source.into(),
-            translation,
+            code: Arc::new(TrackedCode {
+                source: source.into(),
+                translation,
+                origin: None,
+                is_added: false,
+            }),
         }
     }
 
     /// Returns whether the file is JavaScript, or the host tracks its Rhai files.
     pub(super) fn is_enabled(&self) -> bool {
-        self.translation.is_some() || self.line.is_enabled.load(Ordering::Relaxed)
+        self.code.translation.is_some() || self.line.is_enabled.load(Ordering::Relaxed)
     }
 
     /// Adds the nodes to the code that is tracked.
     pub(super) fn apply(&self, code: &mut Code) {
-        if let Some(tracker) = self.top_level() {
-            tracker.statements(&mut code.statements);
+        let is_javascript = self.code.translation.is_some();
+        if !self.is_enabled() || !is_javascript && self.code.source.starts_with(SOURCE_PREFIX) {
+            return;
+        }
+
+        if is_javascript || self.line.includes_top_level.load(Ordering::Relaxed) {
+            self.statements(&mut code.statements);
         }
         for function in &mut code.functions {
             if let Some(tracker) = self.function(function) {
@@ -166,46 +176,29 @@ impl Tracking {
         }
     }
 
-    /// Returns the tracker for the statements outside of functions, if they are tracked.
-    fn top_level(&self) -> Option<Tracker> {
-        let is_tracked = self.translation.is_some() || self.line.includes_top_level.load(Ordering::Relaxed);
-        self.tracker(None, false).filter(|_| is_tracked)
-    }
-
     /// Returns the tracker for a function, if it is tracked.
-    fn function(&self, function: &ScriptFuncDef) -> Option<Tracker> {
-        let origin = self.translation.as_ref().and_then(|script| script.origin_of(function));
-        let is_added = self.translation.is_some() && origin.is_none();
+    fn function(&self, function: &ScriptFuncDef) -> Option<Self> {
+        let translation = self.code.translation.as_ref();
+        let origin = translation.and_then(|script| script.origin_of(function));
+        let is_added = translation.is_some() && origin.is_none();
 
         // A `fn` that the translator has added is an overload that only passes its arguments on.
-        let is_overload = is_added && !function.name.starts_with(CLOSURE_PREFIX);
-        self.tracker(origin.cloned(), is_added).filter(|_| !is_overload)
-    }
+        if is_added && !function.name.starts_with(CLOSURE_PREFIX) {
+            return None;
+        }
 
-    fn tracker(&self, origin: Option<Arc<FunctionOrigin>>, is_added: bool) -> Option<Tracker> {
-        let is_tracked = self.translation.is_some() || self.is_enabled() && !self.source.starts_with(SOURCE_PREFIX);
-        is_tracked.then(|| Tracker {
-            access: self.access,
+        let code = TrackedCode {
+            origin: origin.cloned(),
+            is_added,
+            ..TrackedCode::clone(&self.code)
+        };
+        Some(Self {
             line: Arc::clone(&self.line),
-            code: Arc::new(TrackedCode {
-                source: self.source.clone(),
-                translation: self.translation.clone(),
-                origin,
-                is_added,
-            }),
+            code: Arc::new(code),
+            access: self.access,
         })
     }
-}
 
-/// Makes the nodes of one function, or of the top level of a file.
-struct Tracker {
-    line: Arc<CurrentLine>,
-    code: Arc<TrackedCode>,
-    /// Set for JavaScript. Tracking hides an expression from later rules, so [`early_binding`] has to happen here.
-    access: Option<MemberAccess>,
-}
-
-impl Tracker {
     /// Returns whether a call needs the line, as all do but operators and tests of variables.
     fn is_tracked_call(call: &FnCallExpr) -> bool {
         let is_test_of_variables = call.is_qualified()

@@ -35,7 +35,7 @@ use crate::rewrite::node::{self, Purpose};
 use crate::rewrite::{Names, SyntaxTree, TextKind};
 use crate::source::Sources;
 use crate::{EngineResult, NativeContext, lock};
-use current_line::Tracking;
+use current_line::Tracker;
 use file::FILE_NUMBER;
 use members::Members;
 
@@ -217,13 +217,13 @@ impl Linker {
             .translation(name)
             .filter(|_| !matches!(role, Role::Input(_)));
         let is_javascript = translation.is_some();
-        let tracking = Tracking::new(
+        let tracker = Tracker::new(
             &self.current_line,
             name,
             translation,
             self.members.access.get().copied(),
         );
-        tracking.apply(&mut tree.code);
+        tracker.apply(&mut tree.code);
 
         let (mut ast, analysis) = tree.into_parts();
         ast.set_source(name);
@@ -234,7 +234,7 @@ impl Linker {
         Prepared {
             ast,
             nesting: analysis.nesting,
-            needs_linking: tracking.is_enabled() || analysis.meets_other_files() || hides_methods,
+            needs_linking: tracker.is_enabled() || analysis.meets_other_files() || hides_methods,
             names: Arc::new(analysis.names),
         }
     }
