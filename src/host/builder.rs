@@ -356,7 +356,7 @@ impl HostBuilder {
         let permissions = self.pinned_permissions();
         // The host keeps its configuration for the hosts of its test runs.
         let builder = self.clone().permissions(permissions.clone().into());
-        let exit = ExitRequest::default();
+        let exit = Arc::new(ExitRequest::default());
         let control = RunControl::in_environment(self.target.environment(self.context.seed)?);
         control.set_backoff(self.backoff);
         if let Some(hook) = self.while_waiting {
@@ -375,7 +375,7 @@ impl HostBuilder {
                     program: self.target_settings.server_program.clone(),
                     module_folders: self.module_folders.clone(),
                 }),
-                Arc::new(exit.clone()),
+                Arc::<ExitRequest>::clone(&exit),
             ],
             ..self.context
         };

@@ -124,7 +124,7 @@ pub struct Host {
     interpreter: Arc<Interpreter>,
     context: Arc<NativeContext>,
     timeout: Option<Duration>,
-    exit: ExitRequest,
+    exit: Arc<ExitRequest>,
     run_lock: RunLock,
     /// The functions of the last script, for [`Host::call`].
     last_script: Mutex<Option<Arc<rhai::AST>>>,

@@ -8,7 +8,7 @@ use rhai::{Engine, LexError, Module, Position, Shared, Token};
 
 use super::breakpoints;
 use super::debugger::Debugger;
-use super::exit::{ExitRequest, register_exit};
+use super::exit::register_exit;
 use super::resolver::{Resolver, ResolverHandle, register_prelude};
 use super::runtime_checks::RuntimeChecks;
 use crate::link::Linker;
@@ -113,9 +113,7 @@ pub(super) fn build(context: &Arc<NativeContext>, resolver: &Arc<Resolver>) -> E
         context.control.limit_memory(context.limits.memory);
     }
 
-    let exit = ExitRequest::clone(&context.extension());
-    let checks = RuntimeChecks::new(context.control.clone(), exit, context.extension(), &context.limits);
-    let checks = Arc::new(checks);
+    let checks = Arc::new(RuntimeChecks::new(context));
     context
         .extension::<Debugger>()
         .checks

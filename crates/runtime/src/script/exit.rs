@@ -1,7 +1,7 @@
 //! Ends a run with an exit code or an error, in a way that the script cannot catch.
 
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
 
 use rhai::{Engine, EvalAltResult};
 
@@ -10,14 +10,11 @@ use crate::NativeContext;
 use crate::prelude::*;
 use crate::source::Sources;
 
-/// How a script has asked to end its run; clones share it.
+/// How a script has asked to end its run.
 ///
 /// The engine's own termination error is not enough, because scripts can catch it as it propagates through functions.
-#[derive(Debug, Clone, Default)]
-pub struct ExitRequest(Arc<ExitState>);
-
 #[derive(Debug, Default)]
-struct ExitState {
+pub struct ExitRequest {
     /// Whether there is an `exit`; it can be read without the lock.
     is_set: AtomicBool,
     exit: Mutex<Option<Exit>>,
@@ -33,20 +30,20 @@ enum Exit {
 impl ExitRequest {
     fn request(&self, exit: Exit) {
         // A cleanup may still fail after `exit(0)`.
-        let mut requested = lock(&self.0.exit);
+        let mut requested = lock(&self.exit);
         requested.take_if(|earlier| matches!(earlier, Exit::Code(0)));
         requested.get_or_insert(exit);
-        self.0.is_set.store(true, Ordering::Release);
+        self.is_set.store(true, Ordering::Release);
     }
 
     /// Returns whether the run has to end. Cheap, as it is called for each operation of a script.
     pub fn is_set(&self) -> bool {
-        self.0.is_set.load(Ordering::Acquire)
+        self.is_set.load(Ordering::Acquire)
     }
 
     /// The exit code, if a script gave one.
     pub fn exit_code(&self) -> Option<i64> {
-        match &*lock(&self.0.exit) {
+        match &*lock(&self.exit) {
             Some(Exit::Code(code)) => Some(*code),
             _ => None,
         }
@@ -54,7 +51,7 @@ impl ExitRequest {
 
     /// The error of [`abort`], if that has ended the run.
     pub fn error(&self) -> Option<ScriptError> {
-        match &*lock(&self.0.exit) {
+        match &*lock(&self.exit) {
             Some(Exit::Error(error)) => Some(ScriptError::clone(error)),
             _ => None,
         }
@@ -63,60 +60,55 @@ impl ExitRequest {
     /// Lets the run go on after an [`abort`] with this kind, and returns its error.
     pub fn recover(&self, kind: &str) -> Option<ScriptError> {
         let error = self.error().filter(|error| error.kind == kind)?;
-        *lock(&self.0.exit) = None;
-        self.0.is_set.store(false, Ordering::Release);
+        *lock(&self.exit) = None;
+        self.is_set.store(false, Ordering::Release);
         Some(error)
     }
 
     /// Lets `cleanup` run although the script has asked to exit. Afterwards, the earlier request is in force again.
     /// If the script `is_failing`, an `exit(0)` of the cleanup is dropped, so that it cannot hide the failure.
     pub fn postponed<T>(&self, is_failing: bool, cleanup: impl FnOnce() -> T) -> T {
-        let had_request = lock(&self.0.exit).is_some();
-        let was_set = self.0.is_set.swap(false, Ordering::AcqRel);
+        let had_request = lock(&self.exit).is_some();
+        let was_set = self.is_set.swap(false, Ordering::AcqRel);
         let result = cleanup();
 
-        if is_failing
-            && !had_request
-            && lock(&self.0.exit)
-                .take_if(|exit| matches!(exit, Exit::Code(0)))
-                .is_some()
-        {
-            self.0.is_set.store(false, Ordering::Release);
+        if is_failing && !had_request && lock(&self.exit).take_if(|exit| matches!(exit, Exit::Code(0))).is_some() {
+            self.is_set.store(false, Ordering::Release);
         }
-        self.0.is_set.fetch_or(was_set, Ordering::AcqRel);
+        self.is_set.fetch_or(was_set, Ordering::AcqRel);
         result
     }
 
     /// Runs `work`, which may start other runs, and then restores the request of this one.
     pub(super) fn suspend_during<T>(&self, work: impl FnOnce() -> T) -> T {
-        let was_set = self.0.is_set.swap(false, Ordering::AcqRel);
-        let exit = lock(&self.0.exit).take();
-        let failed_cleanups = std::mem::take(&mut *lock(&self.0.failed_cleanups));
+        let was_set = self.is_set.swap(false, Ordering::AcqRel);
+        let exit = lock(&self.exit).take();
+        let failed_cleanups = std::mem::take(&mut *lock(&self.failed_cleanups));
 
         let result = work();
 
-        *lock(&self.0.exit) = exit;
-        *lock(&self.0.failed_cleanups) = failed_cleanups;
-        self.0.is_set.store(was_set, Ordering::Release);
+        *lock(&self.exit) = exit;
+        *lock(&self.failed_cleanups) = failed_cleanups;
+        self.is_set.store(was_set, Ordering::Release);
         result
     }
 
     /// Records that a cleanup has failed while the run was ending, when the script can no longer be given an error.
     pub fn add_failed_cleanup(&self, message: String) {
-        lock(&self.0.failed_cleanups).push(message);
+        lock(&self.failed_cleanups).push(message);
     }
 
     /// Returns the messages of [`Self::add_failed_cleanup`] as one, if there are any.
     pub fn failed_cleanups(&self) -> Option<String> {
-        let messages = lock(&self.0.failed_cleanups);
+        let messages = lock(&self.failed_cleanups);
         (!messages.is_empty()).then(|| messages.join("; "))
     }
 
     /// Resets the request for the next run.
     pub fn clear(&self) {
-        self.0.is_set.store(false, Ordering::Relaxed);
-        *lock(&self.0.exit) = None;
-        lock(&self.0.failed_cleanups).clear();
+        self.is_set.store(false, Ordering::Relaxed);
+        *lock(&self.exit) = None;
+        lock(&self.failed_cleanups).clear();
     }
 }
 

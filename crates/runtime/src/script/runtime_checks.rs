@@ -13,7 +13,7 @@ use nix::time::{ClockId, clock_gettime};
 use rhai::{Dynamic, EvalAltResult, EvalContext, ImmutableString, Position};
 
 use super::{ExitRequest, TimeoutTrace};
-use crate::{ErrorName, Limits, MAX_CALL_DEPTH, NativeError};
+use crate::{ErrorName, MAX_CALL_DEPTH, NativeContext, NativeError};
 
 /// The CPU time that a script gets after its deadline to notice it and clean up. It starts again after each error. Time
 /// spent waiting or not scheduled does not count.
@@ -46,7 +46,7 @@ const WATCHED_OPERATIONS: u32 = 64;
 /// The checks of one engine. Only one thread of a run computes at a time, so the counters need no atomic increments.
 pub(crate) struct RuntimeChecks {
     control: RunControl,
-    exit: ExitRequest,
+    exit: Arc<ExitRequest>,
     timeout_trace: Arc<TimeoutTrace>,
     counts_operations: bool,
     call_depth: usize,
@@ -73,16 +73,12 @@ pub(super) struct ComputeProgress {
 }
 
 impl RuntimeChecks {
-    pub(crate) fn new(
-        control: RunControl,
-        exit: ExitRequest,
-        timeout_trace: Arc<TimeoutTrace>,
-        limits: &Limits,
-    ) -> Self {
+    pub(crate) fn new(run: &NativeContext) -> Self {
+        let limits = &run.limits;
         Self {
-            control,
-            exit,
-            timeout_trace,
+            control: run.control.clone(),
+            exit: run.extension(),
+            timeout_trace: run.extension(),
             counts_operations: limits.operations.is_some(),
             call_depth: limits.call_depth.min(MAX_CALL_DEPTH),
             memory_limit: limits.memory,
