@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use agencysh_os::POLL_INTERVAL;
 use agencysh_runtime::prelude::*;
-use agencysh_runtime::printing::{OutputStyle, escape_control_characters, escape_within_lines, format_value};
+use agencysh_runtime::printing::{escape_control_characters, escape_within_lines, format_value};
 use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags};
 use nix::sys::termios::{LocalFlags, SetArg, Termios, tcgetattr, tcsetattr};
@@ -212,7 +212,7 @@ pub(super) mod natives {
             },
         };
 
-        let enabled = lock(&run.extension::<OutputStyle>().color).unwrap_or(run.color);
+        let enabled = *lock(&run.color);
         Ok(if enabled {
             format!("\x1b[{code}m")
         } else {
@@ -327,7 +327,7 @@ pub(super) mod natives {
     /// assert::equal(term::capture(|| print([1])), "[ \n  1 \n]\n");
     /// ```
     fn set_pretty(run: &Run, enabled: bool) -> Result<()> {
-        *lock(&run.extension::<OutputStyle>().pretty) = Some(enabled);
+        *lock(&run.pretty) = enabled;
         Ok(())
     }
 
@@ -342,7 +342,7 @@ pub(super) mod natives {
     /// assert::equal(term::color("red"), "");
     /// ```
     fn set_color(run: &Run, enabled: bool) -> Result<()> {
-        *lock(&run.extension::<OutputStyle>().color) = Some(enabled);
+        *lock(&run.color) = enabled;
         Ok(())
     }
 

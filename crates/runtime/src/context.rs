@@ -32,10 +32,10 @@ pub struct Invocation {
 pub struct NativeContext {
     /// The deadlines, the interrupt and the environment of the run.
     pub control: RunControl,
-    /// Allows escape sequences in the output.
-    pub color: bool,
+    /// Allows escape sequences in the output; scripts can change it.
+    pub color: Mutex<bool>,
     /// Makes `print` format values on several lines; scripts can change it.
-    pub pretty: bool,
+    pub pretty: Mutex<bool>,
     /// Makes JavaScript's `console.log` write to the log, as in arangosh, and not to the output.
     pub logs_console: bool,
     pub(super) allows_missing_keys: bool,
@@ -221,8 +221,8 @@ impl NativeContextBuilder {
 
         let run = Arc::new(NativeContext {
             control: self.control,
-            color: self.color,
-            pretty: self.pretty,
+            color: Mutex::new(self.color),
+            pretty: Mutex::new(self.pretty),
             logs_console: self.logs_console,
             allows_missing_keys: self.allows_missing_keys,
             invocation: Mutex::new(self.invocation),

@@ -2,7 +2,6 @@
 
 use std::borrow::{Borrow, Cow};
 use std::cell::RefCell;
-use std::sync::Mutex;
 
 use agencysh_control::RunControl;
 use agencysh_logging::secrets::{MASK, is_secret_name, is_secret_option, mask_argument};
@@ -52,15 +51,6 @@ pub fn format_value(run: &Run, value: &Dynamic, over_lines: bool) -> Result<Stri
     Printer::of_run(run, over_lines).text_until_deadline(value)
 }
 
-/// Output settings of the script; `None` means the setting of the context.
-#[derive(Debug, Default)]
-pub struct OutputStyle {
-    /// Whether `print` formats values on several lines.
-    pub pretty: Mutex<Option<bool>>,
-    /// Whether the output may contain escape sequences.
-    pub color: Mutex<Option<bool>>,
-}
-
 /// Formats the arguments of `print`: strings as they are, other values as `term::compact` or `term::pretty` do.
 pub fn format_printed(run: &Run, values: &[&mut Dynamic]) -> Result<String> {
     format_printed_with(run, values, &|_, _| None, false)
@@ -77,7 +67,7 @@ pub fn format_printed_with(
     custom: CustomFormat<'_>,
     is_for_log: bool,
 ) -> Result<String> {
-    let over_lines = !is_for_log && lock(&run.extension::<OutputStyle>().pretty).unwrap_or(run.pretty);
+    let over_lines = !is_for_log && *lock(&run.pretty);
     let printer = Printer {
         max_string_chars: Some(MAX_STRING_CHARS),
         masks_secrets: is_for_log,
