@@ -58,58 +58,30 @@ impl Permission {
         Self::Files,
         Self::Environment,
     ];
-
-    fn denial(self) -> Denial {
-        match self {
-            Self::Files => Denial {
-                subject: "file access",
-                kind: "permission.files",
-                hint: "allow its directory",
-            },
-            Self::Network => Denial {
-                subject: "network access",
-                kind: "permission.network",
-                hint: "allow the server",
-            },
-            Self::Ports => Denial {
-                subject: "testing ports",
-                kind: "permission.ports",
-                hint: "allow it",
-            },
-            Self::Environment => Denial {
-                subject: "access to the environment",
-                kind: "permission.environment",
-                hint: "allow the variable",
-            },
-            Self::Processes => Denial {
-                subject: "control of processes and servers",
-                kind: "permission.processes",
-                hint: "allow it",
-            },
-            Self::AgencyWrites => Denial {
-                subject: "writing to the agency",
-                kind: "permission.agency_writes",
-                hint: "allow it",
-            },
-        }
-    }
 }
 
 impl NativeError {
     /// Creates the error for a missing permission; `object` is the file, host or variable.
     pub fn denied(permission: Permission, object: Option<&str>) -> Self {
-        let Denial { subject, kind, hint } = permission.denial();
+        let (kind, subject) = match permission {
+            Permission::Files => ("permission.files", "file access"),
+            Permission::Network => ("permission.network", "network access"),
+            Permission::Ports => ("permission.ports", "testing ports"),
+            Permission::Environment => ("permission.environment", "access to the environment"),
+            Permission::Processes => ("permission.processes", "control of processes and servers"),
+            Permission::AgencyWrites => ("permission.agency_writes", "writing to the agency"),
+        };
+        let hint = match permission {
+            Permission::Files => "allow its directory",
+            Permission::Network => "allow the server",
+            Permission::Environment => "allow the variable",
+            Permission::Ports | Permission::Processes | Permission::AgencyWrites => "allow it",
+        };
+
         let subject = object.map_or_else(|| subject.to_owned(), |object| format!("{subject} ('{object}')"));
         let message = format!("{subject} is not allowed in this run; {hint} in the run's permissions");
         Self::arango(kind, ErrorCode::Forbidden, message)
     }
-}
-
-/// The parts of the error for a missing permission.
-struct Denial {
-    subject: &'static str,
-    kind: &'static str,
-    hint: &'static str,
 }
 
 /// The things that scripts may do besides computing and sending requests to their target.
