@@ -65,9 +65,7 @@ impl NativeContext {
     /// # Errors
     /// `host.no_context` for an engine without [`crate::register`].
     pub fn of(call: &NativeCallContext) -> Result<Arc<Self>, NativeError> {
-        call.tag()
-            .and_then(|tag| tag.read_lock::<Arc<Self>>().map(|context| Arc::clone(&context)))
-            .ok_or_else(Self::missing)
+        call.tag().and_then(Self::in_tag).ok_or_else(Self::missing)
     }
 
     /// Returns the resolver of the host that makes this call.

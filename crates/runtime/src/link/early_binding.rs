@@ -10,6 +10,7 @@ use rhai::{ASTFlags, EvalContext, Expr, FnCallExpr, Position, Stmt, StmtBlock};
 
 use super::MemberAccess;
 use crate::DataHandle;
+use crate::error::at_call;
 use crate::prelude::*;
 use crate::rewrite::node::{self, Operand, evaluate};
 use crate::rewrite::visit::{self, Part};
@@ -166,13 +167,9 @@ fn call_at(
     function: impl FnOnce(&Call) -> EngineResult<Dynamic>,
 ) -> EngineResult<Dynamic> {
     context.global_runtime_state_mut().level += 1;
-    let result = function(&node::call_at(context, name, position));
+    let call = node::call_at(context, name, position);
+    let result = function(&call).map_err(|error| at_call(error, &call));
     context.global_runtime_state_mut().level -= 1;
 
-    result.map_err(|mut error| {
-        if error.position().is_none() {
-            error.set_position(position);
-        }
-        error
-    })
+    result
 }

@@ -65,11 +65,7 @@ fn check_memory(run: &Run, bytes: usize) -> Result<()> {
 fn checked_length(length: INT, size: usize) -> Result<usize> {
     let max = MAX_VALUE_BYTES / size;
     let checked = usize::try_from(length.max(0)).unwrap_or(usize::MAX);
-    if checked > max {
-        return Err(NativeError::bad_parameter(format!(
-            "the length must be at most {max}, not {length}"
-        )));
-    }
+    ensure!(checked <= max, "the length must be at most {max}, not {length}");
     Ok(checked)
 }
 

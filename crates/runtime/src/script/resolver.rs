@@ -21,7 +21,7 @@ use crate::link::{Linker, Prepared, Role};
 use crate::source::Sources;
 use crate::source::stdlib;
 use crate::source::translation::{Form, TranslatedScript};
-use crate::{ErrorName, NativeContext, NativeError, lock, with_causes};
+use crate::{EngineResult, ErrorName, NativeContext, NativeError, lock, with_causes};
 
 pub use javascript::{execute, load};
 pub use lazy::add_library_functions;
@@ -347,7 +347,7 @@ impl Resolver {
     }
 
     /// Reads, parses and runs a module, and returns its exports.
-    fn load(&self, engine: &Engine, module: &ModuleSource) -> Result<Shared<Module>, Box<EvalAltResult>> {
+    fn load(&self, engine: &Engine, module: &ModuleSource) -> EngineResult<Shared<Module>> {
         let text = self
             .read(module, &Form::Module)
             .map_err(|error| error.into_engine_error(Position::NONE))?;
@@ -367,13 +367,7 @@ impl Resolver {
     }
 
     /// Returns a module's exports. Loads the module first if it is new or has changed since its last import.
-    fn exports(
-        &self,
-        engine: &Engine,
-        importer: &str,
-        path: &str,
-        position: Position,
-    ) -> Result<Shared<Module>, Box<EvalAltResult>> {
+    fn exports(&self, engine: &Engine, importer: &str, path: &str, position: Position) -> EngineResult<Shared<Module>> {
         let at_import = |error: NativeError| error.into_engine_error(position);
         let source = self.locate(importer, path).map_err(at_import)?;
         if let Some(module) = self.built_in_module(path) {
@@ -384,12 +378,7 @@ impl Resolver {
         Ok(self.linker.view(&self.load_once(engine, source, position)?))
     }
 
-    fn load_once(
-        &self,
-        engine: &Engine,
-        source: ModuleSource,
-        position: Position,
-    ) -> Result<Shared<Module>, Box<EvalAltResult>> {
+    fn load_once(&self, engine: &Engine, source: ModuleSource, position: Position) -> EngineResult<Shared<Module>> {
         let version = source.version();
         if let Some(loaded) = lock(&self.loaded).get(&source.id)
             && loaded.version == version
@@ -458,7 +447,7 @@ impl ModuleResolver for ResolverHandle {
         importer: Option<&str>,
         path: &str,
         position: Position,
-    ) -> Result<Shared<Module>, Box<EvalAltResult>> {
+    ) -> EngineResult<Shared<Module>> {
         self.0.exports(engine, importer.unwrap_or("<eval>"), path, position)
     }
 
@@ -469,7 +458,7 @@ impl ModuleResolver for ResolverHandle {
         _: &mut Scope,
         path: &str,
         position: Position,
-    ) -> Result<Shared<Module>, Box<EvalAltResult>> {
+    ) -> EngineResult<Shared<Module>> {
         let module = self.resolve(engine, global.source(), path, position)?;
         self.0.linker.refresh(global);
         Ok(module)

@@ -140,7 +140,7 @@ impl Sources {
     /// Converts a position in the source called `name` to a location, which includes the text of the line.
     pub fn location(&self, name: &str, position: Position) -> Option<Location> {
         let line = position.line()?;
-        let text = lock(&self.texts).get(name).map(|source| Arc::clone(&source.text));
+        let text = self.text(name);
         let text = text.and_then(|text| text.lines().nth(line - 1).map(str::to_owned));
         Some(Location {
             source: name.to_owned(),
