@@ -20,12 +20,7 @@ impl CaughtError {
             Some(EvalAltResult::ErrorRuntime(thrown, _)) => error_map(into_plain(thrown.clone())),
             Some(other) if other.is_catchable() => {
                 let message = other.to_string();
-                NativeError::without_number(
-                    agencysh_runtime::EngineError::kind_of(&message),
-                    ErrorName::Error,
-                    message,
-                )
-                .to_map()
+                NativeError::plain(agencysh_runtime::EngineError::kind_of(&message), message).to_map()
             }
             None if error.stop().is_none_or(|stop| !stop.ends_run()) => error.to_map(),
             _ => return Err(error),

@@ -42,7 +42,7 @@ fn events_of(source: &Source) -> Result<Dynamic> {
         .map_err(source_error)?
     {
         let message = gap.to_string();
-        return Err(NativeError::without_number("doctor.no_log", ErrorName::Error, message));
+        return Err(NativeError::plain("doctor.no_log", message));
     }
     Ok(from_json(json!(recorder.events())))
 }

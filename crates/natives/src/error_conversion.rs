@@ -7,7 +7,7 @@ use agencysh_client::http::HttpError;
 use agencysh_cluster::ClusterError;
 use agencysh_dump::DumpError;
 use agencysh_dump::source::SourceError;
-use agencysh_runtime::{ErrorCode, ErrorName, NativeError, Permission, with_causes};
+use agencysh_runtime::{ErrorCode, NativeError, Permission, with_causes};
 
 /// Converts an error of a cluster or of one of its servers.
 pub fn cluster_error(error: ClusterError) -> NativeError {
@@ -32,10 +32,10 @@ pub fn source_error(error: SourceError) -> NativeError {
     match error {
         SourceError::Client(error) => error.into(),
         SourceError::Dump(error @ DumpError::UnknownAgent { .. }) => {
-            NativeError::without_number("usage.agent", ErrorName::Error, error.to_string())
+            NativeError::plain("usage.agent", error.to_string())
         }
         SourceError::Dump(error) if !error.is_file_error() => dump_error(error),
-        other => NativeError::without_number("usage.dump", ErrorName::Error, with_causes(&other)),
+        other => NativeError::plain("usage.dump", with_causes(&other)),
     }
 }
 

@@ -47,11 +47,6 @@ pub(super) fn define_constants(module: &mut Module) {
     }
 }
 
-/// An error without an ArangoDB error number.
-fn plain(kind: &str, message: impl Into<String>) -> NativeError {
-    NativeError::without_number(kind, ErrorName::Error, message)
-}
-
 fn with_context(error: &NativeError, context: Option<Map>) -> Map {
     let mut map = error.to_map();
     map.insert("context".into(), context.unwrap_or_default().into());
@@ -99,11 +94,11 @@ fn failed_cleanup(
 pub(crate) fn error_map(error: Dynamic) -> Map {
     let error = expand_trees(error);
     if let Some(text) = error.read_lock::<ImmutableString>() {
-        return plain("script.thrown", text.as_str()).to_map();
+        return NativeError::plain("script.thrown", text.as_str()).to_map();
     }
 
     let Some(map) = error.read_lock::<Map>().map(|map| map.clone()) else {
-        return plain("script.thrown", masked(&error))
+        return NativeError::plain("script.thrown", masked(&error))
             .with_context("value", error.clone())
             .to_map();
     };
@@ -120,7 +115,7 @@ pub(crate) fn error_map(error: Dynamic) -> Map {
             .as_ref()
             .map_or("script.thrown", |error| EngineError::kind_of(&error.message));
         let message = engine_error.map(|error| error.message).or(message);
-        return plain(kind, message.unwrap_or_default())
+        return NativeError::plain(kind, message.unwrap_or_default())
             .with_context("engine", map)
             .to_map();
     }
@@ -129,7 +124,7 @@ pub(crate) fn error_map(error: Dynamic) -> Map {
     let kind = kind.unwrap_or_else(|| "script.thrown".to_owned());
     let name = map.get("name").filter(|name| name.is_string()).cloned();
     let message = message.unwrap_or_else(|| masked(&error));
-    let mut normalized = plain(&kind, message).with_context("value", map).to_map();
+    let mut normalized = NativeError::plain(&kind, message).with_context("value", map).to_map();
     normalized.extend(name.map(|name| ("name".into(), name)));
     normalized
 }
@@ -207,7 +202,7 @@ pub(super) mod natives {
     /// assert::equal(error.context.opens_at, 9);
     /// ```
     fn of_kind(kind: &str, message: &str, context: Option<Map>) -> Result<Map> {
-        Ok(with_context(&plain(kind, message), context))
+        Ok(with_context(&NativeError::plain(kind, message), context))
     }
 
     /// Adds a note that is printed only if the current test or script fails.

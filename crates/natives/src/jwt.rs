@@ -21,7 +21,7 @@ const ALGORITHMS: &[(&str, Option<Algorithm>)] = &[
 type NamedAlgorithm = (&'static str, Option<Algorithm>);
 
 fn error(kind: &str, message: impl Into<String>) -> NativeError {
-    NativeError::without_number(format!("jwt.{kind}"), ErrorName::Error, message)
+    NativeError::plain(format!("jwt.{kind}"), message)
 }
 
 fn algorithm(name: &str) -> Result<NamedAlgorithm> {

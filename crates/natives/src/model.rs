@@ -49,10 +49,6 @@ fn is_dump_argument(run: &Run, argument: &str) -> bool {
     is_dump_name(argument) || argument.contains('.') && resolve(run, argument).is_ok_and(|path| path.is_file())
 }
 
-fn usage_error(kind: &str, message: impl Into<String>) -> NativeError {
-    NativeError::without_number(kind, ErrorName::Error, message)
-}
-
 /// The option with which a command was told to read servers. Such a command must not read a dump instead.
 #[derive(Default)]
 pub struct TargetOption(pub OnceLock<&'static str>);
@@ -64,7 +60,7 @@ pub struct TargetOption(pub OnceLock<&'static str>);
 pub fn open_source(run: &Arc<Run>, dump: Option<&str>, at: Option<Moment>) -> Result<Source> {
     let Some(path) = dump else {
         if at.is_some() {
-            return Err(usage_error(
+            return Err(NativeError::plain(
                 "usage.at",
                 "reading an earlier moment needs a dump; `agencysh dump` takes one",
             ));
@@ -74,7 +70,7 @@ pub fn open_source(run: &Arc<Run>, dump: Option<&str>, at: Option<Moment>) -> Re
 
     if let Some(option) = run.extension::<TargetOption>().0.get() {
         let message = format!("--{option} has no effect, because the dump '{path}' is read; leave out one of the two");
-        return Err(usage_error("usage.dump", message));
+        return Err(NativeError::plain("usage.dump", message));
     }
 
     let dump = open_dump_with(run, path, |error| source_error(SourceError::Dump(error)))?;
@@ -92,8 +88,8 @@ pub fn snapshot_of_dump(run: &Run, dump: &Dump) -> Result<Snapshot> {
 /// Converts the refusal of a change, for commands and scripts alike.
 pub fn refusal_error(refusal: Refusal) -> NativeError {
     match refusal {
-        Refusal::UnknownName(message) => usage_error("usage.name", message),
-        Refusal::WrongState(message) => usage_error("change.refused", format!("nothing is changed: {message}")),
+        Refusal::UnknownName(message) => NativeError::plain("usage.name", message),
+        Refusal::WrongState(message) => NativeError::plain("change.refused", format!("nothing is changed: {message}")),
     }
 }
 
@@ -134,7 +130,12 @@ impl ChangeRequest {
             match agency.write(&[transaction])?.outcome(0) {
                 Outcome::Applied { .. } => return Ok(job),
                 Outcome::PreconditionFailed => agency.control().sleep(CONFLICT_PAUSE)?,
-                _ => return Err(usage_error("agency.not_applied", "the agency has rejected the change")),
+                _ => {
+                    return Err(NativeError::plain(
+                        "agency.not_applied",
+                        "the agency has rejected the change",
+                    ));
+                }
             }
         }
     }
@@ -376,7 +377,7 @@ pub mod natives {
     fn read_paths(ctx: &Call, arguments: Array, options: CallOptions) -> Result<Map> {
         let run = &NativeContext::of(ctx)?;
         let at = options.string("at")?.map(|text| text.parse::<Moment>()).transpose();
-        let at = at.map_err(|problem| usage_error("usage.at", format!("invalid moment: {problem}")))?;
+        let at = at.map_err(|problem| NativeError::plain("usage.at", format!("invalid moment: {problem}")))?;
 
         let paths = arguments
             .iter()
@@ -389,7 +390,7 @@ pub mod natives {
 
         let agent = options.string("agent")?;
         if agent.is_some() && dump.is_none() {
-            return Err(usage_error(
+            return Err(NativeError::plain(
                 "usage.agent",
                 "choosing an agent needs a dump; `agencysh dump` takes one",
             ));

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, OnceLock, Weak};
 use agencysh_control::{RunControl, Stop};
 use rhai::{Dynamic, NativeCallContext};
 
-use super::error::{ErrorName, NativeError};
+use super::error::NativeError;
 use super::permissions::Permissions;
 use super::random;
 use crate::limits::Limits;
@@ -244,6 +244,6 @@ impl NativeContextBuilder {
 pub fn stop_error(run: &NativeContext) -> NativeError {
     match run.control.check() {
         Err(stop) => stop.into(),
-        Ok(()) => NativeError::without_number("run.stopped", ErrorName::Error, "stopped"),
+        Ok(()) => NativeError::plain("run.stopped", "stopped"),
     }
 }

@@ -2,7 +2,7 @@
 
 use rhai::{Dynamic, Position};
 
-use super::{DataHandle, ErrorName, NativeError, to_plain};
+use super::{DataHandle, NativeError, to_plain};
 
 /// An engine error read from the map that a script has caught.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -45,7 +45,7 @@ impl EngineError {
         if let Some(error) = Self::from_caught(caught)
             && let Ok(mut map) = caught.as_map_mut()
         {
-            let members = NativeError::without_number(Self::kind_of(&error.message), ErrorName::Error, "").to_map();
+            let members = NativeError::plain(Self::kind_of(&error.message), "").to_map();
             for (key, value) in members {
                 map.entry(key).or_insert(value);
             }

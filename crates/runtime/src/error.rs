@@ -83,6 +83,11 @@ impl NativeError {
         }))
     }
 
+    /// Creates an `Error`, which has no number.
+    pub fn plain(kind: impl Into<String>, message: impl Into<String>) -> Self {
+        Self::without_number(kind, ErrorName::Error, message)
+    }
+
     /// Creates an error without a number: `TypeError`, `SyntaxError` or `Error`.
     pub fn without_number(kind: impl Into<String>, name: ErrorName, message: impl Into<String>) -> Self {
         Self(Box::new(ErrorFields {
@@ -224,7 +229,7 @@ impl From<Stop> for NativeError {
     fn from(stop: Stop) -> Self {
         // A timeout is an ordinary failure of one operation.
         if stop == Stop::Timeout {
-            return Self::without_number(stop.kind(), ErrorName::Error, stop.to_string());
+            return Self::plain(stop.kind(), stop.to_string());
         }
 
         let mut error = Self::arango(stop.kind(), ErrorCode::Disabled, stop.to_string());
@@ -235,7 +240,7 @@ impl From<Stop> for NativeError {
 
 impl From<Box<EvalAltResult>> for NativeError {
     fn from(error: Box<EvalAltResult>) -> Self {
-        let mut native = Self::without_number("script.error", ErrorName::Error, error.to_string());
+        let mut native = Self::plain("script.error", error.to_string());
         native.0.script_error = Some(error);
         native
     }

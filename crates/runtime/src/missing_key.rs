@@ -146,7 +146,7 @@ fn error<'a>(key: &str, keys: impl Iterator<Item = &'a str>) -> Box<EvalAltResul
         format!("`?[{name}]` or `[{name}] ?? default`")
     };
     let message = format!("the map has no key {name}{proposal}\n  if the key may be missing, write {remedy}");
-    NativeError::without_number(KIND, ErrorName::Error, message)
+    NativeError::plain(KIND, message)
         .with_context("key", key.to_owned())
         .into_engine_error(Position::NONE)
 }

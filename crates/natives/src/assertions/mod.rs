@@ -45,7 +45,7 @@ impl Failure {
             None | Some("") => self.text,
             Some(message) => format!("{message}: {}", self.text),
         };
-        let error = NativeError::without_number(format!("assert.{assertion}"), ErrorName::Error, text);
+        let error = NativeError::plain(format!("assert.{assertion}"), text);
         self.values
             .into_iter()
             .fold(error, |error, (key, value)| error.with_context(key, value))

@@ -226,7 +226,7 @@ fn spawn_error(message: &str, path: String, error: &io::Error) -> NativeError {
         io::ErrorKind::NotFound | io::ErrorKind::NotADirectory => {
             NativeError::arango("process.not_found", ErrorCode::FileNotFound, message)
         }
-        _ => NativeError::without_number("process.not_started", ErrorName::Error, message),
+        _ => NativeError::plain("process.not_started", message),
     };
     with_errno(native.with_context("path", path), error)
 }

@@ -89,7 +89,7 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
 
     fn record_failure(&self) {
         let message = format!("a suite has failed in {}", self.failed.join(", "));
-        let error = NativeError::without_number("test.suite_failed", ErrorName::Error, message).to_map();
+        let error = NativeError::plain("test.suite_failed", message).to_map();
         // The call itself is in jsunity.
         let line = self.run.extension::<CurrentLine>().get();
         let failures = self.run.extension::<Failures>();

@@ -22,7 +22,7 @@ const CHUNK_LENGTH: usize = 1 << 16;
 /// Returns the `limit.size` error.
 pub fn too_large(subject: &str, limit: usize) -> NativeError {
     let message = format!("{subject} would be larger than the limit of {limit}");
-    NativeError::without_number("limit.size", ErrorName::Error, message)
+    NativeError::plain("limit.size", message)
 }
 
 pub(super) fn check_string(run: &Run, bytes: usize) -> Result<()> {
@@ -58,7 +58,7 @@ fn check_memory(run: &Run, bytes: usize) -> Result<()> {
         return Ok(());
     }
     let message = format!("out of memory: a value would take more than {limit} bytes");
-    Err(NativeError::without_number("limit.memory", ErrorName::Error, message))
+    Err(NativeError::plain("limit.memory", message))
 }
 
 /// Checks a requested length for elements of `size` bytes; negative lengths count as 0.

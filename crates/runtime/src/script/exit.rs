@@ -123,7 +123,7 @@ pub fn abort(call: &Call, kind: &str, message: &str) -> Box<EvalAltResult> {
         error.location = call.call_source().and_then(|name| sources.location(name, position));
         run.extension::<ExitRequest>().request(Exit::Error(error.into()));
     }
-    NativeError::without_number(kind, ErrorName::Error, message).into_engine_error(position)
+    NativeError::plain(kind, message).into_engine_error(position)
 }
 
 /// Ends the run with an exit code, as `exit` and `process::exit` do.

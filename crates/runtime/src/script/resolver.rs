@@ -21,7 +21,7 @@ use crate::link::{Linker, Prepared, Role};
 use crate::source::Sources;
 use crate::source::stdlib;
 use crate::source::translation::{Form, TranslatedScript};
-use crate::{EngineResult, ErrorName, NativeContext, NativeError, lock, with_causes};
+use crate::{EngineResult, NativeContext, NativeError, lock, with_causes};
 
 pub use javascript::{execute, load};
 pub use lazy::add_library_functions;
@@ -254,10 +254,7 @@ impl Resolver {
         let name = stdlib::module_name(path);
         if self.search.namespaces.contains(&name) || stdlib::prelude_module(name).is_some() {
             let message = format!("'{name}' needs no import: {name}::… can be called directly");
-            return Err(
-                NativeError::without_number("import.not_needed", ErrorName::Error, message)
-                    .with_context("module", path.to_owned()),
-            );
+            return Err(NativeError::plain("import.not_needed", message).with_context("module", path.to_owned()));
         }
 
         let tried = self.with_lookup(importer, |lookup| lookup.candidates(Inclusion::Import, path));
@@ -301,7 +298,7 @@ impl Resolver {
                 hidden.name,
                 stdlib::SOURCE_PREFIX
             );
-            let error = NativeError::without_number("import.ambiguous", ErrorName::Error, message);
+            let error = NativeError::plain("import.ambiguous", message);
             return Err(error.with_context("module", path.to_owned()));
         }
         Ok(Some(module))
@@ -328,8 +325,7 @@ impl Resolver {
             return Ok(self.translate_file(&module.path, form)?.text.clone());
         }
         script_text::read(&module.path).map_err(|error| {
-            NativeError::without_number(error.kind(), ErrorName::Error, with_causes(&error))
-                .with_context("path", module.name.clone())
+            NativeError::plain(error.kind(), with_causes(&error)).with_context("path", module.name.clone())
         })
     }
 
@@ -343,7 +339,7 @@ impl Resolver {
         let mut chain: Vec<&str> = loading[first..].iter().map(|source| source.name.as_str()).collect();
         chain.push(&module.name);
         let message = format!("import cycle: {}", chain.join(" -> "));
-        Err(NativeError::without_number("import.cycle", ErrorName::Error, message))
+        Err(NativeError::plain("import.cycle", message))
     }
 
     /// Reads, parses and runs a module, and returns its exports.
@@ -414,7 +410,7 @@ fn not_found(path: &str, tried: &[PathBuf]) -> NativeError {
     } else {
         format!("module '{path}' not found: it is not in the standard library, and there is no file {files}")
     };
-    NativeError::without_number("import.not_found", ErrorName::Error, message).with_context("module", path.to_owned())
+    NativeError::plain("import.not_found", message).with_context("module", path.to_owned())
 }
 
 /// Empties the lines that begin with a comment. They are half of the standard library, and slow for Rhai to read.

@@ -13,7 +13,7 @@ use nix::time::{ClockId, clock_gettime};
 use rhai::{Dynamic, EvalAltResult, EvalContext, ImmutableString, Position};
 
 use super::{ExitRequest, TimeoutTrace};
-use crate::{ErrorName, MAX_CALL_DEPTH, NativeContext, NativeError};
+use crate::{MAX_CALL_DEPTH, NativeContext, NativeError};
 
 /// The CPU time that a script gets after its deadline to notice it and clean up. It starts again after each error. Time
 /// spent waiting or not scheduled does not count.
@@ -184,8 +184,7 @@ impl RuntimeChecks {
     #[cold]
     fn stack_overflow(&self) -> Box<EvalAltResult> {
         let message = format!("functions call each other more than {} levels deep", self.call_depth);
-        NativeError::without_number("script.stack_overflow", ErrorName::Error, message)
-            .into_engine_error(Position::NONE)
+        NativeError::plain("script.stack_overflow", message).into_engine_error(Position::NONE)
     }
 
     /// Reads a clock that ticks every few milliseconds.
@@ -306,7 +305,7 @@ fn is_long_string(value: &Dynamic, min_bytes: u64) -> bool {
 
 fn out_of_memory(reason: String) -> Box<EvalAltResult> {
     let message = format!("out of memory: {reason}");
-    NativeError::without_number("limit.memory", ErrorName::Error, message).into_engine_error(Position::NONE)
+    NativeError::plain("limit.memory", message).into_engine_error(Position::NONE)
 }
 
 fn millis(duration: Duration) -> u64 {

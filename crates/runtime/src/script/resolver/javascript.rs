@@ -153,11 +153,7 @@ impl Resolver {
             let message = format!(
                 "cannot run '{name}': agencysh was built without JavaScript; enable its Cargo feature `javascript`"
             );
-            return Err(NativeError::without_number(
-                "port.not_translated",
-                ErrorName::Error,
-                message,
-            ));
+            return Err(NativeError::plain("port.not_translated", message));
         };
         crate::log::log(
             &self.context,
@@ -190,6 +186,6 @@ impl Resolver {
 pub(super) fn read_permitted(file: &Path) -> Result<String> {
     CheckedFiles(|_: &Path| Ok(())).read(file).map_err(|reason| {
         let message = format!("cannot read '{}': {reason}", file.display());
-        NativeError::without_number("port.not_translated", ErrorName::Error, message)
+        NativeError::plain("port.not_translated", message)
     })
 }
