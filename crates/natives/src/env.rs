@@ -30,24 +30,6 @@ impl Environment {
     pub fn set(&self, name: &str, value: Option<String>) {
         lock(&self.changes).insert(name.to_owned(), value);
     }
-
-    /// Returns all variables with invalid UTF-8 replaced.
-    pub fn variables(&self) -> BTreeMap<String, String> {
-        let variables = self.for_child_processes().into_iter();
-        variables.map(|(name, value)| (lossy(&name), lossy(&value))).collect()
-    }
-
-    /// Returns all variables for child processes.
-    pub fn for_child_processes(&self) -> BTreeMap<OsString, OsString> {
-        let mut variables: BTreeMap<OsString, OsString> = std::env::vars_os().collect();
-        for (name, change) in lock(&self.changes).iter() {
-            match change {
-                Some(value) => variables.insert(name.into(), value.into()),
-                None => variables.remove(OsStr::new(name)),
-            };
-        }
-        variables
-    }
 }
 
 fn lossy(text: &OsStr) -> String {
@@ -57,7 +39,14 @@ fn lossy(text: &OsStr) -> String {
 /// The run's environment without the variables that the script may not read, which a child process could otherwise
 /// reveal to it.
 pub(crate) fn inherited_environment(run: &Run) -> BTreeMap<OsString, OsString> {
-    let mut environment = run.extension::<Environment>().for_child_processes();
+    let mut environment: BTreeMap<OsString, OsString> = std::env::vars_os().collect();
+    for (name, change) in lock(&run.extension::<Environment>().changes).iter() {
+        match change {
+            Some(value) => environment.insert(name.into(), value.into()),
+            None => environment.remove(OsStr::new(name)),
+        };
+    }
+
     environment.retain(|name, _| run.can_read_variable(&name.to_string_lossy()));
     environment
 }
@@ -172,9 +161,9 @@ pub(super) mod natives {
     /// ```
     fn all(run: &Run) -> Result<Map> {
         run.require(Permission::Environment)?;
-        let variables = run.extension::<Environment>().variables().into_iter();
-        let visible = variables.filter(|(name, _)| run.can_read_variable(name));
-        Ok(visible.map(|(name, value)| (name.into(), value.into())).collect())
+        let visible = inherited_environment(run).into_iter();
+        let members = visible.map(|(name, value)| (lossy(&name).into(), lossy(&value).into()));
+        Ok(members.collect())
     }
 
     /// Returns the command-line arguments of the script.
