@@ -18,7 +18,7 @@ use serde::Deserialize;
 use serde_json::{Value as Json, json};
 
 use crate::agency::{current_client, strings, within_timeout};
-use crate::dump::{open_dump_with, read_part};
+use crate::dump::{open_dump, read_part};
 use crate::{cluster_error, source_error};
 
 /// The pause before a change is decided again.
@@ -73,16 +73,8 @@ pub fn open_source(run: &Arc<Run>, dump: Option<&str>, at: Option<Moment>) -> Re
         return Err(NativeError::plain("usage.dump", message));
     }
 
-    let dump = open_dump_with(run, path, |error| source_error(SourceError::Dump(error)))?;
+    let dump = open_dump(run, path, |error| source_error(SourceError::Dump(error)))?;
     Ok(Source::of_dump(dump, at, run.control.clone()))
-}
-
-/// Reads the snapshot of a dump.
-///
-/// # Errors
-/// `dump.missing`, `dump.malformed`.
-pub fn snapshot_of_dump(run: &Run, dump: &Dump) -> Result<Snapshot> {
-    read_part(run, |cancel| dump.snapshot(cancel))
 }
 
 /// Converts the refusal of a change, for commands and scripts alike.
@@ -311,7 +303,7 @@ pub mod natives {
                 Ok(snapshot)
             })?
         } else if let Some(dump) = source.read_lock::<Dump>() {
-            let mut snapshot = snapshot_of_dump(run, &dump)?;
+            let mut snapshot = read_part(run, |cancel| dump.snapshot(cancel))?;
             let source = Source::of_dump(dump.clone(), None, run.control.clone());
             source.add_restarts(&mut snapshot).map_err(source_error)?;
             snapshot

@@ -8,7 +8,7 @@ use crate::{cluster_error, dump_error};
 use agencysh_client::AgencyClient;
 use agencysh_client::http::Endpoint;
 use agencysh_cluster::Cluster;
-use agencysh_control::{RunControl, Stop};
+use agencysh_control::RunControl;
 use agencysh_dump::{
     CompletedDump, DumpDeduplicator, DumpDestination, DumpError, DumpFormat, DumpOptions, DumpTarget,
     cluster_dump_stem, discover_agents, dump_agency, failure_dump_timeout,
@@ -173,25 +173,6 @@ impl DumpSource {
         }
     }
 
-    /// Dumps all agents.
-    #[expect(clippy::disallowed_methods, reason = "`dump_options` has checked the path")]
-    fn dump(
-        &self,
-        options: &DumpOptions,
-        control: &RunControl,
-        check: &dyn Fn() -> Result<(), Stop>,
-    ) -> Result<CompletedDump> {
-        let (client, agents) = self.agents(control)?;
-
-        // Finding the agents may have used up some of the time.
-        let total_timeout = control.clamp(options.total_timeout);
-        let options = DumpOptions {
-            total_timeout,
-            ..options.clone()
-        };
-        dump_agency(&client, &agents, &options, check, &mut |_| {}).map_err(dump_error)
-    }
-
     /// Returns the client of the agency, and its agents.
     fn agents(&self, control: &RunControl) -> Result<(AgencyClient, Vec<DumpTarget>)> {
         let (client, mut agents) = match self {
@@ -283,7 +264,13 @@ pub mod natives {
             .extension::<DumpDeduplicator>()
             .dump_once([&source.key(), reason, &test], || {
                 register_secrets(&options)?;
-                source.dump(&dump, &control, &|| run.control.check_run())
+                let (client, agents) = source.agents(&control)?;
+
+                // Finding the agents may have used up some of the time.
+                dump.total_timeout = control.clamp(dump.total_timeout);
+                #[expect(clippy::disallowed_methods, reason = "`dump_options` has checked the path")]
+                let completed = dump_agency(&client, &agents, &dump, &|| run.control.check_run(), &mut |_| {});
+                completed.map_err(dump_error)
             })?;
         Ok(completed.map_or(Dynamic::UNIT, |result| to_map(&result).into()))
     }

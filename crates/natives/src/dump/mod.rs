@@ -40,20 +40,12 @@ fn read_error(run: &Run, error: DumpError, convert: fn(DumpError) -> NativeError
 }
 
 /// Opens a dump with the permissions of a run; `-` is the standard input.
+/// `convert` decides how errors of the dump itself are reported.
 ///
 /// # Errors
 /// `dump.unreadable`, `dump.malformed`, `permission.files`.
-pub fn open_dump(run: &Run, path: &str) -> Result<agencysh_dump::Dump> {
-    open_dump_with(run, path, dump_error)
-}
-
-/// Like [`open_dump`]; `convert` decides how errors of the dump itself are reported.
 #[expect(clippy::disallowed_methods, reason = "the dump checks each file that it reads")]
-pub(crate) fn open_dump_with(
-    run: &Run,
-    path: &str,
-    convert: fn(DumpError) -> NativeError,
-) -> Result<agencysh_dump::Dump> {
+pub(crate) fn open_dump(run: &Run, path: &str, convert: fn(DumpError) -> NativeError) -> Result<agencysh_dump::Dump> {
     run.require(Permission::Files)?;
     let path = if path == "-" {
         PathBuf::from(path)
@@ -82,7 +74,7 @@ fn path_of(source: &Dynamic, subject: &str) -> Result<String> {
 fn tree_of(run: &Run, source: &Dynamic, subject: &str, agent: Option<&str>) -> Result<agencysh_store::Value> {
     let dump = match source.clone().try_cast::<agencysh_dump::Dump>() {
         Some(dump) => dump,
-        None => open_dump(run, &path_of(source, subject)?)?,
+        None => open_dump(run, &path_of(source, subject)?, dump_error)?,
     };
     read_part(run, |check| dump.tree(agent, check))
 }
@@ -160,7 +152,7 @@ pub mod natives {
     /// assert::equal(dump::open(path).tree().arango.a, 1);
     /// ```
     fn open(run: &Run, path: Dynamic) -> Result<Dump> {
-        open_dump(run, &path_of(&path, "the dump")?)
+        open_dump(run, &path_of(&path, "the dump")?, dump_error)
     }
 
     /// Returns the differences between the trees of two dumps, sorted by path.
