@@ -35,12 +35,7 @@ impl Signature {
 
     /// The signature of a function that a script defines, which has no types.
     pub fn of_script_function(callee: &str, parameters: &[String]) -> Self {
-        Self {
-            text: format!("{callee}({})", parameters.join(", ")),
-            callee: callee.to_owned(),
-            parameters: parameters.iter().map(|name| Parameter::parse(name)).collect(),
-            result: None,
-        }
+        Self::parse(&format!("{callee}({})", parameters.join(", ")))
     }
 
     /// Returns the signature as it is written.

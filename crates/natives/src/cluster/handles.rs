@@ -120,12 +120,9 @@ impl Clusters {
     pub fn new(current: Option<Cluster>, launcher: Option<Arc<dyn ClusterLauncher>>) -> Self {
         Self {
             current,
-            has_left_current: AtomicBool::new(false),
             launcher,
-            launched: Mutex::default(),
-            adopted: Mutex::default(),
-            inherited: Mutex::default(),
             unsupported_taken: Mutex::new(Some(SystemTime::now())),
+            ..Self::default()
         }
     }
 

@@ -54,17 +54,13 @@ impl Parameter {
         ];
         let options = CallOptions::with_keys(map, known)?;
 
-        let Self {
-            name,
-            value_type,
-            repeated,
-            clap,
-        } = Self::new(&options)?;
+        let parameter = Self::new(&options)?;
+        let (name, value_type, repeated) = (&parameter.name, parameter.value_type, parameter.repeated);
         let short = options
             .string("short")?
-            .map(|text| short_name(&name, &text))
+            .map(|text| short_name(name, &text))
             .transpose()?;
-        let clap = clap.long(name.replace('_', "-")).short(short);
+        let clap = parameter.clap.long(name.replace('_', "-")).short(short);
 
         let default = options.value("default")?.map(ToString::to_string);
         let values = options.strings("values")?.unwrap_or_default();
@@ -77,9 +73,7 @@ impl Parameter {
             );
             return Ok(Self {
                 clap: clap.action(ArgAction::SetTrue),
-                name,
-                value_type,
-                repeated,
+                ..parameter
             });
         };
 
@@ -104,12 +98,7 @@ impl Parameter {
             clap = clap.default_value(default);
         }
 
-        Ok(Self {
-            clap,
-            name,
-            value_type,
-            repeated,
-        })
+        Ok(Self { clap, ..parameter })
     }
 
     /// Reads the common keys of arguments and options.
@@ -216,9 +205,6 @@ fn short_name(name: &str, text: &str) -> Result<char> {
     let mut letters = text.chars();
     match (letters.next(), letters.next()) {
         (Some(letter), None) if letter.is_ascii_alphanumeric() => Ok(letter),
-        _ => {
-            let message = format!("'{text}' of option '{name}' is not a letter");
-            Err(NativeError::bad_parameter(message))
-        }
+        _ => bail!("'{text}' of option '{name}' is not a letter"),
     }
 }

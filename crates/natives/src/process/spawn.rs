@@ -32,7 +32,7 @@ const DEFAULT_PATH: &str = "/usr/local/bin:/usr/bin:/bin";
 type CStrings = (Vec<CString>, Vec<CString>);
 
 /// A program to start.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct SpawnRequest {
     pub(super) program: String,
     pub(super) arguments: Vec<String>,

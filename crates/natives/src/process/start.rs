@@ -420,9 +420,7 @@ pub(crate) mod natives {
             program: program.to_string_lossy().into_owned(),
             arguments: vec!["--version".to_owned()],
             environment: std::env::vars_os().collect(),
-            directory: None,
-            stdio: [None, None, None],
-            new_group: false,
+            ..SpawnRequest::default()
         };
         let stdio = [StdioTarget::Null, StdioTarget::Pipe, StdioTarget::Pipe];
         match run_to_end(run, request, &stdio, None, true, Some(VERSION_TIMEOUT)) {
