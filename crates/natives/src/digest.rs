@@ -53,9 +53,7 @@ impl HashAlgorithm {
             "sha256" => Ok(algorithm::<Sha256>()),
             "sha384" => Ok(algorithm::<Sha384>()),
             "sha512" => Ok(algorithm::<Sha512>()),
-            _ => Err(NativeError::bad_parameter(format!(
-                "unknown algorithm '{name}', expected md5, sha1, sha224, sha256, sha384 or sha512"
-            ))),
+            _ => bail!("unknown algorithm '{name}', expected md5, sha1, sha224, sha256, sha384 or sha512"),
         }
     }
 }

@@ -4,8 +4,8 @@ use agencysh_client::AgencyClient;
 use agencysh_doctor::{EventRecorder, diagnose, finding_ids};
 use agencysh_dump::Dump;
 use agencysh_dump::source::Source;
+use agencysh_runtime::did_you_mean;
 use agencysh_runtime::prelude::*;
-use agencysh_runtime::{argument, did_you_mean};
 use serde_json::json;
 
 use crate::model::Model;
@@ -68,11 +68,7 @@ pub mod natives {
     /// assert(agency.write(finding.transaction).applied);
     /// ```
     fn findings(model: Model, ids: Option<Array>) -> Result<Dynamic> {
-        let ids = ids
-            .unwrap_or_default()
-            .into_iter()
-            .map(|id| argument::string(&id, "an id"));
-        let ids = ids.collect::<Result<Vec<_>>>()?;
+        let ids = crate::agency::strings(&ids.unwrap_or_default().into(), "an id")?;
         let ids: Vec<&str> = ids.iter().map(ImmutableString::as_str).collect();
         for id in &ids {
             check_finding_id(id).map_err(|error| NativeError::bad_parameter(error.to_string()))?;

@@ -13,9 +13,7 @@ use serde_json::Value;
 use super::ArangoTarget;
 use super::error::to_error;
 use super::requests::{converted, request_body, send, to_map};
-use crate::http::percent_encoded;
-
-const METHODS: [&str; 7] = ["DELETE", "GET", "HEAD", "OPTIONS", "PATCH", "POST", "PUT"];
+use crate::http::{HTTP_METHODS, percent_encoded};
 
 /// The user `root` with an empty password, which is ArangoDB's default. A server without authentication notes the name.
 const DEFAULT_AUTHORIZATION: &str = "Basic cm9vdDo=";
@@ -24,8 +22,8 @@ const MAX_KEY_BYTES: usize = 254;
 
 /// Sends a request, and fails if there is no response.
 fn exchange(run: &Run, method: &str, path: &str, body: &Dynamic, options: &CallOptions) -> Result<ServerResponse> {
-    let Some(method) = METHODS.into_iter().find(|known| *known == method) else {
-        bail!("'{method}' is no HTTP method; use one of {}", METHODS.join(", "));
+    let Some(method) = HTTP_METHODS.into_iter().find(|known| *known == method) else {
+        bail!("'{method}' is no HTTP method; use one of {}", HTTP_METHODS.join(", "));
     };
 
     let mut path = match options.string("database")? {

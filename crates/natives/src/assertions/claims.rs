@@ -1,6 +1,7 @@
 //! Decides whether the claim of an assertion holds. Each function returns the failure, if any.
 
 use agencysh_logging::secrets::MASK;
+use agencysh_runtime::argument::as_float;
 use agencysh_runtime::difference::{Differences, LONG_VALUE_CHARS, abbreviated, brief, without_middle};
 use agencysh_runtime::failures::{ErrorId, Failures};
 use agencysh_runtime::prelude::*;
@@ -44,11 +45,6 @@ fn is_equal(ctx: &Call, left: &Dynamic, right: &Dynamic) -> EngineResult<bool> {
     Ok(result.as_bool() == Ok(true))
 }
 
-#[allow(clippy::cast_precision_loss, reason = "as in all conversions to floats")]
-fn as_number(value: &Dynamic) -> Option<FLOAT> {
-    value.as_float().ok().or_else(|| Some(value.as_int().ok()? as FLOAT))
-}
-
 fn is_nan(value: &Dynamic) -> bool {
     value.as_float().is_ok_and(FLOAT::is_nan)
 }
@@ -84,13 +80,13 @@ pub(super) fn equal(ctx: &Call, actual: &Dynamic, expected: &Dynamic) -> Result<
 }
 
 pub(super) fn close(actual: &Dynamic, expected: &Dynamic, tolerance: &Dynamic) -> Result<Option<Failure>> {
-    let (Some(center), Some(radius)) = (as_number(expected), as_number(tolerance)) else {
+    let (Some(center), Some(radius)) = (as_float(expected), as_float(tolerance)) else {
         return Err(NativeError::wrong_type(
             "the expected value and the tolerance must be numbers",
         ));
     };
     ensure!(radius >= 0.0, "the tolerance must be 0 or more, not {radius}");
-    let Some(number) = as_number(actual) else {
+    let Some(number) = as_float(actual) else {
         return Ok(Some(rejected(actual, "is not a number")));
     };
 
@@ -295,8 +291,7 @@ fn int_or_zero(number: Option<usize>) -> Dynamic {
 /// Returns the error that `action` throws if it is of this kind, or else the failure.
 pub(super) fn throws(ctx: &Call, run: &Run, action: &Dynamic, kind: Option<&str>) -> Result<Result<Dynamic, Failure>> {
     let Some(function) = action.read_lock::<FnPtr>().map(|function| function.clone()) else {
-        let text = format!("{} is not a function", shown(action));
-        return Ok(Err(Failure::new(text).with("actual", action)));
+        return Ok(Err(rejected(action, "is not a function")));
     };
 
     let instead = kind.map(|kind| format!(", not {kind}")).unwrap_or_default();

@@ -216,10 +216,7 @@ pub mod natives {
         let running = RunningTool::start(run, cluster, tool, &args, &options)?;
         let pid = INT::from(running.process.pid());
         lock(&run.extension::<BackgroundTools>().0).insert(pid, running);
-        Ok(Map::from([
-            ("tool".into(), tool.to_owned().into()),
-            ("pid".into(), pid.into()),
-        ]))
+        Ok(map_of([("tool", tool.into()), ("pid", pid.into())]))
     }
 
     /// Waits until a client tool in the background exits.

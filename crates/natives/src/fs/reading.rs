@@ -13,10 +13,6 @@ use crate::response::lossy_string;
 /// Maximum size of a file that is read whole.
 const MAX_FILE_BYTES: u64 = 1 << 30;
 
-fn read_text(run: &Run, path: &str) -> Result<String> {
-    natives::read_blob(run, path).map(utf16_to_utf8).map(lossy_string)
-}
-
 fn too_large(action: &str, path: &Path) -> NativeError {
     let message = format!("more than {MAX_FILE_BYTES} bytes");
     fs_error("too_large", ErrorCode::SysError, action, path, &message)
@@ -54,7 +50,7 @@ pub(crate) mod natives {
     /// assert::equal(fs::read(path), "hello");
     /// ```
     fn read(run: &Run, path: &str) -> Result<String> {
-        read_text(run, path)
+        read_blob(run, path).map(utf16_to_utf8).map(lossy_string)
     }
 
     /// Reads a file as bytes, at most 1073741824.
@@ -91,7 +87,7 @@ pub(crate) mod natives {
     /// assert::equal(fs::read_lines(path), ["a", "b"]);
     /// ```
     fn read_lines(run: &Run, path: &str) -> Result<Array> {
-        Ok(read_text(run, path)?.lines().map(Into::into).collect())
+        Ok(read(run, path)?.lines().map(Into::into).collect())
     }
 
     /// Reads a gzip file as a string, at most 1073741824 bytes.

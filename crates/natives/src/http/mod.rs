@@ -14,7 +14,7 @@ use request::{failure, prepare_request};
 use super::fs::{StagedFile, cannot_write, exists, resolve};
 use crate::response::response_map;
 
-pub(crate) use request::{DEFAULT_TIMEOUT, new_request, percent_encoded, set_body};
+pub(crate) use request::{DEFAULT_TIMEOUT, HTTP_METHODS, new_request, percent_encoded, set_body};
 
 const DOWNLOADING: &str = "downloading to";
 

@@ -16,7 +16,7 @@ use crate::target::TargetAccess;
 use crate::transport::{TransportError, read_credentials, read_tls_options};
 
 pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(10);
-const HTTP_METHODS: [&str; 7] = ["DELETE", "GET", "HEAD", "OPTIONS", "PATCH", "POST", "PUT"];
+pub(crate) const HTTP_METHODS: [&str; 7] = ["DELETE", "GET", "HEAD", "OPTIONS", "PATCH", "POST", "PUT"];
 /// Unreserved characters of RFC 3986 are not encoded in queries.
 const QUERY_ENCODE_SET: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 

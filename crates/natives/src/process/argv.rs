@@ -2,7 +2,7 @@
 
 use agencysh_runtime::prelude::*;
 
-use crate::program_arguments::scalar_to_string;
+use crate::program_arguments::{argument_strings, scalar_to_string};
 
 /// Keys for arguments without a name.
 const SWITCHES: &str = "commandSwitches";
@@ -152,10 +152,7 @@ pub(crate) mod natives {
     /// assert::equal(parsed, #{ n: 5, commandSwitches: ["v"], flatCommands: ["s"] });
     /// ```
     fn parse_argv(args: Array) -> Result<Map> {
-        let argv: Vec<String> = args
-            .iter()
-            .map(|argument| scalar_to_string(argument, "each argument"))
-            .collect::<Result<_>>()?;
+        let argv = argument_strings(&args.into())?;
 
         let mut map = Map::new();
         let (mut switches, mut positional) = (Array::new(), Array::new());

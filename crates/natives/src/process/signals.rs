@@ -43,9 +43,7 @@ fn by_number(number: INT) -> Option<Signal> {
 /// `argument.invalid` for numbers without a named signal.
 fn parse_signal(number: INT) -> Result<Option<Signal>> {
     match by_number(number) {
-        None if number != 0 => Err(NativeError::bad_parameter(format!(
-            "{number} is not a signal that can be sent"
-        ))),
+        None if number != 0 => bail!("{number} is not a signal that can be sent"),
         signal => Ok(signal),
     }
 }
