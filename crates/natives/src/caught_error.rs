@@ -1,5 +1,6 @@
 //! Lets a built-in function examine the error of a callback, as a script does with `catch`.
 
+use agencysh_runtime::convert::int_member;
 use agencysh_runtime::failures::ErrorId;
 use agencysh_runtime::into_plain;
 use agencysh_runtime::prelude::*;
@@ -46,7 +47,7 @@ impl CaughtError {
 
     /// The HTTP status of the response that caused the error.
     pub(crate) fn status(&self) -> Option<u16> {
-        self.number("code")?.try_into().ok()
+        int_member(&self.map, "code")?.try_into().ok()
     }
 
     /// A member of the context, as text.
@@ -57,11 +58,11 @@ impl CaughtError {
     /// Returns a copy that can be changed. It has no location.
     pub(crate) fn to_native(&self) -> NativeError {
         let name = ErrorName::parse(&self.text("name")).unwrap_or_default();
-        let mut error = match self.number("error_num") {
+        let mut error = match int_member(&self.map, "error_num") {
             Some(number) => NativeError::arango(self.kind(), number, self.message()),
             None => NativeError::without_number(self.kind(), name, self.message()),
         };
-        if let Some(code) = self.number("code") {
+        if let Some(code) = int_member(&self.map, "code") {
             error = error.with_code(code);
         }
 
@@ -75,10 +76,6 @@ impl CaughtError {
 
     fn text(&self, key: &str) -> String {
         self.map.get(key).map(Dynamic::to_string).unwrap_or_default()
-    }
-
-    fn number(&self, key: &str) -> Option<INT> {
-        self.map.get(key)?.as_int().ok()
     }
 }
 

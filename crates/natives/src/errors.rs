@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 use std::sync::Mutex;
 
+use agencysh_runtime::convert::{int_member, string_member};
 use agencysh_runtime::error::{format_error, is_error_map};
 use agencysh_runtime::failures::ErrorId;
 use agencysh_runtime::masked;
@@ -107,7 +108,7 @@ pub(crate) fn error_map(error: Dynamic) -> Map {
         return map;
     }
 
-    let message = map.get("message").and_then(|text| text.clone().into_string().ok());
+    let message = string_member(&map, "message");
     // This is the map that `catch` produces for one of Rhai's own errors.
     if map.contains_key("error") && map.contains_key("message") {
         let engine_error = EngineError::from_caught(&error);
@@ -120,11 +121,11 @@ pub(crate) fn error_map(error: Dynamic) -> Map {
             .to_map();
     }
 
-    let kind = map.get("kind").and_then(|kind| kind.clone().into_string().ok());
+    let kind = string_member(&map, "kind");
     let kind = kind.unwrap_or_else(|| "script.thrown".to_owned());
     let name = map.get("name").filter(|name| name.is_string()).cloned();
     let message = message.unwrap_or_else(|| masked(&error));
-    let mut normalized = NativeError::plain(&kind, message).with_context("value", map).to_map();
+    let mut normalized = NativeError::plain(kind, message).with_context("value", map).to_map();
     normalized.extend(name.map(|name| ("name".into(), name)));
     normalized
 }
@@ -167,8 +168,8 @@ pub(super) mod natives {
             return Ok(false);
         };
 
-        let name = map.get("name").and_then(|name| name.clone().into_string().ok());
-        let error_num = map.get("error_num").and_then(|number| number.as_int().ok());
+        let name = string_member(&map, "name");
+        let error_num = int_member(&map, "error_num");
         let is_arango_error = name.as_deref() == Some("ArangoError") && error_num.is_some();
         Ok(is_arango_error && (number.is_none() || error_num == number))
     }

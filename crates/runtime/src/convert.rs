@@ -31,6 +31,16 @@ pub fn headers_map(headers: Vec<(String, String)>) -> Dynamic {
         .into()
 }
 
+/// Returns the member of a map if it is a string.
+pub fn string_member(map: &Map, key: &str) -> Option<String> {
+    map.get(key)?.clone().into_string().ok()
+}
+
+/// Returns the member of a map if it is an integer.
+pub fn int_member(map: &Map, key: &str) -> Option<INT> {
+    map.get(key)?.as_int().ok()
+}
+
 /// Parsed JSON on its way to `js`, whose objects keep the order of their members. Rhai's maps would sort them.
 #[derive(Clone)]
 pub struct OrderedJson(pub std::sync::Arc<Value>);

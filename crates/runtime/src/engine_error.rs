@@ -2,6 +2,7 @@
 
 use rhai::{Dynamic, Position};
 
+use super::convert::string_member;
 use super::{DataHandle, NativeError, to_plain};
 
 /// An engine error read from the map that a script has caught.
@@ -95,10 +96,6 @@ impl EngineError {
 /// The engine error inside a map returned by `errors::normalize`.
 fn wrapped_error(map: &rhai::Map) -> Option<Dynamic> {
     map.get("context")?.read_lock::<rhai::Map>()?.get("engine").cloned()
-}
-
-fn string_member(map: &rhai::Map, key: &str) -> Option<String> {
-    map.get(key)?.clone().into_string().ok()
 }
 
 fn number_member(map: &rhai::Map, key: &str) -> Option<usize> {

@@ -2,6 +2,7 @@
 
 use agencysh_client::connection::ConnectionError;
 use agencysh_client::http::HttpError;
+use agencysh_runtime::convert::{int_member, string_member};
 use agencysh_runtime::prelude::*;
 
 use crate::transport::TransportError;
@@ -69,14 +70,6 @@ pub(super) fn to_script_error(error: ConnectionError, path: &str, code: Option<E
 /// Returns whether a result has `error: true`.
 pub(super) fn is_error(map: &Map) -> bool {
     map.get("error").is_some_and(|flag| flag.as_bool() == Ok(true))
-}
-
-fn int_member(map: &Map, key: &str) -> Option<INT> {
-    map.get(key)?.as_int().ok()
-}
-
-fn string_member(map: &Map, key: &str) -> Option<String> {
-    map.get(key)?.clone().into_string().ok()
 }
 
 /// Converts an error result; the server's own error object has priority.
