@@ -30,6 +30,11 @@ impl ServerHandle {
         }
     }
 
+    /// Finds the server that has a name, an id or an endpoint.
+    pub(crate) fn find(cluster: &Cluster, name: &str) -> Result<Self> {
+        Ok(Self::new(cluster, &cluster.find(name).map_err(cluster_error)?))
+    }
+
     /// Name in the cluster.
     pub fn name(&self) -> &str {
         &self.name

@@ -12,7 +12,7 @@ use agencysh_runtime::prelude::*;
 use agencysh_store::json::has_too_many_values;
 use serde_json::{Map as JsonMap, Value, json};
 
-use super::shard::{keep_diverged, read_tree, shard_handle, shards_of, unknown_shard};
+use super::shard::{keep_diverged, shard_handle, shards_of, unknown_shard};
 use super::wait::wait_for;
 use super::{
     Action, Cluster, Fault, Role, ServerHandle, Shard, State, crashes_json, exit_json, identifier, paths_json, snapshot,
@@ -49,7 +49,7 @@ pub(super) fn require_control(run: &Run, cluster: &Cluster) -> Result<()> {
     if cluster.backend().kind().is_in_process() {
         return Ok(());
     }
-    // A harness permits an action by lending it, except to runs that may only read.
+    // A harness permits an action by providing it, except to runs that may only read.
     if cluster.backend().has_harness() {
         return run.require(Permission::AgencyWrites);
     }
@@ -308,10 +308,7 @@ pub mod natives {
     /// assert::equal(cluster.find("DBServer0001").name, "dbserver1");
     /// ```
     fn find(run: &Run, cluster: &mut Cluster, server: Dynamic, options: CallOptions) -> Result<ServerHandle> {
-        options.within_timeout(&run.control, || {
-            let server = cluster.find(&identifier(&server)?).map_err(cluster_error)?;
-            Ok(ServerHandle::new(cluster, &server))
-        })
+        options.within_timeout(&run.control, || ServerHandle::find(cluster, &identifier(&server)?))
     }
 
     /// Returns the agent that leads the agency; waits for an election.
@@ -329,11 +326,7 @@ pub mod natives {
     fn leader(cluster: &mut Cluster, options: CallOptions) -> Result<ServerHandle> {
         within_timeout(&cluster.agency().map_err(cluster_error)?, &options, |agency| {
             let leader = agency.leader()?;
-            let server = cluster
-                .find(&leader.id)
-                .or_else(|_| cluster.find(&leader.endpoint))
-                .map_err(cluster_error)?;
-            Ok(ServerHandle::new(cluster, &server))
+            ServerHandle::find(cluster, &leader.id).or_else(|_| ServerHandle::find(cluster, &leader.endpoint))
         })
     }
 
@@ -398,7 +391,7 @@ pub mod natives {
     /// ```
     fn shard(cluster: &mut Cluster, name: &str, options: CallOptions) -> Result<Shard> {
         within_timeout(&cluster.agency().map_err(cluster_error)?, &options, |agency| {
-            let tree = read_tree(agency)?;
+            let tree = agency.snapshot_of_tree()?.tree;
             let planned = tree.find_shard(name).ok_or_else(|| {
                 unknown_shard(format!(
                     "there is no shard '{name}'; shards(COLLECTION) lists those of a collection"

@@ -9,11 +9,6 @@ use super::{Cluster, Role, ServerHandle, Shard, identifier};
 use crate::agency::within_timeout;
 use crate::cluster_error;
 
-/// Reads the whole tree of an agency.
-pub(super) fn read_tree(agency: &AgencyClient) -> Result<Tree> {
-    Ok(agency.snapshot_of_tree()?.tree)
-}
-
 /// The error for a shard or a collection that is not in the Plan.
 pub(super) fn unknown_shard(message: String) -> NativeError {
     NativeError::arango("cluster.unknown_shard", ErrorCode::ArangoDataSourceNotFound, message)
@@ -38,7 +33,7 @@ pub(super) fn shards_of(
     collection: &str,
     database: Option<&str>,
 ) -> Result<Vec<Shard>> {
-    let tree = read_tree(agency)?;
+    let tree = agency.snapshot_of_tree()?.tree;
     let database = database.unwrap_or("_system");
     let mut collections = tree.collections_of(database).filter(|planned| !planned.is_building());
     let Some(planned) = collections.find(|planned| planned.name() == Some(collection)) else {
@@ -76,11 +71,6 @@ fn find_planned<'a>(shard: &'a Shard, tree: &'a Tree) -> Result<PlannedShard<'a>
     let collection = tree.collection(&shard.database, &shard.collection_id);
     let planned = collection.and_then(|collection| collection.shard(&shard.name));
     planned.ok_or_else(|| unknown_shard(format!("{shard} has been dropped")))
-}
-
-fn find_server(shard: &Shard, id: &str) -> Result<ServerHandle> {
-    let server = shard.cluster.find(id).map_err(cluster_error)?;
-    Ok(ServerHandle::new(&shard.cluster, &server))
 }
 
 /// The paths to read while waiting for a shard. Its prototype, group and log are included once `tree` names them.
@@ -148,13 +138,13 @@ pub mod natives {
     /// ```
     fn leader(shard: &mut Shard, options: CallOptions) -> Result<ServerHandle> {
         within_timeout(&shard.cluster.agency().map_err(cluster_error)?, &options, |agency| {
-            let tree = read_tree(agency)?;
+            let tree = agency.snapshot_of_tree()?.tree;
             let Some(id) = find_planned(shard, &tree)?.intended_leader() else {
                 let message = format!("{shard} has no leader now; wait_for_failover(former) returns the next one");
                 return Err(NativeError::arango("cluster.no_leader", ErrorCode::Internal, message));
             };
 
-            find_server(shard, id)
+            ServerHandle::find(&shard.cluster, id)
         })
     }
 
@@ -171,13 +161,14 @@ pub mod natives {
     /// ```
     fn followers(shard: &mut Shard, options: CallOptions) -> Result<Array> {
         within_timeout(&shard.cluster.agency().map_err(cluster_error)?, &options, |agency| {
-            let tree = read_tree(agency)?;
+            let tree = agency.snapshot_of_tree()?.tree;
             let planned = find_planned(shard, &tree)?;
             let followers = planned
                 .intended_replicas()
                 .into_iter()
                 .filter(|id| Some(*id) != planned.intended_leader());
-            followers.map(|id| find_server(shard, id).map(Dynamic::from)).collect()
+            let servers = followers.map(|id| ServerHandle::find(&shard.cluster, id).map(Dynamic::from));
+            servers.collect()
         })
     }
 
@@ -216,7 +207,7 @@ pub mod natives {
             seen.check_leader(planned).map(str::to_owned)
         })?;
 
-        find_server(shard, &id)
+        ServerHandle::find(&shard.cluster, &id)
     }
 
     /// Waits until a shard has a leader and all its replicas, and these are healthy and in sync.
