@@ -71,22 +71,15 @@ pub(super) fn from_message(message: String) -> EvalAltResult {
 
 /// Returns the error of a run that a deadline, a limit or an interrupt has ended.
 pub fn stop_error(stop: Stop) -> ScriptError {
-    let (kind, hint) = match &stop {
-        Stop::Interrupted => ("run.interrupted", None),
-        Stop::TooManyOperations { .. } => (
-            "limit.operations",
-            Some("is there an infinite loop? the run's limits can be raised"),
-        ),
-        Stop::TooMuchMemory { .. } => ("limit.memory", Some("the run's limits can be raised")),
-        Stop::TooMuchOutput { .. } => ("limit.output", Some("print less, or raise the run's limits")),
-        Stop::ScriptDeadline { .. } => (stop.kind(), None),
-        _ => (
-            "deadline.reached",
-            Some("give the run a later deadline, or find what it waits for"),
-        ),
+    let hint = match &stop {
+        Stop::Interrupted | Stop::ScriptDeadline { .. } => None,
+        Stop::TooManyOperations { .. } => Some("is there an infinite loop? the run's limits can be raised"),
+        Stop::TooMuchMemory { .. } => Some("the run's limits can be raised"),
+        Stop::TooMuchOutput { .. } => Some("print less, or raise the run's limits"),
+        _ => Some("give the run a later deadline, or find what it waits for"),
     };
 
-    let mut error = ScriptError::new(kind, stop.to_string());
+    let mut error = ScriptError::new(stop.kind(), stop.to_string());
     error.hint = hint.map(str::to_owned);
     error.stop = Some(stop);
     error
