@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 
 use super::{Cluster, Role, Server, State, port_of};
 use crate::cluster_error;
+use crate::fs::path_string;
 
 const VERSION: i64 = 2;
 
@@ -18,7 +19,7 @@ pub(super) fn snapshot(cluster: &Cluster, with_secrets: bool) -> Result<Value> {
     let options = backend.options();
     let flag = |key, default| options.get(key).and_then(Value::as_bool).unwrap_or(default);
 
-    let agents = with_role(&instances, Role::Agent);
+    let agents: Vec<_> = instances.iter().filter(|server| server.role == Role::Agent).collect();
     let frontends: Vec<_> = instances.iter().filter(|server| server.role.is_frontend()).collect();
     let client_facing = if frontends.is_empty() { &agents } else { &frontends };
 
@@ -78,10 +79,6 @@ pub(super) fn snapshot(cluster: &Cluster, with_secrets: bool) -> Result<Value> {
     Ok(snapshot)
 }
 
-fn with_role(servers: &[Server], role: Role) -> Vec<&Server> {
-    servers.iter().filter(|server| server.role == role).collect()
-}
-
 fn merge(mut own: Value, common: &Value) -> Value {
     if let (Value::Object(own), Value::Object(common)) = (&mut own, common) {
         own.extend(common.clone());
@@ -110,10 +107,6 @@ fn collect(instances: &[&Server], field: fn(&Server) -> &String) -> Value {
         .iter()
         .map(|server| Value::from(field(server).clone()))
         .collect()
-}
-
-fn path_string(path: &Path) -> String {
-    path.to_string_lossy().into_owned()
 }
 
 fn instance_json(instance: &Server, jwt_secret: &Value, jwt_file: &Value) -> Value {

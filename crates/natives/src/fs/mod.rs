@@ -91,3 +91,7 @@ pub(crate) fn with_errno(native: NativeError, error: &io::Error) -> NativeError 
 fn entry(run: &Run, directory: &Path, name: impl AsRef<Path>) -> Result<PermittedPath> {
     run.permitted_path(&directory.join(name), FinalSymlink::Keep)
 }
+
+pub(crate) fn path_string(path: &Path) -> String {
+    path.to_string_lossy().into_owned()
+}

@@ -1,17 +1,12 @@
 //! Built-in functions for the directories of the run: temporary, home and working directory.
 
 use std::fs::OpenOptions;
-use std::path::Path;
 
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::temp_directory;
 
-use super::{paths, resolve};
+use super::{path_string, paths, resolve};
 use crate::{Environment, io_error};
-
-fn to_string(path: &Path) -> String {
-    path.to_string_lossy().into_owned()
-}
 
 #[natives("fs")]
 pub(crate) mod natives {
@@ -28,7 +23,7 @@ pub(crate) mod natives {
     /// fs::write(path, "hello");
     /// ```
     fn temp_dir(run: &Run) -> Result<String> {
-        Ok(to_string(&temp_directory(run)?))
+        Ok(path_string(&temp_directory(run)?))
     }
 
     /// Returns a new, unique absolute path below the temporary directory.
@@ -47,7 +42,7 @@ pub(crate) mod natives {
     /// ```
     fn temp_file(run: &Run, subdirectory: Option<&str>, create: Option<bool>) -> Result<String> {
         let subdirectory = subdirectory.unwrap_or_default();
-        let directory = paths::natives::safe_join(&to_string(&temp_directory(run)?), subdirectory)?;
+        let directory = paths::natives::safe_join(&path_string(&temp_directory(run)?), subdirectory)?;
         let directory = resolve(run, &directory)?;
         directory
             .create_dir_all()
@@ -61,7 +56,7 @@ pub(crate) mod natives {
             file.open(OpenOptions::new().write(true).create_new(true))
                 .map_err(io_error("writing", &path))?;
         }
-        Ok(to_string(&path))
+        Ok(path_string(&path))
     }
 
     /// Returns the home directory, or `.` when `HOME` is not set.
