@@ -15,6 +15,9 @@ use crate::null::is_nil;
 use crate::object::{JsObject, new_array};
 use crate::{Call, MAX_ARRAY_LENGTH, Result, arg, array_methods, error};
 
+/// Reads the element at an index. It returns `None` if there is none, for example because a callback has removed it.
+type Reader<'a> = &'a dyn Fn(usize) -> Result<Option<Dynamic>>;
+
 fn length(ctx: &Call, value: &Dynamic) -> Result<usize> {
     match clamped_index(ctx, &member(ctx, value, &"length".into())?, usize::MAX, 0)? {
         length @ ..=MAX_ARRAY_LENGTH => Ok(length),
@@ -67,9 +70,17 @@ fn element(ctx: &Call, value: &Dynamic, index: usize) -> Result<Option<Dynamic>>
 /// `Array.prototype[name].call(this, ...args)` for what is not an array.
 pub(crate) fn call_borrowed(ctx: &Call, this: &Dynamic, name: &str, args: &[Dynamic]) -> Result {
     match name {
-        "every" | "filter" | "forEach" | "map" | "some" => visit(ctx, this, name, args),
+        "every" | "filter" | "forEach" | "map" | "reduce" | "reduceRight" | "some" => {
+            let length = length(ctx, this)?;
+            callback(ctx, name, args)?;
+            let read = |index| element(ctx, this, index);
+            if name.starts_with("reduce") {
+                reduce(ctx, this, name, args, length, &read)
+            } else {
+                visit(ctx, this, name, args, length, &read)
+            }
+        }
         "find" | "findIndex" | "findLast" | "findLastIndex" => find(ctx, this, name, args),
-        "reduce" | "reduceRight" => reduce(ctx, this, name, args),
         "indexOf" | "lastIndexOf" => search(ctx, this, name, args),
         _ if array_methods::is_mutating(name) || matches!(name, "concat" | "toString") => {
             let message = format!("Array.prototype.{name} has a translation only for arrays: use Array.from first");
@@ -85,12 +96,13 @@ pub(crate) fn callback<'a>(ctx: &Call, method: &str, args: &'a [Dynamic]) -> Res
     callback.ok_or_else(|| error::type_error(ctx, &format!("the argument of {method} is not a function")))
 }
 
-fn visit(ctx: &Call, this: &Dynamic, name: &str, args: &[Dynamic]) -> Result {
-    let (length, callback) = (length(ctx, this)?, callback(ctx, name, args)?);
+/// `every`, `filter`, `forEach`, `map` and `some`. The second argument is the `this` of the callback.
+pub(crate) fn visit(ctx: &Call, this: &Dynamic, name: &str, args: &[Dynamic], length: usize, read: Reader) -> Result {
+    let callback = arg(args, 0);
 
     let mut results = vec![Dynamic::UNIT; if name == "map" { length } else { 0 }];
     for index in 0..length {
-        let Some(element) = element(ctx, this, index)? else {
+        let Some(element) = read(index)? else {
             continue;
         };
         let result = call(
@@ -142,13 +154,14 @@ pub(crate) fn find(ctx: &Call, this: &Dynamic, name: &str, args: &[Dynamic]) -> 
     })
 }
 
-fn reduce(ctx: &Call, this: &Dynamic, name: &str, args: &[Dynamic]) -> Result {
-    let (length, callback) = (length(ctx, this)?, callback(ctx, name, args)?);
+/// `reduce` and `reduceRight`. The second argument is the initial value; without it, the first element is used.
+pub(crate) fn reduce(ctx: &Call, this: &Dynamic, name: &str, args: &[Dynamic], length: usize, read: Reader) -> Result {
+    let callback = arg(args, 0);
 
     let mut result = args.get(1).cloned();
     for step in 0..length {
         let index = if name == "reduce" { step } else { length - 1 - step };
-        let Some(element) = element(ctx, this, index)? else {
+        let Some(element) = read(index)? else {
             continue;
         };
         result = Some(match result {

@@ -4,11 +4,10 @@ use agencysh_runtime::merge_sort;
 use rhai::{Dynamic, INT};
 
 use crate::coercion::{clamped_index, join, relative_index, to_integer, to_number, to_string};
-use crate::collection::{Accept, Direction, concat, filter, find, iterate, map, reduce, visit};
+use crate::collection::{concat, iterate};
 use crate::convert::{elements_of, from_index, from_len, to_js};
 use crate::equality::{is_strictly_equal, same_value_zero};
-use crate::function::{Function, call as call_function};
-use crate::iteratee::Iteratee;
+use crate::function::call as call_function;
 use crate::object::{JsObject, Kind, new_array};
 use crate::recursion::Level;
 use crate::{Call, MethodResult, Result, arg, array_like, error};
@@ -177,7 +176,7 @@ pub(crate) fn call(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -
             Dynamic::UNIT
         }
         "is_empty" => (length == 0).into(),
-        _ => return call_with_callback(ctx, &this(), name, args),
+        _ => return call_with_callback(ctx, array, name, args),
     }))
 }
 
@@ -212,8 +211,7 @@ fn flatten(ctx: &Call, array: &JsObject, depth: f64) -> Result<Vec<Dynamic>> {
 }
 
 /// The methods that call a function for each element.
-fn call_with_callback(ctx: &Call, array: &Dynamic, name: &str, args: &[Dynamic]) -> MethodResult {
-    let callback = arg(args, 0).clone();
+fn call_with_callback(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -> MethodResult {
     if matches!(
         name,
         "every" | "filter" | "flatMap" | "forEach" | "map" | "reduce" | "reduceRight" | "some"
@@ -221,48 +219,38 @@ fn call_with_callback(ctx: &Call, array: &Dynamic, name: &str, args: &[Dynamic])
         array_like::callback(ctx, name, args)?;
     }
 
-    // The second argument is the callback's `this`, except in `reduce`, where it is the initial value.
-    let by = Iteratee::Function(match args.get(1) {
-        Some(this) if !name.starts_with("reduce") => Function::Bound {
-            function: callback.clone(),
-            this: this.clone(),
-            arguments: Vec::new(),
-        }
-        .into_value(),
-        _ => callback.clone(),
-    });
-    let find = |accept: Accept| find(ctx, array, &by, accept);
+    let this: &Dynamic = &array.clone().into();
+    let length = array.array_len().unwrap_or_default();
+    let visit = |name: &str| array_like::visit(ctx, this, name, args, length, &|index| Ok(array.element(index)));
 
     Ok(Some(match name {
-        "map" => map(ctx, array, &by)?,
-        "flatMap" => {
-            // Flatten each result immediately, since the next call of the callback may modify it.
-            let mut elements = Vec::new();
-            for visited in visit(ctx, array, &by) {
-                elements.extend(elements_of(&concat([visited?.result])));
+        "map" | "flatMap" => {
+            let mut results = Vec::new();
+            for index in 0..length {
+                let Some(element) = array.element(index) else { break };
+                let arguments = vec![element, from_len(index), this.clone()];
+                let result = call_function(ctx, arg(args, 0), args.get(1), arguments)?;
+                if name == "map" {
+                    results.push(result);
+                } else {
+                    // Flatten each result immediately, since the next call of the callback may modify it.
+                    results.extend(elements_of(&concat([result])));
+                }
             }
-            new_array(elements)
+            new_array(results)
         }
-        "filter" => {
-            let accepted = filter(ctx, array, &by, Accept::Truthy).map(|visited| Ok(visited?.value));
-            new_array(accepted.collect::<Result<_>>()?)
-        }
-        "forEach" | "for_each" => {
-            visit(ctx, array, &by).try_for_each(|visited| visited.map(drop))?;
-            Dynamic::UNIT
-        }
-        "find" | "findIndex" | "find_index" | "findLast" | "findLastIndex" => array_like::find(ctx, array, name, args)?,
-        "some" => find(Accept::Truthy)?.is_some().into(),
-        "every" | "all" => find(Accept::Falsy)?.is_none().into(),
+        "filter" | "some" => visit(name)?,
+        "forEach" | "for_each" => visit("forEach")?,
+        "every" | "all" => visit("every")?,
+        "find" | "findIndex" | "find_index" | "findLast" | "findLastIndex" => array_like::find(ctx, this, name, args)?,
         "reduce" | "reduceRight" => {
-            let start = args.get(1).cloned().map(to_js);
-            let direction = match name {
-                "reduceRight" => Direction::Backward,
-                _ => Direction::Forward,
+            let args: Vec<Dynamic> = args.iter().cloned().map(to_js).collect();
+            // `reduceRight` sees the elements as they were at its start.
+            let source = match name {
+                "reduce" => array.clone(),
+                _ => JsObject::new(Kind::Array(elements_of(this))),
             };
-            let result = reduce(ctx, array, &callback, start, direction)?;
-            let message = "reduce of an empty array without an initial value";
-            result.ok_or_else(|| error::type_error(ctx, message))?
+            array_like::reduce(ctx, this, name, &args, length, &|index| Ok(source.element(index)))?
         }
         _ => return Ok(None),
     }))

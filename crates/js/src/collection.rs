@@ -5,11 +5,10 @@ use rhai::{Array, Dynamic, EvalAltResult, ImmutableString, Map, Position};
 
 use crate::buffer::from_byte;
 use crate::characters::{Characters, char_count};
-use crate::coercion::{primitive_to_string, to_string, truthy, type_of};
+use crate::coercion::{primitive_to_string, to_string, type_of};
 use crate::convert::{from_len, to_js, to_object};
 use crate::entries::live_pairs;
-use crate::function::{call, get_property};
-use crate::iteratee::Iteratee;
+use crate::function::get_property;
 use crate::iteration::{Iteration, Loop, is_lazy};
 use crate::null::is_null;
 use crate::object::{JsObject, Kind, Properties, array_index, new_array, new_object};
@@ -146,74 +145,11 @@ pub(crate) struct IterateeResult {
     pub(crate) result: Dynamic,
 }
 
-/// Calls the iteratee with value, key and collection, for one entry after the other.
-pub(crate) fn visit(ctx: &Call, collection: &Dynamic, by: &Iteratee) -> impl Iterator<Item = Result<IterateeResult>> {
-    let collection = to_js(collection.clone());
-    entries_of(ctx, &collection).map(move |entry| {
-        let (key, value) = entry?;
-        let result = by.apply(ctx, &value, &key, &collection)?;
-        Ok(IterateeResult { key, value, result })
-    })
-}
-
-/// The results of the iteratee, as an array.
-pub(crate) fn map(ctx: &Call, collection: &Dynamic, by: &Iteratee) -> Result {
-    let results = visit(ctx, collection, by).map(|visited| Ok(visited?.result));
-    results.collect::<Result<_>>().map(new_array)
-}
-
 /// Which results of an iteratee select an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Accept {
     Truthy,
     Falsy,
-}
-
-/// The entries whose result is accepted.
-pub(crate) fn filter(
-    ctx: &Call,
-    collection: &Dynamic,
-    by: &Iteratee,
-    accept: Accept,
-) -> impl Iterator<Item = Result<IterateeResult>> {
-    visit(ctx, collection, by).filter(move |visited| match visited {
-        Ok(visited) => truthy(&visited.result) == (accept == Accept::Truthy),
-        // Keep errors, so that the caller sees them.
-        Err(_) => true,
-    })
-}
-
-/// The first entry whose result is accepted.
-pub(crate) fn find(ctx: &Call, collection: &Dynamic, by: &Iteratee, accept: Accept) -> Result<Option<IterateeResult>> {
-    filter(ctx, collection, by, accept).next().transpose()
-}
-
-/// The order in which the values of a collection are visited.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Direction {
-    Forward,
-    Backward,
-}
-
-/// Folds the values into one. Without a `start` value, the first value is used.
-pub(crate) fn reduce(
-    ctx: &Call,
-    collection: &Dynamic,
-    combine: &Dynamic,
-    start: Option<Dynamic>,
-    direction: Direction,
-) -> Result<Option<Dynamic>> {
-    let collection = to_js(collection.clone());
-    let mut entries = entries_of(ctx, &collection);
-    if direction == Direction::Backward {
-        entries = Box::new(entries.collect::<Vec<_>>().into_iter().rev());
-    }
-
-    entries.try_fold(start, |result, entry| {
-        let (key, value) = entry?;
-        let Some(result) = result else { return Ok(Some(value)) };
-        call(ctx, combine, None, vec![result, value, key, collection.clone()]).map(Some)
-    })
 }
 
 /// Concatenates arrays and single values.
