@@ -3,7 +3,7 @@
 use agencysh_runtime::merge_sort;
 use rhai::{Dynamic, INT};
 
-use crate::coercion::{clamped_index, join, relative_index, to_integer, to_number, to_string};
+use crate::coercion::{clamped_index, join, relative_index, to_integer, to_number, to_string, to_string_or};
 use crate::collection::{concat, iterate};
 use crate::convert::{elements_of, from_index, from_len, to_js};
 use crate::equality::{is_strictly_equal, same_value_zero};
@@ -104,8 +104,7 @@ pub(crate) fn call(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -
             new_array(part.unwrap_or_default())
         }
         "concat" => concat([this()].into_iter().chain(args.iter().cloned())),
-        "join" if first.is_unit() => join(ctx, array, ",")?.into(),
-        "join" => join(ctx, array, &to_string(ctx, first)?)?.into(),
+        "join" => join(ctx, array, &to_string_or(ctx, first, ",")?)?.into(),
         "reverse" => {
             array.with_elements(|elements| elements.reverse());
             this()

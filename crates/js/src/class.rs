@@ -7,7 +7,7 @@ use agencysh_os::lock;
 use agencysh_runtime::source::translation::FunctionOrigin;
 use rhai::{Dynamic, ImmutableString};
 
-use crate::coercion::{to_string, type_of};
+use crate::coercion::{to_string, to_string_or, type_of};
 use crate::constructors::{array_of_length, new_regex};
 use crate::convert::{elements_of, is_function, to_js, to_object};
 use crate::function::{Function, call, get_property};
@@ -336,12 +336,7 @@ fn initialize_built_in(ctx: &Call, name: &str, this: &JsObject, args: Vec<Dynami
     if name == "ArangoError" {
         error::initialize_arango_error(ctx, this, &first)?;
     } else if is_error {
-        let message = if first.is_unit() {
-            "".into()
-        } else {
-            to_string(ctx, &first)?
-        };
-        error::initialize(ctx, this, name, &message);
+        error::initialize(ctx, this, name, &to_string_or(ctx, &first, "")?);
         if let Some(options) = to_object(arg(&args, 1)).filter(|options| options.property("cause").is_some()) {
             this.insert_hidden("cause", get_property(ctx, &options, "cause")?);
         }

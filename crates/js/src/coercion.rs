@@ -157,6 +157,14 @@ pub(crate) fn to_string(ctx: &Call, value: &Dynamic) -> Result<ImmutableString> 
     to_string_within(ctx, value, &mut Vec::new())
 }
 
+/// Converts an optional argument to a string. `undefined` gives `default`.
+pub(crate) fn to_string_or(ctx: &Call, value: &Dynamic, default: &str) -> Result<ImmutableString> {
+    if value.is_unit() {
+        return Ok(default.into());
+    }
+    to_string(ctx, value)
+}
+
 /// `enclosing` has the arrays that are being joined, to detect cycles.
 fn to_string_within(ctx: &Call, value: &Dynamic, enclosing: &mut Vec<JsObject>) -> Result<ImmutableString> {
     let Some(object) = to_object(value).or_else(|| function_object::existing(ctx, value)) else {

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use agencysh_macros::natives;
 use agencysh_runtime::rewrite::written_key;
-use rhai::{Array, Dynamic, EvalAltResult, ImmutableString, Map};
+use rhai::{Array, Dynamic, EvalAltResult, Map};
 
-use crate::coercion::{to_number, to_string};
+use crate::coercion::{to_number, to_string_or};
 use crate::convert::{from_len, to_js};
 use crate::function::call;
 use crate::iteration::{self, Iteration, Loop};
@@ -41,17 +41,11 @@ pub(crate) fn array_of_length(ctx: &Call, length: &Dynamic) -> Result<Vec<Dynami
 /// `new RegExp(source, flags)`
 pub(crate) fn new_regex(ctx: &Call, source: &Dynamic, flags: &Dynamic) -> Result<Arc<RegExp>> {
     let original = RegExp::of(source);
-    let flags = match &original {
-        _ if !flags.is_unit() => to_string(ctx, flags)?,
-        Some(original) => original.flags().into(),
-        None => ImmutableString::default(),
-    };
-    let source = match original {
-        Some(original) => original.source().into(),
-        None if source.is_unit() => ImmutableString::default(),
-        None => to_string(ctx, source)?,
-    };
-    RegExp::compile(ctx, &source, &flags)
+    let flags = to_string_or(ctx, flags, original.as_deref().map_or("", RegExp::flags))?;
+    match original {
+        Some(original) => RegExp::compile(ctx, original.source(), &flags),
+        None => RegExp::compile(ctx, &to_string_or(ctx, source, "")?, &flags),
+    }
 }
 
 /// Like [`to_js`], for a value that may be a literal whose keys the parser has numbered.

@@ -284,14 +284,6 @@ pub fn thrown_to_error_map(value: &Dynamic) -> Option<Map> {
     Some(map)
 }
 
-/// The string of an argument, or `default` if it is missing or `()`.
-fn text_or(ctx: &Call, argument: Optional, default: &str) -> Result<ImmutableString> {
-    match argument {
-        Some(value) if !value.is_unit() => coercion::to_string(ctx, &value),
-        _ => Ok(default.into()),
-    }
-}
-
 #[natives("js")]
 pub mod natives {
     /// Creates an error.
@@ -306,7 +298,9 @@ pub mod natives {
     /// assert::equal(`${error}`, "Error: no leader");
     /// ```
     fn error(ctx: &Call, message: Optional, name: Optional) -> Result {
-        Ok(create(ctx, &text_or(ctx, name, "Error")?, &text_or(ctx, message, "")?).into())
+        let name = coercion::to_string_or(ctx, &name.unwrap_or_default(), "Error")?;
+        let message = coercion::to_string_or(ctx, &message.unwrap_or_default(), "")?;
+        Ok(create(ctx, &name, &message).into())
     }
 
     /// Creates an error with an ArangoDB error number.

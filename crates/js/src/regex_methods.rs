@@ -6,7 +6,7 @@ use std::sync::Arc;
 use rhai::{Dynamic, ImmutableString};
 
 use crate::characters::Characters;
-use crate::coercion::{as_number, to_integer, to_string};
+use crate::coercion::{as_number, to_integer, to_string, to_string_or};
 use crate::convert::{from_index, from_len, is_function};
 use crate::function::call as call_function;
 use crate::null::null;
@@ -18,8 +18,7 @@ use crate::{Call, MethodResult, Result, arg};
 fn to_regex(ctx: &Call, value: &Dynamic) -> Result<Arc<RegExp>> {
     match RegExp::of(value) {
         Some(regex) => Ok(regex),
-        None if value.is_unit() => RegExp::compile(ctx, "", ""),
-        None => RegExp::compile(ctx, &to_string(ctx, value)?, ""),
+        None => RegExp::compile(ctx, &to_string_or(ctx, value, "")?, ""),
     }
 }
 

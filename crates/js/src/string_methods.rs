@@ -4,7 +4,7 @@ use rhai::{Dynamic, INT, ImmutableString};
 use unicode_normalization::UnicodeNormalization;
 
 use crate::characters::{Characters, char_count};
-use crate::coercion::{clamped_index, relative_index, to_integer, to_number, to_string};
+use crate::coercion::{clamped_index, relative_index, to_integer, to_number, to_string, to_string_or};
 use crate::convert::from_index;
 use crate::locale::CollationOptions;
 use crate::number::{is_white_space, number_to_string};
@@ -26,12 +26,7 @@ fn check_length(ctx: &Call, bytes: usize) -> Result<()> {
 fn padding(ctx: &Call, text: &str, args: &[Dynamic]) -> Result<String> {
     let length = clamped_index(ctx, arg(args, 0), usize::MAX, 0)?;
     check_length(ctx, length)?;
-    let filler = arg(args, 1);
-    let filler = if filler.is_unit() {
-        " ".into()
-    } else {
-        to_string(ctx, filler)?
-    };
+    let filler = to_string_or(ctx, arg(args, 1), " ")?;
 
     let missing = length.saturating_sub(char_count(text));
     Ok(filler.chars().cycle().take(missing).collect())
@@ -39,12 +34,7 @@ fn padding(ctx: &Call, text: &str, args: &[Dynamic]) -> Result<String> {
 
 /// `text.normalize(form)`
 fn normalize(ctx: &Call, text: &str, form: &Dynamic) -> Result<String> {
-    let form = if form.is_unit() {
-        "NFC".into()
-    } else {
-        to_string(ctx, form)?
-    };
-    match form.as_str() {
+    match to_string_or(ctx, form, "NFC")?.as_str() {
         "NFC" => Ok(text.nfc().collect()),
         "NFD" => Ok(text.nfd().collect()),
         "NFKC" => Ok(text.nfkc().collect()),
