@@ -14,7 +14,7 @@ use crate::function::{Function, call, get_property};
 use crate::function_object::{holder, is_constructor};
 use crate::methods::call_built_in;
 use crate::null::{is_nil, is_null};
-use crate::object::{Accessor, Content, JsObject, Kind, Properties, define};
+use crate::object::{Accessor, Content, JsObject, Kind, Properties, define, prototypes_of};
 use crate::private_members::{self, PrivateMethod, add_member};
 use crate::recursion::Level;
 use crate::{Call, Optional, Rest, Result, arg, buffer, date, deep, entries, error, inheritance, members};
@@ -298,12 +298,8 @@ fn run_constructor(ctx: &Call, class: &Arc<Class>, this: &Dynamic, args: Vec<Dyn
 
 /// The class of an object that directly extends `parent`, where `None` stands for a built-in class.
 fn subclass_of(this: &Dynamic, parent: Option<&Arc<Class>>) -> Option<Arc<Class>> {
-    let mut prototypes = JsObject::of(this)?.prototype_chain();
-    let own = class_of(
-        &prototypes
-            .find_map(|prototype| prototype.with(|content| content.class.clone()))?
-            .into(),
-    )?;
+    let own = prototypes_of(this).find_map(|prototype| prototype.with(|content| content.class.clone()))?;
+    let own = class_of(&own.into())?;
     own.ancestors()
         .take_while(|class| parent.is_none_or(|parent| !Arc::ptr_eq(class, parent)))
         .last()
@@ -400,10 +396,7 @@ fn built_in_base(prototype: &JsObject) -> Option<ImmutableString> {
 
 /// Returns whether a value has a prototype that makes it an instance of a built-in class.
 fn inherits_from(value: &Dynamic, class: &str) -> bool {
-    let mut ancestors = JsObject::of(value)
-        .into_iter()
-        .flat_map(|object| object.prototype_chain());
-    ancestors.any(|ancestor| {
+    prototypes_of(value).any(|ancestor| {
         built_in_base(&ancestor).is_some_and(|base| base == class || class == "Error" && base.ends_with(class))
             || is_built_in_instance(&ancestor.into(), class)
     })
@@ -435,8 +428,7 @@ pub(crate) fn is_instance(ctx: &Call, value: &Dynamic, class: &Dynamic) -> Resul
     };
 
     let prototype = class.prototype();
-    let object = JsObject::of(value);
-    Ok(object.is_some_and(|object| object.prototype_chain().any(|ancestor| ancestor == prototype)))
+    Ok(prototypes_of(value).any(|ancestor| ancestor == prototype))
 }
 
 #[natives("js")]
@@ -611,11 +603,7 @@ pub mod natives {
             class.map(|class| class.prototype())
         };
         let property = owner.and_then(|owner| owner.property(&name));
-        let property = property.unwrap_or_default();
-        let method = match property.read_lock::<Accessor>() {
-            Some(accessor) => accessor.getter.clone().unwrap_or_default(),
-            None => property.clone(),
-        };
+        let method = deep::getter_or_value(&property.unwrap_or_default());
         if is_function(&method) {
             return call(ctx, &method, Some(&this), args);
         }

@@ -78,7 +78,7 @@ fn has_equal_keys(a: &Properties, b: &Properties, pending: &mut Pending) -> bool
 }
 
 /// Accessors are compared by their getters, which are not called.
-fn getter_or_value(property: &Dynamic) -> Dynamic {
+pub(crate) fn getter_or_value(property: &Dynamic) -> Dynamic {
     match property.read_lock::<Accessor>() {
         Some(accessor) => accessor.getter.clone().unwrap_or_default(),
         None => property.clone(),
@@ -111,15 +111,19 @@ fn has_equal_entries(a: &Entries, b: &Entries, pending: &mut Pending) -> bool {
 pub(crate) fn clone(value: &Dynamic) -> Dynamic {
     let value = to_js(value.clone());
     match JsObject::of(&value).filter(|object| object.function().is_none()) {
-        Some(object) => JsObject::with_content(Content {
-            read_only: BTreeSet::new(),
-            is_frozen: false,
-            private: None,
-            owner: None,
-            ..object.content()
-        })
-        .into(),
+        Some(object) => JsObject::with_content(copied_content(&object)).into(),
         None => value,
+    }
+}
+
+/// What a copy takes over from its original. It is writable, and has no private members.
+fn copied_content(original: &JsObject) -> Content {
+    Content {
+        read_only: BTreeSet::new(),
+        is_frozen: false,
+        private: None,
+        owner: None,
+        ..original.content()
     }
 }
 
@@ -151,13 +155,7 @@ pub(crate) fn clone_deep(value: &Dynamic) -> Dynamic {
     let copy = copies.copy_of(&to_js(value.clone()));
 
     while let Some((source, target)) = copies.pending.pop() {
-        let mut content = Content {
-            read_only: BTreeSet::new(),
-            is_frozen: false,
-            private: None,
-            owner: None,
-            ..source.content()
-        };
+        let mut content = copied_content(&source);
         for value in content.properties.values_mut() {
             *value = copies.copy_of(value);
         }

@@ -18,7 +18,7 @@ use crate::function::{Function, call, invoke};
 use crate::iteration::ITERATOR_KEY;
 use crate::modules::{ArangoshModule, has_own_property};
 use crate::null::is_nil;
-use crate::object::{JsObject, Kind, new_array};
+use crate::object::{JsObject, Kind, new_array, prototypes_of};
 use crate::prototypes::{Method, lacks_method};
 use crate::recursion::Level;
 use crate::{
@@ -179,12 +179,9 @@ fn find_and_call(ctx: &Call, receiver: &Dynamic, name: &str, args: &[Dynamic]) -
 
 /// Returns whether JavaScript would find a method that we have not found, such as one inherited from an array.
 fn exists_in_javascript(receiver: &Dynamic, name: &str) -> bool {
-    let mut ancestors = JsObject::of(receiver)
-        .into_iter()
-        .flat_map(|object| object.prototype_chain());
     crate::is_missing_method(name)
         || lacks_method(class_name(receiver), name)
-        || ancestors.any(|ancestor| Method::find(ancestor.class_name(), name).is_some())
+        || prototypes_of(receiver).any(|ancestor| Method::find(ancestor.class_name(), name).is_some())
 }
 
 /// Calls a method of JavaScript's types; `None` if there is none of this name.
@@ -303,12 +300,7 @@ fn call_on_any_object(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic
         }
         "toLocaleString" => to_string(ctx, &this)?.into(),
         "valueOf" => this,
-        "isPrototypeOf" => {
-            let mut ancestors = JsObject::of(first)
-                .into_iter()
-                .flat_map(|descendant| descendant.prototype_chain());
-            ancestors.any(|ancestor| ancestor == *object).into()
-        }
+        "isPrototypeOf" => prototypes_of(first).any(|ancestor| ancestor == *object).into(),
         _ => return Ok(None),
     }))
 }

@@ -106,6 +106,12 @@ pub(crate) fn new_object(properties: Properties) -> Dynamic {
     JsObject::with_properties(Kind::Plain, properties).into()
 }
 
+/// The prototype chain of a value. It is empty unless the value is an object.
+pub(crate) fn prototypes_of(value: &Dynamic) -> impl Iterator<Item = JsObject> + use<> {
+    let first = JsObject::of(value).and_then(|object| object.prototype());
+    std::iter::successors(first, JsObject::prototype)
+}
+
 /// Adds a property of an object literal or class body; functions called `get NAME` and `set NAME` are accessors.
 pub(crate) fn define(properties: &mut Properties, key: ImmutableString, value: Dynamic) {
     let (kind, name) = key.split_at_checked(4).unwrap_or_default();
