@@ -224,8 +224,8 @@ pub(crate) fn primitive_to_string(value: &Dynamic) -> ImmutableString {
 
 /// Converts an object to a string, provided that it is not an array and has no `toString` of its own.
 pub(crate) fn non_array_to_string(object: &JsObject) -> ImmutableString {
-    if let Some(text) = error::to_string(object) {
-        return text;
+    if object.class_name() == "Error" {
+        return error::summary(object);
     }
     object.with(|content| match &content.kind {
         Kind::Buffer(bytes) => String::from_utf8_lossy(bytes).into_owned().into(),

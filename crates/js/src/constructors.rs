@@ -121,14 +121,11 @@ pub mod natives {
     /// ```
     fn list_from(ctx: &Call, elements: Dynamic, callback: Optional) -> Result {
         let source = to_js(elements);
-        let callback = callback.filter(|callback| !callback.is_unit());
-        if callback.is_some() {
-            array_like::callback(ctx, "Array.from", callback.as_slice())?;
-        }
-
-        let Some(callback) = callback else {
+        let Some(callback) = callback.filter(|callback| !callback.is_unit()) else {
             return array_like::collect(ctx, &source).map(new_array);
         };
+        array_like::callback(ctx, "Array.from", std::slice::from_ref(&callback))?;
+
         let elements = if JsObject::of(&source).is_some_and(|object| iteration::is_lazy(&object)) {
             Loop::pending(ctx, &source)?
         } else {

@@ -5,7 +5,7 @@ use std::cmp::Ordering;
 use agencysh_runtime::{DataHandle, handle};
 use rhai::{Dynamic, FnPtr, ImmutableString};
 
-use crate::coercion::{as_number, to_number, to_primitive, type_of};
+use crate::coercion::{as_number, is_primitive, to_number, to_primitive, type_of};
 use crate::null::is_nil;
 use crate::{Call, Result};
 
@@ -64,10 +64,6 @@ pub(crate) fn function_key(function: &FnPtr) -> (&str, usize) {
     )
 }
 
-fn is_object(value: &Dynamic) -> bool {
-    matches!(type_of(value), "object" | "function")
-}
-
 /// Loose equality, `a == b`, which converts values of different types.
 pub(crate) fn is_loosely_equal(ctx: &Call, a: &Dynamic, b: &Dynamic) -> Result<bool> {
     if is_nil(a) || is_nil(b) {
@@ -77,11 +73,11 @@ pub(crate) fn is_loosely_equal(ctx: &Call, a: &Dynamic, b: &Dynamic) -> Result<b
         return Ok(is_strictly_equal(a, b));
     }
 
-    match (is_object(a), is_object(b)) {
-        (true, true) => Ok(false),
-        (true, false) => is_loosely_equal(ctx, &to_primitive(ctx, a)?, b),
-        (false, true) => is_loosely_equal(ctx, a, &to_primitive(ctx, b)?),
-        (false, false) => Ok(to_number(ctx, a)? == to_number(ctx, b)?),
+    match (is_primitive(a), is_primitive(b)) {
+        (false, false) => Ok(false),
+        (false, true) => is_loosely_equal(ctx, &to_primitive(ctx, a)?, b),
+        (true, false) => is_loosely_equal(ctx, a, &to_primitive(ctx, b)?),
+        (true, true) => Ok(to_number(ctx, a)? == to_number(ctx, b)?),
     }
 }
 

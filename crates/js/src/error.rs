@@ -242,11 +242,6 @@ pub(crate) fn name_of(error: &JsObject) -> Option<ImmutableString> {
     is_error.then(|| text_property(error, "name").unwrap_or_else(|| "Error".into()))
 }
 
-/// The string of an error, such as `Error: no leader`; `None` for other objects.
-pub(crate) fn to_string(error: &JsObject) -> Option<ImmutableString> {
-    name_of(error).map(|_| summary(error))
-}
-
 /// `Error.prototype.toString.call(error)`, for any object.
 pub(crate) fn summary(error: &JsObject) -> ImmutableString {
     let name = text_property(error, "name").unwrap_or_else(|| "Error".into());

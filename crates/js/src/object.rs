@@ -332,10 +332,6 @@ impl Content {
 }
 
 impl Inner {
-    fn content_mut(&mut self) -> &mut Content {
-        self.0.get_mut().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Removes all references to other objects.
     pub(crate) fn clear(&self) {
         let mut content = lock(&self.0);
@@ -348,7 +344,7 @@ impl Inner {
 
 impl Drop for Inner {
     fn drop(&mut self) {
-        release(std::mem::take(self.content_mut()));
+        release(std::mem::take(self.0.get_mut().unwrap_or_else(PoisonError::into_inner)));
     }
 }
 

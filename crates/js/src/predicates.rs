@@ -4,9 +4,8 @@ use agencysh_macros::natives;
 use rhai::Dynamic;
 
 use crate::class::class_name;
-use crate::coercion::type_of;
+use crate::coercion::{is_primitive, type_of};
 use crate::convert::to_object;
-use crate::null::is_null;
 
 #[natives("js")]
 pub mod natives {
@@ -35,7 +34,7 @@ pub mod natives {
     /// assert(!js::is_object(js::NULL));
     /// ```
     fn is_object(value: Dynamic) -> bool {
-        matches!(type_of(&value), "object" | "function") && !is_null(&value)
+        !is_primitive(&value)
     }
 
     /// Returns whether a value is an object of no other class than `Object`.

@@ -115,12 +115,7 @@ fn zip(ctx: &Call, lists: &[Dynamic]) -> Result<Vec<Vec<Dynamic>>> {
 
     let mut rows = Vec::new();
     for index in 0..length {
-        rows.push(
-            lists
-                .iter()
-                .map(|list| list.get(index).cloned().unwrap_or_default())
-                .collect(),
-        );
+        rows.push(lists.iter().map(|list| arg(list, index).clone()).collect());
     }
     Ok(rows)
 }

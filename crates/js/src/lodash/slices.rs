@@ -95,9 +95,7 @@ pub mod natives {
     /// assert::equal(js::initial([7, 8, 9]), [7, 8]);
     /// ```
     fn initial(ctx: &Call, list: Dynamic) -> Result {
-        let mut elements = list_elements(ctx, &list)?;
-        elements.pop();
-        Ok(new_array(elements))
+        drop_right(ctx, list, None)
     }
 
     /// Returns the first elements.
