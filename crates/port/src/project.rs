@@ -9,7 +9,7 @@ use agencysh_runtime::script::lookup::{Files, Importer, Lookup, Search, normaliz
 use agencysh_runtime::source::translation::Form;
 use foldhash::{HashMap, HashSet};
 
-use crate::emit::Audience;
+use crate::emit::{self, Audience};
 use crate::exports::Cycle;
 use crate::interface::{Interface, Module};
 use crate::plan::Plan;
@@ -296,6 +296,7 @@ impl Project<'_> {
 
     fn translate(&self, id: FileId) -> Option<Translation> {
         let (unit, scopes) = self.scopes(id)?;
-        Some(unit.emit(&scopes, self.enumerations(id, unit), Audience::Reader))
+        let findings = self.enumerations(id, unit);
+        Some(emit::script(unit, &scopes, findings, Audience::Reader))
     }
 }

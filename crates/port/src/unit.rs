@@ -7,16 +7,14 @@ use agencysh_runtime::script::lookup::{Lookup, is_file_path};
 use agencysh_runtime::source::translation::Form;
 use foldhash::HashSet;
 
-use crate::emit::{self, Analysis, Audience};
+use crate::emit::{self, Audience};
 use crate::exports::{self, Cycle, Exports};
 use crate::paths::Path;
-use crate::plan::Plan;
 use crate::requires::{self, Request, Required, Target};
 use crate::scopes::{BindingKind, FILE, Scopes, Source as ValueSource};
 use crate::source::Source;
 use crate::suites::{self, Suite};
-use crate::types::Types;
-use crate::{Finding, Text, TranslateError, Translation, entry, eval, specs};
+use crate::{Text, TranslateError, Translation, entry, eval, specs};
 
 /// The members of arangosh's objects that run JavaScript.
 const RUNNING_MEMBERS: [&str; 4] = ["eval", "executeScript", "load", "runTest"];
@@ -47,13 +45,10 @@ pub(crate) fn translate(text: Text<'_>, lookup: &Lookup<'_>) -> Result<Translati
     }
     unit.complete(&mut scopes, lookup, &requests, None);
 
-    let mut translation = unit.emit(
-        &scopes,
-        entry::renamed_variables(&unit.source, &scopes),
-        Audience::Engine,
-    );
+    let findings = entry::renamed_variables(&unit.source, &scopes);
+    let mut translation = emit::script(&unit, &scopes, findings, Audience::Engine);
     if text.session.is_some() {
-        translation.readable_text = Some(unit.emit(&scopes, Vec::new(), Audience::Reader).text);
+        translation.readable_text = Some(emit::script(&unit, &scopes, Vec::new(), Audience::Reader).text);
     }
     Ok(translation)
 }
@@ -87,7 +82,7 @@ pub(crate) struct Unit {
     pub(crate) source: Source,
     pub(crate) exports: Exports,
     pub(crate) suite: Option<Suite>,
-    form: Form,
+    pub(crate) form: Form,
 }
 
 impl Unit {
@@ -217,20 +212,6 @@ impl Unit {
         for id in &scopes.shared {
             scopes.bindings[*id].sources.push(ValueSource::Unknown);
         }
-    }
-
-    pub(crate) fn emit(&self, scopes: &Scopes<'_>, findings: Vec<Finding>, audience: Audience) -> Translation {
-        emit::script(Analysis {
-            findings,
-            audience,
-            source: &self.source,
-            scopes,
-            types: &Types::of(scopes),
-            plan: &Plan::of(scopes, &self.exports, self.suite.as_ref()),
-            exports: &self.exports,
-            suite: self.suite.as_ref(),
-            form: &self.form,
-        })
     }
 }
 

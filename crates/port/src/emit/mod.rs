@@ -55,6 +55,7 @@ use crate::source::Source;
 use crate::suites::Suite;
 use crate::syntax::{Expr, Span};
 use crate::types::Types;
+use crate::unit::Unit;
 use crate::{Finding, Line, Translation, names};
 
 /// Whom a translation is for.
@@ -66,32 +67,11 @@ pub(crate) enum Audience {
     Reader,
 }
 
-/// All that is known about a file.
-pub(crate) struct Analysis<'a> {
-    pub(crate) audience: Audience,
-    /// Findings of the earlier passes.
-    pub(crate) findings: Vec<Finding>,
-    pub(crate) source: &'a Source,
-    pub(crate) scopes: &'a Scopes<'a>,
-    pub(crate) types: &'a Types<'a>,
-    pub(crate) plan: &'a Plan,
-    pub(crate) exports: &'a Exports,
-    pub(crate) suite: Option<&'a Suite>,
-    pub(crate) form: &'a Form,
-}
-
-pub(crate) fn script(analysis: Analysis<'_>) -> Translation {
-    let Analysis {
-        audience,
-        mut findings,
-        source,
-        scopes,
-        types,
-        plan,
-        exports,
-        suite,
-        form,
-    } = analysis;
+/// Translates a file. `findings` are those of the earlier passes.
+pub(crate) fn script(unit: &Unit, scopes: &Scopes<'_>, mut findings: Vec<Finding>, audience: Audience) -> Translation {
+    let (source, form) = (&unit.source, &unit.form);
+    let types = &Types::of(scopes);
+    let plan = &Plan::of(scopes, &unit.exports, unit.suite.as_ref());
     let has_value = !matches!(form, Form::Main | Form::Module);
     let mut emitter = Emitter {
         audience,
@@ -99,8 +79,8 @@ pub(crate) fn script(analysis: Analysis<'_>) -> Translation {
         scopes,
         types,
         plan,
-        exports,
-        suite,
+        exports: &unit.exports,
+        suite: unit.suite.as_ref(),
         form,
         captured: vec![Cell::new(None); scopes.bindings.len()],
         out: Output::default(),
