@@ -1,7 +1,6 @@
 //! Conditions and comparisons.
 
 use super::Emitter;
-use super::operators::Operand;
 use crate::operator::{BinaryOp, UnaryOp};
 use crate::rhai::{self, js};
 use crate::syntax::{Expr, ExprKind};
@@ -21,8 +20,7 @@ impl<'a> Emitter<'a> {
         match &expr.kind {
             ExprKind::Unary(UnaryOp::Not, value) => self.condition(value).negated(),
             ExprKind::Binary(operator @ (BinaryOp::And | BinaryOp::Or), left, right) => {
-                let (first, second) = (self.condition(left), self.condition(right));
-                self.infix(Operand::new(left, first), *operator, Operand::new(right, second))
+                self.infix(left, *operator, right, Self::condition)
             }
             ExprKind::Binary(BinaryOp::StrictEq, left, right) => self.equality(left, right, Equality::Strict),
             ExprKind::Binary(BinaryOp::StrictNe, left, right) => self.equality(left, right, Equality::Strict).negated(),
@@ -52,8 +50,8 @@ impl<'a> Emitter<'a> {
             .into_iter()
             .any(|kind| either.is(kind));
         if equality == Equality::Strict || is_same_type {
-            let (first, second) = (self.value(left), self.value(right));
-            return self.strict_equality(Operand::new(left, first), Operand::new(right, second));
+            let left_value = self.value(left);
+            return self.strict_equality(left, left_value, right);
         }
 
         match (&left.kind, &right.kind) {
@@ -64,19 +62,17 @@ impl<'a> Emitter<'a> {
     }
 
     /// `left === right`
-    pub(super) fn strict_equality(&self, left: Operand<'_>, right: Operand<'_>) -> rhai::Expr {
+    pub(super) fn strict_equality(&mut self, left: &Expr, left_value: rhai::Expr, right: &'a Expr) -> rhai::Expr {
         // Rhai's `==` has a tolerance for floats, and throws for two functions
-        let (left_type, right_type) = (self.types.expr(left.source), self.types.expr(right.source));
+        let (left_type, right_type) = (self.types.expr(left), self.types.expr(right));
         let may_be_functions = left_type.may_be(Kinds::FUNCTION) && right_type.may_be(Kinds::FUNCTION);
         let may_be_numbers = left_type.may_be(Kinds::NUMBER) && right_type.may_be(Kinds::NUMBER);
-        let may_have_float = [left.source, right.source]
-            .iter()
-            .any(|side| self.types.expr(side).may_be(Kinds::FLOAT));
+        let may_have_float = left_type.may_be(Kinds::FLOAT) || right_type.may_be(Kinds::FLOAT);
 
         if may_be_functions || may_be_numbers && may_have_float {
-            js("identical", [left.value, right.value])
+            js("identical", [left_value, self.value(right)])
         } else {
-            left.value.binary("==", right.value)
+            left_value.binary("==", self.value(right))
         }
     }
 
@@ -87,8 +83,7 @@ impl<'a> Emitter<'a> {
             .into_iter()
             .any(|kind| left_type.is(kind) && right_type.is(kind))
         {
-            let (first, second) = (self.operand(left), self.operand(right));
-            return self.infix(Operand::new(left, first), operator, Operand::new(right, second));
+            return self.infix(left, operator, right, Self::operand);
         }
 
         let function = match operator {

@@ -7,17 +7,6 @@ use crate::rhai::{self, js};
 use crate::syntax::{Expr, ExprKind};
 use crate::types::Kinds;
 
-pub(super) struct Operand<'a> {
-    pub(super) source: &'a Expr,
-    pub(super) value: rhai::Expr,
-}
-
-impl<'a> Operand<'a> {
-    pub(super) fn new(source: &'a Expr, value: rhai::Expr) -> Self {
-        Self { source, value }
-    }
-}
-
 impl<'a> Emitter<'a> {
     pub(super) fn unary(&mut self, expr: &'a Expr, operator: UnaryOp, value: &'a Expr) -> rhai::Expr {
         match operator {
@@ -57,8 +46,7 @@ impl<'a> Emitter<'a> {
             (BinaryOp::Add | BinaryOp::Sub | BinaryOp::Mul | BinaryOp::Rem | BinaryOp::Pow, _)
                 if result_type.is(Kinds::INT) =>
             {
-                let (first, second) = (self.operand(left), self.operand(right));
-                self.infix(Operand::new(left, first), operator, Operand::new(right, second))
+                self.infix(left, operator, right, Self::operand)
             }
             (_, Some(function)) => self.operator_call(function, left, right),
             (_, None) => self.condition(expr),
@@ -67,13 +55,18 @@ impl<'a> Emitter<'a> {
 
     /// Emits `left operator right`, using the Rhai operator with the same symbol. Keeps a line break if the source has
     /// one between the operands.
-    pub(super) fn infix(&self, left: Operand<'_>, operator: BinaryOp, right: Operand<'_>) -> rhai::Expr {
-        let starts_line = self.source.breaks(left.source.span.end, right.source.span.start);
+    pub(super) fn infix(
+        &mut self,
+        left: &'a Expr,
+        operator: BinaryOp,
+        right: &'a Expr,
+        translate: fn(&mut Self, &'a Expr) -> rhai::Expr,
+    ) -> rhai::Expr {
         rhai::Expr::Binary {
             operator: operator.symbol(),
-            left: Box::new(left.value),
-            right: Box::new(right.value),
-            starts_line,
+            left: Box::new(translate(self, left)),
+            right: Box::new(translate(self, right)),
+            starts_line: self.source.breaks(left.span.end, right.span.start),
         }
     }
 

@@ -4,7 +4,6 @@ use foldhash::HashSet;
 
 use super::Emitter;
 use super::jumps::{FrameKind, Jump, Tail};
-use super::operators::Operand;
 use crate::rhai::{self, Block, js};
 use crate::syntax::{Case, Expr, ExprKind, Stmt, StmtKind, for_each_child};
 use crate::types::Kinds;
@@ -129,10 +128,7 @@ impl<'a> Emitter<'a> {
             }
             let tests = branch.tests.iter().map(|test| match value.kind {
                 ExprKind::Bool(true) if self.types.expr(test).is(Kinds::BOOL) => self.condition(test),
-                _ => {
-                    let case = self.value(test);
-                    self.strict_equality(Operand::new(value, subject.clone()), Operand::new(test, case))
-                }
+                _ => self.strict_equality(value, subject.clone(), test),
             });
             if let Some(test) = tests.reduce(|all, test| all.binary("||", test)) {
                 conditions.push((test, branch.body));
