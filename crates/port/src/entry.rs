@@ -93,8 +93,8 @@ fn return_last_value(body: &[Stmt], edits: &mut Vec<Edit>) {
             }
         }
         StmtKind::Try { body, handler, .. } => {
-            return_last_value(body, edits);
-            return_last_value(handler.as_ref().map_or(&[], |handler| &handler.body), edits);
+            return_last_value(body.statements(), edits);
+            return_last_value(handler.as_ref().map_or(&[], |handler| handler.body.statements()), edits);
         }
         _ if last.is_loop() || matches!(last.kind, StmtKind::Labeled(..)) => {
             edits.push(insertion(last.span.start, "{ let last_value__; ".to_owned()));

@@ -261,20 +261,21 @@ impl Reader<'_> {
     }
 
     fn try_statement(&self, node: Node<'_>) -> StmtKind {
-        let body = node.child_by_field_name("body");
-        let handler = node.child_by_field_name("handler").map(|clause| Handler {
-            param: clause.child_by_field_name("parameter").map(|param| self.pattern(param)),
-            body: block_of(clause).map(|body| self.statements(body)).unwrap_or_default(),
-            span: block_of(clause).map(span).unwrap_or_default(),
-        });
-        let finalizer = node.child_by_field_name("finalizer").and_then(block_of);
+        let block_of = |clause: Node<'_>| {
+            let block = clause.child_by_field_name("body");
+            Box::new(Stmt {
+                kind: block.map_or(StmtKind::Empty, |block| self.statement_kind(block)),
+                span: block.map(span).unwrap_or_default(),
+            })
+        };
 
         StmtKind::Try {
-            body: body.map(|body| self.statements(body)).unwrap_or_default(),
-            handler,
-            finalizer: finalizer.map(|body| self.statements(body)),
-            body_span: body.map(span).unwrap_or_default(),
-            finalizer_span: finalizer.map(span).unwrap_or_default(),
+            body: block_of(node),
+            handler: node.child_by_field_name("handler").map(|clause| Handler {
+                param: clause.child_by_field_name("parameter").map(|param| self.pattern(param)),
+                body: block_of(clause),
+            }),
+            finalizer: node.child_by_field_name("finalizer").map(block_of),
         }
     }
 
@@ -570,10 +571,6 @@ fn intrinsic(intrinsic: Intrinsic, span: Span, argument: Expr) -> ExprKind {
 /// Returns whether a computed key is `Symbol.iterator`, the only symbol that has a translation.
 fn is_iterator_symbol(key: &Expr) -> bool {
     matches!(key.member(), Some((object, "iterator")) if object.name() == Some("Symbol"))
-}
-
-fn block_of(clause: Node<'_>) -> Option<Node<'_>> {
-    clause.child_by_field_name("body")
 }
 
 fn decl_kind(word: &str) -> DeclKind {

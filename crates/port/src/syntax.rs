@@ -94,12 +94,11 @@ pub(crate) enum StmtKind {
         value: Expr,
         cases: Vec<Case>,
     },
+    /// Each of the three bodies is a block.
     Try {
-        body: Vec<Stmt>,
+        body: Box<Stmt>,
         handler: Option<Handler>,
-        finalizer: Option<Vec<Stmt>>,
-        body_span: Span,
-        finalizer_span: Span,
+        finalizer: Option<Box<Stmt>>,
     },
     Throw(Expr),
     Break(Option<String>),
@@ -123,8 +122,7 @@ pub(crate) struct Case {
 #[derive(Debug, Clone)]
 pub(crate) struct Handler {
     pub(crate) param: Option<Pattern>,
-    pub(crate) body: Vec<Stmt>,
-    pub(crate) span: Span,
+    pub(crate) body: Box<Stmt>,
 }
 
 #[derive(Debug, Clone)]
@@ -341,6 +339,14 @@ impl Stmt {
         matches!(self.kind, StmtKind::Empty)
     }
 
+    /// The statements of a block, or else the statement itself.
+    pub(crate) fn statements(&self) -> &[Self] {
+        match &self.kind {
+            StmtKind::Block(body) => body,
+            _ => std::slice::from_ref(self),
+        }
+    }
+
     /// Returns whether the statement has the same effect no matter when it runs.
     pub(crate) fn is_inert(&self) -> bool {
         match &self.kind {
@@ -489,12 +495,10 @@ pub(crate) fn for_each_child<'s>(stmt: &'s Stmt, visit: &mut dyn FnMut(&'s Stmt)
             body,
             handler,
             finalizer,
-            ..
         } => {
-            body.iter()
-                .chain(handler.iter().flat_map(|handler| &handler.body))
-                .chain(finalizer.iter().flatten())
-                .for_each(visit);
+            visit(body);
+            handler.iter().for_each(|handler| visit(&handler.body));
+            finalizer.iter().for_each(|finalizer| visit(finalizer));
         }
         StmtKind::Block(body) => body.iter().for_each(visit),
         _ => {}

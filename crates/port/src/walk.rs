@@ -64,14 +64,13 @@ pub(crate) fn stmt(node: &mut Stmt, visitor: &mut impl Visitor) {
             body,
             handler,
             finalizer,
-            ..
         } => {
-            all(body, visitor);
+            stmt(body, visitor);
             if let Some(handler) = handler {
                 handler.param.iter_mut().for_each(|param| pattern(param, visitor));
-                all(&mut handler.body, visitor);
+                stmt(&mut handler.body, visitor);
             }
-            finalizer.iter_mut().for_each(|body| all(body, visitor));
+            finalizer.iter_mut().for_each(|body| stmt(body, visitor));
         }
         StmtKind::Labeled(_, body) => stmt(body, visitor),
         StmtKind::Block(body) => all(body, visitor),

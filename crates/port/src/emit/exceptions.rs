@@ -4,29 +4,19 @@ use super::Emitter;
 use super::jumps::{FrameKind, Tail};
 use super::patterns::Mode;
 use crate::rhai::{self, js};
-use crate::syntax::{Handler, Pattern, Span, Stmt, StmtKind};
+use crate::syntax::{Handler, Pattern, Stmt};
 
 impl<'a> Emitter<'a> {
-    pub(super) fn try_statement(&mut self, stmt: &'a Stmt) {
-        let StmtKind::Try {
-            body,
-            handler,
-            finalizer,
-            body_span,
-            finalizer_span,
-        } = &stmt.kind
-        else {
-            return;
-        };
+    pub(super) fn try_statement(&mut self, body: &'a Stmt, handler: Option<&'a Handler>, finalizer: Option<&'a Stmt>) {
         let Some(finalizer) = finalizer else {
-            return self.try_catch(body, *body_span, handler.as_ref());
+            return self.try_catch(body, handler);
         };
 
         let (mut action, frame) = self.in_frame(FrameKind::Protected, Vec::new(), |this, _| {
-            this.try_catch(body, *body_span, handler.as_ref());
+            this.try_catch(body, handler);
         });
         let (mut cleanup, cleanup_frame) = self.in_frame(FrameKind::Protected, Vec::new(), |this, _| {
-            this.braces(finalizer, *finalizer_span, Tail::Nothing);
+            this.body(finalizer, Tail::Nothing);
         });
 
         // If a jump leaves one of the closures, the closure returns the jump's note (a string that names its target).
@@ -57,18 +47,13 @@ impl<'a> Emitter<'a> {
         self.pass_on(&jumps, &note);
     }
 
-    fn try_catch(&mut self, body: &'a [Stmt], span: Span, handler: Option<&'a Handler>) {
-        let Some(Handler {
-            param,
-            body: statements,
-            span: handler_span,
-        }) = handler
-        else {
-            return self.braces(body, span, Tail::Nothing);
+    fn try_catch(&mut self, body: &'a Stmt, handler: Option<&'a Handler>) {
+        let Some(Handler { param, body: catch }) = handler else {
+            return self.body(body, Tail::Nothing);
         };
 
         let was_in_try = std::mem::replace(&mut self.at.is_in_try, true);
-        let body = self.block(|this| this.braces(body, span, Tail::Nothing));
+        let body = self.block(|this| this.body(body, Tail::Nothing));
         self.at.is_in_try = was_in_try;
 
         let error = match param {
@@ -82,7 +67,7 @@ impl<'a> Emitter<'a> {
                 Some(param) => this.destructure(param, caught, Mode::Declare),
                 None => this.push_effect(caught),
             }
-            this.braces(statements, *handler_span, Tail::Nothing);
+            this.body(catch, Tail::Nothing);
         });
         self.push(rhai::StmtKind::Try { body, error, handler });
     }

@@ -153,7 +153,11 @@ impl<'a> Emitter<'a> {
             }
             StmtKind::Labeled(..) => self.labeled(stmt, Vec::new()),
             StmtKind::Switch { value, cases } => self.switch(stmt, value, cases),
-            StmtKind::Try { .. } => self.try_statement(stmt),
+            StmtKind::Try {
+                body,
+                handler,
+                finalizer,
+            } => self.try_statement(body, handler.as_ref(), finalizer.as_deref()),
             StmtKind::Break(label) => self.break_statement(stmt.span, label.as_deref(), tail),
             StmtKind::Continue(label) => self.continue_statement(stmt.span, label.as_deref(), tail),
             StmtKind::Block(body) => {

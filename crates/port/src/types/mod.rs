@@ -344,17 +344,15 @@ pub(crate) fn ends_with_return(body: &[Stmt]) -> bool {
         Some(StmtKind::Function(_)) => ends_with_return(&body[..body.len() - 1]),
         Some(StmtKind::While { test, body }) => matches!(test.kind, ExprKind::Bool(true)) && !has_break(body),
         Some(StmtKind::Try { body, handler, .. }) => {
-            ends_with_return(body) && handler.as_ref().is_none_or(|handler| ends_with_return(&handler.body))
+            let handler = handler.as_ref().map(|handler| &*handler.body);
+            branch_ends_with_return(body) && handler.is_none_or(branch_ends_with_return)
         }
         _ => false,
     }
 }
 
 fn branch_ends_with_return(branch: &Stmt) -> bool {
-    match &branch.kind {
-        StmtKind::Block(body) => ends_with_return(body),
-        _ => ends_with_return(std::slice::from_ref(branch)),
-    }
+    ends_with_return(branch.statements())
 }
 
 fn has_break(stmt: &Stmt) -> bool {

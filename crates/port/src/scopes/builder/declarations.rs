@@ -4,7 +4,7 @@ use foldhash::HashMap;
 
 use super::{Block, Walker};
 use crate::scopes::{Binding, BindingId, BindingKind, Source};
-use crate::syntax::{DeclKind, Name, Pattern, Span, Stmt, StmtKind};
+use crate::syntax::{DeclKind, Name, Pattern, Span, Stmt, StmtKind, for_each_child};
 
 impl<'a> Walker<'a> {
     pub(super) fn open(&mut self, span: Span) {
@@ -49,12 +49,8 @@ impl<'a> Walker<'a> {
 
     /// Declares the `var`s of a function, which belong to all of it.
     pub(super) fn hoist_vars(&mut self, body: &'a [Stmt]) {
-        self.hoist_vars_in(body, self.block);
-    }
-
-    fn hoist_vars_in(&mut self, body: &'a [Stmt], block: Span) {
         for stmt in body {
-            self.hoist_var(stmt, block);
+            self.hoist_var(stmt, self.block);
         }
     }
 
@@ -76,49 +72,16 @@ impl<'a> Walker<'a> {
                     self.declare_var(&declarator.pattern, block);
                 }
             }
-            StmtKind::If { then, otherwise, .. } => {
-                self.hoist_var(then, then.span);
-                if let Some(otherwise) = otherwise {
-                    self.hoist_var(otherwise, otherwise.span);
-                }
-            }
-            StmtKind::For { init, body, .. } => {
-                if let Some(init) = init {
-                    self.hoist_var(init, stmt.span);
-                }
-                self.hoist_var(body, body.span);
-            }
-            StmtKind::ForEach { kind, left, body, .. } => {
-                if *kind == Some(DeclKind::Var) {
-                    self.declare_var(left, stmt.span);
-                }
-                self.hoist_var(body, body.span);
-            }
-            StmtKind::While { body, .. } | StmtKind::DoWhile { body, .. } => self.hoist_var(body, body.span),
-            StmtKind::Labeled(_, body) => self.hoist_var(body, block),
-            StmtKind::Switch { cases, .. } => {
-                for case in cases {
-                    self.hoist_vars_in(&case.body, stmt.span);
-                }
-            }
-            StmtKind::Try {
-                body,
-                handler,
-                finalizer,
-                body_span,
-                finalizer_span,
-            } => {
-                self.hoist_vars_in(body, *body_span);
-                if let Some(handler) = handler {
-                    self.hoist_vars_in(&handler.body, handler.span);
-                }
-                if let Some(finalizer) = finalizer {
-                    self.hoist_vars_in(finalizer, *finalizer_span);
-                }
-            }
-            StmtKind::Block(body) => self.hoist_vars_in(body, stmt.span),
+            StmtKind::For { init: Some(init), .. } => self.hoist_var(init, stmt.span),
+            StmtKind::ForEach { kind, left, .. } if *kind == Some(DeclKind::Var) => self.declare_var(left, stmt.span),
             _ => {}
         }
+
+        for_each_child(stmt, &mut |child| match stmt.kind {
+            StmtKind::Labeled(..) => self.hoist_var(child, block),
+            StmtKind::Block(_) | StmtKind::Switch { .. } => self.hoist_var(child, stmt.span),
+            _ => self.hoist_var(child, child.span),
+        });
     }
 
     /// Declares the variables, functions and classes of a block.

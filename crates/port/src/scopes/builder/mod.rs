@@ -335,26 +335,24 @@ impl<'a> Walker<'a> {
                 body,
                 handler,
                 finalizer,
-                body_span,
-                finalizer_span,
             } => {
-                self.block_of(body, *body_span);
+                self.stmt(body);
                 if let Some(handler) = handler {
-                    self.scopes.tried.push(*body_span);
-                    self.open(handler.span);
+                    self.scopes.tried.push(body.span);
+                    self.open(handler.body.span);
                     if let Some(param) = &handler.param {
                         for name in param.names() {
                             self.declare(name, BindingKind::Catch);
                         }
                         self.bind(param, Source::Caught, PatternUse::Declaration);
                     }
-                    self.hoist_block(&handler.body);
-                    handler.body.iter().for_each(|inner| self.stmt(inner));
+                    self.hoist_block(handler.body.statements());
+                    handler.body.statements().iter().for_each(|inner| self.stmt(inner));
                     self.close();
                 }
 
                 if let Some(finalizer) = finalizer {
-                    self.block_of(finalizer, *finalizer_span);
+                    self.stmt(finalizer);
                 }
             }
             StmtKind::Labeled(_, body) => self.stmt(body),
