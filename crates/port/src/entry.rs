@@ -56,7 +56,7 @@ pub(crate) fn in_session(source: &Source, session: &SessionNames) -> Result<Sour
 pub(crate) fn with_value(source: Source, outer: &[String]) -> Result<Source, TranslateError> {
     let mut edits = Vec::new();
     if !outer.is_empty() {
-        let scopes = Scopes::of(&source.program);
+        let scopes = Scopes::of(&source.program.body);
         let may_use = |name: &&String| scopes.globals.contains_key(*name) || scopes.globals.contains_key("eval");
         let declarations = outer.iter().filter(may_use).map(|name| format!("\n;var {name};"));
         edits.push(insertion(source.text.len(), declarations.collect()));
@@ -209,7 +209,7 @@ fn declares_function(stmt: &Stmt) -> bool {
 
 /// Lets `_` mean the last value, as it does in the session's Rhai. In a file it would be lodash.
 fn with_last_value(source: &Source) -> Result<Source, TranslateError> {
-    let scopes = Scopes::of(&source.program);
+    let scopes = Scopes::of(&source.program.body);
     let uses = scopes.globals.get("_").into_iter().flatten();
     let names = uses.filter_map(|usage| usage.expr);
     source.edited(names.map(|name| (name.span, LAST_VALUE_VARIABLE.to_owned())).collect())
@@ -217,15 +217,12 @@ fn with_last_value(source: &Source) -> Result<Source, TranslateError> {
 
 /// Parses a text without the changes that [`Source`] makes to its tree.
 fn as_written(text: &str) -> Program {
-    parser::parse(text).unwrap_or(Program {
-        body: Vec::new(),
-        comments: Vec::new(),
-    })
+    parser::parse(text).unwrap_or_default()
 }
 
 /// Declares the session variables that the entry uses, and the variables that it creates by assigning to them.
 fn declarations(program: &Program, session: &SessionNames) -> Vec<Edit> {
-    let scopes = Scopes::of(program);
+    let scopes = Scopes::of(&program.body);
     let mentioned = scopes
         .globals
         .keys()

@@ -16,7 +16,7 @@ pub(crate) fn pass_variables(source: Source, is_global: bool) -> Result<Source, 
         return Ok(source);
     }
 
-    let scopes = Scopes::of(&source.program);
+    let scopes = Scopes::of(&source.program.body);
     let mut edits = Vec::new();
     for usage in scopes.globals.get("eval").into_iter().flatten() {
         let Some((call, [text])) = usage.expr.and_then(|name| scopes.call_of(name)) else {

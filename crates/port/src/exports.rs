@@ -51,7 +51,7 @@ pub(crate) enum Cycle {
 
 /// Rewrites the exports of a file.
 pub(crate) fn rewrite(source: Source, cycle: Cycle) -> Result<(Source, Exports), TranslateError> {
-    let scopes = Scopes::of(&source.program);
+    let scopes = Scopes::of(&source.program.body);
     let mut rewriter = Rewriter {
         scopes: &scopes,
         names: Vec::new(),

@@ -22,12 +22,12 @@ pub(crate) struct Origins {
 
 impl Origins {
     /// Collects the functions of `program`, which has just been parsed from `text`.
-    pub(crate) fn of(program: &mut Program, text: &str) -> Self {
+    pub(crate) fn of(program: &Program, text: &str) -> Self {
         let mut origins = Self {
             text: text.into(),
             by_offset: BTreeMap::new(),
         };
-        walk::all(&mut program.body, &mut origins);
+        walk::all(&program.body, &mut origins);
         if is_strict(&program.body) {
             origins.set_strict(Span {
                 start: 0,
@@ -153,7 +153,7 @@ impl Visitor for Origins {
         }
     }
 
-    fn expr(&mut self, expr: &mut Expr) {
+    fn expr(&mut self, expr: &Expr) {
         if let ExprKind::Compound {
             operator,
             target,

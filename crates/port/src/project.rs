@@ -125,7 +125,7 @@ impl Graph {
 
             let mut needs = Vec::new();
             if let Ok(source) = &source {
-                let scopes = Scopes::of(&source.program);
+                let scopes = Scopes::of(&source.program.body);
                 for request in finder.requests(self, sources.len(), &scopes) {
                     let is_early = request.is_used_at_once(&scopes);
                     let files = match request.target {
@@ -270,7 +270,7 @@ impl Project<'_> {
 
     /// Reports where a file enumerates a module whose members, or their order, differ from the original.
     fn enumerations(&self, id: FileId, unit: &Unit) -> Vec<Finding> {
-        let scopes = Scopes::of(&unit.source.program);
+        let scopes = Scopes::of(&unit.source.program.body);
 
         let mut findings = Vec::new();
         for request in self.finder.requests(&self.graph, id, &scopes) {

@@ -32,7 +32,7 @@ impl Source {
 
         match parser::parse_again(&text, edited) {
             Ok((mut program, tree)) => {
-                let origins = Origins::of(&mut program, &text);
+                let origins = Origins::of(&program, &text);
                 let wrapper = wrapper::unwrap(&mut program);
                 Ok(Self {
                     text,

@@ -27,7 +27,7 @@ pub(crate) fn complete(source: Source, file: &Path) -> Result<Source, TranslateE
         return Ok(source);
     }
 
-    let scopes = Scopes::of(&source.program);
+    let scopes = Scopes::of(&source.program.body);
     let used: Vec<&str> = MOCHA_GLOBALS
         .into_iter()
         .filter(|name| scopes.globals.contains_key(*name) && scopes.assigned_globals().all(|own| own != *name))

@@ -43,7 +43,7 @@ pub(crate) fn is_called_by_runner(name: &str) -> bool {
 pub(crate) fn flatten(program: &mut Program) -> Option<Suite> {
     let mut body = program.body.clone();
     let mut runs = RunCallCounter::default();
-    walk::all(&mut body, &mut runs);
+    walk::all(&body, &mut runs);
     let run_at = body
         .iter()
         .position(|stmt| run_argument(stmt).is_some())
@@ -321,7 +321,7 @@ fn camel_case(function: &str) -> String {
 struct RunCallCounter(usize);
 
 impl Visitor for RunCallCounter {
-    fn expr(&mut self, expr: &mut Expr) {
+    fn expr(&mut self, expr: &Expr) {
         self.0 += usize::from(is_run(expr));
     }
 }

@@ -24,7 +24,7 @@ pub(crate) struct Comment {
     pub(crate) text: String,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Program {
     pub(crate) body: Vec<Stmt>,
     pub(crate) comments: Vec<Comment>,

@@ -114,7 +114,7 @@ impl Unit {
     }
 
     pub(crate) fn scopes(&self) -> Scopes<'_> {
-        Scopes::of(&self.source.program).with_exports(&self.exports)
+        Scopes::of(&self.source.program.body).with_exports(&self.exports)
     }
 
     /// Returns whether the top-level names are global. arangosh runs a test file inside of a function.

@@ -6,22 +6,22 @@ use crate::syntax::{Body, Class, Expr, ExprKind, Function, Key, Name, Part, Patt
 
 /// Called for each node, inner ones first.
 pub(crate) trait Visitor {
-    fn expr(&mut self, _expr: &mut Expr) {}
+    fn expr(&mut self, _expr: &Expr) {}
     /// A name that is declared or assigned to in a pattern.
-    fn name(&mut self, _name: &mut Name) {}
+    fn name(&mut self, _name: &Name) {}
     fn function(&mut self, _function: &Function) {}
     fn class(&mut self, _class: &Class) {}
     /// `target = value` in a declaration, an assignment or a default.
     fn assignment(&mut self, _target: &Pattern, _value: &Expr) {}
 }
 
-pub(crate) fn stmt(node: &mut Stmt, visitor: &mut impl Visitor) {
-    match &mut node.kind {
+pub(crate) fn stmt(node: &Stmt, visitor: &mut impl Visitor) {
+    match &node.kind {
         StmtKind::Expr(value) | StmtKind::Throw(value) | StmtKind::Return(Some(value)) => expr(value, visitor),
         StmtKind::Declare(_, declarators) => {
             for declarator in declarators {
-                pattern(&mut declarator.pattern, visitor);
-                if let Some(init) = &mut declarator.init {
+                pattern(&declarator.pattern, visitor);
+                if let Some(init) = &declarator.init {
                     expr(init, visitor);
                     visitor.assignment(&declarator.pattern, init);
                 }
@@ -32,7 +32,7 @@ pub(crate) fn stmt(node: &mut Stmt, visitor: &mut impl Visitor) {
         StmtKind::If { test, then, otherwise } => {
             expr(test, visitor);
             stmt(then, visitor);
-            otherwise.iter_mut().for_each(|otherwise| stmt(otherwise, visitor));
+            otherwise.iter().for_each(|otherwise| stmt(otherwise, visitor));
         }
         StmtKind::For {
             init,
@@ -40,8 +40,8 @@ pub(crate) fn stmt(node: &mut Stmt, visitor: &mut impl Visitor) {
             update,
             body,
         } => {
-            init.iter_mut().for_each(|init| stmt(init, visitor));
-            test.iter_mut().chain(update).for_each(|part| expr(part, visitor));
+            init.iter().for_each(|init| stmt(init, visitor));
+            test.iter().chain(update).for_each(|part| expr(part, visitor));
             stmt(body, visitor);
         }
         StmtKind::ForEach { left, right, body, .. } => {
@@ -56,8 +56,8 @@ pub(crate) fn stmt(node: &mut Stmt, visitor: &mut impl Visitor) {
         StmtKind::Switch { value, cases } => {
             expr(value, visitor);
             for case in cases {
-                case.test.iter_mut().for_each(|test| expr(test, visitor));
-                all(&mut case.body, visitor);
+                case.test.iter().for_each(|test| expr(test, visitor));
+                all(&case.body, visitor);
             }
         }
         StmtKind::Try {
@@ -67,10 +67,10 @@ pub(crate) fn stmt(node: &mut Stmt, visitor: &mut impl Visitor) {
         } => {
             stmt(body, visitor);
             if let Some(handler) = handler {
-                handler.param.iter_mut().for_each(|param| pattern(param, visitor));
-                stmt(&mut handler.body, visitor);
+                handler.param.iter().for_each(|param| pattern(param, visitor));
+                stmt(&handler.body, visitor);
             }
-            finalizer.iter_mut().for_each(|body| stmt(body, visitor));
+            finalizer.iter().for_each(|body| stmt(body, visitor));
         }
         StmtKind::Labeled(_, body) => stmt(body, visitor),
         StmtKind::Block(body) => all(body, visitor),
@@ -78,23 +78,23 @@ pub(crate) fn stmt(node: &mut Stmt, visitor: &mut impl Visitor) {
     }
 }
 
-pub(crate) fn all(body: &mut [Stmt], visitor: &mut impl Visitor) {
-    body.iter_mut().for_each(|node| stmt(node, visitor));
+pub(crate) fn all(body: &[Stmt], visitor: &mut impl Visitor) {
+    body.iter().for_each(|node| stmt(node, visitor));
 }
 
-fn pattern(node: &mut Pattern, visitor: &mut impl Visitor) {
+fn pattern(node: &Pattern, visitor: &mut impl Visitor) {
     match node {
         Pattern::Name(name) => visitor.name(name),
         Pattern::Object { entries, rest, .. } => {
             for entry in entries {
-                key(&mut entry.key, visitor);
-                pattern(&mut entry.value, visitor);
+                key(&entry.key, visitor);
+                pattern(&entry.value, visitor);
             }
-            rest.iter_mut().for_each(|rest| pattern(rest, visitor));
+            rest.iter().for_each(|rest| pattern(rest, visitor));
         }
         Pattern::Array { items, rest, .. } => {
-            items.iter_mut().flatten().for_each(|item| pattern(item, visitor));
-            rest.iter_mut().for_each(|rest| pattern(rest, visitor));
+            items.iter().flatten().for_each(|item| pattern(item, visitor));
+            rest.iter().for_each(|rest| pattern(rest, visitor));
         }
         Pattern::Default(inner, default) => {
             pattern(inner, visitor);
@@ -105,38 +105,38 @@ fn pattern(node: &mut Pattern, visitor: &mut impl Visitor) {
     }
 }
 
-fn key(node: &mut Key, visitor: &mut impl Visitor) {
+fn key(node: &Key, visitor: &mut impl Visitor) {
     if let Key::Computed(value) = node {
         expr(value, visitor);
     }
 }
 
-fn function(node: &mut Function, visitor: &mut impl Visitor) {
-    node.name.iter_mut().for_each(|name| visitor.name(name));
+fn function(node: &Function, visitor: &mut impl Visitor) {
+    node.name.iter().for_each(|name| visitor.name(name));
     node.params
-        .iter_mut()
-        .chain(node.rest.as_deref_mut())
+        .iter()
+        .chain(node.rest.as_deref())
         .for_each(|param| pattern(param, visitor));
-    match &mut node.body {
+    match &node.body {
         Body::Expr(value) => expr(value, visitor),
         Body::Block(body, _) => all(body, visitor),
     }
     visitor.function(node);
 }
 
-fn class(node: &mut Class, visitor: &mut impl Visitor) {
-    node.name.iter_mut().for_each(|name| visitor.name(name));
-    node.parent.iter_mut().for_each(|parent| expr(parent, visitor));
-    for member in &mut node.members {
-        key(&mut member.key, visitor);
-        member.value.iter_mut().for_each(|value| expr(value, visitor));
+fn class(node: &Class, visitor: &mut impl Visitor) {
+    node.name.iter().for_each(|name| visitor.name(name));
+    node.parent.iter().for_each(|parent| expr(parent, visitor));
+    for member in &node.members {
+        key(&member.key, visitor);
+        member.value.iter().for_each(|value| expr(value, visitor));
     }
     visitor.class(node);
 }
 
-pub(crate) fn expr(node: &mut Expr, visitor: &mut impl Visitor) {
+pub(crate) fn expr(node: &Expr, visitor: &mut impl Visitor) {
     crate::cancel::check();
-    match &mut node.kind {
+    match &node.kind {
         ExprKind::Template(parts) => {
             for part in parts {
                 if let Part::Value(value) = part {
@@ -144,7 +144,7 @@ pub(crate) fn expr(node: &mut Expr, visitor: &mut impl Visitor) {
                 }
             }
         }
-        ExprKind::Array(items) => items.iter_mut().flatten().for_each(|item| expr(item, visitor)),
+        ExprKind::Array(items) => items.iter().flatten().for_each(|item| expr(item, visitor)),
         ExprKind::Object(properties) => {
             for property in properties {
                 match property {
@@ -185,9 +185,9 @@ pub(crate) fn expr(node: &mut Expr, visitor: &mut impl Visitor) {
         }
         ExprKind::Call { callee, args, .. } | ExprKind::New { callee, args } => {
             expr(callee, visitor);
-            args.iter_mut().for_each(|arg| expr(arg, visitor));
+            args.iter().for_each(|arg| expr(arg, visitor));
         }
-        ExprKind::Sequence(items) => items.iter_mut().for_each(|item| expr(item, visitor)),
+        ExprKind::Sequence(items) => items.iter().for_each(|item| expr(item, visitor)),
         _ => {}
     }
 
@@ -205,18 +205,18 @@ pub(crate) struct Identifiers {
 impl Identifiers {
     pub(crate) fn of(body: &[Stmt]) -> Self {
         let mut identifiers = Self::default();
-        all(&mut body.to_vec(), &mut identifiers);
+        all(body, &mut identifiers);
         identifiers
     }
 }
 
 impl Visitor for Identifiers {
-    fn expr(&mut self, expr: &mut Expr) {
+    fn expr(&mut self, expr: &Expr) {
         self.names.extend(expr.name().map(str::to_owned));
         self.uses.extend(expr.name().map(str::to_owned));
     }
 
-    fn name(&mut self, name: &mut Name) {
+    fn name(&mut self, name: &Name) {
         self.names.insert(name.text.clone());
     }
 }

@@ -66,20 +66,12 @@ fn wrapped(stmt: &Stmt) -> Option<&[Stmt]> {
 
 /// Returns whether statements use the `this` of the function that they are in.
 pub(crate) fn uses_own_this(body: &[Stmt]) -> bool {
-    let program = Program {
-        body: body.to_vec(),
-        comments: Vec::new(),
-    };
-    Scopes::of(&program).functions[FILE].uses_this
+    Scopes::of(body).functions[FILE].uses_this
 }
 
 /// The names that statements declare for the function around them.
 pub(crate) fn top_level_names(body: &[Stmt]) -> HashSet<String> {
-    let program = Program {
-        body: body.to_vec(),
-        comments: Vec::new(),
-    };
-    let scopes = Scopes::of(&program);
+    let scopes = Scopes::of(body);
     let own = scopes.bindings.iter().enumerate().filter(|(id, binding)| {
         scopes.is_top_level(*id) || binding.function == FILE && binding.kind == BindingKind::Var
     });

@@ -14,7 +14,7 @@ use crate::exports::Exports;
 use crate::operator::{BinaryOp, UnaryOp};
 use crate::paths::Path;
 use crate::requires::Required;
-use crate::syntax::{Declarator, Expr, ExprKind, Function, Pattern, Program, Span, Stmt, StmtKind};
+use crate::syntax::{Declarator, Expr, ExprKind, Function, Pattern, Span, Stmt, StmtKind};
 
 pub(crate) type BindingId = usize;
 pub(crate) type FunctionId = usize;
@@ -189,10 +189,10 @@ pub(crate) struct Scopes<'a> {
 }
 
 impl<'a> Scopes<'a> {
-    pub(crate) fn of(program: &'a Program) -> Self {
+    pub(crate) fn of(body: &'a [Stmt]) -> Self {
         Self {
-            statements: &program.body,
-            ..builder::build(program)
+            statements: body,
+            ..builder::build(body)
         }
     }
 

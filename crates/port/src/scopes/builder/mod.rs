@@ -9,8 +9,8 @@ use super::{
 };
 use crate::operator::BinaryOp;
 use crate::syntax::{
-    Body, Class, DeclKind, Declarator, Expr, ExprKind, Function, Key, MemberKind, Part, Pattern, Program, Property,
-    Span, Stmt, StmtKind,
+    Body, Class, DeclKind, Declarator, Expr, ExprKind, Function, Key, MemberKind, Part, Pattern, Property, Span, Stmt,
+    StmtKind,
 };
 
 /// What a pattern does with its variables.
@@ -20,7 +20,7 @@ enum PatternUse {
     Assignment,
 }
 
-pub(super) fn build(program: &Program) -> Scopes<'_> {
+pub(super) fn build(body: &[Stmt]) -> Scopes<'_> {
     let mut walker = Walker {
         scopes: Scopes::default(),
         blocks: Vec::new(),
@@ -31,12 +31,12 @@ pub(super) fn build(program: &Program) -> Scopes<'_> {
     };
 
     walker.scopes.functions.push(FunctionInfo::default());
-    let end = program.body.last().map_or(0, |last| last.span.end);
+    let end = body.last().map_or(0, |last| last.span.end);
     // The file's block ends after all others, which is how `Scopes::is_top_level` recognizes it.
     walker.open(Span { start: 0, end: end + 1 });
-    walker.hoist_vars(&program.body);
-    walker.hoist_block(&program.body);
-    for stmt in &program.body {
+    walker.hoist_vars(body);
+    walker.hoist_block(body);
+    for stmt in body {
         walker.stmt(stmt);
     }
 
