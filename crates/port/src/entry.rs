@@ -269,5 +269,5 @@ fn has_value(stmt: &Stmt) -> bool {
 }
 
 fn insertion(at: usize, text: String) -> Edit {
-    (Span { start: at, end: at }, text)
+    (Span::at(at), text)
 }

@@ -43,7 +43,7 @@ pub(crate) fn pass_variables(source: Source, is_global: bool) -> Result<Source, 
         } else {
             ","
         };
-        edits.push((Span { start: end, end }, format!("{comma} {{ {members}}}")));
+        edits.push((Span::at(end), format!("{comma} {{ {members}}}")));
     }
 
     if edits.is_empty() {

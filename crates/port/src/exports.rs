@@ -89,15 +89,7 @@ fn object_declaration(source: &Source, scopes: &Scopes<'_>, cycle: Cycle) -> Opt
 
     let is_declared = scopes.bindings_named("exports").any(|binding| binding.function == FILE);
     let declaration = if is_declared { "" } else { "var exports = " };
-    Some((at(first.span.start), format!("{declaration}module.exports; ")))
-}
-
-/// The empty span for an insertion at an offset.
-fn at(offset: usize) -> Span {
-    Span {
-        start: offset,
-        end: offset,
-    }
+    Some((Span::at(first.span.start), format!("{declaration}module.exports; ")))
 }
 
 /// Collects the edits that turn assignments to `exports` into declarations.

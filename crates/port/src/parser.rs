@@ -556,10 +556,7 @@ fn closure(body: Body, arrow: bool, span: Span) -> Expr {
 fn intrinsic(intrinsic: Intrinsic, span: Span, argument: Expr) -> ExprKind {
     let callee = Expr {
         kind: ExprKind::Intrinsic(intrinsic),
-        span: Span {
-            end: span.start,
-            ..span
-        },
+        span: Span::at(span.start),
     };
     ExprKind::Call {
         callee: Box::new(callee),

@@ -39,13 +39,10 @@ pub(crate) fn complete(source: Source, file: &Path) -> Result<Source, TranslateE
     // These names become aliases, which are valid in the whole file, so they can be declared at its end.
     let names = used.join(", ");
     let ending = format!("\n;const {{ {names} }} = require('mocha'); require('mocha').run();");
-    let end = Span {
-        start: source.text.len(),
-        end: source.text.len(),
-    };
+    let end = Span::at(source.text.len());
     if source.program.body.iter().any(has_return) {
         // Wrap the file in a function, so that tests declared before a top-level `return` still run.
-        let beginning = (Span { start: 0, end: 0 }, "(function () {".to_owned());
+        let beginning = (Span::at(0), "(function () {".to_owned());
         return source.edited(vec![beginning, (end, format!("\n}}());{ending}"))]);
     }
     source.edited(vec![(end, ending)])

@@ -12,6 +12,11 @@ pub(crate) struct Span {
 }
 
 impl Span {
+    /// The empty span at an offset.
+    pub(crate) fn at(start: usize) -> Self {
+        Self { start, end: start }
+    }
+
     pub(crate) fn contains(self, offset: usize) -> bool {
         (self.start..self.end).contains(&offset)
     }

@@ -8,7 +8,7 @@ use super::patterns::Mode;
 use crate::names::export_name;
 use crate::rhai::{self, Item, Items, js};
 use crate::scopes::{BindingId, BindingKind, FILE, Source};
-use crate::syntax::{Class, DeclKind, Declarator, Function, Name, Pattern, Stmt, StmtKind};
+use crate::syntax::{Class, DeclKind, Declarator, Function, Name, Pattern, Span, Stmt, StmtKind};
 
 /// The declarations of a block that have to move up, because Rhai does not hoist them.
 pub(super) struct Hoisting {
@@ -47,11 +47,7 @@ impl<'a> Emitter<'a> {
             variables: Vec::new(),
             is_fn,
         };
-        let range = body
-            .first()
-            .zip(body.last())
-            .map_or(0..0, |(first, last)| first.span.start..last.span.end);
-        for id in self.scopes.declared_in(self.at.function, range) {
+        for id in self.scopes.declared_in(self.at.function, span_of(body)) {
             if let Some(before) = self.early_position(body, &hoisting.positions, id) {
                 hoisting.variables.push((before, id));
             }
@@ -61,15 +57,10 @@ impl<'a> Emitter<'a> {
 
     /// Declares the groups for the recursive functions of a block.
     pub(super) fn declare_groups(&mut self, body: &[Stmt]) {
-        let Some((first, last)) = body.first().zip(body.last()) else {
-            return;
-        };
-        for id in self
-            .scopes
-            .declared_in(self.at.function, first.span.start..last.span.end)
-        {
+        let span = span_of(body);
+        for id in self.scopes.declared_in(self.at.function, span) {
             if let Some(group) = self.plan.groups.get(&id)
-                && self.scopes.bindings[id].block.start < first.span.start
+                && self.scopes.bindings[id].block.start < span.start
                 && self.out.declared_groups.insert(group.clone())
             {
                 self.push_let(group, js("object", []));
@@ -409,6 +400,12 @@ impl<'a> Emitter<'a> {
 fn output_order(positions: &[usize], at: usize) -> (usize, usize) {
     let has_moved = positions[at] != at;
     (positions[at], if has_moved { at } else { usize::MAX })
+}
+
+fn span_of(body: &[Stmt]) -> Span {
+    let start = body.first().map_or(0, |first| first.span.start);
+    let end = body.last().map_or(0, |last| last.span.end);
+    Span { start, end }
 }
 
 /// The statement that an offset lies in.

@@ -73,10 +73,7 @@ impl<'a> Emitter<'a> {
     }
 
     fn elements(&mut self, span: Span, items: &'a [Option<Expr>]) -> Items {
-        let hole = Span {
-            start: span.start,
-            end: span.start,
-        };
+        let hole = Span::at(span.start);
         let parts = items
             .iter()
             .map(|item| (item.as_ref().map_or(hole, |item| item.span), item.as_ref()));

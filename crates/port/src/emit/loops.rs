@@ -218,7 +218,7 @@ impl<'a> Emitter<'a> {
         (init, test, update): (Option<&'a Stmt>, Option<&'a Expr>, Option<&'a Expr>),
         body: &'a Stmt,
     ) {
-        let declared = init.map_or(0..0, |init| init.span.start..init.span.end);
+        let declared = init.map(|init| init.span).unwrap_or_default();
         let own: Vec<BindingId> = self.scopes.declared_in(self.at.function, declared).collect();
         let copies = own.iter().copied().filter(|id| self.outlives_round(*id)).collect();
         if let Some(update) = update {
@@ -296,10 +296,7 @@ impl<'a> Emitter<'a> {
 
     /// `code` is moved into a loop body. Renames the body's variables that would shadow a variable used by `code`.
     fn rename_hiding_variables(&mut self, body: &Stmt, code: Span) {
-        for id in self
-            .scopes
-            .declared_in(self.at.function, body.span.start..body.span.end)
-        {
+        for id in self.scopes.declared_in(self.at.function, body.span) {
             let binding = &self.scopes.bindings[id];
             let mut namesakes = self
                 .scopes

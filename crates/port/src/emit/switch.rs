@@ -45,10 +45,7 @@ impl<'a> Emitter<'a> {
     fn declare_shared_by_cases(&mut self, stmt: &Stmt, cases: &[Case]) -> bool {
         let count = self.out.block.len();
         for case in cases {
-            for id in self
-                .scopes
-                .declared_in(self.at.function, case.span.start..case.span.end)
-            {
+            for id in self.scopes.declared_in(self.at.function, case.span) {
                 let binding = &self.scopes.bindings[id];
                 let is_shared = binding
                     .references

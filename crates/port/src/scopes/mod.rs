@@ -359,17 +359,13 @@ impl<'a> Scopes<'a> {
     }
 
     /// Returns the names that a function declares within a part of the source.
-    pub(crate) fn declared_in(
-        &self,
-        function: FunctionId,
-        range: std::ops::Range<usize>,
-    ) -> impl Iterator<Item = BindingId> {
+    pub(crate) fn declared_in(&self, function: FunctionId, span: Span) -> impl Iterator<Item = BindingId> {
         let ids = self.by_owner.get(&function).map(Vec::as_slice).unwrap_or_default();
-        let first = ids.partition_point(|id| self.bindings[*id].at < range.start);
+        let first = ids.partition_point(|id| self.bindings[*id].at < span.start);
         ids[first..]
             .iter()
             .copied()
-            .take_while(move |id| self.bindings[*id].at < range.end)
+            .take_while(move |id| self.bindings[*id].at < span.end)
     }
 
     pub(crate) fn bindings_named(&self, name: &str) -> impl Iterator<Item = &Binding<'a>> {
