@@ -86,16 +86,14 @@ pub(crate) fn requests<'a>(lookup: &Lookup<'_>, scopes: &Scopes<'a>) -> Vec<Requ
 }
 
 fn request<'a>(call: &'a Expr, lookup: &Lookup<'_>, scopes: &Scopes<'a>) -> Option<Request<'a>> {
-    let ExprKind::Call { callee, args, .. } = &call.kind else {
-        return None;
-    };
+    let (callee, args) = call.call()?;
     let is_load = match scopes.path(callee)? {
         Path::Require if scopes.path(call).is_none() => false,
         Path::Builtin(name) if name == LOAD => true,
         _ => return None,
     };
 
-    let name = match args.as_slice() {
+    let name = match args {
         [name] => prefix(scopes, name, lookup.folder, MAX_VARIABLES),
         _ => Prefix::unknown(),
     };
@@ -188,9 +186,7 @@ impl<'a> Request<'a> {
 
     /// Returns our version of the test support that is required, if it has every member that the file uses.
     pub(crate) fn sufficient_fallback(&self, scopes: &Scopes<'a>) -> Option<Module> {
-        let ExprKind::Call { args, .. } = &self.call.kind else {
-            return None;
-        };
+        let (_, args) = self.call.call()?;
         let ExprKind::Str(name) = &args.first()?.kind else {
             return None;
         };
@@ -223,10 +219,7 @@ impl<'a> Request<'a> {
     pub(crate) fn is_enumerated(&self, scopes: &Scopes<'a>) -> bool {
         self.uses(scopes).iter().any(|usage| match scopes.parent(usage) {
             Parent::Stmt(stmt) => stmt.is_loop(),
-            Parent::Expr(Expr {
-                kind: ExprKind::Call { callee, .. },
-                ..
-            }) => scopes.builtin(callee).is_some(),
+            Parent::Expr(user) if let Some((callee, _)) = user.call() => scopes.builtin(callee).is_some(),
             Parent::Expr(user) => user.is_spread(),
             Parent::Declarator(declarator) => {
                 matches!(declarator.pattern, Pattern::Object { rest: Some(_), .. })

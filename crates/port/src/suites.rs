@@ -149,13 +149,8 @@ fn member_uses_this(member: &Property) -> bool {
 
 /// Returns `suite` for the statement `jsunity.run(suite);`.
 fn run_argument(stmt: &Stmt) -> Option<&Expr> {
-    let StmtKind::Expr(Expr {
-        kind: ExprKind::Call { callee, args, .. },
-        ..
-    }) = &stmt.kind
-    else {
-        return None;
-    };
+    let StmtKind::Expr(expr) = &stmt.kind else { return None };
+    let (callee, args) = expr.call()?;
     if is_run(callee) { args.first() } else { None }
 }
 

@@ -304,13 +304,9 @@ pub(crate) enum Intrinsic {
 impl Function {
     /// Returns the function that has the statements of a generator.
     pub(crate) fn generator_body(&self) -> Option<&Self> {
-        match &self.body {
-            Body::Expr(call)
-                if let ExprKind::Call { callee, args, .. } = &call.kind
-                    && matches!(callee.kind, ExprKind::Intrinsic(Intrinsic::Generator)) =>
-            {
-                args.first()?.function()
-            }
+        let Body::Expr(body) = &self.body else { return None };
+        match body.call()? {
+            (callee, [body]) if matches!(callee.kind, ExprKind::Intrinsic(Intrinsic::Generator)) => body.function(),
             _ => None,
         }
     }
@@ -411,6 +407,14 @@ impl Expr {
     pub(crate) fn callee(&self) -> Option<&Self> {
         match &self.kind {
             ExprKind::Call { callee, .. } | ExprKind::New { callee, .. } => Some(callee),
+            _ => None,
+        }
+    }
+
+    /// The callee and the arguments of a call without `new`.
+    pub(crate) fn call(&self) -> Option<(&Self, &[Self])> {
+        match &self.kind {
+            ExprKind::Call { callee, args, .. } => Some((callee, args)),
             _ => None,
         }
     }

@@ -40,10 +40,8 @@ fn wrapped(stmt: &Stmt) -> Option<&[Stmt]> {
     let (StmtKind::Expr(call) | StmtKind::Return(Some(call))) = &stmt.kind else {
         return None;
     };
-    let ExprKind::Call { callee, args, .. } = &call.kind else {
-        return None;
-    };
-    let (function, keeps_this) = match (callee.member(), args.as_slice()) {
+    let (callee, args) = call.call()?;
+    let (function, keeps_this) = match (callee.member(), args) {
         (Some((function, "call")), [receiver]) if matches!(receiver.kind, ExprKind::This) => {
             (function.function()?, true)
         }

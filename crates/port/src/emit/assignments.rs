@@ -113,9 +113,7 @@ impl<'a> Emitter<'a> {
 
     /// Returns the arguments in `a.list = a.list.concat(…)`, if evaluating them has no side effects.
     fn appended(&self, target: &Expr, value: &'a Expr) -> Option<&'a [Expr]> {
-        let ExprKind::Call { callee, args, .. } = &value.kind else {
-            return None;
-        };
+        let (callee, args) = value.call()?;
         let (list, "concat") = callee.member()? else {
             return None;
         };

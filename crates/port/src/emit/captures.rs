@@ -116,9 +116,7 @@ impl<'a> Emitter<'a> {
 
     /// The span of the operands after `expr`, which Rhai may evaluate before it.
     fn later_operands(&self, expr: &Expr) -> Option<Span> {
-        let Parent::Expr(user) = self.scopes.parent(expr) else {
-            return None;
-        };
+        let user = self.scopes.parent_expr(expr)?;
 
         let (first, end) = match &user.kind {
             ExprKind::Call { callee, args, .. } | ExprKind::New { callee, args } => {
@@ -127,9 +125,7 @@ impl<'a> Emitter<'a> {
                 (first, user.span.end)
             }
             ExprKind::Member { object, .. } | ExprKind::Index { object, .. } if self.scopes.is_written(user) => {
-                let Parent::Expr(assignment) = self.scopes.parent(user) else {
-                    return None;
-                };
+                let assignment = self.scopes.parent_expr(user)?;
                 (&**object, assignment.span.end)
             }
             ExprKind::Binary(BinaryOp::And | BinaryOp::Or | BinaryOp::Coalesce, ..) => return None,

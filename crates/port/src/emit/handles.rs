@@ -50,11 +50,9 @@ impl<'a> Emitter<'a> {
 
     /// The arguments of each call to an arangosh function, given as module and name.
     fn library_calls(&self, function: (&str, &str)) -> impl Iterator<Item = &'a [Expr]> {
-        self.scopes.all_calls().filter_map(move |call| match &call.kind {
-            ExprKind::Call { callee, args, .. } if self.scopes.path(callee)?.library_member()? == function => {
-                Some(args.as_slice())
-            }
-            _ => None,
+        self.scopes.all_calls().filter_map(move |call| {
+            let (callee, args) = call.call()?;
+            (self.scopes.path(callee)?.library_member()? == function).then_some(args)
         })
     }
 }

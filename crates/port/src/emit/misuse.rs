@@ -4,7 +4,7 @@ use super::Emitter;
 use super::effects::is_listed;
 use crate::paths::Path;
 use crate::rhai::{self, StmtKind, js};
-use crate::scopes::{BindingId, BindingKind, FILE, Parent};
+use crate::scopes::{BindingId, BindingKind, FILE};
 use crate::syntax::{Expr, ExprKind};
 
 /// The functions of `Object` and lodash that change their first argument.
@@ -36,9 +36,7 @@ impl Emitter<'_> {
     /// Reports a built-in prototype that the code around it changes. Our values do not inherit from these objects.
     pub(super) fn changed_prototype(&mut self, expr: &Expr, path: &Path) -> Option<rhai::Expr> {
         let prototype = path.builtin().filter(|path| path.ends_with(".prototype"))?;
-        let Parent::Expr(user) = self.scopes.parent(expr) else {
-            return None;
-        };
+        let user = self.scopes.parent_expr(expr)?;
 
         let is_changed = match &user.kind {
             ExprKind::Call { callee, args, .. } => {

@@ -286,9 +286,7 @@ impl<'a> Scopes<'a> {
 
     /// Returns the member access `expr.name` of which `expr` is the object, if there is one.
     pub(crate) fn member_of(&self, expr: &Expr) -> Option<&'a Expr> {
-        let Parent::Expr(user) = self.parent(expr) else {
-            return None;
-        };
+        let user = self.parent_expr(expr)?;
         user.member()
             .is_some_and(|(object, _)| std::ptr::eq(object, expr))
             .then_some(user)
@@ -386,6 +384,14 @@ impl<'a> Scopes<'a> {
         self.parents.get(&address(expr)).copied().unwrap_or(Parent::Other)
     }
 
+    /// The expression that `expr` is a direct part of.
+    pub(crate) fn parent_expr(&self, expr: &Expr) -> Option<&'a Expr> {
+        match self.parent(expr) {
+            Parent::Expr(user) => Some(user),
+            _ => None,
+        }
+    }
+
     pub(crate) fn id_of(&self, function: &Function) -> FunctionId {
         self.by_function.get(&address(function)).copied().unwrap_or(FILE)
     }
@@ -422,25 +428,16 @@ impl<'a> Scopes<'a> {
 
     /// Returns the call of which `expr` is the callee, and its arguments.
     pub(crate) fn call_of(&self, expr: &Expr) -> Option<(&'a Expr, &'a [Expr])> {
-        let Parent::Expr(call) = self.parent(expr) else {
-            return None;
-        };
-        let ExprKind::Call { callee, args, .. } = &call.kind else {
-            return None;
-        };
-        std::ptr::eq(&**callee, expr).then_some((call, args))
+        let call = self.parent_expr(expr)?;
+        let (callee, args) = call.call()?;
+        std::ptr::eq(callee, expr).then_some((call, args))
     }
 
     /// The callee and the arguments of the call that has a function expression among its arguments.
     pub(crate) fn call_with(&self, callback: FunctionId) -> Option<(&'a Expr, &'a [Expr])> {
         let expr = self.functions[callback].expr?;
-        match self.parent(expr) {
-            Parent::Expr(Expr {
-                kind: ExprKind::Call { callee, args, .. },
-                ..
-            }) if !std::ptr::eq(&**callee, expr) => Some((callee, args)),
-            _ => None,
-        }
+        let (callee, args) = self.parent_expr(expr)?.call()?;
+        (!std::ptr::eq(callee, expr)).then_some((callee, args))
     }
 
     /// The calls in a part of the source.
@@ -484,11 +481,7 @@ impl<'a> Scopes<'a> {
     /// The arguments of all calls of a function; `None` if other files or functions may call it, too.
     pub(crate) fn calls(&self, function: &Function) -> Option<Vec<&'a [Expr]>> {
         let calls = self.call_exprs(function)?.into_iter();
-        let arguments = calls.map(|call| match &call.kind {
-            ExprKind::Call { args, .. } => args.as_slice(),
-            _ => &[],
-        });
-        Some(arguments.collect())
+        Some(calls.filter_map(Expr::call).map(|(_, args)| args).collect())
     }
 
     /// All calls of a function; `None` if other files or functions may call it, too.
