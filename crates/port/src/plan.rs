@@ -277,10 +277,7 @@ fn is_written_as(scopes: &Scopes<'_>, name: &str, export: &str) -> bool {
 /// exported, calls that omit optional arguments.
 fn overloads(scopes: &Scopes<'_>, id: BindingId, function: &Function) -> BTreeSet<usize> {
     let params = function.params.len();
-    let calls = scopes.bindings[id]
-        .references
-        .iter()
-        .filter_map(|reference| scopes.call_of(reference.expr?));
+    let calls = scopes.bindings[id].uses().filter_map(|name| scopes.call_of(name));
     let counts = calls
         .filter(|(_, args)| !args.iter().any(Expr::is_spread))
         .map(|(_, args)| args.len());
@@ -303,16 +300,9 @@ fn overloads(scopes: &Scopes<'_>, id: BindingId, function: &Function) -> BTreeSe
 
 /// Returns whether a function expects that an argument may be missing.
 fn is_optional(scopes: &Scopes<'_>, param: &Pattern) -> bool {
-    match param {
-        Pattern::Default(..) => true,
-        Pattern::Name(name) => scopes.binding_at(name.span.start).is_some_and(|id| {
-            scopes.bindings[id]
-                .references
-                .iter()
-                .filter_map(|reference| reference.expr)
-                .any(|expr| is_tested(scopes, expr))
-        }),
-        _ => false,
+    match scopes.variable_of(param) {
+        Some(id) => scopes.bindings[id].uses().any(|expr| is_tested(scopes, expr)),
+        None => matches!(param, Pattern::Default(..)),
     }
 }
 

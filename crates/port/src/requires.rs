@@ -12,7 +12,7 @@ use crate::interface::{Interface, Module};
 use crate::operator::BinaryOp;
 use crate::paths::{LOAD, Path};
 use crate::scopes::{Parent, Scopes};
-use crate::syntax::{Declarator, Expr, ExprKind, Part, Pattern};
+use crate::syntax::{Expr, ExprKind, Part, Pattern};
 
 /// Maximum number of variables through which a path is followed.
 const MAX_VARIABLES: usize = 16;
@@ -166,22 +166,10 @@ impl<'a> Request<'a> {
 
     /// The call itself, or the uses of the variable that it initializes.
     fn uses(&self, scopes: &Scopes<'a>) -> Vec<&'a Expr> {
-        let Parent::Declarator(Declarator {
-            pattern: Pattern::Name(name),
-            ..
-        }) = scopes.parent(self.call)
-        else {
-            return vec![self.call];
-        };
-
-        let references = scopes
-            .binding_at(name.span.start)
-            .map(|id| &scopes.bindings[id].references);
-        references
-            .into_iter()
-            .flatten()
-            .filter_map(|reference| reference.expr)
-            .collect()
+        match scopes.initialized_by(self.call) {
+            Some(id) => scopes.bindings[id].uses().collect(),
+            None => vec![self.call],
+        }
     }
 
     /// Returns our version of the test support that is required, if it has every member that the file uses.

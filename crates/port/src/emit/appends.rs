@@ -22,11 +22,7 @@ impl<'a> Emitter<'a> {
     }
 
     fn has_member_reads(&self, id: BindingId) -> bool {
-        let mut uses = self.scopes.bindings[id]
-            .references
-            .iter()
-            .filter_map(|reference| reference.expr);
-        uses.any(|name| self.starts_link(name))
+        self.scopes.bindings[id].uses().any(|name| self.starts_link(name))
     }
 
     /// Returns whether an expression is the `a` of `a.b`, `a[b]` or `a(b)`.
@@ -104,7 +100,8 @@ impl<'a> Emitter<'a> {
             let is_same = self.source.of(read.span) == self.source.of(target.span);
             return is_same && target.is_simple() && !self.has_effects(target);
         }
-        self.variable_of(target)
+        self.scopes
+            .variable_of(target)
             .is_some_and(|id| self.scopes.binding_of(read) == Some(id))
     }
 

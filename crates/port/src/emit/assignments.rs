@@ -31,7 +31,7 @@ impl<'a> Emitter<'a> {
     /// `global.console = global.console || …`.
     fn repeats_global(&self, target: &Pattern, value: &Expr) -> bool {
         let current = match target {
-            Pattern::Name(name) if self.variable_of(target).is_none() => Path::constant(&name.text),
+            Pattern::Name(name) if self.scopes.variable_of(target).is_none() => Path::constant(&name.text),
             Pattern::Target(target) => self.scopes.path(target).filter(|path| !path.is_missing()),
             _ => None,
         };
@@ -51,7 +51,7 @@ impl<'a> Emitter<'a> {
         }
 
         self.block_value(|this| {
-            if let Some(id) = this.variable_of(target) {
+            if let Some(id) = this.scopes.variable_of(target) {
                 this.assign(target, value);
                 return this.variable(id);
             }

@@ -45,11 +45,7 @@ impl<'a> Emitter<'a> {
         // An arrow function in a static field has the class as its `this`, too.
         let this_uses = self.scopes.this_uses.iter().filter(|(inner, _)| {
             let mut functions = self.scopes.functions_between(*inner, self.at.function);
-            functions.all(|id| {
-                self.scopes.functions[id]
-                    .function
-                    .is_some_and(|function| function.arrow)
-            })
+            functions.all(|id| self.scopes.is_arrow(id))
         });
 
         let mut offsets = names.chain(this_uses.map(|(_, at)| *at));

@@ -74,6 +74,7 @@ impl<'a> Emitter<'a> {
             StmtKind::Function(function) => self.scopes.binding_at(function.name.as_ref()?.span.start),
             StmtKind::Declare(_, declarators) => match declarators.as_slice() {
                 [only] => self
+                    .scopes
                     .variable_of(&only.pattern)
                     .filter(|id| self.plan.functions.contains_key(id)),
                 _ => None,
@@ -150,14 +151,10 @@ impl<'a> Emitter<'a> {
         !self.out.declared.contains(&id) && !self.plan.is_global(id) && !self.plan.groups.contains_key(&id)
     }
 
-    pub(super) fn variable_of(&self, pattern: &Pattern) -> Option<BindingId> {
-        let Pattern::Name(name) = pattern else { return None };
-        self.scopes.binding_at(name.span.start)
-    }
-
     /// Returns false if a pattern is just a name that is never used.
     pub(super) fn is_used(&self, pattern: &Pattern) -> bool {
-        self.variable_of(pattern)
+        self.scopes
+            .variable_of(pattern)
             .is_none_or(|id| !self.scopes.bindings[id].references.is_empty())
     }
 
@@ -217,7 +214,7 @@ impl<'a> Emitter<'a> {
     }
 
     pub(super) fn declarator(&mut self, kind: DeclKind, declarator: &'a Declarator) {
-        let id = self.variable_of(&declarator.pattern);
+        let id = self.scopes.variable_of(&declarator.pattern);
         let Some(init) = &declarator.init else {
             // `var x;` does not change the value of `x`
             if kind != DeclKind::Var

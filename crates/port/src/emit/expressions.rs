@@ -415,9 +415,7 @@ impl<'a> Emitter<'a> {
     /// Returns whether a member is assigned to, or begins a chain that is.
     fn is_in_target(&self, member: &Expr) -> bool {
         match self.scopes.parent(member) {
-            Parent::Expr(user) if user.link().is_some_and(|(inner, _)| std::ptr::eq(inner, member)) => {
-                self.is_in_target(user)
-            }
+            Parent::Expr(user) if self.starts_link(member) => self.is_in_target(user),
             _ => self.scopes.is_written(member),
         }
     }
@@ -453,10 +451,7 @@ impl<'a> Emitter<'a> {
         let Some(binding) = self.scopes.binding_of(expr).map(|id| &self.scopes.bindings[id]) else {
             return false;
         };
-        let mut members = binding
-            .references
-            .iter()
-            .filter_map(|reference| self.scopes.member_of(reference.expr?));
+        let mut members = binding.uses().filter_map(|name| self.scopes.member_of(name));
 
         matches!(binding.sources[0], Source::Caught)
             && self.scopes.thrown.iter().any(|value| self.may_throw_primitive(value))

@@ -355,7 +355,7 @@ impl<'a> Emitter<'a> {
         let patterns: Vec<&'a Pattern> = function.params.iter().chain(function.rest.as_deref()).collect();
         let names: Vec<String> = patterns.iter().map(|param| self.param_name(function, param)).collect();
         for (param, name) in patterns.into_iter().zip(&names) {
-            match self.variable_of(param) {
+            match self.scopes.variable_of(param) {
                 Some(id) => drop(self.out.declared.insert(id)),
                 None => self.destructure(param, rhai::Expr::name(name), Mode::Declare),
             }

@@ -175,6 +175,7 @@ impl<'a> Emitter<'a> {
     /// Returns the loop variable for a pattern, and the statements that bind the pattern to its value.
     pub(super) fn loop_variable(&mut self, pattern: &'a Pattern, wanted: &str, mode: Mode) -> (String, rhai::Block) {
         let own = self
+            .scopes
             .variable_of(pattern)
             .filter(|id| mode == Mode::Declare && self.is_fresh(*id));
         let name = own
@@ -326,7 +327,7 @@ impl<'a> Emitter<'a> {
         let [declarator] = declarators.as_slice() else {
             return None;
         };
-        let (id, from) = (self.variable_of(&declarator.pattern)?, declarator.init.as_ref()?);
+        let (id, from) = (self.scopes.variable_of(&declarator.pattern)?, declarator.init.as_ref()?);
         let ExprKind::Binary(operator @ (BinaryOp::Lt | BinaryOp::Le), counter, to) = &test.kind else {
             return None;
         };

@@ -56,7 +56,7 @@ impl<'a> Emitter<'a> {
     /// Declares a pattern's names, except aliases. Returns false if the pattern must be destructured at run time.
     fn destructure_path(&mut self, pattern: &'a Pattern, path: &Path, value: &'a Expr) -> bool {
         match pattern {
-            Pattern::Name(name) => match self.variable_of(pattern) {
+            Pattern::Name(name) => match self.scopes.variable_of(pattern) {
                 Some(id) if self.scopes.shared_aliases.contains(&id) => {
                     let value = self.path_value(path, value.span);
                     self.push_assign(rhai::Expr::name(&self.plan.shared_name).member(&name.text), value);

@@ -5,7 +5,7 @@
 
 use super::Emitter;
 use crate::scopes::{BindingId, Parent};
-use crate::syntax::{Declarator, Expr, ExprKind, Key, MemberKind, Pattern, Property, Span, StmtKind};
+use crate::syntax::{Expr, ExprKind, Key, MemberKind, Property, Span, StmtKind};
 use crate::types::{Kinds, Type};
 
 /// A use that Rhai's arrays or maps support.
@@ -67,14 +67,7 @@ impl<'a> Emitter<'a> {
 
     /// The variable that a literal initializes, if the variable is never reassigned and only one function sees it.
     fn only_variable(&self, literal: &Expr) -> Option<BindingId> {
-        let Parent::Declarator(Declarator {
-            pattern: Pattern::Name(name),
-            ..
-        }) = self.scopes.parent(literal)
-        else {
-            return None;
-        };
-        let id = self.scopes.binding_at(name.span.start)?;
+        let id = self.scopes.initialized_by(literal)?;
         let is_local = !self.plan.is_global(id) && !self.is_captured(id);
         (is_local && self.scopes.bindings[id].is_constant()).then_some(id)
     }

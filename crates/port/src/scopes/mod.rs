@@ -82,7 +82,12 @@ pub(crate) struct Reference<'a> {
     pub(crate) expr: Option<&'a Expr>,
 }
 
-impl Binding<'_> {
+impl<'a> Binding<'a> {
+    /// The expressions that name the variable. The target of a plain assignment is none.
+    pub(crate) fn uses(&self) -> impl Iterator<Item = &'a Expr> {
+        self.references.iter().filter_map(|reference| reference.expr)
+    }
+
     /// Returns whether the variable is never reassigned.
     pub(crate) fn is_constant(&self) -> bool {
         self.sources.len() == 1
@@ -331,12 +336,7 @@ impl<'a> Scopes<'a> {
         };
         let is_constructor = binding.name.starts_with(char::is_uppercase)
             && declared.is_some_and(|function| !function.arrow && self.info(function).uses_this);
-        is_constructor
-            || binding
-                .references
-                .iter()
-                .filter_map(|reference| reference.expr)
-                .any(|expr| self.is_used_as_class(expr))
+        is_constructor || binding.uses().any(|expr| self.is_used_as_class(expr))
     }
 
     pub(crate) fn is_used_as_class(&self, expr: &Expr) -> bool {
@@ -354,6 +354,20 @@ impl<'a> Scopes<'a> {
 
     pub(crate) fn binding_at(&self, offset: usize) -> Option<BindingId> {
         self.by_offset.get(&offset).copied()
+    }
+
+    /// The variable that a pattern consists of, if it is a plain name.
+    pub(crate) fn variable_of(&self, pattern: &Pattern) -> Option<BindingId> {
+        let Pattern::Name(name) = pattern else { return None };
+        self.binding_at(name.span.start)
+    }
+
+    /// The variable `name`, if `value` stands in a declaration such as `const name = value`.
+    pub(crate) fn initialized_by(&self, value: &Expr) -> Option<BindingId> {
+        match self.parent(value) {
+            Parent::Declarator(declarator) => self.variable_of(&declarator.pattern),
+            _ => None,
+        }
     }
 
     /// Returns the names that a function declares within a part of the source.
@@ -398,6 +412,10 @@ impl<'a> Scopes<'a> {
 
     pub(crate) fn info(&self, function: &Function) -> &FunctionInfo<'a> {
         &self.functions[self.id_of(function)]
+    }
+
+    pub(crate) fn is_arrow(&self, id: FunctionId) -> bool {
+        self.functions[id].function.is_some_and(|function| function.arrow)
     }
 
     /// The function that a variable always refers to.
@@ -464,17 +482,9 @@ impl<'a> Scopes<'a> {
 
     /// The binding that names a function: its own declaration, or the variable that it initializes.
     pub(crate) fn name_of(&self, function: &Function) -> Option<BindingId> {
-        let info = self.info(function);
-        match (info.expr, &function.name) {
-            (Some(expr), _) => match self.parent(expr) {
-                Parent::Declarator(Declarator {
-                    pattern: Pattern::Name(name),
-                    ..
-                }) => self.binding_at(name.span.start),
-                _ => None,
-            },
-            (None, Some(name)) => self.binding_at(name.span.start),
-            (None, None) => None,
+        match self.info(function).expr {
+            Some(expr) => self.initialized_by(expr),
+            None => self.binding_at(function.name.as_ref()?.span.start),
         }
     }
 

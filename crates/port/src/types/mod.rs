@@ -73,10 +73,6 @@ impl<'a> Types<'a> {
         }
     }
 
-    pub(crate) fn binding(&self, id: BindingId) -> Type {
-        self.bindings[id]
-    }
-
     fn binding_type(&self, id: BindingId) -> Type {
         let sources = self.scopes.bindings[id].sources.iter();
         let assigned: Type = sources.map(|source| self.source_type(id, *source)).collect();
@@ -240,7 +236,7 @@ impl<'a> Types<'a> {
         }
 
         match &expr.kind {
-            ExprKind::Name(_) => self.scopes.binding_of(expr).map_or(Type::any(), |id| self.binding(id)),
+            ExprKind::Name(_) => self.scopes.binding_of(expr).map_or(Type::any(), |id| self.bindings[id]),
             ExprKind::Undefined => Type::of(Kinds::UNDEFINED),
             ExprKind::Null => Type::of(Kinds::NULL),
             ExprKind::Bool(_) => Type::of(Kinds::BOOL),

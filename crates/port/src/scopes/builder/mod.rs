@@ -9,8 +9,7 @@ use super::{
 };
 use crate::operator::BinaryOp;
 use crate::syntax::{
-    Body, Class, DeclKind, Declarator, Expr, ExprKind, Function, Key, MemberKind, Part, Pattern, Property, Span, Stmt,
-    StmtKind,
+    Body, Class, DeclKind, Expr, ExprKind, Function, Key, MemberKind, Part, Pattern, Property, Span, Stmt, StmtKind,
 };
 
 /// What a pattern does with its variables.
@@ -458,7 +457,7 @@ impl<'a> Walker<'a> {
     fn this(&mut self) {
         let mut id = self.function;
         self.scopes.functions[id].uses_this = true;
-        while self.is_arrow(id) {
+        while self.scopes.is_arrow(id) {
             id = self.scopes.functions[id].parent;
             self.scopes.functions[id].uses_this = true;
         }
@@ -467,16 +466,10 @@ impl<'a> Walker<'a> {
     /// `arguments`, too, belongs to the innermost function that is no arrow function.
     fn arguments(&mut self) {
         let mut id = self.function;
-        while self.is_arrow(id) {
+        while self.scopes.is_arrow(id) {
             id = self.scopes.functions[id].parent;
         }
         self.scopes.functions[id].uses_arguments = true;
-    }
-
-    fn is_arrow(&self, id: FunctionId) -> bool {
-        self.scopes.functions[id]
-            .function
-            .is_some_and(|function| function.arrow)
     }
 
     fn expr(&mut self, expr: &'a Expr, parent: Parent<'a>) {
@@ -529,13 +522,7 @@ impl<'a> Walker<'a> {
             }
             ExprKind::Function(function) => {
                 let id = self.scopes.functions.len();
-                let variable = match parent {
-                    Parent::Declarator(Declarator {
-                        pattern: Pattern::Name(name),
-                        ..
-                    }) => self.scopes.binding_at(name.span.start),
-                    _ => None,
-                };
+                let variable = self.scopes.initialized_by(expr);
                 self.function(function, variable);
                 self.scopes.functions[id].expr = Some(expr);
             }
