@@ -10,7 +10,7 @@ use crate::TranslateError;
 use crate::names::export_name;
 use crate::scopes::{BindingId, FILE, Scopes};
 use crate::source::{Edit, Source};
-use crate::syntax::{Expr, ExprKind, Key, MemberKind, Pattern, Property, Span, Stmt, StmtKind};
+use crate::syntax::{Expr, ExprKind, Pattern, Span, Stmt, StmtKind};
 
 #[derive(Debug, Clone)]
 pub(crate) enum Exports {
@@ -131,7 +131,7 @@ impl<'a> Rewriter<'a> {
             let members = match target.member() {
                 Some((_, name)) if !self.is_exports(target) => vec![(name, value)],
                 _ if self.names.is_empty() && !is_in_cycle && !self.scopes.globals.contains_key("exports") => {
-                    members(value)?
+                    value.fields()?
                 }
                 _ => return None,
             };
@@ -297,24 +297,6 @@ fn assignment(stmt: &Stmt) -> Option<(&Expr, &Expr)> {
         return None;
     };
     Some((target, value))
-}
-
-/// The members of an object literal, if all of them have the form `name` or `name: value`.
-fn members(literal: &Expr) -> Option<Vec<(&str, &Expr)>> {
-    let ExprKind::Object(properties) = &literal.kind else {
-        return None;
-    };
-
-    let members = properties.iter().map(|property| match property {
-        Property::Value {
-            key: Key::Name(name),
-            kind: MemberKind::Field,
-            value,
-            ..
-        } => Some((name.as_str(), value)),
-        _ => None,
-    });
-    members.collect()
 }
 
 /// Returns whether JavaScript allows a word as a member name but not as a variable, while Rhai does not reserve it.

@@ -477,6 +477,24 @@ impl Expr {
             .is_some_and(|(_, key)| private_members::name_of(key).is_some())
     }
 
+    /// The keys and values of an object literal, if all its members have the form `name: value`.
+    pub(crate) fn fields(&self) -> Option<Vec<(&str, &Self)>> {
+        let ExprKind::Object(properties) = &self.kind else {
+            return None;
+        };
+
+        let fields = properties.iter().map(|property| match property {
+            Property::Value {
+                key: Key::Name(name),
+                kind: MemberKind::Field,
+                value,
+                ..
+            } => Some((name.as_str(), value)),
+            _ => None,
+        });
+        fields.collect()
+    }
+
     pub(crate) fn function(&self) -> Option<&Function> {
         match &self.kind {
             ExprKind::Function(function) => Some(function),

@@ -5,7 +5,7 @@
 
 use super::Emitter;
 use crate::scopes::{BindingId, Parent};
-use crate::syntax::{Expr, ExprKind, Key, MemberKind, Property, Span, StmtKind};
+use crate::syntax::{Expr, ExprKind, Key, Property, Span, StmtKind};
 use crate::types::{Kinds, Type};
 
 /// A use that Rhai's arrays or maps support.
@@ -123,19 +123,7 @@ impl<'a> Emitter<'a> {
 fn flat_values(literal: &Expr) -> Option<Vec<&Expr>> {
     let values: Option<Vec<&Expr>> = match &literal.kind {
         ExprKind::Array(items) => items.iter().map(Option::as_ref).collect(),
-        ExprKind::Object(properties) => properties
-            .iter()
-            .map(|property| match property {
-                Property::Value {
-                    key: Key::Name(_),
-                    kind: MemberKind::Field,
-                    value,
-                    ..
-                } => Some(value),
-                _ => None,
-            })
-            .collect(),
-        _ => None,
+        _ => Some(literal.fields()?.into_iter().map(|(_, value)| value).collect()),
     };
 
     values.filter(|values| !values.iter().any(|value| is_nested(value)))
