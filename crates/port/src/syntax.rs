@@ -146,6 +146,13 @@ pub(crate) enum Pattern {
     Target(Box<Expr>),
 }
 
+/// Whether the names of a pattern are declared or assigned to.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Mode {
+    Declare,
+    Assign,
+}
+
 #[derive(Debug, Clone)]
 pub(crate) struct PatternEntry {
     pub(crate) key: Key,

@@ -7,11 +7,10 @@ use super::Emitter;
 use super::calls::needs_list;
 use super::conditions::{is_nullish, truth};
 use super::operators::operator_function;
-use super::patterns::Mode;
 use crate::operator::BinaryOp;
 use crate::paths::Path;
 use crate::rhai::{self, StmtKind, js};
-use crate::syntax::{Expr, ExprKind, Name, Pattern, Span};
+use crate::syntax::{Expr, ExprKind, Mode, Name, Pattern, Span};
 use crate::types::{Kinds, arithmetic};
 
 impl<'a> Emitter<'a> {

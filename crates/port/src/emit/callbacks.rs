@@ -3,9 +3,8 @@
 use super::Emitter;
 use super::jumps::FrameKind;
 use super::loops::Head;
-use super::patterns::Mode;
 use crate::scopes::{FunctionId, Parent};
-use crate::syntax::{Body, Expr, ExprKind, Function, StmtKind};
+use crate::syntax::{Body, Expr, ExprKind, Function, Mode, StmtKind};
 use crate::types::Kinds;
 
 /// A call that loops over a collection.

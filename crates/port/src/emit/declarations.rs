@@ -4,11 +4,10 @@ use agencysh_runtime::source::translation::Form;
 
 use super::Emitter;
 use super::jumps::FrameKind;
-use super::patterns::Mode;
 use crate::names::export_name;
 use crate::rhai::{self, Item, Items, js};
 use crate::scopes::{BindingId, BindingKind, FILE, Source};
-use crate::syntax::{Class, DeclKind, Declarator, Function, Name, Pattern, Span, Stmt, StmtKind};
+use crate::syntax::{Class, DeclKind, Declarator, Function, Mode, Name, Pattern, Span, Stmt, StmtKind};
 
 /// The declarations of a block that have to move up, because Rhai does not hoist them.
 pub(super) struct Hoisting {

@@ -2,9 +2,8 @@
 
 use super::Emitter;
 use super::jumps::{FrameKind, Tail};
-use super::patterns::Mode;
 use crate::rhai::{self, js};
-use crate::syntax::{Handler, Pattern, Stmt};
+use crate::syntax::{Handler, Mode, Pattern, Stmt};
 
 impl<'a> Emitter<'a> {
     pub(super) fn try_statement(&mut self, body: &'a Stmt, handler: Option<&'a Handler>, finalizer: Option<&'a Stmt>) {

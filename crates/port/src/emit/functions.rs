@@ -4,13 +4,12 @@ use agencysh_runtime::source::translation::{ADDED_LINE, FunctionOrigin, ORIGIN_P
 
 use super::effects::is_listed;
 use super::jumps::{FrameKind, Tail};
-use super::patterns::Mode;
 use super::{Audience, Emitter};
 use crate::names::singular;
 use crate::operator::BinaryOp;
 use crate::rhai::{self, Block, Fact, StmtKind, js};
 use crate::scopes::{BindingId, Parent};
-use crate::syntax::{self, Body, Expr, ExprKind, Function, Key, Pattern, Property, Span};
+use crate::syntax::{self, Body, Expr, ExprKind, Function, Key, Mode, Pattern, Property, Span};
 
 /// The built-in functions that turn a function into its source.
 const TEXT_FUNCTIONS: &str = "String console.log print";

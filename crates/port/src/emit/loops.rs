@@ -4,12 +4,11 @@ use agencysh_js::ITERATOR_KEY;
 
 use super::Emitter;
 use super::jumps::{FrameKind, Jump, Round, Tail};
-use super::patterns::Mode;
 use crate::names::singular;
 use crate::operator::{BinaryOp, UnaryOp};
 use crate::rhai::{self, Fact, js};
 use crate::scopes::{BindingId, BindingKind, Parent};
-use crate::syntax::{Expr, ExprKind, Pattern, Span, Stmt, StmtKind};
+use crate::syntax::{Expr, ExprKind, Mode, Pattern, Span, Stmt, StmtKind};
 use crate::types::Kinds;
 
 /// The head of a Rhai `for … in` loop, and the statements that start each iteration.

@@ -4,15 +4,8 @@ use super::Emitter;
 use crate::names::singular;
 use crate::paths::Path;
 use crate::rhai::{self, js};
-use crate::syntax::{Expr, ExprKind, Key, Pattern, PatternEntry};
+use crate::syntax::{Expr, ExprKind, Key, Mode, Pattern, PatternEntry};
 use crate::types::Kinds;
-
-/// Whether the names of a pattern are declared or assigned to.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Mode {
-    Declare,
-    Assign,
-}
 
 impl<'a> Emitter<'a> {
     /// Binds a pattern to the value of an expression.

@@ -9,15 +9,9 @@ use super::{
 };
 use crate::operator::BinaryOp;
 use crate::syntax::{
-    Body, Class, DeclKind, Expr, ExprKind, Function, Key, MemberKind, Part, Pattern, Property, Span, Stmt, StmtKind,
+    Body, Class, DeclKind, Expr, ExprKind, Function, Key, MemberKind, Mode, Part, Pattern, Property, Span, Stmt,
+    StmtKind,
 };
-
-/// What a pattern does with its variables.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum PatternUse {
-    Declaration,
-    Assignment,
-}
 
 pub(super) fn build(body: &[Stmt]) -> Scopes<'_> {
     let mut walker = Walker {
@@ -132,26 +126,26 @@ impl<'a> Walker<'a> {
     }
 
     /// Records the source of each variable of a pattern.
-    fn bind(&mut self, pattern: &'a Pattern, source: Source<'a>, usage: PatternUse) {
-        self.bind_part(pattern, source, Some(&[]), usage);
+    fn bind(&mut self, pattern: &'a Pattern, source: Source<'a>, mode: Mode) {
+        self.bind_part(pattern, source, Some(&[]), mode);
     }
 
     /// Binds part of a pattern. `keys` is its path within the destructured value, or `None` if that is unknown.
-    fn bind_part(&mut self, pattern: &'a Pattern, source: Source<'a>, keys: Option<&[String]>, usage: PatternUse) {
+    fn bind_part(&mut self, pattern: &'a Pattern, source: Source<'a>, keys: Option<&[String]>, mode: Mode) {
         match pattern {
             Pattern::Name(name) => {
-                let id = if usage == PatternUse::Declaration {
+                let id = if mode == Mode::Declare {
                     self.scopes.binding_at(name.span.start)
                 } else {
                     self.reference(&name.text, name.span.start, None)
                 };
                 let Some(id) = id else { return };
-                if usage == PatternUse::Declaration {
+                if mode == Mode::Declare {
                     self.initialized.insert(id);
                 }
                 match keys {
                     Some([]) => self.source(id, source),
-                    Some(keys) if usage == PatternUse::Declaration => {
+                    Some(keys) if mode == Mode::Declare => {
                         self.scopes.part_keys.insert(id, keys.to_vec());
                         self.source(id, part_of(source));
                     }
@@ -162,7 +156,7 @@ impl<'a> Walker<'a> {
                 self.expr(default, Parent::Other);
                 // Type inference handles default values only for whole parameters.
                 let keys = keys.filter(|keys| keys.is_empty() && matches!(source, Source::Argument(..)));
-                self.bind_part(inner, source, keys, usage);
+                self.bind_part(inner, source, keys, mode);
             }
             Pattern::Object { entries, rest, .. } => {
                 for entry in entries {
@@ -176,21 +170,21 @@ impl<'a> Walker<'a> {
                             None
                         }
                     };
-                    self.bind_part(&entry.value, source, keys.as_deref(), usage);
+                    self.bind_part(&entry.value, source, keys.as_deref(), mode);
                 }
                 if let Some(rest) = rest {
-                    self.bind_part(rest, source, None, usage);
+                    self.bind_part(rest, source, None, mode);
                 }
             }
             Pattern::Array { items, rest, .. } => {
                 for (at, item) in items.iter().enumerate() {
                     if let Some(item) = item {
                         let keys = extended(keys, at.to_string());
-                        self.bind_part(item, source, keys.as_deref(), usage);
+                        self.bind_part(item, source, keys.as_deref(), mode);
                     }
                 }
                 if let Some(rest) = rest {
-                    self.bind_part(rest, source, None, usage);
+                    self.bind_part(rest, source, None, mode);
                 }
             }
             Pattern::Target(target) => self.expr(target, Parent::Target),
@@ -244,7 +238,7 @@ impl<'a> Walker<'a> {
                         }
                         None => Source::Uninitialized,
                     };
-                    self.bind(&declarator.pattern, source, PatternUse::Declaration);
+                    self.bind(&declarator.pattern, source, Mode::Declare);
                     if declarator.init.is_some() {
                         self.mark_assigned(&declarator.pattern);
                     }
@@ -302,12 +296,8 @@ impl<'a> Walker<'a> {
                     };
                 }
                 let source = if *of { Source::Element(right) } else { Source::Key };
-                let usage = if kind.is_some() {
-                    PatternUse::Declaration
-                } else {
-                    PatternUse::Assignment
-                };
-                self.bind(left, source, usage);
+                let mode = if kind.is_some() { Mode::Declare } else { Mode::Assign };
+                self.bind(left, source, mode);
                 self.mark_assigned(left);
                 self.stmt(body);
                 self.close();
@@ -343,7 +333,7 @@ impl<'a> Walker<'a> {
                         for name in param.names() {
                             self.declare(name, BindingKind::Catch);
                         }
-                        self.bind(param, Source::Caught, PatternUse::Declaration);
+                        self.bind(param, Source::Caught, Mode::Declare);
                     }
                     self.hoist_block(handler.body.statements());
                     handler.body.statements().iter().for_each(|inner| self.stmt(inner));
@@ -403,10 +393,10 @@ impl<'a> Walker<'a> {
             }
         }
         for (at, param) in function.params.iter().enumerate() {
-            self.bind(param, Source::Argument(id, at), PatternUse::Declaration);
+            self.bind(param, Source::Argument(id, at), Mode::Declare);
         }
         if let Some(rest) = &function.rest {
-            self.bind(rest, Source::Rest, PatternUse::Declaration);
+            self.bind(rest, Source::Rest, Mode::Declare);
         }
 
         match &function.body {
@@ -557,7 +547,7 @@ impl<'a> Walker<'a> {
             }
             ExprKind::Assign { target, value } => {
                 let Pattern::Target(member) = &**target else {
-                    self.bind(target, Source::Value(value), PatternUse::Assignment);
+                    self.bind(target, Source::Value(value), Mode::Assign);
                     return self.expr(value, here);
                 };
 
