@@ -139,8 +139,7 @@ pub fn global_entry(name: &str, text: &str) -> String {
         "set_member",
         [js("globals", []), rhai::Expr::string("_last"), value],
     ));
-    let (line, comment) = (1, None);
-    rhai::print(&[rhai::Stmt { kind, line, comment }], false, false).0
+    rhai::print(&[rhai::Stmt::new(kind, 1)], false, false).0
 }
 
 /// Returns whether a text is JavaScript without a syntax error.

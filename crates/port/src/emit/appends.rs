@@ -135,10 +135,7 @@ impl<'a> Emitter<'a> {
                 });
             }
         };
-        self.push(StmtKind::Effect {
-            expr: js("append_member", [object, key, old, value]),
-            is_unit: true,
-        });
+        self.push_unit_effect(js("append_member", [object, key, old, value]));
     }
 }
 

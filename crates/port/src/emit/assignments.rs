@@ -90,10 +90,7 @@ impl<'a> Emitter<'a> {
 
         if let Some(args) = self.appended(target, value) {
             let args = self.operands(value, args).after([object, key]);
-            return self.push(StmtKind::Effect {
-                expr: js("concat_member", args),
-                is_unit: true,
-            });
+            return self.push_unit_effect(js("concat_member", args));
         }
 
         // Rhai would call the setter of every member along the target's path

@@ -24,6 +24,11 @@ pub(super) fn needs_list(args: &[Expr]) -> bool {
     args.len() > MAX_ARGUMENTS || args.iter().any(Expr::is_spread)
 }
 
+/// Calls a method through the library `js`, with a list of arguments.
+pub(super) fn apply_method(receiver: rhai::Expr, name: &str, list: rhai::Expr) -> rhai::Expr {
+    js("apply_method", [receiver, rhai::Expr::string(name), list])
+}
+
 impl<'a> Emitter<'a> {
     pub(super) fn call(&mut self, call: &'a Expr, callee: &'a Expr, args: &'a [Expr]) -> rhai::Expr {
         if let (ExprKind::Intrinsic(intrinsic), [argument]) = (&callee.kind, args) {
@@ -228,10 +233,7 @@ impl<'a> Emitter<'a> {
             || is_missing_method(name) && !self.scopes.methods.contains(name)
             || !is_standard && self.types.expr(object).is(Kinds::BOOL | Kinds::NUMBER | Kinds::STRING)
         {
-            return js(
-                "apply_method",
-                [receiver, rhai::Expr::string(name), self.argument_list(call, args)],
-            );
+            return apply_method(receiver, name, self.argument_list(call, args));
         }
 
         let args = self.operands(call, args);
@@ -250,10 +252,7 @@ impl<'a> Emitter<'a> {
     pub(super) fn method(&self, receiver: rhai::Expr, name: &str, args: Items, starts_line: bool) -> rhai::Expr {
         if !is_member_name(name) || is_listed(INDIRECT_METHODS, name) || self.plan.has_function(name, Some(args.len()))
         {
-            return js(
-                "apply_method",
-                [receiver, rhai::Expr::string(name), rhai::Expr::Array(args)],
-            );
+            return apply_method(receiver, name, rhai::Expr::Array(args));
         }
 
         receiver.link(
@@ -295,10 +294,7 @@ impl<'a> Emitter<'a> {
         {
             let path = Path::Builtin("Array.prototype".to_owned()).member(method)?;
             let method = self.path_value(&path, object.span);
-            return Some(js(
-                "apply_method",
-                [method, rhai::Expr::string(name), self.argument_list(call, args)],
-            ));
+            return Some(apply_method(method, name, self.argument_list(call, args)));
         }
 
         if let ("call", Some((this, rest))) = (name, args.split_first())

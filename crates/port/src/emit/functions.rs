@@ -267,11 +267,10 @@ impl<'a> Emitter<'a> {
                 .chain(std::iter::repeat(rhai::Expr::Unit))
                 .take(params.len())
                 .collect();
-            let body = vec![rhai::Stmt {
-                kind: StmtKind::Value(rhai::Expr::call(&name, args)),
-                line: ADDED_LINE,
-                comment: None,
-            }];
+            let body = vec![rhai::Stmt::new(
+                StmtKind::Value(rhai::Expr::call(&name, args)),
+                ADDED_LINE,
+            )];
             self.push(StmtKind::Function {
                 is_private,
                 title: None,

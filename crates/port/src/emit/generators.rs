@@ -220,11 +220,7 @@ impl Cutter {
     }
 
     fn stmt(&self, kind: StmtKind) -> Stmt {
-        Stmt {
-            kind,
-            line: self.line,
-            comment: None,
-        }
+        Stmt::new(kind, self.line)
     }
 }
 

@@ -202,11 +202,7 @@ impl Emitter<'_> {
     }
 
     fn push(&mut self, kind: rhai::StmtKind) {
-        self.out.block.push(rhai::Stmt {
-            kind,
-            line: self.at.line.max(1),
-            comment: None,
-        });
+        self.out.block.push(rhai::Stmt::new(kind, self.at.line.max(1)));
     }
 
     fn push_let(&mut self, name: &str, value: rhai::Expr) {
@@ -227,6 +223,11 @@ impl Emitter<'_> {
 
     fn push_effect(&mut self, expr: rhai::Expr) {
         self.push(rhai::StmtKind::Effect { expr, is_unit: false });
+    }
+
+    /// Adds an expression statement that is known to have no value.
+    fn push_unit_effect(&mut self, expr: rhai::Expr) {
+        self.push(rhai::StmtKind::Effect { expr, is_unit: true });
     }
 
     fn push_if(&mut self, test: rhai::Expr, write: impl FnOnce(&mut Self)) {
@@ -259,11 +260,7 @@ impl Emitter<'_> {
         if body.is_empty() {
             return value;
         }
-        body.push(rhai::Stmt {
-            kind: rhai::StmtKind::Value(value),
-            line: self.at.line,
-            comment: None,
-        });
+        body.push(rhai::Stmt::new(rhai::StmtKind::Value(value), self.at.line));
         rhai::Expr::Block { body, is_inline: true }
     }
 
@@ -329,9 +326,6 @@ impl Emitter<'_> {
 
     fn push_unsupported(&mut self, span: Span, construct: &str, advice: &str) {
         let stop = self.unsupported(span, construct, advice);
-        self.push(rhai::StmtKind::Effect {
-            expr: stop,
-            is_unit: true,
-        });
+        self.push_unit_effect(stop);
     }
 }

@@ -9,7 +9,7 @@ use agencysh_js::{Builtin, builtin};
 use agencysh_runtime::script::lookup::{INSTALLATION_ADVICE, comes_with_arangosh, installed_names};
 
 use super::Emitter;
-use super::calls::{MAX_ARGUMENTS, needs_list};
+use super::calls::{MAX_ARGUMENTS, apply_method, needs_list};
 use crate::interface::{Function, Member, Module};
 use crate::names::rhai_name;
 use crate::paths::{LOAD, Missing, Path};
@@ -260,7 +260,7 @@ impl<'a> Emitter<'a> {
 
         if needs_list(args) {
             let list = self.argument_list(call, args);
-            return js("apply_method", [object_of(module), rhai::Expr::string(name), list]);
+            return apply_method(object_of(module), name, list);
         }
         let args = self.operands(call, args);
         self.method(object_of(module), name, args, false)

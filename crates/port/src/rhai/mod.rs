@@ -370,6 +370,14 @@ impl Link {
 }
 
 impl Stmt {
+    pub(crate) fn new(kind: StmtKind, line: Line) -> Self {
+        Self {
+            kind,
+            line,
+            comment: None,
+        }
+    }
+
     pub(crate) fn is_code(&self) -> bool {
         !matches!(self.kind, StmtKind::Blank | StmtKind::Comment(_))
     }
