@@ -10,7 +10,7 @@ use agencysh_runtime::lock;
 use agencysh_runtime::script::lookup::{INSTALLATION_ADVICE, ShellModule, installed_names};
 use agencysh_runtime::script::resolver::{self, Required};
 use agencysh_runtime::source::stdlib::SOURCE_PREFIX;
-use rhai::{Dynamic, Engine, ImmutableString, Token};
+use rhai::{Dynamic, ImmutableString};
 
 use crate::coercion::to_string;
 use crate::convert::{is_function, to_js};
@@ -195,9 +195,8 @@ pub fn member_name(name: &str) -> &str {
 }
 
 /// Returns whether a word looks like an identifier but is reserved in Rhai.
-fn is_reserved(word: &str) -> bool {
-    let first = Engine::new_raw().lex([&word]).0.next();
-    rhai::is_valid_identifier(word) && !matches!(first, Some((Token::Identifier(_), _)))
+pub fn is_reserved(word: &str) -> bool {
+    rhai::is_valid_identifier(word) && !rhai::is_valid_function_name(word)
 }
 
 fn exported_function(exports: &[Export], name: &str) -> Option<Dynamic> {

@@ -7,78 +7,11 @@ use crate::syntax::{Expr, ExprKind};
 /// The function that `debugger` calls. No function of a script gets this name, as it would be called instead.
 pub(crate) const BREAKPOINT: &str = "breakpoint";
 
-/// Words that Rhai does not accept as identifiers.
-const RESERVED: &[&str] = &[
-    "Fn",
-    "as",
-    "async",
-    "await",
-    "break",
-    "call",
-    "case",
-    "catch",
-    "const",
-    "continue",
-    "curry",
-    "debug",
-    "default",
-    "do",
-    "else",
-    "eval",
-    "exit",
-    "export",
-    "extern",
-    "false",
-    "fn",
-    "for",
-    "global",
-    "go",
-    "goto",
-    "if",
-    "import",
-    "in",
-    "is",
-    "is_def_fn",
-    "is_def_var",
-    "is_shared",
-    "let",
-    "loop",
-    "match",
-    "module",
-    "new",
-    "nil",
-    "null",
-    "package",
-    "print",
-    "private",
-    "protected",
-    "pub",
-    "public",
-    "return",
-    "shared",
-    "spawn",
-    "static",
-    "super",
-    "switch",
-    "sync",
-    "this",
-    "thread",
-    "throw",
-    "true",
-    "try",
-    "type_of",
-    "undefined",
-    "until",
-    "use",
-    "var",
-    "void",
-    "while",
-    "with",
-    "yield",
-];
+/// Words that translations avoid as names, although Rhai accepts them.
+const ALSO_RESERVED: [&str; 5] = ["exit", "extern", "global", "pub", "undefined"];
 
 pub(crate) fn is_reserved(word: &str) -> bool {
-    RESERVED.contains(&word)
+    agencysh_js::modules::is_reserved(word) || ALSO_RESERVED.contains(&word)
 }
 
 /// Returns whether a word can follow a dot.
