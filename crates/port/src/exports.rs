@@ -24,12 +24,11 @@ impl Exports {
     /// The names under which a top-level declaration is exported.
     pub(crate) fn names_of<'e>(&'e self, local: &'e str) -> impl Iterator<Item = &'e str> {
         let declared = match self {
-            Self::Declared(names) => Some(names),
-            Self::Object => None,
+            Self::Declared(names) => names.as_slice(),
+            Self::Object => &[],
         };
         declared
-            .into_iter()
-            .flatten()
+            .iter()
             .filter(move |(_, declared)| declared == local)
             .map(|(name, _)| name.as_str())
     }

@@ -27,16 +27,7 @@ fn is_name(word: &str) -> bool {
 
 /// The closest name that Rhai accepts for a variable or function.
 pub(crate) fn rhai_name(name: &str) -> String {
-    let clean: String = name
-        .chars()
-        .map(|letter| {
-            if letter.is_ascii_alphanumeric() || letter == '_' {
-                letter
-            } else {
-                '_'
-            }
-        })
-        .collect();
+    let clean = name.replace(|letter: char| !letter.is_ascii_alphanumeric(), "_");
 
     if is_reserved(&clean) || clean == BREAKPOINT {
         format!("{clean}_")

@@ -22,15 +22,6 @@ const SIMPLE_METHODS: &str = "add at charAt charCodeAt clear concat delete endsW
     search set shift slice splice startsWith substr substring test toFixed toISOString toLowerCase toString \
     toUpperCase trim unshift values";
 
-/// The closures through which code can reach a variable.
-#[derive(Default)]
-struct Access {
-    /// The functions that use the variable, directly or through each other, and are only ever called by name.
-    functions: Vec<BindingId>,
-    /// Whether one of the closures escapes as a value, so that any code might call it.
-    is_open: bool,
-}
-
 impl<'a> Emitter<'a> {
     /// Returns whether a closure captures a variable. Callbacks that become loops do not count, nor does a `fn`.
     pub(super) fn is_captured(&self, id: BindingId) -> bool {
@@ -84,7 +75,7 @@ impl<'a> Emitter<'a> {
         }
 
         match variable {
-            Some(id) => self.is_variable(id) && self.is_captured(id) && self.access(id).is_open,
+            Some(id) => self.is_variable(id) && self.is_captured(id) && self.known_users(id).is_none(),
             None => matches!(root.kind, ExprKind::This) && self.this() != rhai::Expr::name("this"),
         }
     }
@@ -159,21 +150,22 @@ impl<'a> Emitter<'a> {
             }
             _ => return false,
         };
-        may_be_getter && variable.is_none_or(|id| self.access(id).is_open) || self.chain_races(user, variable)
+        may_be_getter && variable.is_none_or(|id| self.known_users(id).is_none()) || self.chain_races(user, variable)
     }
 
     /// Returns whether a variable may be used by the functions that the code in `span` contains or calls.
     fn is_reached_from(&self, id: BindingId, span: Span) -> bool {
-        let Access { functions, is_open } = self.access(id);
+        let Some(functions) = self.known_users(id) else {
+            return true;
+        };
         let references = &self.scopes.bindings[id].references;
         let mut calls = functions
             .into_iter()
             .flat_map(|function| &self.scopes.bindings[function].references);
 
-        is_open
-            || references
-                .iter()
-                .any(|reference| self.begins_in(reference.function, span))
+        references
+            .iter()
+            .any(|reference| self.begins_in(reference.function, span))
             || calls.any(|call| span.contains(call.at))
     }
 
@@ -184,8 +176,11 @@ impl<'a> Emitter<'a> {
     }
 
     /// Follows the closures that capture a variable, then the closures that capture those closures, and so on.
-    fn access(&self, variable: BindingId) -> Access {
-        let mut access = Access::default();
+    ///
+    /// Returns the functions that use the variable, directly or through each other, and are only ever called by name.
+    /// It is `None` if one of the closures escapes as a value, so that any code might call it.
+    fn known_users(&self, variable: BindingId) -> Option<Vec<BindingId>> {
+        let mut functions = Vec::new();
         let mut pending = vec![variable];
         while let Some(binding) = pending.pop().map(|id| &self.scopes.bindings[id]) {
             let references = binding.references.iter();
@@ -196,22 +191,17 @@ impl<'a> Emitter<'a> {
                 let function = self.scopes.functions[closure].function;
                 let only_called = function.filter(|function| self.scopes.call_exprs(function).is_some());
                 match only_called.and_then(|function| self.scopes.name_of(function)) {
-                    Some(name) if access.functions.contains(&name) => {}
+                    Some(name) if functions.contains(&name) => {}
                     Some(name) => {
-                        access.functions.push(name);
+                        functions.push(name);
                         pending.push(name);
                     }
-                    None => {
-                        return Access {
-                            is_open: true,
-                            ..access
-                        };
-                    }
+                    None => return None,
                 }
             }
         }
 
-        access
+        Some(functions)
     }
 
     /// Returns whether a function is passed to a built-in function that calls it immediately and does not keep it.

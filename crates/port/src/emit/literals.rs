@@ -110,11 +110,8 @@ impl<'a> Emitter<'a> {
     fn merged(&mut self, target: rhai::Expr, properties: &'a [Property]) -> rhai::Expr {
         let mut parts = vec![target];
         for group in properties.chunk_by(|left, right| !is_spread(left) && !is_spread(right)) {
-            let spans: Vec<Span> = values(group).map(|(span, _)| span).collect();
-            let span = spans.first().zip(spans.last()).map(|(first, last)| Span {
-                start: first.start,
-                end: last.end,
-            });
+            let spans = values(group).map(|(span, _)| span);
+            let span = spans.reduce(|all, next| Span { end: next.end, ..all });
             parts.push(match (group, span) {
                 ([Property::Spread(value)], _) => self.spread_members(value, properties),
                 (_, Some(span)) if is_map(group) => ordered_map(self.members(span, group)),
