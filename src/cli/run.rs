@@ -207,9 +207,7 @@ pub(super) fn watch_file(options: &GlobalOptions, file: &Path, arguments: &[Stri
 
         let script = read_file(&host, file).map(|text| Script::of_kind(ScriptKind::File, file, &text));
         let result = script.and_then(|script| host.run(script.arguments(arguments)));
-        note_unsupported(options, &host);
-        print_failure_notes(&host, &result);
-        options.connection.record_seed_use(&host, result.as_ref().err());
+        after_run(options, &host, &result);
         exit_code(options, &result, ExitCode::of_exit_call);
         cluster = host
             .cluster()
@@ -290,10 +288,7 @@ pub(super) fn run_javascript(options: &GlobalOptions, code: &str, arguments: &[S
     drop(host);
 
     Ok(exit_code(options, &result, |outcome| {
-        match options.profile.code_of_value(outcome) {
-            ExitCode::OK => exit_code_of_script(outcome, has_failed_tests),
-            failed => failed,
-        }
+        exit_code_of_text(options, outcome, has_failed_tests)
     }))
 }
 
@@ -314,11 +309,9 @@ pub(super) fn run_together(options: &GlobalOptions, steps: &[ScriptAction], argu
             host.run(Script::of_kind(ScriptKind::Snippet, "<arangosh>", &entry).arguments(arguments))
         });
 
-        let code = exit_code(options, &result, |outcome| {
-            match options.profile.code_of_value(outcome) {
-                failed if failed != ExitCode::OK && step.file().is_none() => failed,
-                _ => exit_code_of_script(outcome, host.has_failed_suites()),
-            }
+        let code = exit_code(options, &result, |outcome| match step.file() {
+            Some(_) => exit_code_of_script(outcome, host.has_failed_suites()),
+            None => exit_code_of_text(options, outcome, host.has_failed_suites()),
         });
         if code != ExitCode::OK || result.is_ok_and(|outcome| outcome.exit_code.is_some()) {
             return Ok(code);
@@ -366,6 +359,14 @@ fn exit_code_of_script(outcome: &ScriptOutcome, has_failed_tests: bool) -> ExitC
     }
 }
 
+/// As [`exit_code_of_script`], for `--javascript.execute-string`, whose value can fail the run, too.
+fn exit_code_of_text(options: &GlobalOptions, outcome: &ScriptOutcome, has_failed_tests: bool) -> ExitCode {
+    match options.profile.code_of_value(outcome) {
+        ExitCode::OK => exit_code_of_script(outcome, has_failed_tests),
+        failed => failed,
+    }
+}
+
 /// Reads a script and runs it.
 fn read_and_run(
     options: &GlobalOptions,
@@ -381,9 +382,7 @@ fn read_and_run(
 
     let result =
         text.and_then(|text| interrupt::run_script(host.interrupt_handle(), options.reporter(), || run(&text)));
-    note_unsupported(options, host);
-    print_failure_notes(host, &result);
-    options.connection.record_seed_use(host, result.as_ref().err());
+    after_run(options, host, &result);
     if let Err(error) = &result {
         if let Some(text) = options.profile.exception_text(error) {
             host.log_error(&text);
@@ -393,8 +392,11 @@ fn read_and_run(
     result
 }
 
-/// Prints the texts of `errors::add_note` if the script has failed.
-fn print_failure_notes(host: &Host, result: &RunResult) {
+/// Records the use of the seed. Reports unsupported features, and after a failure the texts of `errors::add_note`.
+fn after_run(options: &GlobalOptions, host: &Host, result: &RunResult) {
+    options.connection.record_seed_use(host, result.as_ref().err());
+    note_unsupported(options, host);
+
     let has_passed = result.as_ref().is_ok_and(|outcome| outcome.exit_code.unwrap_or(0) == 0);
     if !has_passed || host.has_failed_suites() {
         for note in host.take_failure_notes() {
@@ -423,9 +425,10 @@ pub(super) fn eval(
     arguments: &[String],
     of_outcome: impl Fn(&ScriptOutcome) -> ExitCode,
 ) -> CommandResult {
+    let script = Script::of_kind(ScriptKind::Snippet, "<eval>", code).arguments(arguments);
     let result = match source {
-        SourceOptions { dump: None, at: None } => run_code(options, code, arguments)?,
-        _ => run_code_on_dump(options, source, code, arguments)?,
+        SourceOptions { dump: None, at: None } => run_code(options, script)?,
+        _ => run_code_on_dump(options, source, script)?,
     };
     Ok(print_result(options, &result, of_outcome))
 }
@@ -443,24 +446,15 @@ fn print_result(
     })
 }
 
-fn run_code(options: &GlobalOptions, code: &str, args: &[String]) -> CommandResult<RunResult> {
+fn run_code(options: &GlobalOptions, script: Script) -> CommandResult<RunResult> {
     let host = options.script_host()?;
-    let result = interrupt::run_script(host.interrupt_handle(), options.reporter(), || {
-        host.run(Script::of_kind(ScriptKind::Snippet, "<eval>", code).arguments(args))
-    });
-    note_unsupported(options, &host);
-    print_failure_notes(&host, &result);
-    options.connection.record_seed_use(&host, result.as_ref().err());
+    let result = interrupt::run_script(host.interrupt_handle(), options.reporter(), || host.run(script));
+    after_run(options, &host, &result);
     Ok(result)
 }
 
 /// Runs code whose `agency` reads the tree of a dump.
-fn run_code_on_dump(
-    options: &GlobalOptions,
-    source: &SourceOptions,
-    code: &str,
-    args: &[String],
-) -> CommandResult<RunResult> {
+fn run_code_on_dump(options: &GlobalOptions, source: &SourceOptions, script: Script) -> CommandResult<RunResult> {
     let host = options::build(options.target_builder()?.target(Target::None))?;
     Ok(interrupt::run_script(
         host.interrupt_handle(),
@@ -468,7 +462,7 @@ fn run_code_on_dump(
         || {
             options.exclude_dumps(&host);
             use_dump_as_agency(&host, source)?;
-            host.run(Script::of_kind(ScriptKind::Snippet, "<eval>", code).arguments(args))
+            host.run(script)
         },
     ))
 }
