@@ -15,7 +15,7 @@ use serde_json::Value as Json;
 use super::admin::AdminCommand;
 use super::inspect::InspectCommand;
 use super::{CommandResult, ExitCode, GlobalOptions, OutputFormat, help, interrupt, output, script_commands};
-use crate::host::Host;
+use crate::host::{Host, HostError};
 
 /// Width of text on wide terminals, and in pipes.
 const MAX_COLUMNS: usize = 100;
@@ -43,25 +43,18 @@ impl AgencyCommand {
             .collect()
     }
 
-    fn execute(&self, context: &CommandContext<'_>) -> NativeResult<ExitCode> {
-        match self {
-            Self::Inspect(command) => command.execute(context),
-            Self::Admin(command) => command.execute(context),
-        }
+    fn execute(&self, host: &Host, format: OutputFormat) -> Result<ExitCode, HostError> {
+        host.run_native(|run| match self {
+            Self::Inspect(command) => command.execute(&CommandContext { run, format }),
+            Self::Admin(command) => command.execute(&CommandContext { run, format }),
+        })
     }
 }
 
 /// Runs a command of the command line; `name` is its first word.
 pub(super) fn run(options: &GlobalOptions, name: &str, command: &AgencyCommand) -> CommandResult {
     script_commands::run_in_host(options, name, |host| {
-        interrupt::run_script(host.interrupt_handle(), options.reporter(), || {
-            host.run_native(|run| {
-                command.execute(&CommandContext {
-                    run,
-                    format: options.format,
-                })
-            })
-        })
+        interrupt::run_script(options, host, || command.execute(host, options.format))
     })
 }
 
@@ -72,12 +65,7 @@ pub(super) fn run_words(options: &GlobalOptions, host: &Host, words: Vec<String>
 
     match matches.and_then(|matches| AgencyCommand::from_arg_matches(&matches)) {
         Ok(command) => {
-            let result = host.run_native(|run| {
-                command.execute(&CommandContext {
-                    run,
-                    format: options.format,
-                })
-            });
+            let result = command.execute(host, options.format);
             result.unwrap_or_else(|error| script_commands::report(&options.reporter(), &error))
         }
         Err(error) => script_commands::report_usage(&error),

@@ -18,9 +18,8 @@ use agencysh_os::lock;
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::exit::ExitCode;
-use super::output;
-use super::report::Reporter;
-use crate::host::InterruptHandle;
+use super::{GlobalOptions, output};
+use crate::host::{Host, InterruptHandle};
 
 /// Time that a script has to end after an interrupt or its deadline.
 const GRACE_PERIOD: Duration = Duration::from_secs(3);
@@ -185,7 +184,8 @@ fn listen() -> std::io::Result<()> {
 
 /// Runs a script until it ends, Ctrl-C is pressed or the deadline passes. Exits the process if a blocked call keeps the
 /// script running after that.
-pub(super) fn run_script<T>(handle: InterruptHandle, reporter: Reporter, run: impl FnOnce() -> T) -> T {
+pub(super) fn run_script<T>(options: &GlobalOptions, host: &Host, run: impl FnOnce() -> T) -> T {
+    let (handle, reporter) = (host.interrupt_handle(), options.reporter());
     on_ctrl_c(handle.clone());
 
     // Nothing is sent: dropping `running` ends the watchdog.

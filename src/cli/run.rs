@@ -380,8 +380,7 @@ fn read_and_run(
     let text = read();
     interrupt::reset();
 
-    let result =
-        text.and_then(|text| interrupt::run_script(host.interrupt_handle(), options.reporter(), || run(&text)));
+    let result = text.and_then(|text| interrupt::run_script(options, host, || run(&text)));
     after_run(options, host, &result);
     if let Err(error) = &result {
         if let Some(text) = options.profile.exception_text(error) {
@@ -448,7 +447,7 @@ fn print_result(
 
 fn run_code(options: &GlobalOptions, script: Script) -> CommandResult<RunResult> {
     let host = options.script_host()?;
-    let result = interrupt::run_script(host.interrupt_handle(), options.reporter(), || host.run(script));
+    let result = interrupt::run_script(options, &host, || host.run(script));
     after_run(options, &host, &result);
     Ok(result)
 }
@@ -456,15 +455,11 @@ fn run_code(options: &GlobalOptions, script: Script) -> CommandResult<RunResult>
 /// Runs code whose `agency` reads the tree of a dump.
 fn run_code_on_dump(options: &GlobalOptions, source: &SourceOptions, script: Script) -> CommandResult<RunResult> {
     let host = options::build(options.target_builder()?.target(Target::None))?;
-    Ok(interrupt::run_script(
-        host.interrupt_handle(),
-        options.reporter(),
-        || {
-            options.exclude_dumps(&host);
-            use_dump_as_agency(&host, source)?;
-            host.run(script)
-        },
-    ))
+    Ok(interrupt::run_script(options, &host, || {
+        options.exclude_dumps(&host);
+        use_dump_as_agency(&host, source)?;
+        host.run(script)
+    }))
 }
 
 fn use_dump_as_agency(host: &Host, source: &SourceOptions) -> Result<(), HostError> {

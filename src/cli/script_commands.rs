@@ -6,7 +6,7 @@ use rhai::{CallFnOptions, Dynamic, Engine, Map, Scope};
 
 use super::shared_options::{CHANGES_AGENCY, READS_AGENCY};
 use super::{CommandResult, ExitCode, GlobalOptions, Reporter, help, interrupt};
-use crate::host::{Host, HostError, RunResult, ScriptError, stdlib};
+use crate::host::{Host, HostError, ScriptError, stdlib};
 
 /// The commands that write to the agency.
 const CHANGING_COMMANDS: [&str; 4] = ["cas", "rm", "set", "txn"];
@@ -55,10 +55,7 @@ fn declaration(name: &str) -> CommandLine {
 pub(super) fn run(options: &GlobalOptions, name: &str, matches: &ArgMatches) -> CommandResult {
     let arguments = declaration(name).values(matches);
     run_in_host(options, name, |host| {
-        let result = interrupt::run_script(host.interrupt_handle(), options.reporter(), || {
-            call(host, name, arguments)
-        });
-        result.map(|outcome| ExitCode::of_integer(&outcome))
+        interrupt::run_script(options, host, || call(host, name, arguments))
     })
 }
 
@@ -91,10 +88,9 @@ pub(super) fn repl_command(name: &str) -> Command {
 /// Runs a command of the REPL; `words` are its arguments.
 pub(super) fn run_words(host: &Host, reporter: &Reporter, name: &str, words: Vec<String>) -> ExitCode {
     match help::add_repl_page(repl_command(name)).try_get_matches_from(words) {
-        Ok(matches) => match call(host, name, declaration(name).values(&matches)) {
-            Ok(outcome) => ExitCode::of_integer(&outcome),
-            Err(error) => report(reporter, &error),
-        },
+        Ok(matches) => {
+            call(host, name, declaration(name).values(&matches)).unwrap_or_else(|error| report(reporter, &error))
+        }
         Err(error) => report_usage(&error),
     }
 }
@@ -111,11 +107,11 @@ pub(super) fn report_usage(error: &clap::Error) -> ExitCode {
 }
 
 /// Calls the function `main` of a command's script.
-fn call(host: &Host, name: &str, arguments: Map) -> RunResult {
+fn call(host: &Host, name: &str, arguments: Map) -> Result<ExitCode, HostError> {
     let text = stdlib::command_source(name).unwrap_or_default();
     let arguments = vec![Dynamic::from(arguments)];
     host.load(std::path::Path::new(&stdlib::command_source_name(name)), text)?;
-    crate::host::call_function(host, "main", arguments)
+    crate::host::call_function(host, "main", arguments).map(|outcome| ExitCode::of_integer(&outcome))
 }
 
 /// Reports the error of a command, and returns the exit code.
