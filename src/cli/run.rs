@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use agencysh_client::AgencyClient;
 use agencysh_cluster::{Cluster, LaunchOptions};
+use agencysh_model::words;
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::{from_json, open_source, source_error};
 use agencysh_runtime::script::read_script_bytes;
@@ -159,7 +160,7 @@ fn read_file(host: &Host, file: &Path) -> Result<String, HostError> {
 
     let count = host.translation(file).map_or(0, |script| script.findings.len());
     if count > 0 {
-        let places = output::plural(count, "place");
+        let places = words::count(count, "place");
         output::note(&format!(
             "note: {places} without translation; see `agencysh port --stdout {}`",
             file.display()

@@ -4,13 +4,13 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use agencysh_model::words::count;
 use agencysh_port::Finding;
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::{PortedFile, ScriptStatus};
-use crate::cli::OutputFormat;
-use crate::cli::output::{self, plural};
+use crate::cli::{OutputFormat, output};
 
 /// The text report lists all findings if there are at most this many.
 const MAX_LISTED_FINDINGS: usize = 200;
@@ -102,13 +102,13 @@ impl Summary {
         } = *self;
         let mut line = format!(
             "{} with {}: {complete} translated completely, {} to complete by hand ({}), {failed} failed",
-            plural(files, "file"),
-            plural(lines, "line"),
+            count(files, "file"),
+            count(lines, "line"),
             files - complete - failed,
-            plural(findings, "place"),
+            count(findings, "place"),
         );
         if kept > 0 {
-            line += &format!("; {} kept", plural(kept, "existing module script"));
+            line += &format!("; {} kept", count(kept, "existing module script"));
         }
         line
     }
@@ -181,7 +181,7 @@ fn finding_lines(files: &[PortedFile], is_shortened: bool) -> Vec<String> {
         let places: Places<'_> = omitted.iter().flat_map(|(_, places)| places).copied().collect();
         lines.push(format!(
             "{}: {}",
-            plural(omitted.len(), "rarer finding"),
+            count(omitted.len(), "rarer finding"),
             count_of(&places)
         ));
     }
@@ -195,8 +195,8 @@ fn count_of(places: &[(&Path, usize)]) -> String {
     let files: BTreeSet<&Path> = places.iter().map(|(file, _)| *file).collect();
     format!(
         "{} in {}",
-        plural(places.len(), "more place"),
-        plural(files.len(), "file")
+        count(places.len(), "more place"),
+        count(files.len(), "file")
     )
 }
 
@@ -222,7 +222,7 @@ fn shortened(mut lines: Vec<String>, noun: &str) -> Vec<String> {
         let others = lines.split_off(MAX_FILES).len();
         lines.push(format!(
             "and {}; --format json lists all",
-            plural(others, &format!("more {noun}"))
+            count(others, &format!("more {noun}"))
         ));
     }
     lines

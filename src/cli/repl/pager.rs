@@ -3,6 +3,8 @@
 use std::io::Write;
 use std::process::{Command, Stdio};
 
+use agencysh_model::words;
+
 use crate::cli::output;
 
 /// Maximum number of lines if the terminal does not report its height.
@@ -76,7 +78,7 @@ fn truncate_to(text: &str, max_lines: usize) -> (String, Option<String>) {
     let omitted = match (text.lines().count() - lines.len(), omitted_bytes) {
         (0, 0) => None,
         (0, bytes) => Some(format!("{bytes} more bytes")),
-        (count, _) => Some(output::plural(count, "more line")),
+        (count, _) => Some(words::count(count, "more line")),
     };
     (lines.join("\n"), omitted)
 }

@@ -3,6 +3,7 @@
 //! Data is shown as JSON. A *handle* stands for something in the cluster, such as a server or a cursor. To show a
 //! handle, `stdlib/display.rhai` asks the cluster for its present state.
 
+use agencysh_model::words;
 use agencysh_natives::js::inspection;
 use agencysh_natives::{self as natives, DataHandle, escape_control_characters};
 use agencysh_runtime::handle::HandleType;
@@ -154,7 +155,7 @@ fn cursor_text(cursor: CursorRows) -> ShownValue {
     let lines: Vec<String> = rows.map(|row| row_text(&natives::from_json(row))).collect();
 
     let count = if lines.len() == at_hand && !cursor.has_more {
-        format!("({})", output::plural(at_hand, "row"))
+        format!("({})", words::count(at_hand, "row"))
     } else {
         let more = if cursor.has_more { "more than " } else { "" };
         let (shown, reader) = (lines.len(), cursor.reader);

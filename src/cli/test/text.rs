@@ -6,6 +6,7 @@ use std::sync::Mutex;
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::{Duration, Instant};
 
+use agencysh_model::words;
 use agencysh_natives::{escape_control_characters, escape_within_lines};
 use agencysh_os::lock;
 
@@ -13,7 +14,7 @@ use super::TestArgs;
 use super::progress::Progress;
 use super::repeat::RepeatCommand;
 use super::write_limit::WriteLimit;
-use crate::cli::output::{ansi, plural};
+use crate::cli::output::ansi;
 use crate::cli::{GlobalOptions, Reporter, output};
 use crate::host::testing::{Event, Failure, FileResult, Observer, StopReason, TestResult, TestRun, Timeline, Verdict};
 
@@ -232,8 +233,8 @@ impl Observer for TextReport {
         match event {
             Event::RunBegan { files, tests } => self.write(&format!(
                 "running {} in {}\n",
-                plural(tests, "test"),
-                plural(files, "file")
+                words::count(tests, "test"),
+                words::count(files, "file")
             )),
             Event::TestEnded { file, seed, result } => self.write(&self.test(file, seed, result)),
             Event::FileEnded { result } => self.write(&self.file(result)),
@@ -289,7 +290,7 @@ fn totals(run: &TestRun) -> String {
         .filter_map(FileResult::skip_reason_without_tests)
         .count();
     if skipped_files > 0 {
-        parts.push(format!("{} skipped", plural(skipped_files, "file")));
+        parts.push(format!("{} skipped", words::count(skipped_files, "file")));
     }
 
     let counts = if run.tests() + outside_tests + unsupported_phases + skipped_files == 0 {
@@ -298,7 +299,7 @@ fn totals(run: &TestRun) -> String {
         // The first part is "0 passed".
         format!("no test has run: {}", parts[1..].join(", "))
     } else {
-        format!("{}: {}", plural(run.tests(), "test"), parts.join(", "))
+        format!("{}: {}", words::count(run.tests(), "test"), parts.join(", "))
     };
     let stopped = match run.stopped {
         Some(StopReason::Interrupted) => ", interrupted",
@@ -346,7 +347,7 @@ fn unsupported_features(run: &TestRun) -> String {
         text += &format!(
             "    {} ({})\n",
             escape_control_characters(feature),
-            plural(count, "test")
+            words::count(count, "test")
         );
     }
     if has_only_agents {
