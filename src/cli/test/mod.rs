@@ -105,10 +105,11 @@ fn run_files(
     let ends_at = settings.ends_at;
     let mut runner = TestRunner::new(builder.clone(), servers, settings);
     for file in files {
-        runner.configure_file(file.clone(), file_settings(options, &builder, file)?);
+        let settings = file_settings(options, &builder, file)?;
+        runner.file_settings.insert(file.clone(), settings);
     }
 
-    let cancel = runner.cancel_handle();
+    let cancel = &runner.cancel;
     let (first, second) = (cancel.clone(), cancel.clone());
     interrupt::on_ctrl_c_with_cleanups(move || first.cancel(), move || second.abort_cleanups());
     // With --watch, Ctrl-C may have come between two runs.

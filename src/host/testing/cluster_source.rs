@@ -9,22 +9,12 @@ use crate::host::{Host, Target};
 
 /// The clusters that test files use.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub(crate) enum TestTarget {
     /// Each file gets its own cluster.
     #[cfg(feature = "emulator")]
     Launched(LaunchOverrides),
     /// All files use the same running servers.
     Existing(Target),
-}
-
-impl Default for TestTarget {
-    fn default() -> Self {
-        #[cfg(feature = "emulator")]
-        return Self::Launched(LaunchOverrides::default());
-        #[cfg(not(feature = "emulator"))]
-        return Self::Existing(Target::None);
-    }
 }
 
 impl TestTarget {
@@ -47,24 +37,6 @@ impl TestTarget {
         }
     }
 
-    /// Returns whether each file gets a single server.
-    pub(super) fn launches_single(&self) -> bool {
-        match self {
-            #[cfg(feature = "emulator")]
-            Self::Launched(overrides) => overrides.single,
-            Self::Existing(_) => false,
-        }
-    }
-
-    /// Returns whether clusters stay up after their files.
-    pub(super) fn keeps_clusters(&self) -> bool {
-        match self {
-            #[cfg(feature = "emulator")]
-            Self::Launched(overrides) => overrides.idle_clusters.is_some(),
-            Self::Existing(_) => false,
-        }
-    }
-
     /// Keeps the cluster for other files with the same requirements, if all its servers are running.
     #[cfg_attr(not(feature = "emulator"), expect(unused_variables, reason = "no launched servers"))]
     pub(super) fn keep_cluster(&self, requirements: &ClusterRequirements, host: &Host) {
@@ -72,10 +44,5 @@ impl TestTarget {
         if let Self::Launched(overrides) = self {
             overrides.keep_cluster(requirements, host);
         }
-    }
-
-    /// Returns whether all files use the same servers.
-    pub(super) fn is_shared(&self) -> bool {
-        matches!(self, Self::Existing(_))
     }
 }

@@ -15,7 +15,7 @@ use agencysh_testing::{Event, Failure, FileResult, Observer, TestResult, Verdict
 use super::harness_options::HarnessOptions;
 use super::run_tests;
 use super::{Selection, TestRunner, TestTarget, find_files};
-use crate::host::{Host, HostBuilder, HostError};
+use crate::host::{Host, HostBuilder, HostError, Target};
 use crate::{Permissions, TestOptions};
 
 /// Exit code of Rust's test programs after failures.
@@ -193,7 +193,7 @@ impl Harness {
     fn find(&self) -> Result<Vec<(PathBuf, String)>, HostError> {
         let hosts = TestRunner::new(
             self.builder.clone(),
-            TestTarget::default(),
+            TestTarget::from_target(&Target::None),
             self.options.settings.clone(),
         );
         let folders = std::slice::from_ref(&self.folder);

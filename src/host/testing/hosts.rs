@@ -67,7 +67,11 @@ impl HostFactory for TestRunner {
     }
 
     fn launches_single(&self) -> bool {
-        self.target.launches_single()
+        match &self.target {
+            #[cfg(feature = "emulator")]
+            TestTarget::Launched(overrides) => overrides.single,
+            TestTarget::Existing(_) => false,
+        }
     }
 
     fn allows_unsupported(&self, file: &Path) -> bool {
@@ -75,11 +79,15 @@ impl HostFactory for TestRunner {
     }
 
     fn shares_servers(&self) -> bool {
-        self.target.is_shared()
+        matches!(self.target, TestTarget::Existing(_))
     }
 
     fn reuses_clusters(&self) -> bool {
-        self.target.keeps_clusters()
+        match &self.target {
+            #[cfg(feature = "emulator")]
+            TestTarget::Launched(overrides) => overrides.idle_clusters.is_some(),
+            TestTarget::Existing(_) => false,
+        }
     }
 
     fn is_cancelled(&self) -> bool {

@@ -16,12 +16,13 @@ use crate::host::{HostBuilder, HostError};
 /// Runs test files.
 pub(crate) struct TestRunner {
     pub(super) builder: HostBuilder,
-    pub(super) file_settings: HashMap<PathBuf, FileSettings>,
+    /// The files that have settings of their own, spelled as in [`Self::run`].
+    pub(crate) file_settings: HashMap<PathBuf, FileSettings>,
     pub(super) target: TestTarget,
     settings: TestSettings,
     /// The first seed.
     seed: u64,
-    pub(super) cancel: TestRunCancelHandle,
+    pub(crate) cancel: TestRunCancelHandle,
 }
 
 /// Settings of one test file.
@@ -47,16 +48,6 @@ impl TestRunner {
             seed,
             cancel: TestRunCancelHandle::default(),
         }
-    }
-
-    /// Gives a file settings of its own; `file` is spelled as in [`Self::run`].
-    pub(crate) fn configure_file(&mut self, file: PathBuf, settings: FileSettings) {
-        self.file_settings.insert(file, settings);
-    }
-
-    /// Handle that cancels the run.
-    pub(crate) fn cancel_handle(&self) -> TestRunCancelHandle {
-        self.cancel.clone()
     }
 
     /// Runs the selected tests of these files: files concurrently, the tests of a file one after the other.

@@ -65,12 +65,11 @@ pub fn run_tests(
     host.builder.pinned_permissions().pin_found_scripts(paths, &files);
     let target = TestTarget::from_target(&host.builder.target);
     let runner = TestRunner::new(host.builder.clone(), target, settings);
-    let cancel = runner.cancel_handle();
-    host.interrupt_handle.add_test_run(&cancel);
+    host.interrupt_handle.add_test_run(&runner.cancel);
     let run = catch_unwind(AssertUnwindSafe(|| {
         runner.run_while(&files, selection, observer, || host.context.control.run_wait_hook())
     }));
-    host.interrupt_handle.remove_test_run(&cancel);
+    host.interrupt_handle.remove_test_run(&runner.cancel);
     run.unwrap_or_else(|panic| resume_unwind(panic))
 }
 
@@ -83,10 +82,9 @@ pub fn collect_tests(host: &Host, file: PathBuf) -> TestRun {
         ..Selection::default()
     };
 
-    let cancel = runner.cancel_handle();
-    host.interrupt_handle.add_test_run(&cancel);
+    host.interrupt_handle.add_test_run(&runner.cancel);
     let files = runner.list(&[file], &selection);
-    host.interrupt_handle.remove_test_run(&cancel);
+    host.interrupt_handle.remove_test_run(&runner.cancel);
     TestRun {
         files,
         duration: Duration::ZERO,
