@@ -7,9 +7,7 @@ use agencysh_natives::with_causes;
 use clap::Args;
 
 use super::{CommandResult, UsageError};
-use crate::host::{
-    AllowList, GrantedPermissions, Limits, MAX_CALL_DEPTH, PermissionError, PermissionSettings, Permissions,
-};
+use crate::host::{AllowList, GrantedPermissions, Limits, MAX_CALL_DEPTH, PermissionError, Permissions};
 
 /// Heading of these options in the help.
 pub(super) const HELP_HEADING: &str = "Restrictions";
@@ -93,7 +91,7 @@ impl Restrictions {
             read_only: self.read_only,
         };
 
-        let mut permissions = PermissionSettings::Some(granted).permissions().map_err(|error| {
+        let mut permissions = granted.permissions().map_err(|error| {
             let option = match error {
                 PermissionError::Folder { .. } => "--fs-root",
                 PermissionError::Host(_) => "--net",

@@ -75,7 +75,7 @@ pub(crate) use script::ScriptKind;
 pub use script_stack::on_caller_stack;
 #[cfg(feature = "cli")]
 pub(crate) use session::ReplSession;
-pub(crate) use settings::{AllowList, GrantedPermissions, HostSettings, PermissionSettings};
+pub(crate) use settings::{AllowList, GrantedPermissions, HostSettings};
 pub use target::Target;
 
 /// Runs scripts, one at a time.

@@ -22,7 +22,7 @@ use serde_path_to_error::Segment;
 use super::target_settings::SharedTargetSettings;
 use super::{HostBuilder, HostError, Limits, SettingsError, Target};
 
-pub(crate) use restrictions::{AllowList, GrantedPermissions, PermissionSettings};
+pub(crate) use restrictions::{AllowList, GrantedPermissions};
 
 impl HostBuilder {
     /// Creates a builder from a JSON object with the settings that the C library and Python's `Shell` take, such as
@@ -103,7 +103,8 @@ pub(crate) struct HostSettings {
     /// True if the output may contain colours.
     pub(crate) color: bool,
     /// Permissions of scripts; none by default.
-    pub(crate) permissions: PermissionSettings,
+    #[serde(deserialize_with = "restrictions::permissions")]
+    pub(crate) permissions: GrantedPermissions,
     /// Limits of scripts.
     #[serde(deserialize_with = "restrictions::limits")]
     pub(crate) limits: Limits,

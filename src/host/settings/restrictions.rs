@@ -9,23 +9,9 @@ use serde::{Deserialize, Deserializer};
 
 use crate::host::{Limits, Permission, PermissionError, Permissions};
 
-/// Permissions of scripts: `"all"`, `"none"`, or an object that lists the granted ones.
-#[derive(Debug, Clone, Default)]
-#[non_exhaustive]
-pub(crate) enum PermissionSettings {
-    /// Everything is permitted.
-    All,
-    /// Only requests to the target, including writes.
-    #[default]
-    None,
-    /// Listed permissions.
-    Some(GrantedPermissions),
-}
-
 /// Granted permissions; all others are denied.
 #[derive(Debug, Clone, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub(crate) struct GrantedPermissions {
     /// Access to files: in all directories, in none, or below the listed ones.
     pub(crate) files: AllowList,
@@ -57,17 +43,16 @@ impl Default for AllowList {
     }
 }
 
-impl<'de> Deserialize<'de> for PermissionSettings {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_any(PermissionsVisitor)
-    }
+/// Reads the permissions of scripts: `"all"`, `"none"`, or an object that lists the granted ones.
+pub(super) fn permissions<'de, D: Deserializer<'de>>(deserializer: D) -> Result<GrantedPermissions, D::Error> {
+    deserializer.deserialize_any(PermissionsVisitor)
 }
 
 /// Reads permissions directly: an untagged enum would buffer them, and errors would lose their path.
 struct PermissionsVisitor;
 
 impl<'de> Visitor<'de> for PermissionsVisitor {
-    type Value = PermissionSettings;
+    type Value = GrantedPermissions;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(r#""all", "none" or an object"#)
@@ -75,14 +60,21 @@ impl<'de> Visitor<'de> for PermissionsVisitor {
 
     fn visit_str<E: Error>(self, name: &str) -> Result<Self::Value, E> {
         match name {
-            "all" => Ok(PermissionSettings::All),
-            "none" => Ok(PermissionSettings::None),
+            "all" => Ok(GrantedPermissions {
+                files: AllowList::Any(true),
+                network: AllowList::Any(true),
+                environment: AllowList::Any(true),
+                ports: true,
+                processes: true,
+                read_only: false,
+            }),
+            "none" => Ok(GrantedPermissions::default()),
             _ => Err(E::invalid_value(Unexpected::Str(name), &self)),
         }
     }
 
     fn visit_map<A: MapAccess<'de>>(self, members: A) -> Result<Self::Value, A::Error> {
-        GrantedPermissions::deserialize(MapAccessDeserializer::new(members)).map(PermissionSettings::Some)
+        GrantedPermissions::deserialize(MapAccessDeserializer::new(members))
     }
 }
 
@@ -105,39 +97,33 @@ impl<'de> Visitor<'de> for LimitsVisitor {
     }
 }
 
-impl PermissionSettings {
+impl GrantedPermissions {
     pub(crate) fn permissions(&self) -> Result<Permissions, PermissionError> {
-        let granted = match self {
-            Self::All => return Ok(Permissions::all()),
-            Self::None => return Ok(Permissions::none()),
-            Self::Some(granted) => granted,
-        };
-
         let mut permissions = Permissions::none();
         for (is_granted, permission) in [
-            (granted.files.is_all(), Permission::Files),
-            (granted.network.is_all(), Permission::Network),
-            (granted.environment.is_all(), Permission::Environment),
-            (granted.ports, Permission::Ports),
-            (granted.processes, Permission::Processes),
+            (self.files.is_all(), Permission::Files),
+            (self.network.is_all(), Permission::Network),
+            (self.environment.is_all(), Permission::Environment),
+            (self.ports, Permission::Ports),
+            (self.processes, Permission::Processes),
         ] {
             if is_granted {
                 permissions = permissions.allow(permission);
             }
         }
 
-        for folder in granted.files.list() {
+        for folder in self.files.list() {
             permissions = permissions.files_below(folder.as_ref())?;
         }
-        for host in granted.network.list() {
+        for host in self.network.list() {
             permissions = permissions.host(host)?;
         }
-        for name in granted.environment.list() {
+        for name in self.environment.list() {
             check_variable(name)?;
             permissions = permissions.variable(name);
         }
 
-        Ok(if granted.read_only {
+        Ok(if self.read_only {
             permissions.read_only()
         } else {
             permissions
