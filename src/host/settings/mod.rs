@@ -138,12 +138,9 @@ impl HostSettings {
         let builder = HostBuilder {
             target: self.target()?,
             backoff: self.backoff()?,
-            timeout: self
-                .deadline
-                .map(|limit| positive_seconds("deadline", limit))
-                .transpose()?,
+            timeout: positive_seconds("deadline", self.deadline)?,
             target_settings: SharedTargetSettings {
-                operation_timeout: self.operation_timeout()?,
+                operation_timeout: positive_seconds("timeout", self.timeout)?,
                 database: self.database,
                 ..SharedTargetSettings::default()
             },
@@ -171,10 +168,6 @@ impl HostSettings {
         let changes = members.map(|(key, value)| (key.into(), from_json(value.clone())));
         changed_backoff(Backoff::default(), changes.collect())
             .map_err(|error| SettingsError::Invalid(format!("backoff: {error}")))
-    }
-
-    fn operation_timeout(&self) -> Result<Option<Duration>, SettingsError> {
-        self.timeout.map(|limit| positive_seconds("timeout", limit)).transpose()
     }
 
     pub(crate) fn target(&self) -> Result<Target, SettingsError> {
@@ -291,14 +284,12 @@ impl HostSettings {
         })?;
 
         let defaults = ClientOptions::default();
-        let connect = self
-            .connect_timeout
-            .map(|limit| positive_seconds("connect_timeout", limit));
         Ok(ClientOptions {
             endpoints,
             auth: self.auth(secret_file)?,
-            timeout: self.operation_timeout()?.unwrap_or(defaults.timeout),
-            connect_timeout: connect.transpose()?.unwrap_or(defaults.connect_timeout),
+            timeout: positive_seconds("timeout", self.timeout)?.unwrap_or(defaults.timeout),
+            connect_timeout: positive_seconds("connect_timeout", self.connect_timeout)?
+                .unwrap_or(defaults.connect_timeout),
             tls,
             discovery: self.discovery.map_or(defaults.discovery, Into::into),
             ..defaults
@@ -358,8 +349,9 @@ fn endpoint(setting: &'static str, text: &str) -> Result<Endpoint, SettingsError
     Endpoint::parse(text).map_err(|source| SettingsError::Endpoint { setting, source })
 }
 
-fn positive_seconds(setting: &str, value: f64) -> Result<Duration, SettingsError> {
-    agencysh_control::positive_seconds(setting, value).map_err(SettingsError::Invalid)
+fn positive_seconds(setting: &str, value: Option<f64>) -> Result<Option<Duration>, SettingsError> {
+    let duration = value.map(|seconds| agencysh_control::positive_seconds(setting, seconds));
+    duration.transpose().map_err(SettingsError::Invalid)
 }
 
 #[cfg(test)]
