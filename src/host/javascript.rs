@@ -34,7 +34,7 @@ pub(super) fn translate(
         form,
         session: None,
     };
-    script_of(text, agencysh_port::translate_text(text, lookup, control))
+    Ok(convert(text, agencysh_port::translate_text(text, lookup, control))?.script)
 }
 
 impl Host {
@@ -58,23 +58,11 @@ impl Host {
             session: Some(session),
         };
         let resolver = &self.interpreter.resolver;
-        let mut result = resolver.with_lookup(name, |lookup| {
+        let result = resolver.with_lookup(name, |lookup| {
             agencysh_port::translate_text(text, lookup, &self.context.control)
         });
 
-        let undeclared_names = result
-            .as_ref()
-            .ok()
-            .map(|translation| translation.undeclared_names.clone());
-        let readable_text = result
-            .as_mut()
-            .ok()
-            .and_then(|translation| translation.readable_text.take());
-        Ok(TranslatedEntry {
-            readable_text: readable_text.unwrap_or_default(),
-            undeclared_names: undeclared_names.unwrap_or_default(),
-            script: script_of(text, result).map_err(ScriptError::from)?,
-        })
+        Ok(convert(text, result).map_err(ScriptError::from)?)
     }
 
     /// Returns JavaScript as `port` would write it; `None` unless all of it has a translation.
@@ -102,7 +90,7 @@ impl Host {
 }
 
 /// Converts a result of the translator.
-fn script_of(text: Text<'_>, result: Result<Translation, TranslateError>) -> Result<TranslatedScript, NativeError> {
+fn convert(text: Text<'_>, result: Result<Translation, TranslateError>) -> Result<TranslatedEntry, NativeError> {
     let translation = result.map_err(|reason| {
         if let TranslateError::Stopped(stop) = reason {
             return stop.into();
@@ -130,5 +118,9 @@ fn script_of(text: Text<'_>, result: Result<Translation, TranslateError>) -> Res
         error.location = Some(script.source_location(text.name, line));
         script.findings.push(error);
     }
-    Ok(script)
+    Ok(TranslatedEntry {
+        script,
+        readable_text: translation.readable_text.unwrap_or_default(),
+        undeclared_names: translation.undeclared_names,
+    })
 }
