@@ -154,7 +154,7 @@ fn usage(problem: String) -> Failure {
     (problem, ExitCode::USAGE)
 }
 
-fn absolute_path(path: &Path) -> PathBuf {
+pub(super) fn absolute_path(path: &Path) -> PathBuf {
     std::path::absolute(path).unwrap_or_else(|_| path.to_owned())
 }
 

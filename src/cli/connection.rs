@@ -149,20 +149,6 @@ pub(super) struct TargetSummary {
     pub(super) exists: bool,
 }
 
-impl TargetSummary {
-    /// Host and port of the first endpoint.
-    pub(super) fn authority(&self) -> Option<&str> {
-        let endpoint = self.endpoint.as_deref()?;
-        Some(endpoint.split_once("://").map_or(endpoint, |(_, authority)| authority))
-    }
-
-    /// Describes servers that are yet to be started.
-    fn set_servers(&mut self, name: &str, agents: usize) {
-        self.name = Some(name.to_owned());
-        self.agents = (1..=agents).map(|number| format!("agent{number}")).collect();
-    }
-}
-
 impl ConnectionArgs {
     /// Drops the values of environment variables that contradict an option on the command line.
     pub(super) fn prefer_command_line(&mut self, matches: &ArgMatches) {
@@ -284,28 +270,26 @@ impl ConnectionArgs {
 
     /// The backend selected by --processes, --embedded or --simulated.
     pub(super) fn backend(&self) -> Option<BackendKind> {
-        if self.processes.is_some() {
-            Some(BackendKind::Processes)
-        } else if self.embedded.is_some() {
-            Some(BackendKind::Embedded)
-        } else if self.simulated.is_some() {
-            Some(BackendKind::Simulated)
-        } else {
-            None
+        self.own_servers().map(|(backend, _)| backend)
+    }
+
+    fn own_servers(&self) -> Option<(BackendKind, ClusterSize)> {
+        match (self.processes, self.embedded, self.simulated) {
+            (Some(size), _, _) => Some((BackendKind::Processes, size)),
+            (_, Some(size), _) => Some((BackendKind::Embedded, size)),
+            (_, _, size) => Some((BackendKind::Simulated, size?)),
         }
     }
 
     /// The cluster size given to --processes, --embedded or --simulated; `None` if it is the default.
     pub(super) fn cluster_size(&self) -> Option<ClusterSize> {
-        self.processes
-            .or(self.embedded)
-            .or(self.simulated)
-            .filter(|size| size.agents != DEFAULT_AGENTS || size.has_members())
+        let (_, size) = self.own_servers()?;
+        (size.agents != DEFAULT_AGENTS || size.has_members()).then_some(size)
     }
 
     /// Says how to get servers that have what the emulator was asked for in vain.
     pub(super) fn advice_for_unsupported(&self) -> String {
-        let (Some(backend), Some(size)) = (self.backend(), self.processes.or(self.embedded).or(self.simulated)) else {
+        let Some((backend, size)) = self.own_servers() else {
             let condition = if self.has_target() {
                 " in place of the target"
             } else {
@@ -373,27 +357,22 @@ impl ConnectionArgs {
 
     /// The servers that options or environment select.
     pub(super) fn selected_target(&self) -> CommandResult<Option<Target>> {
-        HostSettings::at_most_one([
+        let selections = [
             ("--endpoint", !self.endpoint.is_empty()),
             ("--topology", self.topology.is_some()),
             ("--embedded", self.embedded.is_some()),
             ("--simulated", self.simulated.is_some()),
             ("--processes", self.processes.is_some()),
-        ])
-        .map_err(UsageError::of)?;
+        ];
+        HostSettings::at_most_one(selections).map_err(UsageError::of)?;
 
         if let Some(size) = self.processes {
             return self.processes_target(size).map(Some);
         }
         if self.arangod.is_some() {
-            HostSettings::at_most_one([
-                ("--arangod", true),
-                ("--endpoint", !self.endpoint.is_empty()),
-                ("--topology", self.topology.is_some()),
-                ("--embedded", self.embedded.is_some()),
-                ("--simulated", self.simulated.is_some()),
-            ])
-            .map_err(UsageError::of)?;
+            if let Some((option, _)) = selections.into_iter().find(|(_, is_given)| *is_given) {
+                return Err(UsageError::Conflict("--arangod", option));
+            }
             return self.processes_target(DEFAULT_SIZE).map(Some);
         }
         if let Some(size) = self.simulated {
@@ -422,16 +401,12 @@ impl ConnectionArgs {
     }
 
     fn processes_target(&self, size: ClusterSize) -> CommandResult<Target> {
-        let jwt_secret_file = self
-            .jwt_secret_file
-            .as_ref()
-            .map(|path| std::path::absolute(path).unwrap_or_else(|_| path.clone()));
         let options = LaunchOptions {
             agents: size.agents,
             dbservers: size.dbservers,
             coordinators: size.coordinators,
             arangod: self.arangod.clone(),
-            jwt_secret_file,
+            jwt_secret_file: self.jwt_secret_file.as_deref().map(super::cluster::absolute_path),
             ..LaunchOptions::default()
         };
 
@@ -469,7 +444,10 @@ impl ConnectionArgs {
         };
 
         match self.target()? {
-            Target::Launched(options) => summary.set_servers(&options.backend.to_string(), options.agents),
+            Target::Launched(options) => {
+                summary.name = Some(options.backend.to_string());
+                summary.agents = (1..=options.agents).map(|number| format!("agent{number}")).collect();
+            }
             Target::Running {
                 topology: Some(file),
                 agency,

@@ -108,7 +108,7 @@ impl Prompt {
                 .target
                 .name
                 .as_deref()
-                .or(self.target.authority())
+                .or(self.target.endpoint.as_deref().map(without_scheme))
                 .map(str::to_owned),
         }
     }
@@ -148,7 +148,7 @@ impl Prompt {
                 ('a', _) => text.push_str(&format!("{:.0}", self.start.elapsed().as_secs_f64())),
                 ('p', _) => text.push_str(&format!("{:.3}", last.as_secs_f64())),
                 ('e', _) => text.push_str(self.target.endpoint.as_deref().unwrap_or_default()),
-                ('E', _) => text.push_str(self.target.authority().unwrap_or_default()),
+                ('E', _) => text.push_str(self.target.endpoint.as_deref().map(without_scheme).unwrap_or_default()),
                 ('u', _) => text.push_str(self.target.user.as_deref().unwrap_or_default()),
                 ('d', _) => text.push_str(&self.database()),
                 ('l', AgencyStatus::Leader { name, .. }) => text.push_str(&name),
