@@ -21,7 +21,7 @@ use agencysh_syntax::tokens::tokenize;
 use rhai::{AST, Dynamic, Expr, LexError, ParseError, ParseErrorType, Scope, Stmt};
 
 use super::target::first_connection;
-use super::{Host, HostError, InterruptHandle, RunResult, ScriptOutcome, TargetProbe};
+use super::{Host, HostError, RunResult, ScriptOutcome, TargetProbe};
 
 /// A variable that inputs can use without a declaration. It is declared on first use, which may start servers.
 #[derive(Debug, Clone, Copy)]
@@ -101,11 +101,6 @@ impl ReplSession {
             modules: BTreeMap::new(),
             input_count: 0,
         }
-    }
-
-    /// Handle that interrupts the running input.
-    pub(crate) fn interrupt_handle(&self) -> InterruptHandle {
-        self.host.interrupt_handle()
     }
 
     /// Quick requests to the session's target; `may_connect` allows the first connection.

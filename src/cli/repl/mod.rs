@@ -74,7 +74,7 @@ pub(super) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
     let target = options.connection.target_summary()?;
     let mut session = ReplSession::new(super::options::build(options.announcing_builder()?)?);
     session.speaks_javascript = options.profile.is_arangosh();
-    interrupt::on_ctrl_c_in_repl(session.interrupt_handle());
+    interrupt::on_ctrl_c_in_repl(session.host().interrupt_handle());
     output::eprintln(concat!(
         "agencysh ",
         env!("CARGO_PKG_VERSION"),
@@ -92,14 +92,12 @@ pub(super) fn run_piped(options: &GlobalOptions, args: &ReplArgs) -> CommandResu
     let target = options.connection.target_summary()?;
     let mut session = ReplSession::new(options.script_host()?);
     session.speaks_javascript = true;
-    interrupt::on_ctrl_c(session.interrupt_handle());
+    interrupt::on_ctrl_c(session.host().interrupt_handle());
 
     let probe = session.probe(target.exists);
     let session = Rc::new(RefCell::new(session));
     let mut runner = EntryRunner::new(options, Rc::clone(&session), probe, target);
-    if let Some(file) = in_home(options.profile.init_file()).filter(|file| !args.no_init && file.exists())
-        && runner.run_init_file(&file).is_break()
-    {
+    if !args.no_init && runner.run_init_file().is_break() {
         return Ok(runner.code);
     }
 
@@ -178,9 +176,7 @@ fn read_entries(options: &GlobalOptions, args: &ReplArgs, session: ReplSession, 
     prompt.request_status();
 
     let mut runner = EntryRunner::new(options, Rc::clone(&session), entry_probe, target);
-    if let Some(file) = in_home(options.profile.init_file()).filter(|file| !args.no_init && file.exists())
-        && runner.run_init_file(&file).is_break()
-    {
+    if !args.no_init && runner.run_init_file().is_break() {
         return Ending::Exit(runner.code);
     }
 

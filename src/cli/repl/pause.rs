@@ -1,6 +1,5 @@
 //! The REPL in a run that has paused at a breakpoint or, with `--debug`, at a failure.
 
-use std::io::{IsTerminal, stdin, stdout};
 use std::sync::{Arc, Mutex};
 
 use agencysh_natives::escape_control_characters;
@@ -24,7 +23,7 @@ struct EarlierPauses {
 
 /// Lets the hosts that are built from `options` pause, provided that there is a terminal.
 pub(in crate::cli) fn enable(mut options: GlobalOptions, failures: PausedFailures) -> Arc<GlobalOptions> {
-    if !stdin().is_terminal() || !stdout().is_terminal() {
+    if !output::is_interactive() {
         if failures != PausedFailures::None {
             output::eprintln("note: --debug opens no REPL, because stdin or stdout is not a terminal");
         }
@@ -76,7 +75,7 @@ fn run(options: &GlobalOptions, pause: Pause<'_>, earlier: &mut EarlierPauses) -
     };
     let mut target = options.connection.target_summary().unwrap_or_default();
     target.name = Some("that of the paused script".to_owned());
-    let ending = interrupt::during_pause(session.interrupt_handle(), || {
+    let ending = interrupt::during_pause(session.host().interrupt_handle(), || {
         read_entries(options, &args, session, target)
     });
 

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use agencysh_client::{AgencyClient, Agent, ClientError};
 use agencysh_natives::escape_control_characters;
+use agencysh_os::detached::spawn_detached;
 use agencysh_os::lock;
 
 use super::tokens::RESET;
@@ -18,15 +19,11 @@ pub(super) const REQUEST_TIMEOUT: Duration = Duration::from_millis(300);
 const BOLD_RED: &str = "\x1b[1;31m";
 const BOLD_GREEN: &str = "\x1b[1;32m";
 
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 enum AgencyStatus {
-    #[default]
     NotConnected,
     NoResponse,
-    Leader {
-        name: String,
-        term: Option<u64>,
-    },
+    Leader { name: String, term: Option<u64> },
     NoLeader,
 }
 
@@ -36,7 +33,7 @@ pub(super) struct Prompt {
     probe: TargetProbe,
     status: Arc<Mutex<AgencyStatus>>,
     /// Wakes the background thread.
-    refresh: Option<Sender<()>>,
+    refresh: Sender<()>,
     start: Instant,
     color: bool,
 }
@@ -49,10 +46,9 @@ impl Prompt {
         let (summary, for_thread) = (target.clone(), probe.clone());
 
         // Without the thread the prompt shows the target only.
-        let thread = std::thread::Builder::new()
-            .name("agencysh-prompt".to_owned())
-            .spawn(move || refresh_status(&requests, &for_thread, &summary, &shared));
-        let refresh = thread.is_ok().then_some(refresh);
+        let _ = spawn_detached("agencysh-prompt", move || {
+            refresh_status(&requests, &for_thread, &summary, &shared)
+        });
 
         Self {
             template,
@@ -67,10 +63,8 @@ impl Prompt {
 
     /// Requests the status of the agency in the background; the text shows it once it is known.
     pub(super) fn request_status(&self) {
-        if let Some(refresh) = &self.refresh {
-            // The thread lives as long as this sender.
-            let _ = refresh.send(());
-        }
+        // This fails only if the thread could not be started.
+        let _ = self.refresh.send(());
     }
 
     /// The prompt without and with colours; `last` is the duration of the last command.

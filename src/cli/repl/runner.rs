@@ -56,7 +56,6 @@ pub(super) struct EntryRunner<'o> {
     reporter: Reporter,
     probe: TargetProbe,
     pub(super) target: TargetSummary,
-    color: bool,
     /// Set while pasted entries are waiting to run. A pager would block them.
     has_more_entries: bool,
     /// Set once an entry in JavaScript has run in a session in Rhai.
@@ -83,7 +82,6 @@ impl<'o> EntryRunner<'o> {
             reporter: options.reporter(),
             probe,
             target,
-            color: options.colors_stdout(),
             has_more_entries: false,
             has_noted_javascript: false,
             transcript: Transcript::default(),
@@ -94,7 +92,11 @@ impl<'o> EntryRunner<'o> {
     }
 
     /// Runs `~/.agencyshrc`; an error in it does not affect the exit code.
-    pub(super) fn run_init_file(&mut self, file: &Path) -> ControlFlow<()> {
+    pub(super) fn run_init_file(&mut self) -> ControlFlow<()> {
+        let Some(file) = &super::in_home(self.options.profile.init_file()).filter(|file| file.exists()) else {
+            return ControlFlow::Continue(());
+        };
+
         let next = match self.javascript_in(file) {
             Some(code) => self.run_javascript(&code, |_, _| {}),
             None => {
@@ -518,7 +520,7 @@ impl<'o> EntryRunner<'o> {
     }
 
     fn paint(&self, is_data: bool, text: &str) -> String {
-        if is_data && self.color {
+        if is_data && self.options.colors_stdout() {
             show::highlight_json(text)
         } else {
             text.to_owned()
