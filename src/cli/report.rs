@@ -2,14 +2,12 @@
 //!
 //! Programs that embed the library get the same parts as plain text from [`ScriptError::report`].
 
-use std::fmt::Display;
-
 use agencysh_logging::secrets::mask;
 use agencysh_natives::{escape_control_characters, escape_within_lines, with_causes};
 use agencysh_runtime::difference::without_middle;
 use agencysh_runtime::script::FoldedFrame;
 use annotate_snippets::renderer::DecorStyle;
-use annotate_snippets::{Annotation, AnnotationKind, Group, Level, Renderer, Snippet};
+use annotate_snippets::{Annotation, AnnotationKind, Group, Level, Renderer, Snippet, Title};
 
 use super::{option_hints, output};
 use crate::host::{HostError, ScriptError};
@@ -49,11 +47,8 @@ impl Reporter {
 
     /// Prints an error that has no location in a script.
     pub(super) fn without_location(&self, error: &HostError, hint: Option<&str>) {
-        let help = hint.map(|hint| Level::HELP.message(hint));
-        self.show(&[Level::ERROR
-            .primary_title(escape_within_lines(&mask(&with_causes(error))))
-            .id(error.kind().to_owned())
-            .elements(help)]);
+        let title = Level::ERROR.primary_title(escape_within_lines(&mask(&with_causes(error))));
+        self.show(title.id(error.kind()), hint);
     }
 
     /// Prints a runtime error of a script, or a finding of `check`.
@@ -113,23 +108,19 @@ impl Reporter {
     }
 
     /// Prints an error in the command line.
-    pub(super) fn usage_error(&self, error: &dyn Display) {
-        let group = Level::ERROR
-            .primary_title(mask(&error.to_string()))
-            .element(Level::HELP.message("`agencysh help options` lists the shared options"));
-        self.show(&[group]);
+    pub(super) fn usage_error(&self, message: &str) {
+        let title = Level::ERROR.primary_title(mask(message));
+        self.show(title, Some("`agencysh help options` lists the shared options"));
     }
 
     /// Prints an error message.
     pub(super) fn message(&self, message: &str, hint: Option<&str>) {
-        let help = hint.map(|hint| Level::HELP.message(hint));
-        self.show(&[Level::ERROR
-            .primary_title(escape_within_lines(&mask(message)))
-            .elements(help)]);
+        self.show(Level::ERROR.primary_title(escape_within_lines(&mask(message))), hint);
     }
 
-    fn show(&self, groups: &[Group<'_>]) {
-        output::eprintln(&self.renderer.render(groups));
+    fn show<'a>(&self, title: Title<'a>, hint: Option<&'a str>) {
+        let help = hint.map(|hint| Level::HELP.message(hint));
+        output::eprintln(&self.renderer.render(&[title.elements(help)]));
     }
 }
 

@@ -10,8 +10,6 @@ use super::config_file::ConfigFileError;
 /// [`USAGE`](super::ExitCode::USAGE).
 #[derive(Debug, thiserror::Error)]
 pub(super) enum UsageError {
-    #[error("{option}: {problem}")]
-    InvalidOption { option: String, problem: String },
     #[error("--configuration: {0}")]
     Configuration(#[from] ConfigFileError),
     #[error("{0} cannot be used with {1}")]
@@ -30,10 +28,7 @@ pub(super) enum UsageError {
 impl UsageError {
     /// The error for a value of an option or argument that cannot be used.
     pub(super) fn option(option: &str, problem: impl Display) -> Self {
-        Self::InvalidOption {
-            option: option.to_owned(),
-            problem: problem.to_string(),
-        }
+        Self::Other(format!("{option}: {problem}"))
     }
 
     /// The kind of error that clap has for this.
