@@ -9,6 +9,7 @@ use agencysh_natives::{self as natives, NativeResult, source_error};
 use clap::{Args, ValueEnum};
 use serde_json::json;
 
+use super::layout::DETAIL_INDENT;
 use super::{CommandContext, ExitCode, SourceArgs, usage_error};
 use crate::cli::admin::change::{ChangeOptions, ChangeOutcome};
 
@@ -27,9 +28,6 @@ Exit codes:
 
 const DUMP_IS_READ_ONLY: &str = "a dump cannot be repaired: use --fix without DUMP and --at, and with --endpoint of \
     the running agency; to try the fix on a copy, start one with `agencysh cluster up --from DUMP`";
-
-/// Width of `    cause: `.
-const DETAIL_INDENT: usize = 11;
 
 #[derive(Clone, Debug, Args)]
 #[command(after_help = AFTER_HELP)]

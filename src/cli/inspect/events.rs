@@ -1,7 +1,7 @@
 //! `events`: what has happened, according to the agency's log.
 
 use std::ops::{Bound, ControlFlow};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use agencysh_doctor::{Event, EventFilter, EventRecorder, Severity};
@@ -13,7 +13,6 @@ use clap::Args;
 use serde_json::json;
 
 use super::layout::date_and_time;
-use super::{SourceArgs, SourceOptions};
 use crate::cli::command_context::{CommandContext, usage_error};
 use crate::cli::{ExitCode, OutputFormat};
 
@@ -103,14 +102,8 @@ impl History {
 }
 
 pub(super) fn run(context: &CommandContext<'_>, args: &EventsArgs) -> NativeResult<ExitCode> {
-    let options = SourceOptions {
-        dump: args.dump.clone(),
-        at: None,
-    };
-    let source = context.source(&SourceArgs {
-        file: args.file.clone(),
-        options,
-    })?;
+    let dump = args.dump.as_deref().or(args.file.as_deref()).map(Path::to_string_lossy);
+    let source = natives::open_source(context.run, dump.as_deref(), None)?;
     let (mut history, gap) = History::read(&source)?;
     if history.last.is_none() && !args.follow {
         history.recorder = EventRecorder::from_timestamps(&source.snapshot().map_err(source_error)?.tree);

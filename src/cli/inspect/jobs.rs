@@ -9,7 +9,7 @@ use agencysh_natives::{NativeResult, source_error};
 use clap::Args;
 use serde_json::{Value as Json, json};
 
-use super::layout::date_and_time;
+use super::layout::{DETAIL_INDENT, date_and_time};
 use super::{CommandContext, ExitCode, SourceOptions};
 
 const AFTER_HELP: &str = "Examples:
@@ -28,9 +28,6 @@ const STATES: [&str; 4] = ["ToDo", "Pending", "Failed", "Finished"];
 
 /// Number of jobs of each state in the text, unless `--limit` is given.
 const DEFAULT_LIMIT: usize = 20;
-
-/// Width of `    waits: `.
-const DETAIL_INDENT: usize = 11;
 
 #[derive(Clone, Debug, Args)]
 #[command(after_help = AFTER_HELP)]

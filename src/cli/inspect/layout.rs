@@ -11,6 +11,9 @@ use serde_json::Value as Json;
 
 use super::{CommandContext, usage_error};
 
+/// Width of a label such as `    cause: `.
+pub(super) const DETAIL_INDENT: usize = 11;
+
 impl CommandContext<'_> {
     /// Prints the `columns` of each row as a table. Empty columns are left out.
     pub(super) fn say_table(&self, columns: &[&str], rows: Vec<Json>) -> NativeResult<()> {

@@ -12,7 +12,7 @@ use agencysh_natives::{NativeResult, source_error};
 use clap::Args;
 use serde_json::{Value as Json, json};
 
-use super::layout::{date_and_time, time_and_age};
+use super::layout::{DETAIL_INDENT, date_and_time, time_and_age};
 use super::{CommandContext, ExitCode, SourceArgs};
 use crate::cli::output::CLEAR_SCREEN;
 
@@ -31,8 +31,7 @@ Exit codes:
 const MAX_PROBLEMS: usize = 4;
 const MAX_JOBS: usize = 3;
 
-/// Width of `    cause: `, and of `supervision  `.
-const DETAIL_INDENT: usize = 11;
+/// Width of `supervision  `.
 const SUMMARY_INDENT: usize = 13;
 
 const WATCH_INTERVAL: Duration = Duration::from_secs(2);
