@@ -209,10 +209,9 @@ fn serve(options: &ArangodOptions, ignored: &[String]) -> StartResult<()> {
     }
 
     stop_with_parent();
-    let unsupported = unsupported_recorder(options);
     match role {
-        ArangodRole::Agent => agent(options, setup, unsupported).run()?,
-        ArangodRole::Member(role) => member_process(options, role, setup, unsupported).run()?,
+        ArangodRole::Agent => agent(options, setup).run()?,
+        ArangodRole::Member(role) => member_process(options, role, setup).run()?,
     }
     Ok(())
 }
@@ -301,7 +300,7 @@ fn storage(options: &ArangodOptions) -> Storage {
     directory.map_or(Storage::Memory, Storage::Disk)
 }
 
-fn agent(options: &ArangodOptions, setup: ServerSetup, unsupported: UnsupportedRecorder) -> AgentProcess {
+fn agent(options: &ArangodOptions, setup: ServerSetup) -> AgentProcess {
     // The id and the pool are determined at the start.
     let mut config = AgentConfig::new("", setup.endpoint, Vec::new());
     config.storage = storage(options);
@@ -315,7 +314,7 @@ fn agent(options: &ArangodOptions, setup: ServerSetup, unsupported: UnsupportedR
         keep: options.compaction_keep_size,
     };
     config.log = setup.log;
-    config.unsupported = unsupported;
+    config.unsupported = unsupported_recorder(options);
     config.supervision = SupervisionConfig {
         enabled: options.supervision,
         frequency: options.supervision_frequency,
@@ -472,12 +471,7 @@ fn advertised(options: &ArangodOptions) -> Option<&String> {
         .filter(|given| !given.is_empty())
 }
 
-fn member_process(
-    options: &ArangodOptions,
-    role: MemberRole,
-    setup: ServerSetup,
-    unsupported: UnsupportedRecorder,
-) -> MemberProcess {
+fn member_process(options: &ArangodOptions, role: MemberRole, setup: ServerSetup) -> MemberProcess {
     let agency = options.cluster_agency_endpoint.clone();
     let mut config = MemberConfig::new(role, setup.endpoint, agency);
     config.advertised_endpoint = advertised(options).cloned().unwrap_or_default();
@@ -485,7 +479,7 @@ fn member_process(
     config.authentication = setup.authentication;
     config.certificate = setup.certificate;
     config.log = setup.log;
-    config.unsupported = unsupported;
+    config.unsupported = unsupported_recorder(options);
     config.system_replication_factor = options.cluster_system_replication_factor;
     config.creation = creation_policy(options);
     config.early_connections = options.early_connections;
