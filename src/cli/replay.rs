@@ -85,20 +85,12 @@ fn verify(options: &GlobalOptions, dump: &RecordedLog, replayed: &ReplayResult) 
 }
 
 fn line(change: &TreeChange) -> String {
-    let recorded = change
-        .before
-        .as_ref()
-        .map(|value| format!("recorded {}", short_json(value)));
-    let replayed = change
-        .after
-        .as_ref()
-        .map(|value| format!("replayed {}", short_json(value)));
-    let kind = match (&recorded, &replayed) {
-        (Some(_), None) => "missing",
-        (None, _) => "additional",
-        _ => "different",
-    };
-
-    let sides: Vec<String> = recorded.into_iter().chain(replayed).collect();
-    format!("{kind:10} {}: {}", change.path, sides.join(", "))
+    let path = &change.path;
+    let recorded = change.before.as_ref().map(short_json);
+    let replayed = change.after.as_ref().map(short_json);
+    match (recorded, replayed) {
+        (Some(recorded), Some(replayed)) => format!("different  {path}: recorded {recorded}, replayed {replayed}"),
+        (Some(recorded), None) => format!("missing    {path}: recorded {recorded}"),
+        (None, replayed) => format!("additional {path}: replayed {}", replayed.unwrap_or_default()),
+    }
 }

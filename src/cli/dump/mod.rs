@@ -194,19 +194,16 @@ fn entry_json(entry: &DumpLogEntry) -> Value {
 }
 
 /// A row for each operation, with short values.
-fn operation_rows(entry: &DumpLogEntry) -> Vec<Value> {
-    entry
-        .operations
-        .iter()
-        .map(|operation| operation_row(entry, operation))
-        .collect()
-}
-
-fn operation_row(entry: &DumpLogEntry, operation: &LoggedOperation) -> Value {
-    json!({
-        "index": entry.index, "time": time(entry), "client_id": entry.client_id,
-        "op": operation.name, "path": operation.path,
-        "value": operation.value.as_ref().map(short_json),
+fn operation_rows(entry: &DumpLogEntry) -> impl Iterator<Item = Value> {
+    entry.operations.iter().map(move |operation| {
+        json!({
+            "index": entry.index,
+            "time": time(entry),
+            "client_id": entry.client_id,
+            "op": operation.name,
+            "path": operation.path,
+            "value": operation.value.as_ref().map(short_json),
+        })
     })
 }
 
