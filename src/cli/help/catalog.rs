@@ -67,25 +67,23 @@ impl Topic {
     }
 }
 
-const CONNECTION_TOPIC: Topic = Topic {
-    name: "connection",
-    about: "Options that select the servers, and the credentials and timeouts for them",
-    heading: Some(crate::cli::connection::HELP_HEADING),
-};
-
-const RESTRICTIONS_TOPIC: Topic = Topic {
-    name: "restrictions",
-    about: "Options that restrict scripts and commands, which may otherwise do everything",
-    heading: Some(crate::cli::restrictions::HELP_HEADING),
-};
-
-const OPTIONS_TOPIC: Topic = Topic {
-    name: "options",
-    about: "All options that commands share",
-    heading: None,
-};
-
-pub(super) const TOPICS: [&Topic; 3] = [&CONNECTION_TOPIC, &RESTRICTIONS_TOPIC, &OPTIONS_TOPIC];
+pub(super) const TOPICS: [&Topic; 3] = [
+    &Topic {
+        name: "connection",
+        about: "Options that select the servers, and the credentials and timeouts for them",
+        heading: Some(crate::cli::connection::HELP_HEADING),
+    },
+    &Topic {
+        name: "restrictions",
+        about: "Options that restrict scripts and commands, which may otherwise do everything",
+        heading: Some(crate::cli::restrictions::HELP_HEADING),
+    },
+    &Topic {
+        name: "options",
+        about: "All options that commands share",
+        heading: None,
+    },
+];
 
 /// Commands, and words that people try in their place. Such a word only produces a hint and runs nothing.
 pub(super) const RELATED_WORDS: &[(&str, &[&str])] = &[

@@ -76,7 +76,6 @@ fn index(modules: &[String]) -> Page {
     page.block(INDEX_INTRODUCTION);
     let mut namespaces = doc::namespaces().to_vec();
     namespaces.retain(|name| *name != JS);
-    namespaces.sort_unstable();
     page.list(namespaces.iter().map(|name| index_item(name, "../")));
 
     page.block("## Standard library");
