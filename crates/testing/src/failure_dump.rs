@@ -10,10 +10,8 @@ use agencysh_natives::{NativeError, dump_error};
 use agencysh_os::atomic_file;
 
 use crate::TestResult;
+use crate::cluster_checks::PROBE_TIMEOUT;
 use crate::test_host::TestHost;
-
-/// Timeout for the state of the servers.
-const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Maximum length of a file name or test name within a dump's name. Mocha titles can be whole sentences.
 const MAX_NAME_CHARS: usize = 80;

@@ -45,8 +45,6 @@ mod test_host;
 mod test_markers;
 mod timeline;
 
-pub use agencysh_client::http::{LostResponse, RequestOutcome};
-pub use agencysh_natives::cluster::activity::ClusterChange;
 pub use discovery::{DiscoveryError, TEST_PREFIX, find_files, is_ported_suite};
 pub use file_tags::FileTags;
 pub use host::{Code, Completion, HostFactory, HostResult, ScriptHost, ServerRequest};

@@ -2,7 +2,7 @@
 
 use std::fmt;
 use std::path::PathBuf;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use agencysh_cluster::Cluster;
 use agencysh_runtime::script::ScriptError;
@@ -151,8 +151,6 @@ pub struct TestResult {
     pub unsupported: Vec<String>,
     /// Number of attempts.
     pub attempts: u32,
-    /// Start time.
-    pub began: SystemTime,
     /// Duration of the test function in the last attempt.
     pub duration: Duration,
     /// Duration of `set_up`.
@@ -168,7 +166,7 @@ pub struct TestResult {
 }
 
 impl TestResult {
-    /// A result without failures, whose start time is now.
+    /// A result without failures.
     pub fn new(name: &str, verdict: Verdict) -> Self {
         Self {
             name: name.to_owned(),
@@ -177,7 +175,6 @@ impl TestResult {
             skip_reason: None,
             unsupported: Vec::new(),
             attempts: 0,
-            began: SystemTime::now(),
             duration: Duration::ZERO,
             set_up: Duration::ZERO,
             tear_down: Duration::ZERO,
