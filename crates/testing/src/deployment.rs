@@ -10,6 +10,7 @@ use agencysh_natives::cluster_error;
 use agencysh_runtime::script::ScriptError;
 use serde_json::Value;
 
+use crate::TestSettings;
 use crate::cluster_checks::PROBE_TIMEOUT;
 use crate::host::HostResult;
 use crate::test_host::TestHost;
@@ -27,8 +28,8 @@ struct Discovered {
 
 impl TestHost {
     /// Starts the servers, or finds out what runs at the endpoint.
-    pub(crate) fn connect(&self, timeout: Duration) -> HostResult<()> {
-        self.agency(timeout)?;
+    pub(crate) fn connect(&self, settings: &TestSettings) -> HostResult<()> {
+        self.agency(settings.time_limit_from_now().for_host(&self.context().control))?;
         if self.own_cluster().is_none()
             && let Some(client) = self.0.probe_agency(PROBE_TIMEOUT)
         {

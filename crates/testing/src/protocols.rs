@@ -203,7 +203,7 @@ pub(crate) fn run_setup(
         .cluster()
         .ok_or_else(|| failed_restart("there are none".to_owned()))?;
     // This starts a new run, so that the restart has its own time limit.
-    host.connect(settings.time_limit_from_now().for_host(&host.context().control))?;
+    host.connect(settings)?;
     restart(&cluster, options, is_recovery).map_err(|error| failed_restart(with_causes(&error)))?;
 
     // This only waits until the servers are healthy: failure points set by their options stay active.
@@ -212,7 +212,7 @@ pub(crate) fn run_setup(
 
     if script.is_ported && cluster.frontend().is_ok_and(|server| server.role.is_frontend()) {
         let reset = r#"import "arangosh/db" as db; db::_useDatabase("_system");"#;
-        drop(host.call("runSetup", Code::Text(reset), settings.time_limit_from_now())?);
+        drop(host.call("runSetup", Code::Text(reset), settings)?);
     }
     Ok(())
 }

@@ -291,8 +291,7 @@ impl<'a> Runner<'a> {
             needs_network: false,
         };
         let host = TestHost(self.hosts.create(path, Some(request)).ok()?.into());
-        let limit = self.settings.time_limit_from_now();
-        host.connect(limit.for_host(&host.context().control)).ok()?;
+        host.connect(self.settings).ok()?;
 
         match host.deployment() {
             Some(deployment) => Features::of(&deployment),

@@ -119,7 +119,7 @@ impl TestScript {
         let host = TestHost(hosts.create(path, None)?.into());
         seed_generator(host.context(), seed);
         let (text, functions) = compile(&*host, path)?;
-        let call = |name: &str| host.call(name, Code::Function(name, Vec::new()), settings.time_limit_from_now());
+        let call = |name: &str| host.call(name, Code::Function(name, Vec::new()), settings);
 
         // The user chose running servers for this run, so a default requirement is no reason to skip the file.
         let mut requirements = if hosts.shares_servers() {

@@ -253,7 +253,6 @@ impl FileHost<'_> {
     fn call(&self, function: &str, arguments: Vec<Dynamic>, phase: Phase) -> (Option<Failure>, Duration) {
         let debugger = self.host.context().extension::<Debugger>();
         let (begin, paused_before) = (Instant::now(), debugger.time_paused());
-        let limit = self.settings.time_limit_from_now();
         self.host.context().extension::<CurrentLine>().failed_locals.clear();
 
         let closure = self.current_suite().and_then(|suite| closure_of(suite, function));
@@ -266,7 +265,7 @@ impl FileHost<'_> {
             (None, _) => Code::Function(function, arguments),
         };
 
-        let error = match self.host.call(function, code, limit) {
+        let error = match self.host.call(function, code, self.settings) {
             // jsunity and mocha ignore the value of a test.
             Ok(_) if phase != Phase::Test || self.script.is_ported => None,
             Ok(value) => false_passes::error_of(function, &value),

@@ -67,7 +67,7 @@ impl TestHost {
         registry.begin_loading(phase);
         let name = phase.map_or("the file", LoadPhase::name);
         let code = Code::File(path, &script.text, &mut on_pause);
-        let result = self.call(name, code, settings.time_limit_from_now());
+        let result = self.call(name, code, settings);
         let suites = registry.end_loading();
 
         if let Some(panic) = panic {
@@ -88,7 +88,8 @@ impl TestHost {
     }
 
     /// Runs code that must return normally. Error messages refer to the code as `name`.
-    pub(crate) fn call(&self, name: &str, code: Code<'_>, limit: TimeLimit) -> HostResult<Dynamic> {
+    pub(crate) fn call(&self, name: &str, code: Code<'_>, settings: &TestSettings) -> HostResult<Dynamic> {
+        let limit = settings.time_limit_from_now();
         let context = self.context();
         context.extension::<TimeoutTrace>().begin_run();
         failure_order::begin(context);

@@ -24,10 +24,8 @@ impl<'a> FileRun<'a> {
         self.check_phases(script, &host)?;
 
         let settings = self.runner.settings;
-        let limit = settings.time_limit_from_now();
         self.result.is_simulated = host.cluster().is_some_and(|cluster| cluster.seed().is_some());
-        host.connect(limit.for_host(&host.context().control))
-            .map_err(|error| cluster_failure(*error))?;
+        host.connect(settings).map_err(|error| cluster_failure(*error))?;
         if self.runner.hosts.shares_servers()
             && let Some(reason) =
                 cluster_checks::unmet_requirement(&host, requirements).map_err(|error| cluster_failure(*error))?
