@@ -45,6 +45,8 @@ impl Timeline {
 struct Row<'a> {
     /// The entry whose time and source it shows.
     entry: &'a TimelineEntry,
+    /// The index of that entry in the timeline.
+    position: usize,
     count: usize,
     text: String,
 }
@@ -67,22 +69,20 @@ fn collapse(entries: &[TimelineEntry]) -> Vec<Row<'_>> {
         }
         for position in positions {
             let entry = &entries[position];
-            rows.push((
+            rows.push(Row {
                 position,
-                Row {
-                    entry,
-                    count: 1,
-                    text: entry.to_string(),
-                },
-            ));
+                entry,
+                count: 1,
+                text: entry.to_string(),
+            });
         }
     }
-    rows.sort_by_key(|(position, _)| *position);
-    rows.into_iter().map(|(_, row)| row).collect()
+    rows.sort_by_key(|row| row.position);
+    rows
 }
 
-/// Returns the row for the entries at `positions`, which must not be empty, and its position.
-fn merge<'a>(entries: &'a [TimelineEntry], positions: &[usize], similarity: &Similarity<'_>) -> (usize, Row<'a>) {
+/// Returns the row for the entries at `positions`, which must not be empty.
+fn merge<'a>(entries: &'a [TimelineEntry], positions: &[usize], similarity: &Similarity<'_>) -> Row<'a> {
     let count = positions.len();
     let (first, last) = (positions[0], positions[count - 1]);
     let (since, until) = (time(entries[first].after), time(entries[last].after));
@@ -100,14 +100,12 @@ fn merge<'a>(entries: &'a [TimelineEntry], positions: &[usize], similarity: &Sim
             format!("{}, the last of {count} similar entries since {since}", entries[last]),
         )
     };
-    (
+    Row {
         position,
-        Row {
-            entry: &entries[position],
-            count,
-            text,
-        },
-    )
+        entry: &entries[position],
+        count,
+        text,
+    }
 }
 
 /// Such as `GET /a; agent1: status 503, then status 200`, with the first and the last outcome for each server.

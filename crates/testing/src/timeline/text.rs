@@ -135,20 +135,10 @@ impl TestRequest {
         };
         match (self.lost_status, self.outcome) {
             (Some(status), _) => format!("executed with status {status}, but the network lost the response"),
-            (
-                None,
-                RequestOutcome::Response {
-                    status,
-                    error_num: None,
-                },
-            ) => format!("status {status}"),
-            (
-                None,
-                RequestOutcome::Response {
-                    status,
-                    error_num: Some(number),
-                },
-            ) => {
+            (None, RequestOutcome::Response { status, error_num }) => {
+                let Some(number) = error_num else {
+                    return format!("status {status}");
+                };
                 let message = ErrorCode::from_number(number).map(|code| format!(": {}", code.message()));
                 format!("status {status}, error {number}{}", message.unwrap_or_default())
             }
