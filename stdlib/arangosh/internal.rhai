@@ -92,6 +92,8 @@ fn exit(code) { process::exit(js::bit_or(code, 0)); }
 /// `internal::options() -> Object`
 fn options() {
     let options = env::options();
+    // This is only a marker for the standard library.
+    options.remove("as-arangosh");
     options["server.force-json"] = options.remove("force-json") ?? false;
     options["server.endpoint"] = options.remove("endpoint") ?? [];
     options["server.database"] = options.remove("database") ?? "_system";

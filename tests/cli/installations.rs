@@ -401,6 +401,17 @@ fn arangosh(folder: &Folder) -> Command {
 }
 
 #[test]
+fn the_options_of_arangosh_lack_the_internal_marker() {
+    let folder = Folder::new();
+    let code = "print('server.database' in internal.options(), 'as-arangosh' in internal.options())";
+    let output = arangosh(&folder)
+        .args(["--server.endpoint", "none", "--javascript.execute-string", code])
+        .output()
+        .unwrap();
+    assert_eq!(String::from_utf8_lossy(&output.stdout), "true false\n");
+}
+
+#[test]
 fn arangosh_answers_each_statement_on_a_pipe() {
     let folder = Folder::new();
     folder.file(".arangosh.rc", "var coins = 7;");
