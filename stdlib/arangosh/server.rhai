@@ -198,13 +198,19 @@ fn connect() { arango::reconnect(this.endpoint, #{ keep_credentials: true, arang
 /// `server.debugSetFailAt(point: string) -> boolean`
 ///
 /// Errors: `cluster.unsupported` for a server without failure points.
-fn debugSetFailAt(point) { js::require("arangosh/test_helper_common").debugSetFailAt(this.url, point) }
+fn debugSetFailAt(point) {
+    fail_points::set_on(point, (), this.url);
+    true
+}
 
 /// Removes a failure point, or all of them.
 ///
 /// `server.debugClearFailAt(point?: string) -> boolean`
 fn debugClearFailAt() { this.debugClearFailAt(()) }
-fn debugClearFailAt(point) { js::require("arangosh/test_helper_common").debugRemoveFailAt(this.url, point) }
+fn debugClearFailAt(point) {
+    fail_points::clear_on(point, (), this.url);
+    true
+}
 
 /// Lists the failure points that are set; none for a server without failure points.
 ///

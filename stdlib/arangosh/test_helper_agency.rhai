@@ -40,11 +40,6 @@ fn increaseVersion(key) {
     true
 }
 
-/// Posts a body to `/_api/agency/OPERATION` and returns the parsed response.
-///
-/// `test_helper_agency::call_(operation: string, body: List) -> any`
-fn call_(operation, body) { agencyMgr::call_(operation, body) }
-
 /// Sends write transactions and returns `results`.
 ///
 /// `test_helper_agency::write(body: List) -> Object`

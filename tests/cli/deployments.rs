@@ -31,7 +31,6 @@ fn frontend(role: &'static str) -> MockServer {
             "/_admin/cluster/health" => json(200, &health.to_string()),
             "/_api/version" => json(200, r#"{"server": "arango", "version": "3.12.5", "details": {}}"#),
             "/_admin/debug/failat" | "/_admin/debug/failat/p" => json(200, "true"),
-            "/_admin/metrics" => crate::server::respond(200, &[("content-type", "text/plain")], "writes 7\n"),
             "/_api/database/user" => json(200, r#"{"result": ["shop"]}"#),
             "/_db/shop/_api/collection" if has_leftovers.load(Ordering::SeqCst) => {
                 json(200, r#"{"result": [{"name": "orders"}]}"#)
@@ -52,8 +51,7 @@ fn suites_run_at_a_single_server() {
     let body = r#"
         assertFalse(IM.options.cluster);
         assertTrue(IM.options.skipServerJS);
-        IM.debugSetFailAt("p", "single");
-        assertEqual(7, require("@arangodb/test-helper").getCompleteMetricsValues("writes"));"#;
+        IM.debugSetFailAt("p", "single");"#;
     let files = ["a-noncluster-fp.js", "b-cluster.js", "c-sjs.js"];
     for file in files {
         folder.file(file, suite(body));

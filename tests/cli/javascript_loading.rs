@@ -66,15 +66,26 @@ fn test_support_on_the_module_path_wins_but_the_api_of_the_shell_does_not() {
 #[test]
 fn our_test_support_fills_gaps_and_spares_port_the_tree() {
     let main = "const helper = require('./lib/@arangodb/test-helper');
-        print(helper.isEqual(1, 2), typeof helper.agency.get);";
+        print(helper.getDBServers(), typeof helper.agency.get);";
     let files = [
         ("main.js", main),
-        ("lib/@arangodb/test-helper.js", "exports.isEqual = () => 'theirs';"),
+        ("lib/@arangodb/test-helper.js", "exports.getDBServers = () => 'theirs';"),
     ];
     let folder = check_unported(&files, "theirs function\n");
 
     let ported = agencysh_in(&folder, &["port", "--stdout", "main.js"]);
     assert_contains(&ported.stdout, "import \"arangosh/test_helper\"");
+}
+
+#[test]
+fn the_rest_of_the_test_helper_needs_a_checkout() {
+    let folder = Folder::new();
+    let main = "for (const name of ['uniqid', 'getMetric']) print(typeof require('@arangodb/test-helper')[name]);";
+    folder.file("main.js", main);
+
+    let output = agencysh_in(&folder, &["run", "main.js"]);
+    assert_eq!(output.stdout, "function\n");
+    assert_contains(&output.stderr, "getMetric has no translation; it needs a checkout");
 }
 
 #[test]

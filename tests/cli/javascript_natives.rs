@@ -79,8 +79,8 @@ fn facts_about_the_build_come_from_the_arangod_beside_the_shell() {
     let (shell, server) = (folder.path().join("arangosh"), folder.path().join("arangod"));
     fs::hard_link(env!("CARGO_BIN_EXE_agencysh"), &shell).unwrap();
     let facts = || {
-        let code = "const { versionHas, isEnterprise } = require('@arangodb/test-helper');
-            print(SYS_IS_V8_BUILD, isEnterprise(), versionHas('asan'), versionHas('tsan'));";
+        let code = "const { asan, tsan } = ARANGODB_CLIENT_VERSION(true);
+            print(SYS_IS_V8_BUILD, require('internal').isEnterprise(), asan === 'true', tsan === 'true');";
         let output = Command::new(&shell).args(WITHOUT_SERVER).arg(code).output().unwrap();
         String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
     };
@@ -95,7 +95,7 @@ fn facts_about_the_build_come_from_the_arangod_beside_the_shell() {
     let own = folder.path().join("agencysh");
     fs::hard_link(&shell, &own).unwrap();
     for (program, expected) in [(&shell, "true\n"), (&own, "false\n")] {
-        let code = "print(require('@arangodb/test-helper').versionHas('asan'))";
+        let code = "print(ARANGODB_CLIENT_VERSION(true).asan === 'true')";
         let arguments = ["--embedded=1", "--javascript.execute-string", code];
         let output = Command::new(program).args(arguments).output().unwrap();
         assert_eq!(String::from_utf8_lossy(&output.stdout), expected, "{output:?}");

@@ -77,8 +77,6 @@ mod replay;
 mod restrictions;
 mod run;
 #[cfg(feature = "emulator")]
-mod sanitizer_reports;
-#[cfg(feature = "emulator")]
 mod script_commands;
 mod scripts_page;
 #[cfg(feature = "emulator")]

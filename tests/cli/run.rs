@@ -388,16 +388,15 @@ fn without_an_option_dbservers_start_when_a_script_needs_them() {
 #[test]
 fn a_run_says_once_what_the_emulator_does_not_support() {
     let code = r#"
-        import "arangosh/test_helper_common" as helper;
         cluster::current().find("dbserver1").fail_at("one/of two?");
         cluster::current().find("coordinator1").fail_at("one/of two?");
-        try { helper::getMetricSingle("missing"); } catch (error) { print(error.message); }
+        print(cluster::current().find("coordinator1").request("GET", "/_admin/metrics?missing=missing").code);
     "#;
     let output = agencysh(&["--simulated=1,1,1", "--seed", "1", "eval", code]);
 
     let note = r#"does not support the failure point "one/of two?", the metric "missing"; for real servers"#;
     assert_eq!(output.stderr.matches(note).count(), 1, "{}", output.stderr);
-    assert_eq!(output.stdout, "there is no metric 'missing'\n");
+    assert_eq!(output.stdout, "200\n");
 
     let create = |servers| agencysh(&[servers, "eval", "db::create(`orders`).name"]);
     assert_contains(&create("--simulated").stderr, "no coordinator: use --simulated=3,3,1");

@@ -46,11 +46,10 @@ fn failure_points_can_be_cleared_but_not_set() {
 
     let script = r#"
         import "arangosh/instance_manager" as instanceManager;
-        import "arangosh/test_helper" as helper;
         import "assert" as assert;
 
         let server = instanceManager::get_arangods()[0];
-        assert(!(instanceManager::debugCanUseFailAt() || helper::debugCanUseFailAt(server.url)));
+        assert(!(instanceManager::debugCanUseFailAt() || cluster::current().find(server.url).supports_fail_points()));
         instanceManager::debugClearFailAt();
         instanceManager::debugRemoveFailAt("point", "agent", server.id);
         assert(js::is_empty(server.debugGetFailurePoints()));

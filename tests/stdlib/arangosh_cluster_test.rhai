@@ -7,7 +7,6 @@ import "arangosh/instance_manager" as instanceManager;
 import "arangosh/internal" as internal;
 import "arangosh/request" as request;
 import "arangosh/test_helper" as helper;
-import "arangosh/test_helper_common" as common;
 import "arangosh/users" as users;
 import "assert" as assert;
 
@@ -82,10 +81,10 @@ fn test_connections_keep_their_credentials() {
     instanceManager::rememberConnection();
     same(db::_name(), "_system");
 
-    helper::reconnectRetry(helper::getDBServers()[0].endpoint);
+    connection::reconnect(helper::getDBServers()[0].endpoint, (), (), (), false);
     same([connection::getRole(), connection::connectedUser(), internal::isCluster()], ["PRIMARY", "root", false]);
     instanceManager::reconnectMe();
-    same([connection::getDatabaseName(), internal::isCluster(), helper::isEnterprise()], ["ledger", true, false]);
+    same([connection::getDatabaseName(), internal::isCluster(), internal::isEnterprise()], ["ledger", true, false]);
 
     connection::connectHandle(first);
     same([users::currentUser(), connection::getEndpoint()], ["", instanceManager::findEndpoint()]);
@@ -143,10 +142,7 @@ fn test_collections() {
     same([orders.properties(properties).replicationFactor, properties.name], [2, ()]);
     db::_useDatabase("_system");
 
-    helper::waitForShardsInSync("orders", 60, 1);
-    // A real coordinator lists the shards in any order.
-    let placements = js::plain(orders.shards(true)).values();
-    assert(js::plain(helper::findCollectionServers("_system", "orders")) in placements);
+    wait::poll(|| js::plain(orders.shards(true)).values().map(|servers| servers.len()) == [2, 2]);
 
     orders.drop();
     for name in ["orders", "paths", db::member("Roads")] {
@@ -203,15 +199,12 @@ fn test_servers_are_found() {
     same(roles, ["agent", "dbserver", "dbserver", "dbserver", "dbserver", "coordinator"]);
     same(js::parse(internal::get_env().INSTANCEINFO).arangods.map(|server| server.instanceRole), js::plain(roles));
 
-    let server = helper::getCtrlDBServers()[1];
-    assert(js::identical(helper::getServerById(server.id), instanceManager::get_arangods()[2]));
-    same(helper::getEndpointById(server.shortName), server.url);
-    same(common::getEndpointById(server.id), server.endpoint);
+    let server = helper::getDBServers()[1];
+    assert(js::identical(server, instanceManager::get_arangods()[2]));
     assert(server.matches("dbserver", server.shortName) && server.matches() && !server.matches("agent"));
-    same(instanceManager::getTypeToUrlsMap().get("dbserver"), js::plain(helper::getDBServerEndpoints()));
-    same(helper::getCoordinatorEndpoints(), js::plain(instanceManager::get_urls()));
+    same(instanceManager::getTypeToUrlsMap().get("dbserver"), js::plain(js::map(helper::getDBServers(), "url")));
+    same(js::map(helper::getServersByType("coordinator"), "url"), js::plain(instanceManager::get_urls()));
     same(helper::getServersByType("single"), []);
-    assert("single" in error_of(|| helper::getServers("single")).message);
 }
 
 fn test_servers_are_suspended_by_pid_and_restarted() {
@@ -226,13 +219,6 @@ fn test_servers_are_suspended_by_pid_and_restarted() {
     server.restartOneInstance();
     assert(server.checkArangoAlive() && js::is_null(server.exitStatus));
     assert(instanceManager::checkClusterAlive());
-}
-
-fn test_metrics() {
-    let name = "arangodb_process_statistics_number_of_threads";
-    assert(helper::getMetric(helper::getDBServers()[0].url, name) >= 1 && helper::getMetricSingle(name) >= 1);
-    assert(helper::getCompleteMetricsValues(js::list([name]), "all")[0] >= 5);
-    same(connection::getRole(), "COORDINATOR");
 }
 
 fn test_keys_of_the_agency() {

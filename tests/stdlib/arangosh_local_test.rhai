@@ -8,7 +8,6 @@ import "arangosh/internal" as internal;
 import "arangosh/path" as path;
 import "arangosh/process" as shell;
 import "arangosh/semver" as semver;
-import "arangosh/test_helper" as helper;
 import "assert" as assert;
 
 /// Files and programs are in real time.
@@ -267,14 +266,6 @@ fn test_ranges() {
     assert(!semver::satisfies("3.12.0-devel", ">=3.0.0"));
     assert(!semver::satisfies("3.12.0", "latest"));
     same(error_of(|| semver::gtr("3.12.0", "latest")).name, "TypeError");
-}
-
-fn test_suites_are_derived() {
-    let base = js::object(#{ setUp: 1, testOne: 2, testTwo: 3, limit: 4 });
-    let suite = js::object();
-    helper::deriveTestSuite(base, suite, "_x", js::list(["testTwo"]));
-    same(suite, #{ setUp: 1, testOne_x: 2, limit_x: 4 });
-    assert("setUp" in error_of(|| helper::deriveTestSuite(base, suite, "_y")).message);
 }
 
 fn test_random_strings_do_not_follow_from_the_seed() {

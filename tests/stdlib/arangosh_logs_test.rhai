@@ -3,7 +3,6 @@
 import "arangosh/agency_mgr" as agencyMgr;
 import "arangosh/db" as db;
 import "arangosh/instance_manager" as instanceManager;
-import "arangosh/test_helper" as helper;
 import "assert" as assert;
 
 test::skip_without("replication2");
@@ -119,8 +118,6 @@ fn test_logs_of_a_collection() {
     same(agencyMgr::getShardsToLogsMapping("ledger", entries._id)[mapping.shards[0]], id);
 
     let before = agencyMgr::getReplicatedLogLeaderPlan("ledger", id);
-    let leaders = mapping.logs.map(|log| agencyMgr::getReplicatedLogLeaderPlan("ledger", log.id()).leader);
-    assert(helper::findCollectionServers("ledger", "entries", "2")[0] in js::plain(leaders));
     agencyMgr::bumpTermOfLogsAndWaitForConfirmation("ledger", entries);
     assert(agencyMgr::getReplicatedLogLeaderPlan("ledger", id).term > before.term);
     entries.drop();

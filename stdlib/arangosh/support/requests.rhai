@@ -108,21 +108,6 @@ fn send_unless(error_num, method, path, body) {
 /// `requests::database_path(database: string) -> string`
 fn database_path(database) { "/_db/" + values::encoded(database) }
 
-/// Calls a function while another server is the current one, with the same credentials.
-///
-/// `requests::on_server(endpoint: string, action: function) -> any`
-///
-/// Errors: those of `arango::reconnect` and of `action`.
-fn on_server(endpoint, action) {
-    let handle = arango::handle();
-    let database = arango::database();
-    arango::reconnect(endpoint, #{ keep_credentials: true, arangosh_defaults: true });
-    js::finally(action, || {
-        arango::use_handle(handle);
-        arango::set_database(database);
-    })
-}
-
 /// Calls a function that needs a current server, and returns `()` if there is none.
 ///
 /// `requests::if_connected(action: function) -> any`
