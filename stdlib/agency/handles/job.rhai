@@ -8,7 +8,6 @@
 //! assert::equal(job.read().type, "resignLeadership");
 //! ```
 
-import "<stdlib>/agency/support/operation" as operation;
 import "<stdlib>/agency/support/store" as store;
 
 /// Returns "ToDo", "Pending", "Finished" or "Failed".

@@ -93,16 +93,6 @@ fn checked(result) {
 fn send(method, path) { send(method, path, ()) }
 fn send(method, path, body) { successful_body(raw(method, path, body, ())) }
 
-/// Like `send`, but returns `()` in place of one error, such as "not found".
-///
-/// `requests::send_unless(error_num: integer, method: string, path: string, body?: any) -> any`
-fn send_unless(error_num, method, path) { send_unless(error_num, method, path, ()) }
-fn send_unless(error_num, method, path, body) {
-    let response = raw(method, path, body, ());
-    let is_expected = js::get(response, "parsedBody.errorNum", response.errorNum) == error_num;
-    if is_expected { () } else { successful_body(response) }
-}
-
 /// Returns the prefix of paths in a database.
 ///
 /// `requests::database_path(database: string) -> string`
