@@ -18,8 +18,8 @@ __all__ = [
     "AsyncCall",
     "Change",
     "Changes",
-    "LentServers",
     "ScriptValue",
+    "SharedServers",
     "Shell",
     "TestRun",
     "__version__",
@@ -37,10 +37,10 @@ class AsyncCall:
     def cancel(self, shell: Shell) -> None: ...
 
 @final
-class LentServers:
+class SharedServers:
     def __new__(
         cls, servers: dict[str, Any], actions: dict[str, Callable[[str], None]], start_timeout: float
-    ) -> LentServers: ...
+    ) -> SharedServers: ...
 
 @final
 class ScriptValue:

@@ -10,10 +10,10 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal
 
-from agencysh._agencysh import Agency, LentServers, ScriptValue, Shell, check_launch
+from agencysh._agencysh import Agency, ScriptValue, SharedServers, Shell, check_launch
 from agencysh._errors import AgencyshError
 from agencysh._handles import equivalent_of
-from agencysh._harness import ServerControl, lent_actions
+from agencysh._harness import ServerControl, provided_actions
 from agencysh._manager import BaseCluster
 
 if TYPE_CHECKING:
@@ -45,7 +45,7 @@ class _ClusterShell(Shell):
         if equivalent_of(variables.get("handle")) is None:
             return super()._evaluate(expression, variables, receiver)
 
-        servers = self._lend_servers()
+        servers = self._share_servers()
         with self._spare_lock:
             spare = self._spare = self._spare or _ClusterShell(self._origin, cluster=servers)
         return spare._evaluate(expression, variables, receiver)
@@ -134,7 +134,7 @@ class Cluster(BaseCluster):
         Errors: an `AgencyshError` of the kind ``cluster.not_ready`` or ``usage.options``.
         """
         cluster = object.__new__(cls)
-        cluster._open(cluster=LentServers(dict(servers), lent_actions(harness), start_timeout))
+        cluster._open(cluster=SharedServers(dict(servers), provided_actions(harness), start_timeout))
         return cluster
 
     def _open(self, **target: Any) -> Shell:

@@ -19,29 +19,29 @@ class ServerControl(Protocol):
 
     def kill(self, name: str, /) -> None:
         """Ends a server at once, and returns when it has ended."""
-        raise _not_lent("kill")
+        raise _not_provided("kill")
 
     def stop(self, name: str, /) -> None:
         """Shuts a server down, and returns when it has ended. A suspended server gets `resume` first."""
-        raise _not_lent("stop")
+        raise _not_provided("stop")
 
     def restart(self, name: str, /) -> None:
         """Starts a server with the same endpoint and data. It need not wait until the server is ready.
 
         A running server gets `stop` first. If the harness lacks that, this method has to end the server.
         """
-        raise _not_lent("restart")
+        raise _not_provided("restart")
 
     def suspend(self, name: str, /) -> None:
         """Freezes a server, as SIGSTOP does."""
-        raise _not_lent("suspend")
+        raise _not_provided("suspend")
 
     def resume(self, name: str, /) -> None:
         """Lets a suspended server continue."""
-        raise _not_lent("resume")
+        raise _not_provided("resume")
 
 
-def _not_lent(action: str) -> NotImplementedError:
+def _not_provided(action: str) -> NotImplementedError:
     return NotImplementedError(f"this harness does not provide '{action}'")
 
 
@@ -53,7 +53,7 @@ def _act(action: str, method: Callable[[str], object], name: str) -> None:
         raise TypeError(f"the harness's '{action}' returned an awaitable: finish the action before returning")
 
 
-def lent_actions(harness: ServerControl) -> dict[str, Callable[[str], None]]:
+def provided_actions(harness: ServerControl) -> dict[str, Callable[[str], None]]:
     """Returns the methods that a harness implements, by name."""
     actions: dict[str, Callable[[str], None]] = {}
     for action in _ACTIONS:

@@ -15,7 +15,7 @@ use crate::agency::Agency;
 use crate::clients::ClientPool;
 use crate::errors;
 use crate::exit::ExitGuard;
-use crate::harness::LentServers;
+use crate::harness::SharedServers;
 use crate::shell::Shell;
 use crate::signals::drop_detached;
 use crate::timeouts::deadline_within;
@@ -197,8 +197,8 @@ impl ScriptValue {
 
 /// Returns the servers behind an `agencysh.Cluster`.
 pub(crate) fn cluster_of(object: &Bound<'_, PyAny>) -> PyResult<Cluster> {
-    if let Ok(lent) = object.cast::<LentServers>() {
-        return Ok(lent.get().0.clone());
+    if let Ok(shared) = object.cast::<SharedServers>() {
+        return Ok(shared.get().0.clone());
     }
 
     let cluster = ScriptValue::handle_of(object)?.and_then(Dynamic::try_cast::<Cluster>);

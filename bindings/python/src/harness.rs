@@ -1,4 +1,4 @@
-//! Servers whose control a harness lends. The protocol is in `_harness.py`.
+//! Servers that an external harness controls. The protocol is in `_harness.py`.
 
 use std::collections::HashMap;
 use std::error::Error;
@@ -59,10 +59,10 @@ impl Error for HarnessException {}
 
 /// The servers of a harness or of another shell, which a shell accepts as its `cluster`.
 #[pyclass(frozen, module = "agencysh._agencysh")]
-pub(crate) struct LentServers(pub(crate) Cluster);
+pub(crate) struct SharedServers(pub(crate) Cluster);
 
 #[pymethods]
-impl LentServers {
+impl SharedServers {
     #[new]
     fn new(servers: &Bound<'_, PyAny>, actions: HashMap<String, Py<PyAny>>, start_timeout: f64) -> PyResult<Self> {
         let py = servers.py();

@@ -3,7 +3,7 @@
 //! * `shell`, `open_shell`, `settings`, `test_run`: `Shell`
 //! * `agency`, `transactions`, `changes`, `clients`: `Agency`
 //! * `handles`, `reference`: the handles of scripts and the agency manager, whose classes are written in Python
-//! * `harness`: servers whose control a harness lends
+//! * `harness`: servers that an external harness controls
 //! * `async_call`, `cancellation`: asyncio calls and their cancellation
 //! * `signals`: blocking calls without the GIL that Ctrl-C can interrupt
 //! * `callbacks`, `functions`, `sinks`: Python functions that scripts call; `exit`: their end
@@ -50,7 +50,7 @@ fn _agencysh(module: &Bound<'_, PyModule>) -> PyResult<()> {
     module.add_class::<changes::Change>()?;
     module.add_class::<changes::Changes>()?;
     module.add_class::<handles::ScriptValue>()?;
-    module.add_class::<harness::LentServers>()?;
+    module.add_class::<harness::SharedServers>()?;
     module.add_class::<shell::Shell>()?;
     module.add_class::<test_run::TestRun>()?;
 

@@ -18,7 +18,7 @@ use crate::callbacks::Callbacks;
 use crate::errors;
 use crate::exit::ExitGuard;
 use crate::handles::ScriptValue;
-use crate::harness::LentServers;
+use crate::harness::SharedServers;
 use crate::open_shell::OpenShell;
 use crate::settings::ShellSettings;
 use crate::test_run::{EventCallback, TestArguments, TestRun};
@@ -371,12 +371,12 @@ impl Shell {
     }
 
     /// For `Cluster`: returns the servers as the ``cluster`` of another shell, without waiting for a run.
-    #[pyo3(name = "_lend_servers")]
-    fn lend_servers(&self, py: Python<'_>) -> PyResult<LentServers> {
+    #[pyo3(name = "_share_servers")]
+    fn share_servers(&self, py: Python<'_>) -> PyResult<SharedServers> {
         let cluster = self.open(py)?.with_host(py, Host::cluster)?;
         let cluster = cluster.ok_or_else(|| errors::closed(py, "shell"))?;
         let cluster = cluster.map_err(|error| errors::of_host(py, &error))?;
-        Ok(LentServers(cluster.into()))
+        Ok(SharedServers(cluster.into()))
     }
 
     /// For the pytest plugin: loads the suites of a file, and returns a run in which all their tests are skipped.

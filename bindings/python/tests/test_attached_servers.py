@@ -1,4 +1,4 @@
-"""Servers whose control a harness lends."""
+"""Servers that an external harness controls."""
 
 import threading
 
