@@ -1,8 +1,10 @@
 //! Keyword arguments of `Shell`.
 
+use std::collections::HashMap;
 use std::sync::Arc;
 
 use agencysh::{HostBuilder, LaunchOptions};
+use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;
 use pyo3::types::PyDict;
 use serde_json::{Map, Value};
@@ -12,16 +14,63 @@ use crate::exit::ExitGuard;
 use crate::handles::cluster_of;
 use crate::{errors, functions, program, signals, sinks, values};
 
-/// Keyword arguments of `Shell`.
-pub(crate) struct ShellSettings<'py> {
-    /// The settings for [`HostBuilder::from_json`].
-    pub(crate) host: Vec<(&'static str, Option<Bound<'py, PyAny>>)>,
-    pub(crate) cluster: Option<Bound<'py, PyAny>>,
-    pub(crate) functions: Option<Bound<'py, PyAny>>,
-    pub(crate) output: Option<Bound<'py, PyAny>>,
-}
+/// The settings for [`HostBuilder::from_json`].
+const JSON_SETTINGS: &[&str] = &[
+    "launch",
+    "endpoints",
+    "coordinator",
+    "topology",
+    "deadline",
+    "timeout",
+    "connect_timeout",
+    "backoff",
+    "discovery",
+    "database",
+    "arguments",
+    "permissions",
+    "limits",
+    "seed",
+    "log_levels",
+    "modules",
+    "module_folders",
+    "jwt_secret",
+    "jwt_secret_file",
+    "jwt_token",
+    "username",
+    "password",
+    "ca_file",
+    "insecure",
+    "temp_dir",
+    "pretty",
+    "color",
+];
 
-impl ShellSettings<'_> {
+/// The settings whose values are Python objects.
+const OBJECT_SETTINGS: &[&str] = &["cluster", "functions", "output"];
+
+/// Keyword arguments of `Shell`.
+pub(crate) struct ShellSettings<'py>(HashMap<String, Bound<'py, PyAny>>);
+
+impl<'py> ShellSettings<'py> {
+    /// Rejects an unknown keyword, as a Python function does.
+    pub(crate) fn new(keywords: Option<&Bound<'py, PyDict>>) -> PyResult<Self> {
+        let mut settings = HashMap::new();
+        for (name, value) in keywords.into_iter().flatten() {
+            let name: String = name.extract()?;
+            if !JSON_SETTINGS.contains(&name.as_str()) && !OBJECT_SETTINGS.contains(&name.as_str()) {
+                let problem = format!("Shell.__init__() got an unexpected keyword argument '{name}'");
+                return Err(PyTypeError::new_err(problem));
+            }
+            settings.insert(name, value);
+        }
+        Ok(Self(settings))
+    }
+
+    /// Returns a setting, unless it is missing or None.
+    pub(crate) fn get(&self, name: &str) -> Option<Bound<'py, PyAny>> {
+        self.0.get(name).filter(|value| !value.is_none()).cloned()
+    }
+
     /// Creates the host builder.
     ///
     /// # Errors
@@ -29,7 +78,7 @@ impl ShellSettings<'_> {
     pub(crate) fn builder(self, py: Python<'_>, callbacks: &Arc<Callbacks>) -> PyResult<HostBuilder> {
         let _guard = ExitGuard::new()?;
 
-        let given = self.host.into_iter().filter_map(|(name, value)| Some((name, value?)));
+        let given = JSON_SETTINGS.iter().filter_map(|&name| Some((name, self.get(name)?)));
         let settings = given
             .map(|(name, value)| Ok((name.to_owned(), setting(name, &value)?)))
             .collect::<PyResult<Map<String, Value>>>()?;
@@ -39,16 +88,16 @@ impl ShellSettings<'_> {
         if let Some(program) = program::server_program(py)? {
             builder = builder.server_program(program);
         }
-        if let Some(cluster) = self.cluster {
+        if let Some(cluster) = self.get("cluster") {
             builder = builder.target(cluster_of(&cluster)?);
         }
-        if let Some(functions) = self.functions {
+        if let Some(functions) = self.get("functions") {
             for (name, module) in functions::modules(&functions, callbacks)? {
                 builder = builder.module(name, module);
             }
         }
 
-        builder = sinks::connect(builder, self.output.map(Bound::unbind), callbacks);
+        builder = sinks::connect(builder, self.get("output").map(Bound::unbind), callbacks);
         Ok(builder.while_waiting(signals::check_signals))
     }
 }

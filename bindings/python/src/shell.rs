@@ -24,11 +24,6 @@ use crate::settings::ShellSettings;
 use crate::test_run::{EventCallback, TestArguments, TestRun};
 use crate::values::dynamic;
 
-/// Pairs of name and value for variables.
-macro_rules! named {
-    ($($name:ident),+) => { vec![$((stringify!($name), $name)),+] };
-}
-
 #[doc = include_str!("../docs/shell.txt")]
 #[pyclass(frozen, subclass, weakref, module = "agencysh")]
 pub(crate) struct Shell {
@@ -85,91 +80,16 @@ impl Shell {
         }
     }
 
-    #[pyo3(signature = (
-        *, launch=None, endpoints=None, coordinator=None, topology=None, cluster=None, deadline=None, timeout=None,
-        connect_timeout=None, backoff=None, discovery=None, database=None, arguments=None, permissions=None,
-        limits=None, seed=None, log_levels=None, modules=None, module_folders=None, jwt_secret=None,
-        jwt_secret_file=None, jwt_token=None, username=None, password=None, ca_file=None, insecure=None, temp_dir=None,
-        pretty=None, color=None, functions=None, output=None,
-    ))]
-    #[expect(clippy::too_many_arguments, reason = "keyword arguments in Python")]
-    fn __init__<'py>(
-        slf: &Bound<'py, Self>,
-        py: Python<'py>,
-        launch: Option<Bound<'py, PyAny>>,
-        endpoints: Option<Bound<'py, PyAny>>,
-        coordinator: Option<Bound<'py, PyAny>>,
-        topology: Option<Bound<'py, PyAny>>,
-        cluster: Option<Bound<'py, PyAny>>,
-        deadline: Option<Bound<'py, PyAny>>,
-        timeout: Option<Bound<'py, PyAny>>,
-        connect_timeout: Option<Bound<'py, PyAny>>,
-        backoff: Option<Bound<'py, PyAny>>,
-        discovery: Option<Bound<'py, PyAny>>,
-        database: Option<Bound<'py, PyAny>>,
-        arguments: Option<Bound<'py, PyAny>>,
-        permissions: Option<Bound<'py, PyAny>>,
-        limits: Option<Bound<'py, PyAny>>,
-        seed: Option<Bound<'py, PyAny>>,
-        log_levels: Option<Bound<'py, PyAny>>,
-        modules: Option<Bound<'py, PyAny>>,
-        module_folders: Option<Bound<'py, PyAny>>,
-        jwt_secret: Option<Bound<'py, PyAny>>,
-        jwt_secret_file: Option<Bound<'py, PyAny>>,
-        jwt_token: Option<Bound<'py, PyAny>>,
-        username: Option<Bound<'py, PyAny>>,
-        password: Option<Bound<'py, PyAny>>,
-        ca_file: Option<Bound<'py, PyAny>>,
-        insecure: Option<Bound<'py, PyAny>>,
-        temp_dir: Option<Bound<'py, PyAny>>,
-        pretty: Option<Bound<'py, PyAny>>,
-        color: Option<Bound<'py, PyAny>>,
-        functions: Option<Bound<'py, PyAny>>,
-        output: Option<Bound<'py, PyAny>>,
-    ) -> PyResult<()> {
+    #[pyo3(signature = (**settings))]
+    fn __init__(slf: &Bound<'_, Self>, py: Python<'_>, settings: Option<&Bound<'_, PyDict>>) -> PyResult<()> {
+        let settings = ShellSettings::new(settings)?;
         if slf.get().lock().is_some() {
             return Err(PyRuntimeError::new_err("the shell has been initialized already"));
         }
 
         // An invalid value is ignored here, as the settings report it.
-        let seconds = deadline.as_ref().and_then(|seconds| seconds.extract().ok());
+        let seconds = settings.get("deadline").and_then(|seconds| seconds.extract().ok());
         let run_timeout = seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
-
-        let host = named![
-            launch,
-            endpoints,
-            coordinator,
-            topology,
-            deadline,
-            timeout,
-            connect_timeout,
-            backoff,
-            discovery,
-            database,
-            arguments,
-            permissions,
-            limits,
-            seed,
-            log_levels,
-            modules,
-            module_folders,
-            jwt_secret,
-            jwt_secret_file,
-            jwt_token,
-            username,
-            password,
-            ca_file,
-            insecure,
-            temp_dir,
-            pretty,
-            color
-        ];
-        let settings = ShellSettings {
-            host,
-            cluster,
-            functions,
-            output,
-        };
 
         let callbacks = Arc::new(Callbacks::new());
         callbacks.handles.set_shell(slf)?;
