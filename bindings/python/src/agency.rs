@@ -1,8 +1,8 @@
 //! `Agency`: access to an agency without a script.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 
-use agencysh::unstable::{AgencyClient, ClientError, RunControl, absolute_path, json_excerpt, segments};
+use agencysh::unstable::{AgencyClient, ClientError, RunControl, absolute_path, json_excerpt, lock, segments};
 use pyo3::exceptions::PyValueError;
 use pyo3::prelude::*;
 use pyo3::pyclass::{PyTraverseError, PyVisit};
@@ -370,7 +370,7 @@ impl Wait {
 
     /// Records a value and returns whether the condition holds for it. The caller does not hold the GIL.
     fn check(&self, value: Option<&Value>) -> Result<bool, Failure> {
-        *self.last_value() = Some(value.cloned());
+        *lock(&self.last_value) = Some(value.cloned());
         Ok(attach_unless_exiting(|py| self.holds(py, value))??)
     }
 
@@ -405,17 +405,13 @@ impl Wait {
             .getattr("kind")
             .is_ok_and(|kind| kind.to_string().starts_with("deadline."));
 
-        if is_deadline && let (Some(last), Some(expected)) = (&*self.last_value(), &self.expected) {
+        if is_deadline && let (Some(last), Some(expected)) = (&*lock(&self.last_value), &self.expected) {
             let last = last
                 .as_ref()
                 .map_or_else(|| "absent".to_owned(), |last| json_excerpt(path, last));
             // A failure to add this detail must not hide the exception itself.
             let _ = exception.setattr("causes", [format!("'{path}' is {last}, expected {expected}")]);
         }
-    }
-
-    fn last_value(&self) -> MutexGuard<'_, Option<Option<Value>>> {
-        self.last_value.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -1,9 +1,10 @@
 //! Calls of asyncio, each of which can be cancelled alone.
 
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::thread::{self, ThreadId};
 
+use agencysh::unstable::lock;
 use pyo3::prelude::*;
 
 use crate::cancellation;
@@ -18,12 +19,6 @@ pub(crate) struct AsyncCall {
     thread: Mutex<Option<ThreadId>>,
 }
 
-impl AsyncCall {
-    fn thread(&self) -> MutexGuard<'_, Option<ThreadId>> {
-        self.thread.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
 #[pymethods]
 impl AsyncCall {
     #[new]
@@ -34,14 +29,14 @@ impl AsyncCall {
 
     /// Calls the function on this thread.
     fn run<'py>(&self, function: &Bound<'py, PyAny>) -> PyResult<Bound<'py, PyAny>> {
-        *self.thread() = Some(thread::current().id());
+        *lock(&self.thread) = Some(thread::current().id());
         cancellation::set_flag(Some(Arc::clone(&self.cancelled)));
 
         let result = function.call0();
 
         cancellation::set_flag(None);
         // The next call on this thread is a different one.
-        *self.thread() = None;
+        *lock(&self.thread) = None;
         result
     }
 
@@ -51,7 +46,7 @@ impl AsyncCall {
         self.cancelled.store(true, Ordering::SeqCst);
 
         // The lock is held until the interrupt is sent, so that the call cannot end before that.
-        let thread = self.thread();
+        let thread = lock(&self.thread);
         if let Some(thread) = *thread {
             shell.get().interrupt_run_of(thread);
         }

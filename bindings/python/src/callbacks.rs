@@ -2,9 +2,9 @@
 
 use std::cell::RefCell;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock};
 
-use agencysh::unstable::{NativeError, RunControl};
+use agencysh::unstable::{NativeError, RunControl, lock};
 use agencysh::{HostError, InterruptHandle, Stop};
 use pyo3::prelude::*;
 use pyo3::pyclass::{PyTraverseError, PyVisit};
@@ -60,7 +60,7 @@ impl Callbacks {
     /// Shares a function with the host.
     pub(crate) fn share(&self, function: Py<PyAny>) -> Arc<Py<PyAny>> {
         let function = Arc::new(function);
-        let mut functions = self.functions.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut functions = lock(&self.functions);
         functions.push(Arc::clone(&function));
         function
     }
@@ -102,7 +102,7 @@ impl Callbacks {
 
     /// Stores an exception and aborts the run, or all tests.
     fn abort(&self, error: PyErr) {
-        self.exceptions().uncaught.get_or_insert(error);
+        lock(&self.exceptions).uncaught.get_or_insert(error);
         if let Some(handle) = self.interrupts.get() {
             handle.interrupt();
         }
@@ -141,7 +141,7 @@ impl Callbacks {
 
     /// Keeps the exception of a function in case the script does not catch its error, and returns its number.
     fn store_exception(&self, error: PyErr) -> i64 {
-        let mut exceptions = self.exceptions();
+        let mut exceptions = lock(&self.exceptions);
         let number = exceptions.next_number;
         exceptions.next_number += 1;
 
@@ -168,25 +168,21 @@ impl Callbacks {
     /// Takes the exception behind an error that the script did not catch.
     fn take_exception(&self, context: &serde_json::Map<String, serde_json::Value>) -> Option<PyErr> {
         let number = context.get(EXCEPTION_KEY)?.as_i64()?;
-        let mut exceptions = self.exceptions();
+        let mut exceptions = lock(&self.exceptions);
         let index = exceptions.of_functions.iter().position(|(known, _)| *known == number)?;
         Some(exceptions.of_functions.remove(index).1)
     }
 
     /// Takes the exception that aborted the run.
     pub(crate) fn take_uncaught(&self) -> Option<PyErr> {
-        self.exceptions().uncaught.take()
+        lock(&self.exceptions).uncaught.take()
     }
 
     /// Drops the exceptions that a finished run has caught.
     pub(crate) fn clear(&self) {
-        let exceptions = std::mem::take(&mut self.exceptions().of_functions);
+        let exceptions = std::mem::take(&mut lock(&self.exceptions).of_functions);
         // They are dropped after unlocking, as this may run Python code.
         drop(exceptions);
-    }
-
-    fn exceptions(&self) -> MutexGuard<'_, Exceptions> {
-        self.exceptions.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -7,7 +7,7 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use agencysh::Stop;
-use agencysh::unstable::{AgencyClient, ClientError, OwnerProcess, RunControl};
+use agencysh::unstable::{AgencyClient, ClientError, OwnerProcess, RunControl, lock};
 use pyo3::prelude::*;
 use serde_json::Value;
 
@@ -64,7 +64,7 @@ struct Watcher {
     owner: OwnerProcess,
     control: RunControl,
     updates: Mutex<Option<Receiver<Update>>>,
-    thread: Mutex<Option<JoinHandle<()>>>,
+    thread: Option<JoinHandle<()>>,
 }
 
 impl Drop for Watcher {
@@ -79,10 +79,7 @@ impl Drop for Watcher {
         self.control.interrupt();
         // The thread may be blocked in `send`.
         drop(updates);
-        let thread = self.thread.get_mut().unwrap_or_else(PoisonError::into_inner).take();
-        if let Some(thread) = thread {
-            drop_detached(JoinOnDrop(Some(thread)));
-        }
+        drop_detached(JoinOnDrop(self.thread.take()));
     }
 }
 
@@ -119,7 +116,7 @@ impl Changes {
             owner: OwnerProcess::default(),
             control,
             updates: Mutex::new(Some(updates)),
-            thread: Mutex::new(Some(thread)),
+            thread: Some(thread),
         });
         Ok(Self {
             path,
@@ -129,7 +126,7 @@ impl Changes {
     }
 
     fn watcher(&self) -> Option<Arc<Watcher>> {
-        self.watcher.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        lock(&self.watcher).clone()
     }
 
     /// Waits up to `interval` for an update. `interrupts` is the number of interrupts at the beginning of the wait.
@@ -141,7 +138,7 @@ impl Changes {
             return Some(Next::Failed(Stop::Interrupted.into()));
         }
 
-        let updates = watcher.updates.lock().unwrap_or_else(PoisonError::into_inner);
+        let updates = lock(&watcher.updates);
         match updates.as_ref().map(|updates| updates.recv_timeout(interval)) {
             // Another thread may have closed the iterator.
             Some(Err(RecvTimeoutError::Timeout)) if self.watcher().is_some() => None,
@@ -218,7 +215,7 @@ impl Changes {
 
     /// Stops watching; the iterator ends.
     fn close(&self) {
-        let watcher = self.watcher.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let watcher = lock(&self.watcher).take();
         // The watcher is dropped after unlocking, as this waits for the thread.
         drop(watcher);
     }

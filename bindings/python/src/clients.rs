@@ -1,9 +1,9 @@
 //! Clients of one agency: each operation has its own, so that it can be interrupted alone.
 
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use agencysh::unstable::{AgencyClient, Cluster, Environment, OwnerProcess, RunControl};
+use agencysh::unstable::{AgencyClient, Cluster, Environment, OwnerProcess, RunControl, lock};
 
 use crate::signals::drop_detached;
 
@@ -51,7 +51,7 @@ impl ClientPool {
     }
 
     fn take_servers(&self) -> Option<Cluster> {
-        self.servers.lock().unwrap_or_else(PoisonError::into_inner).take()
+        lock(&self.servers).take()
     }
 
     /// The process whose connections these are.
@@ -61,7 +61,7 @@ impl ClientPool {
 
     /// Takes a client for one operation; `None` if the agency is closed.
     pub(crate) fn lease(&self) -> Option<Lease<'_>> {
-        let mut state = self.state();
+        let mut state = lock(&self.state);
         if self.is_closed() {
             return None;
         }
@@ -83,14 +83,14 @@ impl ClientPool {
 
     /// Interrupts all running operations.
     pub(crate) fn interrupt(&self) {
-        let mut state = self.state();
+        let mut state = lock(&self.state);
         state.interrupts += 1;
         state.active.iter().for_each(|(_, control)| control.interrupt());
     }
 
     /// Number of interrupts so far.
     pub(crate) fn interrupts(&self) -> u64 {
-        self.state().interrupts
+        lock(&self.state).interrupts
     }
 
     /// Interrupts all running operations and rejects new ones. The caller has another handle of the servers.
@@ -98,7 +98,7 @@ impl ClientPool {
         drop(self.take_servers());
 
         // This happens under the lock, so that each lease is either interrupted or rejected.
-        let mut state = self.state();
+        let mut state = lock(&self.state);
         self.closed.store(true, Ordering::Relaxed);
         state.active.iter().for_each(|(_, control)| control.interrupt());
         state.idle.clear();
@@ -106,10 +106,6 @@ impl ClientPool {
 
     pub(crate) fn is_closed(&self) -> bool {
         self.closed.load(Ordering::Relaxed)
-    }
-
-    fn state(&self) -> MutexGuard<'_, PoolState> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -122,7 +118,7 @@ pub(crate) struct Lease<'a> {
 
 impl Drop for Lease<'_> {
     fn drop(&mut self) {
-        let mut state = self.clients.state();
+        let mut state = lock(&self.clients.state);
         state.active.retain(|(number, _)| *number != self.number);
 
         // An interrupt was meant for this operation, not for the client's next one.

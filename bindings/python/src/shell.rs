@@ -1,11 +1,11 @@
 //! `Shell`: runs scripts.
 
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::thread::ThreadId;
 use std::time::Duration;
 
-use agencysh::unstable::{OwnerProcess, call_function, collect_tests, run_tests};
+use agencysh::unstable::{OwnerProcess, call_function, collect_tests, lock, run_tests};
 use agencysh::{AgencyClient, Host, HostError, Script};
 use pyo3::exceptions::PyRuntimeError;
 use pyo3::prelude::*;
@@ -34,12 +34,12 @@ pub(crate) struct Shell {
 impl Shell {
     pub(crate) fn open(&self, py: Python<'_>) -> PyResult<Arc<OpenShell>> {
         errors::check_owner(py, self.owner)?;
-        self.lock().clone().ok_or_else(|| errors::closed(py, "shell"))
+        lock(&self.open).clone().ok_or_else(|| errors::closed(py, "shell"))
     }
 
     /// Interrupts the run of a thread, if it runs one.
     pub(crate) fn interrupt_run_of(&self, thread: ThreadId) {
-        let open = self.lock().clone();
+        let open = lock(&self.open).clone();
         if let Some(open) = open.filter(|open| open.run_lock.is_held_by(thread)) {
             open.interrupts.interrupt();
         }
@@ -52,10 +52,6 @@ impl Shell {
         } else {
             Ok(())
         }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Option<Arc<OpenShell>>> {
-        self.open.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -83,7 +79,7 @@ impl Shell {
     #[pyo3(signature = (**settings))]
     fn __init__(slf: &Bound<'_, Self>, py: Python<'_>, settings: Option<&Bound<'_, PyDict>>) -> PyResult<()> {
         let settings = ShellSettings::new(settings)?;
-        if slf.get().lock().is_some() {
+        if lock(&slf.get().open).is_some() {
             return Err(PyRuntimeError::new_err("the shell has been initialized already"));
         }
 
@@ -98,7 +94,7 @@ impl Shell {
             .detach(|| builder.build())
             .map_err(|error| errors::of_host(py, &error))?;
 
-        *slf.get().lock() = Some(Arc::new(OpenShell::new(host, callbacks, run_timeout)));
+        *lock(&slf.get().open) = Some(Arc::new(OpenShell::new(host, callbacks, run_timeout)));
         Ok(())
     }
 
@@ -323,7 +319,7 @@ impl Shell {
             return;
         }
 
-        let open = self.lock().clone();
+        let open = lock(&self.open).clone();
         if let Some(open) = open {
             open.interrupt();
         }
@@ -339,12 +335,14 @@ impl Shell {
             return Ok(());
         }
 
-        let Some(open) = self.lock().clone() else { return Ok(()) };
+        let Some(open) = lock(&self.open).clone() else {
+            return Ok(());
+        };
         if open.is_busy() {
             return Err(errors::busy());
         }
 
-        drop(self.lock().take());
+        drop(lock(&self.open).take());
         open.close(py)
     }
 
@@ -400,7 +398,7 @@ impl Shell {
     }
 
     fn __clear__(&self) {
-        let open = self.lock().take();
+        let open = lock(&self.open).take();
         // The shell is dropped after unlocking, as this stops the servers.
         drop(open);
     }

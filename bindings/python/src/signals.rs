@@ -5,10 +5,10 @@
 
 use std::cell::{Cell, RefCell};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use agencysh::unstable::RunControl;
+use agencysh::unstable::{RunControl, lock};
 use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
 
@@ -178,7 +178,7 @@ pub(crate) fn run_detached<T: Send + 'static>(
 /// Drops a value without the GIL: its destructor waits for threads that may need it.
 pub(crate) fn drop_detached<T: Send>(value: T) {
     let value = Mutex::new(Some(value));
-    let take = || drop(value.lock().unwrap_or_else(PoisonError::into_inner).take());
+    let take = || drop(lock(&value).take());
     // After the shutdown of the interpreter there is no GIL to release.
     if Python::try_attach(|py| py.detach(take)).is_none() {
         take();
