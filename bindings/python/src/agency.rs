@@ -83,7 +83,8 @@ impl Agency {
         result?.map_err(|error| match error.into() {
             // Closing the pool interrupts its operations.
             Failure::Client(ClientError::Stopped(_)) if self.clients.is_closed() => errors::closed(py, "agency"),
-            failure => failure.into_exception(py),
+            Failure::Client(error) => errors::of_client(py, error),
+            Failure::Python(error) => error,
         })
     }
 }

@@ -14,30 +14,12 @@ use crate::values::from_json;
 const MODULE: &str = "agencysh._errors";
 
 /// Error of an agency operation with a Python callback.
+#[derive(Debug, thiserror::Error)]
 pub(crate) enum Failure {
-    Client(ClientError),
-    Python(PyErr),
-}
-
-impl From<ClientError> for Failure {
-    fn from(error: ClientError) -> Self {
-        Self::Client(error)
-    }
-}
-
-impl From<PyErr> for Failure {
-    fn from(error: PyErr) -> Self {
-        Self::Python(error)
-    }
-}
-
-impl Failure {
-    pub(crate) fn into_exception(self, py: Python<'_>) -> PyErr {
-        match self {
-            Self::Client(error) => of_client(py, error),
-            Self::Python(error) => error,
-        }
-    }
+    #[error(transparent)]
+    Client(#[from] ClientError),
+    #[error(transparent)]
+    Python(#[from] PyErr),
 }
 
 /// Exception for an error outside of scripts.

@@ -43,19 +43,12 @@ fn call(py: Python<'_>, function: &Py<PyAny>, server: &str) -> Result<(), Harnes
 }
 
 /// An exception of the harness. Unlike a `PyErr`, it can be displayed on a script's stack, where Python must not run.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error("{message}")]
 pub(crate) struct HarnessException {
     message: String,
     pub(crate) exception: PyErr,
 }
-
-impl std::fmt::Display for HarnessException {
-    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        formatter.write_str(&self.message)
-    }
-}
-
-impl Error for HarnessException {}
 
 /// The servers of a harness or of another shell, which a shell accepts as its `cluster`.
 #[pyclass(frozen, module = "agencysh._agencysh")]
