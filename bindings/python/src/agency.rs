@@ -6,7 +6,7 @@ use agencysh::unstable::{AgencyClient, ClientError, RunControl, absolute_path, j
 use pyo3::exceptions::PyValueError;
 use pyo3::prelude::*;
 use pyo3::pyclass::{PyTraverseError, PyVisit};
-use pyo3::types::{PyDict, PyString};
+use pyo3::types::PyDict;
 use serde_json::Value;
 
 use crate::absent::Absent;
@@ -187,13 +187,7 @@ impl Agency {
     ///
     ///     agency.read(["Plan/Version", "Current/Version"])["arango"]["Plan"]["Version"]
     fn read<'py>(&self, py: Python<'py>, paths: &Bound<'py, PyAny>) -> PyResult<Bound<'py, PyAny>> {
-        let paths: Vec<String> = match paths.cast::<PyString>() {
-            Ok(path) => vec![self.path(&path.to_cow()?)],
-            Err(_) => paths
-                .try_iter()?
-                .map(|path| Ok(self.path(&path?.extract::<String>()?)))
-                .collect::<PyResult<_>>()?,
-        };
+        let paths: Vec<String> = values::strings(paths)?.iter().map(|path| self.path(path)).collect();
         if paths.is_empty() {
             return Err(PyValueError::new_err("paths: at least one is needed"));
         }

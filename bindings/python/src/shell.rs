@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 use std::thread::ThreadId;
 use std::time::Duration;
 
-use agencysh::unstable::{OwnerProcess, call_function, collect_tests, lock, run_tests};
+use agencysh::unstable::{Glob, OwnerProcess, Selection, TestSettings, call_function, collect_tests, lock, run_tests};
 use agencysh::{AgencyClient, Host, HostError, Script};
 use pyo3::exceptions::PyRuntimeError;
 use pyo3::prelude::*;
@@ -21,8 +21,8 @@ use crate::handles::ScriptValue;
 use crate::harness::SharedServers;
 use crate::open_shell::OpenShell;
 use crate::settings::ShellSettings;
-use crate::test_run::{EventCallback, TestArguments, TestRun};
-use crate::values::dynamic;
+use crate::test_run::{self, EventCallback, TestRun};
+use crate::values::{dynamic, strings};
 
 #[doc = include_str!("../docs/shell.txt")]
 #[pyclass(frozen, subclass, weakref, module = "agencysh")]
@@ -235,18 +235,21 @@ impl Shell {
         on_event: Option<Py<PyAny>>,
     ) -> PyResult<TestRun> {
         let open = self.open(py)?;
-        let arguments = TestArguments {
-            filter,
-            only,
-            timeout,
-            jobs,
+        let settings = TestSettings {
             retries,
             strict,
             dumps,
+            ..test_run::settings(timeout, jobs)?
         };
 
-        let (settings, mut selection) = arguments.settings()?;
-        selection.named = paths.iter().filter(|path| path.is_file()).cloned().collect();
+        let filters = filter.as_ref().map(strings).transpose()?.unwrap_or_default();
+        let only = only.as_ref().map(strings).transpose()?;
+        let selection = Selection {
+            filters: filters.iter().map(|text| Glob::parse(text)).collect(),
+            only: only.map(|names| names.into_iter().collect()),
+            named: paths.iter().filter(|path| path.is_file()).cloned().collect(),
+            ..Selection::default()
+        };
 
         let observer = EventCallback {
             function: on_event,
@@ -259,7 +262,7 @@ impl Shell {
 
         let run = run.ok_or_else(|| errors::closed(py, "shell"))?;
         let run = run.map_err(|error| open.callbacks.exception_of_run(py, &error))?;
-        Ok(run.into())
+        Ok(TestRun(run))
     }
 
     /// For handles and modules: evaluates an expression with variables, within the deadline of ``receiver``.
@@ -299,7 +302,7 @@ impl Shell {
     #[pyo3(name = "_collect_tests")]
     fn collect_tests(&self, py: Python<'_>, path: PathBuf) -> PyResult<TestRun> {
         let run = self.open(py)?.with_host(py, |host| collect_tests(host, path))?;
-        run.map(TestRun::from).ok_or_else(|| errors::closed(py, "shell"))
+        run.map(TestRun).ok_or_else(|| errors::closed(py, "shell"))
     }
 
     /// For the pytest plugin: what emulated servers have lacked since the last call; nothing if the shell is closed.

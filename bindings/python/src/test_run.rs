@@ -3,11 +3,11 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use agencysh::unstable::{Event, Glob, Observer, Selection, TestRun as Run, TestSettings};
+use agencysh::unstable::{Event, Observer, TestRun as Run, TestSettings};
 use agencysh::{HostError, Verdict};
 use pyo3::exceptions::PyValueError;
 use pyo3::prelude::*;
-use pyo3::types::{PyBool, PyString};
+use pyo3::types::PyBool;
 use serde_json::Value;
 
 use crate::callbacks::Callbacks;
@@ -37,7 +37,7 @@ use crate::values::from_json;
 ///     run = shell.test("tests/")
 ///     assert run, [file["failures"] for file in run.files]
 #[pyclass(frozen, module = "agencysh")]
-pub(crate) struct TestRun(Run);
+pub(crate) struct TestRun(pub(crate) Run);
 
 #[pymethods]
 impl TestRun {
@@ -119,12 +119,6 @@ impl TestRun {
     }
 }
 
-impl From<Run> for TestRun {
-    fn from(run: Run) -> Self {
-        Self(run)
-    }
-}
-
 /// Returns names and lines of the tests in a script file, without running it.
 #[pyfunction]
 pub(crate) fn tests_of(py: Python<'_>, path: PathBuf) -> PyResult<Vec<(String, usize)>> {
@@ -132,60 +126,22 @@ pub(crate) fn tests_of(py: Python<'_>, path: PathBuf) -> PyResult<Vec<(String, u
     tests.map_err(|error| errors::of_host(py, &HostError::from(*error)))
 }
 
-/// Keyword arguments of `Shell.test`.
-pub(crate) struct TestArguments<'py> {
-    pub(crate) filter: Option<Bound<'py, PyAny>>,
-    pub(crate) only: Option<Bound<'py, PyAny>>,
-    pub(crate) timeout: Option<f64>,
-    pub(crate) jobs: Option<usize>,
-    pub(crate) retries: u32,
-    pub(crate) strict: bool,
-    pub(crate) dumps: Option<PathBuf>,
-}
-
-impl TestArguments<'_> {
-    /// Converts the arguments.
-    ///
-    /// # Errors
-    /// An invalid value.
-    pub(crate) fn settings(self) -> PyResult<(TestSettings, Selection)> {
-        let mut settings = TestSettings {
-            retries: self.retries,
-            strict: self.strict,
-            dumps: self.dumps,
-            ..TestSettings::default()
-        };
-        if let Some(timeout) = self.timeout {
-            settings.timeout = seconds("timeout", timeout)?;
-        }
-
-        match self.jobs {
-            Some(0) => return Err(PyValueError::new_err("jobs: must be at least 1")),
-            Some(jobs) => settings.jobs = jobs,
-            None => {}
-        }
-
-        let filters = strings(self.filter.as_ref())?.unwrap_or_default();
-        let selection = Selection {
-            filters: filters.iter().map(|text| Glob::parse(text)).collect(),
-            only: strings(self.only.as_ref())?.map(|names| names.into_iter().collect()),
-            ..Selection::default()
-        };
-        Ok((settings, selection))
+/// Converts the arguments `timeout` and `jobs` of `Shell.test`.
+///
+/// # Errors
+/// An invalid value.
+pub(crate) fn settings(timeout: Option<f64>, jobs: Option<usize>) -> PyResult<TestSettings> {
+    let mut settings = TestSettings::default();
+    if let Some(timeout) = timeout {
+        settings.timeout = seconds("timeout", timeout)?;
     }
-}
 
-/// Converts a string or an iterable of strings.
-fn strings(given: Option<&Bound<'_, PyAny>>) -> PyResult<Option<Vec<String>>> {
-    let Some(given) = given else { return Ok(None) };
-    match given.cast::<PyString>() {
-        Ok(string) => Ok(Some(vec![string.extract()?])),
-        Err(_) => given
-            .try_iter()?
-            .map(|text| text?.extract())
-            .collect::<PyResult<_>>()
-            .map(Some),
+    match jobs {
+        Some(0) => return Err(PyValueError::new_err("jobs: must be at least 1")),
+        Some(jobs) => settings.jobs = jobs,
+        None => {}
     }
+    Ok(settings)
 }
 
 /// Passes test events to the `on_event` function.

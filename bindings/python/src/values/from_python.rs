@@ -114,6 +114,14 @@ pub(crate) fn json(object: &Bound<'_, PyAny>) -> Result<Value, ConversionError> 
     })
 }
 
+/// Converts a string or an iterable of strings.
+pub(crate) fn strings(given: &Bound<'_, PyAny>) -> PyResult<Vec<String>> {
+    match given.cast::<PyString>() {
+        Ok(string) => Ok(vec![string.extract()?]),
+        Err(_) => given.try_iter()?.map(|text| text?.extract()).collect(),
+    }
+}
+
 /// `levels` is the nesting that is still allowed; it also ends the conversion of an object that contains itself.
 fn convert<T: FromPython>(
     object: &Bound<'_, PyAny>,

@@ -4,7 +4,7 @@ mod from_python;
 mod normalize;
 mod to_python;
 
-pub(crate) use from_python::{dynamic, json};
+pub(crate) use from_python::{dynamic, json, strings};
 pub(crate) use normalize::normalize;
 pub(crate) use to_python::{from_dynamic, from_json};
 
