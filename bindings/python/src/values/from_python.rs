@@ -1,6 +1,5 @@
 //! Conversion of Python objects.
 
-use std::fmt::Write;
 use std::sync::Arc;
 
 use agencysh::unstable::{handle, to_json};
@@ -23,16 +22,10 @@ pub(crate) enum ConversionError {
     /// The object or a part of it has no equivalent.
     Unsupported {
         problem: String,
-        /// Path to the part, innermost step first.
-        path: Vec<Step>,
+        /// Path to the part, such as `["shards"][0]`.
+        path: String,
     },
     Python(PyErr),
-}
-
-/// One step into an object.
-pub(crate) enum Step {
-    Index(usize),
-    Key(String),
 }
 
 impl From<PyErr> for ConversionError {
@@ -45,14 +38,14 @@ impl ConversionError {
     fn unsupported(problem: impl Into<String>) -> Self {
         Self::Unsupported {
             problem: problem.into(),
-            path: Vec::new(),
+            path: String::new(),
         }
     }
 
-    /// Adds the step that leads to the unsupported part, on the way out of the recursion.
-    fn at(mut self, step: impl FnOnce() -> Step) -> Self {
+    /// Adds the index or key that leads to the unsupported part, on the way out of the recursion.
+    fn at(mut self, step: impl std::fmt::Debug) -> Self {
         if let Self::Unsupported { path, .. } = &mut self {
-            path.push(step());
+            path.insert_str(0, &format!("[{step:?}]"));
         }
         self
     }
@@ -61,30 +54,16 @@ impl ConversionError {
     pub(crate) fn into_error(self, name: &str) -> PyErr {
         match self {
             Self::Python(error) => error,
-            Self::Unsupported { problem, path } => {
-                let mut text = name.to_owned();
-                for step in path.iter().rev() {
-                    // Writing to a string cannot fail.
-                    let _ = match step {
-                        Step::Index(index) => write!(text, "[{index}]"),
-                        Step::Key(key) => write!(text, "[{key:?}]"),
-                    };
-                }
-                PyTypeError::new_err(format!("{text}: {problem}"))
-            }
+            Self::Unsupported { problem, path } => PyTypeError::new_err(format!("{name}{path}: {problem}")),
         }
     }
 }
 
 /// Type of converted values.
-trait FromPython: Sized {
-    fn null() -> Self;
-    fn flag(flag: bool) -> Self;
+trait FromPython: Sized + From<()> + From<bool> + for<'a> From<&'a str> + From<Vec<Self>> {
     fn integer(number: &Bound<'_, PyInt>) -> Result<Self, ConversionError>;
     fn float(number: f64) -> Result<Self, ConversionError>;
-    fn text(text: &str) -> Self;
     fn bytes(bytes: &[u8]) -> Result<Self, ConversionError>;
-    fn array(items: Vec<Self>) -> Self;
     fn object(members: Vec<(String, Self)>) -> Self;
 }
 
@@ -129,14 +108,14 @@ fn convert<T: FromPython>(
     fallback: Fallback<'_, T>,
 ) -> Result<T, ConversionError> {
     if let Ok(text) = object.cast::<PyString>() {
-        return Ok(T::text(&text.to_cow()?));
+        return Ok(T::from(&*text.to_cow()?));
     }
     if object.is_none() {
-        return Ok(T::null());
+        return Ok(T::from(()));
     }
     // This is checked before `int`, of which `bool` is a subclass.
     if let Ok(flag) = object.cast::<PyBool>() {
-        return Ok(T::flag(flag.is_true()));
+        return Ok(T::from(flag.is_true()));
     }
     if let Ok(number) = object.cast::<PyInt>() {
         return T::integer(number);
@@ -189,7 +168,7 @@ fn members_of<T: FromPython>(
         };
 
         let key = key.to_cow()?.into_owned();
-        let value = convert(&value, below, fallback).map_err(|error| error.at(|| Step::Key(key.clone())))?;
+        let value = convert(&value, below, fallback).map_err(|error| error.at(&key))?;
         members.push((key, value));
     }
     Ok(T::object(members))
@@ -200,11 +179,11 @@ fn elements_of<'py, T: FromPython>(
     below: usize,
     fallback: Fallback<'_, T>,
 ) -> Result<T, ConversionError> {
-    let mut elements = Vec::new();
+    let mut elements: Vec<T> = Vec::new();
     for (index, item) in items.enumerate() {
-        elements.push(convert(&item, below, fallback).map_err(|error| error.at(|| Step::Index(index)))?);
+        elements.push(convert(&item, below, fallback).map_err(|error| error.at(index))?);
     }
-    Ok(T::array(elements))
+    Ok(T::from(elements))
 }
 
 fn type_name(object: &Bound<'_, PyAny>) -> String {
@@ -223,14 +202,6 @@ fn too_large(number: &Bound<'_, PyInt>) -> ConversionError {
 }
 
 impl FromPython for Dynamic {
-    fn null() -> Self {
-        Self::UNIT
-    }
-
-    fn flag(flag: bool) -> Self {
-        flag.into()
-    }
-
     fn integer(number: &Bound<'_, PyInt>) -> Result<Self, ConversionError> {
         number.extract::<i64>().map(Self::from).map_err(|_| too_large(number))
     }
@@ -239,16 +210,8 @@ impl FromPython for Dynamic {
         Ok(number.into())
     }
 
-    fn text(text: &str) -> Self {
-        text.into()
-    }
-
     fn bytes(bytes: &[u8]) -> Result<Self, ConversionError> {
         Ok(Self::from_blob(bytes.to_vec()))
-    }
-
-    fn array(items: Vec<Self>) -> Self {
-        Self::from_array(items)
     }
 
     fn object(members: Vec<(String, Self)>) -> Self {
@@ -258,14 +221,6 @@ impl FromPython for Dynamic {
 }
 
 impl FromPython for Value {
-    fn null() -> Self {
-        Self::Null
-    }
-
-    fn flag(flag: bool) -> Self {
-        Self::Bool(flag)
-    }
-
     fn integer(number: &Bound<'_, PyInt>) -> Result<Self, ConversionError> {
         if let Ok(signed) = number.extract::<i64>() {
             return Ok(signed.into());
@@ -280,16 +235,8 @@ impl FromPython for Value {
             .ok_or_else(|| ConversionError::unsupported(format!("{number} has no JSON representation")))
     }
 
-    fn text(text: &str) -> Self {
-        Self::String(text.to_owned())
-    }
-
     fn bytes(_: &[u8]) -> Result<Self, ConversionError> {
         Err(ConversionError::unsupported("bytes have no JSON representation"))
-    }
-
-    fn array(items: Vec<Self>) -> Self {
-        Self::Array(items)
     }
 
     fn object(members: Vec<(String, Self)>) -> Self {
