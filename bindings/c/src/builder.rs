@@ -119,10 +119,7 @@ pub unsafe extern "C" fn agencysh_builder_output(
 ) -> bool {
     let body = |config: &mut HostConfig| {
         let function = function.ok_or_else(no_function)?;
-        config.output = Some(TextSink {
-            function,
-            user: UserPointer(user),
-        });
+        config.output = Some(TextSink::new(function, user));
         Ok(())
     };
     // SAFETY: the caller passes NULL, or a builder that is not freed yet and a valid pointer for the error
@@ -139,10 +136,7 @@ pub unsafe extern "C" fn agencysh_builder_notes(
 ) -> bool {
     let body = |config: &mut HostConfig| {
         let function = function.ok_or_else(no_function)?;
-        config.notes = Some(TextSink {
-            function,
-            user: UserPointer(user),
-        });
+        config.notes = Some(TextSink::new(function, user));
         Ok(())
     };
     // SAFETY: the caller passes NULL, or a builder that is not freed yet and a valid pointer for the error
@@ -159,10 +153,7 @@ pub unsafe extern "C" fn agencysh_builder_log(
 ) -> bool {
     let body = |config: &mut HostConfig| {
         let function = function.ok_or_else(no_function)?;
-        config.log = Some(RecordSink {
-            function,
-            user: UserPointer(user),
-        });
+        config.log = Some(RecordSink::new(function, user));
         Ok(())
     };
     // SAFETY: the caller passes NULL, or a builder that is not freed yet and a valid pointer for the error

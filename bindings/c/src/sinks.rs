@@ -48,38 +48,41 @@ pub struct Record {
     pub message_length: usize,
 }
 
-/// A [`TextFunction`] that is not NULL, with its `user` pointer.
+/// A function that is not NULL, with its `user` pointer.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct TextSink {
-    pub(crate) function: unsafe extern "C" fn(*const c_char, usize, *mut c_void),
-    pub(crate) user: UserPointer,
+pub(crate) struct Sink<F> {
+    function: F,
+    user: UserPointer,
+}
+
+pub(crate) type TextSink = Sink<unsafe extern "C" fn(*const c_char, usize, *mut c_void)>;
+pub(crate) type RecordSink = Sink<unsafe extern "C" fn(*const Record, *mut c_void)>;
+
+impl<F> Sink<F> {
+    pub(crate) fn new(function: F, user: *mut c_void) -> Self {
+        let user = UserPointer(user);
+        Self { function, user }
+    }
 }
 
 impl TextSink {
     pub(crate) fn write(&self, text: &str) {
-        let bytes = NulTerminated::new(text);
+        let bytes = nul_terminated(text);
         // SAFETY: the program registered the function for these arguments, and the string is valid during the call
-        unsafe { (self.function)(bytes.pointer(), text.len(), self.user.pointer()) }
+        unsafe { (self.function)(bytes.as_ptr().cast(), text.len(), self.user.pointer()) }
     }
-}
-
-/// A [`LogFunction`] that is not NULL, with its `user` pointer.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct RecordSink {
-    pub(crate) function: unsafe extern "C" fn(*const Record, *mut c_void),
-    pub(crate) user: UserPointer,
 }
 
 impl RecordSink {
     pub(crate) fn write(&self, record: &LogRecord) {
         let topic = to_c(&record.topic);
-        let message = NulTerminated::new(&record.message);
+        let message = nul_terminated(&record.message);
         let time = record.time.duration_since(UNIX_EPOCH).unwrap_or_default();
         let record = Record {
             time: time.as_secs_f64(),
             level: record.level.into(),
             topic: topic.as_ptr(),
-            message: message.pointer(),
+            message: message.as_ptr().cast(),
             message_length: record.message.len(),
         };
 
@@ -89,19 +92,8 @@ impl RecordSink {
 }
 
 /// A string with a NUL byte appended; unlike `CString` it may contain others.
-struct NulTerminated(Vec<u8>);
-
-impl NulTerminated {
-    fn new(text: &str) -> Self {
-        let mut bytes = Vec::with_capacity(text.len() + 1);
-        bytes.extend_from_slice(text.as_bytes());
-        bytes.push(0);
-        Self(bytes)
-    }
-
-    fn pointer(&self) -> *const c_char {
-        self.0.as_ptr().cast()
-    }
+fn nul_terminated(text: &str) -> String {
+    [text, "\0"].concat()
 }
 
 impl From<ScriptLogLevel> for LogLevel {
