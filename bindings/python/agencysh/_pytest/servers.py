@@ -17,19 +17,24 @@ class Servers:
 
     #: the seed, if they are simulated
     seed: Optional[int] = None
-
-    @property
-    def agency(self) -> Agency:
-        """The agency without a path prefix."""
-        raise NotImplementedError
+    #: the agency without a path prefix
+    agency: Agency
+    #: the settings of `agencysh.Shell` that select these servers
+    _settings: dict[str, Any]
 
     def shell(self, deadline: Optional[float] = None) -> Shell:
         """Returns a shell for these servers, with a deadline for runs and agency operations."""
-        raise NotImplementedError
+        from .limited_shell import LimitedShell
+
+        # as on the command line: the scripts are tests of the same project
+        shell = LimitedShell(permissions="all", deadline=deadline, **self._settings)
+        shell.limit = deadline
+        return shell
 
     def dump(self, folder: Path, test: str) -> Path:
         """Takes a dump and returns the path of the archive."""
-        raise NotImplementedError
+        with self.shell(dumps.TIMEOUT) as shell:
+            return dumps.take(shell, folder, test, "cluster" if "cluster" in self._settings else "agency")
 
     def is_unchanged(self) -> bool:
         """Returns whether all servers are still the initial ones and running, as far as known."""
@@ -46,6 +51,8 @@ class StartedServers(Servers):
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
         self.seed = cluster.seed
+        self.agency = cluster.agency
+        self._settings = {"cluster": cluster}
         self._initial = self._state()
 
     @classmethod
@@ -54,17 +61,6 @@ class StartedServers(Servers):
         from agencysh import Cluster
 
         return cls(Cluster(agents=target.agents, **processes(target.launch(), output)))
-
-    @property
-    def agency(self) -> Agency:
-        return self.cluster.agency
-
-    def shell(self, deadline: Optional[float] = None) -> Shell:
-        return _shell(deadline, cluster=self.cluster)
-
-    def dump(self, folder: Path, test: str) -> Path:
-        with self.shell(dumps.TIMEOUT) as shell:
-            return dumps.take(shell, folder, test, "cluster")
 
     def is_unchanged(self) -> bool:
         return self._state() == self._initial
@@ -86,34 +82,18 @@ def processes(launch: dict[str, Any], output: Path) -> dict[str, Any]:
 class RunningServers(Servers):
     """Servers that run already and are not stopped."""
 
-    def __init__(self, target: Target) -> None:
+    def __init__(self, target: Target, deadline: Optional[float]) -> None:
+        """Waits for the leader, so that connection problems are reported before the first test."""
         from agencysh import Shell
 
         self._settings = target.shell()
         self._shell = Shell(**self._settings)
-
-    @classmethod
-    def connect(cls, target: Target, deadline: Optional[float]) -> RunningServers:
-        """Waits for the leader, so that connection problems are reported before the first test."""
-        servers = cls(target)
         try:
-            agency = servers.agency
-            (agency if deadline is None else agency.within(deadline)).leader()
+            self.agency = self._shell.agency
+            (self.agency if deadline is None else self.agency.within(deadline)).leader()
         except BaseException:
-            servers.close()
+            self.close()
             raise
-        return servers
-
-    @property
-    def agency(self) -> Agency:
-        return self._shell.agency
-
-    def shell(self, deadline: Optional[float] = None) -> Shell:
-        return _shell(deadline, **self._settings)
-
-    def dump(self, folder: Path, test: str) -> Path:
-        with self.shell(dumps.TIMEOUT) as shell:
-            return dumps.take(shell, folder, test, "agency")
 
     def is_unchanged(self) -> bool:
         # unknown, and there are no others
@@ -121,14 +101,3 @@ class RunningServers(Servers):
 
     def close(self) -> None:
         self._shell.close()
-
-
-def _shell(deadline: Optional[float], **settings: Any) -> Shell:
-    from .limited_shell import LimitedShell
-
-    if deadline is not None:
-        settings["deadline"] = deadline
-    # as on the command line: the scripts are tests of the same project
-    shell = LimitedShell(permissions="all", **settings)
-    shell.limit = deadline
-    return shell

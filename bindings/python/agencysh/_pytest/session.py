@@ -45,7 +45,7 @@ class Session:
             if self.target.is_own:
                 self._shared = StartedServers.start(self.target, folder_of(self._config, "shared"))
             else:
-                self._shared = RunningServers.connect(self.target, self.deadline)
+                self._shared = RunningServers(self.target, self.deadline)
         return self._shared
 
     def discard(self) -> None:
