@@ -14,8 +14,6 @@ from .servers import Servers, StartedServers
 from .session import TESTS, Session, session_of
 
 if TYPE_CHECKING:
-    from pathlib import Path
-
     from agencysh import Agency, Shell
 
 MARKER = "agency"
@@ -28,15 +26,10 @@ class TestAgency:
         self._session = session
         self._servers = servers
         self.agency = agency
-        self.seed = servers.seed
 
     def shell(self) -> Shell:
         """A shell whose scripts use the same agency."""
         return self._servers.shell(self._session.deadline)
-
-    def dump(self, folder: Path, test: str) -> Path:
-        """Takes a dump and returns the path of the archive."""
-        return self._servers.dump(folder, test)
 
 
 @contextlib.contextmanager
@@ -51,27 +44,29 @@ def provide_agency(item: pytest.Item, fixtures: list[str], cluster: Optional[Sta
     with contextlib.ExitStack() as stack:
         if cluster is not None:
             servers: Servers = cluster
-            agency = limited(session, servers.agency)
+            agency = servers.agency
         elif _needs_own_servers(session, item, fixtures):
             servers = StartedServers.start(session.target, dumps.folder_of(item.config, item.nodeid))
             stack.callback(servers.close)
-            agency = limited(session, servers.agency)
+            agency = servers.agency
         elif session.target.kind == "simulated":
             # a seed repeats a test only if no other test has used its servers
             servers = StartedServers.start(session.target, dumps.folder_of(item.config, item.nodeid))
             stack.callback(servers.close)
-            agency = limited(session, servers.agency.prefix(f"{TESTS}/{dumps.name_of(item.nodeid)}"))
+            agency = servers.agency.prefix(f"{TESTS}/{dumps.name_of(item.nodeid)}")
         else:
             servers = session.shared()
             # unique, as several sessions may share running servers, and several workers may run the same test
             path = f"{TESTS}/{dumps.name_of(item.nodeid)}~{uuid.uuid4().hex[:8]}"
             stack.callback(_remove, servers, path)
-            agency = limited(session, servers.agency.prefix(path))
+            agency = servers.agency.prefix(path)
 
+        if session.deadline is not None:
+            agency = agency.within(session.deadline)
         if cluster is None:
             stack.enter_context(unsupported.watched(item.config, servers.shell()))
-        with dumps.registered(item, TestAgency(session, servers, agency)) as test_agency:
-            yield test_agency
+        with dumps.registered(item, servers):
+            yield TestAgency(session, servers, agency)
 
 
 def _needs_own_servers(session: Session, item: pytest.Item, fixtures: list[str]) -> bool:
@@ -80,11 +75,6 @@ def _needs_own_servers(session: Session, item: pytest.Item, fixtures: list[str])
 
     runs_scripts_in_process = "agency_shell" in fixtures and session.target.kind in ("embedded", "simulated")
     return wants_fresh(item) or session.is_forked or runs_scripts_in_process
-
-
-def limited(session: Session, agency: Agency) -> Agency:
-    """Applies the deadline for one test to its agency."""
-    return agency if session.deadline is None else agency.within(session.deadline)
 
 
 def _remove(servers: Servers, path: str) -> None:

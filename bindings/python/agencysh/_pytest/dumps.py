@@ -9,12 +9,14 @@ import re
 import shlex
 from collections.abc import Iterator
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Optional, TypeVar
+from typing import TYPE_CHECKING, Optional
 
 import pytest
 
 if TYPE_CHECKING:
     from agencysh import Shell
+
+    from .servers import Servers
 
 # Name of the report section, and of the property in JUnit XML.
 SECTION = "agencysh dump"
@@ -67,27 +69,23 @@ def take(shell: Shell, folder: Path, test: str, source: str) -> Path:
     return Path(shell.run_text(_SCRIPT, str(folder), test, source, name="<dump>")).absolute()
 
 
-_Source = TypeVar("_Source")
-
-# Objects of a test, module or session that can be dumped, most specific last, with the fixture that provides them;
+# Servers of a test, module or session that can be dumped, most specific last, with the fixture that provides them;
 # None if all tests use them.
-_SOURCES = pytest.StashKey["list[tuple[Optional[str], Any]]"]()
+_SOURCES = pytest.StashKey["list[tuple[Optional[str], Servers]]"]()
 
 
 @contextlib.contextmanager
-def registered(
-    node: pytest.Item | pytest.Collector, source: _Source, fixture: Optional[str] = None
-) -> Iterator[_Source]:
-    """Registers an object whose method ``dump`` is called if a test of this node that uses the fixture fails."""
+def registered(node: pytest.Item | pytest.Collector, source: Servers, fixture: Optional[str] = None) -> Iterator[None]:
+    """Registers servers that are dumped if a test of this node that uses the fixture fails."""
     sources = node.stash.setdefault(_SOURCES, [])
     sources.append((fixture, source))
     try:
-        yield source
+        yield
     finally:
         sources.remove((fixture, source))
 
 
-def _sources_of(item: pytest.Item) -> list[Any]:
+def _sources_of(item: pytest.Item) -> list[Servers]:
     # the request also knows fixtures from `request.getfixturevalue`
     fixtures = getattr(getattr(item, "_request", None) or item, "fixturenames", ())
     sources = (source for node in item.listchain() for source in node.stash.get(_SOURCES, []))
