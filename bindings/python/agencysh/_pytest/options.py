@@ -246,13 +246,13 @@ class PluginOptions:
         return int(text)
 
     def _target(self) -> Target:
-        source, kind = self._chosen()
-        arangod = self._arangod(source, kind)
+        given = self._chosen()
+        arangod = self._arangod(given)
         access = self._access()
-        if source is None or kind is None:
+        if given is None:
             return Target(access=access)
 
-        given = _Given(source, _BY_NAME[kind])
+        kind = given.option.name
         if kind == "endpoint":
             if list(given.value) == ["none"]:
                 raise pytest.UsageError(f"{given.name}: tests need an agency, not 'none'")
@@ -261,17 +261,14 @@ class PluginOptions:
             return Target("topology", True, topology=given.file(), access=access)
         if kind == "embedded":
             return Target("embedded", True, _agents(given.name, given.value), access=access)
-        if kind == "simulated":
-            return Target("simulated", True, access=access)
-        return Target("processes", True, arangod=arangod, access=access)
+        return Target(kind, True, arangod=arangod, access=access)
 
     def target_variable(self) -> Optional[str]:
         """The environment variable that selects the agency, as ``NAME=VALUE``."""
-        source, kind = self._chosen()
-        if source is None or kind is None or source.value is not _variable:
+        given = self._chosen()
+        if given is None or given.source.value is not _variable:
             return None
-        name = source.name(_BY_NAME[kind])
-        return f"{name}={os.environ[name]}"
+        return f"{given.name}={os.environ[given.name]}"
 
     def deadline(self) -> Optional[float]:
         """Timeout for scripts and agency operations of one test, in seconds."""
@@ -301,26 +298,25 @@ class PluginOptions:
         option = _BY_NAME[name]
         return next((_Given(source, option) for source in self._sources if source.value(option)), None)
 
-    def _chosen(self) -> tuple[Optional[_Source], Optional[str]]:
-        """The first source that selects an agency, and the name of its option."""
+    def _chosen(self) -> Optional[_Given]:
+        """The option of the first source that selects an agency."""
         for source in self._sources:
-            kinds = [kind for kind in _KINDS if source.value(_BY_NAME[kind])]
+            kinds = [_Given(source, _BY_NAME[kind]) for kind in _KINDS if source.value(_BY_NAME[kind])]
             if len(kinds) > 1 and source.strict:
-                first, second = (source.name(_BY_NAME[kind]) for kind in kinds[:2])
-                raise pytest.UsageError(f"{first} cannot be used with {second}")
+                raise pytest.UsageError(f"{kinds[0].name} cannot be used with {kinds[1].name}")
             if kinds:
                 # the first variable has precedence, as on the command line of agencysh
-                return source, kinds[0]
-        return None, None
+                return kinds[0]
+        return None
 
-    def _arangod(self, chosen: Optional[_Source], kind: Optional[str]) -> Optional[Path]:
+    def _arangod(self, chosen: Optional[_Given]) -> Optional[Path]:
         arangod = self._first("arangod")
         if arangod is None:
             return None
 
-        if kind == "processes":
+        if chosen is not None and chosen.option.name == "processes":
             return arangod.file()
-        if chosen is None or chosen is arangod.source:
+        if chosen is None or chosen.source is arangod.source:
             raise arangod.needs("processes")
         # another source has selected servers that need no program
         return None
