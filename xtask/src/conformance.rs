@@ -3,11 +3,12 @@
 //! `docs/spec/README.md` describes how statements are written and how tests cite them.
 
 use std::collections::HashMap;
-use std::fs;
 use std::io::Write;
-use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Result, bail};
+use xshell::Shell;
+
+use crate::workspace;
 
 const CLUSTER_MODEL: &str = "cluster-model.md";
 
@@ -43,14 +44,15 @@ struct Test {
 
 /// Prints all statements with their tests, and fails if statements and tests do not match.
 pub(crate) fn run() -> Result<()> {
+    let sh = workspace::shell()?;
     let mut pages = Vec::new();
     for &name in PAGES {
-        let markdown = read(&Path::new("docs/spec").join(name))?;
+        let markdown = sh.read_file(format!("docs/spec/{name}"))?;
         pages.push(Page::parse(name, &markdown));
     }
 
     let mut problems = repeated_numbers(&pages);
-    for test in all_tests()? {
+    for test in all_tests(&sh)? {
         if let Err(error) = record_citations(&mut pages, &test) {
             problems.push(format!("{}: {}: {error}", test.path, test.name));
         }
@@ -212,20 +214,18 @@ fn record_citations(pages: &mut [Page], test: &Test) -> Result<()> {
     Ok(())
 }
 
-fn all_tests() -> Result<Vec<Test>> {
-    let mut files = Vec::new();
-    for folder in TEST_FOLDERS {
-        collect_files(Path::new(folder), &mut files).with_context(|| format!("cannot list {folder}"))?;
-    }
+fn all_tests(sh: &Shell) -> Result<Vec<Test>> {
+    let mut files = workspace::files(sh)?;
+    files.retain(|file| TEST_FOLDERS.iter().any(|folder| file.starts_with(folder)));
     files.sort();
 
     let mut tests = Vec::new();
     for file in files {
         let path = file.display().to_string();
         let names = if file.extension().is_some_and(|extension| extension == "rs") {
-            rust_tests(&read(&file)?)
+            rust_tests(&sh.read_file(&file)?)
         } else if path.ends_with("_test.rhai") {
-            rhai_tests(&read(&file)?)
+            rhai_tests(&sh.read_file(&file)?)
         } else {
             continue;
         };
@@ -235,18 +235,6 @@ fn all_tests() -> Result<Vec<Test>> {
         }));
     }
     Ok(tests)
-}
-
-fn collect_files(folder: &Path, files: &mut Vec<PathBuf>) -> std::io::Result<()> {
-    for entry in fs::read_dir(folder)? {
-        let entry = entry?;
-        if entry.file_type()?.is_dir() {
-            collect_files(&entry.path(), files)?;
-        } else {
-            files.push(entry.path());
-        }
-    }
-    Ok(())
 }
 
 /// The names of the functions that follow `#[test]` or `#[tokio::test]`.
@@ -270,8 +258,4 @@ fn rhai_tests(source: &str) -> Vec<String> {
 fn function_name(line: &str) -> Option<String> {
     let signature = line.trim_start_matches("async ").strip_prefix("fn ")?;
     signature.split_once('(').map(|(name, _)| name.to_owned())
-}
-
-fn read(path: &Path) -> Result<String> {
-    fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))
 }
