@@ -5,11 +5,10 @@
 //! `arangosh/*`, which exist only in the book. Links with a scheme are not checked, because that needs a network.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 use std::fs;
 use std::path::{Component, Path, PathBuf};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use pulldown_cmark::{Event, LinkType, Options, Parser, Tag, TagEnd};
 
 use crate::workspace;
@@ -68,12 +67,12 @@ impl Checkout {
     }
 
     /// The file or directory to which a link in the page `from` leads.
-    fn resolve(&self, from: &Path, target: &str) -> Result<PathBuf, Fault> {
+    fn resolve(&self, from: &Path, target: &str) -> Result<PathBuf> {
         let (relative, anchor) = target.split_once('#').unwrap_or((target, ""));
         let path = if relative.is_empty() {
             from.to_owned()
         } else {
-            sibling(from, relative).ok_or(Fault::LeavesRepository)?
+            sibling(from, relative).context("not a relative path inside the repository")?
         };
 
         // Only the book has these pages, and mdBook fails if one that the summary lists is missing.
@@ -83,18 +82,18 @@ impl Checkout {
 
         // Check Git's list, not the file system, which also has ignored files and may be case-insensitive.
         if !self.files.iter().any(|file| file.starts_with(&path)) {
-            return Err(Fault::NoFile);
+            bail!("no such file");
         }
 
         // A forge can show a directory or the summary, but the book has no page for either.
         let is_in_book = path.starts_with(BOOK_FOLDER) && self.files.contains(&path) && path != Path::new(SUMMARY);
         if from.starts_with(BOOK_FOLDER) && !is_in_book {
-            return Err(Fault::LeavesBook);
+            bail!("not part of the book; name it in backticks");
         }
 
         // Anchors in other files, such as line numbers, are up to the forge.
         match self.pages.get(&path) {
-            Some(page) if !anchor.is_empty() && !page.anchors.contains(anchor) => Err(Fault::NoAnchor),
+            Some(page) if !anchor.is_empty() && !page.anchors.contains(anchor) => bail!("no such heading"),
             _ => Ok(path),
         }
     }
@@ -104,25 +103,6 @@ impl Checkout {
 fn is_generated_with_book(path: &Path) -> bool {
     path == Path::new("docs/reference/js.md")
         || path.to_string_lossy().starts_with("docs/reference/functions/arangosh-")
-}
-
-/// Why a link is broken.
-enum Fault {
-    LeavesRepository,
-    LeavesBook,
-    NoFile,
-    NoAnchor,
-}
-
-impl fmt::Display for Fault {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(match self {
-            Self::LeavesRepository => "not a relative path inside the repository",
-            Self::LeavesBook => "not part of the book; name it in backticks",
-            Self::NoFile => "no such file",
-            Self::NoAnchor => "no such heading",
-        })
-    }
 }
 
 /// Resolves a path against the directory of a file. `None` if it is absolute or leads above the root.
