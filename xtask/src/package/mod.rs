@@ -139,26 +139,20 @@ impl Packager<'_> {
     fn archive(&self, folder: &Path) -> Result<PathBuf> {
         let name = folder.strip_prefix(self.work)?;
         let archive = self.output.join(format!("{}.tar", name.display()));
-        self.reset_modes(folder)?;
-        self.tar(self.work, &archive).arg(name).run()?;
+
+        // This makes the modes of the files independent of the umask.
+        cmd!(self.sh, "chmod -R u=rwX,go=rX {folder}").quiet().run()?;
+
+        let tar = cmd!(self.sh, "tar -cf {archive} -C").arg(self.work);
+        let tar = if self.platform.is_linux() {
+            tar.args(["--sort=name", "--owner=0", "--group=0", "--numeric-owner"])
+                .arg(format!("--mtime=@{}", self.timestamp))
+        } else {
+            // The tar of macOS lacks these options, and would add a file `._NAME` for extended attributes.
+            tar.env("COPYFILE_DISABLE", "1")
+        };
+        tar.arg(name).run()?;
         self.gzip(&archive)
-    }
-
-    /// Makes the modes of the files in a directory independent of the umask.
-    fn reset_modes(&self, folder: &Path) -> Result<()> {
-        Ok(cmd!(self.sh, "chmod -R u=rwX,go=rX {folder}").quiet().run()?)
-    }
-
-    /// A tar command that packs files from a directory. The caller appends the file names.
-    fn tar(&self, folder: &Path, archive: &Path) -> Cmd<'_> {
-        let tar = cmd!(self.sh, "tar -cf {archive} -C {folder}");
-        if !self.platform.is_linux() {
-            // The tar of macOS lacks the options below, and would add a file `._NAME` for extended attributes.
-            return tar.env("COPYFILE_DISABLE", "1");
-        }
-
-        tar.args(["--sort=name", "--owner=0", "--group=0", "--numeric-owner"])
-            .arg(format!("--mtime=@{}", self.timestamp))
     }
 
     /// Replaces a file with a compressed one, and returns its path.
