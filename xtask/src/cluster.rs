@@ -11,7 +11,7 @@ use serde::Deserialize;
 /// A running `agencysh cluster up`. Dropping it stops the servers.
 pub(crate) struct Cluster {
     process: Child,
-    topology_file: PathBuf,
+    pub(crate) topology_file: PathBuf,
 }
 
 /// The parts of the topology file that the tasks need.
@@ -19,7 +19,7 @@ pub(crate) struct Cluster {
 pub(crate) struct Topology {
     pub(crate) agents: Vec<Server>,
     #[serde(default)]
-    pub(crate) coordinators: Vec<Server>,
+    coordinators: Vec<Server>,
 }
 
 #[derive(Deserialize)]
@@ -60,8 +60,9 @@ impl Cluster {
         Ok(cluster)
     }
 
-    pub(crate) fn topology_file(&self) -> &Path {
-        &self.topology_file
+    pub(crate) fn coordinator_url(&self) -> Result<String> {
+        let coordinator = self.topology()?.coordinators.pop();
+        Ok(coordinator.context("the cluster has no coordinator")?.url)
     }
 
     /// Reads the topology file, which changes when a server restarts.

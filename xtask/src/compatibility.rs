@@ -55,12 +55,7 @@ pub(crate) fn run(options: &Options) -> Result<()> {
         "--jwt-secret-file=secret",
     ];
     let cluster = Cluster::start(&options.program, work, &servers)?;
-    let url = cluster
-        .topology()?
-        .coordinators
-        .pop()
-        .context("the cluster has no coordinator")?
-        .url;
+    let url = cluster.coordinator_url()?;
     let (_, port) = url.rsplit_once(':').context("the coordinator's URL has no port")?;
 
     let checks = [

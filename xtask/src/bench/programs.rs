@@ -53,9 +53,7 @@ pub(super) fn javascript(bench: &Bench) -> Result<Vec<Row>> {
     let Bench { sh, program, size, .. } = bench;
     let servers = ["--agents", "1", "--dbservers", "1", "--coordinators", "1"];
     let cluster = Cluster::start(program, &bench.folder.join("javascript"), &servers)?;
-    let coordinators = cluster.topology()?.coordinators;
-    let url = &coordinators.first().context("the cluster has no coordinator")?.url;
-    let endpoint = url.replace("http:", "tcp:");
+    let endpoint = cluster.coordinator_url()?.replace("http:", "tcp:");
 
     let mut rows = Vec::new();
     for (name, work) in [
@@ -76,13 +74,7 @@ pub(super) fn javascript(bench: &Bench) -> Result<Vec<Row>> {
             .args(["--javascript.execute", &script])
         });
 
-        if let Some(peer) = &peer {
-            let (actual, expected) = (own.read()?, peer.read()?);
-            ensure!(
-                actual == expected,
-                "{script} prints '{actual}', but '{expected}' in arangosh"
-            );
-        }
+        check_same_output(&own, peer.as_ref())?;
         let task = format!("JavaScript: {work}");
         rows.push(compare_commands(&task, size.rounds, &own, bench.arangosh.name, peer)?);
     }
@@ -128,7 +120,7 @@ pub(super) fn dump(bench: &Bench) -> Result<Vec<Row>> {
     // The servers of the tree do not exist, and the supervision must not start to replace them.
     let options = ["--from", &tree.to_string_lossy(), "--supervision-grace-period", "3600"];
     let agency = Agency::start(bench, "dump", &options)?;
-    let topology = agency.topology_file();
+    let topology = &agency.cluster.topology_file;
 
     let archive = bench.folder.join("dump.zip");
     let dump = cmd!(sh, "{program} --topology {topology} dump --output {archive}");
@@ -233,14 +225,15 @@ fn compare_with_python(bench: &Bench, task: &str, name: &str, arguments: &[&str]
         .installed()
         .map(|python| cmd!(sh, "{python} xtask/benches/{name}.py {arguments...}"));
 
-    if let Some(python) = &python {
-        let (actual, expected) = (own.read()?, python.read()?);
-        ensure!(
-            actual == expected,
-            "{name}.rhai prints '{actual}', but {name}.py prints '{expected}'"
-        );
-    }
+    check_same_output(&own, python.as_ref())?;
     compare_commands(task, bench.size.rounds, &own, bench.python.name, python)
+}
+
+fn check_same_output(own: &Cmd, peer: Option<&Cmd>) -> Result<()> {
+    let Some(peer) = peer else { return Ok(()) };
+    let (actual, expected) = (own.read()?, peer.read()?);
+    ensure!(actual == expected, "`{own}` prints '{actual}' instead of '{expected}'");
+    Ok(())
 }
 
 fn compare_commands(task: &str, rounds: usize, own: &Cmd, peer_name: &str, peer: Option<Cmd>) -> Result<Row> {

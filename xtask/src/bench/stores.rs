@@ -1,13 +1,14 @@
 //! The agency and etcd as processes, behind one trait, so that both get the same load and the same faults.
 
 use std::net::{SocketAddr, TcpListener};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use base64::prelude::{BASE64_STANDARD, Engine};
+use xshell::{Shell, cmd};
 
 use super::{Bench, http};
 use crate::cluster::{Cluster, send_signal};
@@ -64,7 +65,7 @@ fn agreed_leader(statuses: &[(String, String)]) -> Option<usize> {
 
 /// The agents of `agencysh cluster up`.
 pub(super) struct Agency {
-    cluster: Cluster,
+    pub(super) cluster: Cluster,
     program: PathBuf,
     addresses: Vec<SocketAddr>,
 }
@@ -82,10 +83,6 @@ impl Agency {
             program: bench.program.clone(),
             addresses: addresses.collect::<Result<_, _>>()?,
         })
-    }
-
-    pub(super) fn topology_file(&self) -> &Path {
-        self.cluster.topology_file()
     }
 }
 
@@ -121,18 +118,13 @@ impl Store for Agency {
 
     fn restart(&mut self, member: usize) -> Result<()> {
         let name = &self.cluster.topology()?.agents[member].name;
-        let mut command = Command::new(&self.program);
-        command
-            .arg("--topology")
-            .arg(self.topology_file())
-            .args(["cluster", "restart", name]);
+        let (program, topology) = (&self.program, &self.cluster.topology_file);
+        let sh = Shell::new()?;
+        let restart = cmd!(sh, "{program} --topology {topology} cluster restart {name}");
 
-        let output = command.output()?;
-        ensure!(
-            output.status.success(),
-            "cannot restart {name}: {}",
-            String::from_utf8_lossy(&output.stderr)
-        );
+        let output = restart.ignore_status().output()?;
+        let message = String::from_utf8_lossy(&output.stderr);
+        ensure!(output.status.success(), "cannot restart {name}: {message}");
         Ok(())
     }
 }
