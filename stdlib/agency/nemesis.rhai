@@ -185,8 +185,8 @@ private fn default_faults(cluster, roles) {
             faults.push(fault);
         } catch (error) {
             // Without any control over the servers, a test would pass although none of them has failed.
-            let is_not_lent = error.kind == "cluster.not_ours" && cluster.capabilities().control;
-            if !is_not_lent && error.kind != "cluster.not_enough_servers" {
+            let harness_lacks_action = error.kind == "cluster.not_ours" && cluster.capabilities().control;
+            if !harness_lacks_action && error.kind != "cluster.not_enough_servers" {
                 throw;
             }
             log::warn(`nemesis: '${fault}' is left out: ${error.message}`);

@@ -5,6 +5,7 @@
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 #![allow(clippy::disallowed_methods, reason = "tests prepare files and start programs")]
 
+mod attached_servers;
 mod backends;
 mod caller;
 mod clusters;
@@ -13,7 +14,6 @@ mod harness;
 mod host;
 #[cfg(target_os = "linux")]
 mod leaks;
-mod lent;
 mod natives;
 mod operations;
 mod panics;

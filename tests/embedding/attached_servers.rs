@@ -1,4 +1,4 @@
-//! Servers whose control a harness lends.
+//! Attached servers, which a harness controls.
 
 use std::error::Error;
 use std::time::Duration;
@@ -18,7 +18,7 @@ const ALL: &[&str] = &["kill", "stop", "restart", "suspend", "resume"];
 #[derive(Clone)]
 struct Harness {
     servers: Cluster,
-    lends: &'static [&'static str],
+    supported: &'static [&'static str],
     /// The action that fails.
     fails: &'static str,
     /// The action that has no effect.
@@ -28,7 +28,7 @@ struct Harness {
 
 impl ServerControl for Harness {
     fn supports(&self, action: &Action) -> bool {
-        self.lends.contains(&action.name())
+        self.supported.contains(&action.name())
     }
 
     fn act(&self, server: &str, action: &Action) -> Result<(), Box<dyn Error + Send + Sync>> {
@@ -44,11 +44,11 @@ impl ServerControl for Harness {
 }
 
 impl Harness {
-    fn new(lends: &'static [&'static str]) -> Self {
+    fn new(supported: &'static [&'static str]) -> Self {
         let servers = Cluster::launch(LaunchOptions::embedded(1, 1, 1)).unwrap();
         Self {
             servers,
-            lends,
+            supported,
             fails: "",
             ignores: "",
             calls: CapturedLines::default(),
@@ -100,7 +100,7 @@ fn a_missing_action_is_refused_before_anything_changes() {
     let harness = Harness::new(&["kill", "stop", "suspend"]);
     let host = harness.host();
     let actions = eval_json(&host, "cluster::current().capabilities().actions");
-    assert_eq!(actions, json!(harness.lends));
+    assert_eq!(actions, json!(harness.supported));
 
     for (code, kind) in [
         ("servers::rolling_restart()", "cluster.not_ours"),
