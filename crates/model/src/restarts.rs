@@ -37,8 +37,7 @@ impl Snapshot {
 
     /// Records the restarts that lie between two consecutive trees of the log.
     pub fn add_restarts(&mut self, before: &Tree, after: &Tree, time: SystemTime) {
-        if before.is_same_at(after, &["Current/ServersKnown"]) && before.is_same_at(after, &[paths::REGISTERED_SERVERS])
-        {
+        if before.is_same_at(after, &[paths::KNOWN_SERVERS, paths::REGISTERED_SERVERS]) {
             return;
         }
 
@@ -66,6 +65,19 @@ impl Snapshot {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_new_reboot_id_is_a_restart_without_a_new_registration() {
+        let [before, after] = [1, 2].map(|id| {
+            Tree::from(serde_json::json!({"arango": {
+                "Plan": {"DBServers": {"PRMR-a": "none"}},
+                "Current": {"ServersKnown": {"PRMR-a": {"rebootId": id}}},
+            }}))
+        });
+        let mut snapshot = Snapshot::default();
+        snapshot.add_restarts(&before, &after, SystemTime::UNIX_EPOCH);
+        assert_eq!(snapshot.restarts["PRMR-a"], [SystemTime::UNIX_EPOCH]);
+    }
 
     #[test]
     fn a_loop_has_three_restarts_in_a_row_and_is_not_over() {
