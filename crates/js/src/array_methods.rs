@@ -220,36 +220,28 @@ fn call_with_callback(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]
 
     let this: &Dynamic = &array.clone().into();
     let length = array.array_len().unwrap_or_default();
-    let visit = |name: &str| array_like::visit(ctx, this, name, args, length, &|index| Ok(array.element(index)));
+    let read = |index| Ok(array.element(index));
+    let visit = |name: &str| array_like::visit(ctx, this, name, args, length, &read);
 
     Ok(Some(match name {
-        "map" | "flatMap" => {
+        "flatMap" => {
             let mut results = Vec::new();
             for index in 0..length {
                 let Some(element) = array.element(index) else { break };
                 let arguments = vec![element, from_len(index), this.clone()];
                 let result = call_function(ctx, arg(args, 0), args.get(1), arguments)?;
-                if name == "map" {
-                    results.push(result);
-                } else {
-                    // Flatten each result immediately, since the next call of the callback may modify it.
-                    results.extend(elements_of(&concat([result])));
-                }
+                // Flatten each result immediately, since the next call of the callback may modify it.
+                results.extend(elements_of(&concat([result])));
             }
             new_array(results)
         }
-        "filter" | "some" => visit(name)?,
+        "filter" | "map" | "some" => visit(name)?,
         "forEach" | "for_each" => visit("forEach")?,
         "every" | "all" => visit("every")?,
         "find" | "findIndex" | "find_index" | "findLast" | "findLastIndex" => array_like::find(ctx, this, name, args)?,
         "reduce" | "reduceRight" => {
             let args: Vec<Dynamic> = args.iter().cloned().map(to_js).collect();
-            // `reduceRight` sees the elements as they were at its start.
-            let source = match name {
-                "reduce" => array.clone(),
-                _ => JsObject::new(Kind::Array(elements_of(this))),
-            };
-            array_like::reduce(ctx, this, name, &args, length, &|index| Ok(source.element(index)))?
+            array_like::reduce(ctx, this, name, &args, length, &read)?
         }
         _ => return Ok(None),
     }))
