@@ -155,13 +155,16 @@ fn agent_lagging(snapshot: &Snapshot, agent: &AgentState) -> Option<Problem> {
     // The leader and the agent each have a view of its progress; the lower one counts.
     let index = acknowledged.number().into_iter().chain(agent.commit_index).min()?;
     let behind = leader.commit_index?.checked_sub(index)?;
+    if behind <= MAX_LAG {
+        return None;
+    }
 
     let consequence = "writes to the agency would wait if another agent failed";
     let cause = format!(
         "{} has the log up to index {index}, {behind} entries behind the leader",
         agent.id
     );
-    (behind > MAX_LAG).then(|| Note.at(&location(&snapshot.tree, agent), consequence, cause))
+    Some(Note.at(&location(&snapshot.tree, agent), consequence, cause))
 }
 
 fn agent_term_mismatch(snapshot: &Snapshot, agent: &AgentState) -> Option<Problem> {
