@@ -58,6 +58,7 @@ impl Shell {
 #[pymethods]
 impl Shell {
     /// The settings are arguments of `__init__`, so that subclasses can have others.
+    // The signature must list the same keywords as `JSON_SETTINGS` and `OBJECT_SETTINGS` in settings.rs.
     #[new]
     #[pyo3(
         signature = (*_arguments, **_settings),

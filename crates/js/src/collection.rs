@@ -1,4 +1,4 @@
-//! Iteration over arrays, objects and strings: what array methods and lodash have in common.
+//! Iteration over arrays, objects and strings.
 
 use agencysh_runtime::{ErrorName, NativeError};
 use rhai::{Array, Dynamic, EvalAltResult, ImmutableString, Map, Position};
