@@ -7,6 +7,7 @@ use agencysh_store::vpack::{self, VpackError, VpackProblem};
 use serde_json::Value as Json;
 
 use super::ConnectionError;
+use super::credentials::LOGIN_PATH;
 use super::settings::SharedConnectionSettings;
 use crate::client::excerpt;
 use crate::http::{HttpError, Response};
@@ -90,9 +91,12 @@ impl ServerRequest {
         }
 
         let is_encoded = headers.iter().any(|(name, _)| name == "content-encoding");
+        // arangod decompresses only the requests of clients that it has authenticated.
+        let is_login = self.path.ends_with(LOGIN_PATH);
         if (1..=body.len()).contains(&settings.compress_from_bytes)
             && settings.compress != Some(false)
             && !is_encoded
+            && !is_login
             && let Some(compressed) = deflate(&body).filter(|compressed| compressed.len() < body.len())
         {
             set_default_header(&mut headers, "content-encoding", "deflate");

@@ -246,3 +246,16 @@ fn a_body_is_compressed_from_the_threshold_on_if_that_makes_it_smaller() {
         assert_eq!(inflated.ok(), is_compressed.then_some(text));
     }
 }
+
+#[test]
+fn a_login_is_never_compressed() {
+    let settings = SharedConnectionSettings {
+        compress_from_bytes: 1,
+        ..SharedConnectionSettings::default()
+    };
+    let text = "a".repeat(100);
+    for path in ["/_open/auth", "/_db/shop/_open/auth"] {
+        let request = ServerRequest::new("POST", path).body(RequestBody::Text(text.clone()));
+        assert_eq!(request.encode(settings).1, text.as_bytes(), "{path}");
+    }
+}
