@@ -35,7 +35,7 @@ export const Response = js::class("IncomingResponse", #{
 /// `verifyDepth`. As in arangosh, unknown ones are ignored.
 /// Returns `status`, `statusCode`, `message`, `headers`, `body`, `rawBody`, `json` and the method `throw`. The status
 /// is 500 if the server does not respond.
-/// Errors: `argument.invalid` for `addContentLength`; those of `http::request`.
+/// Errors: `argument.invalid` for `addContentLength: false` without `Transfer-Encoding`; those of `http::request`.
 fn request(options) {
     if type_of(options) == "string" {
         return request(#{ url: options });

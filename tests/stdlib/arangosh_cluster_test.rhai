@@ -182,6 +182,8 @@ fn test_requests() {
     same(js::invoke(js::require("arangosh/request"), url).json.requestType, "GET");
     same(request::patch(url, #{ json: false }).json, ());
     same(error_of(|| request::get(url, #{ sslProtocol: 1 })).kind, "argument.invalid");
+    same(request::post(url, #{ body: "a", addContentLength: true }).json.requestBody, "a");
+    same(error_of(|| request::post(url, #{ addContentLength: false })).kind, "argument.invalid");
 
     let missing = instanceManager::get_url() + "/_api/collection/missing";
     same(error_of(|| js::apply_method(request::delete(missing), "throw", [])).statusCode, 404);

@@ -28,10 +28,17 @@ const NATIVE_NAMES = #{
 /// Errors: `argument.invalid` for an unknown option.
 fn native_options(options) {
     let names = global::NATIVE_NAMES;
-    let given = values::options(options, names.keys() + ["method", "sslProtocol", "verifyCertificates"]);
+    let others = ["addContentLength", "method", "sslProtocol", "verifyCertificates"];
+    let given = values::options(options, names.keys() + others);
     given.remove("method");
     if given.remove("sslProtocol") !in [(), 5, 9] {
         throw errors::of_kind("argument.invalid", "sslProtocol must be 5 or 9, as both TLS 1.2 and 1.3 are accepted");
+    }
+
+    // Our HTTP client leaves out the length exactly if the request has a transfer encoding.
+    let has_encoding = values::headers(given.headers ?? #{}).keys().some(|name| name.to_lower() == "transfer-encoding");
+    if given.remove("addContentLength") == false && !has_encoding {
+        throw errors::of_kind("argument.invalid", "addContentLength can be false only with a Transfer-Encoding header");
     }
 
     let native = #{ arangosh_defaults: true };
