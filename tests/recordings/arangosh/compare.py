@@ -179,17 +179,12 @@ def call(command, work, cwd, stub, errors):
         return code, output.read().decode("utf-8", "replace")
 
 
-def run_scripts(codes, modes, work, stub, options):
+def run_scripts(codes, modes, work, stub):
     answers = {}
     target = [stub.endpoint, "--server.password", ""] if "connected" in modes else ["none"]
+    options = []
     if "processes" in modes:
-        options = [
-            *options,
-            "--javascript.allow-external-process-control",
-            "true",
-            "--javascript.allow-port-testing",
-            "true",
-        ]
+        options = ["--javascript.allow-external-process-control", "true", "--javascript.allow-port-testing", "true"]
     (work / "driver.js").write_text(DRIVER)
     while len(answers) < len(codes):
         todo = [
@@ -220,7 +215,7 @@ def run_scripts(codes, modes, work, stub, options):
     return [answers[number] for number in range(len(codes))]
 
 
-def run(program, codes, modes, options=()):
+def run(program, codes, modes):
     with tempfile.TemporaryDirectory() as name, Stub(pathlib.Path(name).resolve() / "current") as stub:
         work = pathlib.Path(name).resolve()
         (work / "bin").mkdir()
@@ -234,7 +229,7 @@ def run(program, codes, modes, options=()):
             )
             answers = [dict(value=dict(exit=code, stdout=output)) for code, output in results]
         else:
-            answers = run_scripts(codes, modes, work, stub, options)
+            answers = run_scripts(codes, modes, work, stub)
         text = re.sub(re.escape(str(work)) + r"(/d\d+)?", "<D>", json.dumps(answers))
         return json.loads(re.sub(r"<D>/tmp/[\w.-]+", "<TEMP>", text).replace(f":{stub.port}", ":<PORT>"))
 
