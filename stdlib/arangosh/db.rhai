@@ -204,7 +204,7 @@ fn _createEdgeCollection(name, properties) { _create(name, properties, global::E
 ///
 /// `db::_collection(collection: string) -> collection`
 fn _collection(name) {
-    let description = api::send(#{ name: name_of(name) }, "GET /_api/collection/{name}", global::MAY_BE_MISSING);
+    let description = description_of("collection", name_of(name));
     if description != () {
         return data_sources::handle_of("collection", description);
     }
@@ -408,7 +408,7 @@ fn _createView(name, type, properties) {
 ///
 /// `db::_view(name: string) -> view`
 fn _view(name) {
-    let description = api::send(#{ name: name }, "GET /_api/view/{name}", global::MAY_BE_MISSING);
+    let description = description_of("view", name);
     if description == () { js::NULL } else { data_sources::handle_of("view", description) }
 }
 
@@ -449,6 +449,14 @@ private fn type_number(type) {
 }
 
 private fn name_of(source) { if js::is_object(source) { source._name } else { source } }
+
+/// Asks the server for a collection or view; `()` if there is none.
+private fn description_of(kind, name) {
+    // Without a name, the route would be the one that lists them all.
+    if name != "" {
+        api::send(#{ kind: kind, name: name }, "GET /_api/{kind}/{name}", global::MAY_BE_MISSING)
+    }
+}
 
 private fn by_name(sources) { js::sort_by(sources, |source| source.name.to_lower()) }
 

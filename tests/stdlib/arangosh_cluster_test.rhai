@@ -149,6 +149,7 @@ fn test_collections() {
         db::_drop(name);
     }
     assert(js::is_null(db::_collection("Roads")) && db::member("orders") == ());
+    assert(js::is_null(db::_collection("")) && js::is_null(db::_view("")) && db::member("") == ());
 }
 
 fn test_users() {
