@@ -21,9 +21,11 @@ function verdicts(report, path) {
       return [];
     }
     const inner = verdicts(value, [...path, name]);
+    // arangosh's mocha marks a skipped test only by leaving out its duration.
+    const isSkipped = value.skipped || (/-spec/.test(_.last(path)) && value.status && !('duration' in value));
     // A file or a suite has a status of its own, which a hook or a check for leftovers can spoil.
     const verdict = value.status ? 'passed' : 'failed';
-    return 'status' in value ? [...inner, [[...path, name].join(' / '), value.skipped ? 'skipped' : verdict]] : inner;
+    return 'status' in value ? [...inner, [[...path, name].join(' / '), isSkipped ? 'skipped' : verdict]] : inner;
   });
 }
 
