@@ -43,23 +43,24 @@ fn abort() { ended(this, api::send(this, "DELETE /_api/transaction/{_id}").resul
 ///
 /// `transaction.query(query: any, bindVars?: Object, cursorOptions?: Object, options?: Object) -> cursor`
 fn query(query, bindVars, cursorOptions, options) {
-    queries::execute(scope_of(this), queries::body_of(query, bindVars, cursorOptions, options))
+    let scope = #{ _dbName: this._dbName, _transaction: this };
+    queries::execute(scope, queries::body_of(query, bindVars, cursorOptions, options))
 }
 
 /// Returns a collection, given by name or handle, whose operations belong to the transaction.
 ///
 /// `transaction.collection(collection: any) -> collection`
+///
+/// A name refers to the current database. If the transaction is in another one, the operations fail with 1655.
 fn collection(collection) {
     let members = if js::is_object(collection) { collection } else { #{ _name: collection } };
-    js::assign(api::handle("collection", #{}), members, scope_of(this))
+    js::assign(api::handle("collection", #{}), members, #{ _transaction: this })
 }
 
 /// Appends the text that `print` shows to `context.output`.
 ///
 /// `transaction._PRINT(context: Object) -> ()`
 fn _PRINT(context) { context.output += `[ArangoTransaction ${this._id}]`; }
-
-private fn scope_of(transaction) { #{ _dbName: transaction._dbName, _transaction: transaction } }
 
 private fn ended(transaction, result) {
     transaction._done = true;

@@ -89,6 +89,17 @@ fn test_failed_elements_stay_in_the_result_of_a_list() {
     assert::equal(orders.all().map(|order| order._key), ["b"]);
 }
 
+fn test_a_transaction_does_not_move_a_collection_into_its_database() {
+    let transaction = shell::_createTransaction(71);
+    db::create_database("elsewhere");
+    db::use_database("elsewhere");
+    let named = transaction.collection("orders");
+    db::use_database("_system");
+    db::drop_database("elsewhere");
+
+    assert::equal([named._dbName, transaction.collection(named)._dbName], ["elsewhere", "elsewhere"]);
+}
+
 fn test_a_collection_stays_in_its_database() {
     let orders = db::collection("orders");
     db::create_database("other");
