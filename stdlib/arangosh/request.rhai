@@ -16,6 +16,11 @@ const DOWNLOAD_OPTIONS = [
 
 const MAX_REDIRECTS = 10;
 
+// In arangosh, the member `request` is the module itself, so scripts also write `request.request.get(…)`.
+for method in ["delete", "get", "head", "patch", "post", "put"] {
+    js::set_member(Fn("request"), method, Fn(method));
+}
+
 export const Response = js::class("IncomingResponse", #{
     "throw": |message| {
         if this.status >= 400 {

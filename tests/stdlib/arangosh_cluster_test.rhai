@@ -181,6 +181,7 @@ fn test_requests() {
     same([echo.requestBody, echo.parameters.q, echo.headers["x-mark"]], [`{"a":1}`, "a b", "m"]);
     same(request::put(#{ url: url, form: #{ a: "&" } }).json.requestBody, "a=%26");
     same(js::invoke(js::require("arangosh/request"), url).json.requestType, "GET");
+    same(js::apply_method(js::require("arangosh/request").request, "put", [url]).json.requestType, "PUT");
     same(request::patch(url, #{ json: false }).json, ());
     same(error_of(|| request::get(url, #{ sslProtocol: 1 })).kind, "argument.invalid");
     same(request::post(url, #{ body: "a", addContentLength: true }).json.requestBody, "a");
