@@ -34,8 +34,22 @@ fn get_ArangoStatement() { js::require("arangosh/arango_statement").ArangoStatem
 
 /// Runs the query that `aql` makes of a template.
 ///
-/// `arangodb::query(strings: List, rest: List) -> cursor`
-fn query(strings, rest) { global::db._query(js::apply(global::aql, (), js::chain([strings], rest))) }
+/// `arangodb::query(strings: List | Object, rest: List) -> cursor | function`
+///
+/// Without a template, returns a tag that passes these arguments to `db._query` as its options.
+fn query(strings, rest) {
+    if js::is_list(strings) {
+        return run_template(strings, rest, []);
+    }
+
+    let options = js::chain([strings], rest);
+    js::variadic(1, |template, values| run_template(template, values, options))
+}
+
+private fn run_template(strings, values, options) {
+    let statement = js::apply(global::aql, (), js::chain([strings], values));
+    js::apply_method(global::db, "_query", js::chain([statement], options))
+}
 
 /// Returns the version of the current server without a suffix such as `-devel`.
 ///

@@ -171,6 +171,7 @@ fn test_the_tag_aql() {
     orders.insert(#{ n: 8 });
     same(shell::_query(built).toArray(), [7]);
     same(arangodb::query(["RETURN ", ""], [js::NULL]).toArray(), [()]);
+    same(js::invoke(arangodb::query(#{ count: true }, []), ["RETURN ", ""], 7).count(), 1);
     same(js::invoke(aql::aql(["", ""], [7])._source).args, [7]);
     same(aql::aql(["", ""], [js::object(#{ isArangoCollection: true, name: || "c" })]).bindVars, #{ "@value0": "c" });
     assert::equal(aql::literal(aql::literal("x")).toAQL(), "x");
