@@ -141,13 +141,13 @@ fn run(filter) {
 
     // A filter of the test runner may have left out the last round.
     leave_groups(|group| true);
-    file.has_started = false;
+    js::assign(file, #{ has_started: false, ignores_groups: false });
     jsunity::done()
 }
 
 /// The selected tests that no round has taken yet.
 private fn pending_names() {
-    let file = innermost_group();
+    let file = file_group();
     let words = file.filters;
     let tests = global::TESTS;
     let is_selected = |name| js::is_empty(words) || js::some(words, |word| word in name.sub_string("test: ".len));
@@ -155,7 +155,7 @@ private fn pending_names() {
 }
 
 /// Tells whether a group is the file's own one, and has to stay entered for another round.
-private fn awaits_round(group) { js::identical(group, innermost_group()) && !js::is_empty(pending_names()) }
+private fn awaits_round(group) { js::identical(group, file_group()) && !js::is_empty(pending_names()) }
 
 private fn run_round() {
     let tests = global::TESTS;
@@ -201,8 +201,13 @@ private fn innermost_group() {
     js::last(open)
 }
 
+private fn file_group() { js::head(global::OPEN_GROUPS) }
+
 private fn declare_group(title, body, is_skipped) {
     let parent = innermost_group();
+    if parent.ignores_groups == true {
+        return;
+    }
     let open = global::OPEN_GROUPS;
 
     // The `this` of the group's hooks and tests inherits from the `this` of the enclosing groups.
@@ -235,9 +240,12 @@ private fn run_function(context, body) {
 }
 
 private fn run_hooks(group, kind) {
+    // mocha ignores the groups of the file's `after`. A retry repeats its `before`, which would add groups without end.
+    group.ignores_groups = group.has_started == true && kind in ["before", "after"];
     for hook in group.hooks[kind] {
         run_function(group.context, hook);
     }
+    group.ignores_groups = false;
 }
 
 private fn start_test(name) {
@@ -258,6 +266,9 @@ private fn start_test(name) {
 }
 
 private fn finish_test(name) {
+    // An error that cannot be caught may have ended the test within a `describe`.
+    js::set_member(global::OPEN_GROUPS, "length", 1);
+
     let groups = js::reverse(js::clone(global::TESTS[name].groups));
     let run_after_each = || {
         // If a `before` hook failed, the test never started, so `afterEach` is skipped.

@@ -320,6 +320,18 @@ describe('second', () => it('runs', note('second')));",
 }
 
 #[test]
+fn late_groups_survive_a_stop_and_a_retry_of_their_hook_adds_none() {
+    let stop = "it('stops', () => describe('late', () => { it('runs', () => {}); with ({}) {} }));";
+    let hook = "before(() => describe('late', () => it('fails', () => fail()))); it('runs', () => {});";
+    for (spec, retries) in [(stop, "--retries=0"), (hook, "--retries=1")] {
+        let folder = Folder::new();
+        folder.file("a-spec.js", spec);
+        let result = test(&folder, &["--no-dump", "--simulated=1,1,1", retries]);
+        assert_contains(&result.stdout, "2 tests: 1 passed, 1 failed");
+    }
+}
+
+#[test]
 fn reports_are_valid_for_any_text() {
     let folder = folder_with(
         r#"fn text() { "a\uffff\x01\x7f\r\n" }
