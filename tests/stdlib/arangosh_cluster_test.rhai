@@ -185,6 +185,8 @@ fn test_requests() {
     same(request::patch(url, #{ json: false }).json, ());
     same(error_of(|| request::get(url, #{ sslProtocol: 1 })).kind, "argument.invalid");
     same(request::post(url, #{ body: "a", addContentLength: true }).json.requestBody, "a");
+    let chunked = #{ body: "a", addContentLength: false, headers: #{ "Transfer-Encoding": "chunked" } };
+    same(request::post(url, chunked).json.headers["transfer-encoding"], "chunked");
     same(error_of(|| request::post(url, #{ addContentLength: false })).kind, "argument.invalid");
 
     let missing = instanceManager::get_url() + "/_api/collection/missing";

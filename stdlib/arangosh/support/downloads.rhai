@@ -25,7 +25,7 @@ const NATIVE_NAMES = #{
 ///
 /// `downloads::native_options(options: any) -> map`
 ///
-/// Errors: `argument.invalid` for an unknown option.
+/// Errors: `argument.invalid` for an unknown option, or a value that our HTTP client cannot honour.
 fn native_options(options) {
     let names = global::NATIVE_NAMES;
     let others = ["addContentLength", "method", "sslProtocol", "verifyCertificates"];
@@ -36,8 +36,7 @@ fn native_options(options) {
     }
 
     // Our HTTP client leaves out the length exactly if the request has a transfer encoding.
-    let has_encoding = values::headers(given.headers ?? #{}).keys().some(|name| name.to_lower() == "transfer-encoding");
-    if given.remove("addContentLength") == false && !has_encoding {
+    if given.remove("addContentLength") == false && !has_transfer_encoding(given.headers ?? #{}) {
         throw errors::of_kind("argument.invalid", "addContentLength can be false only with a Transfer-Encoding header");
     }
 
@@ -60,3 +59,5 @@ fn headers_of(response) {
     let status = if response.transport_error == () { #{ "http/1.1": `${response.code} ${response.message}` } };
     response.headers + (status ?? #{})
 }
+
+private fn has_transfer_encoding(headers) { js::some(js::keys(headers), |name| name.to_lower() == "transfer-encoding") }
