@@ -326,7 +326,7 @@ fn late_groups_survive_a_stop_and_a_retry_of_their_hook_adds_none() {
     for (spec, retries) in [(stop, "--retries=0"), (hook, "--retries=1")] {
         let folder = Folder::new();
         folder.file("a-spec.js", spec);
-        let result = test(&folder, &["--no-dump", "--simulated=1,1,1", retries]);
+        let result = test(&folder, &["--no-dump", "--simulated=1,1,1", retries, "a-spec.js"]);
         assert_contains(&result.stdout, "2 tests: 1 passed, 1 failed");
     }
 }
