@@ -116,7 +116,7 @@ pub(crate) fn clone(value: &Dynamic) -> Dynamic {
     }
 }
 
-/// What a copy takes over from its original. It is writable, and has no private members.
+/// Returns a shallow copy of the content of an object. It is writable, and has no private members.
 fn copied_content(original: &JsObject) -> Content {
     Content {
         read_only: BTreeSet::new(),
