@@ -80,13 +80,13 @@ impl RunningServers {
         }))
     }
 
-    /// Signs requests with the JWT secret in this file.
+    /// Signs requests with the JWT secret in this file, or in the first file of this directory.
     ///
     /// # Errors
     /// The file cannot be read, or the secret is empty or longer than 64 bytes.
     #[expect(clippy::disallowed_methods, reason = "the program names the file")]
     pub fn jwt_secret_file(self, file: impl AsRef<Path>) -> Result<Self, HostError> {
-        let secret = JwtSecret::from_file(file.as_ref()).map_err(SettingsError::from)?;
+        let secret = JwtSecret::from_path(file.as_ref()).map_err(SettingsError::from)?;
         Ok(Self(self.0.auth(ClientAuth::secret(secret))))
     }
 

@@ -74,7 +74,7 @@ pub(super) struct ConnectionArgs {
     /// Binary to start instead of the emulator, such as a real arangod; implies --processes=3,3,1
     #[arg(long, value_name = "PROGRAM")]
     pub(super) arangod: Option<PathBuf>,
-    /// File with the JWT secret of the servers
+    /// File with the JWT secret of the servers, or a directory whose first file is used
     #[arg(long, value_name = "FILE", env = "AGENCYSH_JWT_SECRET_FILE")]
     #[arg(alias = "server.jwt-secret-keyfile")]
     pub(super) jwt_secret_file: Option<PathBuf>,

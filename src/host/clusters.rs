@@ -143,7 +143,14 @@ fn adopt_servers(run: &NativeContext, mut attachment: Attachment, source: &Clust
         *file = run.permitted_path(file, FinalSymlink::Follow)?.into();
     }
 
-    let (target, described) = (TargetAccess::of(run)?, attachment.access().map_err(cluster_error)?);
+    // The secret in a directory may be a link, so it needs a check of its own.
+    if let Some(path) = &mut attachment.jwt_secret_file {
+        let file = agencysh_client::JwtSecret::key_file(path).map_err(|error| cluster_error(error.into()))?;
+        *path = run.permitted_path(&file, FinalSymlink::Follow)?.into();
+    }
+
+    let target = TargetAccess::of(run)?;
+    let described = attachment.access().map_err(cluster_error)?;
     let access = match source {
         ClusterSource::File(_) => target.access_with(&urls, described),
         // A map is what the script itself says, like the options of a call.

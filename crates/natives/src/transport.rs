@@ -12,10 +12,7 @@ fn invalid_secret(error: JwtSecretError) -> NativeError {
 }
 
 /// Reads the credentials from the options. If several kinds are given, the first that is checked below wins.
-#[expect(
-    clippy::disallowed_methods,
-    reason = "the path is checked, and links in a directory are skipped"
-)]
+#[expect(clippy::disallowed_methods, reason = "the path is checked")]
 pub(crate) fn read_credentials(run: &Run, options: &CallOptions) -> Result<Option<ClientAuth>> {
     if let Some(secret) = options.string("jwt_secret")? {
         let secret = JwtSecret::new(secret.as_bytes()).map_err(invalid_secret)?;
@@ -23,13 +20,9 @@ pub(crate) fn read_credentials(run: &Run, options: &CallOptions) -> Result<Optio
     }
 
     if let Some(path) = options.string("jwt_secret_file")? {
-        let path = resolve(run, &path)?;
-        let secret = if path.is_dir() {
-            // There is at least one secret, and the first one signs.
-            JwtSecret::from_folder(&path).map(|mut secrets| secrets.swap_remove(0))
-        } else {
-            JwtSecret::from_file(&path)
-        };
+        // The file in a directory may be a link, so it needs a check of its own.
+        let file = JwtSecret::key_file(&resolve(run, &path)?).map_err(invalid_secret)?;
+        let secret = JwtSecret::from_file(&resolve(run, &file.to_string_lossy())?);
         return Ok(Some(ClientAuth::secret(secret.map_err(invalid_secret)?)));
     }
 

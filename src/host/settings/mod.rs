@@ -311,7 +311,7 @@ impl HostSettings {
         }
 
         match self.jwt_secret_file.clone().or(secret_file) {
-            Some(file) => Ok(ClientAuth::secret(JwtSecret::from_file(&file)?)),
+            Some(file) => Ok(ClientAuth::secret(JwtSecret::from_path(&file)?)),
             None => Ok(ClientAuth::None),
         }
     }

@@ -104,8 +104,38 @@ impl JwtSecret {
         })
     }
 
+    /// Returns the key file that a client signs with: `path` itself, or the first secret if it is a directory.
+    ///
+    /// # Errors
+    /// The directory cannot be read, or has no secret.
+    pub fn key_file(path: &Path) -> Result<PathBuf, JwtSecretError> {
+        if !path.is_dir() {
+            return Ok(path.to_owned());
+        }
+
+        let files = key_files(path).map_err(|source| JwtSecretError::Unreadable {
+            path: path.to_owned(),
+            source,
+        })?;
+        for file in files {
+            let is_empty = std::fs::read(&file).is_ok_and(|content| is_blank(trim(&content)));
+            if !is_empty {
+                return Ok(file);
+            }
+        }
+        Err(JwtSecretError::EmptyFolder { path: path.to_owned() })
+    }
+
+    /// Reads the secret of [`JwtSecret::key_file`].
+    ///
+    /// # Errors
+    /// [`JwtSecretError`].
+    pub fn from_path(path: &Path) -> Result<Self, JwtSecretError> {
+        Self::from_file(&Self::key_file(path)?)
+    }
+
     /// Reads the key files of a directory, sorted by name: the first secret signs, all are accepted. Skips hidden
-    /// files, `*.tmp` and symbolic links. Empty secrets are skipped with a warning.
+    /// files and `*.tmp`. Empty secrets are skipped with a warning.
     ///
     /// # Errors
     /// Fails if a key file is unreadable or invalid, and with [`JwtSecretError::EmptyFolder`] if there is no secret.
@@ -149,13 +179,13 @@ impl JwtSecret {
     }
 }
 
-/// The key files of a directory, sorted by name.
+/// The key files of a directory, sorted by name. Links to files count, because Kubernetes mounts secrets as links.
 fn key_files(folder: &Path) -> std::io::Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     for entry in std::fs::read_dir(folder)? {
         let entry = entry?;
         let name = entry.file_name().to_string_lossy().into_owned();
-        if entry.file_type()?.is_file() && !name.starts_with('.') && !name.ends_with(".tmp") {
+        if entry.path().is_file() && !name.starts_with('.') && !name.ends_with(".tmp") {
             files.push(entry.path());
         }
     }
@@ -248,12 +278,14 @@ mod tests {
         for (name, text) in [("b", "second\n"), ("a", " first"), (".h", "x"), ("c.tmp", "x")] {
             file(name, text);
         }
-        std::os::unix::fs::symlink(folder.path().join("a"), folder.path().join("link")).unwrap();
+        std::os::unix::fs::symlink(".h", folder.path().join("link")).unwrap();
+        std::os::unix::fs::symlink("nowhere", folder.path().join("broken")).unwrap();
         std::fs::create_dir(folder.path().join("d")).unwrap();
 
         let secrets = JwtSecret::from_folder(folder.path()).unwrap();
         let texts: Vec<&[u8]> = secrets.iter().map(JwtSecret::identity).collect();
-        assert_eq!(texts, [b"first".as_slice(), b"second"]);
+        assert_eq!(texts, [b"first".as_slice(), b"second", b"x"]);
+        assert_eq!(JwtSecret::from_path(folder.path()).unwrap().identity(), b"first");
 
         file("e", &"x".repeat(65));
         assert_eq!(

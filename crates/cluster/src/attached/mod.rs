@@ -169,7 +169,7 @@ impl Attachment {
     /// # Errors
     /// The secret cannot be read.
     pub fn access(&self) -> Result<ServerAccess> {
-        let secret = self.jwt_secret_file.as_deref().map(JwtSecret::from_file).transpose()?;
+        let secret = self.jwt_secret_file.as_deref().map(JwtSecret::from_path).transpose()?;
         Ok(ServerAccess {
             auth: secret.map_or(ClientAuth::None, ClientAuth::secret),
             tls: self.tls.clone(),

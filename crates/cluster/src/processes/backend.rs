@@ -200,7 +200,7 @@ impl Backend for Processes {
     }
 
     fn access(&self) -> Result<ServerAccess> {
-        let secret = self.jwt_secret_file().map(|file| JwtSecret::from_file(&file));
+        let secret = self.jwt_secret_file().map(|file| JwtSecret::from_path(&file));
         let ca_file = lock(&self.state)
             .running
             .as_ref()

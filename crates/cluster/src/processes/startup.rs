@@ -71,6 +71,7 @@ impl ProcessCluster {
         }
         if let Some(file) = &mut options.launch.jwt_secret_file {
             // An unusable secret is reported before any server starts.
+            *file = JwtSecret::key_file(file)?;
             JwtSecret::from_file(file)?;
             // The servers have other working directories.
             *file = std::path::absolute(&*file).map_err(file_error(file))?;
