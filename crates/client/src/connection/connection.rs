@@ -122,12 +122,11 @@ impl Connection {
         let remaining = || settings.timeout.saturating_sub(control.environment().since(start));
 
         // A header set by the caller replaces the connection's credentials.
-        let given = if request.headers.iter().any(|(name, _)| name == "authorization") {
-            None
-        } else {
-            self.options.auth.header().map_err(ConnectionError::Credentials)?
-        };
+        let has_own = request.headers.iter().any(|(name, _)| name == "authorization");
+        let given = self.options.auth.header().map_err(ConnectionError::Credentials)?;
         let auth = match &given {
+            _ if has_own => None,
+            None => Some(Auth::default_user()),
             Some(user @ Auth::Basic { username, password }) => {
                 if self.credentials.current().is_none() {
                     let body = json!({ "username": username, "password": password });
@@ -140,7 +139,7 @@ impl Connection {
                 // The new token may have expired already.
                 self.credentials.current().or_else(|| given.clone())
             }
-            _ => given,
+            Some(Auth::Bearer(_)) => given,
         };
 
         let path = self.full_path(&request.path);

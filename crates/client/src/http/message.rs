@@ -17,6 +17,16 @@ pub enum Auth {
     Basic { username: String, password: String },
 }
 
+impl Auth {
+    /// ArangoDB's default, the user `root` with an empty password. A server without authentication notes the name.
+    pub fn default_user() -> Self {
+        Self::Basic {
+            username: "root".to_owned(),
+            password: String::new(),
+        }
+    }
+}
+
 /// Default and maximum size of a decompressed response body.
 pub const MAX_BODY_BYTES: u64 = 1 << 30;
 

@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use agencysh_client::connection::{Connection, PATH_SEGMENT, with_database};
-use agencysh_client::http::{HttpClient, HttpError, Request, Response};
+use agencysh_client::http::{Auth, HttpClient, HttpError, Request, Response};
 use agencysh_client::{AsyncTransport, BoxFuture, ClientAuth, finish};
 use agencysh_control::{RunControl, Stop};
 use agencysh_os::detached::spawn_detached;
@@ -176,7 +176,8 @@ impl Documents {
     fn request(&self, turn: u64, method: &'static str, suffix: &str, body: Option<Value>) -> Result<Request, String> {
         let auth = self.auth.header().map_err(|error| error.to_string())?;
         let url = &self.urls[usize::try_from(turn).unwrap_or_default() % self.urls.len()];
-        let request = Request::new(method, format!("{url}{suffix}")).auth(auth);
+        let request =
+            Request::new(method, format!("{url}{suffix}")).auth(Some(auth.unwrap_or_else(Auth::default_user)));
         Ok(match body {
             Some(body) => request
                 .header("content-type", "application/json")

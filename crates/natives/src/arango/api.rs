@@ -2,21 +2,14 @@
 
 use std::cell::RefCell;
 
-use agencysh_client::ClientAuth;
 use agencysh_client::connection::{RequestBody, ResponseContent, ServerRequest, ServerResponse, with_database};
 use agencysh_runtime::convert::{AsJson, OrderedJson};
 use agencysh_runtime::into_plain;
 use agencysh_runtime::prelude::*;
-use agencysh_store::json::MAX_EXACT_INTEGER;
-use serde_json::Value;
 
-use super::ArangoTarget;
 use super::error::to_error;
-use super::requests::{converted, request_body, send, to_map};
+use super::requests::{converted, request_body, send, to_map, to_value};
 use crate::http::{HTTP_METHODS, percent_encoded};
-
-/// The user `root` with an empty password, which is ArangoDB's default. A server without authentication notes the name.
-const DEFAULT_AUTHORIZATION: &str = "Basic cm9vdDo=";
 
 const MAX_KEY_BYTES: usize = 254;
 
@@ -38,12 +31,6 @@ fn exchange(run: &Run, method: &str, path: &str, body: &Dynamic, options: &CallO
     let mut request = ServerRequest::new(method, &path).body(json_body(body)?);
     if let Some(id) = options.string("transaction")? {
         request = request.header("x-arango-trx-id", id);
-    }
-    if matches!(
-        run.extension::<ArangoTarget>().current(&run.control)?.auth(),
-        ClientAuth::None
-    ) {
-        request = request.header("authorization", DEFAULT_AUTHORIZATION);
     }
     for (name, value) in texts(options, "headers")? {
         request = request.header(&name, value);
@@ -90,30 +77,10 @@ fn json_body(body: &Dynamic) -> Result<RequestBody> {
 
 fn body_of(response: ServerResponse) -> Dynamic {
     match (response.parsed, response.content) {
-        (Some(mut parsed), _) => {
-            make_integers(&mut parsed);
-            from_json(parsed)
-        }
+        (Some(parsed), _) => to_value(parsed),
         (None, ResponseContent::Text(text)) => text.into(),
         (None, ResponseContent::Bytes(bytes)) => Dynamic::from_blob(bytes),
         (None, ResponseContent::Empty) => Dynamic::UNIT,
-    }
-}
-
-/// AQL computes with floats, but a script needs an integer to index an array, for example.
-fn make_integers(value: &mut Value) {
-    match value {
-        Value::Array(elements) => elements.iter_mut().for_each(make_integers),
-        Value::Object(members) => members.values_mut().for_each(make_integers),
-        Value::Number(number) if number.is_f64() => {
-            if let Some(whole) = number
-                .as_f64()
-                .filter(|float| float.fract() == 0.0 && float.abs() <= MAX_EXACT_INTEGER)
-            {
-                *value = Value::from(whole as INT);
-            }
-        }
-        _ => {}
     }
 }
 

@@ -50,9 +50,6 @@ fn auth(run: &Run, endpoint: &Endpoint, options: &CallOptions) -> Result<ClientA
     if options.is_set("keep_credentials")? && target(run).has_server() {
         return Ok(connection(run)?.auth().clone());
     }
-    if let Some(token) = options.string("jwt_token")? {
-        return Ok(ClientAuth::token(token));
-    }
 
     match read_credentials(run, options)? {
         Some(auth) => Ok(auth),
@@ -384,7 +381,7 @@ pub mod natives {
     ///
     /// `arango::reconnect(endpoint: string, options?: map) -> boolean`
     ///
-    /// `endpoint` is for example `tcp://127.0.0.1:8529`. `jwt_token` has priority over `jwt_secret`, and both over a
+    /// `endpoint` is for example `tcp://127.0.0.1:8529`. `jwt_secret` has priority over `jwt_token`, and both over a
     /// user name. With a user name one token is requested at `/_open/auth`; servers without tokens get Basic
     /// authentication. There is never a prompt on the terminal. The server must respond to `/_api/version`, within 30
     /// seconds. Each call logs in anew. The certificate is verified with the settings of the run, unless options

@@ -2,6 +2,8 @@
 
 use agencysh_client::connection::{ConnectionError, RequestBody, ResponseContent, ServerRequest, ServerResponse};
 use agencysh_runtime::prelude::*;
+use agencysh_store::json::MAX_EXACT_INTEGER;
+use serde_json::Value;
 
 use super::error::tls_kind;
 use super::{ArangoTarget, to_number_and_message};
@@ -33,7 +35,7 @@ fn response_of(run: &Run, method: &'static str, path: &str, body: Dynamic, heade
     }
 
     match send(run, method, path, request)? {
-        Ok(response) => converted(run, response, |response| to_map(response, from_json)),
+        Ok(response) => converted(run, response, |response| to_map(response, to_value)),
         Err(failure) => Ok(failure.result),
     }
 }
@@ -100,7 +102,28 @@ pub(super) fn request_body(value: &Dynamic) -> Result<RequestBody> {
     })
 }
 
-pub(super) fn to_map(response: ServerResponse, convert: fn(serde_json::Value) -> Dynamic) -> Map {
+/// Converts a parsed body for a script.
+pub(super) fn to_value(mut parsed: Value) -> Dynamic {
+    make_integers(&mut parsed);
+    from_json(parsed)
+}
+
+/// AQL computes with floats, but a script needs an integer to index an array, for example.
+fn make_integers(value: &mut Value) {
+    match value {
+        Value::Array(elements) => elements.iter_mut().for_each(make_integers),
+        Value::Object(members) => members.values_mut().for_each(make_integers),
+        Value::Number(number) if number.is_f64() => {
+            let float = number.as_f64().unwrap_or(f64::NAN);
+            if float.fract() == 0.0 && float.abs() <= MAX_EXACT_INTEGER {
+                *value = Value::from(float as INT);
+            }
+        }
+        _ => {}
+    }
+}
+
+pub(super) fn to_map(response: ServerResponse, convert: fn(Value) -> Dynamic) -> Map {
     let mut map = status(&response);
     map.insert("message".into(), response.reason.into());
     map.insert("headers".into(), headers_map(response.headers));
@@ -144,7 +167,7 @@ pub mod natives {
     /// JSON and VelocyPack, else a string or blob, whatever the status. For an empty body it is a map with `code` and
     /// `error`. When the request fails it is a map with `code` 500, `error` true, `error_message` and `error_num`: 408
     /// timeout, 2001 not connected or closed, 2002 not written, 2003 not read, 2000 other. If TLS fails, it also has
-    /// `error_kind`, such as `http.tls`.
+    /// `error_kind`, such as `http.tls`. The default user and whole numbers are as for `arango::request`.
     /// Errors: `arango.no_connection` (2001); `deadline.script` (36); `argument.invalid` (10) for a body without a JSON
     /// form; `http.bad_request`, `http.bad_url` for invalid headers and paths; `arango.bad_response` (600) for a
     /// response whose JSON or VelocyPack is invalid.
