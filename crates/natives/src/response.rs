@@ -18,23 +18,10 @@ pub fn text_response(mut response: Response) -> Map {
 
 /// Converts a response without its body.
 pub fn response_map(response: Response) -> Map {
-    let headers = headers_map(response.headers);
-    to_map(
-        response.status.into(),
-        response.message,
-        headers,
-        response.url,
-        Dynamic::UNIT,
-    )
-}
-
-/// Builds the map of a response or of a transport error.
-pub fn to_map(code: INT, message: String, headers: Dynamic, url: String, error: Dynamic) -> Map {
     map_of([
-        ("code", code.into()),
-        ("message", message.into()),
-        ("headers", headers),
-        ("url", url.into()),
-        ("transport_error", error),
+        ("code", INT::from(response.status).into()),
+        ("message", response.message.into()),
+        ("headers", headers_map(response.headers)),
+        ("url", response.url.into()),
     ])
 }

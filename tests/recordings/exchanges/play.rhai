@@ -77,7 +77,6 @@ fn name_servers(deployment) {
 fn send(server, method, path, options) {
     options += #{ timeout: global::TIMEOUT, follow_redirects: false };
     let response = http::request(method, server.url + path, options);
-    if response.transport_error != () { throw `${method} ${path}: ${response.message}`; }
 
     let result = #{ status: response.code, headers: response.headers, body: response.body };
     try { result.body = json::parse(response.body); } catch { return result; }

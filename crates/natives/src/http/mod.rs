@@ -1,4 +1,4 @@
-//! `http`: requests to any server. Transport errors are part of the response.
+//! `http`: requests to any server. A request that gets no response throws.
 //!
 //! This file has the functions. `request` sends the requests, and `velocypack` converts VelocyPack responses.
 
@@ -28,9 +28,7 @@ pub(super) mod natives {
     /// Certificates are verified with the settings of the run. A server of the run's target gets the target's
     /// credentials, unless the call has its own or an empty `jwt_token`. After a redirect, credentials go only to the
     /// same host or to a server of the target.
-    /// Returns `code`, `message`, `headers`, `body` (at most 1 GiB;
-    /// VelocyPack is converted to JSON), `url`, `transport_error`. If the server is unreachable or does not respond,
-    /// `code` is 500 and `transport_error` is set.
+    /// Returns `code`, `message`, `headers`, `url` and `body` (at most 1 GiB; VelocyPack is converted to JSON).
     /// Option `json: any`: the body, as JSON.
     /// Option `body: string | blob`.
     /// Option `headers: map`.
@@ -46,8 +44,11 @@ pub(super) mod natives {
     /// Option `verify_depth: integer`: the most intermediate authorities; 6 by default.
     /// Option `min_tls: string = "1.2"`: the only value.
     /// Option `arangosh_defaults: boolean = false`: accepts any certificate unless there is a CA file, and sends only
-    ///   the call's own credentials, but after a redirect to any host.
-    /// Errors: `http.bad_url` (SyntaxError); `argument.invalid`, `argument.type` and `http.bad_request` (number 10);
+    ///   the call's own credentials, but after a redirect to any host. If there is no response, the result has the
+    ///   `code` 500 and a `transport_error`.
+    /// Errors: `http.unreachable`, `http.resolve`, `http.tls`, `http.closed` (2001), `http.timeout` (408) and other
+    /// kinds of `http` if there is no complete response;
+    /// `http.bad_url` (SyntaxError); `argument.invalid`, `argument.type` and `http.bad_request` (number 10);
     /// `http.ca_file` and `http.client_cert` (10); `http.too_many_redirects` and `http.bad_redirect` (4);
     /// `arango.no_connection` (2001) for a path in a run without a current server; `deadline.script` (36);
     /// `permission.network` (11).
@@ -211,7 +212,7 @@ pub(super) mod natives {
             Err(HttpError::Sink { source, .. }) => {
                 return Err(cannot_write(DOWNLOADING, target)(source));
             }
-            Err(error) => return failure(error, &url),
+            Err(error) => return failure(run, error, &url, &options),
             Ok(response) => response,
         };
 

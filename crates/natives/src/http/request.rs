@@ -11,7 +11,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_perc
 use super::velocypack;
 use crate::agency::AgencyTarget;
 use crate::arango::ArangoTarget;
-use crate::response::{lossy_string, response_map, to_map};
+use crate::response::{lossy_string, response_map};
 use crate::target::TargetAccess;
 use crate::transport::{TransportError, read_credentials, read_tls_options};
 
@@ -295,16 +295,30 @@ pub(super) fn request(
 
     let (mut map, body) = match sent {
         Ok((response, body)) => (response_map(response), body),
-        Err(error) => (failure(error, &url)?, Dynamic::UNIT),
+        Err(error) => (failure(run, error, &url, options)?, Dynamic::UNIT),
     };
     map.insert("body".into(), body);
     Ok(map)
 }
 
-/// Converts a transport error to a response map; errors in the request itself are raised.
-pub(super) fn failure(error: HttpError, url: &str) -> Result<Map> {
-    let TransportError {
-        code, kind, message, ..
-    } = TransportError::from_http(error, url)?;
-    Ok(to_map(code, message, Map::new().into(), url.to_owned(), kind.into()))
+/// Raises the error of a request that got no response. With `arangosh_defaults`, returns the response that arangosh
+/// makes up instead.
+pub(super) fn failure(run: &Run, error: HttpError, url: &str, options: &CallOptions) -> Result<Map> {
+    let kind = error.kind();
+    let message = with_causes(&error);
+    let failure = TransportError::from_http(error, url)?;
+
+    if options.is_set("arangosh_defaults")? {
+        return Ok(map_of([
+            ("code", failure.code.into()),
+            ("message", failure.message.into()),
+            ("headers", Map::new().into()),
+            ("url", url.into()),
+            ("transport_error", failure.kind.into()),
+        ]));
+    }
+
+    // A request that the script's deadline has cut short looks like any other timeout.
+    run.control.check()?;
+    Err(NativeError::arango(kind, failure.error_num, message).with_context("url", url.to_owned()))
 }
