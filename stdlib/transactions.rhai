@@ -160,3 +160,17 @@ private fn write(agency, transactions, undo, file) {
     if file != () && !has_file && result.applied { term::note(`nothing has changed, so '${file}' is not written`); }
     result
 }
+
+/// Reads all of stdin, without its last line break.
+///
+/// `transactions::read_stdin() -> string`
+///
+/// Errors: those of `term::read_line`.
+fn read_stdin() {
+    let text = term::read_line() ?? "";
+    loop {
+        let line = term::read_line();
+        if line == () { return text; }
+        text += "\n" + line;
+    }
+}

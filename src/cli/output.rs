@@ -77,14 +77,19 @@ pub(super) fn write(text: &str) {
     if let Some(held) = lock(&HELD).as_mut() {
         return held.text.push_str(text);
     }
+    write_bytes(text.as_bytes());
+}
+
+/// Like [`write`], for binary data. It is never held back.
+pub(super) fn write_bytes(bytes: &[u8]) {
     if failure().is_some() {
         return;
     }
     erase_status();
 
     let mut stdout = io::stdout().lock();
-    let mut written = stdout.write_all(text.as_bytes());
-    if written.is_ok() && !text.ends_with('\n') {
+    let mut written = stdout.write_all(bytes);
+    if written.is_ok() && !bytes.ends_with(b"\n") {
         // A prompt has to be visible before the user types.
         written = stdout.flush();
     }

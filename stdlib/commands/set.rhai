@@ -1,5 +1,6 @@
 //! agencysh set: replaces a value in the agency.
 
+import "<stdlib>/errors" as errors;
 import "<stdlib>/output" as output;
 import "<stdlib>/transactions" as transactions;
 
@@ -15,7 +16,7 @@ fn command() {
             },
             #{
                 name: "value",
-                help: "JSON; anything else is a string, unless it looks like broken JSON",
+                help: "JSON; anything else is a string, unless it looks like broken JSON; `-` reads it from stdin",
                 required: true,
             },
         ],
@@ -40,8 +41,15 @@ fn command() {
 }
 
 fn main(args) {
+    let text = args.value;
+    if text == "-" {
+        text = transactions::read_stdin();
+        // The program before the pipe has probably failed.
+        if text == "" && !args.string { throw errors::of_kind("usage.value", "stdin is empty"); }
+    }
+
     let agency = agency::current();
-    let value = if args.string { args.value } else { output::typed_strictly(args.value) };
+    let value = if args.string { text } else { output::typed_strictly(text) };
     let operations = [[args.path, #{ "op": "set", "new": value }]].to_map();
 
     let options = #{ dry_run: args.dry_run, force: args.force, undo: args.undo };

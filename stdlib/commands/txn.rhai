@@ -26,7 +26,7 @@ fn command() {
 
 fn main(args) {
     let agency = agency::current();
-    let text = if args.file in [(), "-"] { read_stdin() } else { fs::read(args.file) };
+    let text = if args.file in [(), "-"] { transactions::read_stdin() } else { fs::read(args.file) };
     let transactions = parse_transactions(text);
 
     let options = #{ dry_run: args.dry_run, force: args.force, undo: args.undo };
@@ -71,16 +71,6 @@ fn parse_transactions(text) {
         throw errors::of_kind("usage.transactions", message, #{});
     }
     transactions
-}
-
-fn read_stdin() {
-    let text = "";
-    let line = term::read_line();
-    while line != () {
-        text += line + "\n";
-        line = term::read_line();
-    }
-    text
 }
 
 exit(main(env::parse(command())));

@@ -27,8 +27,10 @@ const MAX_FAILURE_DUMP_TIMEOUT: Duration = Duration::from_secs(90);
 /// A dump that has been written.
 #[derive(Debug, Clone)]
 pub struct CompletedDump {
-    /// Path of the dump.
+    /// Path of the dump; empty if it is in memory.
     pub archive: PathBuf,
+    /// The bytes of a dump in memory; empty if it is on disk.
+    pub content: Vec<u8>,
     /// The manifest.
     pub manifest: Manifest,
     /// Number of agents that responded to any request.
@@ -61,12 +63,13 @@ pub fn dump_agency(
     check()?;
 
     let (folder, path) = match &options.destination {
-        DumpDestination::Folder { folder, stem } => (folder.as_path(), folder.join(stem)),
+        DumpDestination::Folder { folder, stem } => (Some(folder.as_path()), folder.join(stem)),
         // Unlike `exists`, this also finds a dangling link.
         DumpDestination::Exactly(path) if path.symlink_metadata().is_ok() => {
             return Err(DumpError::Exists { path: path.clone() });
         }
-        DumpDestination::Exactly(path) => (path.parent().unwrap_or(Path::new(".")), path.clone()),
+        DumpDestination::Exactly(path) => (Some(path.parent().unwrap_or(Path::new("."))), path.clone()),
+        DumpDestination::Memory => (None, PathBuf::new()),
     };
     let unwritable = |source: io::Error| write_error(&path, source);
 
@@ -119,9 +122,10 @@ pub fn dump_agency(
         packed,
     });
 
-    let archive = archive.finish(parts, &options.destination).map_err(unwritable)?;
+    let (archive, content) = archive.finish(parts, &options.destination).map_err(unwritable)?;
     Ok(CompletedDump {
         archive,
+        content,
         manifest,
         responding_agents,
     })

@@ -1,7 +1,6 @@
 //! Requests the data of one agent and streams the responses into parts of the dump.
 
 use std::collections::BTreeMap;
-use std::fs::File;
 use std::io::{self, Write};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -11,6 +10,7 @@ use agencysh_client::{ClientAuth, ClientError};
 use agencysh_control::RunControl;
 use agencysh_os::with_causes;
 use serde_json::{Value, json};
+use tempfile::SpooledTempFile;
 
 use super::filter::Filter;
 use super::manifest::{AgentRecord, COORDINATOR, ErrorRecord, FileRecord};
@@ -50,7 +50,7 @@ pub(super) struct FetchedAgent {
 }
 
 impl FetchedAgent {
-    fn add_file(&mut self, name: String, is_json: bool, packed: File, bytes: u64) {
+    fn add_file(&mut self, name: String, is_json: bool, packed: SpooledTempFile, bytes: u64) {
         self.record.files.push(FileRecord {
             name: name.clone(),
             bytes,

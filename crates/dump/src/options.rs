@@ -66,6 +66,8 @@ pub enum DumpDestination {
     Folder { folder: PathBuf, stem: String },
     /// Exactly this path.
     Exactly(PathBuf),
+    /// [`CompletedDump::content`](crate::CompletedDump::content). Nothing is written to a disk.
+    Memory,
 }
 
 impl DumpDestination {

@@ -1,7 +1,7 @@
 //! Writes dumps as zip archive, gzip file or directory.
 //!
 //! Each part is compressed into its own temporary file next to the dump, so that agents can be dumped in parallel. The
-//! complete dump is assembled from these files and renamed last.
+//! complete dump is assembled from these files and renamed last. A dump in memory has its parts there too.
 
 use std::fs::{File, Permissions};
 use std::io::{self, BufWriter, ErrorKind, Read, Seek, SeekFrom, Write};
@@ -12,7 +12,7 @@ use agencysh_os::atomic_file::{OWNER_ONLY, StagedFile, sync_parent};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use serde_json::Value;
-use tempfile::TempDir;
+use tempfile::{SpooledTempFile, TempDir};
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipArchive, ZipWriter};
 
@@ -25,23 +25,27 @@ const MAX_NAME_ATTEMPTS: u32 = 100_000;
 
 pub(super) struct DumpWriter {
     format: DumpFormat,
-    folder: PathBuf,
+    /// `None` for a dump in memory.
+    folder: Option<PathBuf>,
 }
 
 /// A part that is being written: a zip archive with one member in a temporary file.
-pub(super) type PartWriter = ZipWriter<BufWriter<File>>;
+pub(super) type PartWriter = ZipWriter<BufWriter<SpooledTempFile>>;
 
 /// A complete part with its name in the dump.
 pub(super) struct NamedPart {
     pub(super) name: String,
     pub(super) is_json: bool,
     /// The temporary file.
-    pub(super) packed: File,
+    pub(super) packed: SpooledTempFile,
 }
 
 impl DumpWriter {
-    /// Starts a dump in `folder`; creates missing directories.
-    pub(super) fn new_in(folder: &Path, format: DumpFormat) -> io::Result<Self> {
+    /// Starts a dump in `folder`, or else in memory. Creates missing directories.
+    pub(super) fn new_in(folder: Option<&Path>, format: DumpFormat) -> io::Result<Self> {
+        let Some(folder) = folder else {
+            return Ok(Self { format, folder: None });
+        };
         let folder = if folder.as_os_str().is_empty() {
             Path::new(".")
         } else {
@@ -50,12 +54,16 @@ impl DumpWriter {
         std::fs::create_dir_all(folder)?;
         Ok(Self {
             format,
-            folder: folder.to_owned(),
+            folder: Some(folder.to_owned()),
         })
     }
 
     pub(super) fn start_part(&self) -> io::Result<PartWriter> {
-        let mut writer = ZipWriter::new(buffered(tempfile::tempfile_in(&self.folder)?));
+        let file = match &self.folder {
+            Some(folder) => tempfile::spooled_tempfile_in(0, folder),
+            None => tempfile::spooled_tempfile(usize::MAX),
+        };
+        let mut writer = ZipWriter::new(buffered(file));
         // The size is not known in advance, and may exceed 4 GiB.
         let options = SimpleFileOptions::default()
             .compression_method(CompressionMethod::Deflated)
@@ -66,41 +74,50 @@ impl DumpWriter {
         Ok(writer)
     }
 
-    pub(super) fn write_part(&self, text: &[u8]) -> io::Result<File> {
+    pub(super) fn write_part(&self, text: &[u8]) -> io::Result<SpooledTempFile> {
         let mut part = self.start_part()?;
         part.write_all(text)?;
         finish_part(part)
     }
 
-    /// Assembles the dump and renames it to its destination; returns the path.
+    fn assemble(&self, parts: Vec<NamedPart>, file: impl Write + Seek) -> io::Result<()> {
+        match self.format {
+            DumpFormat::Gzip => write_gzip(parts, file),
+            DumpFormat::Zip | DumpFormat::Folder => write_zip(parts, file),
+        }
+    }
+
+    /// Assembles the dump and renames it to its destination. Returns its path, or its bytes if it is in memory.
     ///
     /// # Errors
     /// `AlreadyExists` for an existing [`DumpDestination::Exactly`].
-    pub(super) fn finish(self, parts: Vec<NamedPart>, destination: &DumpDestination) -> io::Result<PathBuf> {
-        let mut file = StagedFile::new_in(&self.folder, OWNER_ONLY)?;
-        match self.format {
-            DumpFormat::Gzip => write_gzip(parts, file.file())?,
-            DumpFormat::Zip | DumpFormat::Folder => write_zip(parts, file.file())?,
-        }
+    pub(super) fn finish(self, parts: Vec<NamedPart>, destination: &DumpDestination) -> io::Result<(PathBuf, Vec<u8>)> {
+        let Some(parent) = &self.folder else {
+            let mut content = Vec::new();
+            self.assemble(parts, io::Cursor::new(&mut content))?;
+            return Ok((PathBuf::new(), content));
+        };
 
+        let mut file = StagedFile::new_in(parent, OWNER_ONLY)?;
+        self.assemble(parts, file.file())?;
         if self.format != DumpFormat::Folder {
-            return file.commit_new(candidates(destination, self.format));
+            return Ok((file.commit_new(candidates(destination, self.format))?, Vec::new()));
         }
 
         let folder = tempfile::Builder::new()
             .prefix(".agencydump-")
             .permissions(Permissions::from_mode(0o700))
-            .tempdir_in(&self.folder)?;
+            .tempdir_in(parent)?;
         ZipArchive::new(file.file())?.extract(folder.path())?;
         for entry in std::fs::read_dir(folder.path())? {
             File::open(entry?.path())?.sync_all()?;
         }
-        persist_folder(folder, destination)
+        Ok((persist_folder(folder, destination)?, Vec::new()))
     }
 }
 
 /// Completes a part; returns its temporary file.
-pub(super) fn finish_part(part: PartWriter) -> io::Result<File> {
+pub(super) fn finish_part(part: PartWriter) -> io::Result<SpooledTempFile> {
     let mut file = part.finish()?.into_inner().map_err(io::IntoInnerError::into_error)?;
     file.seek(SeekFrom::Start(0))?;
     Ok(file)
@@ -111,7 +128,7 @@ fn buffered<W: Write>(file: W) -> BufWriter<W> {
 }
 
 /// Copies the compressed parts into one zip archive.
-fn write_zip(parts: Vec<NamedPart>, file: &mut File) -> io::Result<()> {
+fn write_zip(parts: Vec<NamedPart>, file: impl Write + Seek) -> io::Result<()> {
     let mut writer = ZipWriter::new(buffered(file));
     for NamedPart { name, packed, .. } in parts {
         let mut part = ZipArchive::new(packed)?;
@@ -121,7 +138,7 @@ fn write_zip(parts: Vec<NamedPart>, file: &mut File) -> io::Result<()> {
 }
 
 /// Writes one JSON object with a member for each part; text becomes a string.
-fn write_gzip(parts: Vec<NamedPart>, file: &mut File) -> io::Result<()> {
+fn write_gzip(parts: Vec<NamedPart>, file: impl Write) -> io::Result<()> {
     let mut encoder = GzEncoder::new(buffered(file), Compression::fast());
     let mut separator = "{\n";
     for NamedPart { name, is_json, packed } in parts {
@@ -168,6 +185,7 @@ fn persist_folder(folder: TempDir, destination: &DumpDestination) -> io::Result<
 /// Possible paths of a dump in order of preference.
 fn candidates(destination: &DumpDestination, format: DumpFormat) -> impl Iterator<Item = PathBuf> + '_ {
     (0..MAX_NAME_ATTEMPTS).map_while(move |attempt| match destination {
+        DumpDestination::Memory => None,
         DumpDestination::Exactly(path) => (attempt == 0).then(|| path.clone()),
         DumpDestination::Folder { folder, stem } => {
             let number = if attempt == 0 {
@@ -189,7 +207,7 @@ mod tests {
     #[test]
     fn strings_are_quoted_whatever_they_contain() {
         let folder = tempfile::tempdir().unwrap();
-        let archive = DumpWriter::new_in(folder.path(), DumpFormat::Gzip).unwrap();
+        let archive = DumpWriter::new_in(Some(folder.path()), DumpFormat::Gzip).unwrap();
         for text in [
             &b""[..],
             b"plain \"text\"\n",

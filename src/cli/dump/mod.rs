@@ -22,7 +22,8 @@ use super::{CommandResult, ExitCode, GlobalOptions, OutputFormat, output};
 pub(super) struct DumpArgs {
     #[command(subcommand)]
     read: Option<ReadCommand>,
-    /// Archive to create, or the directory to create it in; the archive must not exist [default: agencydump_TIME.zip]
+    /// Archive to create, the directory to create it in, or `-` for stdout; the archive must not exist
+    /// [default: agencydump_TIME.zip]
     #[arg(long, short, value_name = "FILE|DIR")]
     output: Option<PathBuf>,
     /// Format of the dump
@@ -93,7 +94,9 @@ struct SourceAgent {
 pub(super) fn run(options: &GlobalOptions, args: &DumpArgs) -> CommandResult {
     match &args.read {
         None => {
-            options.check_output_path(args.output.as_deref().unwrap_or(Path::new(".")))?;
+            if !take::is_for_stdout(args) {
+                options.check_output_path(args.output.as_deref().unwrap_or(Path::new(".")))?;
+            }
             take::run(options, args)
         }
         Some(command) => Ok(show(options, command).unwrap_or_else(|error| report_error(options, &error))),

@@ -20,7 +20,23 @@ use crate::host::Target;
 /// Timeout for requesting the agency's member list from an agent that has just responded.
 const MEMBERS_TIMEOUT: Duration = Duration::from_secs(1);
 
+pub(super) fn is_for_stdout(args: &DumpArgs) -> bool {
+    args.output.as_ref().is_some_and(|path| path.as_os_str() == "-")
+}
+
 pub(super) fn run(options: &GlobalOptions, args: &DumpArgs) -> CommandResult {
+    if is_for_stdout(args) {
+        if matches!(args.pack, ArchiveFormat::Folder) {
+            return Err(UsageError::Conflict("--output -", "--pack folder"));
+        }
+        if std::io::stdout().is_terminal() {
+            return Err(UsageError::option(
+                "--output",
+                "stdout is a terminal: redirect it to a file or a pipe",
+            ));
+        }
+    }
+
     let Target::Running { agency, topology, .. } = options.connection.target()? else {
         let needed = "a running agency: --endpoint URL or --topology FILE";
         return Err(UsageError::Needs("dump", needed));
@@ -137,6 +153,7 @@ fn dump_options(options: &GlobalOptions, args: &DumpArgs) -> DumpOptions {
         ArchiveFormat::Folder => DumpFormat::Folder,
     };
     let destination = match &args.output {
+        Some(_) if is_for_stdout(args) => DumpDestination::Memory,
         Some(path) => DumpDestination::of_output(path.clone(), timestamped_dump_stem()),
         None => DumpDestination::Folder {
             folder: PathBuf::new(),
@@ -154,7 +171,7 @@ fn dump_options(options: &GlobalOptions, args: &DumpArgs) -> DumpOptions {
     }
 }
 
-/// Prints the path of the dump and what is missing in it.
+/// Prints the dump or its path, and what is missing in it.
 fn report(options: &GlobalOptions, dump: &CompletedDump) -> ExitCode {
     let agents = &dump.manifest.agents;
     for agent in agents {
@@ -166,8 +183,13 @@ fn report(options: &GlobalOptions, dump: &CompletedDump) -> ExitCode {
         }
     }
 
-    let archive = dump.archive.display();
-    output::write(&format!("{archive}\n"));
+    let archive = if dump.content.is_empty() {
+        output::write(&format!("{}\n", dump.archive.display()));
+        dump.archive.display().to_string()
+    } else {
+        output::write_bytes(&dump.content);
+        "the manifest of the dump".to_owned()
+    };
     let fail = |problem: &str, hint, code| {
         options.reporter().message(&format!("{problem}; see {archive}"), hint);
         code
