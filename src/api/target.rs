@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use agencysh_client::http::Endpoint;
+use agencysh_client::http::{Endpoint, Routing};
 use agencysh_client::{ClientAuth, ClientOptions, JwtSecret};
 
 use crate::host::{self, SettingsError};
@@ -47,7 +47,7 @@ impl From<RunningServers> for Target {
     fn from(servers: RunningServers) -> Self {
         Self(host::Target::Running {
             agency: Box::new(servers.0),
-            coordinator: None,
+            frontend: host::Frontend::FirstEndpoint,
             topology: None,
         })
     }
@@ -104,7 +104,30 @@ impl RunningServers {
 
     /// Trusts the certificates in this PEM file.
     pub fn ca_file(mut self, file: impl Into<PathBuf>) -> Self {
-        self.0.tls.ca_file = Some(file.into());
+        self.0.access.tls.ca_file = Some(file.into());
         self
+    }
+
+    /// Reaches all servers of the cluster through a proxy, which also resolves their names. `url` is `http://HOST:PORT`
+    /// or `socks5://HOST:PORT`, optionally with `USER:PASSWORD@` before the host.
+    ///
+    /// # Errors
+    /// The URL has another form.
+    pub fn proxy(mut self, url: &str) -> Result<Self, HostError> {
+        let proxy = url.parse().map_err(SettingsError::Proxy)?;
+        self.0.access.routing = Routing::new(Some(proxy), self.0.access.routing.connect_to().to_vec());
+        Ok(self)
+    }
+
+    /// Adds a mapping `HOST:PORT:TO_HOST:TO_PORT`, like curl's `--connect-to`. Connections to the first address go to
+    /// the second, and TLS still checks the first name.
+    ///
+    /// # Errors
+    /// The mapping has another form.
+    pub fn connect_to(mut self, mapping: &str) -> Result<Self, HostError> {
+        let mut mappings = self.0.access.routing.connect_to().to_vec();
+        mappings.push(mapping.parse().map_err(SettingsError::ConnectTo)?);
+        self.0.access.routing = Routing::new(self.0.access.routing.proxy().cloned(), mappings);
+        Ok(self)
     }
 }

@@ -8,6 +8,7 @@ use std::time::Duration;
 use agencysh_client::http::{Endpoint, TlsOptions};
 use agencysh_cluster::{BackendKind, LaunchOptions, Topology};
 use agencysh_control::{long_random_seed, random_seed};
+use agencysh_natives::ParentTarget;
 use agencysh_natives::with_causes;
 use agencysh_runtime::lock;
 use clap::parser::ValueSource;
@@ -17,7 +18,7 @@ use nix::sys::termios::{LocalFlags, SetArg, tcgetattr, tcsetattr};
 use super::seconds::parse_seconds;
 use super::secrets::without_credentials;
 use super::{CommandResult, UsageError, output};
-use crate::host::{HostSettings, SettingsError, Target};
+use crate::host::{Frontend, HostSettings, SettingsError, Target};
 
 /// The server that arangosh connects to without `--server.endpoint`.
 const ARANGOSH_ENDPOINT: &str = "tcp://127.0.0.1:8529";
@@ -95,7 +96,7 @@ pub(super) struct ConnectionArgs {
     /// The password that was read from the terminal
     #[arg(skip)]
     typed_password: OnceLock<Option<String>>,
-    /// CA or self-signed certificates to trust instead of the public CAs, as PEM
+    /// CA or self-signed certificates to trust instead of the machine's CAs, as PEM
     #[arg(long, value_name = "FILE", env = "AGENCYSH_CA_FILE", alias = "ssl.cafile")]
     ca_file: Option<PathBuf>,
     /// Client certificate for servers that require one, as PEM; the file may contain the key, too
@@ -107,6 +108,20 @@ pub(super) struct ConnectionArgs {
     /// Accept any certificate
     #[arg(long, env = "AGENCYSH_INSECURE")]
     insecure: bool,
+    /// Reach all servers of the target through this proxy: http://HOST:PORT or socks5://HOST:PORT, optionally with
+    /// USER:PASSWORD@ before the host
+    #[arg(long, value_name = "URL", env = "AGENCYSH_PROXY", hide_env_values = true)]
+    proxy: Option<String>,
+    /// Connect to another address than a server's own, given as HOST:PORT:TO_HOST:TO_PORT; TLS still checks HOST;
+    /// repeatable
+    #[arg(long, value_name = "MAPPING", env = "AGENCYSH_CONNECT_TO", value_delimiter = ',')]
+    connect_to: Vec<String>,
+    /// --proxy or --connect-to, if it is on the command line
+    #[arg(skip)]
+    routing_option: Option<&'static str>,
+    /// Take the target from the script that has started this process
+    #[arg(long, hide = true)]
+    inherit_target: bool,
     /// Database of the `arango` functions
     #[arg(long, value_name = "NAME", env = "AGENCYSH_DATABASE", alias = "server.database")]
     #[arg(value_parser = clap::builder::NonEmptyStringValueParser::new())]
@@ -168,6 +183,27 @@ impl ConnectionArgs {
         }
         if is_given("ca_file") {
             self.insecure &= is_given("insecure");
+        }
+
+        if is_given("proxy") {
+            self.routing_option = Some("--proxy");
+        } else if is_given("connect_to") {
+            self.routing_option = Some("--connect-to");
+        } else {
+            // An empty variable counts as unset.
+            self.proxy.take_if(|url| url.is_empty());
+            self.connect_to.retain(|mapping| !mapping.is_empty());
+        }
+    }
+
+    /// Fails if the command line has a route, for a run without running servers that it could lead to.
+    pub(super) fn reject_routing(&self) -> CommandResult<()> {
+        match self.routing_option {
+            Some(option) => Err(UsageError::Needs(
+                option,
+                "running servers: --endpoint URL or --topology FILE",
+            )),
+            None => Ok(()),
         }
     }
 
@@ -357,6 +393,18 @@ impl ConnectionArgs {
 
     /// The servers that options or environment select.
     pub(super) fn selected_target(&self) -> CommandResult<Option<Target>> {
+        if self.inherit_target {
+            return inherited_target().map(Some);
+        }
+
+        let target = self.target_of_options()?;
+        if !matches!(target, Some(Target::Running { .. })) {
+            self.reject_routing()?;
+        }
+        Ok(target)
+    }
+
+    fn target_of_options(&self) -> CommandResult<Option<Target>> {
         let selections = [
             ("--endpoint", !self.endpoint.is_empty()),
             ("--topology", self.topology.is_some()),
@@ -550,6 +598,8 @@ impl ConnectionArgs {
             timeout: self.timeout.as_ref().map(Duration::as_secs_f64),
             connect_timeout: self.connect_timeout.as_ref().map(Duration::as_secs_f64),
             discovery: Some(!self.no_discovery),
+            proxy: self.proxy.clone(),
+            connect_to: self.connect_to.clone(),
             ..servers
         };
 
@@ -557,10 +607,24 @@ impl ConnectionArgs {
             SettingsError::Endpoint { source, .. } => UsageError::option(option, source),
             SettingsError::Topology { .. } => UsageError::option(option, with_causes(&error)),
             SettingsError::JwtSecret(_) => UsageError::option("--jwt-secret-file", with_causes(&error)),
+            SettingsError::Proxy(source) => UsageError::option("--proxy", source),
+            SettingsError::ConnectTo(source) => UsageError::option("--connect-to", source),
             SettingsError::ClientCert(source) => UsageError::option("--client-cert", with_causes(source)),
             _ => UsageError::option("--ca-file", with_causes(&error)),
         })
     }
+}
+
+/// The target that `process::start_script` has passed to this process.
+fn inherited_target() -> CommandResult<Target> {
+    let text = variable(ParentTarget::VARIABLE).unwrap_or_default();
+    let parent: ParentTarget = serde_json::from_str(&text)
+        .map_err(|_| UsageError::Needs("--inherit-target", "a parent with the same version of agencysh"))?;
+    Ok(Target::Running {
+        agency: Box::new(parent.agency),
+        frontend: Frontend::Inherited(Box::new(parent.connection)),
+        topology: parent.topology,
+    })
 }
 
 /// Tells the user that an environment variable has selected the servers.

@@ -31,6 +31,9 @@ pub(super) fn for_kind(kind: &str) -> Option<&'static str> {
         "agency.unauthorized" => "--jwt-secret-file names the file with the secret",
         "http.tls" => "the options for the target are --ca-file and --insecure",
         "http.tls_client" => "--client-cert and --client-key name the certificate and its key",
+        "http.wrong_server" | "agency.leader_out_of_reach" => {
+            "--proxy or --connect-to leads to the cluster's own addresses"
+        }
         "http.plaintext_auth" => "--endpoint can be given several times",
 
         "cluster.not_ours" => "a run controls the servers of --simulated, --embedded, --processes or --topology",

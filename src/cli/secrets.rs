@@ -7,7 +7,7 @@ use super::config_file::ConfigFiles;
 use super::tokens::{Token, tokenize};
 
 /// Options whose value is a URL, even if it has no scheme.
-const ENDPOINT_OPTIONS: [&str; 2] = ["--endpoint", "--server.endpoint"];
+const ENDPOINT_OPTIONS: [&str; 3] = ["--endpoint", "--server.endpoint", "--proxy"];
 
 /// The arguments of this process, with their secrets masked.
 pub(super) fn masked_arguments() -> Vec<String> {

@@ -25,6 +25,7 @@ const SECRET: OptionSet = &["jwt-secret-file"];
 const USER: OptionSet = &["username", "password-file"];
 const OTHER_CREDENTIALS: OptionSet = &["jwt-token", "server.password"];
 const TLS: OptionSet = &["ca-file", "client-cert", "client-key", "insecure"];
+const ROUTING: OptionSet = &["proxy", "connect-to"];
 const TIMEOUTS: OptionSet = &["timeout", "connect-timeout"];
 const DEADLINE: OptionSet = &["deadline"];
 const NETWORK: OptionSet = &["no-net", "net"];
@@ -56,8 +57,9 @@ const CLIENT: &[OptionSet] = &[
     USER,
     OTHER_CREDENTIALS,
     TLS,
+    ROUTING,
     TIMEOUTS,
-    &["no-discovery"],
+    &["no-discovery", "inherit-target"],
     DEADLINE,
     LOG_LEVEL,
 ];
@@ -68,7 +70,7 @@ const SCRIPTS: &[OptionSet] = &[MODULES, &["database", "force-json", "no-warning
 /// The options that restrict a run or choose its target. A script must not receive one of them by mistake.
 const PROTECTIVE: &[&[OptionSet]] = &[
     &[RUNNING_SERVERS, OWN_SERVERS, SECRET, USER, OTHER_CREDENTIALS, TLS],
-    &[DEADLINE, &["arangod", "database", "no-discovery"]],
+    &[ROUTING, DEADLINE, &["arangod", "database", "no-discovery"]],
     RESTRICTIONS,
 ];
 

@@ -5,7 +5,7 @@ use std::path::Path;
 use agencysh_client::ClientOptions;
 use agencysh_client::http::Endpoint;
 use agencysh_cluster::{
-    Attachment, BackendKind, Cluster, ClusterError, ClusterSnapshot, EmulatorSettings, LaunchOptions, ServerAccess,
+    Attachment, BackendKind, Cluster, ClusterError, ClusterSnapshot, EmulatorSettings, LaunchOptions,
     program_from_environment,
 };
 use agencysh_control::RunControl;
@@ -115,7 +115,7 @@ fn adopt_snapshot(run: &NativeContext, mut snapshot: ClusterSnapshot, urls: &[St
     check_servers(run, &snapshot.urls())?;
 
     // A snapshot does not decide whom to trust with the credentials of the target.
-    let target = TargetAccess::of(run)?;
+    let target = TargetAccess::for_urls(run, urls)?;
     if target.contains(urls) {
         snapshot.ca_file = None;
     }
@@ -123,7 +123,7 @@ fn adopt_snapshot(run: &NativeContext, mut snapshot: ClusterSnapshot, urls: &[St
         *path = run.permitted_path(path, FinalSymlink::Follow)?.into();
     }
 
-    let access = target.access_with(urls, snapshot.access().map_err(cluster_error)?);
+    let access = target.access_to(urls).or(snapshot.access().map_err(cluster_error)?);
     Ok(snapshot.attach(access, run.control.clone()))
 }
 
@@ -149,15 +149,16 @@ fn adopt_servers(run: &NativeContext, mut attachment: Attachment, source: &Clust
         *path = run.permitted_path(&file, FinalSymlink::Follow)?.into();
     }
 
-    let target = TargetAccess::of(run)?;
+    let target = TargetAccess::for_urls(run, &urls)?;
     let described = attachment.access().map_err(cluster_error)?;
     let access = match source {
-        ClusterSource::File(_) => target.access_with(&urls, described),
+        // What the user has said about these servers outranks the file.
+        ClusterSource::File(_) => target.access_to(&urls).or(described),
         // A map is what the script itself says, like the options of a call.
         ClusterSource::Map(map) => {
             let mut defaults = target.access_to(&urls);
             defaults.tls.insecure &= !map.contains_key("insecure");
-            described.or(defaults)
+            defaults.overridden_by(described)
         }
     };
     Ok(attachment.attach(access, run.control.clone()))
@@ -243,10 +244,7 @@ pub(super) fn attached_clusters(
     control: &RunControl,
 ) -> Clusters {
     // The file provides only the servers. Its secret and CA are in `agency`, unless the user has given others.
-    let access = ServerAccess {
-        auth: agency.auth.clone(),
-        tls: agency.tls.clone(),
-    };
+    let access = agency.access.clone();
 
     // A hand-written file may list nothing but endpoints. The servers are then found through the agency.
     #[expect(clippy::disallowed_methods, reason = "the host names the file")]

@@ -297,6 +297,12 @@ pub(crate) enum SettingsError {
     /// The client certificate or its key cannot be read.
     #[error("invalid client certificate")]
     ClientCert(#[source] agencysh_client::http::HttpError),
+    /// The URL of the proxy is invalid.
+    #[error("invalid proxy")]
+    Proxy(#[source] agencysh_client::http::ProxyUrlError),
+    /// A mapping of addresses is invalid.
+    #[error("invalid connect_to")]
+    ConnectTo(#[source] agencysh_client::http::ConnectToError),
     /// A permission is invalid.
     #[error("invalid permissions")]
     Permission(#[from] PermissionError),

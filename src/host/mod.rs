@@ -76,7 +76,7 @@ pub use script_stack::on_caller_stack;
 #[cfg(feature = "cli")]
 pub(crate) use session::ReplSession;
 pub(crate) use settings::{AllowList, GrantedPermissions, HostSettings};
-pub use target::Target;
+pub use target::{Frontend, Target};
 
 /// Runs scripts, one at a time.
 ///

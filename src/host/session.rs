@@ -114,7 +114,7 @@ impl ReplSession {
     /// The options are invalid. The servers are not contacted yet.
     pub(crate) fn connect(&mut self, agency: ClientOptions) -> Result<(), HostError> {
         let context = &self.host.context;
-        let connection = first_connection(&agency, None);
+        let connection = first_connection(&agency, super::Frontend::FirstEndpoint);
         let client = AgencyClient::new(agency.clone(), context.control.clone()).map_err(NativeError::from)?;
 
         if let Some(connection) = connection {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use agencysh_client::connection::{ConnectionOptions, SharedConnectionSettings};
 use agencysh_client::http::Endpoint;
 use agencysh_client::{AgencyClient, ClientAuth, ClientOptions};
-use agencysh_cluster::{Cluster, ClusterError, ServerAccess};
+use agencysh_cluster::{Cluster, ClusterError};
 #[cfg(feature = "emulator")]
 use agencysh_cluster::{EmulatorSettings, LaunchOptions};
 use agencysh_control::{Environment, RunControl};
@@ -33,13 +33,24 @@ pub enum Target {
     Running {
         /// Client options for the agents.
         agency: Box<ClientOptions>,
-        /// The coordinator that `arango` uses in scripts. It belongs to the agents' cluster.
-        coordinator: Option<Endpoint>,
+        /// The server that `arango` uses in scripts.
+        frontend: Frontend,
         /// Topology file of their cluster, so that scripts can control it.
         topology: Option<PathBuf>,
     },
     /// A cluster that the program has launched or [attached](Cluster::attach). Several hosts can share it.
     Shared(Cluster),
+}
+
+/// The first server of `arango` among running servers.
+#[derive(Debug, Clone)]
+pub enum Frontend {
+    /// The first endpoint of the agency client.
+    FirstEndpoint,
+    /// A coordinator of the agents' cluster.
+    Coordinator(Endpoint),
+    /// The current connection of the script that has started this process.
+    Inherited(Box<ConnectionOptions>),
 }
 
 #[cfg(feature = "emulator")]
@@ -84,24 +95,28 @@ impl Target {
 
     /// Makes the target available to scripts.
     pub(super) fn register(
-        self,
+        mut self,
         context: NativeContextBuilder,
         settings: SharedTargetSettings,
     ) -> Result<NativeContextBuilder, HostError> {
-        let given = match &self {
-            Self::Running {
-                agency, coordinator, ..
-            } => {
-                let mut options = (**agency).clone();
-                options.endpoints.extend(coordinator.clone());
-                options
+        let given = if let Self::Running {
+            agency,
+            frontend,
+            topology,
+        } = &mut self
+        {
+            // Hosts that are built from the same settings may find different clusters there.
+            agency.access.known = agency.access.known.fork();
+            if let Frontend::Coordinator(endpoint) = frontend {
+                agency.access.record_given(std::slice::from_ref(endpoint));
             }
-            _ => ClientOptions {
-                tls: settings.tls.clone(),
-                ..ClientOptions::default()
-            },
+            TargetSettings::new((**agency).clone(), topology.clone())
+        } else {
+            let mut options = ClientOptions::default();
+            options.access.tls = settings.tls.clone();
+            TargetSettings::new(options, None)
         };
-        let context = context.extension(Arc::new(TargetSettings::new(given)));
+        let context = context.extension(Arc::new(given));
 
         #[cfg(feature = "emulator")]
         let context = match &self {
@@ -122,9 +137,7 @@ impl Target {
                 let arango = ArangoTarget::none(settings.connection_settings());
                 context.extension(Arc::new(arango))
             }
-            Self::Running {
-                agency, coordinator, ..
-            } => register_running(context, &settings, *agency, coordinator),
+            Self::Running { agency, frontend, .. } => register_running(context, &settings, *agency, frontend),
             #[cfg(feature = "emulator")]
             Self::Launched(options) => {
                 let emulator = EmulatorSettings {
@@ -147,23 +160,29 @@ impl Target {
     pub fn agency(endpoints: Vec<Endpoint>, auth: ClientAuth) -> Self {
         let agency = Box::new(ClientOptions {
             endpoints,
-            auth,
+            access: auth.into(),
             ..ClientOptions::default()
         });
         Self::Running {
             agency,
-            coordinator: None,
+            frontend: Frontend::FirstEndpoint,
             topology: None,
         }
     }
 }
 
-/// Returns the first connection of `arango` to running servers: to the coordinator, or else to the first endpoint.
-pub(super) fn first_connection(agency: &ClientOptions, coordinator: Option<Endpoint>) -> Option<ConnectionOptions> {
-    let endpoint = coordinator.or_else(|| agency.endpoints.first().cloned())?;
+/// Returns the first connection of `arango` to running servers.
+pub(super) fn first_connection(agency: &ClientOptions, frontend: Frontend) -> Option<ConnectionOptions> {
+    let endpoint = match frontend {
+        Frontend::FirstEndpoint => agency.endpoints.first()?.clone(),
+        Frontend::Coordinator(endpoint) => endpoint,
+        Frontend::Inherited(mut connection) => {
+            connection.access.known = agency.access.known.clone();
+            return Some(*connection);
+        }
+    };
     Some(ConnectionOptions {
-        auth: agency.auth.clone(),
-        tls: agency.tls.clone(),
+        access: agency.access.clone(),
         ..ConnectionOptions::new(endpoint)
     })
 }
@@ -173,14 +192,14 @@ fn register_running(
     context: NativeContextBuilder,
     settings: &SharedTargetSettings,
     options: ClientOptions,
-    coordinator: Option<Endpoint>,
+    frontend: Frontend,
 ) -> NativeContextBuilder {
     let connect_timeout = options.connect_timeout;
     let shared = SharedConnectionSettings {
         connect_timeout,
         ..settings.connection_settings()
     };
-    let arango = match first_connection(&options, coordinator) {
+    let arango = match first_connection(&options, frontend) {
         Some(connection) => {
             let connection = settings.with_database(connection);
             let connector = Arc::new(move |_: &_| Ok(connection.clone()));
@@ -226,10 +245,8 @@ fn register_cluster(
 fn first_server(cluster: &Cluster) -> Result<ConnectionOptions, ClusterError> {
     cluster.backend().start_deferred_members(cluster.control())?;
     let endpoint = Endpoint::parse(&cluster.frontend()?.url)?;
-    let ServerAccess { auth, tls } = cluster.backend().access()?;
     Ok(ConnectionOptions {
-        auth,
-        tls,
+        access: cluster.backend().access()?,
         ..ConnectionOptions::new(endpoint)
     })
 }

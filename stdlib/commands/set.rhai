@@ -1,6 +1,5 @@
 //! agencysh set: replaces a value in the agency.
 
-import "<stdlib>/errors" as errors;
 import "<stdlib>/output" as output;
 import "<stdlib>/transactions" as transactions;
 

@@ -56,6 +56,8 @@ mod lsp;
 #[cfg(feature = "emulator")]
 mod maintenance;
 mod mistakes;
+#[cfg(feature = "emulator")]
+mod networks;
 mod options;
 mod port;
 #[cfg(feature = "emulator")]

@@ -204,11 +204,14 @@ fn permissions_can_be_all_none_or_selected() {
 
     let get = "http::get(\"http://127.0.0.1:1/\")";
     assert_eq!(may(json!({}), get).unwrap_err(), denied("network"));
-    assert!(
-        may(json!({"network": ["127.0.0.1"]}), get).is_ok(),
-        "a refused connection is a response"
+    assert_eq!(
+        may(json!({"network": ["127.0.0.1"]}), get).unwrap_err(),
+        "http.unreachable"
     );
-    assert!(may(json!({"network": ["example.org"]}), get).is_err());
+    assert_eq!(
+        may(json!({"network": ["example.org"]}), get).unwrap_err(),
+        denied("network")
+    );
 
     let variable = "env::get(\"PATH\")";
     assert!(may(json!({"environment": ["HOME"]}), variable).is_err());

@@ -65,7 +65,7 @@ fn secrets_are_not_logged() {
     let url = first.url.replace("//", "//root:SECRET@");
     let script = format!(
         r#"
-        http::post("{url}/a?token=SECRET", "SECRET", #{{ headers: #{{ cookie: "SECRET" }} }});
+        assert::throws(|| http::post("{url}/a?token=SECRET", "SECRET", #{{ headers: #{{ cookie: "SECRET" }} }}));
         let agency = agency::connect(#{{ endpoints: "{url}", jwt_token: "SECRET", timeout: 1 }});
         assert::throws(|| agency.get("SECRET"));
         assert::throws(|| wait::poll(|| "SECRET", #{{ attempts: 2 }}));

@@ -226,3 +226,23 @@ fn m29_a_silent_address_hardly_delays_a_proxy_that_works() {
     }
     assert!(mocks.clock.elapsed() < Duration::from_millis(200));
 }
+
+#[test]
+fn a_failure_is_remembered_by_the_next_operation() {
+    let mocks = Mocks::new();
+    let clock = mocks.clock.clone();
+    let given = mocks.agent(move |request| match &*request.target {
+        _ if clock.elapsed() > Duration::from_secs(1) => MockResponse::Hang,
+        CONFIG => config("a", "a"),
+        _ => leader_response(request),
+    });
+    leader(&mocks, "b");
+    let client = mocks
+        .client_with(&[&given.url], ClientOptions::default())
+        .with_timeout(Duration::from_secs(1));
+    client.get("x").unwrap();
+
+    mocks.clock.advance(Duration::from_secs(1));
+    assert_eq!(client.get("x").unwrap_err().kind(), "agency.timeout");
+    client.get("x").unwrap();
+}

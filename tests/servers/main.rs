@@ -10,6 +10,7 @@
 #[cfg(feature = "emulator")]
 mod client_discovery;
 mod client_hostile;
+mod client_networks;
 mod client_operations;
 mod client_retries;
 mod client_writes;

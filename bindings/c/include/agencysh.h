@@ -150,7 +150,7 @@ extern "C" {
  * All members are optional; times are in seconds: one of `launch` (a cluster, with the options of `cluster::launch`,
  * such as `backend`: "embedded" for servers in this process), `endpoints` (an array, optionally with `coordinator`)
  * and `topology` (a file); `jwt_secret`, `jwt_secret_file`, `jwt_token`, or `username` and `password`; `ca_file`,
- * `insecure`; `discovery` (false if the client must not learn further agents);
+ * `insecure`; `proxy`, `connect_to` (an array); `discovery` (false if the client must not learn further agents);
  * `deadline` of each run, `timeout` of each operation, `connect_timeout`; `database`; `arguments`; `seed`;
  * `log_levels` such as "agency=debug"; `module_folders`, `modules` (scripts by name); `temp_dir`; `pretty`, `color`;
  * `permissions`: "none" (the default), "all", or an object of `files`, `network`, `environment` (true, or an array

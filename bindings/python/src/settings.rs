@@ -39,7 +39,11 @@ const JSON_SETTINGS: &[&str] = &[
     "username",
     "password",
     "ca_file",
+    "client_cert",
+    "client_key",
     "insecure",
+    "proxy",
+    "connect_to",
     "temp_dir",
     "pretty",
     "color",
@@ -102,12 +106,12 @@ impl<'py> ShellSettings<'py> {
     }
 }
 
-/// Converts a setting; `endpoints` may be a single string.
+/// Converts a setting; `endpoints` and `connect_to` may be a single string.
 fn setting(name: &str, value: &Bound<'_, PyAny>) -> PyResult<Value> {
     let value = values::normalize(value)?;
     let value = values::json(&value).map_err(|error| error.into_error(name))?;
     Ok(match value {
-        endpoint @ Value::String(_) if name == "endpoints" => Value::Array(vec![endpoint]),
+        endpoint @ Value::String(_) if matches!(name, "endpoints" | "connect_to") => Value::Array(vec![endpoint]),
         value => value,
     })
 }

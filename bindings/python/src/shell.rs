@@ -67,7 +67,8 @@ impl Shell {
                           discovery=None, database=None, \
                           arguments=None, permissions=None, limits=None, seed=None, log_levels=None, modules=None, \
                           module_folders=None, jwt_secret=None, jwt_secret_file=None, jwt_token=None, \
-                          username=None, password=None, ca_file=None, insecure=None, temp_dir=None, pretty=None, \
+                          username=None, password=None, ca_file=None, client_cert=None, client_key=None, \
+                          insecure=None, proxy=None, connect_to=None, temp_dir=None, pretty=None, \
                           color=None, functions=None, output=None)"
     )]
     fn new(_arguments: &Bound<'_, PyTuple>, _settings: Option<&Bound<'_, PyDict>>) -> Self {

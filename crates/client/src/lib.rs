@@ -8,6 +8,8 @@
 //! * [`unsupported`]: what an emulated server was asked for and does not emulate
 //! * [`simulation`]: the network of a simulated run
 
+mod access;
+mod agent_config;
 pub mod auth;
 pub mod client;
 pub mod connection;
@@ -17,6 +19,8 @@ pub mod simulation;
 mod temporary;
 pub mod unsupported;
 
+pub use access::ServerAccess;
+pub use agent_config::{Agent, MAX_AGENTS, has_complete_pool, parse_agents};
 use auth::TokenError;
 pub use auth::{JwtSecret, JwtSecretError, TokenSource};
 pub use client::*;

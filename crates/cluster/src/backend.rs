@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Weak;
 use std::time::Duration;
 
-use agencysh_client::http::{LostResponse, TlsOptions};
+use agencysh_client::http::LostResponse;
 use agencysh_client::unsupported::UnsupportedRecord;
-use agencysh_client::{AgencyClient, ClientAuth};
+use agencysh_client::{AgencyClient, ServerAccess};
 use agencysh_control::RunControl;
 use agencysh_logging::queue::LogQueue;
 use agencysh_model::Candidacy;
@@ -62,39 +62,6 @@ pub struct Capabilities {
     pub control: bool,
     /// The network can have [faults](Fault), and servers can be [powered off](Action::PowerOff).
     pub faults: bool,
-}
-
-/// Credentials and TLS settings for requests to the servers.
-#[derive(Debug, Clone, Default)]
-pub struct ServerAccess {
-    /// Authentication.
-    pub auth: ClientAuth,
-    /// Verification of certificates.
-    pub tls: TlsOptions,
-}
-
-impl ServerAccess {
-    /// Signs tokens with `secret`, and trusts the authority in `ca_file`.
-    #[cfg(feature = "emulator")]
-    pub(crate) fn new(secret: Option<agencysh_client::JwtSecret>, ca_file: Option<PathBuf>) -> Self {
-        Self {
-            auth: secret.map_or(ClientAuth::None, ClientAuth::secret),
-            tls: TlsOptions {
-                ca_file,
-                ..TlsOptions::default()
-            },
-        }
-    }
-
-    /// Takes what is not set from `defaults`.
-    #[must_use]
-    pub fn or(self, defaults: Self) -> Self {
-        let has_credentials = !matches!(self.auth, ClientAuth::None);
-        Self {
-            auth: if has_credentials { self.auth } else { defaults.auth },
-            tls: self.tls.or(defaults.tls),
-        }
-    }
 }
 
 /// Runs the servers of one cluster. They are started on first use, and are GOOD when that call returns. Servers are

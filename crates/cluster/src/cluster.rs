@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicI64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime};
 
-use agencysh_client::http::{AllowedHosts, Endpoint, HttpClient, HttpOptions, Request, Response};
+use agencysh_client::http::{AllowedHosts, Endpoint, HttpClient, Request, Response};
 use agencysh_client::{AgencyClient, ClientOptions, Discovery};
 use agencysh_control::RunControl;
 use agencysh_model::{Role as MemberRole, Tree, is_host_or_pod, paths};
@@ -214,8 +214,7 @@ impl Cluster {
             endpoints,
             discovery,
             timeout,
-            auth: access.auth,
-            tls: access.tls,
+            access,
             ..defaults
         };
 
@@ -563,11 +562,17 @@ impl Cluster {
         }
 
         let http = match self.backend.given_agency() {
-            Some(agency) => Ok(agency.http().clone()),
-            None => HttpClient::new(HttpOptions {
-                tls: access.tls,
-                ..HttpOptions::default()
-            }),
+            Some(agency) => {
+                // The given endpoint of a coordinator may be balanced over all of them.
+                if let Some(identity) = server.identity()
+                    && let Ok(endpoint) = Endpoint::parse(&server.url)
+                    && !(server.role == Role::Coordinator && access.known.is_given(&endpoint))
+                {
+                    request.recipient = agency.recipient(&endpoint, identity);
+                }
+                Ok(agency.http().clone())
+            }
+            None => HttpClient::new(access.http_options()),
         };
         let response = http.and_then(|http| http.send(request, &self.control));
         response.map_err(|source| ClusterError::Request {

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh_client::http::Endpoint;
-use agencysh_client::{AgencyClient, ClientError};
+use agencysh_client::{AgencyClient, Agent, ClientError};
 use agencysh_control::RunControl;
 use agencysh_model::{Role as MemberRole, Tree, paths};
 use agencysh_os::lock;
@@ -91,6 +91,8 @@ impl Discovered {
             }
         };
 
+        learn_addresses(&client, &servers);
+
         // Agents also reject the credentials of a user. The tree can still be read through the coordinator then.
         let urls = agent_urls(&servers);
         let endpoints = urls.iter().filter_map(|url| Endpoint::parse(url).ok()).collect();
@@ -125,6 +127,24 @@ fn servers_of_coordinator(client: &AgencyClient, url: &str) -> Result<Vec<Server
     let mut servers: Vec<Server> = seen.into_values().collect();
     servers.sort_by_key(|server| (server.role, server.url != url));
     Ok(servers)
+}
+
+/// Tells all clients of the target who has to be at the addresses of these servers.
+fn learn_addresses(client: &AgencyClient, servers: &[Server]) {
+    let mut pool = Vec::new();
+    for server in servers {
+        let Some(id) = server.id.clone() else { continue };
+        if server.role == Role::Agent {
+            pool.push(Agent {
+                id,
+                endpoint: server.url.clone(),
+                is_leader: false,
+            });
+        } else {
+            client.known_servers().learn_server(&id, &server.url);
+        }
+    }
+    client.known_servers().learn_pool(&pool);
 }
 
 /// Records a server as running. A new one gets the first free number, starting at the number in its short name.
@@ -170,10 +190,7 @@ impl Backend for Discovered {
     }
 
     fn access(&self) -> Result<ServerAccess> {
-        Ok(ServerAccess {
-            auth: self.agency.auth().clone(),
-            ..ServerAccess::default()
-        })
+        Ok(self.agency.options().access.clone())
     }
 
     fn servers(&self, _control: &RunControl) -> Result<Vec<Server>> {
@@ -205,12 +222,6 @@ impl Backend for Discovered {
             }
         }
         Ok(seen.values().cloned().collect())
-    }
-
-    fn known_urls(&self) -> Vec<String> {
-        let seen = lock(&self.seen);
-        let servers = seen.values().chain(self.listed.iter().flatten());
-        servers.map(|server| server.url.clone()).collect()
     }
 
     fn cached_server(&self, name: &str) -> Option<Server> {

@@ -35,8 +35,9 @@ mod tool;
 mod topology;
 pub mod writer;
 
+pub use agencysh_client::ServerAccess;
 pub use attached::{Attachment, ServerControl};
-pub use backend::{Backend, BackendKind, Capabilities, ServerAccess, program_from_environment};
+pub use backend::{Backend, BackendKind, Capabilities, program_from_environment};
 pub use cluster::Cluster;
 pub use crash_analysis::{Incident, IncidentKind, IncidentMonitor};
 pub use error::ClusterError;

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::str::FromStr;
 use std::time::Duration;
 
+use agencysh_client::http::Identity;
 use serde::{Deserialize, Serialize};
 
 use crate::{ClusterError, Result};
@@ -172,6 +173,16 @@ impl Server {
             Some(short_name) => format!("{}/{short_name}", self.name),
             None => self.name.clone(),
         }
+    }
+
+    /// What it has to show at a learnt address.
+    pub(crate) fn identity(&self) -> Option<Identity> {
+        let id = self.id.clone()?;
+        Some(if self.role == Role::Agent {
+            Identity::Agent(id)
+        } else {
+            Identity::Server(vec![id])
+        })
     }
 
     /// The id of its process, unless it runs inside another one.

@@ -7,7 +7,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use agencysh_client::JwtSecret;
-use agencysh_client::http::{HttpClient, HttpOptions, Request};
+use agencysh_client::http::{HttpClient, Request};
 use agencysh_control::RunControl;
 use agencysh_os::foreign_process::{ForeignProcess, ForeignStatus};
 use nix::sys::signal::{Signal, kill};
@@ -220,11 +220,10 @@ impl SnapshotCluster {
         let mut request = Request::new("GET", url.as_str()).timeout(PROBE_TIMEOUT);
         request.auth = self.access.auth.header().ok()?;
 
-        let options = HttpOptions {
-            tls: self.access.tls.clone(),
-            ..HttpOptions::default()
-        };
-        let response = HttpClient::new(options).ok()?.send(request, control).ok()?;
+        let response = HttpClient::new(self.access.http_options())
+            .ok()?
+            .send(request, control)
+            .ok()?;
         let config: Value = serde_json::from_slice(&response.body).ok()?;
         config["configuration"]["id"].as_str().map(str::to_owned)
     }

@@ -12,6 +12,8 @@ use std::process::{Child, Command, Stdio};
 use nix::sys::signal::{Signal, kill, killpg};
 use nix::unistd::Pid;
 
+use agencysh_client::http::{Endpoint, Request};
+
 use crate::{BackendKind, Cluster, ClusterError, Exit, Result, Server, State, layout};
 
 /// The client tools, and whether each has the option `--server.jwt-secret-keyfile` (the manual, 3.11 to 4.x).
@@ -80,6 +82,7 @@ impl Cluster {
             });
         };
         let server = self.tool_server(call)?;
+        self.check_tool_route(&server)?;
         let program = self.find_tool(call).ok_or_else(|| ToolError::NotFound {
             tool: call.tool.clone(),
         })?;
@@ -102,6 +105,23 @@ impl Cluster {
         command.args(&call.arguments);
 
         ToolProcess::start(command).map_err(|error| ToolError::Start { program, error })
+    }
+
+    /// A tool makes its own connections. They must not go around a proxy, or to a stranger at a learnt address.
+    fn check_tool_route(&self, server: &Server) -> Result<()> {
+        let access = self.backend().access()?;
+        if access.routing.is_custom() {
+            return Err(ClusterError::InvalidArgument(
+                "client tools cannot use a proxy or mapped addresses: run them in the network of the cluster"
+                    .to_owned(),
+            ));
+        }
+
+        // Any request makes the server show its id.
+        if access.known.recipient_at(&Endpoint::parse(&server.url)?).is_some() {
+            self.send(&server.name, Request::new("GET", "/_api/version"))?;
+        }
+        Ok(())
     }
 
     fn tool_server(&self, call: &ToolCall) -> Result<Server> {

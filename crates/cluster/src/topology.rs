@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use agencysh_client::http::Endpoint;
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Serialize};
 
 use crate::Role;
 
@@ -65,12 +65,7 @@ pub struct TopologyServer {
 #[derive(Debug, Clone, Deserialize)]
 pub struct TopologyEndpoint {
     /// Endpoint on which the server listens.
-    #[serde(deserialize_with = "parse_endpoint")]
     pub endpoint: Endpoint,
-}
-
-fn parse_endpoint<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Endpoint, D::Error> {
-    Endpoint::parse(&String::deserialize(deserializer)?).map_err(serde::de::Error::custom)
 }
 
 impl<S> Topology<S> {

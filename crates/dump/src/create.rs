@@ -76,8 +76,7 @@ pub fn dump_agency(
     let archive = DumpWriter::new_in(folder, options.format).map_err(unwritable)?;
     let started = utc_time(client.control().environment().system_now());
     let fetcher = Fetcher {
-        http: client.http(),
-        auth: client.auth(),
+        client,
         // The dump has its own timeout, regardless of how much time the client has left.
         control: client.control().independent_after(options.total_timeout),
         request_timeout: options.request_timeout,

@@ -2,8 +2,7 @@
 
 use std::time::Duration;
 
-use agencysh_client::client::has_complete_pool;
-use agencysh_client::{AgencyClient, AgencyRequest, Agent, MAX_AGENTS, parse_agents};
+use agencysh_client::{AgencyClient, AgencyRequest, Agent, MAX_AGENTS, has_complete_pool, parse_agents};
 
 use super::options::DumpTarget;
 

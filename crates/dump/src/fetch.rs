@@ -5,8 +5,8 @@ use std::io::{self, Write};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use agencysh_client::http::{HttpClient, HttpError, Request, Response};
-use agencysh_client::{ClientAuth, ClientError};
+use agencysh_client::http::{Endpoint, HttpError, Identity, Request, Response};
+use agencysh_client::{AgencyClient, ClientError};
 use agencysh_control::RunControl;
 use agencysh_os::with_causes;
 use serde_json::{Value, json};
@@ -25,8 +25,7 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 const BAD_ANSWER_KIND: &str = "agency.bad_answer";
 
 pub(super) struct Fetcher<'a> {
-    pub(super) http: &'a HttpClient,
-    pub(super) auth: &'a ClientAuth,
+    pub(super) client: &'a AgencyClient,
     pub(super) control: RunControl,
     pub(super) request_timeout: Duration,
     pub(super) archive: &'a DumpWriter,
@@ -241,7 +240,7 @@ impl Fetcher<'_> {
     fn send(&self, agent: &DumpTarget, file: FileRequest, sink: &mut BodySink<'_>) -> Result<Response, ClientError> {
         let method = if file.body.is_empty() { "GET" } else { "POST" };
         let mut request = Request::new(method, format!("{}{}", agent.url, file.target))
-            .auth(self.auth.header()?)
+            .auth(self.client.auth().header()?)
             // The dump compresses it anyway.
             .header("accept-encoding", "identity")
             .timeout(self.request_timeout)
@@ -249,7 +248,15 @@ impl Fetcher<'_> {
         if !file.body.is_empty() {
             request = request.header("content-type", "application/json").body(file.body);
         }
-        Ok(self.http.send_to(request, &self.control, |_| Some(sink))?)
+        if let Ok(endpoint) = Endpoint::parse(&agent.url) {
+            // A given endpoint may be balanced over the agents.
+            let identity = match &agent.id {
+                Some(id) if !self.client.known_servers().is_given(&endpoint) => Identity::Agent(id.clone()),
+                _ => Identity::AnyAgent,
+            };
+            request.recipient = self.client.recipient(&endpoint, identity);
+        }
+        Ok(self.client.http().send_to(request, &self.control, |_| Some(sink))?)
     }
 
     /// Stores a response with a status other than 200 as `FILE.error.json`.
@@ -266,7 +273,7 @@ impl Fetcher<'_> {
         let server_message = value.get("errorMessage").unwrap_or(&value["message"]);
         let reason = match response.header("location") {
             Some(_) if matches!(response.status, 300..=399) => "a redirect, which is not followed",
-            _ if response.status == 401 => self.auth.rejection_reason(),
+            _ if response.status == 401 => self.client.auth().rejection_reason(),
             _ => server_message.as_str().unwrap_or(&response.message),
         };
         let message = format!("status {}: {reason}", response.status);

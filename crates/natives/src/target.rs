@@ -1,44 +1,63 @@
-//! The credentials and trust settings of the run's target, from which every client of a script is made.
+//! The credentials, trust settings and route of the run's target, from which every client of a script is made.
 
-use std::sync::Mutex;
+use std::collections::HashSet;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh_client::ClientOptions;
-use agencysh_client::http::{Endpoint, TlsOptions};
-use agencysh_cluster::{Cluster, ServerAccess};
+use agencysh_client::http::{Endpoint, Routing, TlsOptions};
+use agencysh_client::{ClientOptions, ServerAccess};
+use agencysh_cluster::Cluster;
+use agencysh_control::RunControl;
 use agencysh_runtime::prelude::*;
 
 use crate::agency::AgencyTarget;
 use crate::cluster::Clusters;
 use crate::cluster_error;
 
-/// Timeout for asking the agency whether a redirect leads to one of its agents.
+/// Timeout for asking the target whether an address is one of its own.
 const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// What the user has said about the target. The host adds it to the context.
 #[derive(Debug, Default)]
-pub struct TargetSettings(Mutex<ClientOptions>);
+pub struct TargetSettings {
+    options: Mutex<ClientOptions>,
+    topology: Mutex<Option<PathBuf>>,
+    /// The addresses for which [`TargetAccess::for_urls`] has listed the servers of the target.
+    looked_up: Mutex<HashSet<Endpoint>>,
+}
 
 impl TargetSettings {
     /// The endpoints of `options` are the servers that the user has named; there are none if the run starts its own.
-    pub fn new(options: ClientOptions) -> Self {
-        Self(Mutex::new(options))
+    pub fn new(options: ClientOptions, topology: Option<PathBuf>) -> Self {
+        let settings = Self::default();
+        settings.replace(options);
+        *lock(&settings.topology) = topology;
+        settings
     }
 
     /// Switches to another target.
     pub fn replace(&self, options: ClientOptions) {
-        *lock(&self.0) = options;
+        options.access.record_given(&options.endpoints);
+        *lock(&self.options) = options;
+        *lock(&self.topology) = None;
+        lock(&self.looked_up).clear();
+    }
+
+    pub(crate) fn topology(&self) -> Option<PathBuf> {
+        lock(&self.topology).clone()
     }
 }
 
 /// The servers of the target that are known at this moment, and how to reach them and others.
-#[derive(Debug, Clone)]
+#[derive(Clone)]
 pub struct TargetAccess {
     servers: Vec<Endpoint>,
     own: ServerAccess,
+    /// The trust settings for other servers.
     others: TlsOptions,
-    /// Whether the user has named servers. The trust settings are then meant for those.
-    is_named: bool,
+    agency: Arc<AgencyTarget>,
+    control: RunControl,
 }
 
 impl TargetAccess {
@@ -47,49 +66,99 @@ impl TargetAccess {
     /// # Errors
     /// The secret of servers that the run has started cannot be read.
     pub fn of(run: &Run) -> Result<Self> {
-        let ClientOptions {
-            endpoints, auth, tls, ..
-        } = lock(&run.extension::<TargetSettings>().0).clone();
+        let access = lock(&run.extension::<TargetSettings>().options).access.clone();
+        let servers = access.known.given();
+        let is_named = !servers.is_empty();
+
+        // Without named servers, trust settings can only be meant for those that the script chooses.
+        let others = if is_named {
+            TlsOptions::default()
+        } else {
+            access.tls.clone()
+        };
         let mut target = Self {
-            is_named: !endpoints.is_empty(),
-            servers: endpoints,
-            others: tls.clone(),
-            own: ServerAccess { auth, tls },
+            servers,
+            own: access,
+            others,
+            agency: run.extension(),
+            control: run.control.clone(),
         };
 
-        // Without named servers, a client certificate can only be meant for those that the script chooses.
-        if target.is_named {
-            target.others = target.others.without_client_cert();
+        let urls = match run.extension::<Clusters>().current() {
+            Ok(cluster) => {
+                let urls = cluster.backend().known_urls();
+                if !urls.is_empty() {
+                    target.own = cluster.backend().access().map_err(cluster_error)?;
+                }
+                urls
+            }
+            Err(_) => target.agency.known_urls(),
+        };
+        target.add_servers(urls.iter().filter_map(|url| Endpoint::parse(url).ok()));
+        target.add_servers(target.own.known.learnt());
+        Ok(target)
+    }
+
+    /// Like [`Self::of`], for a client of these URLs.
+    ///
+    /// A script may have an address of the target from elsewhere. If the target's route or CA file would make a
+    /// difference, it is therefore asked for its servers before an address counts as somebody else's. A failure to
+    /// list them is no error, because a script must be able to report that its cluster is down.
+    ///
+    /// # Errors
+    /// As [`Self::of`]. Also fails if only some of the URLs need the route of the target.
+    pub fn for_urls(run: &Run, urls: &[impl AsRef<str>]) -> Result<Self> {
+        let mut target = Self::of(run)?;
+        let has_route = target.own.routing.is_custom();
+        let has_own_ca = target.own.tls.ca_file != target.others.ca_file;
+        let settings = run.extension::<TargetSettings>();
+
+        for url in urls {
+            let Ok((address, _)) = Endpoint::split_url(url.as_ref()) else {
+                continue;
+            };
+            let matters = has_route || (has_own_ca && address.is_tls());
+            if matters
+                && !target.contains(&[url])
+                && !lock(&settings.looked_up).contains(&address)
+                && target.add_all_servers()
+            {
+                lock(&settings.looked_up).insert(address);
+            }
         }
 
-        if let Ok(cluster) = run.extension::<Clusters>().current() {
-            let urls = cluster.backend().known_urls();
-            if !urls.is_empty() {
-                target.own = cluster.backend().access().map_err(cluster_error)?;
-                target.add_servers(urls);
-            }
-        } else {
-            target.add_servers(run.extension::<AgencyTarget>().known_urls());
-        }
+        let own = urls.iter().filter(|url| target.is_in_its_network(url.as_ref())).count();
+        ensure!(
+            !has_route || own == 0 || own == urls.len(),
+            "only some of these endpoints belong to the target, whose proxy and mapped addresses are not for others"
+        );
         Ok(target)
     }
 
     /// A target with TLS gains no servers without it, because they would get its credentials in the clear.
-    fn add_servers(&mut self, urls: impl IntoIterator<Item = String>) {
-        let needs_tls = self.servers.iter().any(Endpoint::is_tls);
-        let found = urls.into_iter().filter_map(|url| Endpoint::parse(&url).ok());
+    fn add_servers(&mut self, found: impl IntoIterator<Item = Endpoint>) {
+        let needs_tls = self.own.known.given().iter().any(Endpoint::is_tls);
         self.servers
-            .extend(found.filter(|server| server.is_tls() || !needs_tls));
+            .extend(found.into_iter().filter(|server| server.is_tls() || !needs_tls));
+    }
+
+    /// Adds the servers that the target lists, and returns whether it has responded.
+    fn add_all_servers(&mut self) -> bool {
+        let Ok(Some(client)) = self.agency.client(&self.control) else {
+            return false;
+        };
+        let listed = Cluster::discover(client.with_timeout(DISCOVERY_TIMEOUT)).and_then(|cluster| cluster.servers());
+        self.add_servers(self.own.known.learnt());
+        listed.is_ok()
     }
 
     /// Adds the agents that the agency names, if it responds.
-    pub(crate) fn with_agents(mut self, agency: &AgencyTarget, control: &agencysh_control::RunControl) -> Self {
-        if let Ok(Some(client)) = agency.client(control)
-            && let Ok((_, agents)) = Cluster::discover_agents(client.with_timeout(DISCOVERY_TIMEOUT))
+    pub(crate) fn add_agents(&mut self) {
+        if let Ok(Some(client)) = self.agency.client(&self.control)
+            && let Ok(agents) = client.with_timeout(DISCOVERY_TIMEOUT).agents()
         {
-            self.add_servers(agents.into_iter().map(|agent| agent.url));
+            self.add_servers(agents.iter().filter_map(|agent| Endpoint::parse(&agent.endpoint).ok()));
         }
-        self
     }
 
     /// Returns whether all of these URLs lead to servers of the target.
@@ -100,26 +169,26 @@ impl TargetAccess {
                 .all(|url| self.servers.iter().any(|server| server.serves(url.as_ref())))
     }
 
+    /// Like [`Self::contains`], but includes the servers that get no credentials because they lack TLS.
+    fn is_in_its_network(&self, url: &str) -> bool {
+        self.contains(&[url]) || self.own.known.learnt().iter().any(|server| server.serves(url))
+    }
+
     /// Returns the defaults of a client of these URLs. It has credentials only if they all belong to the target.
     pub fn access_to(&self, urls: &[impl AsRef<str>]) -> ServerAccess {
         if self.contains(urls) {
             return self.own.clone();
         }
-        ServerAccess {
+
+        let mut access = ServerAccess {
             tls: self.others.clone(),
+            routing: Routing::Environment,
             ..ServerAccess::default()
+        };
+        if urls.iter().any(|url| self.is_in_its_network(url.as_ref())) {
+            access.routing = self.own.routing.clone();
+            access.known = self.own.known.fork();
         }
-    }
-
-    /// Like [`Self::access_to`] for servers whose topology file or snapshot has settings of its own. What the user has
-    /// said outranks these, unless it was said about another cluster.
-    pub fn access_with(&self, urls: &[impl AsRef<str>], mut described: ServerAccess) -> ServerAccess {
-        let own = self.access_to(urls);
-        if self.contains(urls) || !self.is_named {
-            return own.or(described);
-        }
-
-        described.tls.insecure = own.tls.insecure;
-        described.or(own)
+        access
     }
 }

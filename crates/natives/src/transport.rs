@@ -14,6 +14,16 @@ fn invalid_secret(error: JwtSecretError) -> NativeError {
 /// Reads the credentials from the options. If several kinds are given, the first that is checked below wins.
 #[expect(clippy::disallowed_methods, reason = "the path is checked")]
 pub(crate) fn read_credentials(run: &Run, options: &CallOptions) -> Result<Option<ClientAuth>> {
+    if let Some(token) = options.string("jwt_token")? {
+        // An empty token is how a script declines the credentials of the target.
+        let auth = if token.is_empty() {
+            ClientAuth::None
+        } else {
+            ClientAuth::token(token)
+        };
+        return Ok(Some(auth));
+    }
+
     if let Some(secret) = options.string("jwt_secret")? {
         let secret = JwtSecret::new(secret.as_bytes()).map_err(invalid_secret)?;
         return Ok(Some(ClientAuth::secret(secret)));
@@ -24,16 +34,6 @@ pub(crate) fn read_credentials(run: &Run, options: &CallOptions) -> Result<Optio
         let file = JwtSecret::key_file(&resolve(run, &path)?).map_err(invalid_secret)?;
         let secret = JwtSecret::from_file(&resolve(run, &file.to_string_lossy())?);
         return Ok(Some(ClientAuth::secret(secret.map_err(invalid_secret)?)));
-    }
-
-    if let Some(token) = options.string("jwt_token")? {
-        // An empty token is how a script declines the credentials of the target.
-        let auth = if token.is_empty() {
-            ClientAuth::None
-        } else {
-            ClientAuth::token(token)
-        };
-        return Ok(Some(auth));
     }
 
     let (username, password) = (options.string("username")?, options.string("password")?);
@@ -90,6 +90,10 @@ impl TransportError {
     /// # Errors
     /// Errors in the request itself, and the end of the run.
     pub fn from_http(error: HttpError, url: &str) -> Result<Self> {
+        if let HttpError::Unanswered(cause) = error {
+            return Self::from_http(*cause, url);
+        }
+
         let kind = error.kind();
         let raise = |error: NativeError| Err(error.with_context("url", url.to_owned()));
         let code = if matches!(error, HttpError::NoTimeLeft { .. }) {
@@ -127,6 +131,9 @@ impl TransportError {
                 ("connect", connect_message(&endpoint, &detail))
             }
             HttpError::Tls { endpoint, reason } => ("tls", connect_message(&endpoint, &format!("SSL: {reason}"))),
+            HttpError::Proxy { .. } | HttpError::WrongServer { .. } | HttpError::Unidentified { .. } => {
+                ("connect", error.to_string())
+            }
             HttpError::ClientCertRejected { .. } => ("tls", error.to_string()),
             HttpError::PlaintextAuth { .. } => ("tls", format!("{error}; the redirect must lead to https://")),
             HttpError::NoTls { endpoint } => ("tls", connect_message(&endpoint, "SSL: the server does not speak TLS")),
@@ -172,6 +179,9 @@ fn error_code(error: &HttpError) -> ErrorCode {
         HttpError::NoTimeLeft { .. } | HttpError::Timeout { .. } => ErrorCode::HttpRequestTimeout,
         HttpError::Resolve { .. }
         | HttpError::Unreachable { .. }
+        | HttpError::Proxy { .. }
+        | HttpError::WrongServer { .. }
+        | HttpError::Unidentified { .. }
         | HttpError::Tls { .. }
         | HttpError::ClientCertRejected { .. }
         | HttpError::PlaintextAuth { .. }

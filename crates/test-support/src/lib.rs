@@ -12,6 +12,7 @@ pub mod files;
 pub mod page;
 pub mod parallel;
 pub mod program;
+pub mod relay;
 pub mod requirements;
 pub mod running_cluster;
 pub mod server;

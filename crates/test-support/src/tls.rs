@@ -23,7 +23,7 @@ pub fn start_tls_with(
     key: &str,
     handler: impl Fn(&ReceivedRequest) -> MockResponse + Send + 'static,
 ) -> String {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = Arc::new(agencysh_client::http::crypto_provider());
     let chain = CertificateDer::pem_slice_iter(chain.as_bytes()).map(Result::unwrap);
     let key = PrivateKeyDer::from_pem_slice(key.as_bytes()).unwrap();
     let certified = CertifiedKey::new(chain.collect(), provider.key_provider.load_private_key(key).unwrap());

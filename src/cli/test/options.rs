@@ -175,6 +175,7 @@ impl TestArgs {
             };
         }
 
+        connection.reject_routing()?;
         let arangod = connection.arangod.clone();
         let backend = match self.backend {
             Some(BackendChoice::Simulated) => Some(BackendKind::Simulated),

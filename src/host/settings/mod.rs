@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use agencysh_client::http::{Endpoint, HttpError, TlsOptions};
-use agencysh_client::{ClientAuth, ClientOptions, JwtSecret};
+use agencysh_client::http::{Endpoint, HttpError, Routing, TlsOptions};
+use agencysh_client::{ClientAuth, ClientOptions, JwtSecret, ServerAccess};
 #[cfg(feature = "emulator")]
 use agencysh_cluster::LaunchOptions;
 use agencysh_cluster::{Topology, TopologyEndpoint};
@@ -20,7 +20,7 @@ use serde_json::{Map, Value};
 use serde_path_to_error::Segment;
 
 use super::target_settings::SharedTargetSettings;
-use super::{HostBuilder, HostError, Limits, SettingsError, Target};
+use super::{Frontend, HostBuilder, HostError, Limits, SettingsError, Target};
 
 pub(crate) use restrictions::{AllowList, GrantedPermissions};
 
@@ -74,6 +74,10 @@ pub(crate) struct HostSettings {
     pub(crate) client_key: Option<PathBuf>,
     /// True if certificates are not verified.
     pub(crate) insecure: bool,
+    /// URL of a proxy through which all servers of the cluster are reached.
+    pub(crate) proxy: Option<String>,
+    /// Mappings of addresses, as for curl's `--connect-to`.
+    pub(crate) connect_to: Vec<String>,
     /// Time limit of each run; none by default.
     pub(crate) deadline: Option<f64>,
     /// Timeout of one operation on the agency, including retries; 30 by default.
@@ -195,7 +199,7 @@ impl HostSettings {
             let coordinator = coordinator.map(|text| endpoint("coordinator", text)).transpose()?;
             return Ok(Target::Running {
                 agency,
-                coordinator,
+                frontend: coordinator.map_or(Frontend::FirstEndpoint, Frontend::Coordinator),
                 topology: None,
             });
         }
@@ -212,7 +216,10 @@ impl HostSettings {
         let endpoints = servers.map(|server| server.endpoint).collect();
         Ok(Target::Running {
             agency: Box::new(self.client(endpoints, topology.jwt_secret_file, topology.ca_file)?),
-            coordinator: topology.coordinators.into_iter().next().map(|first| first.endpoint),
+            frontend: match topology.coordinators.first() {
+                Some(first) => Frontend::Coordinator(first.endpoint.clone()),
+                None => Frontend::FirstEndpoint,
+            },
             topology: Some(file.clone()),
         })
     }
@@ -228,6 +235,8 @@ impl HostSettings {
             ("client_cert", self.client_cert.is_some()),
             ("client_key", self.client_key.is_some()),
             ("insecure", self.insecure),
+            ("proxy", self.proxy.is_some()),
+            ("connect_to", !self.connect_to.is_empty()),
             ("connect_timeout", self.connect_timeout.is_some()),
             ("discovery", self.discovery.is_some()),
         ]);
@@ -286,14 +295,29 @@ impl HostSettings {
         let defaults = ClientOptions::default();
         Ok(ClientOptions {
             endpoints,
-            auth: self.auth(secret_file)?,
+            access: ServerAccess {
+                auth: self.auth(secret_file)?,
+                tls,
+                routing: self.routing()?,
+                ..ServerAccess::default()
+            },
             timeout: positive_seconds("timeout", self.timeout)?.unwrap_or(defaults.timeout),
             connect_timeout: positive_seconds("connect_timeout", self.connect_timeout)?
                 .unwrap_or(defaults.connect_timeout),
-            tls,
             discovery: self.discovery.map_or(defaults.discovery, Into::into),
             ..defaults
         })
+    }
+
+    fn routing(&self) -> Result<Routing, SettingsError> {
+        let proxy = self
+            .proxy
+            .as_deref()
+            .map(str::parse)
+            .transpose()
+            .map_err(SettingsError::Proxy)?;
+        let mappings: Result<_, _> = self.connect_to.iter().map(|mapping| mapping.parse()).collect();
+        Ok(Routing::new(proxy, mappings.map_err(SettingsError::ConnectTo)?))
     }
 
     #[expect(clippy::disallowed_methods, reason = "the settings of the host name the file")]

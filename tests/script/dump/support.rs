@@ -18,7 +18,7 @@ pub(crate) fn client(url: &str, auth: ClientAuth) -> AgencyClient {
     let endpoints = vec![Endpoint::parse(url).unwrap()];
     let options = ClientOptions {
         endpoints,
-        auth,
+        access: auth.into(),
         ..ClientOptions::default()
     };
     AgencyClient::new(options, RunControl::default()).unwrap()

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use rhai::Map;
 
-use super::{eval_response, raised, run, text};
+use super::{eval_response, raised, run};
 use crate::files::file_names;
 use crate::server::{MockResponse, MockServer, respond};
 
@@ -30,9 +30,15 @@ fn h22_a_failed_download_keeps_the_existing_file() {
         let directory = tempfile::tempdir().unwrap();
         std::fs::write(directory.path().join("old"), "old").unwrap();
         for name in ["old", "new"] {
-            let response = eval_response(&server.url, &download(directory.path(), name, "overwrite: true"));
-            assert_eq!(text(&response, "transport_error"), "closed", "{response:?}");
-            assert!(!response.contains_key("body"));
+            let kind = super::raised_kind(&server.url, &download(directory.path(), name, "overwrite: true"));
+            assert_eq!(
+                kind,
+                if bytes.is_empty() {
+                    "http.closed"
+                } else {
+                    "http.truncated"
+                }
+            );
         }
         assert_eq!(file_names(directory.path()), ["old"]);
         assert_eq!(std::fs::read(directory.path().join("old")).unwrap(), b"old");
@@ -176,8 +182,8 @@ fn resetting_server(headers: &'static [u8]) -> String {
 fn h22_a_part_of_a_body_is_no_download_over_http2() {
     for length in [&b"\x0f\x0d\x03100"[..], b""] {
         let directory = tempfile::tempdir().unwrap();
-        let response = eval_response(&resetting_server(length), &download(directory.path(), "file", ""));
-        assert_eq!(response["code"].as_int(), Ok(500), "{response:?}");
+        let kind = super::raised_kind(&resetting_server(length), &download(directory.path(), "file", ""));
+        assert_eq!(kind, "http.truncated");
         assert!(file_names(directory.path()).is_empty());
     }
 }

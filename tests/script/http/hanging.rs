@@ -87,11 +87,6 @@ impl Caller {
                 (StopCause::RunDeadline | StopCause::Interrupt, Err(error)) => {
                     assert!(matches!(*error, EvalAltResult::ErrorTerminated(..)), "{error}");
                 }
-                (StopCause::ScriptDeadline | StopCause::InterruptAsDeadline, Ok(response)) => {
-                    assert_eq!(response["code"].as_int(), Ok(500), "{response:?}");
-                    assert_eq!(response["transport_error"].to_string(), "timeout", "{response:?}");
-                }
-                // On a busy machine the deadline may have passed before the request.
                 (StopCause::ScriptDeadline | StopCause::InterruptAsDeadline, Err(error))
                     if error.to_string().contains("deadline.script") => {}
                 (_, other) => panic!("{script} by {cause:?}: {other:?}"),

@@ -90,7 +90,7 @@ fn h1_h2_h3_responses_have_all_members_for_every_status() {
         (404, "gone".to_owned())
     );
     assert_eq!(response["headers"].as_map_ref().unwrap()["x-a"].to_string(), "b");
-    assert!(response["transport_error"].is_unit());
+    assert!(!response.contains_key("transport_error"));
     assert!(eval_response(&server.url, "http::get(url + `/404`, #{ body_on_error: false })")["body"].is_unit());
 
     for path in ["/204", "/200"] {
@@ -100,8 +100,20 @@ fn h1_h2_h3_responses_have_all_members_for_every_status() {
 }
 
 #[test]
+fn a_request_without_a_response_throws() {
+    let closing = MockServer::start(|_| MockResponse::RawClose(Vec::new()));
+    let hanging = MockServer::start(|_| MockResponse::Hang);
+    assert_eq!(raised_kind(&closed_port(), "http::post(url, `x`)"), "http.unreachable");
+    assert_eq!(raised_kind(&closing.url, "http::head(url)"), "http.closed");
+    assert_eq!(
+        raised_kind(&hanging.url, "http::get(url, #{ timeout: 0.05 })"),
+        "http.timeout"
+    );
+}
+
+#[test]
 fn h4_a_closed_port_is_code_500_with_the_system_error() {
-    let response = eval_response(&closed_port(), "http::get(url)");
+    let response = eval_response(&closed_port(), "http::get(url, #{ arangosh_defaults: true })");
     assert_eq!(
         (response["code"].as_int().unwrap(), text(&response, "transport_error")),
         (500, "connect".to_owned())
@@ -124,7 +136,7 @@ fn h5_a_timeout_is_code_500() {
     let server = MockServer::start(|_| MockResponse::Hang);
     assert_times_out(
         &server.url,
-        "http::get(url, #{ timeout: LIMIT })",
+        "http::get(url, #{ arangosh_defaults: true, timeout: LIMIT })",
         "timeout during read",
     );
 }
@@ -132,7 +144,10 @@ fn h5_a_timeout_is_code_500() {
 #[test]
 fn h6_h7_closed_and_reset_connections_have_different_messages() {
     let closing = MockServer::start(|_| MockResponse::RawClose(Vec::new()));
-    for script in ["http::get(url)", "http::post(url, `x`)"] {
+    for script in [
+        "http::get(url, #{ arangosh_defaults: true })",
+        "http::post(url, `x`, #{ arangosh_defaults: true })",
+    ] {
         let response = eval_response(&closing.url, script);
         assert_eq!(text(&response, "message"), "Connection closed by remote");
         assert_eq!(text(&response, "transport_error"), "closed");
@@ -140,7 +155,7 @@ fn h6_h7_closed_and_reset_connections_have_different_messages() {
     assert_eq!(closing.requests().len(), 2);
 
     let resetting = MockServer::start(|_| MockResponse::Reset);
-    let response = eval_response(&resetting.url, "http::get(url)");
+    let response = eval_response(&resetting.url, "http::get(url, #{ arangosh_defaults: true })");
     assert!(text(&response, "message").contains("Connection reset by peer"));
     assert_eq!(text(&response, "transport_error"), "read");
 }
@@ -151,8 +166,14 @@ fn h6_a_request_on_a_reused_connection_is_not_retried() {
         "/first" => respond(200, &[], ""),
         _ => MockResponse::RawClose(Vec::new()),
     });
-    for call in ["http::get(url)", "http::post(url, `x`)"] {
-        let response = eval_response(&server.url, &format!("http::get(url + `/first`); {call}"));
+    for call in [
+        "http::get(url, #{ arangosh_defaults: true })",
+        "http::post(url, `x`, #{ arangosh_defaults: true })",
+    ] {
+        let response = eval_response(
+            &server.url,
+            &format!("http::get(url + `/first`, #{{ arangosh_defaults: true }}); {call}"),
+        );
         assert_eq!(text(&response, "message"), "Connection closed by remote");
     }
 
@@ -164,7 +185,10 @@ fn h6_a_request_on_a_reused_connection_is_not_retried() {
 fn h8_a_timeout_of_zero_is_code_504_without_a_connection() {
     let server = MockServer::start(|_| respond(200, &[], ""));
     for timeout in ["0", "0.0", "-1", "-0.5"] {
-        let response = eval_response(&server.url, &format!("http::get(url, #{{ timeout: {timeout} }})"));
+        let response = eval_response(
+            &server.url,
+            &format!("http::get(url, #{{ arangosh_defaults: true, timeout: {timeout} }})"),
+        );
         assert_eq!(
             (response["code"].as_int().unwrap(), text(&response, "message")),
             (504, "Request timeout reached".to_owned())
@@ -255,11 +279,8 @@ fn h19_velocypack_is_converted_to_json() {
     std::fs::remove_file(&path).unwrap();
     let download = download.replace("url,", "url + `/broken`,").replace(".code", "");
     for script in ["http::get(url + `/broken`)", &download] {
-        let response = eval_response(&server.url, script);
-        assert_eq!(
-            (response["code"].as_int().unwrap(), text(&response, "transport_error")),
-            (500, "protocol".to_owned())
-        );
+        let response = run_within(RunControl::default(), &server.url, script).unwrap_err();
+        assert_eq!(text(&response, "kind"), "http.protocol");
         assert!(response["message"].to_string().contains("is truncated"), "{response:?}");
     }
     assert!(!path.exists());
@@ -325,8 +346,7 @@ fn h23_a_self_signed_server_needs_the_option_insecure_except_in_arangosh() {
         assert_eq!(host.eval(&script).unwrap().value.as_int(), Ok(code));
     }
 
-    let response = eval_response(&url, "http::get(url)");
-    assert_eq!(text(&response, "transport_error"), "tls", "{response:?}");
+    assert_eq!(raised_kind(&url, "http::get(url)"), "http.tls");
 }
 
 #[test]
@@ -367,7 +387,10 @@ fn a_token_for_https_is_not_sent_after_a_redirect_to_http() {
     let plain = MockServer::start(|_| respond(200, &[], "hi"));
     let location = plain.url.clone();
     let secure = start_tls(move |_| redirect(307, &location));
-    let response = eval_response(&secure, "http::get(url, #{ insecure: true, jwt_token: `T` })");
+    let response = eval_response(
+        &secure,
+        "http::get(url, #{ arangosh_defaults: true, insecure: true, jwt_token: `T` })",
+    );
     assert_eq!(text(&response, "transport_error"), "tls", "{response:?}");
     assert!(
         text(&response, "message").contains("must lead to https://"),
@@ -379,7 +402,10 @@ fn a_token_for_https_is_not_sent_after_a_redirect_to_http() {
 #[test]
 fn h23_http_to_a_tls_port_and_the_reverse_are_reported() {
     let plain = trickle(b"HTTP/1.1 400 Bad Request\r\n\r\n", b"x", Duration::from_millis(3));
-    let response = eval_response(&plain.replace("http://", "https://"), "http::get(url)");
+    let response = eval_response(
+        &plain.replace("http://", "https://"),
+        "http::get(url, #{ arangosh_defaults: true })",
+    );
     assert_eq!(text(&response, "transport_error"), "tls", "{response:?}");
     assert!(
         text(&response, "message").contains("SSL: the server does not speak TLS"),
@@ -387,7 +413,10 @@ fn h23_http_to_a_tls_port_and_the_reverse_are_reported() {
     );
 
     let secure = start_tls(|_| respond(200, &[], "hi"));
-    let response = eval_response(&secure.replace("https://", "http://"), "http::get(url)");
+    let response = eval_response(
+        &secure.replace("https://", "http://"),
+        "http::get(url, #{ arangosh_defaults: true })",
+    );
     assert_eq!(text(&response, "transport_error"), "protocol", "{response:?}");
     assert!(text(&response, "message").contains("requires TLS"), "{response:?}");
 }
@@ -399,7 +428,11 @@ fn h24_d4_the_script_deadline_ends_a_request_and_the_next_one_raises_it() {
     let attempt = |timeout: Duration| {
         control.set_script_timeout(Some(timeout));
         let begin = Instant::now();
-        let response = run_within(control.clone(), &server.url, "http::get(url, #{ timeout: 60 })");
+        let response = run_within(
+            control.clone(),
+            &server.url,
+            "http::get(url, #{ arangosh_defaults: true, timeout: 60 })",
+        );
         assert!(begin.elapsed() < Duration::from_secs(30));
         response
             .ok()
@@ -407,7 +440,7 @@ fn h24_d4_the_script_deadline_ends_a_request_and_the_next_one_raises_it() {
     };
     assert_eq_with_doubled_timeout(200, attempt, Some("timeout".to_owned()));
 
-    let error = run_within(control, &server.url, "http::get(url)").unwrap_err();
+    let error = run_within(control, &server.url, "http::get(url, #{ arangosh_defaults: true })").unwrap_err();
     assert_eq!(error["error_num"].as_int().unwrap(), 36);
 }
 
@@ -424,7 +457,10 @@ fn h25_every_framing_is_read_and_large_bodies_are_rejected() {
     });
 
     for path in ["/chunked", "/close"] {
-        let response = eval_response(&format!("{}{path}", server.url), "http::get(url)");
+        let response = eval_response(
+            &format!("{}{path}", server.url),
+            "http::get(url, #{ arangosh_defaults: true })",
+        );
         assert_eq!(text(&response, "body"), "abcde");
     }
 
@@ -434,7 +470,10 @@ fn h25_every_framing_is_read_and_large_bodies_are_rejected() {
         (200, String::new())
     );
 
-    for script in ["http::get(url)", "http::get(url, #{ as_blob: true })"] {
+    for script in [
+        "http::get(url, #{ arangosh_defaults: true })",
+        "http::get(url, #{ arangosh_defaults: true, as_blob: true })",
+    ] {
         let response = eval_response(&server.url, script);
         assert_eq!(text(&response, "transport_error"), "too_large", "{response:?}");
         assert!(text(&response, "message").contains("max packet size"), "{response:?}");
@@ -503,7 +542,7 @@ fn h24_an_endless_response_ends_at_the_timeout() {
         trickle(b"HTTP/1.1 200 OK\r\nX-A: ", b"x", Duration::from_millis(300)),
         trickle(b"", b"HTTP/1.1 100 Continue\r\n\r\n", short),
     ] {
-        assert_times_out(&url, "http::get(url, #{ timeout: LIMIT })", "");
+        assert_times_out(&url, "http::get(url, #{ arangosh_defaults: true, timeout: LIMIT })", "");
     }
 }
 
@@ -662,11 +701,17 @@ fn h17_gzip_and_deflate_are_decoded_in_files_too_and_a_user_agent_is_sent() {
 #[test]
 fn a_failed_request_has_its_url_and_a_failed_download_no_body() {
     let url = closed_port();
-    let response = eval_response(&url, "http::get(url + `/x`)");
-    assert_eq!(text(&response, "url"), format!("{url}/x"));
+    let error = run_within(RunControl::default(), &url, "http::get(url + `/x`)").unwrap_err();
+    assert_eq!(text(&error["context"].as_map_ref().unwrap(), "url"), format!("{url}/x"));
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("file");
-    let response = eval_response(&url, &format!("http::download(url, `{}`)", path.display()));
+    let response = eval_response(
+        &url,
+        &format!(
+            "http::download(url, `{}`, #{{ arangosh_defaults: true }})",
+            path.display()
+        ),
+    );
     assert!(!response.contains_key("body") && !path.exists());
     assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 0);
 }

@@ -567,7 +567,7 @@ fn a_host_without_permissions_can_only_reach_its_own_server() {
         .unwrap();
 
     assert_eq!(host.eval("arango::get(`/x`)").unwrap().to_json().unwrap(), json!(7));
-    assert_eq!(api_requests(&server)[0].header("authorization"), None);
+    assert_eq!(api_requests(&server)[0].header("authorization"), Some("Basic cm9vdDo="));
 
     for (script, kind) in [
         ("arango::reconnect(`tcp://127.0.0.1:1`)", "permission.network"),

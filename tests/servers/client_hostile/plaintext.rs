@@ -71,8 +71,11 @@ fn credentials_are_forwarded_to_another_https_server() {
 fn connect(urls: &[&str]) -> AgencyClient {
     let options = ClientOptions {
         endpoints: urls.iter().map(|url| Endpoint::parse(url).unwrap()).collect(),
-        auth: ClientAuth::Token("T".to_owned()),
-        tls: TlsOptions::INSECURE,
+        access: agencysh_client::ServerAccess {
+            auth: ClientAuth::Token("T".to_owned()),
+            tls: TlsOptions::INSECURE,
+            ..Default::default()
+        },
         ..ClientOptions::default()
     };
     AgencyClient::new(options, RunControl::default()).unwrap()
@@ -80,7 +83,10 @@ fn connect(urls: &[&str]) -> AgencyClient {
 
 #[test]
 fn tokens_for_agents_with_tls_are_not_sent_to_agents_without() {
-    let plain = MockServer::start(|_| json(200, r#"[{"arango":{"x":1}}]"#));
+    let plain = MockServer::start(|request| match &*request.target {
+        "/_api/agency/config" => json(200, r#"{"configuration":{"id":"A"}}"#),
+        _ => json(200, r#"[{"arango":{"x":1}}]"#),
+    });
     let address = plain.url.trim_start_matches("http://").to_owned();
     let plain_url = plain.url.clone();
     let secure = start_tls(move |request| {

@@ -90,7 +90,12 @@ fn client() -> ureq::Agent {
         .timeout_recv_body(timeout)
         .allow_non_standard_methods(true)
         // The tests use self-signed certificates.
-        .tls_config(TlsConfig::builder().disable_verification(true).build())
+        .tls_config(
+            TlsConfig::builder()
+                .unversioned_rustls_crypto_provider(agencysh_client::http::crypto_provider().into())
+                .disable_verification(true)
+                .build(),
+        )
         .build()
         .new_agent()
 }

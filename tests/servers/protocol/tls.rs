@@ -53,7 +53,7 @@ fn connect(url: &str) -> TcpStream {
 fn negotiated(url: &str, offered: &[&[u8]]) -> Option<Vec<u8>> {
     let mut roots = rustls::RootCertStore::empty();
     roots.add(SELF_SIGNED.1.clone()).unwrap();
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = Arc::new(agencysh_client::http::crypto_provider());
     let mut config = rustls::ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .unwrap()

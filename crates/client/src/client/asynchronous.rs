@@ -10,8 +10,9 @@ use std::time::{Duration, Instant};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use super::status::{CONFIG_PATH, LEADER_STATE_PATH};
+use super::status::LEADER_STATE_PATH;
 use super::{AgencyClient, Agent, ClientOptions, PollResult, Result, Transaction, WriteOutcome};
+use crate::agent_config::CONFIG_PATH;
 use crate::http::{HttpError, Request, Response};
 use crate::log;
 use agencysh_control::{Backoff, RunControl, Stop};

@@ -2,98 +2,151 @@
 //!
 //! Every agent lists the members of its agency, the *pool*, with their ids and addresses. Those are the addresses that
 //! the agents use among themselves. Behind a forwarded port or a proxy they lead nowhere, or to another agency that
-//! happens to use the same ports. So an address from the pool or from a redirect is only asked for its configuration
-//! at first. It becomes an endpoint of the client once the server there has answered with the id of a member.
+//! happens to use the same ports. So each request names its recipient, whose id the HTTP client checks. An address
+//! becomes an endpoint of the client once a member has responded there.
 
-use std::collections::HashSet;
 use std::time::Duration;
 
+use agencysh_model::paths;
+use serde::Deserialize;
 use serde_json::Value;
 
-use super::retry::{ApiCall, Attempt, AttemptError, RetryBudget};
-use super::status::{CONFIG_PATH, HEALTH_TIMEOUT, MAX_AGENTS, has_complete_pool, own_id, parse_agents};
+use super::retry::{ApiCall, Attempt, RetryBudget};
+use super::status::HEALTH_TIMEOUT;
 use super::{AgencyClient, ClientError, Discovery, Result};
-use crate::http::{Endpoint, HttpError};
+use crate::agent_config::{CONFIG_PATH, has_complete_pool, own_id, parse_agents};
+use crate::http::{Endpoint, Identity, Recipient, Response};
 use crate::log;
 
-/// An agent that knows no leader for longer than an election takes may be cut off from the others.
-const ELECTION_TIME: Duration = Duration::from_secs(5);
+const AGENCY_API: &str = "/_api/agency/";
 
 /// The least time that an address in the pool gets to respond.
 const MIN_PROBE_TIMEOUT: Duration = Duration::from_millis(100);
 
+/// The parts of a tree that have the addresses of servers. Parsing skips the rest, which may be large.
+#[derive(Deserialize)]
+struct ServerLists {
+    arango: Sections,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "PascalCase")]
+struct Sections {
+    current: Section,
+    supervision: Section,
+}
+
+#[derive(Default, Deserialize)]
+struct Section {
+    #[serde(default, rename = "ServersRegistered", alias = "Health")]
+    servers: Value,
+}
+
 impl AgencyClient {
-    /// Makes one attempt at `endpoint`, after the requests that discovery needs first. Also returns the endpoint of
-    /// the attempt, which is that of the leader if discovery has just found it.
+    /// Returns who has to be at `endpoint` for a request that is meant for `identity`; `None` if anybody may.
+    pub fn recipient(&self, endpoint: &Endpoint, identity: Identity) -> Option<Recipient> {
+        if self.inner.options.discovery == Discovery::Redirects {
+            return None;
+        }
+
+        Some(Recipient {
+            endpoint: endpoint.clone(),
+            identity,
+        })
+    }
+
+    /// Learns the addresses in the response to a read of `read_paths`, because a script may send requests there.
+    pub(super) fn learn_servers(&self, read_paths: &[String], response: &Response) {
+        let includes = |list: &str| {
+            read_paths
+                .iter()
+                .any(|path| list.starts_with(path) || path.starts_with(list))
+        };
+        let has_addresses = includes(paths::REGISTERED_SERVERS) || includes(paths::HEALTH);
+        if !has_addresses
+            || self.inner.options.discovery == Discovery::Redirects
+            || response.check_value_count().is_err()
+        {
+            return;
+        }
+
+        let Ok([ServerLists { arango }]) = serde_json::from_slice::<[_; 1]>(&response.body) else {
+            return;
+        };
+        for (servers, key) in [
+            (arango.current.servers, "endpoint"),
+            (arango.supervision.servers, "Endpoint"),
+        ] {
+            for (id, server) in servers.as_object().into_iter().flatten() {
+                if let Some(address) = server[key].as_str() {
+                    self.known_servers().learn_server(id, address);
+                }
+            }
+        }
+    }
+
+    pub(super) fn recipient_of(&self, call: &ApiCall<'_>, endpoint: &Endpoint) -> Option<Recipient> {
+        let known = self.known_servers();
+        if call.recipient == Identity::AnyAgent {
+            let learnt = known.recipient_at(endpoint);
+            // A script may have made this client from the learnt address of a coordinator.
+            if learnt.is_some() && self.inner.options.endpoints.contains(endpoint) {
+                return learnt;
+            }
+            // There is neither an agency to stay with, nor one to get to know.
+            if !known.has_pool() && !call.target.starts_with(AGENCY_API) {
+                return learnt;
+            }
+        }
+        self.recipient(endpoint, call.recipient.clone())
+    }
+
+    /// Makes one attempt at `endpoint`, and reads the pool first if that is due. If this reveals the leader, it
+    /// replaces `endpoint`.
     pub(super) async fn attempt_with_discovery(
         &self,
         call: &ApiCall<'_>,
-        mut endpoint: Endpoint,
+        endpoint: &mut Endpoint,
         budget: &RetryBudget<'_>,
-    ) -> Result<(Endpoint, Attempt)> {
+    ) -> Result<Attempt> {
         let endpoints = &self.inner.endpoints;
-        let reads_pool = self.inner.options.discovery == Discovery::Full && call.target.starts_with("/_api/agency/");
+        let reads_pool = self.inner.options.discovery == Discovery::Full && call.target.starts_with(AGENCY_API);
+        if !reads_pool || !endpoints.is_pool_stale(self.runtime().now()) {
+            return self.attempt(call, endpoint, budget).await;
+        }
+
+        if call.target == CONFIG_PATH {
+            let attempt = self.attempt(call, endpoint, budget).await?;
+            if matches!(attempt, Attempt::Done(_)) {
+                endpoints.record_pool_read(self.runtime().now());
+            }
+            return Ok(attempt);
+        }
+
+        // The check of identity takes the pool from the response.
         let config_call = ApiCall {
-            attempt_timeout: call.attempt_timeout.map(|timeout| timeout.max(HEALTH_TIMEOUT)),
+            attempt_timeout: Some(self.attempt_timeout(call).max(HEALTH_TIMEOUT)),
             ..ApiCall::get(CONFIG_PATH)
         };
-
-        if !endpoints.contains(&endpoint) {
-            if let Err(failure) = self.verify(&endpoint, &config_call, budget).await? {
-                return Ok((endpoint, failure));
-            }
-        } else if reads_pool && call.target != CONFIG_PATH && endpoints.is_pool_stale(self.runtime().now()) {
-            match self.attempt(&config_call, &endpoint, budget).await? {
-                Attempt::Done(response) => {
-                    let config = response.json().unwrap_or_default();
-                    if let Err(failure) = self.learn_pool(&endpoint, &config) {
-                        return Ok((endpoint, failure));
-                    }
-                    if call.needs_leader() {
-                        endpoint = self.find_leader(&config, budget).await?.unwrap_or(endpoint);
-                    }
+        match self.attempt(&config_call, endpoint, budget).await? {
+            Attempt::Done(response) => {
+                let config = response.json().unwrap_or_default();
+                if call.needs_leader()
+                    && let Some(leader) = self.find_leader(&config, budget).await?
+                {
+                    *endpoint = leader;
                 }
-                // The call itself has not been sent, so it is safe to retry.
-                Attempt::Retry(error) | Attempt::MaybeExecuted(error) => return Ok((endpoint, Attempt::Retry(error))),
-                // A coordinator has no pool, and a proxy may pass on only some requests.
-                Attempt::Redirected(_) | Attempt::Rejected(_) => endpoints.set_pool(Vec::new(), self.runtime().now()),
             }
+            // The call itself has not been sent, so it is safe to retry.
+            Attempt::Retry(error) | Attempt::MaybeExecuted(error) => return Ok(Attempt::Retry(error)),
+            Attempt::Rejected(ClientError::Http(error)) if error.is_permanent() => {
+                return Ok(Attempt::Rejected(error.into()));
+            }
+            // A coordinator has no pool, and a proxy may pass on only some requests.
+            Attempt::Redirected(_) | Attempt::Rejected(_) => {}
         }
-
-        let attempt = self.attempt(call, &endpoint, budget).await?;
-        if let Attempt::Done(response) = &attempt
-            && call.target == CONFIG_PATH
-            && reads_pool
-            && let Err(failure) = self.learn_pool(&endpoint, &response.json().unwrap_or_default())
-        {
-            return Ok((endpoint, failure));
-        }
-        Ok((endpoint, attempt))
-    }
-
-    /// Keeps the pool in the configuration of a server. Fails if that server is at a learnt address, and is not a
-    /// member of the pool that is known.
-    fn learn_pool(&self, address: &Endpoint, config: &Value) -> Result<(), Attempt> {
-        let endpoints = &self.inner.endpoints;
-        let known = endpoints.pool();
-        let is_member = known.is_empty() || known.iter().any(|agent| own_id(config) == Some(&agent.id));
-        if !is_member && !endpoints.is_configured(address) {
-            endpoints.forget(address);
-            // It may also be a new member, which the other agents will confirm.
-            endpoints.expire_pool();
-            return Err(Attempt::Retry(AttemptError::Http(HttpError::Unreachable {
-                endpoint: address.to_string(),
-                source: std::io::Error::other("the server there is not a member of this agency"),
-            })));
-        }
-
-        // An agent that has not joined, or has lost its data, does not know the others.
-        let mut members = parse_agents(config);
-        if !has_complete_pool(config) || members.len() > MAX_AGENTS {
-            members.clear();
-        }
-        endpoints.set_pool(members, self.runtime().now());
-        Ok(())
+        endpoints.record_pool_read(self.runtime().now());
+        self.attempt(call, endpoint, budget).await
     }
 
     /// Returns the new endpoint of the leader that a follower names. This saves the request for its redirect.
@@ -106,33 +159,27 @@ impl AgencyClient {
         };
 
         let is_new = own_id(config) != Some(&leader.id) && self.inner.endpoints.find(&address).is_none();
-        let is_found = is_new && self.probe_address(&address, budget).await?;
-        Ok(is_found.then_some(address))
+        if is_new && has_complete_pool(config) && self.probe_address(&address, budget.elapsed(), budget).await? {
+            return Ok(Some(address));
+        }
+        Ok(None)
     }
 
-    /// Adds a failure to the `failed` endpoints of a request. Once all have failed, tries the members of the pool that
-    /// have no endpoint yet, and makes the first that responds the current one.
-    pub(super) async fn note_failure(
-        &self,
-        failed: &mut HashSet<Endpoint>,
-        endpoint: Endpoint,
-        error: &AttemptError,
-        budget: &RetryBudget<'_>,
-    ) -> Result<()> {
+    /// Once all endpoints have failed, tries the members of the pool that have no endpoint yet, and makes the first
+    /// that responds the current one.
+    pub(super) async fn try_other_members(&self, budget: &RetryBudget<'_>) -> Result<()> {
         let endpoints = &self.inner.endpoints;
-        let may_be_electing = budget.elapsed() < ELECTION_TIME.min(budget.remaining());
-        if matches!(error, AttemptError::Http(_)) || !may_be_electing {
-            failed.insert(endpoint);
-        }
-        if !endpoints.all().iter().all(|known| failed.contains(known)) {
+        if self.inner.options.discovery != Discovery::Full {
             return Ok(());
         }
+        let Some(waited) = endpoints.take_failed_round() else {
+            return Ok(());
+        };
 
-        failed.clear();
-        for agent in endpoints.pool() {
+        for agent in self.known_servers().pool() {
             if let Ok(address) = self.pool_endpoint(&agent)
                 && endpoints.find(&address).is_none()
-                && self.probe_address(&address, budget).await?
+                && self.probe_address(&address, waited, budget).await?
             {
                 break;
             }
@@ -140,47 +187,28 @@ impl AgencyClient {
         Ok(())
     }
 
-    /// Verifies an address that the operation may not need. Returns whether it has become an endpoint.
+    /// Makes an address the current endpoint if a member of the agency responds there, and returns whether one does.
     ///
-    /// A firewall may drop the packets to it, so it gets only as much time as the operation has taken so far. A setup
-    /// that works is then hardly delayed, while a distant agent gets more time with each round of failures.
-    async fn probe_address(&self, address: &Endpoint, budget: &RetryBudget<'_>) -> Result<bool> {
-        let call = ApiCall::get_within(CONFIG_PATH, budget.elapsed().clamp(MIN_PROBE_TIMEOUT, HEALTH_TIMEOUT));
-        let is_verified = self.verify(address, &call, budget).await?.is_ok();
-        if !is_verified {
-            log::agency(self.control(), || format!("no agent responds at {}", address.url()));
-        }
-        Ok(is_verified)
-    }
-
-    /// Makes an address the current endpoint if a member of the pool responds there. Otherwise returns the failure.
-    async fn verify(
-        &self,
-        address: &Endpoint,
-        config_call: &ApiCall<'_>,
-        budget: &RetryBudget<'_>,
-    ) -> Result<Result<(), Attempt>> {
-        let endpoints = &self.inner.endpoints;
+    /// A firewall may drop the packets to it, so it gets only as much time as the client has `waited` elsewhere. A
+    /// setup that works is then hardly delayed, while a distant agent gets more time with each round of failures.
+    async fn probe_address(&self, address: &Endpoint, waited: Duration, budget: &RetryBudget<'_>) -> Result<bool> {
         if self.is_downgrade(address) {
-            let endpoint = address.to_string();
-            return Ok(Err(Attempt::Rejected(HttpError::PlaintextAuth { endpoint }.into())));
+            return Ok(false);
         }
 
-        // Without a pool there is no id to expect, and the redirect of a given endpoint has to be believed.
-        if endpoints.pool().is_empty() {
-            endpoints.promote(address.clone());
-            return Ok(Ok(()));
+        let timeout = waited
+            .min(budget.remaining() / 3)
+            .clamp(MIN_PROBE_TIMEOUT, HEALTH_TIMEOUT);
+        let call = ApiCall::get_within(CONFIG_PATH, timeout);
+        if let Attempt::Done(response) = self.attempt(&call, address, budget).await?
+            && response.json().is_ok_and(|config| has_complete_pool(&config))
+        {
+            self.inner.endpoints.promote(address.clone());
+            return Ok(true);
         }
 
-        let config = match self.attempt(config_call, address, budget).await? {
-            Attempt::Done(response) => response.json().unwrap_or_default(),
-            Attempt::Retry(error) | Attempt::MaybeExecuted(error) => return Ok(Err(Attempt::Retry(error))),
-            refusal @ Attempt::Rejected(ClientError::Http(_)) => return Ok(Err(refusal)),
-            Attempt::Redirected(_) | Attempt::Rejected(_) => Value::Null,
-        };
-        Ok(self
-            .learn_pool(address, &config)
-            .map(|()| endpoints.promote(address.clone())))
+        log::agency(self.control(), || format!("no agent responds at {}", address.url()));
+        Ok(false)
     }
 
     /// Makes the address of an agent the current endpoint, if the options allow it. The agent has confirmed its id.

@@ -1,12 +1,11 @@
-//! Endpoints of the agents, the likely leader first.
+//! Endpoints of the agents, the likely leader first, and what earlier operations have found there.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use agencysh_os::lock;
 
-use super::Agent;
 use crate::http::Endpoint;
 
 /// Maximum number of endpoints that were not configured.
@@ -18,17 +17,14 @@ const MAX_POOL_AGE: Duration = Duration::from_secs(60);
 /// The endpoints of one agency; never empty.
 #[derive(Debug)]
 pub(super) struct Endpoints {
-    /// The configured endpoints, and those that `discovery` has verified.
+    /// The configured endpoints, and the learnt addresses at which an agent has responded.
     list: Mutex<Vec<Endpoint>>,
     configured: Vec<Endpoint>,
-    pool: Arc<Mutex<Pool>>,
-}
-
-/// The members of the agency, as an agent last listed them.
-#[derive(Debug, Default)]
-struct Pool {
-    members: Vec<Agent>,
-    read_at: Option<Instant>,
+    /// The endpoints whose last attempt has failed, each with the time that its operation had taken by then.
+    failed: Mutex<HashMap<Endpoint, Duration>>,
+    /// The coordinator through which the tree was last read.
+    coordinator: Mutex<Option<Endpoint>>,
+    pool_read_at: Arc<Mutex<Option<Instant>>>,
 }
 
 impl Endpoints {
@@ -38,39 +34,57 @@ impl Endpoints {
         Self {
             list: Mutex::new(configured.clone()),
             configured,
-            pool: Arc::default(),
+            failed: Mutex::default(),
+            coordinator: Mutex::default(),
+            pool_read_at: Arc::default(),
         }
     }
 
-    /// Returns a copy that shares the pool, but has a likely leader of its own.
+    /// Returns a copy that has a likely leader of its own.
     pub(super) fn fork(&self) -> Self {
         Self {
             list: Mutex::new(self.all()),
             configured: self.configured.clone(),
-            pool: Arc::clone(&self.pool),
+            failed: Mutex::new(lock(&self.failed).clone()),
+            coordinator: Mutex::new(lock(&self.coordinator).clone()),
+            pool_read_at: Arc::clone(&self.pool_read_at),
         }
     }
 
-    /// The members of the agency; none until an agent has listed them.
-    pub(super) fn pool(&self) -> Vec<Agent> {
-        lock(&self.pool).members.clone()
+    pub(super) fn record_success(&self, endpoint: &Endpoint) {
+        lock(&self.failed).remove(endpoint);
     }
 
-    /// Records that a server has been asked for the pool. If it has listed no members, the earlier ones stay.
-    pub(super) fn set_pool(&self, members: Vec<Agent>, now: Instant) {
-        let mut pool = lock(&self.pool);
-        pool.read_at = Some(now);
-        if !members.is_empty() {
-            pool.members = members;
+    pub(super) fn record_failure(&self, endpoint: &Endpoint, waited: Duration) {
+        if self.contains(endpoint) {
+            lock(&self.failed).insert(endpoint.clone(), waited);
         }
     }
 
-    pub(super) fn expire_pool(&self) {
-        lock(&self.pool).read_at = None;
+    /// If every endpoint has failed, begins a new round, and returns the longest time that an operation has waited.
+    pub(super) fn take_failed_round(&self) -> Option<Duration> {
+        let mut failed = lock(&self.failed);
+        if !lock(&self.list).iter().all(|endpoint| failed.contains_key(endpoint)) {
+            return None;
+        }
+        std::mem::take(&mut *failed).into_values().max()
+    }
+
+    pub(super) fn set_coordinator(&self, endpoint: Option<Endpoint>) {
+        *lock(&self.coordinator) = endpoint;
+    }
+
+    pub(super) fn is_coordinator(&self, endpoint: &Endpoint) -> bool {
+        lock(&self.coordinator).as_ref() == Some(endpoint)
+    }
+
+    /// Records that a server has been asked for the members of the agency.
+    pub(super) fn record_pool_read(&self, now: Instant) {
+        *lock(&self.pool_read_at) = Some(now);
     }
 
     pub(super) fn is_pool_stale(&self, now: Instant) -> bool {
-        let read_at = lock(&self.pool).read_at;
+        let read_at = *lock(&self.pool_read_at);
         read_at.is_none_or(|read_at| now.saturating_duration_since(read_at) >= MAX_POOL_AGE)
     }
 
@@ -82,7 +96,7 @@ impl Endpoints {
         self.configured.contains(endpoint)
     }
 
-    /// Removes an endpoint unless it is configured. It has to be verified again before it is used.
+    /// Removes an endpoint unless it is configured.
     pub(super) fn forget(&self, endpoint: &Endpoint) {
         if !self.is_configured(endpoint) {
             lock(&self.list).retain(|known| known != endpoint);

@@ -11,7 +11,7 @@ use serde_json::{Value as Json, json};
 
 use super::retry::{ApiCall, RetryBudget};
 use super::{AgencyClient, ClientError, Result, finish};
-use crate::http::{Endpoint, HttpError, Request};
+use crate::http::{Endpoint, HttpError, Identity, Request};
 
 /// Time that a server has to show that it is alive.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -239,16 +239,22 @@ impl AgencyClient {
         Ok(())
     }
 
-    /// The request has no credentials, because the endpoint comes from the tree. Even status 401 proves that the server
-    /// is alive.
+    /// Only a server that has shown its id counts as alive. For that one, even status 401 is proof enough.
     fn probe_server(&self, server: &Server<'_>, has_cluster_started: bool) -> Result<Liveness> {
         let Some(Ok(endpoint @ Endpoint::Tcp { .. })) = server.endpoint().map(Endpoint::parse) else {
             return Ok(Liveness::Unknown);
         };
 
-        let request = Request::new("GET", format!("{}/_api/version", endpoint.url())).timeout(PROBE_TIMEOUT);
-        Ok(match self.http.send(request, self.control()) {
+        let mut request = Request::new("GET", format!("{}/_api/version", endpoint.url())).timeout(PROBE_TIMEOUT);
+        request.recipient = self.recipient(&endpoint, Identity::Server(vec![server.id.to_owned()]));
+        let result = match self.http.send(request, self.control()) {
+            Err(HttpError::Unidentified { answer, .. }) if answer.status == 503 => Ok(*answer),
+            result => result,
+        };
+
+        Ok(match result {
             Ok(response) if matches!(response.status, 200 | 401 | 403) => Liveness::Alive,
+            Err(HttpError::Unidentified { .. }) => Liveness::Unknown,
             // A proxy returns this status for an unreachable address, but without ArangoDB's error object.
             Ok(response)
                 if response.status == 503 && has_cluster_started && response.error_object()["error"] == true =>

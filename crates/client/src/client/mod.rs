@@ -7,7 +7,8 @@
 //! * `retry`: sends a request with retries, using the timeout and backoff of one operation
 //! * `response`: classifies responses
 //! * `velocypack`: converts requests and responses, if the client speaks VelocyPack
-//! * `endpoints`: known agents, the likely leader first; `discovery`: learns and verifies further ones
+//! * `endpoints`: known agents, the likely leader first; `discovery`: learns further ones
+//! * `selection`: chooses the endpoint of each attempt, and decides when to give up
 //! * `write`: transactions with client ids; `once`: applies each at most once, even after a lost response
 //! * `operations`: a method for each everyday operation
 //! * `deserialize`: reads of large values into the caller's type
@@ -40,6 +41,7 @@ mod request;
 mod response;
 mod retry;
 mod route;
+mod selection;
 mod snapshot;
 mod status;
 mod velocypack;
@@ -52,7 +54,8 @@ use std::time::Duration;
 use agencysh_model::Snapshot;
 use agencysh_os::OwnerProcess;
 
-use crate::http::{AllowedHosts, Endpoint, HttpClient, HttpOptions};
+use crate::Agent;
+use crate::http::{AllowedHosts, Endpoint, HttpClient, HttpOptions, KnownServers};
 use agencysh_control::RunControl;
 use asynchronous::Runtime;
 pub use blocking::finish;
@@ -71,7 +74,7 @@ pub use request::{AgencyRequest, is_read_only_request};
 pub(crate) use response::excerpt;
 pub use response::{MAX_RESPONSE_DEPTH, truncated};
 pub use route::{Route, agents_of_pool};
-pub use status::{Agent, AgentHealth, Health, MAX_AGENTS, has_complete_pool, parse_agents};
+pub use status::{AgentHealth, Health};
 pub use watch::{PollEntry, PollResult, READ_INTERVAL, json_excerpt};
 pub use write::{Outcome, WriteOutcome};
 
@@ -121,10 +124,12 @@ impl AgencyClient {
 
         let http = HttpClient::new(HttpOptions {
             timeout: options.timeout,
-            tls: options.tls.clone(),
             hosts: options.hosts.clone(),
             plaintext_auth: options.plaintext_auth(),
+            ..options.access.http_options()
         })?;
+
+        options.access.record_given(&options.endpoints);
 
         let endpoints = Endpoints::new(options.endpoints.clone());
         let inner = ClientInner {
@@ -229,7 +234,7 @@ impl AgencyClient {
         self.with_options(self.inner.options.clone(), self.inner.endpoints.fork(), control)
     }
 
-    /// A client of the agents that a coordinator has named, with this client's credentials and restrictions.
+    /// A client of the same cluster at other endpoints, such as the agents that a coordinator has named.
     ///
     /// # Errors
     /// [`ClientError::NoEndpoints`].
@@ -290,7 +295,17 @@ impl AgencyClient {
 
     /// The credentials that are sent with each request.
     pub fn auth(&self) -> &ClientAuth {
-        &self.inner.options.auth
+        &self.inner.options.access.auth
+    }
+
+    /// The options with which the client was created.
+    pub fn options(&self) -> &ClientOptions {
+        &self.inner.options
+    }
+
+    /// The addresses and ids of the servers of its cluster.
+    pub fn known_servers(&self) -> &KnownServers {
+        &self.inner.options.access.known
     }
 
     /// The `RunControl` that can stop all calls of this client.

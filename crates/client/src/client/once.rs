@@ -14,10 +14,10 @@ use serde_json::{Value, json};
 
 use super::error::unknown_outcome;
 use super::retry::{ApiCall, AttemptError, MIN_ATTEMPT_TIMEOUT, to_json};
-use super::status::CONFIG_PATH;
 use super::write::{TRANSACT_PATH, WRITE_PATH};
 use super::write::{log_indices, results};
 use super::{AgencyClient, ClientError, Result, RetryBudget};
+use crate::agent_config::CONFIG_PATH;
 use crate::http::Response;
 
 /// Each leader sets this key before it serves requests (agency-protocol.md §9.2).

@@ -36,10 +36,12 @@ impl AgencyClient {
             let tree = recorded.tree.root().clone();
             return Response::of_read(self.inner.endpoints.current(), tree, &paths);
         }
-        match self.post_json("/_api/agency/read", &[&paths], budget).await {
+        let response = match self.post_json(super::retry::READ_PATH, &[&paths], budget).await {
             Err(error @ ClientError::NotAnAgent { .. }) => self.read_at_coordinator(&paths, budget, error).await,
             response => response,
-        }
+        }?;
+        self.learn_servers(&paths, &response);
+        Ok(response)
     }
 
     /// The value at an absolute path.

@@ -3,10 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
 use super::{AgencyClient, Result};
 use crate::auth::{TokenError, token_problem};
-use crate::http::{AllowedHosts, Auth, Endpoint, TlsOptions};
-use crate::{JwtSecret, TokenSource};
+use crate::http::{AllowedHosts, Auth, Endpoint};
+use crate::{JwtSecret, ServerAccess, TokenSource};
 use agencysh_control::RunControl;
 use agencysh_logging::secrets;
 
@@ -83,14 +85,32 @@ impl ClientAuth {
     }
 }
 
+/// A secret is serialized as a token that it has signed.
+impl Serialize for ClientAuth {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.header().map_err(serde::ser::Error::custom)?.serialize(serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for ClientAuth {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        Ok(match Option::deserialize(deserializer)? {
+            None => Self::None,
+            Some(Auth::Bearer(token)) => Self::token(token),
+            Some(Auth::Basic { username, password }) => Self::basic(username, password),
+        })
+    }
+}
+
 /// How a client finds agents besides those that it was given.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Discovery {
     /// It does not: a redirect to another address is an error.
     Off,
-    /// It follows any redirect, as arangod's own client does. This is for clients in the network of the agents.
+    /// It follows any redirect and checks no id, as arangod's own client does. This is for the servers of the emulator,
+    /// and for clients of agents in the same process.
     Redirects,
-    /// It reads the pool, and verifies each address before it uses it.
+    /// It also uses the addresses in redirects and in the agency's pool.
     Full,
 }
 
@@ -101,24 +121,23 @@ impl From<bool> for Discovery {
 }
 
 /// Settings of an [`AgencyClient`].
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct ClientOptions {
     /// Endpoints of the agents; the first is tried first.
     pub endpoints: Vec<Endpoint>,
-    /// Credentials.
-    pub auth: ClientAuth,
+    /// The credentials, trust settings and route.
+    pub access: ServerAccess,
     /// Timeout of one operation, retries included.
     pub timeout: Duration,
     /// Retry time while no endpoint accepts a connection.
     pub connect_timeout: Duration,
-    /// Verification of `https` servers.
-    pub tls: TlsOptions,
     /// How the client finds agents outside `endpoints`.
     pub discovery: Discovery,
     /// True if writes get a precondition on the agency's term, so that they can be sent again after a failover.
     /// Otherwise they are sent unchanged, and one that is lost has an unknown outcome.
     pub fence_writes: bool,
     /// Servers that may be contacted, even after redirects; `None` means all.
+    #[serde(skip)]
     pub hosts: Option<Arc<AllowedHosts>>,
 }
 
@@ -126,10 +145,9 @@ impl Default for ClientOptions {
     fn default() -> Self {
         Self {
             endpoints: Vec::new(),
-            auth: ClientAuth::None,
+            access: ServerAccess::default(),
             timeout: Duration::from_secs(30),
             connect_timeout: Duration::from_secs(5),
-            tls: TlsOptions::default(),
             discovery: Discovery::Full,
             fence_writes: true,
             hosts: None,
@@ -153,7 +171,7 @@ impl ClientOptions {
 
     /// Sets the credentials.
     pub fn auth(mut self, auth: ClientAuth) -> Self {
-        self.auth = auth;
+        self.access.auth = auth;
         self
     }
 

@@ -13,7 +13,7 @@ use serde_json::Value as Json;
 use super::error::bad_argument;
 use super::{AgencyClient, AgencyRequest, ClientError, Result};
 use crate::connection::with_database;
-use crate::http::{Endpoint, Response};
+use crate::http::{Endpoint, Identity, Response};
 
 /// Time for which a difference has to stay the same.
 const SETTLE_TIME: Duration = Duration::from_secs(3);
@@ -165,7 +165,7 @@ impl AgencyClient {
             body: None,
             headers: &[],
         };
-        self.send_to_agent(&endpoint.url(), &request)
+        self.send_once_to(&endpoint, Identity::Server(vec![server.id.to_owned()]), &request)
     }
 
     fn get_from_dbserver(&self, server: &Server<'_>, target: &str) -> Result<Json> {

@@ -5,7 +5,7 @@ use percent_encoding::percent_decode_str;
 use super::error::bad_argument;
 use super::retry::ApiCall;
 use super::{AgencyClient, ClientError, Result, finish};
-use crate::http::{Endpoint, Response};
+use crate::http::{Endpoint, Identity, Response};
 
 /// An HTTP request to the agency.
 #[derive(Debug, Clone)]
@@ -41,17 +41,31 @@ impl AgencyClient {
     /// # Errors
     /// [`ClientError`].
     pub fn send_to_agent(&self, agent: &str, request: &AgencyRequest<'_>) -> Result<Response> {
+        if agent.contains("://") {
+            return self.send_once_to(
+                &Endpoint::parse(agent).map_err(bad_argument)?,
+                Identity::AnyAgent,
+                request,
+            );
+        }
+        // An invalid request is reported before the agent is looked up.
+        self.api_call(request)?;
+        self.send_once_to(&self.agent_endpoint(agent)?, Identity::Agent(agent.to_owned()), request)
+    }
+
+    pub(super) fn send_once_to(
+        &self,
+        endpoint: &Endpoint,
+        recipient: Identity,
+        request: &AgencyRequest<'_>,
+    ) -> Result<Response> {
         let call = ApiCall {
+            recipient,
             attempt_timeout: Some(self.timeout()),
             accepts_status: |_| true,
             ..self.api_call(request)?
         };
-        let endpoint = if agent.contains("://") {
-            Endpoint::parse(agent).map_err(bad_argument)?
-        } else {
-            self.agent_endpoint(agent)?
-        };
-        finish(self.request_agent(&endpoint, &call))
+        finish(self.request_agent(endpoint, &call))
     }
 
     fn api_call<'a>(&self, request: &AgencyRequest<'a>) -> Result<ApiCall<'a>> {

@@ -1,6 +1,5 @@
 //! Sends requests with retries, until an agent has responded.
 
-use std::collections::HashSet;
 use std::fmt;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
@@ -10,11 +9,15 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::error::{bad_argument, unknown_outcome};
+use super::selection::{Choice, EndpointSelector};
 use super::write::{TRANSACT_PATH, WRITE_PATH};
 use super::{AgencyClient, ClientError, Discovery, Result, Runtime, classify, velocypack};
-use crate::http::{Endpoint, HttpError, Request, Response, recorded_path};
+use crate::agent_config::CONFIG_PATH;
+use crate::http::{Endpoint, HttpError, Identity, Request, Response, recorded_path};
 use crate::log;
 use agencysh_control::Stop;
+
+pub(super) const READ_PATH: &str = "/_api/agency/read";
 
 /// Minimum timeout of one attempt, unless the operation has less time left.
 pub(super) const MIN_ATTEMPT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -35,7 +38,9 @@ pub(super) struct ApiCall<'a> {
     pub(super) headers: &'a [(String, String)],
     /// Safe to retry when it may have been executed.
     pub(super) is_idempotent: bool,
-    /// Default: a third of the operation's timeout.
+    /// The server that has to respond.
+    pub(super) recipient: Identity,
+    /// Limits one attempt. By default, an attempt ends if the agent is silent for a third of the operation's timeout.
     pub(super) attempt_timeout: Option<Duration>,
     /// End of a long poll; sent to the agent as the remaining `timeout`.
     pub(super) poll_until: Option<Instant>,
@@ -51,6 +56,7 @@ impl<'a> ApiCall<'a> {
             body: &[],
             headers: &[],
             is_idempotent: true,
+            recipient: Identity::AnyAgent,
             attempt_timeout: None,
             poll_until: None,
             accepts_status: |_| false,
@@ -101,6 +107,17 @@ pub(super) enum Attempt {
     Rejected(ClientError),
 }
 
+/// How a request goes on after an attempt.
+enum NextStep {
+    Return(Response),
+    /// Another endpoint can be tried at once.
+    Continue,
+    BackOff {
+        endpoint: Endpoint,
+        reason: &'static str,
+    },
+}
+
 pub(super) enum AttemptError {
     /// There is no leader. The error is set if the agents name a leader that cannot be reached.
     NoLeader(Option<HttpError>),
@@ -111,7 +128,7 @@ pub(super) enum AttemptError {
 
 impl AttemptError {
     /// Describes the error for the log, without any text from the request or the response.
-    fn summary(&self) -> &str {
+    fn summary(&self) -> &'static str {
         match self {
             Self::NoLeader(None) => "no leader",
             Self::RedirectLoop => "too many redirects",
@@ -121,7 +138,7 @@ impl AttemptError {
     }
 
     /// Returns whether the request cannot have reached the agent.
-    fn is_unreachable(&self) -> bool {
+    pub(super) fn is_unreachable(&self) -> bool {
         matches!(self, Self::Http(error) if !error.may_have_arrived())
     }
 }
@@ -149,122 +166,115 @@ impl AgencyClient {
     /// [`ClientError::UnknownOutcome`], without client ids, if a request that is not idempotent may have been executed,
     /// or may be executed later.
     pub(super) async fn request(&self, call: &ApiCall<'_>, budget: &RetryBudget<'_>) -> Result<Response> {
-        let endpoints = &self.inner.endpoints;
-        // Redirects add endpoints, which must not raise the limit.
-        let max_redirects = endpoints.all().len() + 2;
-        let mut redirects = 0;
-        let mut redirect = None;
-        let mut failed = HashSet::new();
-        let mut forwarded_followers = HashSet::new();
-        let mut only_unreachable = true;
-        let mut lacks_leader = false;
-
-        // Earlier requests of the operation may have reached an agent.
-        let elapsed_before = budget.elapsed();
-        let mut previous_error = None;
+        let accepts_coordinator = matches!(call.target, READ_PATH | CONFIG_PATH);
+        let mut selector = EndpointSelector::new(&self.inner.endpoints, budget, accepts_coordinator);
         loop {
             self.inner.control.check()?;
-            let (follower, leader): (Option<Endpoint>, _) = redirect.take().unzip();
-            let endpoint = leader.unwrap_or_else(|| endpoints.current());
-            let is_cut_short = budget.remaining() < self.attempt_timeout(call);
-
-            let (endpoint, attempt) = self.attempt_with_discovery(call, endpoint, budget).await?;
-            let mut error = match attempt {
-                Attempt::Done(response) => {
-                    if call.needs_leader() {
-                        self.log_leader(&endpoint);
-                    }
-                    return Ok(response);
-                }
-                Attempt::Rejected(error) => {
-                    if matches!(error, ClientError::Http(_)) {
-                        // The next request may find another leader.
-                        endpoints.rotate(&endpoint);
-                    }
-                    return Err(error);
-                }
-                Attempt::Redirected(leader) => {
-                    only_unreachable = false;
-                    log::agency(self.control(), || {
-                        format!("{} redirects {call} to {}", endpoint.url(), leader.url())
-                    });
-                    redirect = Some((endpoint.clone(), self.follow(&endpoint, leader)?));
-                    redirects += 1;
-                    if redirects <= max_redirects {
-                        continue;
-                    }
-                    redirects = 0;
-                    AttemptError::RedirectLoop
-                }
-                Attempt::MaybeExecuted(error) if !call.is_idempotent => {
-                    log::agency(self.control(), || {
-                        format!("{} may have executed {call}: {}", endpoint.url(), error.summary())
-                    });
-                    self.leave(&endpoint, &error);
-                    return Err(unknown_outcome(Vec::new(), self.give_up(error, budget)));
-                }
-                Attempt::MaybeExecuted(error) | Attempt::Retry(error) => {
-                    self.leave(&endpoint, &error);
-                    error
-                }
-            };
-
-            if is_cut_short {
-                error = more_specific(previous_error.take(), error);
-            }
-            only_unreachable &= error.is_unreachable();
-            let is_hopeless =
-                only_unreachable && budget.elapsed() - elapsed_before >= self.inner.options.connect_timeout;
-
-            error = match error {
-                // Other agents named this one as the leader.
-                AttemptError::Http(source) if follower.is_some() && !source.may_have_arrived() => {
-                    AttemptError::NoLeader(Some(source))
-                }
-                other => other,
-            };
-
-            // Behind forwarded ports, the leader can only be at another given endpoint.
-            let given = &self.inner.options.endpoints;
-            if let (AttemptError::NoLeader(Some(_)), Some(follower)) = (&error, follower)
-                && !given.contains(&endpoint)
-                && let Some(out_of_reach) = self.leader_out_of_reach(&follower).await
-            {
-                endpoints.rotate(&follower);
-                forwarded_followers.insert(follower);
-                if given.iter().all(|endpoint| forwarded_followers.contains(endpoint)) {
-                    return Err(out_of_reach);
-                }
+            self.try_other_members(budget).await?;
+            if let Some(error) = selector.final_rejection(self.known_servers().has_pool()) {
+                return Err(error);
             }
 
-            lacks_leader |= matches!(error, AttemptError::NoLeader(_));
-            if is_hopeless || !budget.backoff().await? {
-                // Without a quorum, it is mere chance whether the last attempt went to one of the agents that are down.
-                if lacks_leader && error.is_unreachable() {
-                    error = AttemptError::NoLeader(None);
-                }
-                return Err(self.give_up(error, budget));
+            let (endpoint, reason) = match self.step(call, &mut selector, budget).await? {
+                NextStep::Return(response) => return Ok(response),
+                NextStep::Continue => continue,
+                NextStep::BackOff { endpoint, reason } => (endpoint, reason),
+            };
+            if selector.is_hopeless(self.inner.options.connect_timeout) || !budget.backoff().await? {
+                return Err(self.give_up(selector.into_error(), budget));
             }
             log::agency(self.control(), || {
-                format!(
-                    "retrying {call}, which failed at {}: {}",
-                    endpoint.url(),
-                    error.summary()
-                )
+                format!("retrying {call}, which failed at {}: {reason}", endpoint.url())
             });
-            self.note_failure(&mut failed, endpoint, &error, budget).await?;
-            previous_error = Some(error);
         }
     }
 
-    /// Turns from an endpoint that has failed to the next one.
-    fn leave(&self, endpoint: &Endpoint, error: &AttemptError) {
-        self.inner.endpoints.rotate(endpoint);
+    /// Makes one attempt at the endpoint that `selector` chooses, and tells it the result.
+    async fn step(
+        &self,
+        call: &ApiCall<'_>,
+        selector: &mut EndpointSelector<'_>,
+        budget: &RetryBudget<'_>,
+    ) -> Result<NextStep> {
+        let mut choice = selector.choose();
+        let is_cut_short = budget.remaining() < self.attempt_timeout(call);
+        let attempt = self.attempt_with_discovery(call, &mut choice.endpoint, budget).await?;
+        let endpoint = choice.endpoint.clone();
 
-        // If the agent has ended, the next server on its port may belong to another agency.
-        if matches!(error, AttemptError::Http(cause) if cause.kind() != "http.timeout") {
-            self.inner.endpoints.forget(endpoint);
+        let rejection = match attempt {
+            Attempt::Done(response) => {
+                selector.succeeded(&endpoint);
+                if call.needs_leader() {
+                    self.log_leader(&endpoint);
+                }
+                return Ok(NextStep::Return(response));
+            }
+            Attempt::Redirected(location) => {
+                log::agency(self.control(), || {
+                    format!("{} redirects {call} to {}", endpoint.url(), location.url())
+                });
+                match self.redirect_target(&endpoint, location) {
+                    Ok(leader) => {
+                        if selector.redirected(endpoint.clone(), leader) {
+                            return Ok(NextStep::Continue);
+                        }
+                        let reason = AttemptError::RedirectLoop.summary();
+                        return Ok(NextStep::BackOff { endpoint, reason });
+                    }
+                    Err(error) => error,
+                }
+            }
+            Attempt::MaybeExecuted(error) if !call.is_idempotent => {
+                log::agency(self.control(), || {
+                    format!("{} may have executed {call}: {}", endpoint.url(), error.summary())
+                });
+                selector.leave(&endpoint, &error);
+                return Err(unknown_outcome(Vec::new(), self.give_up(error, budget)));
+            }
+            Attempt::MaybeExecuted(error) | Attempt::Retry(error) => {
+                match self.forwarding_problem(&choice, &error).await {
+                    Some(problem) => problem,
+                    None => {
+                        let reason = error.summary();
+                        selector.failed(&choice, error, is_cut_short);
+                        return Ok(NextStep::BackOff { endpoint, reason });
+                    }
+                }
+            }
+            Attempt::Rejected(error) if self.is_worth_another_endpoint(call, &endpoint, &error) => error,
+            Attempt::Rejected(error) => return Err(error),
+        };
+
+        let reason = rejection.kind();
+        if selector.rejected(choice, rejection) {
+            return Ok(NextStep::Continue);
         }
+        Ok(NextStep::BackOff { endpoint, reason })
+    }
+
+    /// Returns whether a rejection is about the endpoint, rather than about the request.
+    fn is_worth_another_endpoint(&self, call: &ApiCall<'_>, endpoint: &Endpoint, error: &ClientError) -> bool {
+        match error {
+            ClientError::Http(HttpError::BadUrl { .. } | HttpError::BadRequest { .. } | HttpError::TooLarge { .. }) => {
+                false
+            }
+            // The caller will read the tree through this coordinator, as it did last time.
+            ClientError::NotAnAgent { .. } if call.target == READ_PATH => {
+                !self.inner.endpoints.is_coordinator(endpoint)
+            }
+            // A gateway may have passed a write on before it sent this response.
+            ClientError::InvalidResponse { .. } => call.is_idempotent,
+            ClientError::Rejected { status, .. } => matches!(status, 403 | 405 | 421 | 429),
+            _ => true,
+        }
+    }
+
+    /// The error for a leader that cannot be reached because the follower that has named it is behind a forwarded port.
+    async fn forwarding_problem(&self, choice: &Choice, error: &AttemptError) -> Option<ClientError> {
+        if !error.is_unreachable() || self.inner.options.endpoints.contains(&choice.endpoint) {
+            return None;
+        }
+        self.leader_out_of_reach(choice.follower.as_ref()?).await
     }
 
     /// Logs the leader, unless it is the same as last time.
@@ -280,19 +290,20 @@ impl AgencyClient {
         });
     }
 
-    /// Returns where to send a request that `from` has redirected. An unknown address has yet to be verified.
-    fn follow(&self, from: &Endpoint, location: Endpoint) -> Result<Endpoint> {
-        let endpoints = &self.inner.endpoints;
-        if let Some(known) = endpoints.find(&location) {
-            endpoints.promote(known.clone());
+    /// Returns where to send a request that `from` has redirected.
+    fn redirect_target(&self, from: &Endpoint, location: Endpoint) -> Result<Endpoint> {
+        if let Some(known) = self.inner.endpoints.find(&location) {
             return Ok(known);
         }
         if self.inner.options.discovery != Discovery::Off {
+            if self.is_downgrade(&location) {
+                return Err(HttpError::PlaintextAuth {
+                    endpoint: location.to_string(),
+                }
+                .into());
+            }
             return Ok(location);
         }
-
-        // Another agent may name a known leader next time.
-        endpoints.rotate(from);
         Err(ClientError::RedirectUnknown {
             endpoint: from.url(),
             location: location.url(),
@@ -337,10 +348,20 @@ impl AgencyClient {
         }
 
         let mut request = Request::new(call.method, url)
-            .auth(self.inner.options.auth.header()?)
+            .auth(self.auth().header()?)
             .max_body_bytes(MAX_RESPONSE_BYTES)
             .timeout(timeout.min(remaining))
             .connect_timeout(self.inner.options.connect_timeout.min(MAX_CONNECT_TIMEOUT));
+        request.recipient = self.recipient_of(call, endpoint);
+
+        // A large tree may take long to arrive, and would take as long again from another agent. So only silence ends
+        // an attempt early. An asynchronous transport does not report its progress.
+        let may_be_large = call.attempt_timeout.is_none() || call.poll_until.is_some();
+        if may_be_large && self.transport.is_none() {
+            request.idle_timeout = Some(timeout);
+            request.timeout = Some(remaining);
+        }
+
         if self.uses_velocypack {
             request = velocypack::encode_request(request, call.body);
         } else if !call.body.is_empty() {
@@ -369,9 +390,22 @@ impl AgencyClient {
             Ok(mut response) => {
                 // The HTTP client cannot tell the prefix from the rest of the path.
                 response.endpoint = endpoint.clone();
-                classify(call, &self.inner.options.auth, response)
+                classify(call, self.auth(), response)
             }
             Err(HttpError::Stopped(stop)) => return Err(stop.into()),
+            Err(HttpError::Unanswered(cause)) => match *cause {
+                HttpError::Protocol { .. } => Attempt::Rejected((*cause).into()),
+                _ => Attempt::Retry(AttemptError::Http(*cause)),
+            },
+            // For an endpoint that the user has given, a wrong secret or the wrong kind of server is the news.
+            Err(HttpError::Unidentified { answer, .. })
+                if answer.status >= 400 && self.known_servers().is_given(endpoint) =>
+            {
+                match classify(&ApiCall::get(CONFIG_PATH), self.auth(), *answer) {
+                    Attempt::MaybeExecuted(error) => Attempt::Retry(error),
+                    other => other,
+                }
+            }
             Err(error) if error.is_permanent() => Attempt::Rejected(error.into()),
             Err(error @ (HttpError::Protocol { .. } | HttpError::TooLarge { .. })) if call.is_idempotent => {
                 Attempt::Rejected(error.into())
@@ -381,7 +415,7 @@ impl AgencyClient {
         })
     }
 
-    fn attempt_timeout(&self, call: &ApiCall<'_>) -> Duration {
+    pub(super) fn attempt_timeout(&self, call: &ApiCall<'_>) -> Duration {
         call.attempt_timeout
             .unwrap_or_else(|| (self.runtime().request_timeout(self.timeout()) / 3).max(MIN_ATTEMPT_TIMEOUT))
     }
@@ -394,19 +428,6 @@ impl AgencyClient {
 
 pub(super) fn to_json(value: &(impl Serialize + ?Sized)) -> Result<Vec<u8>> {
     serde_json::to_vec(value).map_err(bad_argument)
-}
-
-/// Chooses the error to report when the operation's timeout has cut an attempt short. The earlier error is more
-/// informative, unless it was a refused connection and this agent did accept the request.
-fn more_specific(earlier: Option<AttemptError>, last: AttemptError) -> AttemptError {
-    let is_timeout = matches!(
-        last,
-        AttemptError::Http(HttpError::Timeout { .. } | HttpError::NoTimeLeft { .. })
-    );
-    match earlier {
-        Some(error) if is_timeout && (last.is_unreachable() || !error.is_unreachable()) => error,
-        _ => last,
-    }
 }
 
 /// The error of a request that will not be retried.
@@ -431,7 +452,10 @@ fn no_response(error: AttemptError, budget: &RetryBudget<'_>, endpoints: String)
             endpoints,
             source: None,
         },
-        HttpError::Protocol { .. } | HttpError::TooLarge { .. } => source.into(),
+        HttpError::Protocol { .. }
+        | HttpError::TooLarge { .. }
+        | HttpError::WrongServer { .. }
+        | HttpError::Unidentified { .. } => source.into(),
         _ if !source.may_have_arrived() => ClientError::Unreachable { endpoints, source },
         HttpError::Timeout { .. } => ClientError::Timeout {
             after,

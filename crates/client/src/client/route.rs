@@ -16,11 +16,10 @@ use agencysh_store::recorded::extract_tree;
 use serde_json::Value as Json;
 
 use super::retry::{ApiCall, AttemptError, RetryBudget};
-use super::status::{
-    CONFIG_PATH, HEALTH_TIMEOUT, LEADER_STATE_PATH, STATE_PATH, has_complete_pool, leader_id, own_id, parse_agents,
-};
+use super::status::{HEALTH_TIMEOUT, LEADER_STATE_PATH, STATE_PATH};
 use super::{AgencyClient, Agent, ClientError, Result, finish};
-use crate::http::{Endpoint, Response};
+use crate::agent_config::{CONFIG_PATH, has_complete_pool, leader_id, own_id, parse_agents};
+use crate::http::{Endpoint, HttpError, Response};
 
 const ROLE_PATH: &str = "/_admin/server/role";
 const COORDINATOR_STATE_PATH: &str = "/_api/cluster/agency-dump";
@@ -296,9 +295,25 @@ impl AgencyClient {
         let response = match route {
             Route::Leader => finish(self.request(&self.state_call(LEADER_STATE_PATH), &self.budget())),
             Route::Copy(endpoint, _) => finish(self.request_agent(endpoint, &self.state_call(STATE_PATH))),
-            Route::Coordinator => finish(self.request_state_unless_leaderless()),
+            Route::Coordinator => return self.state_of_coordinator(&finish(self.request_state_unless_leaderless())?),
         };
         self.parse_value(&response?)
+    }
+
+    /// Parses the state that a coordinator has sent. It lacks the pool, so the cluster's id has to show that the
+    /// endpoint still leads to the same agency.
+    fn state_of_coordinator(&self, response: &Response) -> Result<Value> {
+        let state = self.parse_value(response)?;
+        if let Some(tree) = extract_tree(&state)
+            && let Some(id) = tree.get("arango").and_then(|root| root.get("Cluster")?.as_str())
+            && !self.known_servers().accept_coordinator(&response.endpoint, id)
+        {
+            return Err(HttpError::OtherAgency {
+                endpoint: response.endpoint.url(),
+            }
+            .into());
+        }
+        Ok(state)
     }
 
     /// A request for tree and log. They can be very large, so one attempt may take the whole timeout.
@@ -347,11 +362,13 @@ impl AgencyClient {
         budget: &RetryBudget<'_>,
         not_an_agent: ClientError,
     ) -> Result<Response> {
+        self.inner.endpoints.set_coordinator(None);
         let response = match self.request_coordinator_state(budget).await {
             Err(ClientError::NotAnAgent { .. }) => return Err(not_an_agent),
             response => response?,
         };
-        let tree = extract_tree(&self.parse_value(&response)?).ok_or(not_an_agent)?;
+        let tree = extract_tree(&self.state_of_coordinator(&response)?).ok_or(not_an_agent)?;
+        self.inner.endpoints.set_coordinator(Some(response.endpoint.clone()));
         Response::of_read(response.endpoint, tree, paths)
     }
 }

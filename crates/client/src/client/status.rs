@@ -8,29 +8,14 @@ use serde_json::Value;
 use super::retry::{ApiCall, AttemptError};
 use super::route::Contact;
 use super::{AgencyClient, ClientError, Result, finish};
-use crate::http::{Endpoint, HttpError, Response};
+use crate::agent_config::{Agent, CONFIG_PATH, MAX_AGENTS, leader_id, own_id, parse_agents};
+use crate::http::{Endpoint, HttpError, Identity, Response};
 
 pub(super) const STATE_PATH: &str = "/_api/agency/state";
 pub(super) const LEADER_STATE_PATH: &str = "/_api/agency/state?redirectToLeader=true";
-pub(super) const CONFIG_PATH: &str = "/_api/agency/config";
 
 /// Timeout of a health check of one agent.
 pub(super) const HEALTH_TIMEOUT: Duration = Duration::from_secs(2);
-
-/// Maximum size of an agency; health checks use one thread per agent.
-pub const MAX_AGENTS: usize = 100;
-
-/// A member of the agency.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub struct Agent {
-    /// Server id, such as `AGNT-…`.
-    pub id: String,
-    /// Endpoint in the agency's pool.
-    pub endpoint: String,
-    /// True if it is the leader.
-    #[serde(rename = "leading")]
-    pub is_leader: bool,
-}
 
 /// Health of one agent.
 #[derive(Debug, Clone, Serialize)]
@@ -100,7 +85,13 @@ impl AgencyClient {
     fn get_from(&self, agent: Option<&str>, target: &str) -> Result<Response> {
         let call = ApiCall::get(target);
         match agent {
-            Some(id) => finish(self.request_agent(&self.agent_endpoint(id)?, &call)),
+            Some(id) => {
+                let call = ApiCall {
+                    recipient: Identity::Agent(id.to_owned()),
+                    ..call
+                };
+                finish(self.request_agent(&self.agent_endpoint(id)?, &call))
+            }
             None => finish(self.request(&call, &self.budget())),
         }
     }
@@ -204,9 +195,14 @@ impl AgencyClient {
     fn agent_health(&self, agent: Agent, forwarded: &[Contact]) -> Result<AgentHealth> {
         let config = match forwarded.iter().find(|contact| contact.id() == Some(&agent.id)) {
             Some(contact) => Ok(contact.config.clone()),
-            None => self
-                .pool_endpoint(&agent)
-                .and_then(|endpoint| finish(self.fetch_config(&endpoint, HEALTH_TIMEOUT))),
+            None => {
+                let call = ApiCall {
+                    recipient: Identity::Agent(agent.id.clone()),
+                    ..ApiCall::get_within(CONFIG_PATH, HEALTH_TIMEOUT)
+                };
+                self.pool_endpoint(&agent)
+                    .and_then(|endpoint| finish(self.request_agent(&endpoint, &call))?.json())
+            }
         };
 
         let (config, error) = match config {
@@ -246,42 +242,6 @@ impl AgencyClient {
         }
         Ok(endpoint)
     }
-}
-
-/// The id of the agent that has sent a configuration.
-pub(super) fn own_id(config: &Value) -> Option<&str> {
-    config.pointer("/configuration/id")?.as_str()
-}
-
-/// The leader in a configuration; agents report an empty id while they know none.
-pub(super) fn leader_id(config: &Value) -> Option<&str> {
-    config
-        .get("leaderId")
-        .and_then(Value::as_str)
-        .filter(|id| !id.is_empty())
-}
-
-/// Returns whether an agent's configuration lists all members. An agent that has lost its data knows only itself.
-pub fn has_complete_pool(config: &Value) -> bool {
-    let size = config["configuration"]["agency size"].as_u64();
-    size.is_none_or(|size| parse_agents(config).len() as u64 >= size)
-}
-
-/// The members of the agency in a configuration, sorted by id.
-pub fn parse_agents(config: &Value) -> Vec<Agent> {
-    let leader = leader_id(config);
-    let pool = config.pointer("/configuration/pool").and_then(Value::as_object);
-    let mut agents: Vec<Agent> = pool
-        .into_iter()
-        .flatten()
-        .map(|(id, endpoint)| Agent {
-            id: id.clone(),
-            endpoint: endpoint.as_str().unwrap_or_default().to_owned(),
-            is_leader: leader == Some(id),
-        })
-        .collect();
-    agents.sort_by(|a, b| a.id.cmp(&b.id));
-    agents
 }
 
 /// The leader that more than half of the agents know.

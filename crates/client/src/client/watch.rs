@@ -11,8 +11,8 @@ use serde_json::Value;
 
 use super::response::{parse, truncated};
 use super::retry::ApiCall;
-use super::status::CONFIG_PATH;
 use super::{AgencyClient, ClientError, Result, RetryBudget, finish};
+use crate::agent_config::CONFIG_PATH;
 use crate::{is_temporary, log};
 
 /// Maximum duration of a long poll on an agent.

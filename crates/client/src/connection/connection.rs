@@ -14,7 +14,7 @@ use super::settings::SharedConnectionSettings;
 use crate::http::{
     AllowedHosts, Auth, Endpoint, EndpointError, HttpClient, HttpError, HttpOptions, Request, TlsOptions,
 };
-use crate::{ClientAuth, ClientError};
+use crate::{ClientAuth, ClientError, ServerAccess};
 use agencysh_control::RunControl;
 
 /// `server_id` claim of signed tokens.
@@ -46,17 +46,13 @@ impl Connection {
     ///
     /// # Errors
     /// [`ConnectionError::Http`] when TLS cannot be set up.
-    pub fn new(options: ConnectionOptions) -> Result<Self> {
+    pub fn new(mut options: ConnectionOptions) -> Result<Self> {
         let http = HttpClient::new(HttpOptions {
-            tls: options.tls.clone(),
             hosts: options.hosts.clone(),
-            ..HttpOptions::default()
+            ..options.access.http_options()
         })?;
         let database = Mutex::new(options.database.clone());
-        let options = ConnectionOptions {
-            auth: options.auth.with_server_id(SERVER_ID),
-            ..options
-        };
+        options.access.auth = options.access.auth.with_server_id(SERVER_ID);
         Ok(Self {
             options,
             database,
@@ -77,17 +73,25 @@ impl Connection {
 
     /// The certificates that the connection trusts and presents.
     pub fn tls(&self) -> &TlsOptions {
-        &self.options.tls
+        &self.options.access.tls
+    }
+
+    /// The options for another connection like this one, with the current database.
+    pub fn to_options(&self) -> ConnectionOptions {
+        ConnectionOptions {
+            database: self.database(),
+            ..self.options.clone()
+        }
     }
 
     /// The credentials as given.
     pub fn auth(&self) -> &ClientAuth {
-        &self.options.auth
+        &self.options.access.auth
     }
 
     /// User name; empty for tokens and without credentials.
     pub fn user(&self) -> &str {
-        match &self.options.auth {
+        match &self.options.access.auth {
             ClientAuth::Basic { username, .. } => username,
             _ => "",
         }
@@ -123,7 +127,12 @@ impl Connection {
 
         // A header set by the caller replaces the connection's credentials.
         let has_own = request.headers.iter().any(|(name, _)| name == "authorization");
-        let given = self.options.auth.header().map_err(ConnectionError::Credentials)?;
+        let given = self
+            .options
+            .access
+            .auth
+            .header()
+            .map_err(ConnectionError::Credentials)?;
         let auth = match &given {
             _ if has_own => None,
             None => Some(Auth::default_user()),
@@ -259,7 +268,7 @@ impl ConnectionError {
 }
 
 /// Options of a [`Connection`](super::Connection).
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, serde::Serialize, serde::Deserialize)]
 pub struct ConnectionOptions {
     /// Endpoint as given, without user and password.
     pub configured_address: String,
@@ -267,11 +276,10 @@ pub struct ConnectionOptions {
     pub endpoint: Endpoint,
     /// Database of paths without `/_db/`.
     pub database: String,
-    /// Credentials.
-    pub auth: ClientAuth,
-    /// Verification of `https` servers.
-    pub tls: TlsOptions,
+    /// The credentials, trust settings and route.
+    pub access: ServerAccess,
     /// Servers that may be contacted, even after redirects; `None` means all.
+    #[serde(skip)]
     pub hosts: Option<Arc<AllowedHosts>>,
 }
 
@@ -299,8 +307,7 @@ impl ConnectionOptions {
             configured_address: endpoint.to_string(),
             endpoint,
             database: SYSTEM_DATABASE.to_owned(),
-            auth: ClientAuth::None,
-            tls: TlsOptions::default(),
+            access: ServerAccess::default(),
             hosts: None,
         }
     }

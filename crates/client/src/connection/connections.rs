@@ -100,7 +100,7 @@ impl Connections {
 
     /// Handle of a connection: salted MD5 of server and credentials, in hex.
     pub fn handle_of(&self, connection: &Connection) -> String {
-        let credentials = match &connection.options.auth {
+        let credentials = match connection.auth() {
             ClientAuth::None => Vec::new(),
             ClientAuth::Signed(source) => vec!["secret".as_bytes(), source.secret().identity()],
             ClientAuth::Token(token) => vec!["token".as_bytes(), token.as_bytes()],

@@ -27,7 +27,7 @@ fn secret(text: &str) -> ClientAuth {
 
 fn connect(endpoint: &str, auth: ClientAuth) -> Arc<Connection> {
     let options = ConnectionOptions {
-        auth,
+        access: auth.into(),
         ..ConnectionOptions::parse(endpoint).unwrap()
     };
     Arc::new(Connection::new(options).unwrap())

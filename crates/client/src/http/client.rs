@@ -3,24 +3,22 @@
 use std::borrow::Cow;
 use std::io::{Read, Write};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
+use agencysh_control::RunControl;
 use agencysh_logging::LogLevel;
-use base64::prelude::{BASE64_STANDARD, Engine as _};
-use ureq::Agent;
-use ureq::config::Config;
 use ureq::http::{self, HeaderValue, header};
-use ureq::unversioned::transport::Connector;
 
+use super::connect::Dialer;
 use super::current_request::CurrentRequest;
+use super::identity::ShownIdentity;
+use super::pool::{Pool, PooledConnection};
 use super::record::{logged_url, recorded};
 use super::{
-    AllowedHosts, Auth, Endpoint, HttpError, HttpOptions, HttpPhase, LazyResolver, PollingConnector, Request, Response,
-    Result, current_request, http2, tls,
+    AllowedHosts, Endpoint, HttpError, HttpOptions, HttpPhase, KnownServers, Recipient, Request, Response, Result,
+    current_request, tls,
 };
 use crate::{log, unsupported};
-use agencysh_control::RunControl;
-use agencysh_logging::secrets;
 
 /// Longer timeouts could exceed the range of `Instant`.
 const MAX_TIMEOUT: Duration = Duration::from_secs(365 * 24 * 3600);
@@ -32,20 +30,16 @@ const DEFAULT_HEADERS: [(&str, &str); 3] = [
     ("accept-encoding", "gzip"),
 ];
 
-/// Idle connections are closed after this time.
-const MAX_IDLE_TIME: Duration = Duration::from_secs(30);
-/// Maximum number of idle connections in the pool.
-const MAX_IDLE_CONNECTIONS: usize = 64;
-/// Maximum number of idle connections to one server.
-const MAX_IDLE_CONNECTIONS_PER_HOST: usize = 16;
+/// Maximum size of the response in which a server shows its id.
+const MAX_ANSWER_BYTES: u64 = 16 << 20;
 /// Size of the buffer that copies response bodies.
 const CHUNK_BYTES: usize = 8 * 1024;
 
 /// Sends requests over a pool of kept-alive connections; clones share the pool.
 #[derive(Debug, Clone)]
 pub struct HttpClient {
-    agent: Agent,
-    http2: Arc<http2::Pool>,
+    dialer: Arc<Dialer>,
+    pool: Arc<Pool>,
     options: Arc<HttpOptions>,
 }
 
@@ -55,25 +49,20 @@ impl HttpClient {
     /// # Errors
     /// [`HttpError::CaFile`], [`HttpError::ClientCert`].
     pub fn new(options: HttpOptions) -> Result<Self> {
-        let config = Config::builder()
-            .http_status_as_error(false)
-            // `transfer` follows redirects itself, so that it can check each target
-            .max_redirects(0)
-            .max_redirects_will_error(false)
-            .proxy(None)
-            .max_idle_age(MAX_IDLE_TIME)
-            .max_idle_connections(MAX_IDLE_CONNECTIONS)
-            .max_idle_connections_per_host(MAX_IDLE_CONNECTIONS_PER_HOST)
-            .build();
-        let tls = options.tls.client_config()?;
-        let http2 = http2::Pool::new(tls.clone(), MAX_IDLE_CONNECTIONS).into();
-        let tls = tls::TlsConnector(tls.into());
-        let agent = Agent::with_parts(config, PollingConnector.chain(tls), LazyResolver);
+        let dialer = Dialer::new(options.routing.clone(), options.tls.client_config()?);
         Ok(Self {
-            agent,
-            http2,
+            dialer: dialer.into(),
+            pool: Arc::default(),
             options: options.into(),
         })
+    }
+
+    /// Checks the identity of these servers; shares the pool.
+    #[must_use]
+    pub fn with_known_servers(&self, known: KnownServers) -> Self {
+        let mut client = self.clone();
+        Arc::make_mut(&mut client.options).known = known;
+        client
     }
 
     /// Allows only connections to these servers; shares the pool.
@@ -136,10 +125,26 @@ impl HttpClient {
             return Err(HttpError::NoTimeLeft { url: request.url });
         }
 
-        let mut start = control.environment().now();
-        let end = start + timeout;
+        let start = control.environment().now();
+        let mut time = TimeLimit {
+            control,
+            start,
+            end: start + timeout,
+        };
         let mut followed = 0;
         let is_confidential = request.is_confidential();
+
+        // The body of a redirect is read and discarded, so that the connection can be reused.
+        let follows_redirects = request.max_redirects > 0;
+        let is_followed = |status| follows_redirects && matches!(status, 301 | 302 | 307);
+        let mut final_sink = Some(sink);
+        let mut sink = |status| {
+            if is_followed(status) {
+                None
+            } else {
+                final_sink.take()?(status)
+            }
+        };
 
         let mut client = Cow::Borrowed(self);
         let mut redirected_by = None;
@@ -151,34 +156,26 @@ impl HttpClient {
             self.check_allowed(&request, &endpoint)?;
             if let Some(previous) = &redirected_by {
                 check_redirect(previous, &endpoint, is_confidential)?;
-                if let Some(anonymous) = client.withdraw_credentials(&mut request)? {
-                    client = Cow::Owned(anonymous);
+                if let Some(on_redirect) = &request.on_redirect {
+                    let redirect = on_redirect(&request.url)?;
+                    client = Cow::Owned(redirect.client);
+                    if !redirect.keeps_credentials {
+                        request.auth = None;
+                    }
                 }
+                // Each redirect has its own connect timeout.
+                time = time.rest();
             }
 
-            let connect_timeout = request.connect_timeout.unwrap_or(timeout).min(timeout);
-            let _current = current_request::enter(CurrentRequest {
-                control: control.clone(),
-                endpoint: endpoint.clone(),
-                start,
-                end,
-                connect_end: end.min(start + connect_timeout),
-                first_byte: None,
-            });
-
-            let response = client.exchange(&request, &endpoint, control)?;
-            unsupported::from_headers(response.headers()).for_each(|entry| unsupported::add(control, entry));
-            let status = response.status().as_u16();
-            if !matches!(status, 301 | 302 | 307) || request.max_redirects == 0 {
-                return receive(response, &request, endpoint, sink(status));
+            let response = client.deliver(&request, &endpoint, time, &mut sink)?;
+            if !is_followed(response.status) {
+                return Ok(response);
             }
 
-            let mut location = redirect_target(&request.url, response.headers())?;
+            let mut location = redirect_target(&request.url, &response)?;
             if endpoint.is_http2() && endpoint.serves(&location) && location.starts_with("http") {
                 location.replace_range(.."http".len(), "h2");
             }
-            // The body is read to its end, so that the connection can be reused.
-            receive(response, &request, endpoint.clone(), None)?;
             if followed == request.max_redirects {
                 return Err(HttpError::TooManyRedirects {
                     limit: followed,
@@ -190,8 +187,7 @@ impl HttpClient {
                 format!("{} redirects to {}", logged_url(&request.url), logged_url(&location))
             });
             followed += 1;
-            // Each redirect has its own connect timeout.
-            start = control.environment().now();
+            request.recipient = None;
             redirected_by = Some(endpoint);
             request.url = location;
 
@@ -202,24 +198,113 @@ impl HttpClient {
         }
     }
 
-    /// Removes the credentials of a request that a redirect has led out of their scope. If this client would present
-    /// a certificate there, returns one that does not.
-    fn withdraw_credentials(&self, request: &mut Request) -> Result<Option<Self>> {
-        let has_certificate = self.options.tls.client_cert.is_some() || self.options.tls.client_key.is_some();
-        let has_credentials = has_certificate || request.auth.is_some();
-        if !has_credentials
-            || request
-                .credential_scope
-                .as_ref()
-                .is_none_or(|allows| allows(&request.url))
-        {
-            return Ok(None);
-        }
+    /// Sends a request to one server, which has to show its id first if its address is a learnt one.
+    fn deliver(
+        &self,
+        request: &Request,
+        endpoint: &Endpoint,
+        mut time: TimeLimit<'_>,
+        sink: &mut BodySink<'_, '_>,
+    ) -> Result<Response> {
+        let known = &self.options.known;
+        let recipient = request.recipient.clone().or_else(|| known.recipient_at(endpoint));
+        let mut connection = self.pool.take(endpoint, time.start);
+        let mut has_asked = false;
 
-        request.auth = None;
-        let mut options = (*self.options).clone();
-        options.tls = options.tls.without_client_cert();
-        has_certificate.then(|| Self::new(options)).transpose()
+        loop {
+            if let Some(recipient) = &recipient {
+                if recipient.is_asked_by(request) {
+                    let answer = self.ask(&mut connection, request.clone(), time)?;
+                    self.judge(&mut connection, recipient, &answer, request)?;
+                    self.pool.put_back(connection, time.now());
+                    return move_body(answer, sink);
+                }
+
+                let is_admitted = connection
+                    .identity
+                    .as_ref()
+                    .is_some_and(|shown| known.admits(recipient, shown, request));
+                // A server that closes every connection cannot answer on the connection of the request. Its answer on
+                // the one just before has to do.
+                if !is_admitted && !has_asked {
+                    let answer = self.ask_before(request, &mut connection, recipient, time)?;
+                    self.judge(&mut connection, recipient, &answer, request)?;
+                    has_asked = true;
+                    time = time.rest();
+                }
+            }
+
+            if let Some(response) = self.exchange(&mut connection, request, time, sink)? {
+                self.pool.put_back(connection, time.now());
+                return Ok(response);
+            }
+            connection = PooledConnection::new(endpoint);
+        }
+    }
+
+    /// Asks a server for its id with the credentials of `request`. If that has none, as a login does, or if they are
+    /// rejected, as a test may intend, asks with those of the target.
+    fn ask_before(
+        &self,
+        request: &Request,
+        connection: &mut PooledConnection,
+        recipient: &Recipient,
+        time: TimeLimit<'_>,
+    ) -> Result<Response> {
+        let mut ask = |question: Request| {
+            let answer = recorded(question, time.control, |question| self.ask(connection, question, time));
+            answer.map_err(|error| match error {
+                HttpError::Stopped(_) => error,
+                _ if error.may_have_arrived() => HttpError::Unanswered(Box::new(error)),
+                _ => error,
+            })
+        };
+
+        let mut question = Request::new("GET", recipient.question());
+        question.connect_timeout = request.connect_timeout;
+        question.idle_timeout = request.idle_timeout;
+        let of_target = self.options.known.credentials(&recipient.endpoint, &self.options.tls);
+
+        if request.auth.is_some() || request.has_header("authorization") {
+            let mut own = question.clone().auth(request.auth.clone());
+            own.headers.clone_from(&request.headers);
+            own.headers
+                .retain(|(name, _)| name.eq_ignore_ascii_case("authorization"));
+
+            let answer = ask(own)?;
+            let has_alternative = of_target.is_some() && of_target != request.auth;
+            if !matches!(answer.status, 401 | 403) || !has_alternative {
+                return Ok(answer);
+            }
+        }
+        ask(question.auth(of_target))
+    }
+
+    /// Sends the question for a server's id. Replaces the connection if it has ended.
+    fn ask(&self, connection: &mut PooledConnection, mut question: Request, time: TimeLimit<'_>) -> Result<Response> {
+        question.max_body_bytes = question.max_body_bytes.min(MAX_ANSWER_BYTES);
+        loop {
+            let mut body = Vec::new();
+            let mut sink = Some(&mut body as &mut dyn Write);
+            if let Some(answer) = self.exchange(connection, &question, time, &mut |_| sink.take())? {
+                return Ok(Response { body, ..answer });
+            }
+            *connection = PooledConnection::new(&connection.endpoint);
+        }
+    }
+
+    /// Fails unless the server that has given this answer may get the request. The connection keeps the answer.
+    fn judge(
+        &self,
+        connection: &mut PooledConnection,
+        recipient: &Recipient,
+        answer: &Response,
+        request: &Request,
+    ) -> Result<()> {
+        let shown = ShownIdentity::new(recipient, answer);
+        self.options.known.judge(recipient, &shown, answer, request)?;
+        connection.identity = if shown.is_lasting() { Some(shown) } else { None };
+        Ok(())
     }
 
     /// Checks that the request may go to this server, with its credentials.
@@ -245,55 +330,112 @@ impl HttpClient {
         endpoint.is_tls() || plaintext.is_none_or(|allowed| allowed.iter().any(|known| known.origin() == *endpoint))
     }
 
-    /// Sends a request to one server, real or simulated; the body of the response is not read yet.
+    /// Sends a request on one connection, real or simulated, and receives the response. Returns `None`, and sends
+    /// nothing, if the connection has ended since its last request.
     fn exchange(
         &self,
+        connection: &mut PooledConnection,
         request: &Request,
-        endpoint: &Endpoint,
-        control: &RunControl,
-    ) -> Result<http::Response<ureq::Body>> {
-        let invalid = |reason: http::Error| translate(ureq::Error::Http(reason), request.url.as_str());
-        let mut builder = http::Request::builder()
-            .method(request.method.as_bytes())
-            .uri(parse_uri(&with_http_scheme(&request.url))?);
-        for (name, value) in &request.headers {
-            if !name.eq_ignore_ascii_case("content-length") {
-                builder = builder.header(name.as_bytes(), value.as_bytes());
-            }
-        }
+        time: TimeLimit<'_>,
+        sink: &mut BodySink<'_, '_>,
+    ) -> Result<Option<Response>> {
+        let TimeLimit { control, start, end } = time;
+        let connect_timeout = request.connect_timeout.unwrap_or(MAX_TIMEOUT).min(MAX_TIMEOUT);
+        let _current = current_request::enter(CurrentRequest {
+            control: control.clone(),
+            endpoint: connection.endpoint.clone(),
+            start,
+            end,
+            connect_end: end.min(start + connect_timeout),
+            idle_timeout: request.idle_timeout,
+            last_progress: start,
+            first_byte: None,
+        });
 
-        let mut message = builder.body(()).map_err(invalid)?;
-        let headers = message.headers_mut();
-        if let Some(auth) = &request.auth {
-            let value = HeaderValue::try_from(authorization(auth));
-            headers.insert(header::AUTHORIZATION, value.map_err(|error| invalid(error.into()))?);
-        }
-        for (name, value) in DEFAULT_HEADERS {
-            headers.entry(name).or_insert(HeaderValue::from_static(value));
-        }
-        // The host in the URL only encodes the path of the socket.
-        if matches!(endpoint, Endpoint::Unix { .. }) {
-            headers
-                .entry(header::HOST)
-                .or_insert(HeaderValue::from_static("localhost"));
-        }
-
-        if let Some(simulation) = crate::simulation::network(control) {
+        let head = head_of(request, &connection.endpoint)?;
+        let response = if let Some(simulation) = crate::simulation::network(control) {
             let timeout = current_request::remaining(HttpPhase::Read)?;
-            let response = simulation.send(message.map(|()| request.body.clone()), timeout, control)?;
-            return Ok(response.map(|body| ureq::Body::builder().data(body)));
-        }
-
-        let needs_body = matches!(request.method.as_str(), "POST" | "PUT" | "PATCH");
-        let result = if endpoint.is_http2() {
-            self.http2.send(endpoint, message.map(|()| request.body.clone()))
-        } else if request.body.is_empty() && !needs_body {
-            self.agent.run(message)
+            let response = simulation.send(head.map(|()| request.body.clone()), timeout, control)?;
+            response.map(|body| ureq::Body::builder().data(body))
         } else {
-            self.agent.run(message.map(|()| request.body.as_slice()))
+            match connection.send(&self.dialer, head, &request.body) {
+                Ok(Some(response)) => response,
+                Ok(None) => return Ok(None),
+                Err(error) => return Err(translate(error, &request.url)),
+            }
         };
-        result.map_err(|error| translate(error, &request.url))
+
+        unsupported::from_headers(response.headers()).for_each(|entry| unsupported::add(control, entry));
+        let sink = sink(response.status().as_u16());
+        receive(response, request, connection.endpoint.clone(), sink).map(Some)
     }
+}
+
+/// Returns the writer for the body of a response with this status; `None` discards it.
+type BodySink<'f, 's> = dyn FnMut(u16) -> Option<&'s mut dyn Write> + 'f;
+
+/// The time that a request has.
+#[derive(Clone, Copy)]
+struct TimeLimit<'a> {
+    control: &'a RunControl,
+    start: Instant,
+    end: Instant,
+}
+
+impl TimeLimit<'_> {
+    fn now(self) -> Instant {
+        self.control.environment().now()
+    }
+
+    /// The limit of a further request with the same end.
+    fn rest(self) -> Self {
+        Self {
+            start: self.now(),
+            ..self
+        }
+    }
+}
+
+/// Moves the body of a response to its sink.
+fn move_body(mut response: Response, sink: &mut BodySink<'_, '_>) -> Result<Response> {
+    let body = std::mem::take(&mut response.body);
+    if let Some(sink) = sink(response.status) {
+        sink.write_all(&body).map_err(|source| HttpError::Sink {
+            endpoint: response.endpoint.to_string(),
+            source,
+        })?;
+    }
+    Ok(response)
+}
+
+/// The request line and the headers.
+fn head_of(request: &Request, endpoint: &Endpoint) -> Result<http::Request<()>> {
+    let invalid = |reason: http::Error| translate(ureq::Error::Http(reason), request.url.as_str());
+    let mut builder = http::Request::builder()
+        .method(request.method.as_bytes())
+        .uri(parse_uri(&with_http_scheme(&request.url))?);
+    for (name, value) in &request.headers {
+        if !name.eq_ignore_ascii_case("content-length") {
+            builder = builder.header(name.as_bytes(), value.as_bytes());
+        }
+    }
+
+    let mut message = builder.body(()).map_err(invalid)?;
+    let headers = message.headers_mut();
+    if let Some(auth) = &request.auth {
+        let value = HeaderValue::try_from(auth.header_value());
+        headers.insert(header::AUTHORIZATION, value.map_err(|error| invalid(error.into()))?);
+    }
+    for (name, value) in DEFAULT_HEADERS {
+        headers.entry(name).or_insert(HeaderValue::from_static(value));
+    }
+    // The host in the URL only encodes the path of the socket.
+    if matches!(endpoint, Endpoint::Unix { .. }) {
+        headers
+            .entry(header::HOST)
+            .or_insert(HeaderValue::from_static("localhost"));
+    }
+    Ok(message)
 }
 
 /// Checks whether a redirect may be followed.
@@ -421,20 +563,6 @@ fn copy(reader: &mut dyn Read, sink: &mut dyn Write, limit: u64, url: &str) -> R
     }
 }
 
-fn authorization(auth: &Auth) -> String {
-    let (scheme, credential) = match auth {
-        Auth::Bearer(token) => ("bearer", token.clone()),
-        Auth::Basic { username, password } => {
-            secrets::register(password);
-            ("Basic", BASE64_STANDARD.encode(format!("{username}:{password}")))
-        }
-    };
-
-    // A server may quote the header in its response.
-    secrets::register(&credential);
-    format!("{scheme} {credential}")
-}
-
 /// Replaces the scheme `h2` or `h2s`, which only selects the version of the protocol.
 fn with_http_scheme(url: &str) -> Cow<'_, str> {
     url.strip_prefix("h2")
@@ -460,11 +588,11 @@ fn parse_uri(url: &str) -> Result<http::Uri> {
 }
 
 /// The absolute URL in a `Location` header.
-fn redirect_target(url: &str, headers: &http::HeaderMap) -> Result<String> {
+fn redirect_target(url: &str, response: &Response) -> Result<String> {
     let bad = || HttpError::BadRedirect { url: url.to_owned() };
-    let location = headers
-        .get(header::LOCATION)
-        .and_then(|value| value.to_str().ok())
+    let location = response
+        .header("location")
+        .filter(|value| value.is_ascii())
         .ok_or_else(bad)?;
     let target = url::Url::parse(url)
         .and_then(|base| base.join(location))

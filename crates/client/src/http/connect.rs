@@ -1,74 +1,116 @@
 //! Resolves host names and connects, giving up when the request times out or is stopped.
 
-use std::io::{Error, ErrorKind};
+use std::io::{self, Error, ErrorKind};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpStream, ToSocketAddrs};
-use std::os::fd::OwnedFd;
+use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::net::UnixStream;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use agencysh_os::POLL_INTERVAL;
 use agencysh_os::detached::run_detached;
-use ureq::config::Config;
-use ureq::http::Uri;
-use ureq::unversioned::resolver::{ResolvedSocketAddrs, Resolver};
-use ureq::unversioned::transport::{ConnectionDetails, Connector, NextTimeout};
+use nix::errno::Errno;
+use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
+use rustls::ClientConfig;
+use socket2::{Domain, Socket, Type};
+use ureq::unversioned::transport::Transport;
 
-use super::{Endpoint, HttpError, HttpPhase, PollingTransport, Result, UreqResult, current_request, to_ureq_error};
+use super::proxy::TunnelError;
+use super::transport::adapter;
+use super::{
+    Endpoint, HttpError, HttpPhase, PollingTransport, Proxy, Result, Routing, UreqResult, current_request, tls,
+    to_ureq_error,
+};
 
-/// Resolves nothing: ureq would resolve before each request, even when the pool has a connection.
+/// How long an address of a name may be silent before the next one is tried as well (RFC 8305 §5).
+const CONNECTION_ATTEMPT_DELAY: Duration = Duration::from_millis(250);
+
+/// Opens connections with the settings of a client.
 #[derive(Debug)]
-pub(super) struct LazyResolver;
-
-impl Resolver for LazyResolver {
-    fn resolve(&self, _: &Uri, _: &Config, _: NextTimeout) -> UreqResult<ResolvedSocketAddrs> {
-        Ok(self.empty())
-    }
+pub(super) struct Dialer {
+    routing: Routing,
+    tls: Arc<ClientConfig>,
 }
 
-/// Opens connections for the pool.
-#[derive(Debug)]
-pub(super) struct PollingConnector;
-
-impl Connector<()> for PollingConnector {
-    type Out = PollingTransport;
-
-    fn connect(&self, _: &ConnectionDetails, _: Option<()>) -> UreqResult<Option<Self::Out>> {
-        transport().map(Some)
-    }
-}
-
-/// Opens a connection for the current request.
-pub(super) fn transport() -> UreqResult<PollingTransport> {
-    let socket = open().map_err(to_ureq_error)?;
-    PollingTransport::new(socket).map_err(|source| to_ureq_error(unreachable(source)))
-}
-
-/// Connects to the endpoint of the current request.
-fn open() -> Result<TcpStream> {
-    let mut last_error = Error::new(ErrorKind::NotFound, "the name has no address");
-    match current_request::endpoint() {
-        // This blocks while the server's backlog is full.
-        Some(Endpoint::Unix { path }) => {
-            let connected = run_until_deadline(|| UnixStream::connect(path))?;
-            return connected
-                .map(|stream| OwnedFd::from(stream).into())
-                .map_err(unreachable);
+impl Dialer {
+    pub(super) fn new(routing: Routing, tls: ClientConfig) -> Self {
+        Self {
+            routing,
+            tls: tls.into(),
         }
-        Some(Endpoint::Tcp { host, port, .. }) => {
-            for address in addresses(&host, port)? {
-                match connect(address) {
-                    Ok(stream) => {
-                        stream.set_nodelay(true).map_err(unreachable)?;
-                        return Ok(stream);
-                    }
-                    Err(HttpError::Unreachable { source, .. }) => last_error = source,
-                    Err(error) => return Err(error),
+    }
+
+    /// Opens a connection for the current request, which is encrypted if the endpoint asks for that.
+    pub(super) fn dial(&self, endpoint: &Endpoint) -> UreqResult<Box<dyn Transport>> {
+        let plain = self.open(endpoint).map_err(to_ureq_error)?;
+        let Endpoint::Tcp { host, tls: true, .. } = endpoint else {
+            return Ok(plain.boxed());
+        };
+
+        let mut config = Arc::clone(&self.tls);
+        if endpoint.is_http2() {
+            Arc::make_mut(&mut config).alpn_protocols = vec![b"h2".to_vec()];
+        }
+        tls::handshake(config, host, adapter(plain))
+    }
+
+    fn open(&self, endpoint: &Endpoint) -> Result<PollingTransport> {
+        match endpoint {
+            Endpoint::Unix { path } => {
+                if let Some(proxy) = self.routing.proxy() {
+                    return Err(refusal(proxy, "cannot lead to a Unix socket".to_owned()));
+                }
+                // This blocks while the server's backlog is full.
+                let path = path.clone();
+                let stream = run_until_deadline(|| UnixStream::connect(path))?.map_err(unreachable)?;
+                PollingTransport::new(OwnedFd::from(stream).into()).map_err(unreachable)
+            }
+            Endpoint::Tcp { host, port, tls, .. } => {
+                let (host, port) = self.routing.address(host, *port);
+                match self.routing.proxy_for(host, port, *tls)? {
+                    Some(proxy) => tunnel(&proxy, host, port),
+                    None => connect(host, port),
                 }
             }
         }
-        None => {}
     }
+}
 
-    Err(unreachable(last_error))
+/// Connects through a proxy. Every error names it.
+fn tunnel(proxy: &Proxy, host: &str, port: u16) -> Result<PollingTransport> {
+    let failure = |reason: &str| unreachable(Error::other(format!("the proxy {proxy} {reason}")));
+    let name_proxy = |error| match error {
+        HttpError::Unreachable { source, .. } | HttpError::Resolve { source, .. } => {
+            failure(&format!("cannot be reached: {source}"))
+        }
+        HttpError::Timeout { .. } => failure("has not opened a tunnel in time"),
+        other => other,
+    };
+
+    let mut transport = connect(&proxy.host, proxy.port).map_err(name_proxy)?;
+    match proxy.open_tunnel(&mut transport.handshake_stream(), host, port) {
+        Ok(()) => Ok(transport),
+        Err(TunnelError::Refused(reason)) => Err(refusal(proxy, reason)),
+        Err(error) => {
+            current_request::remaining(HttpPhase::Connect).map_err(name_proxy)?;
+            Err(failure(&error.to_string()))
+        }
+    }
+}
+
+fn refusal(proxy: &Proxy, reason: String) -> HttpError {
+    HttpError::Proxy {
+        endpoint: current_request::endpoint_name(),
+        proxy: proxy.to_string(),
+        reason,
+    }
+}
+
+fn connect(host: &str, port: u16) -> Result<PollingTransport> {
+    let stream = first_to_accept(&addresses(host, port)?)?;
+    stream.set_nonblocking(false).map_err(unreachable)?;
+    stream.set_nodelay(true).map_err(unreachable)?;
+    PollingTransport::new(stream).map_err(unreachable)
 }
 
 /// Resolves a host name; IP addresses and `localhost` need no resolver, and so no thread.
@@ -92,20 +134,62 @@ fn addresses(host: &str, port: u16) -> Result<Vec<SocketAddr>> {
     })
 }
 
-fn connect(address: SocketAddr) -> Result<TcpStream> {
-    // A remote handshake may take longer than one poll interval, so it runs in one piece on another thread.
-    if !address.ip().is_loopback() {
-        let timeout = current_request::remaining(HttpPhase::Connect)?;
-        let connected = run_until_deadline(move || TcpStream::connect_timeout(&address, timeout))?;
-        return connected.map_err(unreachable);
-    }
+/// Connects to one of the addresses, in their order.
+///
+/// An address that is silent may be distant, or switched off. So its attempt goes on while the next one begins, and the
+/// first that succeeds is used.
+fn first_to_accept(addresses: &[SocketAddr]) -> Result<TcpStream> {
+    let mut untried = addresses.iter();
+    let mut pending = Vec::new();
+    let mut next_start = Instant::now();
+    let mut last_error = Error::new(ErrorKind::NotFound, "the name has no address");
 
     loop {
-        let timeout = current_request::remaining(HttpPhase::Connect)?;
-        match TcpStream::connect_timeout(&address, timeout.min(POLL_INTERVAL)) {
-            Err(error) if error.kind() == ErrorKind::TimedOut => {}
-            result => return result.map_err(unreachable),
+        let remaining = current_request::remaining(HttpPhase::Connect)?;
+        let is_due = pending.is_empty() || Instant::now() >= next_start;
+        if is_due && let Some(address) = untried.next() {
+            match begin_connect(*address) {
+                Ok(stream) => pending.push(stream),
+                Err(error) => last_error = error,
+            }
+            let fair_share = remaining.div_f64((untried.len() + 1) as f64);
+            next_start = Instant::now() + fair_share.min(CONNECTION_ATTEMPT_DELAY);
+            continue;
         }
+        if pending.is_empty() {
+            return Err(unreachable(last_error));
+        }
+
+        if let Some(index) = finished_attempt(&pending).map_err(unreachable)? {
+            let stream = pending.remove(index);
+            match stream.take_error() {
+                Ok(None) => return Ok(stream),
+                Ok(Some(error)) | Err(error) => last_error = error,
+            }
+        }
+    }
+}
+
+fn begin_connect(address: SocketAddr) -> io::Result<TcpStream> {
+    let socket = Socket::new(Domain::for_address(address), Type::STREAM, None)?;
+    socket.set_nonblocking(true)?;
+    match socket.connect(&address.into()) {
+        Err(error) if error.raw_os_error() != Some(Errno::EINPROGRESS as i32) => Err(error),
+        _ => Ok(socket.into()),
+    }
+}
+
+/// Waits briefly for one of the attempts to succeed or fail, and returns its index.
+fn finished_attempt(pending: &[TcpStream]) -> io::Result<Option<usize>> {
+    let mut sockets: Vec<_> = pending
+        .iter()
+        .map(|stream| PollFd::new(stream.as_fd(), PollFlags::POLLOUT))
+        .collect();
+    let timeout = PollTimeout::try_from(POLL_INTERVAL).expect("the interval is a few milliseconds");
+    match poll(&mut sockets, timeout) {
+        Ok(_) => Ok(sockets.iter().position(|socket| socket.any() != Some(false))),
+        Err(Errno::EINTR) => Ok(None),
+        Err(error) => Err(error.into()),
     }
 }
 
@@ -134,25 +218,49 @@ fn unreachable(source: Error) -> HttpError {
 
 #[cfg(test)]
 mod tests {
-    use std::time::{Duration, Instant};
 
     use super::*;
     use agencysh_control::RunControl;
+
+    fn begin_request(control: &RunControl, timeout: Duration) -> current_request::CurrentRequestGuard {
+        let start = Instant::now();
+        current_request::enter(current_request::CurrentRequest {
+            control: control.clone(),
+            endpoint: Endpoint::parse("tcp://never.invalid:1").unwrap(),
+            start,
+            end: start + timeout,
+            connect_end: start + timeout,
+            idle_timeout: None,
+            last_progress: start,
+            first_byte: None,
+        })
+    }
+
+    #[test]
+    fn a_silent_address_hides_neither_the_next_one_nor_a_deadline() {
+        // A listener whose backlog is full drops further attempts.
+        let full = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        socket2::SockRef::from(&full).listen(0).unwrap();
+        let silent = full.local_addr().unwrap();
+        let _waiting: Vec<_> =
+            std::iter::from_fn(|| TcpStream::connect_timeout(&silent, Duration::from_millis(100)).ok()).collect();
+        let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let open = listener.local_addr().unwrap();
+
+        let minute = Duration::from_secs(60);
+        let _request = begin_request(&RunControl::default(), minute);
+        assert_eq!(first_to_accept(&[silent, open]).unwrap().peer_addr().unwrap(), open);
+
+        let _request = begin_request(&RunControl::after(Some(CONNECTION_ATTEMPT_DELAY * 2)), minute);
+        assert!(matches!(first_to_accept(&[silent, silent]), Err(HttpError::Stopped(_))));
+    }
 
     /// The system's resolver may take minutes.
     #[test]
     fn h24_resolving_a_name_ends_at_the_deadline_and_at_an_interrupt() {
         let hour = Duration::from_secs(3600);
         let outcome = |control: &RunControl, timeout: Duration| {
-            let start = Instant::now();
-            let _current = current_request::enter(current_request::CurrentRequest {
-                control: control.clone(),
-                endpoint: Endpoint::parse("tcp://never.invalid:1").unwrap(),
-                start,
-                end: start + timeout,
-                connect_end: start + timeout,
-                first_byte: None,
-            });
+            let _current = begin_request(control, timeout);
             run_until_deadline(std::thread::park)
         };
 

@@ -23,6 +23,10 @@ pub(super) struct CurrentRequest {
     pub(super) end: Instant,
     /// End of the timeout for connecting.
     pub(super) connect_end: Instant,
+    /// How long the request may go without progress.
+    pub(super) idle_timeout: Option<Duration>,
+    /// When bytes were last sent or received.
+    pub(super) last_progress: Instant,
     /// First byte of the response.
     pub(super) first_byte: Option<u8>,
 }
@@ -45,11 +49,12 @@ fn current<T>(read: impl FnOnce(&CurrentRequest) -> T) -> Option<T> {
     CURRENT.with_borrow(|request| request.as_ref().map(read))
 }
 
-/// Records the first byte of the response; later calls change nothing.
-pub(super) fn record_first_byte(byte: u8) {
+/// Records that bytes have been sent, or that bytes have arrived which begin with `received`.
+pub(super) fn record_progress(received: Option<u8>) {
     CURRENT.with_borrow_mut(|request| {
         if let Some(request) = request {
-            request.first_byte.get_or_insert(byte);
+            request.last_progress = request.control.environment().now();
+            request.first_byte = request.first_byte.or(received);
         }
     });
 }
@@ -68,13 +73,9 @@ pub(super) fn is_tls_only() -> bool {
     .unwrap_or_default()
 }
 
-pub(super) fn endpoint() -> Option<Endpoint> {
-    current(|request| request.endpoint.clone())
-}
-
 /// The server of the request, for messages.
 pub(super) fn endpoint_name() -> String {
-    endpoint().map(|endpoint| endpoint.to_string()).unwrap_or_default()
+    current(|request| request.endpoint.to_string()).unwrap_or_default()
 }
 
 /// Time left for this phase of the request.
@@ -88,6 +89,15 @@ pub(super) fn remaining(phase: HttpPhase) -> Result<Duration> {
             HttpPhase::Connect => request.connect_end,
             HttpPhase::Write | HttpPhase::Read => request.end,
         };
+        if let Some(idle_timeout) = request.idle_timeout
+            && idle_timeout < end.saturating_duration_since(request.last_progress)
+        {
+            return (
+                request.control.clone(),
+                request.last_progress,
+                request.last_progress + idle_timeout,
+            );
+        }
         (request.control.clone(), request.start, end)
     });
     let Some((control, start, end)) = request else {

@@ -28,6 +28,18 @@ pub enum Endpoint {
     Unix { path: PathBuf },
 }
 
+impl serde::Serialize for Endpoint {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
+    }
+}
+
+impl<'de> serde::Deserialize<'de> for Endpoint {
+    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        Self::parse(&String::deserialize(deserializer)?).map_err(serde::de::Error::custom)
+    }
+}
+
 /// The version of HTTP for an endpoint. All versions are equal and have the same hash, because they lead to the same
 /// server, with the same credentials and permissions.
 #[derive(Debug, Clone, Copy, Eq, derive_more::Display)]

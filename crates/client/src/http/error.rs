@@ -47,6 +47,33 @@ pub enum HttpError {
     /// No connection.
     #[error("could not connect to '{endpoint}'")]
     Unreachable { endpoint: String, source: std::io::Error },
+    /// The proxy refuses the connection, or cannot be used for it; nothing was sent.
+    #[error("could not connect to '{endpoint}': the proxy {proxy} {reason}")]
+    Proxy {
+        endpoint: String,
+        proxy: String,
+        reason: String,
+    },
+    /// Another server listens at a learnt address; the request was not sent.
+    #[error("the server at '{endpoint}' is {found}, and not {expected}")]
+    WrongServer {
+        endpoint: String,
+        expected: String,
+        found: String,
+    },
+    /// A server has answered the question for its id without one; the request was not sent.
+    #[error("the server at '{endpoint}' has not shown that it is {expected}: {}", refusal(.answer.status))]
+    Unidentified {
+        endpoint: String,
+        expected: String,
+        answer: Box<super::Response>,
+    },
+    /// A given endpoint leads to another agency than the client first reached; the request was not sent.
+    #[error("'{endpoint}' leads to another agency than the one that this client first reached")]
+    OtherAgency { endpoint: String },
+    /// The question for the server's id got no response; the request was not sent.
+    #[error(transparent)]
+    Unanswered(Box<HttpError>),
     /// The file with trusted certificate authorities is invalid.
     #[error("cannot use the CA file '{}': {reason}", .path.display())]
     CaFile { path: std::path::PathBuf, reason: String },
@@ -111,6 +138,14 @@ pub enum HttpError {
     Stopped(Stop),
 }
 
+fn refusal(status: u16) -> String {
+    match status {
+        200 => "its response has no id".to_owned(),
+        401 | 403 => format!("it rejects the credentials (status {status}); agents and DB-servers need the JWT secret"),
+        _ => format!("it responds to the question for its id with status {status}"),
+    }
+}
+
 impl HttpError {
     /// The error kinds which mean that a server responds, but no secure connection to it can be established.
     pub const TLS_KINDS: [&str; 5] = [
@@ -131,6 +166,11 @@ impl HttpError {
             Self::OutsideSimulation { .. } => "simulation.unsupported",
             Self::Resolve { .. } => "http.resolve",
             Self::Unreachable { .. } => "http.unreachable",
+            Self::Proxy { .. } => "http.proxy",
+            Self::WrongServer { .. } => "http.wrong_server",
+            Self::Unidentified { .. } => "http.unidentified",
+            Self::OtherAgency { .. } => "agency.other_agency",
+            Self::Unanswered(cause) => cause.kind(),
             Self::CaFile { .. } => "http.ca_file",
             Self::ClientCert(_) => "http.client_cert",
             Self::ClientCertRejected { .. } => "http.tls_client",
@@ -159,6 +199,8 @@ impl HttpError {
                 | Self::HostNotAllowed { .. }
                 | Self::PlaintextAuth { .. }
                 | Self::OutsideSimulation { .. }
+                | Self::Proxy { .. }
+                | Self::OtherAgency { .. }
                 | Self::ClientCert(_)
                 | Self::ClientCertRejected { .. }
                 | Self::Tls { .. }
@@ -171,6 +213,7 @@ impl HttpError {
     pub fn may_have_arrived(&self) -> bool {
         match self {
             Self::Resolve { .. } | Self::Unreachable { .. } | Self::CaFile { .. } | Self::NoTimeLeft { .. } => false,
+            Self::WrongServer { .. } | Self::Unidentified { .. } | Self::Unanswered(_) => false,
             Self::Timeout { phase, .. } => *phase != HttpPhase::Connect,
             _ => !self.is_permanent(),
         }

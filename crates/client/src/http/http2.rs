@@ -15,96 +15,61 @@ use agencysh_os::lock;
 use http_body_util::Full;
 use hyper::body::{Body, Buf, Bytes, Incoming};
 use hyper::client::conn::http2::{Builder, SendRequest};
-use rustls::ClientConfig;
 use ureq::http;
-use ureq::unversioned::transport::{Transport, TransportAdapter, time};
+use ureq::unversioned::transport::{Transport, TransportAdapter};
 
-use super::transport::INPUT_BYTES;
-use super::{Endpoint, HttpError, UreqResult, connect, current_request, tls, to_ureq_error};
+use super::transport::{INPUT_BYTES, adapter};
+use super::{HttpError, UreqResult, current_request, to_ureq_error};
 
 /// How much the server may send before it waits for us.
 const WINDOW_BYTES: u32 = 4 << 20;
 
-/// The idle connections of a client. Each connection carries one request at a time.
-#[derive(derive_more::Debug)]
-#[debug("Pool")]
-pub(super) struct Pool {
-    tls: Arc<ClientConfig>,
-    idle: Mutex<Vec<Connection>>,
-    max_idle: usize,
-}
+/// One connection, which carries one request at a time. It is empty during a request, and after it has ended.
+#[derive(Clone)]
+pub(super) struct Http2Connection(Arc<Mutex<Option<Session>>>);
 
-impl Pool {
-    pub(super) fn new(mut tls: ClientConfig, max_idle: usize) -> Self {
-        tls.alpn_protocols = vec![b"h2".to_vec()];
-        Self {
-            tls: tls.into(),
-            idle: Mutex::default(),
-            max_idle,
-        }
+impl Http2Connection {
+    pub(super) fn new(transport: Box<dyn Transport>) -> UreqResult<Self> {
+        Ok(Self(Arc::new(Mutex::new(Some(Session::open(transport)?)))))
     }
 
-    /// Sends a request to the server of the current request. The body of the response is not read yet.
-    pub(super) fn send(
-        self: &Arc<Self>,
-        endpoint: &Endpoint,
-        request: http::Request<Vec<u8>>,
-    ) -> UreqResult<http::Response<ureq::Body>> {
-        let mut connection = match self.take_idle(endpoint) {
-            Some(connection) => connection,
-            None => Connection::open(endpoint, request.uri(), &self.tls)?,
-        };
+    /// Returns whether a connection that has been used can carry another request.
+    pub(super) fn is_reusable(&self) -> bool {
+        lock(&self.0).as_mut().is_some_and(Session::is_open)
+    }
 
-        let response = connection.sender.send_request(request.map(Full::from));
-        let response = connection.driver.run(response)?;
+    /// Sends a request. The body of the response is not read yet.
+    pub(super) fn send(&self, request: http::Request<Vec<u8>>) -> UreqResult<http::Response<ureq::Body>> {
+        let mut session = lock(&self.0).take().ok_or(ureq::Error::ConnectionFailed)?;
+        let response = session.sender.send_request(request.map(Full::from));
+        let response = session.driver.run(response)?;
         Ok(response.map(|body| {
             ureq::Body::builder().reader(BodyReader {
                 has_length: body.size_hint().exact().is_some(),
                 body,
                 chunk: Bytes::new(),
-                connection: Mutex::new(Some(connection)),
-                pool: Arc::clone(self),
+                session: Mutex::new(Some(session)),
+                connection: self.clone(),
             })
         }))
     }
 
-    fn take_idle(&self, endpoint: &Endpoint) -> Option<Connection> {
-        let mut idle = lock(&self.idle);
-        while let Some(position) = idle.iter().rposition(|connection| connection.endpoint == *endpoint) {
-            let mut connection = idle.remove(position);
-            if connection.is_open() {
-                return Some(connection);
-            }
-        }
-        None
-    }
-
-    fn put_back(&self, mut connection: Connection) {
-        let mut idle = lock(&self.idle);
-        if connection.is_open() && idle.len() < self.max_idle {
-            idle.push(connection);
+    fn put_back(&self, mut session: Session) {
+        if session.is_open() {
+            *lock(&self.0) = Some(session);
         }
     }
 }
 
-struct Connection {
-    endpoint: Endpoint,
+struct Session {
     sender: SendRequest<Full<Bytes>>,
     driver: Driver,
 }
 
-impl Connection {
-    fn open(endpoint: &Endpoint, uri: &http::Uri, config: &Arc<ClientConfig>) -> UreqResult<Self> {
-        let clock = Arc::new(time::Instant::now);
-        let plain = connect::transport()?;
-        let transport = if endpoint.is_tls() {
-            tls::handshake(config, uri, TransportAdapter::new(plain, clock.clone()))?
-        } else {
-            plain.boxed()
-        };
-
+impl Session {
+    fn open(transport: Box<dyn Transport>) -> UreqResult<Self> {
         let mut driver = Driver {
-            transport: TransportAdapter::new(transport, clock),
+            transport: adapter(transport),
             shared: Shared::default(),
         };
         let handshake = Builder::new(driver.shared.clone())
@@ -116,11 +81,7 @@ impl Connection {
 
         // An error of the connection also reaches its request.
         hyper::rt::Executor::execute(&driver.shared, async move { drop(task.await) });
-        Ok(Self {
-            endpoint: endpoint.clone(),
-            sender,
-            driver,
-        })
+        Ok(Self { sender, driver })
     }
 
     fn is_open(&mut self) -> bool {
@@ -254,29 +215,32 @@ impl hyper::rt::Write for Shared {
     }
 }
 
-/// Reads the body of a response. At its end, the connection goes back to the pool.
+/// Reads the body of a response. At its end, the session goes back to its connection.
 struct BodyReader {
     body: Incoming,
     has_length: bool,
     chunk: Bytes,
     /// The mutex is there only because ureq requires `Sync`.
-    connection: Mutex<Option<Connection>>,
-    pool: Arc<Pool>,
+    session: Mutex<Option<Session>>,
+    connection: Http2Connection,
 }
 
 impl Read for BodyReader {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        let mut held = lock(&self.connection);
-        while let Some(connection) = held.as_mut().filter(|_| self.chunk.is_empty()) {
+        let mut held = lock(&self.session);
+        while self.chunk.is_empty()
+            && let Some(session) = held.as_mut()
+        {
             let frame = poll_fn(|context| Pin::new(&mut self.body).poll_frame(context).map(Option::transpose));
-            match connection.driver.run(frame).map_err(ureq::Error::into_io)? {
+            match session.driver.run(frame).map_err(ureq::Error::into_io)? {
                 Some(frame) => self.chunk = frame.into_data().unwrap_or_default(),
                 // hyper takes a reset without an error for an end. Only a length could show that nothing is missing.
                 None if !self.has_length && !self.body.is_end_stream() => return Err(ErrorKind::UnexpectedEof.into()),
-                None => held
-                    .take()
-                    .into_iter()
-                    .for_each(|connection| self.pool.put_back(connection)),
+                None => {
+                    if let Some(session) = held.take() {
+                        self.connection.put_back(session);
+                    }
+                }
             }
         }
         (&mut self.chunk).reader().read(buffer)

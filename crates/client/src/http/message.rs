@@ -3,10 +3,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::Endpoint;
+use agencysh_logging::secrets;
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 
-/// Credentials of a request. [`Request::credential_scope`] says where they go after a redirect.
-#[derive(Clone, PartialEq, Eq, derive_more::Debug)]
+use super::{Endpoint, HttpClient, Recipient, Result};
+
+/// Credentials of a request. [`Request::on_redirect`] says where they go after a redirect.
+#[derive(Clone, PartialEq, Eq, serde::Serialize, serde::Deserialize, derive_more::Debug)]
 #[allow(missing_docs, reason = "the variants describe their fields")]
 pub enum Auth {
     /// `Authorization: bearer <token>`.
@@ -18,6 +21,21 @@ pub enum Auth {
 }
 
 impl Auth {
+    /// The value of the header `Authorization`.
+    pub(super) fn header_value(&self) -> String {
+        let (scheme, credential) = match self {
+            Self::Bearer(token) => ("bearer", token.clone()),
+            Self::Basic { username, password } => {
+                secrets::register(password);
+                ("Basic", BASE64_STANDARD.encode(format!("{username}:{password}")))
+            }
+        };
+
+        // A server may quote the header in its response.
+        secrets::register(&credential);
+        format!("{scheme} {credential}")
+    }
+
     /// ArangoDB's default, the user `root` with an empty password. A server without authentication notes the name.
     pub fn default_user() -> Self {
         Self::Basic {
@@ -30,8 +48,15 @@ impl Auth {
 /// Default and maximum size of a decompressed response body.
 pub const MAX_BODY_BYTES: u64 = 1 << 30;
 
-/// Returns whether a URL may get the credentials of a request.
-type CredentialScope = Arc<dyn Fn(&str) -> bool + Send + Sync>;
+/// How a request goes on after a redirect.
+pub struct Redirect {
+    /// The client with the route and the trust settings for the new URL.
+    pub client: HttpClient,
+    /// Whether the new URL gets the credentials of the request.
+    pub keeps_credentials: bool,
+}
+
+type RedirectPolicy = Arc<dyn Fn(&str) -> Result<Redirect> + Send + Sync>;
 
 /// An HTTP request.
 #[derive(derive_more::Debug, Clone)]
@@ -46,9 +71,13 @@ pub struct Request {
     pub body: Vec<u8>,
     /// Credentials.
     pub auth: Option<Auth>,
-    /// Decides by the URL of a redirect whether `auth` and the client certificate follow it; `None` means always.
+    /// Called with the URL of each redirect. Without it, the client and the credentials stay the same.
     #[debug(skip)]
-    pub credential_scope: Option<CredentialScope>,
+    pub on_redirect: Option<RedirectPolicy>,
+    /// The server that has to show its id first. The default is the one for which the address was learnt, if any.
+    pub recipient: Option<Recipient>,
+    /// Limits the time in which no byte is sent or received.
+    pub idle_timeout: Option<Duration>,
     /// Timeout of the whole request; default: the client's.
     pub timeout: Option<Duration>,
     /// Connect timeout; defaults to the timeout of the whole request.
@@ -68,7 +97,9 @@ impl Request {
             headers: Vec::new(),
             body: Vec::new(),
             auth: None,
-            credential_scope: None,
+            on_redirect: None,
+            recipient: None,
+            idle_timeout: None,
             timeout: None,
             connect_timeout: None,
             max_redirects: 0,
@@ -125,10 +156,7 @@ impl Request {
 
     /// Returns whether the request carries secrets: credentials, cookies, or a body, which may be a login.
     pub(super) fn is_confidential(&self) -> bool {
-        let has_secret_header = self
-            .headers
-            .iter()
-            .any(|(name, _)| agencysh_logging::secrets::is_secret_name(name));
+        let has_secret_header = self.headers.iter().any(|(name, _)| secrets::is_secret_name(name));
         self.auth.is_some() || !self.body.is_empty() || has_secret_header
     }
 }

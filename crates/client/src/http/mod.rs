@@ -4,6 +4,9 @@
 //! whatever its status. Every wait checks the run's [`RunControl`](agencysh_control::RunControl) every few
 //! milliseconds. HTTP/1.1 is ureq's and HTTP/2 is hyper's; the sockets are ours (`transport`), so that a request costs
 //! one write and one read.
+//!
+//! `client` follows redirects, and asks a server for its id where `identity` requires that. It takes its connections
+//! from `pool`. `connect` opens them on the way that `routing` chooses, which may lead through a `proxy`.
 
 mod client;
 mod connect;
@@ -12,14 +15,17 @@ mod endpoint;
 mod error;
 mod hosts;
 mod http2;
+mod identity;
 mod message;
 mod options;
 mod pem;
+mod pool;
+mod proxy;
 mod record;
+mod routing;
 mod tls;
 mod transport;
 
-use connect::{LazyResolver, PollingConnector};
 use pem::PemError;
 use transport::{PollingTransport, to_ureq_error};
 
@@ -27,10 +33,13 @@ pub use client::HttpClient;
 pub use endpoint::{Endpoint, EndpointError, HttpVersion};
 pub use error::{HttpError, HttpPhase};
 pub use hosts::{AllowedHosts, HostPattern, HostPatternError};
-pub use message::{Auth, MAX_BODY_BYTES, Request, Response};
+pub use identity::{Identity, KnownServers, Recipient};
+pub use message::{Auth, MAX_BODY_BYTES, Redirect, Request, Response};
 pub use options::HttpOptions;
+pub use proxy::{Proxy, ProxyUrlError};
 pub use record::{LostResponse, RecordedBodies, RequestOutcome, RequestRecord, recorded_path, set_request_listener};
-pub use tls::{KeyFileError, TlsOptions, read_certified_key};
+pub use routing::{ConnectTo, ConnectToError, Routing};
+pub use tls::{KeyFileError, TlsOptions, crypto_provider, read_certified_key};
 
 /// Result of this module's functions, by default with [`HttpError`].
 type Result<T, E = HttpError> = std::result::Result<T, E>;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::{AllowedHosts, Endpoint, TlsOptions};
+use super::{AllowedHosts, Endpoint, KnownServers, Routing, TlsOptions};
 
 /// Options that all requests of a client share.
 #[derive(Debug, Clone)]
@@ -12,6 +12,10 @@ pub struct HttpOptions {
     pub timeout: Duration,
     /// Verification of `https` servers.
     pub tls: TlsOptions,
+    /// The way to the servers.
+    pub routing: Routing,
+    /// Says which addresses need a check of identity.
+    pub known: KnownServers,
     /// Servers that may be contacted, even after redirects; `None` means all.
     pub hosts: Option<Arc<AllowedHosts>>,
     /// Endpoints without TLS that may receive credentials; `None` means all.
@@ -23,6 +27,8 @@ impl Default for HttpOptions {
         Self {
             timeout: Duration::from_secs(10),
             tls: TlsOptions::default(),
+            routing: Routing::Direct,
+            known: KnownServers::default(),
             hosts: None,
             plaintext_auth: None,
         }

@@ -242,7 +242,7 @@ fn error_number(response: &Response) -> Option<i64> {
     decode(&response.body)?.get("errorNum")?.as_i64()
 }
 
-fn decode(body: &[u8]) -> Option<Value> {
+pub(super) fn decode(body: &[u8]) -> Option<Value> {
     let json = serde_json::from_slice(body).ok();
     json.or_else(|| vpack::decode_lenient(body).ok())
 }

@@ -7,7 +7,7 @@ use std::os::fd::AsRawFd;
 use agencysh_os::POLL_INTERVAL;
 use nix::errno::Errno;
 use nix::sys::socket::{MsgFlags, recv};
-use ureq::unversioned::transport::{Buffers, LazyBuffers, NextTimeout, Transport};
+use ureq::unversioned::transport::{Buffers, LazyBuffers, NextTimeout, Transport, TransportAdapter, time};
 
 use super::{HttpError, HttpPhase, UreqResult, current_request};
 
@@ -43,6 +43,11 @@ impl PollingTransport {
         })
     }
 
+    /// The socket without our buffers, for the handshake with a proxy.
+    pub(super) fn handshake_stream(&mut self) -> HandshakeStream<'_> {
+        HandshakeStream(&mut self.socket)
+    }
+
     /// Returns whether the connection is open and has no unread input: one system call.
     fn is_idle(&self) -> bool {
         let flags = MsgFlags::MSG_PEEK | MsgFlags::MSG_DONTWAIT;
@@ -58,8 +63,12 @@ impl PollingTransport {
             current_request::remaining(HttpPhase::Write).map_err(to_ureq_error)?;
             match self.socket.write(rest) {
                 Ok(0) => return Err(broken(HttpPhase::Write, ErrorKind::WriteZero.into())),
-                Ok(written) => rest = &rest[written..],
-                Err(error) => ignore_poll_timeout(error, HttpPhase::Write)?,
+                Ok(written) => {
+                    current_request::record_progress(None);
+                    rest = &rest[written..];
+                }
+                Err(error) if is_poll_timeout(&error) => {}
+                Err(error) => return Err(broken(HttpPhase::Write, error)),
             }
         }
 
@@ -102,13 +111,12 @@ impl Transport for PollingTransport {
             let buffer = self.buffers.input_append_buf();
             match self.socket.read(buffer) {
                 Ok(amount) => {
-                    if let Some(first) = buffer[..amount].first() {
-                        current_request::record_first_byte(*first);
-                    }
+                    current_request::record_progress(buffer[..amount].first().copied());
                     self.buffers.input_appended(amount);
                     return Ok(amount > 0);
                 }
-                Err(error) => ignore_poll_timeout(error, HttpPhase::Read)?,
+                Err(error) if is_poll_timeout(&error) => {}
+                Err(error) => return Err(broken(HttpPhase::Read, error)),
             }
         }
     }
@@ -119,12 +127,46 @@ impl Transport for PollingTransport {
     }
 }
 
-/// Returns any error but the timeout of a single read or write.
-fn ignore_poll_timeout(error: std::io::Error, phase: HttpPhase) -> UreqResult<()> {
-    match error.kind() {
-        ErrorKind::WouldBlock | ErrorKind::TimedOut | ErrorKind::Interrupted => Ok(()),
-        _ => Err(broken(phase, error)),
+/// A socket whose reads and writes count as a part of connecting.
+pub(super) struct HandshakeStream<'a>(&'a mut TcpStream);
+
+impl Read for HandshakeStream<'_> {
+    fn read(&mut self, buffer: &mut [u8]) -> std::io::Result<usize> {
+        while_connecting(|| self.0.read(buffer))
     }
+}
+
+impl Write for HandshakeStream<'_> {
+    fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
+        while_connecting(|| self.0.write(bytes))
+    }
+
+    fn flush(&mut self) -> std::io::Result<()> {
+        Ok(())
+    }
+}
+
+fn while_connecting(mut transfer: impl FnMut() -> std::io::Result<usize>) -> std::io::Result<usize> {
+    loop {
+        current_request::remaining(HttpPhase::Connect).map_err(std::io::Error::other)?;
+        match transfer() {
+            Err(error) if is_poll_timeout(&error) => {}
+            result => return result,
+        }
+    }
+}
+
+/// Gives a transport the traits `Read` and `Write`.
+pub(super) fn adapter<T: Transport>(transport: T) -> TransportAdapter<T> {
+    TransportAdapter::new(transport, std::sync::Arc::new(time::Instant::now))
+}
+
+/// Returns whether only a single read or write has timed out, and not the request.
+fn is_poll_timeout(error: &std::io::Error) -> bool {
+    matches!(
+        error.kind(),
+        ErrorKind::WouldBlock | ErrorKind::TimedOut | ErrorKind::Interrupted
+    )
 }
 
 pub(super) fn broken(phase: HttpPhase, source: std::io::Error) -> ureq::Error {

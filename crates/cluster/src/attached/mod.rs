@@ -173,6 +173,7 @@ impl Attachment {
         Ok(ServerAccess {
             auth: secret.map_or(ClientAuth::None, ClientAuth::secret),
             tls: self.tls.clone(),
+            ..ServerAccess::default()
         })
     }
 

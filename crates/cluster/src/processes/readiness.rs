@@ -26,7 +26,7 @@ pub(super) struct ReadinessProbe {
 }
 
 impl ReadinessProbe {
-    pub(super) fn new(agency: Option<AgencyClient>, ServerAccess { auth, tls }: ServerAccess) -> Result<Self> {
+    pub(super) fn new(agency: Option<AgencyClient>, ServerAccess { auth, tls, .. }: ServerAccess) -> Result<Self> {
         let options = HttpOptions {
             timeout: PROBE_TIMEOUT,
             tls,

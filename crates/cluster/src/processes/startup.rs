@@ -375,11 +375,9 @@ impl ProcessCluster {
 
     fn client(&self, timeout: Duration) -> Result<AgencyClient> {
         let agents = self.agents();
-        let ServerAccess { auth, tls } = self.access()?;
         let options = ClientOptions {
             endpoints: agents.iter().filter_map(|text| Endpoint::parse(text).ok()).collect(),
-            auth,
-            tls,
+            access: self.access()?,
             timeout,
             connect_timeout: CONNECT_TIMEOUT,
             ..ClientOptions::default()

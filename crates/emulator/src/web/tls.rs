@@ -6,11 +6,11 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use agencysh_client::http::crypto_provider;
 use agencysh_client::http::{KeyFileError, TlsOptions, read_certified_key};
 use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
 use hyper_util::client::legacy::connect::HttpConnector;
 use rustls::ServerConfig;
-use rustls::crypto::ring::default_provider;
 use rustls::server::ResolvesServerCert;
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -45,7 +45,7 @@ impl ServerCertificate {
 /// TLS 1.2 and 1.3 without client certificates; offers HTTP/2 and HTTP/1.1.
 fn config(certificate: CertifiedKey) -> ServerConfig {
     let resolver: Arc<dyn ResolvesServerCert> = Arc::new(SingleCertAndKey::from(certificate));
-    let mut config = ServerConfig::builder_with_provider(Arc::new(default_provider()))
+    let mut config = ServerConfig::builder_with_provider(Arc::new(crypto_provider()))
         .with_safe_default_protocol_versions()
         .expect("the provider has cipher suites for both versions")
         .with_no_client_auth()

@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex};
 
-use agencysh_client::http::Endpoint;
+use agencysh_client::http::{Endpoint, KnownServers};
 use agencysh_client::{AgencyClient, ClientOptions};
 use agencysh_cluster::Cluster;
 use agencysh_control::RunControl;
@@ -61,14 +61,26 @@ pub(super) fn connect(run: &Run, options: &CallOptions) -> Result<AgencyClient> 
     let hosts = run.hosts()?;
     let endpoints = endpoints(options)?;
     let urls: Vec<_> = endpoints.iter().map(Endpoint::url).collect();
-    let access = TargetAccess::of(run)?.access_to(&urls);
+    let mut access = TargetAccess::for_urls(run, &urls)?.access_to(&urls);
+    access.auth = read_credentials(run, options)?.unwrap_or(access.auth);
+    access.tls = read_tls_options(run, options, access.tls)?;
+
+    // A new client may reach any agency, unless its endpoints were learnt from the target. It works on a copy of what
+    // is known, because the endpoints that a script names must not become servers of the target.
+    let has_learnt_endpoint = endpoints
+        .iter()
+        .any(|endpoint| access.known.recipient_at(endpoint).is_some());
+    access.known = if has_learnt_endpoint {
+        access.known.fork()
+    } else {
+        KnownServers::default()
+    };
 
     let client_options = ClientOptions {
         endpoints,
-        auth: read_credentials(run, options)?.unwrap_or(access.auth),
+        access,
         timeout: options.duration("timeout")?.unwrap_or_default(),
         connect_timeout: options.duration("connect_timeout")?.unwrap_or_default(),
-        tls: read_tls_options(run, options, access.tls)?,
         discovery: options.is_set("discovery")?.into(),
         hosts,
         ..ClientOptions::default()
@@ -123,18 +135,12 @@ impl AgencyTarget {
         self.client.try_lock().ok()?.clone()
     }
 
-    /// Returns the URLs of the servers that the run has found through its endpoints so far.
+    /// Returns the endpoints of the client, which include the leader that a given endpoint has redirected it to.
     pub(crate) fn known_urls(&self) -> Vec<String> {
-        let mut urls = lock(&self.client)
+        lock(&self.client)
             .as_ref()
             .map(AgencyClient::endpoints)
-            .unwrap_or_default();
-        urls.extend(
-            lock(&self.cluster)
-                .iter()
-                .flat_map(|cluster| cluster.backend().known_urls()),
-        );
-        urls
+            .unwrap_or_default()
     }
 
     /// The client, created on first use; `None` when the run has no agency.

@@ -116,7 +116,9 @@ pub mod natives {
     ///
     /// `agency::connect(options: map) -> Agency`
     ///
-    /// The trust settings default to those of the run, and so do the credentials if all endpoints belong to its target.
+    /// If all endpoints belong to the run's target, the client has its credentials, trust settings and proxy. The
+    /// client stays with the agency that it first reaches: another one at its endpoints is the error
+    /// `agency.other_agency`.
     /// Option `endpoints: string | array`: required.
     /// Option `timeout: seconds = 30`: for one operation with all its retries.
     /// Option `connect_timeout: seconds = 5`.

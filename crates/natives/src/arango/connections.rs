@@ -46,20 +46,16 @@ fn details(run: &Run) -> Result<ServerDetails> {
 }
 
 /// The credentials for `arango::reconnect`, in the order of their priority.
-fn auth(run: &Run, endpoint: &Endpoint, options: &CallOptions) -> Result<ClientAuth> {
+fn auth(run: &Run, default: ClientAuth, options: &CallOptions) -> Result<ClientAuth> {
     if options.is_set("keep_credentials")? && target(run).has_server() {
         return Ok(connection(run)?.auth().clone());
     }
 
-    match read_credentials(run, options)? {
-        Some(auth) => Ok(auth),
-        None => Ok(TargetAccess::of(run)?.access_to(&[endpoint.url()]).auth),
-    }
+    Ok(read_credentials(run, options)?.unwrap_or(default))
 }
 
 /// The trust settings and the client certificate for `arango::reconnect`.
-fn tls_options(run: &Run, endpoint: &Endpoint, options: &CallOptions) -> Result<TlsOptions> {
-    let mut defaults = TargetAccess::of(run)?.access_to(&[endpoint.url()]).tls;
+fn tls_options(run: &Run, endpoint: &Endpoint, mut defaults: TlsOptions, options: &CallOptions) -> Result<TlsOptions> {
     let mut accepts_any = options.is_set("arangosh_defaults")? && defaults.ca_file.is_none();
 
     if options.is_set("keep_credentials")? && target(run).has_server() {
@@ -70,6 +66,10 @@ fn tls_options(run: &Run, endpoint: &Endpoint, options: &CallOptions) -> Result<
             "the credentials of a verified server are not sent without TLS; use ssl://, or pass credentials"
         );
 
+        // Whoever keeps the credentials expects another server of the same cluster.
+        if defaults.ca_file.is_none() {
+            defaults.ca_file.clone_from(&current.tls().ca_file);
+        }
         if current.tls().client_cert.is_some() {
             defaults.client_cert.clone_from(&current.tls().client_cert);
             defaults.client_key.clone_from(&current.tls().client_key);
@@ -381,12 +381,11 @@ pub mod natives {
     ///
     /// `arango::reconnect(endpoint: string, options?: map) -> boolean`
     ///
-    /// `endpoint` is for example `tcp://127.0.0.1:8529`. `jwt_secret` has priority over `jwt_token`, and both over a
+    /// `endpoint` is for example `tcp://127.0.0.1:8529`. `jwt_token` has priority over `jwt_secret`, and both over a
     /// user name. With a user name one token is requested at `/_open/auth`; servers without tokens get Basic
     /// authentication. There is never a prompt on the terminal. The server must respond to `/_api/version`, within 30
-    /// seconds. Each call logs in anew. The certificate is verified with the settings of the run, unless options
-    /// replace them. Without credentials in the options, a server of the run's target gets those of the run, and any
-    /// other server gets none.
+    /// seconds. Each call logs in anew. A server of the run's target gets the target's credentials, trust settings and
+    /// proxy, unless options replace them. Any other server gets none of these.
     /// Option `database: string`: "_system" by default.
     /// Option `jwt_token: string`.
     /// Option `jwt_secret: string`: signs tokens for the user `arangosh`.
@@ -418,8 +417,10 @@ pub mod natives {
                 .with_context("endpoint", endpoint.to_owned())
         })?;
 
-        server.auth = auth(run, &server.endpoint, &options)?;
-        server.tls = tls_options(run, &server.endpoint, &options)?;
+        let urls = [server.endpoint.url()];
+        server.access = TargetAccess::for_urls(run, &urls)?.access_to(&urls);
+        server.access.auth = auth(run, server.access.auth, &options)?;
+        server.access.tls = tls_options(run, &server.endpoint, server.access.tls, &options)?;
         server.hosts = hosts;
         if let Some(name) = options.string("database")? {
             server.database = check_database_name(&name)?.to_owned();

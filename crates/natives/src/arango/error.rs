@@ -19,10 +19,18 @@ fn transport_kind(error_num: i64) -> Option<&'static str> {
     }
 }
 
-/// Returns the error kind for a TLS error, which has no error number of its own.
-pub(super) fn tls_kind(error: &ConnectionError) -> Option<&'static str> {
+/// Returns a kind of the HTTP client that its error number would hide, such as that of a TLS error.
+fn specific_kind(kind: &str) -> Option<&'static str> {
+    let mut kinds = HttpError::TLS_KINDS
+        .into_iter()
+        .chain(["http.proxy", "http.wrong_server", "http.unidentified"]);
+    kinds.find(|specific| *specific == kind)
+}
+
+/// The [`specific_kind`] of an error.
+pub(super) fn specific_kind_of(error: &ConnectionError) -> Option<&'static str> {
     match error {
-        ConnectionError::Http(error) if HttpError::TLS_KINDS.contains(&error.kind()) => Some(error.kind()),
+        ConnectionError::Http(error) => specific_kind(error.kind()),
         _ => None,
     }
 }
@@ -43,7 +51,7 @@ pub(super) fn to_number_and_message(error: ConnectionError, path: &str) -> Resul
 
 /// Converts a connection error to a script error. `code`, if given, replaces its error number.
 pub(super) fn to_script_error(error: ConnectionError, path: &str, code: Option<ErrorCode>) -> NativeError {
-    let tls_kind = tls_kind(&error);
+    let specific = specific_kind_of(&error);
     match error {
         ConnectionError::Http(error @ (HttpError::CaFile { .. } | HttpError::ClientCert(_))) => {
             NativeError::arango(error.kind(), ErrorCode::BadParameter, with_causes(&error))
@@ -51,7 +59,7 @@ pub(super) fn to_script_error(error: ConnectionError, path: &str, code: Option<E
         ConnectionError::Http(error) => match TransportError::from_http(error, path) {
             Ok(TransportError { error_num, message, .. }) => {
                 let error_num = INT::from(error_num);
-                let kind = tls_kind.or(transport_kind(error_num)).unwrap_or("arango.transport");
+                let kind = specific.or(transport_kind(error_num)).unwrap_or("arango.transport");
                 NativeError::arango(kind, code.map_or(error_num, INT::from), message)
             }
             Err(raised) => raised,
@@ -91,9 +99,9 @@ pub(super) fn to_error(map: &Map) -> NativeError {
         NativeError::without_number("arango.type", ErrorName::TypeError, message)
     } else {
         let given_kind = string_member(map, "error_kind").unwrap_or_default();
-        let tls_kind = HttpError::TLS_KINDS.into_iter().find(|kind| *kind == given_kind);
+        let specific = specific_kind(&given_kind);
         // If the server sent the error number, this request had no transport error, whatever the number is.
-        let kind = tls_kind
+        let kind = specific
             .or(transport_kind(error_num))
             .filter(|_| server_error_num.is_none());
         NativeError::arango(kind.unwrap_or("arango.error"), error_num, message)

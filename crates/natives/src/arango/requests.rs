@@ -5,7 +5,7 @@ use agencysh_runtime::prelude::*;
 use agencysh_store::json::MAX_EXACT_INTEGER;
 use serde_json::Value;
 
-use super::error::tls_kind;
+use super::error::specific_kind_of;
 use super::{ArangoTarget, to_number_and_message};
 use crate::fs;
 
@@ -64,7 +64,7 @@ pub(super) fn send(
         Ok(response) => return Ok(Ok(response)),
         Err(error) => error,
     };
-    let kind = tls_kind(&error);
+    let kind = specific_kind_of(&error);
     let cause = match &error {
         ConnectionError::Http(error) => error.kind(),
         other => other.kind(),

@@ -25,9 +25,9 @@ pub(super) mod natives {
     /// `http::request(method: string, url: string, options?: map) -> map`
     ///
     /// `url` may contain credentials for Basic authentication, or be a path on the current server of `arango`.
-    /// Certificates are verified with the settings of the run. A server of the run's target gets the target's
-    /// credentials, unless the call has its own or an empty `jwt_token`. After a redirect, credentials go only to the
-    /// same host or to a server of the target.
+    /// A server of the run's target gets the target's trust settings and proxy. It also gets its credentials, unless
+    /// the call has its own or an empty `jwt_token`. Other servers are verified with the machine's authorities, and are
+    /// reached as its proxy variables say. After a redirect, credentials go only to the same host or to the target.
     /// Returns `code`, `message`, `headers`, `url` and `body` (at most 1 GiB; VelocyPack is converted to JSON).
     /// Option `json: any`: the body, as JSON.
     /// Option `body: string | blob`.

@@ -3,13 +3,16 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh_client::http::{Auth, Endpoint, EndpointError, HttpClient, HttpError, HttpOptions, Request, TlsOptions};
+use agencysh_client::ServerAccess;
+use agencysh_client::http::{
+    AllowedHosts, Auth, Endpoint, EndpointError, HttpClient, HttpError, HttpOptions, Redirect, Request, Routing,
+    TlsOptions,
+};
 use agencysh_runtime::argument::bytes;
 use agencysh_runtime::prelude::*;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
 use super::velocypack;
-use crate::agency::AgencyTarget;
 use crate::arango::ArangoTarget;
 use crate::response::{lossy_string, response_map};
 use crate::target::TargetAccess;
@@ -20,27 +23,84 @@ pub(crate) const HTTP_METHODS: [&str; 7] = ["DELETE", "GET", "HEAD", "OPTIONS", 
 /// Unreserved characters of RFC 3986 are not encoded in queries.
 const QUERY_ENCODE_SET: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 
-/// HTTP clients of a run, one for each combination of TLS options.
+/// HTTP clients of a run, one for each combination of TLS options and route.
 #[derive(Debug, Default)]
-struct HttpClients(Mutex<Vec<(TlsOptions, HttpClient)>>);
+struct HttpClients(Mutex<Vec<(TlsOptions, Routing, HttpClient)>>);
 
-fn client(run: &Run, tls: TlsOptions) -> Result<HttpClient> {
-    let clients = run.extension::<HttpClients>();
-    let mut clients = lock(&clients.0);
-    if let Some((_, client)) = clients.iter().find(|(known, _)| *known == tls) {
-        return Ok(client.clone());
+/// Chooses the client for the URL of a call, and again for each redirect, which may leave the target or enter it.
+struct CallSettings {
+    clients: Arc<HttpClients>,
+    hosts: Option<Arc<AllowedHosts>>,
+    target: TargetAccess,
+    first_url: String,
+    /// The trust settings in the options of the call.
+    tls: TlsOptions,
+    insecure: Option<bool>,
+    has_own_credentials: bool,
+    has_arangosh_defaults: bool,
+}
+
+impl CallSettings {
+    /// Applies the options of the call to the defaults for a server.
+    fn access(&self, mut access: ServerAccess) -> ServerAccess {
+        if self.has_arangosh_defaults && access.tls.ca_file.is_none() {
+            access.tls.insecure = true;
+        }
+        access.tls = self.tls.clone().or(access.tls);
+        access.tls.insecure = self.insecure.unwrap_or(access.tls.insecure);
+        access
     }
 
-    let options = HttpOptions {
-        timeout: DEFAULT_TIMEOUT,
-        tls: tls.clone(),
-        hosts: run.hosts()?,
-        ..HttpOptions::default()
-    };
-    let client = HttpClient::new(options)
-        .map_err(|error| NativeError::arango(error.kind(), ErrorCode::BadParameter, with_causes(&error)))?;
-    clients.push((tls, client.clone()));
-    Ok(client)
+    fn client(&self, access: ServerAccess) -> std::result::Result<HttpClient, HttpError> {
+        let mut clients = lock(&self.clients.0);
+        for (tls, routing, client) in &*clients {
+            if *tls == access.tls && *routing == access.routing {
+                return Ok(client.with_known_servers(access.known));
+            }
+        }
+
+        let client = HttpClient::new(HttpOptions {
+            timeout: DEFAULT_TIMEOUT,
+            hosts: self.hosts.clone(),
+            ..access.http_options()
+        })?;
+        clients.push((access.tls, access.routing, client.clone()));
+        Ok(client)
+    }
+
+    /// Credentials follow a redirect to any server of the target. Unless they are the target's, they may also go to
+    /// the first host.
+    fn redirect(&self, url: &str) -> std::result::Result<Redirect, HttpError> {
+        let mut target = self.target.clone();
+        let began_at_target = target.contains(&[&self.first_url]);
+        // A follower redirects to its leader, which may not be known yet.
+        if began_at_target && !target.contains(&[url]) {
+            target.add_agents();
+        }
+
+        let are_of_target = began_at_target && !self.has_own_credentials;
+        let keeps_credentials = self.has_arangosh_defaults
+            || target.contains(&[url])
+            || (!are_of_target && is_same_host(&self.first_url, url));
+
+        let mut defaults = target.access_to(&[url]);
+        // The leader is in the network of its follower, even if the pool cannot be read.
+        if began_at_target && url.contains("/_api/agency/") {
+            defaults.routing = target.access_to(&[&self.first_url]).routing;
+        }
+        // Another server must not be able to make us act on the target with its client certificate.
+        if !began_at_target && target.contains(&[url]) {
+            defaults.tls = defaults.tls.without_client_cert();
+        }
+        let mut access = self.access(defaults);
+        if !keeps_credentials {
+            access.tls = access.tls.without_client_cert();
+        }
+        Ok(Redirect {
+            client: self.client(access)?,
+            keeps_credentials,
+        })
+    }
 }
 
 /// Creates a request with the option `headers`.
@@ -90,34 +150,26 @@ pub(super) fn prepare_request(
     let has_own = credentials.is_some() || user.is_some() || request.has_header("authorization");
     request.auth = credentials.map_or(Ok(user), |credentials| credentials.header())?;
 
-    let target = TargetAccess::of(run)?;
-    let mut access = target.access_to(&[&url]);
-    if options.is_set("arangosh_defaults")? {
-        access.tls.insecure |= access.tls.ca_file.is_none();
-    } else {
-        if !has_own {
-            request.auth = access.auth.header()?;
-        }
-        request.credential_scope = Some(Arc::new(credential_scope(run, target, url, has_own)));
+    let settings = CallSettings {
+        clients: run.extension(),
+        hosts: run.hosts()?,
+        target: TargetAccess::for_urls(run, &[&url])?,
+        first_url: url,
+        tls: tls_options(run, options)?,
+        insecure: options.bool("insecure")?,
+        has_own_credentials: has_own,
+        has_arangosh_defaults: options.is_set("arangosh_defaults")?,
+    };
+    let access = settings.access(settings.target.access_to(&[&settings.first_url]));
+    if !has_own && !settings.has_arangosh_defaults {
+        request.auth = access.auth.header()?;
     }
 
-    Ok((request, client(run, tls_options(run, options, access.tls)?)?))
-}
-
-/// Returns the test of whether the credentials of a request to `first` follow a redirect. They may go to any server of
-/// the target. Unless they are the target's, they may also go to the host of `first`.
-fn credential_scope(run: &Run, target: TargetAccess, first: String, has_own: bool) -> impl Fn(&str) -> bool + use<> {
-    let is_for_target = target.contains(&[&first]);
-    let agency = run.extension::<AgencyTarget>();
-    let control = run.control.clone();
-
-    move |url| {
-        if target.contains(&[url]) || ((has_own || !is_for_target) && is_same_host(&first, url)) {
-            return true;
-        }
-        // A follower redirects to its leader, which may not be a configured endpoint.
-        is_for_target && target.clone().with_agents(&agency, &control).contains(&[url])
-    }
+    let client = settings
+        .client(access)
+        .map_err(|error| NativeError::arango(error.kind(), ErrorCode::BadParameter, with_causes(&error)))?;
+    request.on_redirect = Some(Arc::new(move |url| settings.redirect(url)));
+    Ok((request, client))
 }
 
 fn is_same_host(first: &str, second: &str) -> bool {
@@ -129,7 +181,7 @@ fn is_same_host(first: &str, second: &str) -> bool {
 }
 
 /// Reads the TLS options; `min_tls` has only one valid value.
-fn tls_options(run: &Run, options: &CallOptions, defaults: TlsOptions) -> Result<TlsOptions> {
+fn tls_options(run: &Run, options: &CallOptions) -> Result<TlsOptions> {
     ensure!(
         options.int("verify_depth")?.is_none_or(|depth| depth >= 1),
         "option 'verify_depth' must be at least 1"
@@ -139,7 +191,7 @@ fn tls_options(run: &Run, options: &CallOptions, defaults: TlsOptions) -> Result
         "option 'min_tls' must be \"1.2\": TLS 1.2 and 1.3 are supported"
     );
 
-    let mut tls = read_tls_options(run, options, defaults)?;
+    let mut tls = read_tls_options(run, options, TlsOptions::default())?;
     tls.verify_depth = options.int("verify_depth")?.and_then(|depth| depth.try_into().ok());
     Ok(tls)
 }

@@ -1,29 +1,81 @@
-//! Runs a script in a child agencysh that uses the same connection as this one.
+//! Runs a script in a child agencysh that has the same target and the same connection as this one.
 
-use std::collections::BTreeMap;
-use std::ffi::OsString;
 use std::path::PathBuf;
 
-use agencysh_client::connection::Connection;
-use agencysh_client::http::{Auth, TlsOptions};
+use agencysh_client::ClientOptions;
+use agencysh_client::connection::ConnectionOptions;
+use agencysh_client::http::Endpoint;
 use agencysh_cluster::program_from_environment;
 use agencysh_runtime::prelude::*;
+use serde::{Deserialize, Serialize};
 
 use super::spawn::SpawnRequest;
+use crate::agency::AgencyTarget;
 use crate::arango::ArangoTarget;
+use crate::cluster::Clusters;
+use crate::cluster_error;
+use crate::target::TargetSettings;
 
-/// Passes a password without showing it in the list of processes.
-const PASSWORD_VARIABLE: &str = "AGENCYSH_PARENT_PASSWORD";
+/// What a child gets from its parent. It includes what the parent has learnt, so that both use the same agency.
+#[derive(Serialize, Deserialize)]
+pub struct ParentTarget {
+    /// The target of the run.
+    pub agency: ClientOptions,
+    /// The topology file of the target.
+    pub topology: Option<PathBuf>,
+    /// The current connection of `arango`, which may lead to another server.
+    pub connection: ConnectionOptions,
+}
 
-/// The variables that choose servers or credentials. The current connection replaces them in the child.
-const CONNECTION_VARIABLES: [&str; 6] = [
-    "AGENCYSH_ENDPOINT",
-    "AGENCYSH_TOPOLOGY",
-    "AGENCYSH_JWT_SECRET_FILE",
-    "AGENCYSH_JWT_TOKEN",
-    "AGENCYSH_USERNAME",
-    "AGENCYSH_PASSWORD_FILE",
-];
+impl ParentTarget {
+    /// The variable that has this value as JSON. Unlike an argument, it keeps secrets out of the list of processes.
+    pub const VARIABLE: &str = "AGENCYSH_PARENT_TARGET";
+
+    fn of(run: &Run, connection: ConnectionOptions) -> Result<Self> {
+        let clusters = run.extension::<Clusters>();
+        let cluster = clusters.current().ok();
+        let client = if cluster.is_some_and(|cluster| cluster.backend().is_single()) {
+            None
+        } else {
+            run.extension::<AgencyTarget>().client(&run.control)?
+        };
+
+        let mut agency = match client {
+            Some(client) => client.options().clone(),
+            None => ClientOptions {
+                endpoints: vec![connection.endpoint.clone()],
+                access: connection.access.clone(),
+                ..ClientOptions::default()
+            },
+        };
+        agency.access.known = agency.access.known.fork();
+        for url in cluster.iter().flat_map(|cluster| cluster.backend().known_urls()) {
+            let endpoint = Endpoint::parse(&url).map_err(|error| cluster_error(error.into()))?;
+            agency.access.record_given(&[endpoint]);
+        }
+
+        let mut target = Self {
+            agency,
+            topology: run.extension::<TargetSettings>().topology(),
+            connection,
+        };
+        target.make_paths_absolute();
+        Ok(target)
+    }
+
+    /// The child may have another working directory.
+    fn make_paths_absolute(&mut self) {
+        let mut paths = vec![&mut self.topology];
+        for tls in [&mut self.agency.access.tls, &mut self.connection.access.tls] {
+            paths.extend([&mut tls.ca_file, &mut tls.client_cert, &mut tls.client_key]);
+        }
+        for path in paths.into_iter().flatten() {
+            if let Ok(absolute) = std::path::absolute(&*path) {
+                *path = absolute;
+            }
+        }
+    }
+}
 
 /// The settings of `process::start_script`, which the host adds to the context.
 #[derive(Debug, Default)]
@@ -60,49 +112,20 @@ pub(super) fn configure(run: &Run, request: &mut SpawnRequest, file: &str) -> Re
         ));
     }
 
+    let inherited = serde_json::to_string(&ParentTarget::of(run, connection.to_options())?)
+        .map_err(|error| NativeError::bad_parameter(format!("the target cannot be passed on: {error}")))?;
+    request
+        .environment
+        .insert(ParentTarget::VARIABLE.into(), inherited.into());
+
     let arguments = &mut request.arguments;
-    arguments.extend(connection_arguments(&connection, &mut request.environment)?);
-    arguments.extend(tls_arguments(connection.tls()));
+    arguments.push("--inherit-target".to_owned());
+    // Scripts can read these two with `env::options()`.
+    arguments.push(format!("--endpoint={}", connection.configured_address()));
+    arguments.push(format!("--database={}", connection.database()));
     for folder in &run.extension::<ChildShell>().module_folders {
         arguments.push(format!("--module-path={}", folder.display()));
     }
     arguments.extend(["run".to_owned(), file.to_owned()]);
     Ok(())
-}
-
-/// Returns the options for server, database and user, and puts their secrets into `environment`.
-fn connection_arguments(
-    connection: &Connection,
-    environment: &mut BTreeMap<OsString, OsString>,
-) -> Result<Vec<String>> {
-    environment.retain(|name, _| !CONNECTION_VARIABLES.iter().any(|replaced| name == replaced));
-    let mut arguments = vec![
-        format!("--endpoint={}", connection.configured_address()),
-        format!("--database={}", connection.database()),
-    ];
-
-    match connection.auth().header()? {
-        Some(Auth::Bearer(token)) => {
-            environment.insert("AGENCYSH_JWT_TOKEN".into(), token.into());
-        }
-        Some(Auth::Basic { username, password }) => {
-            environment.insert(PASSWORD_VARIABLE.into(), password.into());
-            arguments.push(format!("--username={username}"));
-            arguments.push(format!("--server.password=@{PASSWORD_VARIABLE}@"));
-        }
-        None => {}
-    }
-    Ok(arguments)
-}
-
-fn tls_arguments(tls: &TlsOptions) -> impl Iterator<Item = String> {
-    let files = [
-        ("--ca-file", &tls.ca_file),
-        ("--client-cert", &tls.client_cert),
-        ("--client-key", &tls.client_key),
-    ];
-    files
-        .into_iter()
-        .filter_map(|(option, file)| Some(format!("{option}={}", file.as_ref()?.display())))
-        .chain(tls.insecure.then(|| "--insecure".to_owned()))
 }

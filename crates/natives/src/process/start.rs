@@ -325,8 +325,9 @@ pub(crate) mod natives {
     ///
     /// `process::start_script(file: string, options?: map) -> map`
     ///
-    /// `file` is Rhai or JavaScript. The child gets the server, the database and the credentials of the `arango`
-    /// functions, and the module path. Like any other child, it is not bound by the restrictions of this run. The
+    /// `file` is Rhai or JavaScript. The child gets the target of this run with its credentials, trust settings and
+    /// proxy, the current connection of the `arango` functions, and the module path. It can control the servers only if
+    /// they have a topology file. Like any other child, it is not bound by the restrictions of this run. The
     /// result is that of `process::start`. A program that embeds agencysh names the binary in `AGENCYSH_PROGRAM`.
     /// Options of `start`.
     /// Errors: `process.simulated` (9) for simulated servers; `arango.no_connection`; those of `process::start`.

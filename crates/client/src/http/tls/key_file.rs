@@ -3,7 +3,6 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use rustls::crypto::ring::default_provider;
 use rustls::pki_types::pem::{self, PemObject};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::{CertifiedKey, SigningKey};
@@ -75,7 +74,7 @@ fn parse_key(pem: &[u8]) -> Result<Arc<dyn SigningKey>, KeyFileProblem> {
 }
 
 fn load_key(key: PrivateKeyDer<'static>) -> Result<Arc<dyn SigningKey>, rustls::Error> {
-    default_provider().key_provider.load_private_key(key)
+    super::crypto_provider().key_provider.load_private_key(key)
 }
 
 /// Moves the certificate that matches the key to the front, where peers expect it.

@@ -16,18 +16,27 @@ use rustls::{AlertDescription, CertificateError, ClientConfig};
 
 use super::{HttpError, Result};
 pub use key_file::{KeyFileError, read_certified_key};
-pub(super) use transport::{TlsConnector, handshake};
+pub(super) use transport::handshake;
 use verifier::ServerVerifier;
 
 /// First byte of a TLS alert, the response of a TLS server to plain HTTP.
 pub(super) const ALERT_RECORD_TYPE: u8 = 21;
 
-/// Options of connections to `https` servers; by default public certificate authorities are trusted.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
+/// The cryptography of all our TLS. It is named at each use, so that we never install a default for the process.
+#[allow(
+    deprecated,
+    reason = "ring has no post-quantum algorithms, but aws-lc would add minutes to the first build"
+)]
+pub fn crypto_provider() -> rustls::crypto::CryptoProvider {
+    rustls::crypto::ring::default_provider()
+}
+
+/// Options of connections to `https` servers; by default the machine's certificate authorities are trusted.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
 pub struct TlsOptions {
     /// Accept any certificate.
     pub insecure: bool,
-    /// PEM file with the certificates to trust instead of the public authorities: other CAs, or the servers' own.
+    /// PEM file with the certificates to trust instead of the machine's authorities: other CAs, or the servers' own.
     pub ca_file: Option<PathBuf>,
     /// PEM file with the client certificate and its chain, for servers that ask for one.
     pub client_cert: Option<PathBuf>,
@@ -77,7 +86,7 @@ impl TlsOptions {
     /// # Errors
     /// [`HttpError::CaFile`], [`HttpError::ClientCert`].
     pub fn client_config(&self) -> Result<ClientConfig> {
-        let provider = rustls::crypto::ring::default_provider();
+        let provider = crypto_provider();
         let verifier = ServerVerifier::new(self, provider.signature_verification_algorithms)?;
         let builder = ClientConfig::builder_with_provider(provider.into())
             .with_safe_default_protocol_versions()

@@ -4,7 +4,6 @@ use std::io::{Read, Write};
 use std::net::TcpListener;
 
 use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, KeyPair, date_time_ymd};
-use rustls::crypto::ring::default_provider;
 use rustls::server::WebPkiClientVerifier;
 use rustls::sign::CertifiedKey;
 use rustls::{ALL_VERSIONS, RootCertStore, ServerConfig, ServerConnection, Stream};
@@ -52,7 +51,7 @@ impl Identity {
 /// Checks the status or error of a request in each version of TLS. The server requires `client`, if there is one.
 #[track_caller]
 fn assert_outcome(server: &CertifiedKey, client: Option<&Identity>, tls: &TlsOptions, expected: &str) {
-    let provider = Arc::new(default_provider());
+    let provider = Arc::new(super::crypto_provider());
     let verifier = client.map_or_else(WebPkiClientVerifier::no_client_auth, |client| {
         let mut roots = RootCertStore::empty();
         roots.add_parsable_certificates(client.read().cert);

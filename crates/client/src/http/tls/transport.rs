@@ -5,40 +5,20 @@ use std::sync::Arc;
 
 use rustls::pki_types::ServerName;
 use rustls::{ClientConfig, ClientConnection, Stream};
-use ureq::unversioned::transport::{
-    Buffers, ConnectionDetails, Connector, LazyBuffers, NextTimeout, Transport, TransportAdapter,
-};
+use ureq::unversioned::transport::{Buffers, LazyBuffers, NextTimeout, Transport, TransportAdapter};
 
 use crate::http::transport::{INPUT_BYTES, OUTPUT_BYTES, broken};
 use crate::http::{HttpPhase, PollingTransport, UreqResult};
 
-/// Performs the handshake on new connections to `https` servers.
-#[derive(Debug)]
-pub(in crate::http) struct TlsConnector(pub(in crate::http) Arc<ClientConfig>);
-
-impl Connector<PollingTransport> for TlsConnector {
-    type Out = Box<dyn Transport>;
-
-    fn connect(&self, details: &ConnectionDetails, plain: Option<PollingTransport>) -> UreqResult<Option<Self::Out>> {
-        match plain {
-            Some(plain) if details.needs_tls() => {
-                let socket = TransportAdapter::new(plain, Arc::clone(&details.current_time));
-                handshake(&self.0, details.uri, socket).map(Some)
-            }
-            plain => Ok(plain.map(Transport::boxed)),
-        }
-    }
-}
-
-/// Encrypts a new connection to the server of `uri`.
+/// Encrypts a new connection to `host`.
 pub(in crate::http) fn handshake(
-    config: &Arc<ClientConfig>,
-    uri: &ureq::http::Uri,
+    config: Arc<ClientConfig>,
+    host: &str,
     mut socket: TransportAdapter<PollingTransport>,
 ) -> UreqResult<Box<dyn Transport>> {
-    let host = uri.host().unwrap_or_default().trim_matches(['[', ']']);
+    let host = host.trim_matches(['[', ']']);
     let name = ServerName::try_from(host.to_owned()).map_err(|_| ureq::Error::Tls("invalid host name"))?;
-    let mut session = ClientConnection::new(Arc::clone(config), name)?;
+    let mut session = ClientConnection::new(config, name)?;
     session.complete_io(&mut socket)?;
 
     let plaintext = LazyBuffers::new(INPUT_BYTES, OUTPUT_BYTES);

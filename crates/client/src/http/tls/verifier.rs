@@ -2,6 +2,7 @@
 
 use std::cell::Cell;
 use std::path::Path;
+use std::sync::OnceLock;
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls13_signature_with_raw_key};
@@ -22,9 +23,22 @@ use crate::http::{HttpError, PemError};
 pub(super) struct ServerVerifier {
     accepts_any: bool,
     max_intermediates: usize,
-    /// The content of the CA file. If there is none, the public authorities are trusted.
+    /// The content of the CA file. If there is none, the machine's authorities are trusted.
     trusted: Vec<CertificateDer<'static>>,
+    /// These are read when they are first needed, which for most clients is never.
+    machine_authorities: OnceLock<Vec<TrustAnchor<'static>>>,
     algorithms: WebPkiSupportedAlgorithms,
+}
+
+/// The authorities of the operating system, or of `SSL_CERT_FILE` and `SSL_CERT_DIR`. A minimal container has none, and
+/// gets Mozilla's list.
+fn machine_authorities() -> Vec<TrustAnchor<'static>> {
+    let mut store = rustls::RootCertStore::empty();
+    store.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+    if store.is_empty() {
+        return webpki_roots::TLS_SERVER_ROOTS.to_vec();
+    }
+    store.roots
 }
 
 impl ServerVerifier {
@@ -34,6 +48,7 @@ impl ServerVerifier {
             accepts_any: options.insecure,
             max_intermediates: options.verify_depth.unwrap_or(usize::MAX),
             trusted: trusted.unwrap_or_default(),
+            machine_authorities: OnceLock::new(),
             algorithms,
         })
     }
@@ -90,7 +105,7 @@ impl ServerVerifier {
             .filter_map(|der| Some((der, anchor_from_trusted_cert(der).ok()?)))
             .unzip();
         let anchors = if self.trusted.is_empty() {
-            webpki_roots::TLS_SERVER_ROOTS
+            self.machine_authorities.get_or_init(machine_authorities)
         } else {
             &anchors[..]
         };
@@ -120,7 +135,7 @@ impl ServerVerifier {
         result.map_err(|error| rejection.take().unwrap_or_else(|| server.rejection(error.into())))
     }
 
-    /// Checks each issuer of a chain. There is no `root` for a public authority, whose certificate we do not have.
+    /// Checks each issuer of a chain. There is no `root` for one of the machine's authorities.
     fn check_path(
         &self,
         server: &Certificate<'_>,

@@ -1,0 +1,334 @@
+//! Decides whether the server at an address is the one that a request is meant for.
+//!
+//! A cluster lists the addresses that its servers use among themselves. Behind a tunnel, or after a restart, another
+//! cluster may listen there. So on each connection to such a *learnt* address, the first request asks the server for
+//! its id. The addresses that the user has *given* are trusted, except that an agency client stays with the agency that
+//! it first reached. [`HttpClient`](super::HttpClient) sends the question, and [`KnownServers`] judges the answer.
+
+use std::collections::{HashMap, HashSet};
+use std::sync::{Arc, Mutex};
+
+use agencysh_os::lock;
+use serde::{Deserialize, Serialize};
+
+use super::record::decode;
+use super::{Auth, Endpoint, HttpError, Request, Response, Result, TlsOptions};
+use crate::ClientAuth;
+use crate::agent_config::{Agent, CONFIG_PATH, MAX_AGENTS, has_complete_pool, own_id, parse_agents};
+use crate::temporary::is_temporary_status;
+
+const STATUS_PATH: &str = "/_admin/status";
+
+/// Limits the memory that a server can use up by naming ever new addresses.
+const MAX_LEARNT_ADDRESSES: usize = 10_000;
+
+/// The server that a request is meant for.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, derive_more::Display)]
+pub enum Identity {
+    /// Any member of the agency that [`KnownServers`] has.
+    #[display("a member of this agency")]
+    AnyAgent,
+    /// The agent with this id.
+    Agent(String),
+    /// The DB-server or coordinator with one of these ids. A new server may have the address of one that has failed.
+    #[display("{}", _0.join(" or "))]
+    Server(Vec<String>),
+}
+
+/// An endpoint, and who has to be there.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Recipient {
+    /// The endpoint, with its prefix.
+    pub endpoint: Endpoint,
+    /// The expected server.
+    pub identity: Identity,
+}
+
+impl Recipient {
+    /// The URL at which the server shows its id.
+    pub(super) fn question(&self) -> String {
+        match self.identity {
+            Identity::AnyAgent | Identity::Agent(_) => self.endpoint.url() + CONFIG_PATH,
+            Identity::Server(_) => self.endpoint.url() + STATUS_PATH,
+        }
+    }
+
+    /// Returns whether a request is itself the question for the id.
+    pub(super) fn is_asked_by(&self, request: &Request) -> bool {
+        request.method == "GET" && request.url == self.question()
+    }
+}
+
+/// What a server has answered to the question for its id.
+#[derive(Debug, Clone)]
+pub(super) struct ShownIdentity {
+    /// Behind a reverse proxy, one connection may lead to several servers, which the prefix in this URL tells apart.
+    question: String,
+    status: u16,
+    id: Option<String>,
+    /// The members of its agency, if it is an agent that knows them all.
+    pool: Vec<Agent>,
+    /// Whether it is an agent that has not joined an agency, for example because it has lost its data.
+    has_incomplete_pool: bool,
+}
+
+impl ShownIdentity {
+    pub(super) fn new(recipient: &Recipient, answer: &Response) -> Self {
+        let mut shown = Self {
+            question: recipient.question(),
+            status: answer.status,
+            id: None,
+            pool: Vec::new(),
+            has_incomplete_pool: false,
+        };
+        if answer.status != 200 {
+            return shown;
+        }
+
+        let body = decode(&answer.body).unwrap_or_default();
+        if let Identity::Server(_) = recipient.identity {
+            shown.id = body["serverInfo"]["persistedId"].as_str().map(str::to_owned);
+            return shown;
+        }
+
+        shown.id = own_id(&body).map(str::to_owned);
+        shown.has_incomplete_pool = !has_complete_pool(&body);
+        let pool = parse_agents(&body);
+        let is_in_own_pool = shown
+            .id
+            .as_ref()
+            .is_none_or(|id| pool.iter().any(|member| member.id == *id));
+        if is_in_own_pool && !shown.has_incomplete_pool && pool.len() <= MAX_AGENTS {
+            shown.pool = pool;
+        }
+        shown
+    }
+
+    /// Returns whether the server would give the same answer for as long as the connection lasts.
+    pub(super) fn is_lasting(&self) -> bool {
+        !self.has_incomplete_pool && !is_temporary_status(self.status)
+    }
+}
+
+/// What is known about the servers of one cluster. Clones share it, so all clients of a target learn from each other.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub struct KnownServers(Arc<Mutex<Knowledge>>);
+
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+struct Knowledge {
+    given: HashSet<Endpoint>,
+    learnt: HashMap<Endpoint, Identity>,
+    /// The members of the agency, as they were last listed. Empty until it has been reached.
+    pool: Vec<Agent>,
+    /// The id of the cluster, once its tree has been read through a coordinator.
+    cluster_id: Option<String>,
+    /// The given endpoints at which an agent has responded, and those at which a coordinator has. Pool and cluster id
+    /// cannot be compared with each other, so an endpoint that changes from one to the other counts as another agency.
+    agent_endpoints: HashSet<Endpoint>,
+    coordinator_endpoints: HashSet<Endpoint>,
+    /// The credentials of the target, and the trust settings with which they may be sent.
+    #[serde(skip)]
+    credentials: Option<(ClientAuth, TlsOptions)>,
+}
+
+impl KnownServers {
+    /// Returns a copy that learns on its own.
+    #[must_use]
+    pub fn fork(&self) -> Self {
+        Self(Arc::new(Mutex::new(lock(&self.0).clone())))
+    }
+
+    /// Records endpoints that the user has given. One that has been learnt stays so, even if a script passes it on.
+    pub(crate) fn add_given(&self, endpoints: &[Endpoint]) {
+        let mut known = lock(&self.0);
+        for endpoint in endpoints {
+            if !known.learnt.contains_key(endpoint) {
+                known.given.insert(endpoint.clone());
+            }
+        }
+    }
+
+    /// Sets the credentials for the question, which are used if those of a request do not suffice. The first call wins.
+    pub(crate) fn set_credentials(&self, auth: &ClientAuth, tls: &TlsOptions) {
+        lock(&self.0)
+            .credentials
+            .get_or_insert_with(|| (auth.clone(), tls.clone()));
+    }
+
+    /// Records an address that the cluster has named for a DB-server or coordinator. Ignores an invalid one.
+    pub fn learn_server(&self, id: &str, address: &str) {
+        let Ok(address) = Endpoint::parse(address) else { return };
+        let mut known = lock(&self.0);
+        match known.learnt.get_mut(&address) {
+            Some(Identity::Server(ids)) if ids.iter().any(|known| known == id) => {}
+            Some(Identity::Server(ids)) => ids.push(id.to_owned()),
+            _ => known.learn(&address, Identity::Server(vec![id.to_owned()])),
+        }
+    }
+
+    /// Records the members of the agency, unless they belong to another agency than the known one.
+    pub fn learn_pool(&self, members: &[Agent]) {
+        let mut known = lock(&self.0);
+        if !known.pool.is_empty() && !known.shares_an_id(members) {
+            return;
+        }
+
+        // Each list replaces the last, so that all agents can be replaced one after another.
+        known.pool = members.to_vec();
+        for member in members {
+            if let Ok(address) = Endpoint::parse(&member.endpoint) {
+                known.learn(&address, Identity::AnyAgent);
+            }
+        }
+    }
+
+    /// Records that a coordinator has sent the tree of the cluster `id`. Returns whether that is still the same
+    /// cluster.
+    pub(crate) fn accept_coordinator(&self, endpoint: &Endpoint, id: &str) -> bool {
+        let mut known = lock(&self.0);
+        if known.agent_endpoints.contains(endpoint) {
+            return false;
+        }
+        known.coordinator_endpoints.insert(endpoint.clone());
+        known.cluster_id.get_or_insert_with(|| id.to_owned()) == id
+    }
+
+    /// Returns whether the user has given this endpoint.
+    pub fn is_given(&self, endpoint: &Endpoint) -> bool {
+        lock(&self.0).given.contains(endpoint)
+    }
+
+    /// The endpoints that the user has given.
+    pub fn given(&self) -> Vec<Endpoint> {
+        lock(&self.0).given.iter().cloned().collect()
+    }
+
+    /// The addresses that the cluster has named.
+    pub fn learnt(&self) -> Vec<Endpoint> {
+        lock(&self.0).learnt.keys().cloned().collect()
+    }
+
+    /// The server that has to be at an address, if that is a learnt one.
+    pub fn recipient_at(&self, address: &Endpoint) -> Option<Recipient> {
+        let identity = lock(&self.0).learnt.get(address)?.clone();
+        Some(Recipient {
+            endpoint: address.clone(),
+            identity,
+        })
+    }
+
+    /// The members of the agency; none until it has been reached.
+    pub(crate) fn pool(&self) -> Vec<Agent> {
+        lock(&self.0).pool.clone()
+    }
+
+    pub(crate) fn has_pool(&self) -> bool {
+        !lock(&self.0).pool.is_empty()
+    }
+
+    /// The target's credentials, unless a client with the settings `tls` would trust a server that the target does not.
+    pub(super) fn credentials(&self, endpoint: &Endpoint, tls: &TlsOptions) -> Option<Auth> {
+        let known = lock(&self.0);
+        let (auth, required) = known.credentials.as_ref()?;
+
+        let is_protected = if endpoint.is_tls() {
+            required.insecure || (!tls.insecure && tls.ca_file == required.ca_file)
+        } else {
+            known.given.contains(endpoint) || !known.given.iter().any(Endpoint::is_tls)
+        };
+        if is_protected { auth.header().ok()? } else { None }
+    }
+
+    /// Returns whether a server that has shown this identity may get the request.
+    pub(super) fn admits(&self, recipient: &Recipient, shown: &ShownIdentity, request: &Request) -> bool {
+        if shown.question != recipient.question() {
+            return false;
+        }
+        match &recipient.identity {
+            Identity::Agent(id) => return shown.id.as_ref() == Some(id),
+            Identity::Server(ids) => return shown.id.as_ref().is_some_and(|id| ids.contains(id)),
+            Identity::AnyAgent => {}
+        }
+
+        let known = lock(&self.0);
+        let is_member = known.pool.iter().any(|member| shown.id.as_ref() == Some(&member.id));
+        // Without a pool, there is no id to expect. A reverse proxy may withhold it, for example.
+        if is_member || known.shares_an_id(&shown.pool) || known.pool.is_empty() {
+            return true;
+        }
+        if !known.given.contains(&recipient.endpoint) || !shown.pool.is_empty() {
+            return false;
+        }
+
+        // This given server belongs to no agency that we can see. An agent that has lost its data may still be
+        // inspected, and a coordinator may get requests other than the agency's.
+        if shown.has_incomplete_pool {
+            request.method == "GET"
+        } else {
+            !request.url.contains("/_api/agency/")
+        }
+    }
+
+    /// Learns from a new answer, and fails unless the server may get the request.
+    pub(super) fn judge(
+        &self,
+        recipient: &Recipient,
+        shown: &ShownIdentity,
+        answer: &Response,
+        request: &Request,
+    ) -> Result<()> {
+        let endpoint = recipient.endpoint.url();
+        if recipient.identity == Identity::AnyAgent && !shown.pool.is_empty() {
+            if self.is_given(&recipient.endpoint) && !lock(&self.0).accept_agent(&recipient.endpoint, &shown.pool) {
+                return Err(HttpError::OtherAgency { endpoint });
+            }
+            self.learn_pool(&shown.pool);
+        }
+        if self.admits(recipient, shown, request) {
+            return Ok(());
+        }
+
+        // A caller who asks the question may see any answer that cannot be mistaken for one of the expected server.
+        if recipient.is_asked_by(request) && (shown.status != 200 || shown.has_incomplete_pool) {
+            return Ok(());
+        }
+
+        let expected = recipient.identity.to_string();
+        Err(match &shown.id {
+            Some(id) => HttpError::WrongServer {
+                endpoint,
+                expected,
+                found: crate::truncated(id, 80),
+            },
+            None => HttpError::Unidentified {
+                endpoint,
+                expected,
+                answer: Box::new(answer.clone()),
+            },
+        })
+    }
+}
+
+impl Knowledge {
+    /// Records that an agent has responded at a given endpoint. Returns whether that is still the same agency.
+    fn accept_agent(&mut self, endpoint: &Endpoint, pool: &[Agent]) -> bool {
+        let is_first = self.pool.is_empty() && !self.coordinator_endpoints.contains(endpoint);
+        if !is_first && !self.shares_an_id(pool) {
+            return false;
+        }
+        self.agent_endpoints.insert(endpoint.clone());
+        true
+    }
+
+    fn learn(&mut self, address: &Endpoint, identity: Identity) {
+        if !self.given.contains(address) && self.learnt.len() < MAX_LEARNT_ADDRESSES {
+            self.learnt.insert(address.clone(), identity);
+        }
+    }
+
+    fn shares_an_id(&self, members: &[Agent]) -> bool {
+        members
+            .iter()
+            .any(|member| self.pool.iter().any(|known| known.id == member.id))
+    }
+}

@@ -1,0 +1,239 @@
+//! The way to a server: directly, through a proxy, or to another address.
+
+use std::net::IpAddr;
+use std::str::FromStr;
+
+use ipnet::IpNet;
+use serde::{Deserialize, Serialize};
+
+use super::endpoint::parse_address;
+use super::{HttpError, Proxy, Result};
+
+/// How a client reaches servers. By default, it connects directly to the address in the URL.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Routing {
+    /// Connections go to the address in the URL.
+    #[default]
+    Direct,
+    /// The variables `http_proxy`, `https_proxy`, `all_proxy` and `no_proxy` apply, except to loopback addresses.
+    Environment,
+    /// The route that the user has given for the target. It has no exceptions.
+    Custom {
+        /// The proxy of all connections.
+        proxy: Option<Proxy>,
+        /// The first of these that matches replaces the address, also in the request to the proxy.
+        connect_to: Vec<ConnectTo>,
+    },
+}
+
+impl Routing {
+    /// The route of a target, which is direct unless one of the two is given.
+    pub fn new(proxy: Option<Proxy>, connect_to: Vec<ConnectTo>) -> Self {
+        if proxy.is_none() && connect_to.is_empty() {
+            return Self::Direct;
+        }
+        Self::Custom { proxy, connect_to }
+    }
+
+    /// Returns whether the user has given a proxy or mapped an address.
+    pub fn is_custom(&self) -> bool {
+        matches!(self, Self::Custom { .. })
+    }
+
+    /// The proxy that the user has given.
+    pub fn proxy(&self) -> Option<&Proxy> {
+        match self {
+            Self::Custom { proxy, .. } => proxy.as_ref(),
+            Self::Direct | Self::Environment => None,
+        }
+    }
+
+    /// The addresses that the user has mapped.
+    pub fn connect_to(&self) -> &[ConnectTo] {
+        match self {
+            Self::Custom { connect_to, .. } => connect_to,
+            Self::Direct | Self::Environment => &[],
+        }
+    }
+
+    /// The host and port to connect to in place of these.
+    pub(super) fn address<'a>(&'a self, host: &'a str, port: u16) -> (&'a str, u16) {
+        match self.connect_to().iter().find(|rule| rule.from.matches(host, port)) {
+            Some(ConnectTo { to, .. }) => (to.host.as_deref().unwrap_or(host), to.port.unwrap_or(port)),
+            None => (host, port),
+        }
+    }
+
+    /// The proxy for a connection to this server.
+    pub(super) fn proxy_for(&self, host: &str, port: u16, is_tls: bool) -> Result<Option<Proxy>> {
+        if *self != Self::Environment {
+            return Ok(self.proxy().cloned());
+        }
+
+        let exceptions = variable("no_proxy").unwrap_or_default();
+        if bypasses_proxy(host, port, &exceptions) {
+            return Ok(None);
+        }
+
+        let for_scheme = if is_tls { "https_proxy" } else { "http_proxy" };
+        for name in [for_scheme, "all_proxy"] {
+            if let Some(url) = variable(name) {
+                return url.parse().map(Some).map_err(|error| HttpError::Proxy {
+                    endpoint: format!("{host}:{port}"),
+                    proxy: format!("${name}"),
+                    reason: format!("is invalid: {error}"),
+                });
+            }
+        }
+        Ok(None)
+    }
+}
+
+/// The value of a variable in lower case, or else in upper case. An empty one counts as unset.
+fn variable(name: &str) -> Option<String> {
+    let read = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty());
+    read(name).or_else(|| read(&name.to_ascii_uppercase()))
+}
+
+/// Returns whether a server is on this machine, or among the `exceptions`, which have the format of `no_proxy`.
+fn bypasses_proxy(host: &str, port: u16, exceptions: &str) -> bool {
+    let name = host.trim_matches(['[', ']']);
+    let address = name.parse::<IpAddr>().ok();
+    if name == "localhost" || address.is_some_and(|address| address.is_loopback()) {
+        return true;
+    }
+
+    exceptions.to_ascii_lowercase().split([',', ' ']).any(|entry| {
+        if entry == "*" || entry == format!("{host}:{port}") {
+            return true;
+        }
+        match address {
+            Some(address) => {
+                entry.parse() == Ok(address) || entry.parse::<IpNet>().is_ok_and(|range| range.contains(&address))
+            }
+            None => {
+                let domain = entry.trim_start_matches(['*', '.']);
+                !domain.is_empty() && (name == domain || name.ends_with(&format!(".{domain}")))
+            }
+        }
+    })
+}
+
+/// Replaces an address when connecting, like curl's `--connect-to HOST1:PORT1:HOST2:PORT2`.
+///
+/// An empty part on the left matches anything, and one on the right keeps the original. The `Host` header and the
+/// check of the certificate still use the original name.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ConnectTo {
+    from: PartialAddress,
+    to: PartialAddress,
+}
+
+/// An invalid [`ConnectTo`].
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("'{0}' is not of the form HOST:PORT:TO_HOST:TO_PORT; a part may be empty, and IPv6 addresses need brackets")]
+pub struct ConnectToError(String);
+
+impl FromStr for ConnectTo {
+    type Err = ConnectToError;
+
+    fn from_str(text: &str) -> Result<Self, ConnectToError> {
+        // A host has colons only inside brackets, so at most one colon has a valid address on each side.
+        for (colon, _) in text.match_indices(':') {
+            if let Some(from) = PartialAddress::parse(&text[..colon])
+                && let Some(to) = PartialAddress::parse(&text[colon + 1..])
+            {
+                return Ok(Self { from, to });
+            }
+        }
+        Err(ConnectToError(text.to_owned()))
+    }
+}
+
+/// `HOST:PORT`, where either may be empty.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+struct PartialAddress {
+    host: Option<String>,
+    port: Option<u16>,
+}
+
+impl PartialAddress {
+    fn parse(text: &str) -> Option<Self> {
+        let (host, port) = text.rsplit_once(':')?;
+        if host.ends_with(':') || host.contains('@') {
+            return None;
+        }
+
+        let mut address = Self::default();
+        if !host.is_empty() {
+            let (name, None) = parse_address(host)? else {
+                return None;
+            };
+            address.host = Some(name);
+        }
+        if !port.is_empty() {
+            address.port = Some(port.parse::<std::num::NonZeroU16>().ok()?.get());
+        }
+        Some(address)
+    }
+
+    fn matches(&self, host: &str, port: u16) -> bool {
+        self.host.as_ref().is_none_or(|own| own == host) && self.port.is_none_or(|own| own == port)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_first_mapping_that_matches_replaces_an_address() {
+        let rules = ["A:1:b:2", "a::c:", "[::1]:3:[::2]:4", ":5::6"];
+        let routing = Routing::new(None, rules.map(|rule| rule.parse().unwrap()).into());
+
+        assert_eq!(routing.address("a", 1), ("b", 2));
+        assert_eq!(routing.address("a", 5), ("c", 5));
+        assert_eq!(routing.address("[::1]", 3), ("[::2]", 4));
+        assert_eq!(routing.address("x", 5), ("x", 6));
+        assert_eq!(routing.address("x", 1), ("x", 1));
+    }
+
+    #[test]
+    fn a_mapping_has_exactly_four_parts() {
+        for text in [
+            "",
+            "a:1",
+            "a:1:b",
+            "a:1:b:2:3",
+            "a::1:b:2",
+            "a:x:b:2",
+            "a:1:b:0",
+            "::1:1:b:2",
+            "a/b:1:c:2",
+        ] {
+            assert!(text.parse::<ConnectTo>().is_err(), "{text}");
+        }
+    }
+
+    #[test]
+    fn loopback_and_the_exceptions_bypass_the_proxy_of_the_environment() {
+        let exceptions = "Example.org, .svc,10.0.0.0/8,fd00::1,hook:80,,";
+        for host in [
+            "localhost",
+            "127.0.0.9",
+            "[::1]",
+            "example.org",
+            "a.example.org",
+            "a.svc",
+            "10.1.2.3",
+            "[fd00::1]",
+            "hook",
+        ] {
+            assert!(bypasses_proxy(host, 80, exceptions), "{host}");
+        }
+        for host in ["badexample.org", "11.0.0.1", "hook", "name."] {
+            assert!(!bypasses_proxy(host, 81, exceptions), "{host}");
+            assert!(bypasses_proxy(host, 81, "*"), "{host}");
+        }
+    }
+}

@@ -1,0 +1,169 @@
+//! Forwarded ports and proxies. They run until the test program ends.
+
+use std::io::{self, BufReader, Read, Write};
+use std::net::{Ipv4Addr, Shutdown, TcpListener, TcpStream};
+use std::sync::{Arc, Mutex};
+
+use crate::server::read_request;
+
+/// The `HOST:PORT` of a URL.
+pub fn address_of(url: &str) -> &str {
+    url.split_once("://").map_or(url, |(_, address)| address)
+}
+
+/// Calls `serve` for each connection on a thread of its own, and returns the address.
+fn listen(serve: impl Fn(TcpStream) -> io::Result<()> + Send + Sync + 'static) -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = listener.local_addr().unwrap().to_string();
+    let serve = Arc::new(serve);
+    std::thread::spawn(move || {
+        // The handles are kept, because detaching a thread while it ends can crash. See `spawn_detached`.
+        let mut threads = Vec::new();
+        for stream in listener.incoming().flatten() {
+            let serve = Arc::clone(&serve);
+            threads.push(std::thread::spawn(move || serve(stream)));
+        }
+    });
+    address
+}
+
+/// Copies in both directions until one side closes.
+fn join(client: &TcpStream, server: &TcpStream) {
+    let copy = |mut from: &TcpStream, mut to: &TcpStream| {
+        to.set_nodelay(true).ok();
+        io::copy(&mut from, &mut to).ok();
+        to.shutdown(Shutdown::Both).ok();
+    };
+    std::thread::scope(|scope| {
+        let upstream = scope.spawn(|| copy(client, server));
+        copy(server, client);
+        upstream.join().unwrap();
+    });
+}
+
+/// A forwarded port, as `kubectl port-forward` or `ssh -L` makes it.
+pub struct Relay {
+    pub address: String,
+    destination: Arc<Mutex<String>>,
+    clients: Arc<Mutex<Vec<TcpStream>>>,
+}
+
+impl Relay {
+    pub fn to(url: &str) -> Self {
+        let destination = Arc::new(Mutex::new(address_of(url).to_owned()));
+        let clients = Arc::new(Mutex::new(Vec::new()));
+        let current = Arc::clone(&destination);
+        let open = Arc::clone(&clients);
+        let address = listen(move |client| {
+            let server = TcpStream::connect(&*current.lock().unwrap())?;
+            open.lock().unwrap().push(client.try_clone()?);
+            join(&client, &server);
+            Ok(())
+        });
+        Self {
+            address,
+            destination,
+            clients,
+        }
+    }
+
+    /// Closes all connections, and leads new ones to another server.
+    pub fn switch_to(&self, url: &str) {
+        *self.destination.lock().unwrap() = address_of(url).to_owned();
+        for client in self.clients.lock().unwrap().drain(..) {
+            client.shutdown(Shutdown::Both).ok();
+        }
+    }
+}
+
+/// A proxy that speaks both HTTP CONNECT and SOCKS5, and requires [`MockProxy::LOGIN`]. It resolves every name to
+/// 127.0.0.1.
+pub struct MockProxy {
+    pub address: String,
+    tunnels: Arc<Mutex<Vec<String>>>,
+}
+
+impl MockProxy {
+    pub const LOGIN: &str = "gate:open-sesame";
+    const AUTHORIZATION: &str = "Basic Z2F0ZTpvcGVuLXNlc2FtZQ==";
+
+    pub fn start() -> Self {
+        let tunnels = Arc::new(Mutex::new(Vec::new()));
+        let log = Arc::clone(&tunnels);
+        let address = listen(move |mut client| {
+            let mut first = [0];
+            client.peek(&mut first)?;
+            let is_socks = first == [5];
+            let requested = if is_socks {
+                socks_request(&mut client)?
+            } else {
+                connect_request(&mut client)?
+            };
+            let Some(target) = requested else { return Ok(()) };
+
+            let port: u16 = target.rsplit_once(':').unwrap().1.parse().unwrap();
+            log.lock().unwrap().push(target);
+            let server = TcpStream::connect(("127.0.0.1", port));
+            client.write_all(match (is_socks, server.is_ok()) {
+                (true, true) => &[5, 0, 0, 1, 0, 0, 0, 0, 0, 0],
+                (true, false) => &[5, 5, 0, 1, 0, 0, 0, 0, 0, 0],
+                (false, true) => b"HTTP/1.1 200 OK\r\n\r\n",
+                (false, false) => b"HTTP/1.1 502 Bad Gateway\r\n\r\n",
+            })?;
+            join(&client, &server?);
+            Ok(())
+        });
+        Self { address, tunnels }
+    }
+
+    /// Its URL with the right credentials.
+    pub fn url(&self, scheme: &str) -> String {
+        format!("{scheme}://{}@{}", Self::LOGIN, self.address)
+    }
+
+    /// The `HOST:PORT` of each tunnel that has been requested.
+    pub fn tunnels(&self) -> Vec<String> {
+        self.tunnels.lock().unwrap().clone()
+    }
+}
+
+fn connect_request(client: &mut TcpStream) -> io::Result<Option<String>> {
+    let request = read_request(&mut BufReader::new(&*client), 0).ok_or(io::ErrorKind::InvalidData)?;
+    if request.method == "CONNECT" && request.header("proxy-authorization") == Some(MockProxy::AUTHORIZATION) {
+        return Ok(Some(request.target));
+    }
+    client.write_all(b"HTTP/1.1 407 Proxy Authentication Required\r\n\r\n")?;
+    Ok(None)
+}
+
+fn socks_request(client: &mut TcpStream) -> io::Result<Option<String>> {
+    let [_version] = read_bytes(client)?;
+    let _methods = read_with_length(client)?;
+    client.write_all(&[5, 2])?;
+
+    let [_version] = read_bytes(client)?;
+    let login = format!("{}:{}", read_with_length(client)?, read_with_length(client)?);
+    if login != MockProxy::LOGIN {
+        client.write_all(&[1, 1])?;
+        return Ok(None);
+    }
+    client.write_all(&[1, 0])?;
+
+    let host = match read_bytes(client)? {
+        [5, 1, 0, 1] => Ipv4Addr::from(read_bytes::<4>(client)?).to_string(),
+        [5, 1, 0, 3] => read_with_length(client)?,
+        other => panic!("unexpected request {other:?}"),
+    };
+    Ok(Some(format!("{host}:{}", u16::from_be_bytes(read_bytes(client)?))))
+}
+
+fn read_bytes<const N: usize>(stream: &mut TcpStream) -> io::Result<[u8; N]> {
+    let mut bytes = [0; N];
+    stream.read_exact(&mut bytes)?;
+    Ok(bytes)
+}
+
+fn read_with_length(stream: &mut TcpStream) -> io::Result<String> {
+    let [length] = read_bytes(stream)?;
+    io::read_to_string(stream.take(length.into()))
+}
