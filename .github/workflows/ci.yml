@@ -29,7 +29,8 @@ jobs:
       - name: Install the tools that tests need, and allow debugging
         run: |
           sudo apt-get update
-          sudo apt-get install --yes gdb lldb neovim valgrind
+          sudo apt-get install --yes gdb lldb microsocks neovim tinyproxy-bin valgrind
+          sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
           sudo sysctl kernel.core_pattern=core kernel.yama.ptrace_scope=0
       - run: .ci/run --require-tools
         env:

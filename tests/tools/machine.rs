@@ -14,12 +14,34 @@ pub(crate) static CORE_FILES: Requirement = Requirement::new("core files in the 
 pub(crate) static GDB: Requirement = Requirement::new("gdb", || find_program("gdb").is_some());
 pub(crate) static JQ: Requirement = Requirement::new("jq", || find_program("jq").is_some());
 pub(crate) static LLDB: Requirement = Requirement::new("lldb", || find_program("lldb").is_some());
+pub(crate) static MICROSOCKS: Requirement = Requirement::new("microsocks", || find_program("microsocks").is_some());
+pub(crate) static NAMESPACES: Requirement = Requirement::new("iproute2 and network namespaces", has_namespaces);
 pub(crate) static NODE: Requirement = Requirement::new("node", || find_program("node").is_some());
 pub(crate) static NPM: Requirement = Requirement::new("npm", || find_program("npm").is_some());
 pub(crate) static NVIM: Requirement = Requirement::new("nvim", || find_program("nvim").is_some());
 pub(crate) static PTRACE: Requirement = Requirement::new("the permission to attach a debugger", may_attach);
 pub(crate) static PYTHON: Requirement = Requirement::new("python3", || find_program("python3").is_some());
 pub(crate) static SANITIZERS: Requirement = Requirement::new("cc with sanitizers", has_sanitizers);
+pub(crate) static TINYPROXY: Requirement = Requirement::new("tinyproxy", || find_program("tinyproxy").is_some());
+
+/// Runs a program with a network of its own. All processes that it starts end with it.
+pub(crate) fn isolated(program: &str) -> Command {
+    let mut command = Command::new("unshare");
+    command.args([
+        "--map-root-user",
+        "--net",
+        "--pid",
+        "--kill-child",
+        "--mount-proc",
+        program,
+    ]);
+    command
+}
+
+fn has_namespaces() -> bool {
+    let output = isolated("ip").args(["link", "add", "type", "veth"]).output();
+    output.is_ok_and(|output| output.status.success())
+}
 
 pub(crate) fn find_chromium() -> Option<PathBuf> {
     ["chromium", "chromium-browser", "google-chrome"]

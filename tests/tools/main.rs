@@ -13,6 +13,7 @@ mod crashes;
 mod machine;
 mod neovim;
 mod node;
+mod proxies;
 mod ui;
 
 use std::process::ExitCode;
@@ -26,6 +27,7 @@ fn main() -> ExitCode {
         crashes::TESTS,
         neovim::TESTS,
         node::TESTS,
+        proxies::TESTS,
         ui::TESTS,
     ])
 }
