@@ -239,6 +239,9 @@ cp d/ca.pem ca.pem
             ("http://10.0.0.1:8531", "$(cat agent)"),
             ("http://10.0.0.2:8531", "$(cat agent)"),
             ("https://10.0.0.1:8531", "$(cat secured)"),
+            // These two need other machines. The tests in `networks.rs` use the same options.
+            ("```sh\nssh", "```text\nssh"),
+            ("```sh\nkubectl", "```text\nkubectl"),
         ],
     );
 }
