@@ -10,8 +10,29 @@ use serde_json::json as value;
 
 use crate::server::{MockServer, json};
 
-/// Starts a server without failure points. Its health report lists it as the only agent and the only coordinator.
-fn start_server() -> MockServer {
+const NOT_FOUND: &str = r#"{"error": true, "code": 404, "errorNum": 404}"#;
+
+/// Starts an agent without failure points.
+fn start_agent() -> MockServer {
+    let url = Arc::new(OnceLock::<String>::new());
+    let own_url = Arc::clone(&url);
+
+    let agent = MockServer::start(move |request| {
+        if request.target != "/_api/agency/config" {
+            return json(404, NOT_FOUND);
+        }
+        let configuration = value!({"id": "AGNT-1", "pool": {"AGNT-1": own_url.get()}});
+        json(
+            200,
+            &value!({"term": 1, "leaderId": "AGNT-1", "configuration": configuration}).to_string(),
+        )
+    });
+    url.set(agent.url.clone()).unwrap();
+    agent
+}
+
+/// Starts a coordinator without failure points. Its health report lists itself and the agent.
+fn start_coordinator(agent_url: String) -> MockServer {
     let url = Arc::new(OnceLock::<String>::new());
     let own_url = Arc::clone(&url);
 
@@ -23,10 +44,12 @@ fn start_server() -> MockServer {
             "/_admin/server/role" => value!({"role": "COORDINATOR"}),
             "/_admin/server/id" => value!({"id": "CRDN-1"}),
             "/_admin/cluster/health" => {
-                let server = |role| value!({"Endpoint": own_url.get(), "Role": role});
-                value!({"Health": {"AGNT-1": server("Agent"), "CRDN-1": server("Coordinator")}})
+                value!({"Health": {
+                    "AGNT-1": {"Endpoint": agent_url, "Role": "Agent"},
+                    "CRDN-1": {"Endpoint": own_url.get(), "Role": "Coordinator"},
+                }})
             }
-            _ => return json(404, r#"{"error": true, "code": 404, "errorNum": 404}"#),
+            _ => return json(404, NOT_FOUND),
         };
         json(200, &body.to_string())
     });
@@ -36,7 +59,8 @@ fn start_server() -> MockServer {
 
 #[test]
 fn failure_points_can_be_cleared_but_not_set() {
-    let server = start_server();
+    let agent = start_agent();
+    let server = start_coordinator(agent.url.clone());
     let target = Target::agency(vec![Endpoint::parse(&server.url).unwrap()], ClientAuth::default());
     let host = Host::builder()
         .permissions(Permissions::all())
