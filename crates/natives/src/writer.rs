@@ -129,7 +129,8 @@ pub mod natives {
     ///
     /// `writer.anomalies(options?: map) -> array`
     ///
-    /// Each anomaly has a `kind`: `"lost"` if an acknowledged insert or update is missing, `"resurrected"` if a removed
+    /// Each anomaly has a `kind`: `"lost"` if an acknowledged insert or update is missing in the end, `"stale_read"` if
+    /// only an earlier response has lacked it, `"resurrected"` if a removed
     /// document exists, and `"unexpected"` if a failed insert or update exists. A write with an unknown outcome may
     /// take effect at any time, or never. `key`, `operation` and `number` identify the write.
     /// `history` lists the requests for the key, each with `number`, `time` (seconds since the writer started),

@@ -80,16 +80,18 @@ impl Event {
         self.operation == Operation::Remove && !matches!(self.outcome, Outcome::Failed(_))
     }
 
-    /// Compares this write with a later state of its document.
-    fn contradiction(&self, found: &Found, may_be_removed: bool) -> Option<AnomalyKind> {
-        let is_applied = match (self.operation, found) {
-            (Operation::Insert, Found::Missing) if !may_be_removed => false,
-            (Operation::Read, _) | (_, Found::Missing) => return None,
-            (Operation::Insert, Found::Updates(_)) => true,
-            (Operation::Update, Found::Updates(numbers)) => numbers.contains(&self.number),
-            (Operation::Remove, Found::Updates(_)) => false,
-        };
+    /// Returns whether a later state of its document has this write; `None` if the state does not tell.
+    fn is_applied_in(&self, found: &Found, may_be_removed: bool) -> Option<bool> {
+        match (self.operation, found) {
+            (Operation::Insert, Found::Missing) if !may_be_removed => Some(false),
+            (Operation::Read, _) | (_, Found::Missing) => None,
+            (Operation::Insert, Found::Updates(_)) => Some(true),
+            (Operation::Update, Found::Updates(numbers)) => Some(numbers.contains(&self.number)),
+            (Operation::Remove, Found::Updates(_)) => Some(false),
+        }
+    }
 
+    fn contradiction(&self, is_applied: bool) -> Option<AnomalyKind> {
         match (&self.outcome, is_applied) {
             (Outcome::Acknowledged, false) if self.operation == Operation::Remove => Some(AnomalyKind::Resurrected),
             (Outcome::Acknowledged, false) => Some(AnomalyKind::Lost),
@@ -100,10 +102,12 @@ impl Event {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "lowercase")]
+#[serde(rename_all = "snake_case")]
 enum AnomalyKind {
-    /// An acknowledged insert or update is missing.
+    /// An acknowledged insert or update is missing in the end.
     Lost,
+    /// A response has lacked an acknowledged insert or update that a later one had.
+    StaleRead,
     /// A document exists after its acknowledged removal.
     Resurrected,
     /// A failed insert or update exists.
@@ -129,16 +133,51 @@ pub(super) fn anomalies(key: &str, history: &[Event]) -> Vec<Anomaly> {
         let may_be_removed = earlier.iter().any(Event::may_have_removed);
 
         for write in earlier {
-            if let Some(kind) = write.contradiction(found, may_be_removed) {
-                anomalies.entry(write.number).or_insert_with(|| Anomaly {
+            let Some(is_applied) = write.is_applied_in(found, may_be_removed) else {
+                continue;
+            };
+            if let Some(kind) = write.contradiction(is_applied) {
+                let anomaly = Anomaly {
                     kind,
                     key: key.to_owned(),
                     operation: write.operation,
                     number: write.number,
                     history: history.to_vec(),
-                });
+                };
+                anomalies.insert(write.number, anomaly);
+            } else if let Some(anomaly) = anomalies.get_mut(&write.number)
+                && anomaly.kind == AnomalyKind::Lost
+            {
+                anomaly.kind = AnomalyKind::StaleRead;
             }
         }
     }
     anomalies.into_values().collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_document_is_lost_only_if_it_is_missing_in_the_end() {
+        let event = |number, operation, found| Event {
+            number,
+            time: 0.0,
+            operation,
+            outcome: Outcome::Acknowledged,
+            found,
+        };
+        let mut history = vec![event(1, Operation::Insert, None)];
+
+        for (found, expected) in [
+            (Found::Missing, AnomalyKind::Lost),
+            (Found::Updates(BTreeSet::new()), AnomalyKind::StaleRead),
+            (Found::Missing, AnomalyKind::Lost),
+        ] {
+            history.push(event(history.len() as u64 + 1, Operation::Read, Some(found)));
+            let kinds: Vec<_> = anomalies("key", &history).iter().map(|anomaly| anomaly.kind).collect();
+            assert_eq!(kinds, [expected]);
+        }
+    }
 }
