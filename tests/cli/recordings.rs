@@ -223,3 +223,30 @@ fn a_server_that_returns_from_an_orderly_shutdown_blocks_no_writes() {
     ]);
     assert!(result.stdout.starts_with("Nothing"), "{}", result.stdout);
 }
+
+fn incident(name: &str) -> String {
+    format!("{RECORDINGS}/../incidents/{name}.zip")
+}
+
+#[test]
+fn a_queued_failover_is_named_as_the_reason_why_another_job_waits() {
+    let dump = incident("job-behind-failover");
+    for command in [&["jobs", "10047"][..], &["status"]] {
+        let shown = agencysh(&[command, &["--json", "--dump", &dump]].concat()).stdout;
+        assert_contains(
+            &shown,
+            "the failover 11-0 (failedLeader) has to start first: its shard is locked by job 9001",
+        );
+    }
+}
+
+#[test]
+fn a_coordinator_has_not_restarted_when_the_supervision_raises_its_reboot_id() {
+    let events = agencysh(&["events", &incident("dead-coordinator")]).stdout;
+    let has_restart_at = |time| {
+        events
+            .lines()
+            .any(|line| line.contains(time) && line.contains("restarted"))
+    };
+    assert!(!has_restart_at("03:35:21") && has_restart_at("03:36:52"), "{events}");
+}

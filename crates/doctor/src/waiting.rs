@@ -100,6 +100,35 @@ fn supervision_obstacle(snapshot: &Snapshot) -> Option<Wait> {
 }
 
 fn obstacle(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
+    match (own_obstacle(snapshot, job), failover_ahead(snapshot, job)) {
+        (Some(own), Some(failover)) => Some(Wait {
+            reason: format!("{}; also, {}", own.reason, failover.reason),
+            next_step: own.next_step.or(failover.next_step),
+        }),
+        (own, failover) => own.or(failover),
+    }
+}
+
+/// As long as a failover is in `ToDo`, the supervision starts no job of another kind, even on unrelated servers.
+fn failover_ahead(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
+    let is_failover = |job: &Job| job.type_name().starts_with("failed");
+    if job.state != JobState::ToDo || is_failover(job) {
+        return None;
+    }
+
+    let failover = Job::all(&snapshot.tree, JobState::ToDo).find(is_failover)?;
+    let mut reason = format!(
+        "the failover {} ({}) has to start first",
+        failover.id,
+        failover.type_name()
+    );
+    if let Some(wait) = own_obstacle(snapshot, &failover) {
+        reason = format!("{reason}: {}", wait.reason);
+    }
+    Some(Wait::new(reason).next(format!("agencysh jobs {}", word(&failover.id))))
+}
+
+fn own_obstacle(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
     if let Err(error) = job.check() {
         return Some(Wait::new(error).next("agencysh doctor --only job-malformed"));
     }

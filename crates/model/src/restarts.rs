@@ -17,12 +17,19 @@ const MIN_RECOVERY: Duration = Duration::from_secs(60);
 impl Server<'_> {
     /// Returns whether the server has started again since an earlier state.
     pub fn has_restarted_since(&self, before: &Server<'_>) -> bool {
-        // The supervision raises the reboot id of a failed server, so only a new registration is a sign of life.
+        let [old, new] = [before, self].map(|server| server.entry(paths::REGISTERED_SERVERS).value());
+        let has_registered = new.is_some() && old != new;
+        let has_new_reboot_id = before.reboot_id().is_some() && before.reboot_id() < self.reboot_id();
+
+        // The supervision raises the reboot id of a failed server, and that of a coordinator even before it is marked
+        // as FAILED. So for these, only a new registration is a sign of life.
         if self.is_failed() {
-            let [old, new] = [before, self].map(|server| server.entry(paths::REGISTERED_SERVERS).value());
-            return new.is_some() && old != new;
+            has_registered
+        } else if self.role() == Some(crate::Role::Coordinator) {
+            has_new_reboot_id && has_registered
+        } else {
+            has_new_reboot_id
         }
-        before.reboot_id().is_some() && before.reboot_id() < self.reboot_id()
     }
 }
 

@@ -107,7 +107,7 @@ impl HealthMonitor {
             if !is_first && !is_persisted(&record, tree.get(&path)) {
                 tracing::debug!(server = id, ?status, "health has changed");
                 let effect = status_effect(&tree, id, role, before, status);
-                persisted.extend(persist(round, ids, &tree, id, &record, effect));
+                persisted.extend(persist(round, ids, &tree, id, &record, effect).unwrap_or_default());
             }
         }
 
@@ -204,7 +204,7 @@ fn stale_record_removal(id: &str) -> Transaction {
     transaction
 }
 
-/// Builds the transaction that stores a changed health record and applies `effect`. Returns `None` if the server is not
+/// Builds the transactions that store a changed health record and apply `effect`. Returns `None` if the server is not
 /// in the Plan, or if the effect needs a job id and none is left.
 fn persist(
     round: &Round<'_>,
@@ -213,9 +213,9 @@ fn persist(
     id: &str,
     record: &Json,
     effect: StatusEffect,
-) -> Option<Transaction> {
+) -> Option<Vec<Transaction>> {
     let plan = planned_role(tree, id)?.plan_path(id);
-    let mut transaction = Transaction::new().set(paths::health(id), record).when_exists(plan);
+    let mut transaction = Transaction::new().set(paths::health(id), record).when_exists(&*plan);
     match effect {
         StatusEffect::None => {}
         StatusEffect::CreateFailedServerJob => {
@@ -232,18 +232,21 @@ fn persist(
             transaction = transaction.delete(paths::failed_server(id));
         }
         StatusEffect::EndCoordinatorInstance => {
-            if tree.has(&paths::reboot_id(id)) {
-                transaction = transaction
-                    .increment(paths::reboot_id(id))
-                    .increment(paths::CURRENT_VERSION);
+            // ArangoDB does this in a transaction of its own, before the coordinator is FAILED.
+            let mut ending = Transaction::new().increment(paths::CURRENT_VERSION).when_exists(plan);
+            if let Some(reboot_id) = tree.number(&paths::reboot_id(id)) {
+                ending = ending.increment(paths::reboot_id(id));
+                // If the first transaction fails, the next round has to repeat both.
+                transaction = transaction.when_equal(paths::reboot_id(id), reboot_id.saturating_add(1));
             }
             if tree.string(paths::FOXXMASTER) == Some(id) {
-                transaction = transaction.set(paths::FOXXMASTER, "").when_equal(paths::FOXXMASTER, id);
+                ending = ending.set(paths::FOXXMASTER, "").when_equal(paths::FOXXMASTER, id);
             }
+            return Some(vec![ending, transaction]);
         }
     }
 
-    Some(transaction)
+    Some(vec![transaction])
 }
 
 fn failed_server_job(round: &Round<'_>, server: &str) -> Json {
