@@ -144,9 +144,8 @@ private fn restart_without_failover(server, upgrade, limit) {
     let start_again = || if server.state() == "stopped" { server.restart() };
     let down = #{ left_behind: `${server} may still be down; servers::revive_all() starts it` };
 
-    // Timestamps sort by time, and a value without an end, such as "on", sorts after them.
-    let end = wait::retry(|| cluster.agency().get(global::MAINTENANCE), limit);
-    if server.role == "coordinator" || `${end}` > time::iso8601(time::now()) {
+    let seen = wait::retry(|| model::read(cluster, [global::MAINTENANCE]), limit);
+    if server.role == "coordinator" || seen.is_in_maintenance() {
         return errors::finally(restart, start_again, down);
     }
 

@@ -10,7 +10,7 @@ use agencysh_model::{AgentState, Agents, Gap, LivenessReport, Server, Snapshot, 
 use crate::manifest::{AgentRecord, Manifest};
 use crate::source::live;
 
-/// Checks the servers through the best source among the manifest's agents, and adds the result to the manifest.
+/// Checks the servers through the best source among the manifest's agents, and adds the result and its time.
 /// Nothing is added if that source no longer responds. `timeout` limits each request.
 pub(super) fn record_liveness(client: &AgencyClient, timeout: Duration, manifest: &mut Manifest) {
     // A follower's tree comes from its log. If a request to it has just failed, another would only delay the dump.
@@ -24,6 +24,7 @@ pub(super) fn record_liveness(client: &AgencyClient, timeout: Duration, manifest
     let read = sources.first().and_then(|source| {
         let endpoint = Endpoint::parse(&source.url).ok()?;
         let client = client.with_agents(vec![endpoint.clone()]).ok()?.with_timeout(timeout);
+        manifest.cluster_time = client.cluster_time().ok()?.map(crate::utc_time);
         let snapshot = if source.is_coordinator() {
             live::snapshot(&client, &[]).ok()?
         } else {

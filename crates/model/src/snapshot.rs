@@ -24,8 +24,10 @@ const PAST_TIMESTAMPS: [(&str, &[&str]); 7] = [
 pub struct Snapshot {
     /// The tree.
     pub tree: Tree,
-    /// When the tree was read; `None` for a dump that does not show it.
+    /// When the tree was read, on the clock of the cluster; `None` if that is unknown.
     pub now: Option<SystemTime>,
+    /// What the clock of this machine showed at that moment; `None` for a dump.
+    pub local_time: Option<SystemTime>,
     /// The agents; none if they are not known, as for a dump of the tree alone.
     pub agents: Agents,
     /// The log index of the tree, if it is known.

@@ -254,7 +254,7 @@ fn snapshot_of_cluster(cluster: &Cluster, agency: &AgencyClient, wanted: &[Immut
             silent: silent.collect(),
             ..LivenessReport::default()
         }),
-        now: Some(cluster.control().environment().system_now()),
+        now: agency.cluster_time()?,
         ..Snapshot::default()
     })
 }
@@ -414,6 +414,17 @@ pub mod natives {
     /// ```
     fn get(model: &mut Model, path: &str) -> Dynamic {
         model.0.tree.get(&absolute_path(path)).map(to_tree).unwrap_or_default()
+    }
+
+    /// Returns whether the supervision is in maintenance mode, whose end is compared with the cluster's clock.
+    ///
+    /// `model.is_in_maintenance() -> boolean`
+    ///
+    /// ```rhai
+    /// assert(model::read(#{ arango: #{ Supervision: #{ Maintenance: "on" } } }).is_in_maintenance());
+    /// ```
+    fn is_in_maintenance(model: &mut Model) -> bool {
+        model.0.tree.maintenance(model.0.now).is_active()
     }
 
     /// Returns the state of the agents.

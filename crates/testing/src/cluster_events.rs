@@ -25,6 +25,19 @@ pub(crate) struct LogExcerpt {
     pub(crate) note: Option<String>,
 }
 
+/// Converts a time in the log to the clock on which the steps of a test are recorded.
+fn on_local_clock(time: SystemTime, cluster_now: SystemTime, local_now: SystemTime) -> SystemTime {
+    let skew = cluster_now
+        .duration_since(local_now)
+        .unwrap_or_else(|behind| behind.duration());
+    // A small difference may only be the delay of the response.
+    if skew < Duration::from_secs(1) {
+        return time;
+    }
+    let age = cluster_now.duration_since(time).unwrap_or_default();
+    local_now.checked_sub(age).unwrap_or(time)
+}
+
 /// The position of the agency's log at the start of a test.
 pub(crate) struct LogPosition {
     /// The last committed entry. Timestamps would only work if the agents' clocks agreed with ours.
@@ -52,18 +65,26 @@ impl LogPosition {
             return LogExcerpt::default();
         };
 
+        let cluster_now = agency.cluster_time().ok().flatten();
+        let local_now = host.context().control.environment().system_now();
+
         let mut recorder = EventRecorder::default();
         // The recorder starts at the last revision before the test, so that it merges no events across tests.
         let mut earlier = None;
         let mut revisions: Vec<Revision> = Vec::new();
         let mut has_begin = false;
         let read = Source::Live(agency).history(&mut |revision| {
+            let mut revision = revision.clone();
+            if let (Some(time), Some(cluster_now)) = (revision.time, cluster_now) {
+                revision.time = Some(on_local_clock(time, cluster_now, local_now));
+            }
+
             let is_earlier = match self.index {
                 Some(index) => revision.index <= index,
                 None => revision.time.is_none_or(|time| time < self.time),
             };
             if is_earlier {
-                earlier = Some(revision.clone());
+                earlier = Some(revision);
                 has_begin = true;
                 return;
             }
@@ -71,12 +92,12 @@ impl LogPosition {
                 recorder.observe(&earlier);
                 revisions.push(earlier);
             }
-            recorder.observe(revision);
+            recorder.observe(&revision);
 
             if !keeps_all && matches!(revisions.as_slice(), [.., before, _] if before.term == revision.term) {
                 revisions.pop();
             }
-            revisions.push(revision.clone());
+            revisions.push(revision);
         });
         revisions.extend(earlier);
 

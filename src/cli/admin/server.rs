@@ -168,7 +168,7 @@ fn has_none_left(
     name: &str,
     which: Replicas,
 ) -> NativeResult<bool> {
-    let tree = client.snapshot_of_tree()?.tree;
+    let tree = client.tree()?;
     let Some(server) = tree.find_server(name) else {
         return Ok(true);
     };

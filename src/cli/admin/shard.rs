@@ -154,7 +154,7 @@ fn run_resync(
     options: &ChangeOptions,
 ) -> NativeResult<ExitCode> {
     let client = context.client()?;
-    let tree = client.snapshot_of_tree()?.tree;
+    let tree = client.tree()?;
     let id = tree.find_server(server).map_or(server, |server| server.id);
     let in_sync = tree.find_shard(name).map(|shard| shard.in_sync()).unwrap_or_default();
     let comparison = if in_sync.iter().skip(1).any(|follower| *follower == id) {

@@ -154,7 +154,7 @@ fn run_fix(context: &CommandContext<'_>, ids: &[&str], options: &ChangeOptions) 
     let mut snapshot = Source::Live(client.clone()).snapshot().map_err(source_error)?;
     if !snapshot.gaps.is_empty() || snapshot.agents.is_indirect {
         // A change needs the leading agent: wait for one, or fail as any read does.
-        snapshot.tree = client.snapshot_of_tree()?.tree;
+        snapshot.tree = client.tree()?;
     }
 
     let change = fix(&snapshot, ids);

@@ -145,9 +145,13 @@ fn follow(source: &Source, history: History, filter: &EventFilter, mut printer: 
     let environment = printer.context.run.control.environment();
     let mut last_index = last.as_ref().map(|last| last.index);
     let mut changed_at = environment.system_now();
+    let cluster_time = match source {
+        Source::Live(client) => client.cluster_time()?,
+        Source::Dump(_) => None,
+    };
     let age = last
         .as_ref()
-        .and_then(|last| changed_at.duration_since(last.time?).ok());
+        .and_then(|last| cluster_time?.duration_since(last.time?).ok());
     printer.stream(&recorder.take_settled(filter, age.unwrap_or_default()))?;
 
     // An event is final after a period without changes. Repeated revisions let us notice that time has passed.
@@ -235,7 +239,7 @@ fn position(moment: Moment, source: &Source, history: &History) -> NativeResult<
             return Err(usage_error("moment", "without a log there are no indexes; give a time"));
         }
         (Moment::Index(_) | Moment::Time(_), _) => None,
-        (_, Source::Live(client)) => Some(client.control().environment().system_now()),
+        (_, Source::Live(client)) => client.cluster_time()?,
         (_, Source::Dump(_)) => source.snapshot().map_err(source_error)?.now,
     };
 

@@ -54,7 +54,7 @@ impl AgencyClient {
 
         loop {
             let began = clock.now();
-            let tree = self.snapshot_of_tree()?.tree;
+            let tree = self.tree()?;
             let mut is_complete = true;
             for shard in tree.shards() {
                 let Some(result) = results.get_mut(shard.name).filter(|result| result.obstacle.is_some()) else {

@@ -1,26 +1,66 @@
 //! Reads the leader's tree into the model.
 
+use std::time::{Duration, SystemTime};
+
 use agencysh_model::{Snapshot, Tree, paths};
 use agencysh_store::{LenientParseError, Value, json};
 
-use super::{AgencyClient, Result, WRONG_RESULT_COUNT, finish};
+use super::retry::ApiCall;
+use super::status::HEALTH_TIMEOUT;
+use super::{AgencyClient, ClientError, Discovery, Result, WRONG_RESULT_COUNT, finish};
 use crate::http::Response;
 
 /// The paths that make up the tree of a cluster.
 const CLUSTER_PATHS: [&str; 3] = [paths::ROOT, paths::LICENCE_EXPIRY, paths::REPLICATION_STATE];
+
+/// The seconds from 1970 to about the year 8000. A later time could not be written as a timestamp.
+const MAX_CLOCK_SECONDS: f64 = 2e11;
 
 impl AgencyClient {
     /// Reads the whole tree of the cluster in one request, without asking the other agents.
     ///
     /// # Errors
     /// As for [`AgencyClient::read`].
+    pub fn tree(&self) -> Result<Tree> {
+        Ok(Tree::new(self.read_value(&CLUSTER_PATHS)?))
+    }
+
+    /// As [`AgencyClient::tree`], with the [time of the cluster](AgencyClient::cluster_time).
+    ///
+    /// # Errors
+    /// As for [`AgencyClient::read`].
     pub fn snapshot_of_tree(&self) -> Result<Snapshot> {
-        let tree = Tree::new(self.read_value(&CLUSTER_PATHS)?);
         Ok(Snapshot {
-            tree,
-            now: Some(self.control().environment().system_now()),
+            tree: self.tree()?,
+            now: self.cluster_time()?,
             ..Snapshot::default()
         })
+    }
+
+    /// Asks the server that has last responded for its time, or returns that of the dump. The times in the agency have
+    /// to be compared with this, because our own clock may be wrong. Returns `None` if the server does not tell.
+    ///
+    /// # Errors
+    /// The run was stopped.
+    pub fn cluster_time(&self) -> Result<Option<SystemTime>> {
+        if let Some(recorded) = &self.recorded {
+            return Ok(recorded.now);
+        }
+        // These agents run in our process.
+        if self.inner.options.discovery == Discovery::Redirects {
+            return Ok(Some(self.control().environment().system_now()));
+        }
+
+        let call = ApiCall::get_within("/_admin/time", HEALTH_TIMEOUT);
+        let body = match finish(self.request_agent(&self.inner.endpoints.current(), &call)) {
+            Ok(response) => response.json().unwrap_or_default(),
+            Err(error @ ClientError::Stopped(_)) => return Err(error),
+            Err(_) => return Ok(None),
+        };
+        let seconds = body["time"]
+            .as_f64()
+            .filter(|seconds| (0.0..MAX_CLOCK_SECONDS).contains(seconds));
+        Ok(seconds.map(|seconds| SystemTime::UNIX_EPOCH + Duration::from_secs_f64(seconds)))
     }
 
     /// The dump from which this client answers reads, if it has no agency.

@@ -40,6 +40,7 @@ checks! {
     "cluster-downgraded": Cluster => downgraded;
     "coordinator-role-vacant": Cluster => role_vacant;
     "clock-skew": Servers => clock_skew;
+    "clock-skew": Cluster => local_clock_skew;
     "clock-skew": Entries["Current/ServersRegistered", "Supervision/Health", "Target/ToDo", "Target/Pending"]
         => timestamp_ahead;
     "server-leftover": Entries[
@@ -490,6 +491,26 @@ fn clock_skew(_: &Snapshot, server: &Server<'_>) -> Option<Problem> {
         duration(skew)
     );
     (skew >= MAX_CLOCK_SKEW && server.is_good()).then(|| Note.at(&node, CLOCK_CONSEQUENCE, cause))
+}
+
+fn local_clock_skew(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
+    let (skew, direction) = match snapshot.local_time?.duration_since(snapshot.now?) {
+        Ok(ahead) => (ahead, "ahead of"),
+        Err(behind) => (behind.duration(), "behind"),
+    };
+    if skew < MAX_CLOCK_SKEW {
+        return None;
+    }
+
+    let cause = format!(
+        "the clock of this machine is {} {direction} that of the cluster",
+        duration(skew)
+    );
+    Some(Note.at(
+        &tree.node("Cluster"),
+        "tokens that are signed here may expire at the wrong time",
+        cause,
+    ))
 }
 
 fn timestamp_ahead(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {

@@ -70,7 +70,8 @@ impl Dump {
 
     /// The time at which the dump was complete, if it has a manifest.
     pub(crate) fn time_ended(&self) -> Option<SystemTime> {
-        parse_timestamp(&self.manifest()?.ended)
+        let manifest = self.manifest()?;
+        parse_timestamp(manifest.cluster_time.as_ref().unwrap_or(&manifest.ended))
     }
 
     fn time_taken(&self, cancel: CancelCheck<'_>) -> Result<Option<SystemTime>> {

@@ -47,10 +47,10 @@ pub(crate) fn snapshot(client: &AgencyClient, paths: &[&str]) -> Result<Snapshot
     // An agent that has just started has an empty copy.
     let is_whole = paths.is_empty() && !matches!(route, Route::Copy(..));
     let tree = if is_whole { Tree::new(root) } else { Tree::excerpt(root) };
-    let now = Some(client.control().environment().system_now());
     Ok(Snapshot {
         tree,
-        now,
+        now: client.cluster_time()?,
+        local_time: Some(client.control().environment().system_now()),
         agents,
         index,
         gaps,
@@ -89,7 +89,7 @@ pub(crate) fn tree_by(
     paths: &[&str],
 ) -> Result<(Value, Option<u64>), ClientError> {
     match route {
-        Route::Leader if paths.is_empty() => Ok((client.snapshot_of_tree()?.tree.root().clone(), None)),
+        Route::Leader if paths.is_empty() => Ok((client.tree()?.root().clone(), None)),
         Route::Leader => Ok((client.read_value(paths)?, None)),
         Route::Copy(..) => {
             let log = log_by(client, route)?;
@@ -220,7 +220,11 @@ fn poll(client: &AgencyClient, last: &Revision) -> Result<Vec<Revision>, ClientE
         poll = client.poll(0, POLL_TIMEOUT)?;
     }
 
-    let time = Some(client.control().environment().system_now());
+    if poll.snapshot.is_none() && poll.log.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let time = client.cluster_time()?;
     if let Some(tree) = poll.snapshot {
         return Ok(vec![polled_revision(poll.commit_index, tree.into(), last, time)]);
     }
@@ -254,7 +258,7 @@ fn read_again(client: &AgencyClient, route: &Route, last: &Revision) -> Result<V
 
     // Without the entry after `last` nothing can be replayed, so this skips to the present tree.
     if last.index == 0 || log.entry(last.index.saturating_add(1)).is_none() {
-        let time = Some(client.control().environment().system_now());
+        let time = client.cluster_time()?;
         let Some(index) = log.index.filter(|index| *index > last.index) else {
             return Ok(Vec::new());
         };

@@ -37,12 +37,16 @@ pub(super) fn create<'a>(
         );
     }
 
+    let Some(now) = snapshot.now else {
+        refuse!("the time of the cluster is unknown, and a job needs it; try again");
+    };
+
     let mut job = Map::new();
     job.insert("type".to_owned(), json!(kind));
     job.extend(parameters.into_iter().map(|(key, value)| (key.to_owned(), value)));
     job.insert("jobId".to_owned(), json!(id));
     job.insert("creator".to_owned(), json!(CREATOR));
-    job.insert("timeCreated".to_owned(), json!(snapshot.now.map(timestamp)));
+    job.insert("timeCreated".to_owned(), json!(timestamp(now)));
 
     let mut step = step
         .set(&tree.node(JobState::ToDo.path()).child(&id), Json::Object(job))

@@ -264,10 +264,10 @@ pub fn removal(snapshot: &Snapshot, server: &Server<'_>) -> Decision {
     for list in ["Target/CleanedServers", "Target/ToBeCleanedServers"] {
         step = step.erase(&tree.node(list), &Value::from(server.id));
     }
-    if let Some(now) = snapshot.now {
-        step = step.set(&server.entry("Target/RemovedServers"), timestamp(now));
-    }
-    Ok(step)
+    let Some(now) = snapshot.now else {
+        refuse!("the time of the cluster is unknown, and the record of a removal needs it; try again");
+    };
+    Ok(step.set(&server.entry("Target/RemovedServers"), timestamp(now)))
 }
 
 /// Requires that no shard or log may need the data of a `FAILED` DB-server.

@@ -391,7 +391,7 @@ pub mod natives {
     /// ```
     fn shard(cluster: &mut Cluster, name: &str, options: CallOptions) -> Result<Shard> {
         within_timeout(&cluster.agency().map_err(cluster_error)?, &options, |agency| {
-            let tree = agency.snapshot_of_tree()?.tree;
+            let tree = agency.tree()?;
             let planned = tree.find_shard(name).ok_or_else(|| {
                 unknown_shard(format!(
                     "there is no shard '{name}'; shards(COLLECTION) lists those of a collection"

@@ -33,7 +33,7 @@ pub(super) fn shards_of(
     collection: &str,
     database: Option<&str>,
 ) -> Result<Vec<Shard>> {
-    let tree = agency.snapshot_of_tree()?.tree;
+    let tree = agency.tree()?;
     let database = database.unwrap_or("_system");
     let mut collections = tree.collections_of(database).filter(|planned| !planned.is_building());
     let Some(planned) = collections.find(|planned| planned.name() == Some(collection)) else {
@@ -138,7 +138,7 @@ pub mod natives {
     /// ```
     fn leader(shard: &mut Shard, options: CallOptions) -> Result<ServerHandle> {
         within_timeout(&shard.cluster.agency().map_err(cluster_error)?, &options, |agency| {
-            let tree = agency.snapshot_of_tree()?.tree;
+            let tree = agency.tree()?;
             let Some(id) = find_planned(shard, &tree)?.intended_leader() else {
                 let message = format!("{shard} has no leader now; wait_for_failover(former) returns the next one");
                 return Err(NativeError::arango("cluster.no_leader", ErrorCode::Internal, message));
@@ -161,7 +161,7 @@ pub mod natives {
     /// ```
     fn followers(shard: &mut Shard, options: CallOptions) -> Result<Array> {
         within_timeout(&shard.cluster.agency().map_err(cluster_error)?, &options, |agency| {
-            let tree = agency.snapshot_of_tree()?.tree;
+            let tree = agency.tree()?;
             let planned = find_planned(shard, &tree)?;
             let followers = planned
                 .intended_replicas()
