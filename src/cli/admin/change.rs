@@ -18,6 +18,9 @@ use super::{CommandContext, ExitCode, refusal_error, usage_error};
 /// Number of steps, and of changed paths, that a preview lists.
 const MAX_PREVIEW_LINES: usize = 30;
 
+/// How long a command waits for a leader before it looks for the reason.
+const LEADER_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(3);
+
 /// The exit codes of all commands that change a cluster, for their help.
 const EXIT_CODES: &str = "Exit codes:
     0  done, or only shown with --dry-run
@@ -80,6 +83,35 @@ impl ChangeOutcome {
 }
 
 impl CommandContext<'_> {
+    /// Returns the client for a change. An election is worth waiting for, but not if too few agents are left for one.
+    pub(in crate::cli) fn client_with_quorum(&self) -> NativeResult<AgencyClient> {
+        let client = self.client()?;
+        let impatient = client.clone().with_timeout(client.timeout().min(LEADER_TIMEOUT));
+        let read = impatient.get(paths::PLAN_VERSION);
+        if !matches!(
+            read,
+            Err(ClientError::NoLeader { .. } | ClientError::Timeout { .. } | ClientError::Rejected { status: 503, .. })
+        ) {
+            return Ok(client);
+        }
+
+        if let Ok((members, _)) = impatient.probe_agents() {
+            let size = members.agents.len();
+            let missing = members.agents.iter().filter(|agent| agent.error.is_some()).count();
+            if missing > 0 && 2 * missing >= size {
+                let message =
+                    format!("the agency has no quorum and no leader: {missing} of {size} agents do not respond");
+                return Err(NativeError::arango(
+                    "agency.no_leader",
+                    agencysh_store::ErrorCode::HttpServiceUnavailable,
+                    message,
+                ));
+            }
+        }
+        self.note("no leader responds, so the agency may have no quorum; waiting");
+        Ok(client)
+    }
+
     /// Makes a single-step change, waits for its job if it has one, and reports the result. `confirm` waits for any
     /// other effect, and returns whether the step counts as done.
     pub(in crate::cli) fn change(
@@ -88,7 +120,7 @@ impl CommandContext<'_> {
         decide: impl FnOnce(&Snapshot) -> Decision,
         confirm: impl FnOnce(&AgencyClient) -> NativeResult<bool>,
     ) -> NativeResult<ExitCode> {
-        let client = self.client()?;
+        let client = self.client_with_quorum()?;
         let change = Change::of(&client.snapshot_of_tree()?, decide).map_err(refusal_error)?;
         let job = change.steps().iter().find_map(|step| step.job.as_deref());
 

@@ -188,7 +188,7 @@ fn has_none_left(
 
 /// Aborts a job and waits for its end. An aborted job ends as failed, which is success here.
 pub(super) fn abort(context: &CommandContext<'_>, id: &str, options: &ChangeOptions) -> NativeResult<ExitCode> {
-    let client = context.client()?;
+    let client = context.client_with_quorum()?;
     let change = Change::of(&client.snapshot_of_tree()?, |snapshot| job::abort(snapshot, id)).map_err(refusal_error)?;
     match context.apply(&client, &change, options)? {
         ChangeOutcome::Applied => {}
@@ -210,7 +210,7 @@ fn list(
     if_empty: &str,
     is_listed: impl Fn(&Server<'_>) -> bool,
 ) -> NativeResult<ExitCode> {
-    let snapshot = context.client()?.snapshot_of_tree()?;
+    let snapshot = context.client_with_quorum()?.snapshot_of_tree()?;
     let mut ids = Vec::new();
     for server in snapshot.tree.known_servers().into_iter().filter(is_listed) {
         context.say(&format!("{} {}", server.id, server_with_state(&snapshot, server.id)));

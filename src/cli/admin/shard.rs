@@ -153,7 +153,7 @@ fn run_resync(
     server: &str,
     options: &ChangeOptions,
 ) -> NativeResult<ExitCode> {
-    let client = context.client()?;
+    let client = context.client_with_quorum()?;
     let tree = client.tree()?;
     let id = tree.find_server(server).map_or(server, |server| server.id);
     let in_sync = tree.find_shard(name).map(|shard| shard.in_sync()).unwrap_or_default();
@@ -235,7 +235,7 @@ fn list(
     if_empty: &str,
     describe: impl Fn(&Snapshot, &Shard<'_>) -> Option<String>,
 ) -> NativeResult<ExitCode> {
-    let snapshot = context.client()?.snapshot_of_tree()?;
+    let snapshot = context.client_with_quorum()?.snapshot_of_tree()?;
     let mut rows = Vec::new();
     for shard in snapshot.tree.shards() {
         let Some(state) = describe(&snapshot, &shard) else {
@@ -261,7 +261,7 @@ fn run_rebalance(context: &CommandContext<'_>, args: &RebalanceArgs) -> NativeRe
         Some(dump) => natives::open_source(context.run, Some(&dump.to_string_lossy()), None)?
             .snapshot()
             .map_err(source_error)?,
-        None => context.client()?.snapshot_of_tree()?,
+        None => context.client_with_quorum()?.snapshot_of_tree()?,
     };
     if !snapshot.tree.is_whole() {
         return Err(usage_error(
@@ -307,7 +307,7 @@ fn run_rebalance(context: &CommandContext<'_>, args: &RebalanceArgs) -> NativeRe
         return Ok(ExitCode::OK);
     }
 
-    let client = context.client()?;
+    let client = context.client_with_quorum()?;
     let cluster_id = snapshot.tree.string(paths::CLUSTER_ID).map(str::to_owned);
     let mut queue = MoveQueue {
         context,

@@ -150,7 +150,7 @@ fn show_finding(context: &CommandContext<'_>, finding: &Finding) {
 }
 
 fn run_fix(context: &CommandContext<'_>, ids: &[&str], options: &ChangeOptions) -> NativeResult<ExitCode> {
-    let client = context.client()?;
+    let client = context.client_with_quorum()?;
     let mut snapshot = Source::Live(client.clone()).snapshot().map_err(source_error)?;
     if !snapshot.gaps.is_empty() || snapshot.agents.is_indirect {
         // A change needs the leading agent: wait for one, or fail as any read does.
