@@ -120,7 +120,7 @@ impl Cluster {
 
     /// Returns its agents, DB-servers and coordinators, each in the order in which they were started.
     pub fn servers(&self) -> Result<Vec<Server>, HostError> {
-        let servers = self.0.servers()?.into_iter().map(|server| Server {
+        let servers = self.0.observed_servers()?.into_iter().map(|server| Server {
             name: server.name,
             role: server.role,
             id: server.id,

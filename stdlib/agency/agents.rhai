@@ -95,7 +95,7 @@ private fn suspend_until_replaced(leader, options) {
         operation::keep_busy(options.meanwhile, || others.some(|agent| wait::retry(|| view_of(agent)).is_leading));
         wait_for_common_leader(options, leader);
     };
-    errors::finally(replace, || if leader.state() == "suspended" { leader.resume() }, #{
+    errors::finally(replace, || if leader.state() in ["suspended", "unreachable"] { leader.resume() }, #{
         left_behind: `${leader} may still be suspended; servers::revive_all() resumes it`,
     });
 }

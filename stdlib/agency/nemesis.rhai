@@ -312,7 +312,8 @@ private fn run_group(cluster, group, total, work, limit) {
         }
 
         // A restart may use up the time for cleanups, so the suspended servers come first.
-        let is_suspended = |server| server.state() == "suspended";
+        let suspended = group.filter(|step| step.fault == "suspend").map(|step| step.server);
+        let is_suspended = |server| server.name in suspended;
         revive(victims.filter(is_suspended) + victims.filter(|server| !is_suspended.call(server)));
     };
     errors::finally(inject_all, heal);
@@ -326,9 +327,9 @@ private fn revive(servers) {
     }
 
     // A server that has crashed stays down, so that the crash is noticed.
-    let bring_back = || switch server.state() {
-        "suspended" => server.resume(),
-        "stopped" => server.restart(),
+    let bring_back = || {
+        let state = server.state();
+        if state != "crashed" { operation::bring_back(server, state); }
     };
     errors::finally(|| revive(servers), bring_back, #{
         left_behind: `${server} may still be down; servers::revive_all() brings it back`,

@@ -40,7 +40,7 @@ fn set_maintenance(on, options) {
     };
 
     operation::write_once("the switch of maintenance mode", options, write, |agency| {
-        if options.wait && operation::cluster_in(options).capabilities().supervision {
+        if options.wait && operation::cluster_in(options).capabilities().supervision != false {
             agency.wait_until("Supervision/State/Mode", |seen| (seen ?? mode) == mode, #{ timeout: options.timeout });
         }
         ()
@@ -71,7 +71,8 @@ fn rolling_restart(options) {
 
     let check = || {
         let cluster = operation::controlled_cluster_in(options, ["restart"]);
-        if options.upgrade && cluster.capabilities().real_servers && cluster.snapshot().options.arangod == () {
+        let may_need_upgrade = options.upgrade && cluster.capabilities().real_servers != false;
+        if may_need_upgrade && cluster.snapshot().options.arangod == () {
             throw errors::of_kind("cluster.not_ours", "only the harness that started these servers can upgrade them");
         }
 
@@ -108,7 +109,7 @@ fn revive_all(options) {
     let check = || {
         let states = operation::cluster_in(options).servers().map(|server| server.state());
         let down = states.filter(|state| state != "running");
-        let actions = down.map(|state| if state == "suspended" { "resume" } else { "restart" });
+        let actions = down.map(|state| if state in ["suspended", "unreachable"] { "resume" } else { "restart" });
         operation::controlled_cluster_in(options, actions)
     };
 
@@ -121,7 +122,7 @@ fn revive_all(options) {
 private fn revive(servers, timeout) {
     let down = servers.filter(|server| server.state() != "running");
     for server in down {
-        if server.state() == "suspended" { server.resume() } else { server.restart() }
+        operation::bring_back(server, server.state());
     }
     for server in down {
         server.wait_until_healthy(#{ timeout: timeout });
@@ -141,7 +142,7 @@ private fn restart_without_failover(server, upgrade, limit) {
             agents::wait_until_ready(location);
         }
     };
-    let start_again = || if server.state() == "stopped" { server.restart() };
+    let start_again = || if server.state() in ["stopped", "unreachable"] { server.restart() };
     let down = #{ left_behind: `${server} may still be down; servers::revive_all() starts it` };
 
     let seen = wait::retry(|| model::read(cluster, [global::MAINTENANCE]), limit);

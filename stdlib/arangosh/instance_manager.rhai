@@ -118,7 +118,7 @@ fn stopServerWaitFailed(server) {
 fn continueServerWaitOk() { continueServerWaitOk(()) }
 fn continueServerWaitOk(server) {
     let suspended = if js::is_nil(server) {
-        cluster::current().servers().filter(|server| server.state() == "suspended")
+        cluster::current().servers().filter(|server| server.state() in ["suspended", "unreachable"])
     } else {
         [servers::instance_of(server)].filter(|server| server.state() != "running")
     };
@@ -214,7 +214,7 @@ fn debugClearFailAt(point, role, server) { fail_points::clear_on(point, role, se
 fn debugResetRaceControl() { debugResetRaceControl((), ()) }
 fn debugResetRaceControl(role) { debugResetRaceControl(role, ()) }
 fn debugResetRaceControl(role, server) {
-    for instance in servers::matching(role, server).filter(|instance| instance.state() == "running") {
+    for instance in servers::matching(role, server).filter(|instance| servers::may_respond(instance)) {
         instance.request("DELETE", "/_admin/debug/raceControl");
     }
 }
@@ -231,7 +231,8 @@ fn debugTerminate() {
 
 /// Returns `true`, or the first server that is not running and GOOD; throws after a crash.
 private fn check_statuses(cluster) {
-    let crashes = cluster.check_alive();
+    // Without a process, nothing shows that a server has crashed. It may be on its way back.
+    let crashes = cluster.check_alive().filter(|crash| crash.pid != ());
     if !crashes.is_empty() {
         let reports = crashes.map(|crash| `${crash.server} (process ${crash.pid}) crashed: ${crash.end}`);
         throw errors::of_kind("cluster.crashed", reports.join("; ") + "\n" + crashes[0].log, #{ crashes: crashes });
@@ -239,7 +240,7 @@ private fn check_statuses(cluster) {
 
     for server in cluster.servers("dbserver") + cluster.servers("coordinator") {
         let health = server.health();
-        if server.state() != "running" || health != "GOOD" {
+        if !servers::may_respond(server) || health != "GOOD" {
             return `${server.name} is ${server.state()}, its health status is ${health ?? "unknown"}`;
         }
     }

@@ -41,7 +41,7 @@ fn get_pid() {
 /// Whether the server is suspended.
 ///
 /// `server.get_suspended() -> boolean`
-fn get_suspended() { servers::instance_of(this).state() == "suspended" }
+fn get_suspended() { servers::instance_of(this).state() in ["suspended", "unreachable"] }
 
 /// `status`, and `exit` or `signal`; null while the server runs.
 ///
@@ -227,7 +227,7 @@ fn debugTerminate() {
     }
 }
 
-private fn is_running(instance) { instance.state() in ["running", "suspended"] }
+private fn is_running(instance) { instance.state() !in ["stopped", "crashed"] }
 
 /// Splits each `--name=value` into two words.
 private fn split_options(words) {

@@ -3,7 +3,7 @@
 use std::error::Error;
 use std::time::Duration;
 
-use agencysh::{Action, Host, Permissions, Role, ServerControl, State};
+use agencysh::{Action, Host, Permissions, ServerControl, State};
 use agencysh_cluster::{Cluster, LaunchOptions};
 use serde_json::json;
 
@@ -68,6 +68,10 @@ impl Harness {
     }
 }
 
+fn state(cluster: &Cluster, name: &str) -> State {
+    cluster.observe(cluster.find(name).unwrap()).unwrap().state
+}
+
 #[test]
 fn the_example_of_the_guide_works() {
     example::run(&[env!("CARGO_BIN_EXE_agencysh").to_owned(), "arangod".to_owned()]).unwrap();
@@ -86,11 +90,12 @@ fn ids_are_discovered_and_states_follow_the_actions() {
     }
 
     cluster.suspend("DBServer0001").unwrap();
-    assert_eq!(cluster.suspend("dbserver1").unwrap_err().kind(), "cluster.wrong_state");
+    assert_eq!(state(&cluster, "dbserver1"), State::Unreachable);
     cluster.restart("dbserver1").unwrap();
     cluster.kill("dbserver1").unwrap();
 
-    assert_eq!(cluster.servers_with(Role::DbServer).unwrap()[0].state, State::Stopped);
+    assert_eq!(state(&cluster, "dbserver1"), State::Stopped);
+    assert_eq!(cluster.kill("dbserver1").unwrap_err().kind(), "cluster.wrong_state");
     let expected = ["suspend", "resume", "stop", "restart", "kill"].map(|action| format!("{action} dbserver1"));
     assert_eq!(harness.calls.all(), expected);
 }
@@ -144,7 +149,7 @@ fn the_first_error_of_the_harness_is_the_source() {
     let cluster = Cluster::from(host.cluster().unwrap());
     let error = cluster.restart("coordinator1").unwrap_err();
     assert!(error.source().unwrap().is::<std::io::Error>());
-    assert_eq!(cluster.find("coordinator1").unwrap().state, State::Stopped);
+    assert_eq!(state(&cluster, "coordinator1"), State::Stopped);
 }
 
 #[test]
@@ -191,4 +196,101 @@ fn the_nemesis_draws_only_faults_that_it_can_heal() {
 
     assert_eq!(eval_json(&harness.host(), code), json!(true));
     assert_eq!(harness.calls.all(), ["suspend dbserver1", "resume dbserver1"]);
+}
+
+#[test]
+fn what_the_harness_does_by_itself_is_observed() {
+    let harness = Harness::new(ALL);
+    let host = harness.host();
+    let observe = || {
+        eval_json(
+            &host,
+            "[cluster::current().find(`dbserver1`).state(), cluster::current().check_alive().map(|dead| dead.server)]",
+        )
+    };
+
+    for _ in 0..2 {
+        host.eval("cluster::current().find(`dbserver1`).kill()").unwrap();
+        assert_eq!(observe(), json!(["stopped", []]));
+        harness.servers.restart("dbserver1").unwrap();
+    }
+    assert_eq!(observe(), json!(["running", []]));
+
+    harness.servers.kill("dbserver1").unwrap();
+    assert_eq!(observe(), json!(["stopped", ["dbserver1"]]));
+}
+
+#[test]
+fn what_servers_do_not_tell_is_unknown() {
+    let harness = Harness::new(ALL);
+    let host = harness.host();
+    let facts = "let can = cluster::current().capabilities();
+        [can.real_servers, can.supervision, cluster::current().find(`agent1`).status().arguments]";
+    assert_eq!(eval_json(&host, facts), json!([false, true, null]));
+
+    harness.servers.shutdown().unwrap();
+    assert_eq!(eval_json(&host, facts), json!([null, null, null]));
+    for (code, kind) in [
+        ("servers::rolling_restart(#{ upgrade: true })", "cluster.not_ours"),
+        ("cluster::current().find(`agent1`).log_tail(1)", "cluster.no_log"),
+    ] {
+        assert_eq!(host.eval(code).unwrap_err().kind(), kind);
+    }
+}
+
+/// Like a process supervisor, starts each server again that has ended.
+struct RestartingOwner(Cluster);
+
+impl ServerControl for RestartingOwner {
+    fn supports(&self, action: &Action) -> bool {
+        matches!(action, Action::Kill(_) | Action::Restart(_))
+    }
+
+    fn act(&self, server: &str, action: &Action) -> Result<(), Box<dyn Error + Send + Sync>> {
+        let cluster = self.0.clone();
+        let server = cluster.find(server)?;
+        cluster.kill(&server.name)?;
+
+        // After a crash, it is too slow to prevent the failover.
+        let is_crash = *action == Action::KILL;
+        agencysh_os::detached::spawn_detached("owner", move || {
+            agencysh_test_support::wait::wait_until("the failover", || {
+                !is_crash
+                    || cluster
+                        .agency()
+                        .unwrap()
+                        .tree()
+                        .unwrap()
+                        .shards()
+                        .all(|shard| shard.leader() != server.id.as_deref())
+            });
+            cluster.restart(&server.name).unwrap();
+        })?;
+        Ok(())
+    }
+}
+
+#[test]
+fn a_failover_and_a_rolling_restart_pass_if_the_owner_restarts_servers_by_itself() {
+    let servers = Cluster::launch(LaunchOptions::embedded(1, 3, 1)).unwrap();
+    let urls: Vec<_> = servers
+        .servers()
+        .unwrap()
+        .into_iter()
+        .map(|server| server.url)
+        .collect();
+    let description = json!({ "agents": urls[..1], "dbservers": urls[1..4], "coordinators": urls[4..] });
+    let cluster = Cluster::attach(&description, RestartingOwner(servers), TIMEOUT).unwrap();
+
+    let code = r#"
+        let shard = db::create("orders", #{ replicationFactor: 2 }).shards()[0];
+        let leader = shard.leader();
+        leader.kill();
+        shard.wait_for_failover(leader);
+        servers::rolling_restart().len()
+    "#;
+    assert_eq!(
+        eval_json(&Host::builder().target(cluster).build().unwrap(), code),
+        json!(5)
+    );
 }

@@ -96,9 +96,9 @@ fn m12_a_cluster_attached_by_its_snapshot_has_the_same_data() {
         assert::throws(|| twice.find("dbserver1").suspend(), "cluster.not_ours");
         assert::throws(|| twice.shutdown(), "cluster.not_ours");
 
-        // Suspended servers are still suspended.
+        // Without a process to look at, a suspended server cannot be told from one that is cut off.
         c.find("dbserver1").suspend();
-        assert::equal(cluster::adopt(c.snapshot()).find("dbserver1").state(), "suspended");
+        assert::equal(cluster::adopt(c.snapshot()).find("dbserver1").state(), "unreachable");
     "#,
     );
 }

@@ -45,23 +45,50 @@ impl fmt::Display for BackendKind {
     }
 }
 
-/// Features of a cluster.
+/// Features of a cluster. `None` means that it is unknown.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 pub struct Capabilities {
     /// Servers are real ones, not emulators.
-    pub real_servers: bool,
+    pub real_servers: Option<bool>,
     /// There is a coordinator.
-    pub coordinator_api: bool,
+    pub coordinator_api: Option<bool>,
     /// The agency supervises the servers.
-    pub supervision: bool,
-    /// Servers are processes, which can be sent any signal.
+    pub supervision: Option<bool>,
+    /// Servers are processes whose ids are known, so that they can be sent signals.
     pub signals: bool,
     /// Collections store documents.
-    pub collections: bool,
+    pub collections: Option<bool>,
     /// At least one [`Action`] is possible.
     pub control: bool,
     /// The network can have [faults](Fault), and servers can be [powered off](Action::PowerOff).
     pub faults: bool,
+}
+
+impl Capabilities {
+    /// What follows from the roles that the servers have.
+    pub(crate) fn of_roles(has_role: impl Fn(Role) -> bool) -> Self {
+        Self {
+            coordinator_api: Some(has_role(Role::Coordinator)),
+            collections: Some(has_role(Role::Single) || (has_role(Role::Coordinator) && has_role(Role::DbServer))),
+            ..Self::default()
+        }
+    }
+
+    /// What follows from the options with which the servers were started.
+    #[cfg(feature = "emulator")]
+    pub(crate) fn of_launch(options: &crate::LaunchOptions) -> Self {
+        Self {
+            real_servers: Some(options.arangod.is_some()),
+            supervision: Some(options.supervision && !options.single),
+            control: true,
+            ..Self::of_roles(|role| match role {
+                Role::Agent => options.agents > 0,
+                Role::DbServer => options.dbservers > 0,
+                Role::Coordinator => options.coordinators > 0,
+                Role::Single => options.single,
+            })
+        }
+    }
 }
 
 /// Runs the servers of one cluster. They are started on first use, and are GOOD when that call returns. Servers are

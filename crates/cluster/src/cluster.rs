@@ -84,6 +84,9 @@ pub struct Cluster {
     agency: Arc<Mutex<Option<AgencyClient>>>,
     /// The short names that have been read so far, by server id. They outlast the removal of a server.
     short_names: Arc<Mutex<BTreeMap<String, String>>>,
+    /// The servers that were stopped or suspended on request, and have not been seen running since. This says nothing
+    /// about their state, but only that it is no surprise if they are down.
+    pub(crate) taken_down: Arc<Mutex<BTreeSet<String>>>,
 }
 
 impl Drop for Cluster {
@@ -118,6 +121,7 @@ impl Cluster {
             hosts: None,
             agency: Arc::default(),
             short_names: Arc::default(),
+            taken_down: Arc::default(),
         }
     }
 
@@ -234,7 +238,8 @@ impl Cluster {
         self.backend.agent_urls(&self.control)
     }
 
-    /// All servers: agents, DB-servers and coordinators, each in start order.
+    /// All servers: agents, DB-servers and coordinators, each in start order. For the states of attached servers, use
+    /// [`Self::observed_servers`].
     ///
     /// # Errors
     /// [`ClusterError::Forked`], the servers do not start, their owner does not respond, or the deadline passes.
@@ -269,7 +274,10 @@ impl Cluster {
 
     /// Omits the servers that are down and were removed from the Plan. If the agency does not respond, it omits none.
     pub fn without_removed(&self, mut servers: Vec<Server>) -> Vec<Server> {
-        let is_down = |server: &Server| server.role != Role::Agent && !server.state.is_alive();
+        let is_down = |server: &Server| {
+            let was_taken_down = server.state == State::Unknown && lock(&self.taken_down).contains(&server.name);
+            server.role != Role::Agent && (was_taken_down || !server.state.is_alive())
+        };
         if servers.iter().any(is_down)
             && let Some(tree) = self.look_up(&[paths::PLAN_DB_SERVERS, paths::PLAN_COORDINATORS])
         {
@@ -393,11 +401,23 @@ impl Cluster {
         }
         self.backend.check_action(action)?;
 
-        // A backend that cannot control servers does not know their state. Its `act` returns an error that says why.
-        if self.backend.capabilities().control {
-            action.check(&server.name, server.state)?;
+        // A suspended server would not answer, and a restart is possible in any state.
+        let brings_back = matches!(action, Action::Resume | Action::Restart(_));
+        let name = server.name.clone();
+        let state = if brings_back {
+            server.state
+        } else {
+            self.observe(server)?.state
+        };
+        action.check(&name, state)?;
+
+        self.backend.act(&name, action, &self.control)?;
+        if brings_back {
+            lock(&self.taken_down).remove(&name);
+        } else {
+            lock(&self.taken_down).insert(name);
         }
-        self.backend.act(&server.name, action, &self.control)
+        Ok(())
     }
 
     /// Suspends a server, as SIGSTOP does a process: it sends nothing, and requests wait.
@@ -553,8 +573,11 @@ impl Cluster {
     ///
     /// # Errors
     /// There is no such server, or no response.
-    pub fn send(&self, server: &str, mut request: Request) -> Result<Response> {
-        let server = self.find(server)?;
+    pub fn send(&self, server: &str, request: Request) -> Result<Response> {
+        self.send_to(&self.find(server)?, request)
+    }
+
+    pub(crate) fn send_to(&self, server: &Server, mut request: Request) -> Result<Response> {
         let access = self.backend.access()?;
         request.url = format!("{}/{}", server.url, request.url.trim_start_matches('/'));
         if !request.has_header("authorization") {
@@ -576,7 +599,7 @@ impl Cluster {
         };
         let response = http.and_then(|http| http.send(request, &self.control));
         response.map_err(|source| ClusterError::Request {
-            server: server.name,
+            server: server.name.clone(),
             source,
         })
     }

@@ -147,7 +147,7 @@ fn learn_addresses(client: &AgencyClient, servers: &[Server]) {
     client.known_servers().learn_pool(&pool);
 }
 
-/// Records a server as running. A new one gets the first free number, starting at the number in its short name.
+/// Records a server. A new one gets the first free number, starting at the number in its short name.
 fn record(seen: &mut Servers, role: Role, id: &str, endpoint: Option<&str>, short_name: Option<&str>) {
     let mut number = short_name.and_then(number_in).unwrap_or(1);
     while seen.contains_key(&(role, number)) {
@@ -173,11 +173,9 @@ fn no_control() -> ClusterError {
 
 impl Backend for Discovered {
     fn capabilities(&self) -> Capabilities {
-        let servers = self.servers(self.agency.control()).unwrap_or_default();
-        Capabilities {
-            coordinator_api: servers.iter().any(|server| server.role == Role::Coordinator),
-            supervision: !self.is_single() && servers.iter().any(|server| server.role != Role::Agent),
-            ..Capabilities::default()
+        match self.servers(self.agency.control()) {
+            Ok(servers) => Capabilities::of_roles(|role| servers.iter().any(|server| server.role == role)),
+            Err(_) => Capabilities::default(),
         }
     }
 
@@ -230,6 +228,10 @@ impl Backend for Discovered {
 
     fn agent_urls(&self, _control: &RunControl) -> Result<Vec<String>> {
         Ok(self.agency.endpoints())
+    }
+
+    fn check_action(&self, _action: &Action) -> Result<()> {
+        Err(no_control())
     }
 
     fn act(&self, _server: &str, _action: &Action, _control: &RunControl) -> Result<()> {

@@ -48,7 +48,8 @@ impl Cluster {
 impl From<Server> for DumpTarget {
     fn from(server: Server) -> Self {
         let state = match server.state {
-            State::Running => AgentProcessState::Alive,
+            // The dump finds out by itself whether an attached agent responds.
+            State::Running | State::Unknown | State::Unreachable => AgentProcessState::Alive,
             State::Suspended => AgentProcessState::Suspended,
             State::Stopped | State::Crashed => AgentProcessState::Dead {
                 end: describe_end(&server),

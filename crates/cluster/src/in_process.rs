@@ -501,11 +501,8 @@ impl Backend for InProcess {
 
     fn capabilities(&self) -> Capabilities {
         Capabilities {
-            coordinator_api: self.options.coordinators > 0,
-            supervision: self.options.supervision,
-            control: true,
             faults: true,
-            ..Capabilities::default()
+            ..Capabilities::of_launch(&self.options)
         }
     }
 

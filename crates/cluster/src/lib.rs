@@ -23,6 +23,7 @@ mod in_process;
 #[cfg(feature = "emulator")]
 mod launch;
 mod layout;
+mod observation;
 #[cfg(feature = "emulator")]
 mod options;
 #[cfg(feature = "emulator")]
@@ -49,7 +50,7 @@ pub use server::{Action, Crash, Exit, Fault, Role, Server, State, servers_in};
 #[cfg(feature = "emulator")]
 pub use snapshot::ClusterSnapshot;
 pub use tool::{ToolCall, ToolError, ToolProcess};
-pub use topology::{Topology, TopologyEndpoint, TopologyServer};
+pub use topology::{Topology, TopologyEndpoint, TopologyLaunch, TopologyServer};
 
 /// Result of this crate's functions, by default with [`ClusterError`].
 type Result<T, E = ClusterError> = std::result::Result<T, E>;

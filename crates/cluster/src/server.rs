@@ -58,7 +58,8 @@ impl FromStr for Role {
     }
 }
 
-/// The state of a server as its owner sees it. This is independent of the health that the supervision records.
+/// The state of a server as its owner sees it, or as a request shows it. This is independent of the health that the
+/// supervision records.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum State {
@@ -67,16 +68,25 @@ pub enum State {
     Running,
     /// Suspended, as by SIGSTOP.
     Suspended,
-    /// Stopped or killed, or ended without an error.
+    /// Stopped or killed, or ended without an error. For an attached server, its port refuses connections.
     Stopped,
     /// Ended with an error, or by a signal from another process.
     Crashed,
+    /// An attached server does not respond. It may be suspended, cut off, or have ended.
+    Unreachable,
+    /// An attached server has not been asked, or cannot be, for example because its certificate is not trusted.
+    Unknown,
 }
 
 impl State {
-    /// Returns whether the server exists, suspended or not.
+    /// Returns whether the server may still exist, suspended or not.
     pub fn is_alive(self) -> bool {
-        matches!(self, Self::Running | Self::Suspended)
+        !matches!(self, Self::Stopped | Self::Crashed)
+    }
+
+    /// Returns whether the server is known not to serve requests.
+    pub fn is_down(self) -> bool {
+        !matches!(self, Self::Running | Self::Unknown)
     }
 }
 
@@ -148,7 +158,7 @@ pub struct Server {
 }
 
 impl Server {
-    /// A running server of which only these facts are known; `url` is a base URL.
+    /// A server of which only these facts are known; `url` is a base URL.
     pub fn new(name: String, role: Role, url: String) -> Self {
         Self {
             name,
@@ -157,7 +167,7 @@ impl Server {
             pid: None,
             endpoint: url.replacen("http://", "tcp://", 1).replacen("https://", "ssl://", 1),
             url,
-            state: State::Running,
+            state: State::Unknown,
             exit: None,
             data_dir: None,
             log_file: None,
@@ -251,7 +261,7 @@ impl Action {
             Self::Stop => (state.is_alive(), "stopped"),
             Self::Restart(_) => (true, "restarted"),
         };
-        if is_possible {
+        if is_possible || matches!(state, State::Unreachable | State::Unknown) {
             Ok(())
         } else {
             Err(ClusterError::WrongState {

@@ -52,10 +52,6 @@ struct InstanceSnapshot {
     #[serde(flatten)]
     status: Server,
     up_and_running: bool,
-    #[serde(default)]
-    suspended: bool,
-    #[serde(default)]
-    server_crashed_local: bool,
     #[serde(default, rename = "JWT")]
     jwt: Option<String>,
     jwt_secret_file: Option<PathBuf>,
@@ -72,17 +68,19 @@ impl InstanceSnapshot {
         (pid > 0).then(|| Pid::from_raw(pid))
     }
 
+    /// The state of its process. If that has gone, the owner may have started another one since the snapshot.
     fn state(&self) -> State {
-        match (self.up_and_running, self.process()) {
-            (false, _) if self.server_crashed_local => State::Crashed,
-            (false, _) => State::Stopped,
-            (true, Some(pid)) => match ForeignProcess::find(pid).and_then(|process| process.status()) {
-                None => State::Stopped,
-                Some(ForeignStatus::Stopped) => State::Suspended,
-                Some(ForeignStatus::Running) => State::Running,
-            },
-            (true, None) if self.suspended => State::Suspended,
-            (true, None) => State::Running,
+        if !self.up_and_running {
+            return State::Unknown;
+        }
+        match self
+            .process()
+            .and_then(ForeignProcess::find)
+            .and_then(|process| process.status())
+        {
+            None => State::Unknown,
+            Some(ForeignStatus::Stopped) => State::Suspended,
+            Some(ForeignStatus::Running) => State::Running,
         }
     }
 
@@ -232,7 +230,7 @@ impl SnapshotCluster {
         let instances = &self.snapshot.arangods;
         let running = instances
             .iter()
-            .find(|server| server.status.name == instance && server.up_and_running);
+            .find(|server| server.status.name == instance && server.state() != State::Unknown);
         running.and_then(InstanceSnapshot::process).ok_or_else(|| {
             not_ours(&format!(
                 "{instance} is not a running process, so it cannot get a signal"
@@ -273,20 +271,19 @@ impl Backend for SnapshotCluster {
         let option = |key: &str| self.snapshot.options.get(key);
         let instances = &self.snapshot.arangods;
         let has_processes = self.snapshot.has_processes();
-        let coordinator_api = instances
-            .iter()
-            .any(|instance| instance.status.role == Role::Coordinator);
         // ArangoDB's test framework always starts an arangod.
         let is_from_framework = self.snapshot.instance_count.is_none();
-        let real_servers = is_from_framework || option("arangod").is_some_and(|program| !program.is_null());
+        let real_servers = if is_from_framework {
+            Some(true)
+        } else {
+            option("arangod").map(|program| !program.is_null())
+        };
         Capabilities {
             real_servers,
-            coordinator_api,
-            collections: real_servers && (coordinator_api || self.is_single()),
-            supervision: option("supervision").and_then(Value::as_bool).unwrap_or(true),
+            supervision: option("supervision").and_then(Value::as_bool),
             signals: has_processes,
             control: has_processes,
-            faults: false,
+            ..Capabilities::of_roles(|role| instances.iter().any(|instance| instance.status.role == role))
         }
     }
 

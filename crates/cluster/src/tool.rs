@@ -14,7 +14,7 @@ use nix::unistd::Pid;
 
 use agencysh_client::http::{Endpoint, Request};
 
-use crate::{BackendKind, Cluster, ClusterError, Exit, Result, Server, State, layout};
+use crate::{BackendKind, Cluster, ClusterError, Exit, Result, Server, layout};
 
 /// The client tools, and whether each has the option `--server.jwt-secret-keyfile` (the manual, 3.11 to 4.x).
 const TOOLS: [(&str, bool); 5] = [
@@ -134,8 +134,8 @@ impl Cluster {
             return self.find(name);
         }
 
-        let mut servers = self.servers()?.into_iter();
-        let running = servers.find(|server| server.role.is_frontend() && server.state == State::Running);
+        let mut servers = self.observed_servers()?.into_iter();
+        let running = servers.find(|server| server.role.is_frontend() && !server.state.is_down());
         running.ok_or(ClusterError::Unsupported(
             "client tools need a running coordinator: start one, or name another server with the option 'server'",
         ))

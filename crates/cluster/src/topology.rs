@@ -38,6 +38,20 @@ pub struct Topology<S = TopologyServer> {
     /// Control socket of `cluster up`.
     #[serde(default)]
     pub control: Option<PathBuf>,
+    /// How `cluster up` has started the servers.
+    #[serde(default)]
+    pub launch: Option<TopologyLaunch>,
+}
+
+/// The options of `cluster up` that matter to a client. They have the names of the options of `cluster::launch`.
+#[derive(Debug, Clone, Serialize, Deserialize, PartialEq, Eq)]
+pub struct TopologyLaunch {
+    /// The program of real servers; `None` for the emulator.
+    pub arangod: Option<PathBuf>,
+    /// Whether the agents run the supervision.
+    pub supervision: bool,
+    /// Whether the agents sync each write to disk.
+    pub wait_for_sync: bool,
 }
 
 /// A server in a topology file.

@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use agencysh_client::{AgencyClient, Outcome};
-use agencysh_cluster::{Cluster, State};
+use agencysh_cluster::Cluster;
 use agencysh_dump::Dump;
 use agencysh_dump::source::{Moment, Source, SourceError};
 use agencysh_model::repair::{self, Decision};
@@ -244,10 +244,10 @@ fn snapshot_of_cluster(cluster: &Cluster, agency: &AgencyClient, wanted: &[Immut
     let tree = Tree::new(agency.read_value(&wanted)?);
 
     let down = cluster
-        .servers()
+        .servers_for_diagnosis()
         .map_err(cluster_error)?
         .into_iter()
-        .filter(|server| server.state != State::Running);
+        .filter(|server| server.state.is_down());
     let silent = down.filter_map(|server| Some((server.id?, format!("it is {}", server.state))));
     Ok(Snapshot {
         tree: tree.with_liveness(LivenessReport {

@@ -88,15 +88,18 @@ pub(crate) fn take_snapshot(host: &TestHost) -> Option<StateSnapshot> {
 
     let cluster = cluster.with_control(cluster.control().independent_after(PROBE_TIMEOUT));
     let servers = if reaches_all {
-        cluster.servers()
+        cluster.servers_for_diagnosis()
     } else {
         cluster.frontend().map(|frontend| vec![frontend])
     };
     for server in servers.unwrap_or_default() {
-        if server.state == State::Suspended {
-            snapshot.add("servers", format!("the server {}, which is suspended", server.name));
+        if matches!(server.state, State::Suspended | State::Unreachable) {
+            snapshot.add(
+                "servers",
+                format!("the server {}, which is {}", server.name, server.state),
+            );
         }
-        if server.state != State::Running {
+        if server.state.is_down() {
             snapshot.faults.down.insert(server.name);
             continue;
         }

@@ -67,18 +67,30 @@ pub(crate) fn end_faults(host: &TestHost, before: &Faults) -> Result<(Vec<Server
     cluster.heal()?;
 
     // A crash is reported separately, and its traces must be kept.
-    let mut servers = cluster.servers()?;
+    let mut servers = cluster.servers_for_diagnosis()?;
     servers.retain(|server| !before.down.contains(&server.name) && server.state != State::Crashed);
     // The other servers cannot start without the agents, and any suspended server may block a start.
-    servers.sort_by_key(|server| (server.state != State::Suspended, server.role != Role::Agent));
+    servers.sort_by_key(|server| {
+        (
+            !matches!(server.state, State::Suspended | State::Unreachable),
+            server.role != Role::Agent,
+        )
+    });
 
     let (mut actions, mut remaining) = (Vec::new(), Vec::new());
     let mut running = Vec::new();
     for Server { name, state, .. } in &servers {
         let result = match state {
             State::Suspended => cluster.resume(name).map(|()| actions.push(format!("resumed {name}"))),
-            State::Stopped => cluster.restart(name).map(|_| actions.push(format!("restarted {name}"))),
-            State::Running | State::Crashed => Ok(()),
+            // If it was not suspended, only a restart can bring it back.
+            State::Unreachable if responds_after_resume(&cluster, name) => {
+                actions.push(format!("resumed {name}"));
+                Ok(())
+            }
+            State::Stopped | State::Unreachable => {
+                cluster.restart(name).map(|_| actions.push(format!("restarted {name}")))
+            }
+            State::Running | State::Unknown | State::Crashed => Ok(()),
         };
         match result {
             Ok(()) => running.push(name),
@@ -95,6 +107,14 @@ pub(crate) fn end_faults(host: &TestHost, before: &Faults) -> Result<(Vec<Server
         return Err(HealingError::Remaining(remaining));
     }
     Ok((servers, actions))
+}
+
+fn responds_after_resume(cluster: &Cluster, name: &str) -> bool {
+    // The owner may refuse this for a server that is only slow.
+    drop(cluster.resume(name));
+    cluster
+        .request(name, "GET", "/_api/version", None, PROBE_TIMEOUT)
+        .is_ok()
 }
 
 /// Clears the failure points of a server that were not set `before`, and adds to the `actions`.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use agencysh_client::{AgencyClient, ClientError};
-use agencysh_cluster::{Cluster, State};
+use agencysh_cluster::Cluster;
 use agencysh_model::paths;
 use agencysh_runtime::script::ScriptError;
 use rhai::Dynamic;
@@ -89,7 +89,7 @@ impl StateSnapshot {
     pub(crate) fn of_frontend(deployment: &Cluster) -> Option<Self> {
         let mut snapshot = Self::default();
         let frontend = deployment.frontend().ok()?;
-        if frontend.state != State::Running {
+        if frontend.state.is_down() {
             snapshot.add(
                 "servers",
                 format!("the server {}, which is {}", frontend.name, frontend.state),

@@ -223,7 +223,7 @@ fn setup_error(message: String) -> Box<ScriptError> {
 
 /// Ends all servers but the agents, and starts them again. Agents restart one after the other, if they have to.
 fn restart(cluster: &Cluster, options: &FileOptions, is_crash: bool) -> Result<(), ClusterError> {
-    let servers = cluster.servers()?.into_iter();
+    let servers = cluster.observed_servers()?.into_iter();
     let (agents, mut members): (Vec<_>, Vec<_>) = servers.partition(|server| server.role == Role::Agent);
     members.sort_by_key(|server| server.role == Role::Coordinator);
 

@@ -75,3 +75,20 @@ private fn run(label, options, begin, finish, outcome_after_begin) {
         throw error;
     }
 }
+
+/// Resumes or restarts a server that has this state.
+///
+/// Errors: those of `server.resume` and `server.restart`.
+fn bring_back(server, state) {
+    switch state {
+        "suspended" => server.resume(),
+        "stopped" | "crashed" => server.restart(),
+        // Such a server may be suspended, dead or only slow. Its owner may refuse to resume it in the last two cases.
+        "unreachable" => try {
+            try { server.resume(); } catch {}
+            server.request("GET", "/_api/version");
+        } catch {
+            server.restart();
+        },
+    }
+}

@@ -43,7 +43,17 @@ fn once(server, method, path, options) {
 fn to_coordinator(cluster, method, path, options) {
     let failure = errors::of_kind("cluster.no_coordinator", `${method} ${path} needs a running coordinator`);
 
-    for coordinator in cluster.servers("coordinator").filter(|server| server.state() == "running") {
+    // A coordinator that has not responded at once may only be slow, so it is tried after the others.
+    let running = [];
+    let uncertain = [];
+    for coordinator in cluster.servers("coordinator") {
+        switch coordinator.state() {
+            "running" => running.push(coordinator),
+            "unreachable" | "unknown" => uncertain.push(coordinator),
+        }
+    }
+
+    for coordinator in running + uncertain {
         try {
             return to_server(coordinator, method, path, options);
         } catch (error) {

@@ -16,7 +16,7 @@ const POSTPONED = js::list();
 ///
 /// Errors: `cluster.nobody_selected`; `cluster.unsupported` for servers without failure points.
 fn set_on(point, role, server) {
-    let selected = servers::matching(role, server).filter(|instance| instance.state() == "running");
+    let selected = servers::matching(role, server).filter(|instance| servers::may_respond(instance));
     if selected.is_empty() {
         throw errors::of_kind("cluster.nobody_selected", "the selection contains no running server");
     }
@@ -33,9 +33,9 @@ fn set_on(point, role, server) {
 fn clear_on(point, role, server) {
     let point = if js::truthy(point) { point } else { () };
     for instance in servers::matching(role, server) {
-        if instance.state() == "running" {
+        if servers::may_respond(instance) {
             clear_now(instance, point);
-        } else if instance.state() == "suspended" {
+        } else if instance.state() in ["suspended", "unreachable"] {
             js::handle(global::POSTPONED).push(#{ name: instance.name, point: point });
         }
     }

@@ -127,7 +127,7 @@ private fn build_details() {
     let build = global::BUILD;
     if !("details" in build) {
         // A test may have stopped the frontend, and the others may be out of reach.
-        let running = all_instances().filter(|instance| instance.state() == "running");
+        let running = all_instances().filter(|instance| may_respond(instance));
         let instance = running.find(|instance| instance.role == "coordinator") ?? running.get(0);
         if instance == () {
             return #{};
@@ -168,3 +168,6 @@ fn privileged_request(method, path, body) {
     let result = #{ code: repeated.code, error: repeated.code >= 400, parsedBody: parsed };
     js::assign(js::pick(parsed, ["errorNum", "errorMessage"]), result)
 }
+
+/// Returns whether a server is worth a request.
+fn may_respond(instance) { instance.state() in ["running", "unknown"] }

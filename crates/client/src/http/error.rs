@@ -191,7 +191,7 @@ impl HttpError {
     }
 
     /// Returns whether a retry would fail in the same way. Nothing was executed.
-    pub(crate) fn is_permanent(&self) -> bool {
+    pub fn is_permanent(&self) -> bool {
         matches!(
             self,
             Self::BadUrl { .. }

@@ -8,7 +8,7 @@ use agencysh_control::RunControl;
 
 use super::{Attachment, Owner};
 use crate::processes::{ControlRequest, ServerStatus, log_tail, send_request};
-use crate::{Action, Capabilities, ClusterError, Crash, Result, Server, Topology};
+use crate::{Action, Capabilities, ClusterError, Crash, Result, Server, State, Topology};
 
 impl Attachment {
     /// Reads a topology file.
@@ -24,9 +24,13 @@ impl Attachment {
         Ok(Self {
             servers: topology
                 .servers()
-                .map(|server| ServerStatus::running(server.clone()).into())
+                .map(|server| Server {
+                    state: State::Unknown,
+                    ..ServerStatus::running(server.clone()).into()
+                })
                 .collect(),
             owner: topology.control.map(|_| Arc::new(owner) as _),
+            launch: topology.launch,
             jwt_secret_file: topology.jwt_secret_file,
             tls: TlsOptions {
                 ca_file: topology.ca_file,

@@ -1,14 +1,13 @@
 //! Servers that the embedding harness owns, and controls on our request.
 
 use std::error::Error;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use agencysh_control::RunControl;
-use agencysh_os::lock;
 use serde_json::Value;
 
-use super::probe::{Features, Probe};
+use super::probe::Probe;
 use super::{Attachment, Owner};
 use crate::server::FIRST_PSEUDO_PID;
 use crate::{Action, Capabilities, Cluster, ClusterError, Result, Server, State};
@@ -28,10 +27,11 @@ pub trait ServerControl: Send + Sync {
     ///
     /// `Kill` and `Stop` return once the server has ended. `Restart` starts it with the same endpoint and data, and
     /// need not wait for it. If the harness supports `Stop`, a running server gets that first; otherwise `Restart` has
-    /// to end it. Likewise, a suspended server gets `Resume` before it is stopped or restarted.
+    /// to end it. A server that does not respond may be suspended, and gets `Resume` before it is stopped or restarted.
+    /// The harness may also restart servers by itself, and `Restart` may then find one running.
     ///
     /// # Errors
-    /// Any error. It becomes the source of the caller's error, and the server counts as unchanged.
+    /// Any error. It becomes the source of the caller's error.
     fn act(&self, server: &str, action: &Action) -> Result<(), Box<dyn Error + Send + Sync>>;
 }
 
@@ -58,7 +58,7 @@ impl Cluster {
             attachment.clone().attach(access.clone(), control.clone()),
             start_timeout,
         );
-        let features = probe.wait_for_start(&mut attachment.servers)?;
+        probe.wait_for_start(&mut attachment.servers)?;
         for (server, pid) in attachment.servers.iter_mut().zip(FIRST_PID..) {
             server.pid = Some(pid);
         }
@@ -69,8 +69,7 @@ impl Cluster {
                 .filter(|action| harness.supports(action))
                 .collect(),
             harness: Box::new(harness),
-            servers: Mutex::new(attachment.servers.clone()),
-            features,
+            servers: attachment.servers.clone(),
             probe,
         }));
         Ok(attachment.attach(access, control))
@@ -81,15 +80,14 @@ struct HarnessServers {
     harness: Box<dyn ServerControl>,
     /// The actions that the harness supports.
     actions: Vec<Action>,
-    /// Their states follow from our actions. This is never locked while the harness runs, which may use the cluster.
-    servers: Mutex<Vec<Server>>,
-    features: Features,
+    /// Their states are unknown, because the harness may change them without us.
+    servers: Vec<Server>,
     probe: Probe,
 }
 
 impl HarnessServers {
     fn find(&self, name: &str) -> Result<Server> {
-        let servers = lock(&self.servers);
+        let servers = &self.servers;
         let found = servers.iter().find(|server| server.name == name).cloned();
         found.ok_or_else(|| ClusterError::UnknownServer {
             name: name.to_owned(),
@@ -97,29 +95,21 @@ impl HarnessServers {
         })
     }
 
-    /// Calls the harness, and records the new state.
     fn perform(&self, name: &str, action: &Action) -> Result<()> {
         self.harness.act(name, action).map_err(|source| ClusterError::Harness {
             server: name.to_owned(),
             action: action.name(),
             source,
-        })?;
-
-        if let Some(server) = lock(&self.servers).iter_mut().find(|server| server.name == name) {
-            server.state = match action {
-                Action::Suspend => State::Suspended,
-                Action::Resume | Action::Restart(_) => State::Running,
-                Action::Kill(_) | Action::PowerOff | Action::Stop => State::Stopped,
-            };
-        }
-        Ok(())
+        })
     }
 
     /// Stops a server as far as the harness supports it.
-    fn stop(&self, server: &Server) -> Result<()> {
+    fn stop(&self, server: &Server, probe: &Probe) -> Result<()> {
+        let server = probe.cluster.observe(server.clone())?;
         // A suspended process would not handle the request to stop.
-        if server.state == State::Suspended && self.actions.contains(&Action::Resume) {
-            self.perform(&server.name, &Action::Resume)?;
+        if server.state == State::Unreachable && self.actions.contains(&Action::Resume) {
+            // The harness may object if the server is silent for another reason.
+            drop(self.perform(&server.name, &Action::Resume));
         }
         if server.state.is_alive() && self.actions.contains(&Action::Stop) {
             self.perform(&server.name, &Action::Stop)?;
@@ -131,9 +121,6 @@ impl HarnessServers {
 impl Owner for HarnessServers {
     fn capabilities(&self, known: Capabilities) -> Capabilities {
         Capabilities {
-            real_servers: self.features.is_real,
-            collections: self.features.is_real && known.coordinator_api,
-            supervision: self.features.is_supervised && known.supervision,
             control: !self.actions.is_empty(),
             ..known
         }
@@ -144,7 +131,7 @@ impl Owner for HarnessServers {
     }
 
     fn servers(&self, _control: &RunControl) -> Result<Vec<Server>> {
-        Ok(lock(&self.servers).clone())
+        Ok(self.servers.clone())
     }
 
     fn check_action(&self, action: &Action) -> Result<()> {
@@ -165,14 +152,14 @@ impl Owner for HarnessServers {
     fn act(&self, server: &str, action: &Action, control: &RunControl) -> Result<()> {
         control.check()?;
         let server = self.find(server)?;
+        let probe = self.probe.with_control(control);
         match action {
-            Action::Stop => self.stop(&server),
+            Action::Stop => self.stop(&server, &probe),
             Action::Restart(_) => {
-                let probe = self.probe.with_control(control);
                 let reboot_id = probe.reboot_id(&server);
                 control.check()?;
 
-                self.stop(&server)?;
+                self.stop(&server, &probe)?;
                 self.perform(&server.name, action)?;
                 probe.wait_for_restart(&server, reboot_id)
             }

@@ -18,7 +18,9 @@ use serde::Deserialize;
 use serde_json::{Map, Value};
 
 use crate::backend::{agent_urls, unsupported_below};
-use crate::{Action, Backend, Capabilities, Cluster, ClusterError, Crash, Result, Role, Server, ServerAccess};
+use crate::{
+    Action, Backend, Capabilities, Cluster, ClusterError, Crash, Result, Role, Server, ServerAccess, TopologyLaunch,
+};
 
 pub use harness::ServerControl;
 
@@ -58,6 +60,7 @@ pub struct Attachment {
     pub tls: TlsOptions,
     #[debug(skip)]
     owner: Option<Arc<dyn Owner>>,
+    launch: Option<TopologyLaunch>,
 }
 
 /// Argument of `cluster::adopt`.
@@ -161,6 +164,7 @@ impl Attachment {
                 verify_depth: None,
             },
             owner: None,
+            launch: None,
         })
     }
 
@@ -182,6 +186,7 @@ impl Attachment {
         let attached = Attached {
             servers: self.servers,
             owner: self.owner,
+            launch: self.launch,
             jwt_secret_file: self.jwt_secret_file,
             access,
         };
@@ -192,6 +197,7 @@ impl Attachment {
 struct Attached {
     servers: Vec<Server>,
     owner: Option<Arc<dyn Owner>>,
+    launch: Option<TopologyLaunch>,
     jwt_secret_file: Option<PathBuf>,
     access: ServerAccess,
 }
@@ -208,11 +214,18 @@ impl Backend for Attached {
     fn capabilities(&self) -> Capabilities {
         let has_role = |role| self.servers.iter().any(|server| server.role == role);
         let known = Capabilities {
-            coordinator_api: has_role(Role::Coordinator),
-            supervision: has_role(Role::Coordinator) || has_role(Role::DbServer),
-            ..Capabilities::default()
+            real_servers: self.launch.as_ref().map(|launch| launch.arangod.is_some()),
+            supervision: self.launch.as_ref().map(|launch| launch.supervision),
+            ..Capabilities::of_roles(has_role)
         };
         self.owner.as_ref().map_or(known, |owner| owner.capabilities(known))
+    }
+
+    fn options(&self) -> Map<String, Value> {
+        match serde_json::to_value(&self.launch) {
+            Ok(Value::Object(options)) => options,
+            _ => Map::new(),
+        }
     }
 
     fn has_harness(&self) -> bool {

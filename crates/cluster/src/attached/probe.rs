@@ -18,16 +18,9 @@ const AGENT_CONFIG: &str = "/_api/agency/config";
 /// A value, or else why the server is not ready, such as "is not registered".
 type Readiness<T> = Result<T, String>;
 
-/// Properties of a cluster, as its agents report them.
-#[derive(Default)]
-pub(super) struct Features {
-    pub(super) is_real: bool,
-    pub(super) is_supervised: bool,
-}
-
 pub(super) struct Probe {
     /// The servers as they are known by their endpoints.
-    cluster: Cluster,
+    pub(super) cluster: Cluster,
     timeout: Duration,
 }
 
@@ -41,19 +34,19 @@ impl Probe {
     }
 
     /// Waits until all servers are ready, and sets their ids. The agents must come first.
-    pub(super) fn wait_for_start(&self, servers: &mut [Server]) -> Result<Features> {
+    pub(super) fn wait_for_start(&self, servers: &mut [Server]) -> Result<()> {
         let start = Instant::now();
         let agency = self.agency()?;
         let has_dbservers = servers.iter().any(|server| server.role == Role::DbServer);
 
-        let mut features = Features::default();
+        let mut is_supervised = false;
         for server in servers {
             let id = self.wait(server, start, || self.id(server))?;
             if server.role == Role::Agent {
-                features = self.wait(server, start, || self.features(server))?;
+                is_supervised = self.wait(server, start, || self.is_supervised(server))?;
             } else {
                 self.wait(server, start, || {
-                    member_problem(&agency, server.role, &id, features.is_supervised).map_or(Ok(()), Err)
+                    member_problem(&agency, server.role, &id, is_supervised).map_or(Ok(()), Err)
                 })?;
             }
             if server.role == Role::Coordinator && has_dbservers {
@@ -61,7 +54,7 @@ impl Probe {
             }
             server.id = Some(id);
         }
-        Ok(features)
+        Ok(())
     }
 
     /// Waits until a server responds with its old id, and has registered again if it had a `reboot_id`.
@@ -117,17 +110,14 @@ impl Probe {
         }
     }
 
-    fn features(&self, agent: &Server) -> Readiness<Features> {
+    /// Returns whether an agent runs the supervision, once it knows a leader.
+    fn is_supervised(&self, agent: &Server) -> Readiness<bool> {
         let config = self.get(agent, AGENT_CONFIG)?;
         if config["leaderId"].as_str().is_none_or(str::is_empty) {
             return Err("knows no leader".to_owned());
         }
 
-        let version = self.get(agent, "/_api/version?details=true")?;
-        Ok(Features {
-            is_real: version["details"]["agencysh-version"].is_null(),
-            is_supervised: config["configuration"]["supervision"] == true,
-        })
+        Ok(config["configuration"]["supervision"] == true)
     }
 
     fn get(&self, server: &Server, path: &str) -> Readiness<Value> {

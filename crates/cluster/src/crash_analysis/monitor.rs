@@ -135,7 +135,8 @@ impl IncidentMonitor {
         let mut suspects = Vec::new();
         for cluster in clusters {
             let backend = cluster.backend();
-            let wants_all = backend.kind() == BackendKind::Processes && backend.capabilities().real_servers;
+            let wants_all =
+                backend.kind() == BackendKind::Processes && backend.capabilities().real_servers == Some(true);
 
             for server in settled_processes(cluster, limit) {
                 let Some(pid) = server.process_id() else { continue };

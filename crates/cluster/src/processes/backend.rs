@@ -113,16 +113,7 @@ impl Drop for Processes {
 }
 
 fn servers(running: &WatchedCluster) -> Vec<Server> {
-    let cluster = running.cluster();
-    let mut servers: Vec<Server> = cluster.status().into_iter().map(Server::from).collect();
-    for (server, process) in servers.iter_mut().zip(&cluster.processes) {
-        let arguments = &process.command.arguments;
-        server.arguments = arguments
-            .iter()
-            .map(|argument| argument.to_string_lossy().into_owned())
-            .collect();
-    }
-    servers
+    running.cluster().status().into_iter().map(Server::from).collect()
 }
 
 fn crashes(running: &WatchedCluster) -> Vec<Crash> {
@@ -156,16 +147,9 @@ impl Backend for Processes {
     }
 
     fn capabilities(&self) -> Capabilities {
-        let real_servers = self.options.arangod.is_some();
-        let coordinator_api = self.options.coordinators > 0;
         Capabilities {
-            real_servers,
-            coordinator_api,
-            supervision: self.options.supervision && !self.options.single,
             signals: true,
-            collections: real_servers && (coordinator_api || self.options.single),
-            control: true,
-            faults: false,
+            ..Capabilities::of_launch(&self.options)
         }
     }
 

@@ -65,6 +65,9 @@ pub struct ServerStatus {
     /// Executable of the process.
     #[serde(default)]
     pub program: Option<PathBuf>,
+    /// Command line of the process.
+    #[serde(default)]
+    pub arguments: Vec<String>,
 }
 
 impl ServerStatus {
@@ -77,6 +80,7 @@ impl ServerStatus {
             was_killed: false,
             crash_files: Vec::new(),
             program: None,
+            arguments: Vec::new(),
         }
     }
 
@@ -101,6 +105,7 @@ impl From<ServerStatus> for Server {
             exit,
             was_killed,
             crash_files,
+            arguments,
             ..
         } = status;
         Self {
@@ -114,7 +119,7 @@ impl From<ServerStatus> for Server {
             exit,
             data_dir: Some(server.data),
             log_file: Some(server.log),
-            arguments: Vec::new(),
+            arguments,
             was_killed,
             crash_files,
         }

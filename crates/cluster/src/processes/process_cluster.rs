@@ -42,6 +42,11 @@ impl ProcessCluster {
             jwt_secret_file: self.options.launch.jwt_secret_file.clone(),
             ca_file: self.ca_file(),
             control: Some(self.control.path.clone()),
+            launch: Some(crate::TopologyLaunch {
+                arangod: self.options.launch.arangod.clone(),
+                supervision: self.options.launch.supervision,
+                wait_for_sync: self.options.launch.wait_for_sync,
+            }),
         }
     }
 
@@ -128,7 +133,17 @@ impl ProcessCluster {
 
     /// State of all servers.
     pub fn status(&self) -> Vec<ServerStatus> {
-        self.processes.iter().map(|process| process.status.clone()).collect()
+        let mut statuses = Vec::new();
+        for process in &self.processes {
+            let arguments = process.command.arguments.iter();
+            statuses.push(ServerStatus {
+                arguments: arguments
+                    .map(|argument| argument.to_string_lossy().into_owned())
+                    .collect(),
+                ..process.status.clone()
+            });
+        }
+        statuses
     }
 
     pub(super) fn index_of(&self, server: &str) -> Result<usize> {

@@ -116,6 +116,8 @@ impl ProcessCluster {
         let found = layout::find_program(arangod, std::env::var_os("PATH").as_deref());
         let program = found.unwrap_or_else(|| arangod.clone());
         self.installation = Installation::inspect(&program, &self.options.launch, interrupted)?;
+        // The topology names it for programs with another working directory or another PATH.
+        self.options.launch.arangod = Some(std::path::absolute(&program).unwrap_or_else(|_| program.clone()));
         self.options.program = vec![program.into()];
         Ok(())
     }

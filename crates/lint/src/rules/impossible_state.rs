@@ -12,7 +12,11 @@ const STATES: &[(&str, &str, &[&str])] = &[
     ("Job", "state", &["ToDo", "Pending", "Finished", "Failed"]),
     ("Server", "health", &["GOOD", "BAD", "FAILED"]),
     ("Server", "role", &["agent", "dbserver", "coordinator", "single"]),
-    ("Server", "state", &["running", "suspended", "stopped", "crashed"]),
+    (
+        "Server",
+        "state",
+        &["running", "suspended", "stopped", "crashed", "unreachable", "unknown"],
+    ),
     ("Server", "status", &[]),
     ("Transaction", "status", &["running", "committed", "aborted"]),
 ];

@@ -45,7 +45,12 @@ impl ServerHandle {
         &self.cluster
     }
 
-    /// Current properties and state.
+    /// As [`Self::status`], and asks an attached server for its state.
+    pub(crate) fn observed_status(&self) -> Result<Server> {
+        self.cluster.observe(self.status()?).map_err(cluster_error)
+    }
+
+    /// Current properties, and the state if the backend knows it.
     ///
     /// # Errors
     /// `cluster.unknown_server` if it is no longer part of the cluster.

@@ -15,7 +15,7 @@ use serde_json::{Map as JsonMap, Value, json};
 use super::shard::{keep_diverged, shard_handle, shards_of, unknown_shard};
 use super::wait::wait_for;
 use super::{
-    Action, Cluster, Fault, Role, ServerHandle, Shard, State, crashes_json, exit_json, identifier, paths_json, snapshot,
+    Action, Cluster, Fault, Role, ServerHandle, Shard, crashes_json, exit_json, identifier, paths_json, snapshot,
 };
 use crate::agency::{apply_run_permissions, within_timeout};
 use crate::{cluster_error, dump};
@@ -57,8 +57,8 @@ pub(super) fn require_control(run: &Run, cluster: &Cluster) -> Result<()> {
 }
 
 fn running_servers(cluster: &Cluster, role: Option<Role>) -> Result<Vec<ServerHandle>> {
-    let mut servers = cluster.servers().map_err(cluster_error)?;
-    servers.retain(|server| server.state == State::Running && role.is_none_or(|role| server.role == role));
+    let mut servers = cluster.servers_for_diagnosis().map_err(cluster_error)?;
+    servers.retain(|server| !server.state.is_down() && role.is_none_or(|role| server.role == role));
     Ok(servers
         .iter()
         .map(|server| ServerHandle::new(cluster, server))
@@ -427,15 +427,15 @@ pub mod natives {
     ///
     /// The keys are `real_servers`, `collections` (they store documents), `coordinator_api`, `supervision`, `signals`
     /// (servers are processes), `control` (`actions` is not empty) and `faults` (`partition`, `cut`, `delay`,
-    /// `lose_responses`, `power_off`); each value is a boolean. `actions` lists what this run can do to servers, out of
-    /// "kill", "stop", "restart", "suspend" and "resume".
+    /// `lose_responses`, `power_off`); each value is a boolean, or `()` if attached servers do not tell. `actions`
+    /// lists what this run can do to servers, out of "kill", "stop", "restart", "suspend" and "resume".
     ///
     /// ```rhai
     /// let can = cluster::current().capabilities();
     /// assert(can.control && can.coordinator_api && !can.collections);
     /// ```
     fn capabilities(run: &Run, cluster: &mut Cluster) -> Result<Dynamic> {
-        let mut capabilities = cluster.backend().capabilities();
+        let mut capabilities = cluster.capabilities();
         capabilities.control &= require_control(run, cluster).is_ok();
 
         let actions = Action::BASIC
@@ -586,7 +586,9 @@ pub mod natives {
     /// `cluster.check_alive() -> array`
     ///
     /// Each element is a map of `server`, `pid`, `exit` or `signal`, `end` (the same in words), `log` (the last log
-    /// lines) and `files` (core files and sanitizer reports). A crash is detected within 0.1 s.
+    /// lines) and `files` (core files and sanitizer reports). A crash is detected within 0.1 s. Servers of a harness or
+    /// behind an endpoint are asked instead. Those that do not respond are listed with `server` and `end`, unless they
+    /// were stopped or suspended through this cluster.
     /// Errors: `cluster.nobody_there` if the `cluster up` of an adopted cluster has ended or does not respond.
     /// arangosh equivalent: `global.instanceManager.checkInstanceAlive()`.
     ///
@@ -596,7 +598,12 @@ pub mod natives {
     /// assert::equal(cluster.check_alive(), []);
     /// ```
     fn check_alive(cluster: &mut Cluster) -> Result<Dynamic> {
-        Ok(from_json(crashes_json(cluster.crashes().map_err(cluster_error)?)))
+        let mut crashes = crashes_json(cluster.crashes().map_err(cluster_error)?);
+        for server in cluster.missing_servers().map_err(cluster_error)? {
+            let end = format!("it is {}", server.state);
+            crashes.push(json!({ "server": server.name, "end": end, "pid": null, "log": null, "files": [] }));
+        }
+        Ok(from_json(crashes.into()))
     }
 
     /// Stops all servers of a cluster.

@@ -241,7 +241,7 @@ pub(super) fn exit_json(exit: Exit) -> JsonMap<String, Value> {
         .collect()
 }
 
-pub(super) fn crashes_json(crashes: Vec<Crash>) -> Value {
+pub(super) fn crashes_json(crashes: Vec<Crash>) -> Vec<Value> {
     crashes.into_iter().map(crash_json).collect()
 }
 

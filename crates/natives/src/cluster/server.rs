@@ -259,18 +259,20 @@ pub mod natives {
         wait_for_member(run, server, &goal, &options, |seen, id| seen.check_server(id))
     }
 
-    /// Returns the state of a server's process: "running", "suspended", "stopped" or "crashed".
+    /// Returns the state of a server's process, such as "running", "suspended", "stopped" or "crashed".
     ///
     /// `server.state() -> string`
     ///
-    /// It changes at once, unlike `server.health()`, which is the opinion of the supervision.
+    /// It changes at once, unlike `server.health()`, which is the opinion of the supervision. A server of a harness
+    /// or behind an endpoint is asked, for up to a second. It is "stopped" if its own port refuses the connection,
+    /// "unreachable" if it does not respond, as when it is suspended or cut off, and "unknown" if it cannot be asked.
     /// Errors: `cluster.unknown_server` (10) when it is no longer part of the cluster.
     ///
     /// ```rhai
     /// assert::equal(cluster::current().find("agent1").state(), "running");
     /// ```
     fn state(server: &mut ServerHandle) -> Result<String> {
-        Ok(server.status()?.state.to_string())
+        Ok(server.observed_status()?.state.to_string())
     }
 
     /// Returns a map with the `pid`, `exit_status`, `arguments` and `state` of a server's process.
@@ -278,8 +280,9 @@ pub mod natives {
     /// `server.status() -> map`
     ///
     /// `pid` is `()` once the server has been stopped; servers inside this process have numbers from 2147483648 on in
-    /// place of one. `exit_status` is `()`, or a map with `exit` or `signal`. `arguments` is the command line. The map
-    /// also has the properties that are listed at `cluster.servers`, without `cluster` and `short_name`.
+    /// place of one. `exit_status` is `()`, or a map with `exit` or `signal`. `arguments` is the command line. What is
+    /// unknown is `()`. The map also has the properties that are listed at `cluster.servers`, without `cluster` and
+    /// `short_name`.
     /// Errors: `cluster.unknown_server` (10) when it is no longer part of the cluster.
     /// arangosh equivalent: `instance.getStructure()`, `instance.status()`.
     ///
@@ -289,7 +292,14 @@ pub mod natives {
     /// assert::equal(status.exit_status, ());
     /// ```
     fn status(server: &mut ServerHandle) -> Result<Dynamic> {
-        Ok(from_json(status_json(server.status()?).into()))
+        let status = server.observed_status()?;
+        let knows_arguments = !status.arguments.is_empty() || server.cluster().backend().kind().is_in_process();
+
+        let mut members = status_json(status);
+        if !knows_arguments {
+            members["arguments"] = serde_json::Value::Null;
+        }
+        Ok(from_json(members.into()))
     }
 
     /// Returns the last lines of a server's log.
@@ -298,14 +308,18 @@ pub mod natives {
     ///
     /// `lines` is the maximum number of lines. Servers inside this process have no log of their own: the string is
     /// empty.
-    /// Errors: `cluster.no_log` (2) when the file cannot be read.
+    /// Errors: `cluster.no_log` (2) when the file is unknown or cannot be read.
     ///
     /// ```rhai
     /// print(cluster::current().find("agent1").log_tail(10));
     /// ```
     fn log_tail(run: &Run, server: &mut ServerHandle, max_lines: INT) -> Result<String> {
         let Some(path) = server.status()?.log_file else {
-            return Ok(String::new());
+            if server.cluster().backend().kind().is_in_process() {
+                return Ok(String::new());
+            }
+            let message = format!("the log of {} is unknown: only its owner knows the file", server.name());
+            return Err(NativeError::arango("cluster.no_log", ErrorCode::SysError, message));
         };
 
         let log = run.permitted_host_path(&path)?.read().map_err(|error| {

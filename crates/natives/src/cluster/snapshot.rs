@@ -15,7 +15,7 @@ const VERSION: i64 = 2;
 /// Secrets are masked unless `with_secrets` is set.
 pub(super) fn snapshot(cluster: &Cluster, with_secrets: bool) -> Result<Value> {
     let backend = cluster.backend();
-    let instances = cluster.servers().map_err(cluster_error)?;
+    let instances = cluster.servers_for_diagnosis().map_err(cluster_error)?;
     let options = backend.options();
     let flag = |key, default| options.get(key).and_then(Value::as_bool).unwrap_or(default);
 
@@ -89,7 +89,7 @@ fn merge(mut own: Value, common: &Value) -> Value {
 /// The name of the agency's leader; empty if there is none.
 fn leader(cluster: &Cluster, agents: &[&Server]) -> String {
     // Without a running agent, the request would wait for an election that cannot happen.
-    if agents.iter().all(|agent| agent.state != State::Running) {
+    if agents.iter().all(|agent| agent.state.is_down()) {
         return String::new();
     }
 

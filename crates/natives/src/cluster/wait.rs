@@ -109,7 +109,7 @@ impl Observation<'_> {
             .string()
             .unwrap_or("health unknown");
         match self.server(id).map(|server| server.state) {
-            None | Some(State::Running) => format!("{} ({health})", self.name(id)),
+            None | Some(State::Running | State::Unknown) => format!("{} ({health})", self.name(id)),
             Some(state) => format!("{} ({state}, {health})", self.name(id)),
         }
     }
@@ -129,7 +129,7 @@ impl Observation<'_> {
 
     /// Checks that a DB-server or coordinator is running, is GOOD, and has sent a heartbeat during this wait.
     pub(super) fn check_server(&self, id: &str) -> Verdict {
-        let is_down = self.server(id).is_some_and(|server| server.state != State::Running);
+        let is_down = self.server(id).is_some_and(|server| server.state.is_down());
         if is_down || !self.tree.server(id).is_serving() {
             return Err(format!("{} is not serving", self.describe(id)));
         }
@@ -143,7 +143,7 @@ impl Observation<'_> {
     pub(super) fn check_agents(&self, only: Option<&Server>) -> Verdict {
         let agents = self.servers.iter().filter(|server| server.role == Role::Agent);
         let mut agents = agents.filter(|agent| only.is_none_or(|only| only.name == agent.name));
-        if let Some(agent) = agents.find(|agent| agent.state != State::Running) {
+        if let Some(agent) = agents.find(|agent| agent.state.is_down()) {
             return Err(format!("{} is {}", agent.name, agent.state));
         }
 
@@ -239,6 +239,7 @@ pub(super) fn wait_in_scope<T>(
         heartbeats.read(&agency)?;
         let observation = Observation {
             tree: cache.read(&agency, &scope)?,
+            // Attached servers are not asked. Their heartbeats say more, and a suspended one would delay each poll.
             servers: cluster.servers().map_err(cluster_error)?,
             heartbeats: &heartbeats,
             agency: &agency,

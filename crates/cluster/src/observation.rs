@@ -1,0 +1,157 @@
+//! Asks attached servers for what their backend does not know.
+//!
+//! Their owner may stop or restart them at any time, so no answer is kept. Asking a suspended server takes time, which
+//! is why [`Cluster::servers`] does not ask, and leaves their state [unknown](State::Unknown).
+
+use std::io::ErrorKind;
+use std::time::Duration;
+
+use agencysh_client::http::{Endpoint, HttpError, Request};
+use agencysh_os::lock;
+use serde_json::Value;
+
+use crate::{Capabilities, Cluster, ClusterError, Result, Role, Server, State};
+
+/// The time that a server gets to respond. It is less if the caller's timeout is near.
+const MAX_PROBE_TIMEOUT: Duration = Duration::from_secs(1);
+const MIN_PROBE_TIMEOUT: Duration = Duration::from_millis(200);
+
+impl Cluster {
+    /// As [`Self::servers`], with the states that the servers have now.
+    ///
+    /// # Errors
+    /// As [`Self::servers`].
+    pub fn observed_servers(&self) -> Result<Vec<Server>> {
+        let servers = self.servers()?;
+        if servers.iter().all(|server| server.state != State::Unknown) {
+            return Ok(servers);
+        }
+        let observed = self
+            .control()
+            .environment()
+            .map_concurrently(servers, |server| self.observe(server));
+        observed.into_iter().collect()
+    }
+
+    /// As [`Self::observed_servers`], unless the servers were discovered. Their addresses need not work from here, so
+    /// silence there would say nothing about the cluster.
+    ///
+    /// # Errors
+    /// As [`Self::servers`].
+    pub fn servers_for_diagnosis(&self) -> Result<Vec<Server>> {
+        if self.backend().given_agency().is_some() {
+            return self.servers();
+        }
+        self.observed_servers()
+    }
+
+    /// Asks a server for its state, unless the backend knows it.
+    ///
+    /// # Errors
+    /// The run was stopped.
+    pub fn observe(&self, mut server: Server) -> Result<Server> {
+        if server.state != State::Unknown {
+            return Ok(server);
+        }
+
+        let result = self.send_to(&server, self.probe("/_api/version"));
+        self.control().check()?;
+        server.state = match result {
+            Ok(response) if matches!(response.status, 502 | 504) => State::Unreachable,
+            Ok(_) => State::Running,
+            Err(ClusterError::Request { source, .. }) => self.state_after(&source, &server)?,
+            Err(error) => return Err(error),
+        };
+
+        if server.state == State::Running {
+            lock(&self.taken_down).remove(&server.name);
+        }
+        Ok(server)
+    }
+
+    fn state_after(&self, error: &HttpError, server: &Server) -> Result<State> {
+        Ok(match error {
+            HttpError::Unreachable { source, .. } if source.kind() == ErrorKind::ConnectionRefused => {
+                // A learnt or mapped address may not lead to the machine of the server at all.
+                let access = self.backend().access()?;
+                let is_learnt =
+                    self.backend().given_agency().is_some() && !access.known.is_given(&Endpoint::parse(&server.url)?);
+                if is_learnt || access.routing.is_custom() {
+                    State::Unreachable
+                } else {
+                    State::Stopped
+                }
+            }
+            HttpError::Unidentified { .. } | HttpError::NoTimeLeft { .. } => State::Unknown,
+            _ if error.is_permanent() => State::Unknown,
+            _ => State::Unreachable,
+        })
+    }
+
+    /// The attached servers that are down, apart from those that were taken down through this cluster.
+    ///
+    /// # Errors
+    /// As [`Self::servers`].
+    pub fn missing_servers(&self) -> Result<Vec<Server>> {
+        if self.backend().kind() != crate::BackendKind::Attached {
+            return Ok(Vec::new());
+        }
+        let mut unknown = self.servers()?;
+        unknown.retain(|server| server.state == State::Unknown);
+
+        let mut missing = Vec::new();
+        for server in self
+            .control()
+            .environment()
+            .map_concurrently(unknown, |server| self.observe(server))
+        {
+            let server = server?;
+            if server.state.is_down() && !lock(&self.taken_down).contains(&server.name) {
+                missing.push(server);
+            }
+        }
+        Ok(missing)
+    }
+
+    /// The capabilities of the backend, completed with what the servers say about themselves.
+    pub fn capabilities(&self) -> Capabilities {
+        let mut capabilities = self.backend().capabilities();
+        if self.backend().is_single() {
+            capabilities.supervision = Some(false);
+        }
+        if capabilities.real_servers.is_some() && capabilities.supervision.is_some() {
+            return capabilities;
+        }
+
+        for server in self.servers().unwrap_or_default() {
+            if capabilities.real_servers.is_none() {
+                let Some(version) = self.ask(&server, "/_api/version?details=true") else {
+                    continue;
+                };
+                let details = version["details"].as_object();
+                capabilities.real_servers = details.map(|details| !details.contains_key("agencysh-version"));
+            }
+            if capabilities.supervision.is_none()
+                && server.role == Role::Agent
+                && let Some(config) = self.ask(&server, "/_api/agency/config")
+            {
+                capabilities.supervision = config["configuration"]["supervision"].as_bool();
+            }
+        }
+        capabilities
+    }
+
+    fn ask(&self, server: &Server, path: &str) -> Option<Value> {
+        let response = self.send_to(server, self.probe(path)).ok()?;
+        serde_json::from_slice(&response.body).ok()
+    }
+
+    /// A request that leaves most of the caller's time for other things.
+    fn probe(&self, path: &str) -> Request {
+        let share = self
+            .control()
+            .operation_remaining()
+            .map_or(MAX_PROBE_TIMEOUT, |remaining| remaining / 4);
+        Request::new("GET", path).timeout(share.clamp(MIN_PROBE_TIMEOUT, MAX_PROBE_TIMEOUT))
+    }
+}
