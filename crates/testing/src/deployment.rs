@@ -4,7 +4,7 @@ use std::sync::OnceLock;
 use std::time::Duration;
 
 use agencysh_client::AgencyClient;
-use agencysh_cluster::{Cluster, ClusterError};
+use agencysh_cluster::{Cluster, ClusterError, Role, State};
 use agencysh_natives::cluster::Clusters;
 use agencysh_natives::cluster_error;
 use agencysh_runtime::script::ScriptError;
@@ -23,7 +23,8 @@ struct Discovered {
     cluster: Cluster,
     /// `None` for a single server, and if the agents behind a coordinator are out of reach or reject the credentials.
     agency: Option<AgencyClient>,
-    is_at_agent: bool,
+    /// Whether the runner can expect to reach each server.
+    reaches_all: bool,
 }
 
 impl TestHost {
@@ -34,10 +35,21 @@ impl TestHost {
             && let Some(client) = self.0.probe_agency(PROBE_TIMEOUT)
         {
             let cluster = Cluster::discover(client.clone()).map_err(script_error)?;
+            let agency = cluster.agency().ok().filter(|agency| agency.config(None).is_ok());
+            let reaches_all = if client.config(None).is_ok() {
+                // The endpoint of an agent may be a forwarded port, or serve a dump. A DB-server that shows its id
+                // rules that out.
+                let servers = cluster.observed_servers().unwrap_or_default();
+                servers
+                    .iter()
+                    .any(|server| server.role == Role::DbServer && server.state == State::Running)
+            } else {
+                agency.is_some() || cluster.backend().is_single()
+            };
             let discovered = Discovered {
-                agency: cluster.agency().ok().filter(|agency| agency.config(None).is_ok()),
-                is_at_agent: client.config(None).is_ok(),
                 cluster,
+                agency,
+                reaches_all,
             };
             self.context().extension::<Discovery>().0.get_or_init(|| discovered);
         }
@@ -59,9 +71,11 @@ impl TestHost {
             return self.own_cluster();
         };
 
-        // Reaching one agent says nothing about other servers: its endpoint may be a forwarded port, or serve a dump.
-        let reaches_others = discovered.agency.is_some() && !discovered.is_at_agent;
-        (reaches_others || discovered.cluster.backend().is_single()).then(|| discovered.cluster.clone())
+        if discovered.reaches_all {
+            Some(discovered.cluster.clone())
+        } else {
+            None
+        }
     }
 
     /// A client for reads with this timeout; `None` unless there are agents that the runner can use.

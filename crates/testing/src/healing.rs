@@ -1,18 +1,25 @@
-//! Undoes the faults that a failed test has left behind, so that they do not fail the next test.
+//! Undoes the faults and the maintenance that a test has left behind, for the sake of the next test and of servers that
+//! outlast the run.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use agencysh_client::{AgencyClient, ClientError};
+use agencysh_client::http::Endpoint;
+use agencysh_client::{AgencyClient, ClientError, Outcome};
 use agencysh_cluster::{Cluster, ClusterError, Role, Server, State};
-use agencysh_model::paths;
+use agencysh_model::{Transaction, paths};
+use agencysh_natives::agency::current_client;
 use agencysh_natives::with_causes;
+use serde_json::Value;
 
 use crate::cluster_checks::{FailurePointsError, POLL_INTERVAL, PROBE_TIMEOUT, failure_points};
 use crate::test_host::TestHost;
 
 /// Time for servers to start, and to become GOOD.
 const HEALING_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// Time for the agency to respond. Agents that have just been restarted have to elect a leader first.
+const AGENCY_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The faults that exist at one moment. Faults from `set_up_all` are part of the fixture, and are kept.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -23,6 +30,22 @@ pub(crate) struct Faults {
     pub(crate) failure_points: BTreeMap<String, Vec<String>>,
     /// Servers that are running, but have not reported their failure points.
     pub(crate) unknown_points: BTreeMap<String, FailurePointsError>,
+    /// The values of the keys that put the supervision or a DB-server into maintenance, by path.
+    pub(crate) maintenance: BTreeMap<String, Value>,
+}
+
+/// Finds the entries of [`Faults::maintenance`] in a tree.
+pub(crate) fn maintenance_in(tree: &Value) -> BTreeMap<String, Value> {
+    let mut keys = BTreeMap::new();
+    if let Some(end) = tree.pointer(paths::MAINTENANCE) {
+        keys.insert(paths::MAINTENANCE.to_owned(), end.clone());
+    }
+    if let Some(Value::Object(servers)) = tree.pointer(paths::TARGET_SERVER_MAINTENANCE) {
+        for (id, entry) in servers {
+            keys.insert(paths::target_server_maintenance(id), entry.clone());
+        }
+    }
+    keys
 }
 
 /// Why the cluster is not as it was before a test.
@@ -34,7 +57,7 @@ pub(crate) enum HealingError {
     Agency(#[from] ClientError),
     #[error(transparent)]
     FailurePoints(#[from] FailurePointsError),
-    /// Each entry names a server, and says why a fault remains on it.
+    /// Each entry names a fault that remains, and says why.
     #[error("{}", .0.join("; "))]
     Remaining(Vec<String>),
     #[error("{server} is {status}")]
@@ -57,9 +80,75 @@ pub(crate) fn heal(host: &TestHost, before: &Faults) -> Result<Vec<String>, Heal
     Ok(actions)
 }
 
-/// Heals the network, and ends the faults that did not exist `before`. A server that resists does not keep the others
-/// from being healed. Returns the servers that should be running, and what was done to them.
+/// Returns faults and maintenance to how they were `before`. One that resists does not keep the others from being
+/// undone. Returns the servers that should be running, and what was done.
 pub(crate) fn end_faults(host: &TestHost, before: &Faults) -> Result<(Vec<Server>, Vec<String>), HealingError> {
+    let mut actions = Vec::new();
+    let mut remaining = Vec::new();
+
+    // The servers come first, because the agency needs its agents, and a server that is down would fail over.
+    let servers = revive_servers(host, before, &mut actions).unwrap_or_else(|error| {
+        remaining.push(with_causes(&error));
+        Vec::new()
+    });
+    if let Err(error) = restore_maintenance(host, before, &mut actions) {
+        remaining.push(format!(
+            "maintenance mode may not be as it was: {}",
+            with_causes(&error)
+        ));
+    }
+
+    if !remaining.is_empty() {
+        return Err(HealingError::Remaining(remaining));
+    }
+    Ok((servers, actions))
+}
+
+fn restore_maintenance(host: &TestHost, before: &Faults, actions: &mut Vec<String>) -> Result<(), HealingError> {
+    let Some(probe) = host.probe_agency(AGENCY_TIMEOUT) else {
+        return Ok(());
+    };
+    let now = maintenance_in(&probe.read(&[paths::MAINTENANCE, paths::TARGET_SERVER_MAINTENANCE])?);
+    if now == before.maintenance {
+        return Ok(());
+    }
+
+    // The probe can only read. This client has the permissions of the test, but not its deadline.
+    let remains = |reason: &str| HealingError::Remaining(vec![reason.to_owned()]);
+    let agents = probe
+        .endpoints()
+        .iter()
+        .filter_map(|url| Endpoint::parse(url).ok())
+        .collect();
+    let agency = current_client(host.context()).map_err(|error| remains(error.message()))?;
+    let agency = agency
+        .with_agents(agents)?
+        .with_control(probe.control().clone())
+        .with_timeout(AGENCY_TIMEOUT);
+
+    let snapshot = agency.snapshot_of_tree()?;
+    if snapshot.tree.hot_backup_lock(snapshot.now).is_active() {
+        return Err(remains("a hot backup holds it"));
+    }
+
+    let keys: BTreeSet<&String> = now.keys().chain(before.maintenance.keys()).collect();
+    for path in keys {
+        let transaction = Transaction::new().when_unchanged(path, now.get(path));
+        let (transaction, verb) = match before.maintenance.get(path) {
+            former if former == now.get(path) => continue,
+            Some(former) => (transaction.set(path, former), "restored"),
+            None => (transaction.delete(path), "ended"),
+        };
+        if !matches!(agency.write(&[transaction])?.outcome(0), Outcome::Applied { .. }) {
+            return Err(remains("another client has just changed it"));
+        }
+        actions.push(format!("{verb} the maintenance in {}", paths::short(path)));
+    }
+    Ok(())
+}
+
+/// Heals the network, brings servers back and clears their failure points. Returns those that should be running.
+fn revive_servers(host: &TestHost, before: &Faults, actions: &mut Vec<String>) -> Result<Vec<Server>, HealingError> {
     let Some(cluster) = host.cluster() else {
         return Ok(Default::default());
     };
@@ -77,7 +166,7 @@ pub(crate) fn end_faults(host: &TestHost, before: &Faults) -> Result<(Vec<Server
         )
     });
 
-    let (mut actions, mut remaining) = (Vec::new(), Vec::new());
+    let mut remaining = Vec::new();
     let mut running = Vec::new();
     for Server { name, state, .. } in &servers {
         let result = match state {
@@ -99,14 +188,14 @@ pub(crate) fn end_faults(host: &TestHost, before: &Faults) -> Result<(Vec<Server
     }
 
     for name in running {
-        if let Err(error) = clear_failure_points(&cluster, name, before, &mut actions) {
+        if let Err(error) = clear_failure_points(&cluster, name, before, actions) {
             remaining.push(with_causes(&error));
         }
     }
     if !remaining.is_empty() {
         return Err(HealingError::Remaining(remaining));
     }
-    Ok((servers, actions))
+    Ok(servers)
 }
 
 fn responds_after_resume(cluster: &Cluster, name: &str) -> bool {

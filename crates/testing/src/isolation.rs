@@ -81,6 +81,8 @@ impl StateSnapshot {
             paths::PLAN_COLLECTIONS,
             paths::HEALTH,
             paths::TEST_MARKERS,
+            paths::MAINTENANCE,
+            paths::TARGET_SERVER_MAINTENANCE,
         ])?;
         Ok(Self::of_tree(&tree))
     }
@@ -113,6 +115,7 @@ impl StateSnapshot {
 
     fn of_tree(tree: &Value) -> Self {
         let mut snapshot = Self::default();
+        snapshot.faults.maintenance = crate::healing::maintenance_in(tree);
         let at = |path: &str| tree.pointer(path).unwrap_or(&Value::Null);
         for (database, logs) in members(at(paths::TARGET_LOGS)) {
             snapshot.add_all("agency", logs, |log| format!("the replicated log {database}/{log}"));

@@ -10,6 +10,11 @@ use crate::{Failure, cluster_checks, crash_analysis, healing};
 /// Why the remaining tests are skipped after a failure if [`crate::TestSettings::keep`] is set.
 pub(super) const CLUSTER_KEPT: &str = "the cluster is kept as it was at the failure";
 
+fn has_new_faults(host: &FileHost<'_>) -> bool {
+    let Some(before) = &host.before else { return false };
+    cluster_checks::take_snapshot(&host.host).is_none_or(|now| now.faults != before.faults)
+}
+
 impl FileRun<'_> {
     /// Reports what the tests have left behind, and then keeps, passes on or stops the cluster.
     pub(super) fn finish_host(&mut self, host: &mut FileHost<'_>) {
@@ -39,11 +44,15 @@ impl FileRun<'_> {
         self.stop_servers(host, is_needed);
     }
 
-    /// Undoes the faults of a file that has been stopped or has failed, if its servers outlast the run. Unlike the
-    /// healing after a test, this includes the faults of its hooks, and does not wait for the servers to be GOOD.
+    /// Undoes the faults and the maintenance of a file, however it has ended, if its servers outlast the run. Unlike
+    /// the healing after a test, this includes the faults of its hooks, and does not wait for the servers to be GOOD.
     pub(super) fn undo_faults(&mut self, host: &FileHost<'_>) {
-        let has_ended_badly = self.runner.interruption().is_some() || self.result.has_failed();
-        if !has_ended_badly || self.is_kept || !self.runner.hosts.shares_servers() || host.host.cluster().is_none() {
+        if self.is_kept || !self.runner.hosts.shares_servers() {
+            return;
+        }
+
+        let has_passed = self.runner.interruption().is_none() && !self.result.has_failed();
+        if has_passed && !has_new_faults(host) {
             return;
         }
 

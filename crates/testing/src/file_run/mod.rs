@@ -210,6 +210,7 @@ impl<'a> FileRun<'a> {
             Err(failure) => {
                 self.end_after_load(&host, &std::mem::take(&mut tests), &failure);
                 if awaited == 0 {
+                    kill_children(host.host.context());
                     self.undo_faults(&host);
                     return Vec::new();
                 }
