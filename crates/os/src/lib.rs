@@ -10,6 +10,7 @@ pub mod memory;
 mod owner;
 pub mod proc_stat;
 pub mod process_identity;
+pub mod termination;
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;

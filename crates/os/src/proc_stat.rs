@@ -9,6 +9,8 @@ use nix::unistd::{SysconfVar, sysconf};
 pub struct ProcessStat {
     /// A letter such as `R` (running), `T` (stopped) or `Z` (zombie).
     pub state: char,
+    /// Process id of the parent.
+    pub parent: i32,
     /// Page faults without disk access.
     pub minor_page_faults: u64,
     /// Page faults with disk access.
@@ -48,6 +50,7 @@ impl ProcessStat {
         let ticks_per_second = system_setting(SysconfVar::CLK_TCK)? as f64;
         Some(Self {
             state: fields.first()?.parse().ok()?,
+            parent: field(4)?.try_into().ok()?,
             minor_page_faults: field(10)?,
             major_page_faults: field(12)?,
             user_time: field(14)? as f64 / ticks_per_second,

@@ -23,6 +23,9 @@ use super::{child_status_map, send_signal};
 /// The reason given when a monitored child's exit expires the script's deadline. ` - ` and the pid are appended.
 const MONITOR_REASON: &str = "a monitored process has ended";
 
+/// The time between SIGTERM and SIGKILL when a run is stopped. The command line waits 3 s for a built-in function.
+const TERMINATION_GRACE: Duration = Duration::from_secs(2);
+
 /// Interval at which the thread checks whether children have ended.
 const REAP_INTERVAL: Duration = Duration::from_millis(50);
 
@@ -185,6 +188,29 @@ impl Children {
     /// Returns `None` when there is no such child.
     pub(super) fn with_child<T>(&self, pid: INT, read: impl FnOnce(&mut Child) -> T) -> Option<T> {
         self.lock().get(pid).map(read)
+    }
+
+    /// Ends a child and the programs that it has started, and waits for that.
+    pub(super) fn terminate(&self, pid: INT) {
+        self.with_child(pid, |child| {
+            if !child.state.has_ended() {
+                agencysh_os::termination::terminate_tree(Pid::from_raw(child.pid), TERMINATION_GRACE);
+                child.update_state();
+            }
+        });
+    }
+
+    /// Checks a run that is waiting for a child, and ends the child if the run has to end.
+    pub(super) fn check_wait(
+        &self,
+        control: &agencysh_control::RunControl,
+        pid: INT,
+    ) -> std::result::Result<(), agencysh_control::Stop> {
+        control.check().inspect_err(|stop| {
+            if stop.ends_run() {
+                self.terminate(pid);
+            }
+        })
     }
 
     /// Starts the thread that waits for children, unless it is running.

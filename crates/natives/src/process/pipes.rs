@@ -146,7 +146,7 @@ pub(crate) mod natives {
             if let Some(text) = output.take(max) {
                 return Ok(text);
             }
-            run.control.check().map_err(with_pid(pid))?;
+            children.check_wait(&run.control, pid).map_err(with_pid(pid))?;
             output.fill(max);
         }
     }
@@ -182,7 +182,7 @@ pub(crate) mod natives {
 
         let mut remaining = bytes.as_slice();
         while !remaining.is_empty() {
-            run.control.check().map_err(with_pid(pid))?;
+            children.check_wait(&run.control, pid).map_err(with_pid(pid))?;
             match write_available(&stdin, remaining) {
                 Some(0) => poll_pipe(&*stdin, PollFlags::POLLOUT),
                 Some(count) => remaining = &remaining[count..],

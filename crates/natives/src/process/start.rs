@@ -354,6 +354,7 @@ pub(crate) mod natives {
     /// Arguments are those of `process::start`. Returns a status as `process::status` does; `capture` adds `stdout` and
     /// `stderr`. After a timeout or an error the child keeps running: `process::read_pipe` reads the rest of its
     /// output, and `context.pid` of the error is its process id. Processes started by the child are not waited for.
+    /// If the run is stopped during the wait, the child and its descendants get SIGTERM, and SIGKILL after 2 s.
     /// Options of `start`.
     /// Option `timeout: seconds`: no limit by default.
     /// Option `capture: boolean = false`: collects stdout and stderr unless other options redirect them, at most 64 MiB

@@ -95,7 +95,7 @@ impl Communication {
             }
 
             let remaining = timeout.map(|timeout| timeout.saturating_sub(started.elapsed()));
-            match run.control.check() {
+            match children.check_wait(&run.control, pid) {
                 // With a timeout, the script's own deadline is reported as `TIMEOUT`, and the next call raises it.
                 Err(stop) if stop.ends_run() || timeout.is_none() => return Err(stop.into()),
                 Ok(()) if remaining != Some(Duration::ZERO) => {}
