@@ -2,7 +2,7 @@
 //! an interrupt or the deadline, the process exits.
 //!
 //! SIGTERM, SIGHUP and the loss of stdout count as Ctrl-C, so that the cleanups of a run take place, its servers are
-//! stopped and its reports are written.
+//! stopped and its reports are written. SIGHUP stays ignored under `nohup`.
 //!
 //! One request to stop often arrives twice: a wrapper such as timeout(1) passes on a signal that the whole process
 //! group has received, and the reader of a pipe ends at the same signal as its writer. So signals within a second of
@@ -40,6 +40,25 @@ static EXITS_ON_NEXT: AtomicBool = AtomicBool::new(false);
 static IS_PAUSED: AtomicBool = AtomicBool::new(false);
 
 static HANDLER: Mutex<Option<SignalHandler>> = Mutex::new(None);
+
+/// The deadline of the current run, which also limits its output.
+static DEADLINE: Mutex<Option<Instant>> = Mutex::new(None);
+
+/// Notes that a run begins, which has to end within this time.
+pub(super) fn set_deadline(timeout: Option<Duration>) {
+    *lock(&DEADLINE) = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
+}
+
+/// Returns the exit code if a signal has come or the deadline has passed. Nothing may wait for a reader then.
+pub(super) fn pending_exit() -> Option<ExitCode> {
+    if lock(&FIRST_SIGNAL).is_some() {
+        return Some(ExitCode::INTERRUPTED);
+    }
+    if lock(&DEADLINE).is_some_and(|deadline| Instant::now() >= deadline) {
+        return Some(ExitCode::DEADLINE);
+    }
+    None
+}
 
 /// Makes the next Ctrl-C exit the process.
 pub(super) fn exit_on_next() {
@@ -162,6 +181,16 @@ fn call_handler(kind: SignalKind) {
     lock(&HANDLER).iter().for_each(|handler| handler(kind));
 }
 
+/// Returns whether this process ignores a signal. Only Linux tells that to code without `unsafe`.
+fn is_ignored(kind: SignalKind) -> bool {
+    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
+    let mask = status
+        .lines()
+        .find_map(|line| line.strip_prefix("SigIgn:"))
+        .unwrap_or_default();
+    u128::from_str_radix(mask.trim(), 16).is_ok_and(|mask| mask & (1 << (kind.as_raw_value() - 1)) != 0)
+}
+
 /// Starts a thread that calls the handler for each signal.
 fn listen() -> std::io::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build()?;
@@ -170,6 +199,9 @@ fn listen() -> std::io::Result<()> {
 
     let _entered = handle.enter();
     for kind in [SignalKind::interrupt(), SignalKind::terminate(), SignalKind::hangup()] {
+        if kind == SignalKind::hangup() && is_ignored(kind) {
+            continue;
+        }
         let mut signals = signal(kind)?;
         handle.spawn(async move {
             while signals.recv().await.is_some() {
@@ -187,6 +219,7 @@ fn listen() -> std::io::Result<()> {
 pub(super) fn run_script<T>(options: &GlobalOptions, host: &Host, run: impl FnOnce() -> T) -> T {
     let (handle, reporter) = (host.interrupt_handle(), options.reporter());
     on_ctrl_c(handle.clone());
+    set_deadline(options.deadline);
 
     // Nothing is sent: dropping `running` ends the watchdog.
     let (running, ended) = channel::<()>();
@@ -201,7 +234,9 @@ pub(super) fn run_script<T>(options: &GlobalOptions, host: &Host, run: impl FnOn
             if stopped.get_or_insert_with(Instant::now).elapsed() >= GRACE_PERIOD {
                 let waited = GRACE_PERIOD.as_secs();
                 let message = format!("{reason}, but a built-in function has not returned within {waited} s; exiting");
-                reporter.message(&message, None);
+                // The blocked call may be a write that holds stderr.
+                let _ = agencysh_control::RunControl::after(Some(CHECK_INTERVAL * 5))
+                    .run_detached(move || reporter.message(&message, None));
                 exit_now(ExitCode::of_stop(&reason));
             }
         }

@@ -44,6 +44,7 @@ mod script_files;
 mod seconds;
 mod secrets;
 mod shared_options;
+mod stream;
 mod test;
 mod tokens;
 mod ui;

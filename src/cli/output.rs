@@ -12,7 +12,7 @@ use agencysh_os::lock;
 use clap::{ColorChoice, ValueEnum};
 use rhai::{Array, Dynamic, ImmutableString};
 
-use super::{ExitCode, interrupt};
+use super::{ExitCode, interrupt, stream};
 
 /// The exit code that shells report for a process killed by SIGPIPE.
 const BROKEN_PIPE: ExitCode = ExitCode(141);
@@ -32,8 +32,8 @@ static HAS_STATUS: AtomicBool = AtomicBool::new(false);
 /// The exit code of the process, once stdout has been lost.
 static FAILURE: OnceLock<ExitCode> = OnceLock::new();
 
-/// Set once a write has stayed blocked. Both streams may lead to the same pipe, so stderr is lost, too.
-static IS_BLOCKED: AtomicBool = AtomicBool::new(false);
+/// Set once stderr has been given up, because nobody reads it.
+static IS_STDERR_STALLED: AtomicBool = AtomicBool::new(false);
 
 /// Collects the output while [`hold`] runs.
 static HELD: Mutex<Option<HeldOutput>> = Mutex::new(None);
@@ -87,15 +87,13 @@ pub(super) fn write_bytes(bytes: &[u8]) {
     }
     erase_status();
 
-    let mut stdout = io::stdout().lock();
-    let mut written = stdout.write_all(bytes);
-    if written.is_ok() && !bytes.ends_with(b"\n") {
-        // A prompt has to be visible before the user types.
-        written = stdout.flush();
-    }
-
-    let code = match written {
+    let code = match stream::write_all(io::stdout().lock(), bytes) {
         Ok(()) => return,
+        // The run is already ending.
+        Err(error) if error.kind() == io::ErrorKind::TimedOut => {
+            FAILURE.get_or_init(|| interrupt::pending_exit().unwrap_or(ExitCode::FAILED));
+            return;
+        }
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => BROKEN_PIPE,
         Err(error) => {
             // The disk may be full, for example. Truncated output must not look complete.
@@ -105,12 +103,6 @@ pub(super) fn write_bytes(bytes: &[u8]) {
     };
     FAILURE.get_or_init(|| code);
     interrupt::raise();
-}
-
-/// Gives up stdout and stderr, one of which is blocked, and makes the process end with `code`.
-pub(super) fn abandon(code: ExitCode) {
-    FAILURE.get_or_init(|| code);
-    IS_BLOCKED.store(true, Ordering::SeqCst);
 }
 
 /// Returns the code with which the process has to end if stdout has been lost.
@@ -276,13 +268,20 @@ pub(super) fn eprintln(line: &str) {
     if let Some(held) = lock(&HELD).as_mut().filter(|held| !held.text.is_empty()) {
         return held.notes.push(line.to_owned());
     }
-    if IS_BLOCKED.load(Ordering::SeqCst) {
+    erase_status();
+    write_stderr(&format!("{line}\n"));
+}
+
+fn write_stderr(text: &str) {
+    if IS_STDERR_STALLED.load(Ordering::SeqCst) {
         return;
     }
-    erase_status();
 
     // A closed stderr is not an error.
-    let _ = writeln!(io::stderr(), "{line}");
+    let written = stream::write_all(io::stderr().lock(), text.as_bytes());
+    if written.is_err_and(|error| error.kind() == io::ErrorKind::TimedOut) {
+        IS_STDERR_STALLED.store(true, Ordering::SeqCst);
+    }
 }
 
 /// Width of the terminal at stderr.
@@ -299,14 +298,14 @@ pub(super) fn show_status(line: &str) {
         .collect();
 
     // Turn wrapping off: a wrapped line cannot be erased, and truncating is unreliable with wide characters.
-    let _ = io::stderr().write_all(format!("{ERASE_LINE}\x1b[?7l{line}\x1b[?7h").as_bytes());
+    write_stderr(&format!("{ERASE_LINE}\x1b[?7l{line}\x1b[?7h"));
     HAS_STATUS.store(true, Ordering::SeqCst);
 }
 
 /// Erases the line that [`show_status`] printed, if there is one.
 pub(super) fn erase_status() {
     if HAS_STATUS.swap(false, Ordering::SeqCst) {
-        let _ = io::stderr().write_all(ERASE_LINE.as_bytes());
+        write_stderr(ERASE_LINE);
     }
 }
 

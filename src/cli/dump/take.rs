@@ -47,6 +47,7 @@ pub(super) fn run(options: &GlobalOptions, args: &DumpArgs) -> CommandResult {
     let dump_options = dump_options(options, args);
     let host = options.offline_host()?;
     let control = host.independent_control();
+    interrupt::set_deadline(options.deadline);
     let handle = control.clone();
     interrupt::on_first_ctrl_c(move || handle.interrupt());
 

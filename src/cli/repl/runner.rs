@@ -114,6 +114,7 @@ impl<'o> EntryRunner<'o> {
     pub(super) fn run(&mut self, text: &str) -> ControlFlow<()> {
         // Ctrl-C at the prompt arrives as a signal if the terminal is not in raw mode.
         interrupt::reset();
+        interrupt::set_deadline(self.options.deadline);
 
         let begin = Instant::now();
         let help = completion::topic_of_help_call(&self.session.borrow(), text).map(|topic| format!("help {topic}"));

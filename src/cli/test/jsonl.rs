@@ -11,15 +11,15 @@ use agencysh_testing::Failure;
 use agencysh_testing::reports::jsonl;
 
 use super::report::{ReportError, ReportOption, create_folder_of};
-use super::write_limit::WriteLimit;
+use super::write_limit::limited;
 use crate::cli::option_hints;
+use crate::cli::output;
 use crate::host::testing::{Event, Observer, TestRun};
 
 /// Writes events to a file or stdout.
 pub(super) struct JsonLines {
     /// `None` for stdout.
     file: Option<ReportFile>,
-    limit: WriteLimit,
 }
 
 struct ReportFile {
@@ -30,38 +30,33 @@ struct ReportFile {
 
 impl JsonLines {
     /// Creates the file of the option.
-    pub(super) fn open(
-        option: &ReportOption,
-        restrictions: &NativeContext,
-        limit: WriteLimit,
-    ) -> Result<Self, ReportError> {
+    pub(super) fn open(option: &ReportOption, restrictions: &NativeContext) -> Result<Self, ReportError> {
         let Some(path) = option.file.clone() else {
-            return Ok(Self { file: None, limit });
+            return Ok(Self { file: None });
         };
 
         let target = path.clone();
         let open = move || atomic_file::open_output(&target).map(Arc::new);
-        let state = match create_folder_of(&path, restrictions).and_then(|()| limit.run(open)) {
+        let state = match create_folder_of(&path, restrictions).and_then(|()| limited(open)) {
             // A timeout is no usage error: the run ends like any stopped run, with its other reports.
             Err(error) if error.kind() != io::ErrorKind::TimedOut => return Err(ReportError::File { path, error }),
             opened => Mutex::new(opened),
         };
         Ok(Self {
             file: Some(ReportFile { path, state }),
-            limit,
         })
     }
 
     fn write(&self, text: String) {
         let Some(report) = &self.file else {
-            return self.limit.print(&text);
+            return output::write(&text);
         };
 
         let mut state = lock(&report.state);
         let Ok(file) = state.as_ref().map(Arc::clone) else {
             return;
         };
-        if let Err(error) = self.limit.run(move || (&*file).write_all(text.as_bytes())) {
+        if let Err(error) = limited(move || (&*file).write_all(text.as_bytes())) {
             *state = Err(error);
         }
     }
@@ -73,7 +68,7 @@ impl JsonLines {
             return Ok(());
         };
 
-        let written = self.limit.run(move || {
+        let written = limited(move || {
             let file = state.into_inner().unwrap_or_else(PoisonError::into_inner)?;
             if file.metadata()?.is_file() {
                 file.sync_all()?;

@@ -33,7 +33,6 @@ use paths::TestPaths;
 use repeat::RepeatCommand;
 use report::{ReportError, ReportFormat};
 use text::TextReport;
-use write_limit::WriteLimit;
 
 pub(super) use options::TestArgs;
 
@@ -103,6 +102,7 @@ fn run_files(
     let restrictions = &builder.restrictions();
     let settings = args.settings(options);
     let ends_at = settings.ends_at;
+    interrupt::set_deadline(options.deadline);
     let mut runner = TestRunner::new(builder.clone(), servers, settings);
     for file in files {
         let settings = file_settings(options, &builder, file)?;
@@ -138,8 +138,7 @@ fn run_files(
         return Ok(ExitCode::FAILED);
     }
 
-    let limit = WriteLimit { ends_at };
-    let reports = begin_reports(options, args, paths, restrictions, limit)?;
+    let reports = begin_reports(options, args, paths, restrictions)?;
     let run = reports.text.with_progress(|| runner.run(files, selection, &reports));
 
     let missing = match run.stopped {
@@ -152,12 +151,12 @@ fn run_files(
         code => code,
     };
 
-    let problems = write_reports(args, reports.jsonl, &run, code == ExitCode::OK, restrictions, limit);
+    let problems = write_reports(args, reports.jsonl, &run, code == ExitCode::OK, restrictions);
     let updated = last_failed::update(&args.output_directory, &run, restrictions);
 
     reports.text.summary(&run);
     for problem in &problems {
-        limit.eprintln(&format!("error: cannot write a report: {}", with_causes(problem)));
+        output::eprintln(&format!("error: cannot write a report: {}", with_causes(problem)));
     }
     if let Err(error) = updated {
         let message = "cannot save the list of failed tests for --failed";
@@ -167,7 +166,7 @@ fn run_files(
 
     keep::wait(&run, ends_at);
     Ok(match code {
-        ExitCode::OK if !problems.is_empty() => limit.exit_code().unwrap_or(ExitCode::FAILED),
+        ExitCode::OK if !problems.is_empty() => interrupt::pending_exit().unwrap_or(ExitCode::FAILED),
         code => code,
     })
 }
@@ -178,7 +177,6 @@ fn begin_reports(
     args: &TestArgs,
     paths: &TestPaths,
     restrictions: &NativeContext,
-    limit: WriteLimit,
 ) -> CommandResult<LiveReports> {
     let argv = secrets::masked_arguments();
     if let Some(folder) = &args.legacy_reports {
@@ -187,15 +185,13 @@ fn begin_reports(
     }
 
     let jsonl = args.report.iter().filter(|report| report.format == ReportFormat::Jsonl);
-    let jsonl: Result<Vec<JsonLines>, _> = jsonl
-        .map(|report| JsonLines::open(report, restrictions, limit))
-        .collect();
+    let jsonl: Result<Vec<JsonLines>, _> = jsonl.map(|report| JsonLines::open(report, restrictions)).collect();
     let jsonl = jsonl.map_err(|problem| UsageError::option("--report", problem))?;
 
     // A report on stdout must not be mixed with readable text.
     let to_stderr = args.report.iter().any(|report| report.file.is_none());
     let repeat = RepeatCommand::new(argv, args, args.failed || paths.names_tests());
-    let text = TextReport::new(options, args, repeat, to_stderr, limit);
+    let text = TextReport::new(options, args, repeat, to_stderr);
     Ok(LiveReports { text, jsonl })
 }
 
@@ -206,9 +202,8 @@ fn write_reports(
     run: &TestRun,
     success: bool,
     restrictions: &NativeContext,
-    limit: WriteLimit,
 ) -> Vec<ReportError> {
-    let written = args.report.iter().map(|report| report.write(run, restrictions, limit));
+    let written = args.report.iter().map(|report| report.write(run, restrictions));
     let mut problems: Vec<ReportError> = written.filter_map(Result::err).collect();
 
     // A missing report fails the run, so reports that state the overall result are written last.

@@ -9,7 +9,8 @@ use agencysh_os::atomic_file;
 use agencysh_testing::reports::{github, junit, legacy};
 use clap::ValueEnum;
 
-use super::write_limit::WriteLimit;
+use super::write_limit::limited;
+use crate::cli::output;
 use crate::cli::{Reporter, option_hints};
 use crate::host::ScriptError;
 use crate::host::testing::TestRun;
@@ -67,25 +68,20 @@ impl FromStr for ReportOption {
 
 impl ReportOption {
     /// Writes the report of a finished run.
-    pub(super) fn write(
-        &self,
-        run: &TestRun,
-        restrictions: &NativeContext,
-        limit: WriteLimit,
-    ) -> Result<(), ReportError> {
+    pub(super) fn write(&self, run: &TestRun, restrictions: &NativeContext) -> Result<(), ReportError> {
         let text = match self.format {
             ReportFormat::Junit => junit::report(run, render)?,
             ReportFormat::Github => github::report(run, render_annotation),
             ReportFormat::Jsonl => return Ok(()),
         };
         let Some(file) = &self.file else {
-            limit.print(&text);
+            output::write(&text);
             return Ok(());
         };
 
         let target = file.clone();
         let write = move || atomic_file::write_output(&target, text);
-        let written = create_folder_of(file, restrictions).and_then(|()| limit.run(write));
+        let written = create_folder_of(file, restrictions).and_then(|()| limited(write));
         written.map_err(|error| ReportError::File {
             path: file.clone(),
             error,

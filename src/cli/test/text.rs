@@ -13,7 +13,6 @@ use agencysh_os::lock;
 use super::TestArgs;
 use super::progress::Progress;
 use super::repeat::RepeatCommand;
-use super::write_limit::WriteLimit;
 use crate::cli::output::ansi;
 use crate::cli::{GlobalOptions, Reporter, output};
 use crate::host::testing::{Event, Failure, FileResult, Observer, StopReason, TestResult, TestRun, Timeline, Verdict};
@@ -39,19 +38,12 @@ pub(super) struct TextReport {
     repeat: RepeatCommand,
     /// Set when another report uses stdout.
     to_stderr: bool,
-    limit: WriteLimit,
     /// This lock also keeps the lines of parallel files from being interleaved.
     progress: Mutex<Progress>,
 }
 
 impl TextReport {
-    pub(super) fn new(
-        options: &GlobalOptions,
-        args: &TestArgs,
-        repeat: RepeatCommand,
-        to_stderr: bool,
-        limit: WriteLimit,
-    ) -> Self {
+    pub(super) fn new(options: &GlobalOptions, args: &TestArgs, repeat: RepeatCommand, to_stderr: bool) -> Self {
         let is_colored = if to_stderr {
             options.colors_stderr()
         } else {
@@ -64,7 +56,6 @@ impl TextReport {
             seeds: args.seeds as usize,
             repeat,
             to_stderr,
-            limit,
             progress: Mutex::default(),
         }
     }
@@ -100,9 +91,9 @@ impl TextReport {
             return;
         };
         if self.to_stderr {
-            self.limit.eprintln(without_newline);
+            output::eprintln(without_newline);
         } else {
-            self.limit.print(text);
+            output::write(text);
         }
     }
 

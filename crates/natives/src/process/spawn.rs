@@ -3,6 +3,7 @@
 //! `posix_spawn` gives the child default signal handlers and an empty signal mask, whatever this process ignores
 //! or blocks. It cannot set a working directory: on Linux the child is started by a thread with a working directory
 //! of its own. Where that is forbidden, the standard library starts it, and ignored signals stay ignored.
+//! An ignored SIGHUP is always passed on, so that `nohup` also protects the programs that a script starts.
 
 use std::collections::BTreeMap;
 use std::ffi::{CString, NulError, OsStr, OsString};
@@ -152,7 +153,10 @@ impl SpawnRequest {
     fn posix_spawn(&self, path: &Path, (argv, envp): &CStrings) -> io::Result<i32> {
         let mut attributes = PosixSpawnAttr::init()?;
         let mut flags = PosixSpawnFlags::POSIX_SPAWN_SETSIGDEF | PosixSpawnFlags::POSIX_SPAWN_SETSIGMASK;
-        attributes.set_sigdefault(&SigSet::all())?;
+        // Under `nohup`, the programs of a script have to outlast a hang-up, too.
+        let mut reset = SigSet::all();
+        reset.remove(nix::sys::signal::Signal::SIGHUP);
+        attributes.set_sigdefault(&reset)?;
         attributes.set_sigmask(&SigSet::empty())?;
         if self.new_group {
             flags |= PosixSpawnFlags::POSIX_SPAWN_SETPGROUP;
