@@ -25,6 +25,8 @@ mod debugging;
 mod deployments;
 mod doc;
 mod dump;
+#[cfg(all(feature = "emulator", target_os = "linux"))]
+mod endings;
 mod errors;
 #[cfg(feature = "emulator")]
 mod events;
@@ -58,6 +60,8 @@ mod maintenance;
 mod mistakes;
 #[cfg(feature = "emulator")]
 mod networks;
+#[cfg(feature = "emulator")]
+mod observation;
 mod options;
 mod port;
 #[cfg(feature = "emulator")]
