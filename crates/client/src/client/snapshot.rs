@@ -71,7 +71,7 @@ impl AgencyClient {
     /// As [`AgencyClient::read`], but returns a value whose copies share their memory.
     ///
     /// # Errors
-    /// [`ClientError`](super::ClientError).
+    /// [`ClientError`].
     pub fn read_value(&self, paths: &[&str]) -> Result<Value> {
         let response = finish(self.send_read(paths, &self.budget()))?;
         match self.parse_value(&response)?.as_array() {
