@@ -432,7 +432,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// let can = cluster::current().capabilities();
-    /// assert(can.control && can.coordinator_api && !can.collections);
+    /// assert(can.control && can.coordinator_api && can.collections);
     /// ```
     fn capabilities(run: &Run, cluster: &mut Cluster) -> Result<Dynamic> {
         let mut capabilities = cluster.capabilities();
