@@ -40,8 +40,13 @@ fn run(script: &Path, arguments: &[String], output: impl Fn(&str) + Send + Sync 
         .output(output)
         .build()?;
 
-    let outcome = host.run(Script::file(script).arguments(arguments))?;
-    Ok(u8::try_from(outcome.exit_code.unwrap_or(0)).unwrap_or(u8::MAX))
+    match host.run(Script::file(script).arguments(arguments)) {
+        Ok(_) => Ok(0),
+        Err(error) => match error.exit_code() {
+            Some(code) => Ok(u8::try_from(code).unwrap_or(u8::MAX)),
+            None => Err(error),
+        },
+    }
 }
 
 #[cfg(test)]

@@ -23,7 +23,7 @@ pub use crate::host::{Frontend, Target, call_function, eval_with, on_caller_stac
 #[cfg(feature = "testing")]
 #[doc(no_inline)]
 pub use {
-    crate::host::testing::{collect_tests, list_tests, run_tests},
+    crate::host::testing::{check_test_run, collect_tests, list_tests, run_tests},
     agencysh_testing::{
         Event, FileTags, Glob, Observer, Selection, TestRun, TestSettings, TestShard, validate_isolation_check,
     },

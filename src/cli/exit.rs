@@ -32,36 +32,35 @@ impl ExitCode {
     /// Interrupted by Ctrl-C.
     pub(super) const INTERRUPTED: Self = Self(130);
 
-    /// The low byte of a number, like POSIX `exit`.
+    /// The low byte of a number, like POSIX `exit`. Only 0 is success: 256, whose low byte is 0, fails.
     pub(super) fn low_byte(number: i64) -> Self {
-        Self(number.to_le_bytes()[0])
+        match number.to_le_bytes()[0] {
+            0 if number != 0 => Self::FAILED,
+            byte => Self(byte),
+        }
     }
 
-    /// The code for a script's value: 1 for false, else 0; the code passed to `exit` has priority.
+    /// The code for a script's value: 1 for false, else 0.
     pub(super) fn of_value(outcome: &ScriptOutcome) -> Self {
-        match (outcome.exit_code, outcome.value.as_bool()) {
-            (Some(code), _) => Self::low_byte(code),
-            (None, Ok(false)) => Self::FAILED,
+        match outcome.value.as_bool() {
+            Ok(false) => Self::FAILED,
             _ => Self::OK,
         }
     }
 
-    /// Like [`Self::of_value`], but an integer is the code. Only 0 is success: 256, whose low byte is 0, fails.
+    /// Like [`Self::of_value`], but an integer is the code.
     pub(super) fn of_integer(outcome: &ScriptOutcome) -> Self {
-        match (outcome.exit_code, outcome.value.as_int()) {
-            (None, Ok(number)) if number != 0 && number % 256 == 0 => Self::FAILED,
-            (None, Ok(number)) => Self::low_byte(number),
-            _ => Self::of_value(outcome),
+        match outcome.value.as_int() {
+            Ok(number) => Self::low_byte(number),
+            Err(_) => Self::of_value(outcome),
         }
     }
 
-    /// The code that the script passed to `exit`, or 0 if it did not call `exit`. The script's value is ignored.
-    pub(super) fn of_exit_call(outcome: &ScriptOutcome) -> Self {
-        outcome.exit_code.map_or(Self::OK, Self::low_byte)
-    }
-
-    /// The code for an aborted run.
+    /// The code for a run that has failed.
     pub(super) fn of_error(error: &HostError) -> Self {
+        if let Some(code) = error.exit_code() {
+            return Self::low_byte(code);
+        }
         crate::host::script_error(error).map_or(Self::FAILED, Self::of_script_error)
     }
 

@@ -114,7 +114,7 @@ impl Profile {
 
     /// Returns the code for the value of `--javascript.execute-string`. In arangosh, only a number can fail.
     pub(super) fn code_of_value(self, outcome: &ScriptOutcome) -> ExitCode {
-        if !self.is_arangosh() || outcome.exit_code.is_some() {
+        if !self.is_arangosh() {
             return ExitCode::of_integer(outcome);
         }
         match agencysh_runtime::argument::as_float(&outcome.value) {

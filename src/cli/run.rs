@@ -46,7 +46,6 @@ pub(super) fn run_file(options: &GlobalOptions, file: &Path, arguments: &[String
         || read_file(&host, file),
         |text| host.run(Script::of_kind(ScriptKind::File, file, text).arguments(arguments)),
     );
-    let has_failed_tests = host.has_failed_suites();
     drop(host);
 
     if let Err(error) = &result
@@ -54,9 +53,7 @@ pub(super) fn run_file(options: &GlobalOptions, file: &Path, arguments: &[String
     {
         return Ok(report_missing_script(options, file, error));
     }
-    Ok(exit_code(options, &result, |outcome| {
-        exit_code_of_script(outcome, has_failed_tests)
-    }))
+    Ok(exit_code(options, &result, |_| ExitCode::OK))
 }
 
 fn report_missing_script(options: &GlobalOptions, file: &Path, error: &HostError) -> ExitCode {
@@ -209,7 +206,7 @@ pub(super) fn watch_file(options: &GlobalOptions, file: &Path, arguments: &[Stri
         let script = read_file(&host, file).map(|text| Script::of_kind(ScriptKind::File, file, &text));
         let result = script.and_then(|script| host.run(script.arguments(arguments)));
         after_run(options, &host, &result);
-        exit_code(options, &result, ExitCode::of_exit_call);
+        exit_code(options, &result, |_| ExitCode::OK);
         cluster = host
             .cluster()
             .ok()
@@ -241,12 +238,9 @@ pub(super) fn run_stdin(options: &GlobalOptions, arguments: &[String]) -> Comman
         };
         host.run(Script::of_kind(kind, STDIN, text).arguments(arguments))
     });
-    let has_failed_tests = host.has_failed_suites();
     drop(host);
 
-    Ok(exit_code(options, &result, |outcome| {
-        exit_code_of_script(outcome, has_failed_tests)
-    }))
+    Ok(exit_code(options, &result, |_| ExitCode::OK))
 }
 
 /// Runs JavaScript from stdin, and prints the value of its last statement.
@@ -263,12 +257,9 @@ pub(super) fn run_javascript_from_stdin(options: &GlobalOptions) -> CommandResul
         ))
     };
     let result = read_and_run(options, &host, read_stdin, run);
-    let has_failed_tests = host.has_failed_suites();
     let result = result.and_then(|outcome| print_handles(&mut ReplSession::new(host), outcome));
 
-    Ok(print_result(options, &result, |outcome| {
-        exit_code_of_script(outcome, has_failed_tests)
-    }))
+    Ok(print_result(options, &result, |_| ExitCode::OK))
 }
 
 /// Removes a last line `exit` or `quit`, which is a command of arangosh and not JavaScript.
@@ -285,11 +276,10 @@ pub(super) fn run_javascript(options: &GlobalOptions, code: &str, arguments: &[S
     let host = options.script_host()?;
     let run = |code: &str| host.run(Script::of_kind(ScriptKind::JavaScript, "<eval>", code).arguments(arguments));
     let result = read_and_run(options, &host, || Ok(code.to_owned()), run);
-    let has_failed_tests = host.has_failed_suites();
     drop(host);
 
     Ok(exit_code(options, &result, |outcome| {
-        exit_code_of_text(options, outcome, has_failed_tests)
+        options.profile.code_of_value(outcome)
     }))
 }
 
@@ -311,10 +301,10 @@ pub(super) fn run_together(options: &GlobalOptions, steps: &[ScriptAction], argu
         });
 
         let code = exit_code(options, &result, |outcome| match step.file() {
-            Some(_) => exit_code_of_script(outcome, host.has_failed_suites()),
-            None => exit_code_of_text(options, outcome, host.has_failed_suites()),
+            Some(_) => ExitCode::OK,
+            None => options.profile.code_of_value(outcome),
         });
-        if code != ExitCode::OK || result.is_ok_and(|outcome| outcome.exit_code.is_some()) {
+        if code != ExitCode::OK || result.is_ok_and(|outcome| outcome.has_exited) {
             return Ok(code);
         }
     }
@@ -339,33 +329,19 @@ pub(super) fn run_unit_tests(
     let result = read_and_run(options, &host, || Ok(code), run);
     drop(host);
 
-    Ok(exit_code(options, &result, |outcome| {
-        if outcome.exit_code.is_none() {
-            return ExitCode::of_integer(outcome);
-        }
+    let has_exited = match &result {
+        Ok(outcome) => outcome.has_exited,
+        Err(error) => error.exit_code().is_some(),
+    };
+    if has_exited {
         output::eprintln("error: a test file has called exit; end it with \"return jsunity.done();\" instead");
-        ExitCode::FAILED
-    }))
+        return Ok(ExitCode::FAILED);
+    }
+    Ok(exit_code(options, &result, ExitCode::of_integer))
 }
 
 fn read_stdin() -> Result<String, HostError> {
     Ok(read_script_from(std::io::stdin().lock(), Path::new(STDIN))?)
-}
-
-/// Returns the code that a script passed to `exit`, or else one that says whether its test suites passed.
-fn exit_code_of_script(outcome: &ScriptOutcome, has_failed_tests: bool) -> ExitCode {
-    match outcome.exit_code {
-        None if has_failed_tests => ExitCode::FAILED,
-        _ => ExitCode::of_exit_call(outcome),
-    }
-}
-
-/// As [`exit_code_of_script`], for `--javascript.execute-string`, whose value can fail the run, too.
-fn exit_code_of_text(options: &GlobalOptions, outcome: &ScriptOutcome, has_failed_tests: bool) -> ExitCode {
-    match options.profile.code_of_value(outcome) {
-        ExitCode::OK => exit_code_of_script(outcome, has_failed_tests),
-        failed => failed,
-    }
 }
 
 /// Reads a script and runs it.
@@ -383,7 +359,9 @@ fn read_and_run(
 
     let result = text.and_then(|text| interrupt::run_script(options, host, || run(&text)));
     after_run(options, host, &result);
-    if let Err(error) = &result {
+    if let Err(error) = &result
+        && !error.is_reported_by_script()
+    {
         if let Some(text) = options.profile.exception_text(error) {
             host.log_error(&text);
         }
@@ -397,8 +375,7 @@ fn after_run(options: &GlobalOptions, host: &Host, result: &RunResult) {
     options.connection.record_seed_use(host, result.as_ref().err());
     note_unsupported(options, host);
 
-    let has_passed = result.as_ref().is_ok_and(|outcome| outcome.exit_code.unwrap_or(0) == 0);
-    if !has_passed || host.has_failed_suites() {
+    if result.is_err() {
         for note in host.take_failure_notes() {
             output::eprintln(&format!("note: {note}"));
         }
@@ -440,9 +417,13 @@ fn print_result(
     of_outcome: impl Fn(&ScriptOutcome) -> ExitCode,
 ) -> ExitCode {
     exit_code(options, result, |outcome| {
-        let printed = outcome.exit_code.is_none().then(|| options.print(&outcome.value));
-        let failure = printed.filter(|printed| *printed != ExitCode::OK);
-        failure.unwrap_or_else(|| of_outcome(outcome))
+        if outcome.has_exited {
+            return ExitCode::OK;
+        }
+        match options.print(&outcome.value) {
+            ExitCode::OK => of_outcome(outcome),
+            failed => failed,
+        }
     })
 }
 
@@ -487,6 +468,7 @@ pub(super) fn exit_code(
 ) -> ExitCode {
     match result {
         Ok(outcome) => of_outcome(outcome),
+        Err(error) if error.is_reported_by_script() => ExitCode::of_error(error),
         Err(error) => {
             options.reporter().host_error(error);
             options.profile.exit_code(ExitCode::of_error(error))

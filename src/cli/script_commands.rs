@@ -118,6 +118,7 @@ fn call(host: &Host, name: &str, arguments: Map) -> Result<ExitCode, HostError> 
 pub(super) fn report(reporter: &Reporter, error: &HostError) -> ExitCode {
     let exit_code = ExitCode::of_error(error);
     match crate::host::script_error(error) {
+        _ if error.is_reported_by_script() => {}
         Some(error) if is_script_bug(error) => reporter.command_error(error),
         Some(error) => {
             let mut error = error.clone();

@@ -34,6 +34,18 @@ pub struct HostError {
     pub(crate) error: Box<ScriptError>,
     /// Whether a script has failed, rather than a call of the library outside of any script.
     is_from_script: bool,
+    ending: Option<Ending>,
+}
+
+/// How a run has failed without a thrown error. This is kept apart from the kind, which a script can choose freely.
+#[derive(Debug, Clone)]
+pub(super) enum Ending {
+    /// The script has called `exit` with this code, which is not 0.
+    Exit(i64),
+    /// A suite that the script has run has failed. The script has gone on, and has this value.
+    FailedSuite(rhai::Dynamic),
+    #[cfg(feature = "testing")]
+    FailedTests(Box<crate::TestRun>),
 }
 
 impl HostError {
@@ -109,6 +121,23 @@ impl HostError {
         self.stop() == Some(&Stop::Interrupted)
     }
 
+    /// The code that the script has passed to `exit`, for the kind `script.exit`. It is never 0, which is a success.
+    pub fn exit_code(&self) -> Option<i64> {
+        match self.ending {
+            Some(Ending::Exit(code)) => Some(code),
+            _ => None,
+        }
+    }
+
+    /// The results of [`Host::tests`](crate::Host::tests), for the kind `test.run_failed`.
+    #[cfg(feature = "testing")]
+    pub fn test_run(&self) -> Option<&crate::TestRun> {
+        match &self.ending {
+            Some(Ending::FailedTests(run)) => Some(run),
+            _ => None,
+        }
+    }
+
     /// Returns whether this is a warning of a check, so that the script can be run.
     pub fn is_warning(&self) -> bool {
         self.error.is_warning()
@@ -136,6 +165,29 @@ impl HostError {
     /// ```
     pub fn report(&self) -> String {
         self.error.report()
+    }
+
+    pub(super) fn with_ending(mut self, ending: Ending) -> Self {
+        self.ending = Some(ending);
+        self
+    }
+
+    pub(super) fn exit(code: i64) -> Self {
+        let error = ScriptError::new("script.exit", format!("the script ended with exit({code})"));
+        Self::from(error.with_context("exit_code", code)).with_ending(Ending::Exit(code))
+    }
+
+    /// Returns whether the script has ended by itself, and so has printed all that there is to say.
+    pub(crate) fn is_reported_by_script(&self) -> bool {
+        matches!(self.ending, Some(Ending::Exit(_) | Ending::FailedSuite(_)))
+    }
+
+    /// The value of a script that has reached its end, but has failed because one of its suites has.
+    pub(crate) fn value_after_failed_suite(&self) -> Option<&rhai::Dynamic> {
+        match &self.ending {
+            Some(Ending::FailedSuite(value)) => Some(value),
+            _ => None,
+        }
     }
 
     pub(crate) fn into_script_error(self) -> ScriptError {
@@ -174,6 +226,7 @@ impl HostError {
         Self {
             error: Box::new(error),
             is_from_script: false,
+            ending: None,
         }
     }
 
@@ -259,6 +312,7 @@ impl From<ScriptError> for HostError {
         Self {
             error: Box::new(error.without_secrets()),
             is_from_script: true,
+            ending: None,
         }
     }
 }

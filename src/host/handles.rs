@@ -19,12 +19,6 @@ impl Host {
         agencysh_natives::FailureNotes::take(&self.context)
     }
 
-    /// Returns whether anything has failed in a suite that a script ran by itself, as jsunity suites do.
-    pub fn has_failed_suites(&self) -> bool {
-        let failures = self.context.extension::<agencysh_runtime::failures::Failures>();
-        failures.find(|failure| failure.is_suite).is_some()
-    }
-
     /// Handle that interrupts the runs of this host, including later ones.
     ///
     /// ```

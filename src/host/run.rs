@@ -19,15 +19,16 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
+use super::error::Ending;
 use super::{Host, HostError, Script, ScriptError, ScriptKind, script_error};
 
-/// Result of a script.
+/// The result of a script that has succeeded. Every other ending is a [`HostError`].
 #[derive(Debug, Clone)]
 pub struct ScriptOutcome {
-    /// Value of its last expression; `()` after `exit`.
+    /// Value of its last expression; `()` after `exit(0)`.
     pub value: Dynamic,
-    /// Argument of `exit`, if the script called it.
-    pub exit_code: Option<i64>,
+    /// Whether the script has called `exit(0)`, which also ends a session.
+    pub(crate) has_exited: bool,
 }
 
 /// A function of the last script.
@@ -117,7 +118,8 @@ impl Host {
     /// Runs a script. Its variables are unknown to later runs, but [`Self::call`] finds its functions until the next.
     ///
     /// # Errors
-    /// The file cannot be read or translated, or the script fails.
+    /// The file cannot be read or translated, or the script fails. It also fails if it calls `exit` with a code other
+    /// than 0 (`script.exit`), or if it ends without `exit` after a jsunity suite has failed (`test.suite_failed`).
     pub fn run(&self, script: Script) -> Result<ScriptOutcome, HostError> {
         self.run_pausing(script, || ())
     }
@@ -202,7 +204,7 @@ impl Host {
 
     /// Calls a function of the last script. An array contains the arguments; any other value is the only argument.
     /// Modules that the script imports are available, its variables and constants are not. Returns null if the function
-    /// calls `exit`.
+    /// calls `exit(0)`.
     ///
     /// ```
     /// use serde_json::json;
@@ -413,8 +415,44 @@ impl Host {
         self.run_on_script_stack(move |interpreter| interpreter.compile(&Scope::new(), &name, &text))
     }
 
-    /// Converts the result of a run. A recorded failure or a failed cleanup is an error even after `exit(0)`.
+    /// Decides the verdict of a run, for the command line and for all bindings.
     pub(super) fn to_outcome(&self, name: &str, result: Result<Dynamic, Box<EvalAltResult>>) -> RunResult {
+        let outcome = self.outcome_with_failures(name, result);
+        let failed_suite = self.take_failed_suite();
+
+        let outcome = self.check_exit_code(outcome?)?;
+        match failed_suite {
+            // A script that calls `exit` has looked at the results of its suites, and has decided by itself.
+            Some(error) if !outcome.has_exited => Err(error.with_ending(Ending::FailedSuite(outcome.value))),
+            _ => Ok(outcome),
+        }
+    }
+
+    fn check_exit_code(&self, outcome: ScriptOutcome) -> RunResult {
+        match self.exit.exit_code() {
+            None | Some(0) => Ok(outcome),
+            Some(code) => Err(HostError::exit(code)),
+        }
+    }
+
+    /// Removes the failures of the suites that this run has run by itself, and returns the first.
+    fn take_failed_suite(&self) -> Option<HostError> {
+        // They belong to the test or to the paused script that is still running.
+        if self.is_paused() || self.context.extension::<TestRegistry>().name().is_some() {
+            return None;
+        }
+
+        let failures = self.context.extension::<Failures>().take(|failure| failure.is_suite);
+        let first = failures.first()?;
+        Some(
+            explainer(&self.interpreter)
+                .explain(&first.thrown(), &first.source)
+                .into(),
+        )
+    }
+
+    /// Adds recorded failures and failed cleanups to the result of a script. They are errors even after `exit(0)`.
+    fn outcome_with_failures(&self, name: &str, result: Result<Dynamic, Box<EvalAltResult>>) -> RunResult {
         let recorded = self
             .context
             .extension::<TestRegistry>()
@@ -467,17 +505,17 @@ impl Host {
             return Err(HostError::from(error));
         }
 
-        if let Some(code) = self.exit.exit_code() {
+        if self.exit.exit_code().is_some() {
             return Ok(ScriptOutcome {
                 value: Dynamic::UNIT,
-                exit_code: Some(code),
+                has_exited: true,
             });
         }
 
         match result {
             Ok(value) => Ok(ScriptOutcome {
                 value: value.flatten(),
-                exit_code: None,
+                has_exited: false,
             }),
             Err(error) => Err(self.explain_error(&error, name)),
         }
@@ -530,7 +568,7 @@ pub fn eval_with(
             check().map_err(stop_error)?;
             let outcome = host.outcome_of_script("<callback>", evaluate("<callback>")?)?;
             check().map_err(stop_error)?;
-            Ok(outcome)
+            host.check_exit_code(outcome)
         });
         return outcome.map_err(without_location);
     }

@@ -16,7 +16,7 @@ use agencysh_runtime::script::strip_bom_and_shebang;
 ///
 /// let host = Host::builder().build()?;
 /// assert_eq!(host.run(Script::file(&file).arguments(["4"]))?.value.as_int(), Ok(8));
-/// assert_eq!(host.run(Script::file(&file).arguments(["10"]))?.exit_code, Some(2));
+/// assert_eq!(host.run(Script::file(&file).arguments(["10"])).unwrap_err().exit_code(), Some(2));
 ///
 /// let endless = Script::text("endless.rhai", "loop {}").deadline(std::time::Duration::from_millis(10));
 /// assert!(host.run(endless).unwrap_err().is_deadline());

@@ -24,8 +24,7 @@ fn a_run_returns_its_value_and_captures_its_output() {
         .unwrap();
     assert_eq!(outcome.to_json().unwrap(), json!({"n": 1.5}));
     assert_eq!(*printed.lock().unwrap(), "x [ \"-v\" ]\n");
-    assert_eq!(outcome.exit_code, None);
-    assert_eq!(host.eval("exit(3)").unwrap().exit_code, Some(3));
+    assert_eq!(host.eval("exit(3)").unwrap_err().exit_code(), Some(3));
     assert_eq!(host.eval("1").unwrap().to_json().unwrap(), json!(1));
 }
 
@@ -49,7 +48,7 @@ fn functions_of_the_last_script_can_be_called() {
         json!("leader of shop")
     );
     assert_eq!(host.call("sum", json!([1, 2])).unwrap(), json!(3));
-    assert_eq!(host.call("leave", json!([])).unwrap(), json!(null));
+    assert_eq!(host.call("leave", json!([])).unwrap_err().exit_code(), Some(4));
 
     let error = host.call("fail", json!([])).unwrap_err();
     assert_eq!(
@@ -251,17 +250,15 @@ fn sh1_process_exit_ends_a_run_like_exit() {
         ),
         ("[1].map(|x| process::exit(5)); process::exit(6)", 5),
     ] {
-        let outcome = host.eval(script).unwrap();
-        assert_eq!(
-            (outcome.exit_code, outcome.value.is_unit()),
-            (Some(code), true),
-            "{script}"
-        );
+        match host.eval(script) {
+            Ok(outcome) => assert!(code == 0 && outcome.value.is_unit(), "{script}"),
+            Err(error) => assert_eq!(error.exit_code(), Some(code), "{script}"),
+        }
     }
 
     let error = host.eval("process::exit(\"x\")").unwrap_err();
     assert_eq!(error.error_num(), Some(10));
-    assert_eq!(host.eval("1").unwrap().exit_code, None, "the next run is not affected");
+    assert!(host.eval("1").is_ok(), "the next run is not affected");
 }
 
 #[test]

@@ -25,6 +25,7 @@ mod shared;
 mod test_runs;
 mod threads;
 mod velocypack;
+mod verdicts;
 mod waits;
 
 use std::sync::{Arc, Mutex};

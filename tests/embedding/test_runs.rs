@@ -30,7 +30,12 @@ fn folder(files: &[(&str, &str)]) -> tempfile::TempDir {
 
 fn run(host: &Host, path: &Path) -> TestRun {
     let paths = [path.to_owned()];
-    host.tests(&paths, TestOptions::default()).unwrap()
+    results(host.tests(&paths, TestOptions::default()))
+}
+
+/// The results of a test run, whether or not it has succeeded.
+pub(crate) fn results(run: Result<TestRun, agencysh::HostError>) -> TestRun {
+    run.unwrap_or_else(|error| error.test_run().unwrap().clone())
 }
 
 fn verdicts(run: &TestRun) -> Vec<(String, Verdict)> {
@@ -163,9 +168,7 @@ fn options_repeat_and_limit_the_tests() {
     let dumps = folder.path().join("dumps");
     let options = TestOptions::default().jobs(1).seeds(2).retries(1).dumps(&dumps);
     let host = Host::builder().seed(5).build().unwrap();
-    let run = host
-        .tests(&[folder.path().to_owned()], options.timeout(Duration::from_secs(5)))
-        .unwrap();
+    let run = results(host.tests(&[folder.path().to_owned()], options.timeout(Duration::from_secs(5))));
 
     let results = run.results();
     assert_eq!(Vec::from_iter(results.iter().map(|test| test.seed)), [5, 5, 6, 6]);

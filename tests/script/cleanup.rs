@@ -136,6 +136,6 @@ fn a_cleanup_can_end_the_run_with_a_failing_exit_code() {
     let host = MockNetwork::new().host().build().unwrap();
     for action in ["throw 1", "exit(0)"] {
         let code = format!("try {{ errors::finally(|| {action}, || exit(3)) }} catch {{ }}");
-        assert_eq!(host.eval(&code).unwrap().exit_code, Some(3), "{action}");
+        assert_eq!(host.eval(&code).unwrap_err().exit_code(), Some(3), "{action}");
     }
 }

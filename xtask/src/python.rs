@@ -59,6 +59,10 @@ fn test(sh: &Shell, python: &Path) -> Result<()> {
     workspace::copy_contents(sh, "bindings/python/tests", &work.join("tests"))?;
     sh.copy_file("bindings/python/pyproject.toml", work)?;
 
+    sh.copy_file(
+        "tests/embedding/verdicts.json",
+        sh.create_dir(work.join("tests/embedding"))?,
+    )?;
     // The examples of this page are tests.
     sh.copy_file("docs/guides/embedding.md", sh.create_dir(work.join("docs/guides"))?)?;
 

@@ -4,7 +4,7 @@ use std::ffi::c_char;
 use std::ptr::null_mut;
 
 use agencysh_rs::unstable::run_tests;
-use agencysh_rs::{HostError, InterruptHandle, Script, ScriptOutcome};
+use agencysh_rs::{HostError, InterruptHandle, Script};
 use serde_json::Value;
 
 use crate::boundary::{catch_panic, deref, invalid};
@@ -58,19 +58,10 @@ unsafe fn with_host(
     unsafe { guarded(error, null_mut(), body) }
 }
 
-/// Stores the exit code and returns the value of a run.
-///
-/// # Safety
-/// `exit_code` is NULL or can be written to.
-unsafe fn store_outcome(outcome: &ScriptOutcome, exit_code: *mut i64) -> Result<Value, HostError> {
-    if !exit_code.is_null() {
-        // SAFETY: it is not NULL, and the caller guarantees that it can be written to
-        unsafe { exit_code.write(outcome.exit_code.unwrap_or_default()) };
-    }
-    outcome.to_json()
-}
-
 /// Runs code and returns its value as JSON.
+///
+/// Here and in all functions that run code, `exit` with a code other than 0 is the error "script.exit", whose context
+/// has `exit_code`. A jsunity suite that has failed is the error "test.suite_failed".
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn agencysh_eval(host: *const Host, code: *const c_char, error: *mut *mut Error) -> *mut c_char {
     let body = |host: &agencysh_rs::Host| {
@@ -83,14 +74,12 @@ pub unsafe extern "C" fn agencysh_eval(host: *const Host, code: *const c_char, e
 }
 
 /// Runs a script file and returns its value as JSON. `arguments_json` is an array of strings; if it is empty or NULL,
-/// the setting `arguments` applies. The argument of `exit` is stored in `*exit_code`, 0 if the script does not call it;
-/// `exit_code` may be NULL.
+/// the setting `arguments` applies.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn agencysh_run_file(
     host: *const Host,
     path: *const c_char,
     arguments_json: *const c_char,
-    exit_code: *mut i64,
     error: *mut *mut Error,
 ) -> *mut c_char {
     let body = |host: &agencysh_rs::Host| {
@@ -98,8 +87,7 @@ pub unsafe extern "C" fn agencysh_run_file(
         let path = unsafe { required(path, "path") }?;
         // SAFETY: as above
         let arguments = unsafe { strings(arguments_json, "arguments") }?;
-        // SAFETY: the caller passes NULL or a valid pointer for the number
-        unsafe { store_outcome(&host.run(Script::file(path).arguments(arguments))?, exit_code) }
+        host.run(Script::file(path).arguments(arguments))?.to_json()
     };
     // SAFETY: the caller passes NULL, or a host that is not freed during the call and a valid pointer for the error
     unsafe { with_host(host, error, body) }
@@ -112,7 +100,6 @@ pub unsafe extern "C" fn agencysh_run_str(
     name: *const c_char,
     text: *const c_char,
     arguments_json: *const c_char,
-    exit_code: *mut i64,
     error: *mut *mut Error,
 ) -> *mut c_char {
     let body = |host: &agencysh_rs::Host| {
@@ -122,8 +109,7 @@ pub unsafe extern "C" fn agencysh_run_str(
         let text = unsafe { required(text, "text") }?;
         // SAFETY: as above
         let arguments = unsafe { strings(arguments_json, "arguments") }?;
-        // SAFETY: the caller passes NULL or a valid pointer for the number
-        unsafe { store_outcome(&host.run(Script::text(name, text).arguments(arguments))?, exit_code) }
+        host.run(Script::text(name, text).arguments(arguments))?.to_json()
     };
     // SAFETY: the caller passes NULL, or a host that is not freed during the call and a valid pointer for the error
     unsafe { with_host(host, error, body) }
@@ -149,7 +135,8 @@ pub unsafe extern "C" fn agencysh_call(
     unsafe { with_host(host, error, body) }
 }
 
-/// Runs the tests in scripts and returns the results as JSON; failed tests are not errors of this function.
+/// Runs the tests in scripts and returns the results as JSON. A run that is no success is the error
+/// "test.run_failed", whose context has the results as `run`.
 ///
 /// The options are a JSON object: `paths` of files and folders, which is required, and optionally `filters`
 /// (words, or patterns such as "test_a*"), `only` (tests as "file::test"), `shard` ("1/3"), `skip_markers`,
@@ -177,6 +164,7 @@ pub unsafe extern "C" fn agencysh_tests(
         let options = TestsOptions::from_json(options)?;
 
         let run = run_tests(host, options.paths(), options.settings()?, &options.selection()?, &())?;
+        agencysh_rs::unstable::check_test_run(&run).map_err(|error| error.with_context("run", run.to_json()))?;
         Ok(run.to_json())
     };
     // SAFETY: the caller passes NULL, or a host that is not freed during the call and a valid pointer for the error

@@ -43,6 +43,7 @@ __all__ = [
     "Shard",
     "Shell",
     "TestRun",
+    "TestsFailed",
     "Transaction",
     "Writer",
     "__version__",

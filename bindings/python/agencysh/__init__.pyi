@@ -16,6 +16,7 @@ from agencysh._errors import PermissionDenied as PermissionDenied
 from agencysh._errors import PreconditionFailed as PreconditionFailed
 from agencysh._errors import ScriptError as ScriptError
 from agencysh._errors import ScriptExit as ScriptExit
+from agencysh._errors import TestsFailed as TestsFailed
 from agencysh._handles import Handle as Handle
 from agencysh._harness import ServerControl as ServerControl
 from agencysh._manager import BaseAgency, BaseShell
@@ -54,6 +55,7 @@ __all__ = [
     "Shard",
     "Shell",
     "TestRun",
+    "TestsFailed",
     "Transaction",
     "Writer",
     "__version__",

@@ -8,6 +8,8 @@ if TYPE_CHECKING:
     from collections.abc import Mapping
     from typing import Any
 
+    from agencysh import TestRun
+
 
 class AgencyshError(Exception):
     """Base class of all exceptions of agencysh.
@@ -121,11 +123,26 @@ class ScriptExit(AgencyshError):
     ``exit_code``: the code.
     """
 
-    exit_code: int
-
     def __init__(self, message: str = "", kind: str = "script.exit") -> None:
         super().__init__(message, kind)
-        self.exit_code = 1
+
+    @property
+    def exit_code(self) -> int:
+        """The code that the script has passed to ``exit``."""
+        return int(self.context.get("exit_code", 1))
+
+
+class TestsFailed(AssertionFailed):
+    """A run of ``Shell.test`` is no success: a test has failed or is unsupported, none has passed, or it was stopped.
+
+    ``run``: the `TestRun` with all results.
+    """
+
+    __test__ = False
+    run: TestRun
+
+    def __init__(self, message: str = "", kind: str = "test.run_failed") -> None:
+        super().__init__(message, kind)
 
 
 def add_script_error(error: BaseException, script_error: AgencyshError) -> None:
@@ -149,6 +166,8 @@ _BY_STOP: dict[str, type[AgencyshError]] = {"deadline": DeadlineExceeded, "inter
 # AgencyshError.
 _BY_KIND: dict[str, type[AgencyshError]] = {
     "assert.": AssertionFailed,
+    "test.suite_failed": AssertionFailed,
+    "script.exit": ScriptExit,
     "deadline.": DeadlineExceeded,
     "cluster.not_ready": DeadlineExceeded,
     "agency.leader_out_of_reach": ConnectionTimedOut,

@@ -246,12 +246,6 @@ impl OpenShell {
             return Err(exception);
         }
 
-        match outcome.exit_code {
-            None | Some(0) => from_dynamic(py, &outcome.value, &self.callbacks.handles, deadline),
-            Some(code) => {
-                let message = format!("the script ended with exit({code})");
-                Err(errors::named(py, "ScriptExit", message, "exit_code", code))
-            }
-        }
+        from_dynamic(py, &outcome.value, &self.callbacks.handles, deadline)
     }
 }

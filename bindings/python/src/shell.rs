@@ -103,8 +103,8 @@ impl Shell {
     /// Runs code and returns the value of its last expression.
     ///
     /// `call` can call the functions that it defines. Errors: a `ScriptError` or another `AgencyshError`; `ScriptExit`
-    /// if it calls ``exit`` with a code other than 0; exceptions of your Python functions; TypeError if the value
-    /// cannot be converted to Python::
+    /// if it calls ``exit`` with a code other than 0; `AssertionFailed` if a jsunity suite fails; exceptions of your
+    /// Python functions; TypeError if the value cannot be converted to Python::
     ///
     ///     assert shell.eval("[1, 2.5, #{ a: () }]") == [1, 2.5, {"a": None}]
     fn eval<'py>(&self, py: Python<'py>, code: &str) -> PyResult<Bound<'py, PyAny>> {
@@ -193,7 +193,7 @@ impl Shell {
         awaitable(slf, "call", &PyTuple::new(slf.py(), all)?)
     }
 
-    /// Runs the tests in script files and folders (``*_test.rhai``); failed tests are results, not errors.
+    /// Runs the tests in script files and folders (``*_test.rhai``), and returns the results of a successful run.
     ///
     /// With ``launch`` each file gets its own servers; otherwise the files run one at a time on those of the shell.
     ///
@@ -216,7 +216,8 @@ impl Shell {
     ///
     /// An exception of ``on_event`` aborts the run and is passed on.
     ///
-    /// Errors: an `AgencyshError` of the kind ``test.not_found`` for a path that does not exist::
+    /// Errors: `TestsFailed` if the run is no success, with the results as ``run``; an `AgencyshError` of the kind
+    /// ``test.not_found`` for a path that does not exist::
     ///
     ///     run = shell.test("tests/", filter="test_leader*")
     #[pyo3(signature = (
@@ -264,6 +265,15 @@ impl Shell {
 
         let run = run.ok_or_else(|| errors::closed(py, "shell"))?;
         let run = run.map_err(|error| open.callbacks.exception_of_run(py, &error))?;
+        if let Err(error) = agencysh::unstable::check_test_run(&run) {
+            return Err(errors::named(
+                py,
+                "TestsFailed",
+                error.message().to_owned(),
+                "run",
+                TestRun(run),
+            ));
+        }
         Ok(TestRun(run))
     }
 

@@ -32,10 +32,12 @@ use crate::values::from_json;
 ///   ``skip_reason``, ``output``, ``notes``, ``unsupported`` (a list of what the emulator lacks).
 /// * A failure has ``phase`` and the attributes of an `AgencyshError`.
 ///
-/// The object is true for a success::
+/// The object is true for a success. Otherwise it is the ``run`` of `TestsFailed`::
 ///
-///     run = shell.test("tests/")
-///     assert run, [file["failures"] for file in run.files]
+///     try:
+///         shell.test("tests/")
+///     except agencysh.TestsFailed as error:
+///         print(error.run.failed, "tests have failed")
 #[pyclass(frozen, module = "agencysh")]
 pub(crate) struct TestRun(pub(crate) Run);
 

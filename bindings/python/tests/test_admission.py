@@ -30,7 +30,9 @@ def test_tests_are_skipped_if_the_filter_returns_false(shell: agencysh.Shell, tm
 def test_named_files_run_regardless_of_markers(shell: agencysh.Shell, tmp_path: Path) -> None:
     (tmp_path / "some-nightly_test.rhai").write_text("fn test_a() { }")
     assert shell.test(tmp_path / "some-nightly_test.rhai").passed == 1
-    assert shell.test(tmp_path).skipped == 1
+    with pytest.raises(agencysh.TestsFailed, match="no test has passed") as raised:
+        shell.test(tmp_path)
+    assert raised.value.run.skipped == 1
 
 
 def test_tests_are_listed_with_their_lines(tmp_path: Path) -> None:

@@ -24,8 +24,14 @@ def folder(tmp_path: Path) -> Path:
     return tmp_path
 
 
+def failed_run(shell: agencysh.Shell, path: Path, **options: Any) -> agencysh.TestRun:
+    with pytest.raises(agencysh.TestsFailed, match="test_bad") as raised:
+        shell.test(path, **options)
+    return raised.value.run
+
+
 def test_results_are_data(shell: agencysh.Shell, folder: Path) -> None:
-    run = shell.test(folder)
+    run = failed_run(shell, folder)
     assert not run and not run.success
     assert (run.passed, run.failed, run.flaky, run.skipped, run.failures) == (3, 1, 0, 0, 1)
     assert run.stopped is None and run.duration > 0
@@ -68,7 +74,7 @@ def test_each_file_has_its_own_servers(folder: Path) -> None:
 
 def test_events_report_progress(shell: agencysh.Shell, folder: Path) -> None:
     events: list[dict[str, Any]] = []
-    shell.test(folder / "some_test.rhai", jobs=1, on_event=events.append)
+    failed_run(shell, folder / "some_test.rhai", jobs=1, on_event=events.append)
     assert [event["event"] for event in events] == [
         "run_began",
         "file_began",

@@ -117,7 +117,6 @@ pub(super) fn run_piped(options: &GlobalOptions, args: &ReplArgs) -> CommandResu
         }
     }
 
-    has_failed |= session.borrow().host().has_failed_suites();
     Ok(if has_failed { ExitCode::FAILED } else { ExitCode::OK })
 }
 

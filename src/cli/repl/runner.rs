@@ -457,9 +457,17 @@ impl<'o> EntryRunner<'o> {
     /// Stores the exit code, and shows the value or the error.
     fn finish(&mut self, result: RunResult, show: impl Fn(&mut Self, &Dynamic)) -> ControlFlow<()> {
         match result {
-            Ok(outcome) if outcome.exit_code.is_some() => {
-                self.code = ExitCode::of_exit_call(&outcome);
+            Ok(outcome) if outcome.has_exited => {
+                self.code = ExitCode::OK;
                 return ControlFlow::Break(());
+            }
+            Err(error) if error.exit_code().is_some() => {
+                self.code = ExitCode::of_error(&error);
+                return ControlFlow::Break(());
+            }
+            Err(ref error) if let Some(value) = error.value_after_failed_suite() => {
+                self.code = ExitCode::FAILED;
+                show(self, value);
             }
             Ok(outcome) => {
                 self.code = ExitCode::OK;

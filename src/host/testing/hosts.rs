@@ -180,10 +180,12 @@ impl ScriptHost for RecordingHost {
             }
         };
 
-        let outcome = result.map_err(to_script_error)?;
-        Ok(outcome
-            .exit_code
-            .map_or(Completion::Returned(outcome.value), Completion::Exited))
+        match result {
+            Ok(outcome) if outcome.has_exited => Ok(Completion::Exited(0)),
+            Ok(outcome) => Ok(Completion::Returned(outcome.value)),
+            Err(error) if let Some(code) = error.exit_code() => Ok(Completion::Exited(code)),
+            Err(error) => Err(to_script_error(error)),
+        }
     }
 
     fn agency(&self, timeout: Duration) -> HostResult<Option<AgencyClient>> {

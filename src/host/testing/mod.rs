@@ -27,6 +27,6 @@ pub use hosts::list_tests;
 #[cfg(feature = "emulator")]
 pub(crate) use launch_overrides::{IdleClusters, LaunchOverrides};
 pub(crate) use runner::{FileSettings, TestRunner};
-pub use runs::{collect_tests, run_tests};
+pub use runs::{check_test_run, collect_tests, run_tests};
 
 pub(crate) use super::interrupt::TestRunCancelHandle;

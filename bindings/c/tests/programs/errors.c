@@ -7,9 +7,7 @@ int main(int count, char **arguments) {
   agencysh_host *host = agencysh_host_new(NULL, &error);
   CHECK(host != NULL);
 
-  int64_t code = 77;
-  CHECK(agencysh_run_file(host, arguments[1], NULL, &code, &error) == NULL);
-  CHECK(code == 77);
+  CHECK(agencysh_run_file(host, arguments[1], NULL, &error) == NULL);
   CHECK(strcmp(agencysh_error_file(error), arguments[1]) == 0);
   CHECK(agencysh_error_line(error) == 3);
   CHECK(agencysh_error_column(error) == 5);
@@ -40,7 +38,7 @@ int main(int count, char **arguments) {
   agencysh_error_free(error);
 
   /* errors outside of scripts have no location */
-  value = agencysh_run_file(host, "/no/such/script.rhai", NULL, NULL, &error);
+  value = agencysh_run_file(host, "/no/such/script.rhai", NULL, &error);
   CHECK(value == NULL && error != NULL);
   CHECK(agencysh_error_file(error) == NULL);
   CHECK(agencysh_error_line(error) == 0 && agencysh_error_column(error) == 0);

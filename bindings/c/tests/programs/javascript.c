@@ -8,7 +8,7 @@ int main(int count, char **arguments) {
   agencysh_host *host = agencysh_host_new("{\"launch\": {\"backend\": \"embedded\", \"agents\": 1}}", &error);
   CHECK(host != NULL && error == NULL);
 
-  char *value = agencysh_run_file(host, arguments[1], NULL, NULL, &error);
+  char *value = agencysh_run_file(host, arguments[1], NULL, &error);
   CHECK(value != NULL && error == NULL);
   agencysh_string_free(value);
 

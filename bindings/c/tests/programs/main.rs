@@ -39,6 +39,24 @@ program_tests! {
     hosts_run_at_the_same_time_and_one_host_serves_several_threads: "threads";
     null_and_malformed_strings_are_errors: "misuse";
     hosts_leave_no_thread_and_no_file_behind: "leaves_nothing";
+    every_failure_is_an_error_everywhere: "verdicts", failing_scripts;
+}
+
+fn failing_scripts(program: &Program) -> Vec<String> {
+    let table = include_str!("../../../../tests/embedding/verdicts.json");
+    let table: Vec<serde_json::Value> = serde_json::from_str(table).unwrap();
+
+    let mut arguments = Vec::new();
+    for (number, row) in table.iter().enumerate() {
+        let code = row["code"].as_str().unwrap();
+        arguments.extend([
+            row["kind"].as_str().unwrap().to_owned(),
+            code.to_owned(),
+            program.file(&format!("{number}.rhai"), code),
+            program.file(&format!("{number}_test.rhai"), &format!("fn test_a() {{ {code} }}")),
+        ]);
+    }
+    arguments
 }
 
 fn script_that_throws(program: &Program) -> [String; 1] {

@@ -16,11 +16,12 @@ int main(int count, char **arguments) {
   CHECK(host != NULL);
 
   char *run = tests(host, arguments[1], "", &error);
-  CHECK(run != NULL && error == NULL);
-  CHECK(strstr(run, "\"passed\":1,") && strstr(run, "\"failed\":1,"));
-  CHECK(strstr(run, "\"success\":false") && strstr(run, "test_right"));
-  CHECK(strstr(run, "1 is not 2") && strstr(run, "\"output\":\"hello\\n\""));
-  agencysh_string_free(run);
+  CHECK(error != NULL);
+  const char *json = agencysh_error_json(error);
+  CHECK(strstr(json, "\"passed\":1,") && strstr(json, "\"failed\":1,"));
+  CHECK(strstr(json, "\"success\":false") && strstr(json, "test_right"));
+  CHECK(strstr(json, "1 is not 2") && strstr(json, "\"output\":\"hello\\n\""));
+  CHECK_ERROR(run == NULL, "test.run_failed", error);
 
   run = tests(host, arguments[1],
               ", \"filters\": [\"test_r*\"], \"jobs\": 2, \"timeout\": 30.5, "

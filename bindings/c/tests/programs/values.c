@@ -31,25 +31,22 @@ int main(int count, char **arguments) {
   CHECK_ERROR(none == NULL, "argument.invalid", error);
 
   /* scripts and their functions */
-  int64_t code = -1;
   const char *script = "fn add(a, b) { a + b } fn one() { 1 } "
                        "fn same(value) { value } env::args()";
-  CHECK_VALUE(agencysh_run_str(host, "sums", script, "[\"x\", \"y\"]", &code,
+  CHECK_VALUE(agencysh_run_str(host, "sums", script, "[\"x\", \"y\"]",
                                &error),
               "[\"x\",\"y\"]", error);
-  CHECK(code == 0);
   CHECK_VALUE(agencysh_call(host, "add", "[9007199254740993, 1]", &error),
               "9007199254740994", error);
   CHECK_VALUE(agencysh_call(host, "same", "{\"new\": [1]}", &error),
               "{\"new\":[1]}", error);
   CHECK_VALUE(agencysh_call(host, "one", NULL, &error), "1", error);
-  CHECK_VALUE(agencysh_run_file(host, arguments[1], NULL, NULL, &error),
+  CHECK_VALUE(agencysh_run_file(host, arguments[1], NULL, &error),
               "[\"by default\"]", error);
-  CHECK_VALUE(agencysh_run_file(host, arguments[1], "[\"z\"]", NULL, &error),
+  CHECK_VALUE(agencysh_run_file(host, arguments[1], "[\"z\"]", &error),
               "[\"z\"]", error);
-  CHECK_VALUE(agencysh_run_file(host, arguments[2], NULL, &code, &error), "null",
-              error);
-  CHECK(code == 3);
+  CHECK(agencysh_run_file(host, arguments[2], NULL, &error) == NULL);
+  CHECK_ERROR(strstr(agencysh_error_json(error), "\"exit_code\":3"), "script.exit", error);
 
   /* the error parameter is optional */
   CHECK(agencysh_eval(host, "throw 1", NULL) == NULL);

@@ -93,10 +93,13 @@ class FileRun:
         return self._run is not None or self._error is not None
 
     def _work(self) -> None:
+        from agencysh import TestsFailed
         run: Optional[TestRun] = None
         error: Optional[BaseException] = None
         try:
             run = self._shell.test(self._path, **self._settings)
+        except TestsFailed as failed:
+            run = failed.run
         except BaseException as raised:
             error = raised
 
