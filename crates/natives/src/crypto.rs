@@ -298,7 +298,8 @@ pub(super) mod natives {
     fn rsa_sign(pem: &str, message: Dynamic) -> Result<String> {
         let key = EncodingKey::from_rsa_pem(pem.as_bytes()).map_err(|_| bad_key())?;
         let message = bytes(&message, "the message")?;
-        let signature = jsonwebtoken::crypto::sign(&message, &key, Algorithm::RS256).map_err(|_| bad_key())?;
+        let signature =
+            agencysh_client::auth::create_signature(&message, &key, Algorithm::RS256).map_err(|_| bad_key())?;
 
         // The signature is encoded as for a JWT, in base64url without padding.
         let raw = URL_SAFE_NO_PAD.decode(signature).map_err(|_| bad_key())?;

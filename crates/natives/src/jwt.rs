@@ -1,6 +1,7 @@
 //! `jwt`: tokens signed with a shared secret or a private key. Error messages never contain keys.
 
 use agencysh_client::auth::{JwtKey, JwtSecret, is_der_public_key, is_pem};
+use agencysh_client::auth::{create_signature, is_valid_signature};
 use agencysh_runtime::argument::bytes;
 use agencysh_runtime::prelude::*;
 use base64::Engine as _;
@@ -114,7 +115,7 @@ fn encode(key: &[u8], claims: &Value, algorithm_name: Option<&str>) -> Result<St
         }
         Some(algorithm) => {
             key.check_algorithm((name, Some(algorithm)))?;
-            jsonwebtoken::crypto::sign(content.as_bytes(), &key.signing()?, algorithm)
+            create_signature(content.as_bytes(), &key.signing()?, algorithm)
                 .map_err(|_| error("not_signed", format!("the key cannot sign with {name}")))?
         }
     };
@@ -231,7 +232,7 @@ pub(super) mod natives {
             Some(algorithm) => {
                 let (keys, content) = (key.verifying()?, token.content.as_bytes());
                 keys.iter()
-                    .any(|key| jsonwebtoken::crypto::verify(token.signature, content, key, algorithm).unwrap_or(false))
+                    .any(|key| is_valid_signature(token.signature, content, key, algorithm))
             }
         };
         if !genuine {

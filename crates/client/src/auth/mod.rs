@@ -6,6 +6,7 @@
 
 mod key;
 mod secret;
+mod signature;
 mod token;
 
 #[cfg(test)]
@@ -13,5 +14,6 @@ mod tests;
 
 pub use key::{JwtKey, KeyError, is_der_public_key, is_pem};
 pub use secret::{JwtSecret, JwtSecretError};
+pub use signature::{create_signature, is_valid_signature};
 pub(crate) use token::token_problem;
 pub use token::{Claims, TokenError, TokenSource, remaining_lifetime, sign, sign_session, verify, verify_session};

@@ -5,11 +5,12 @@ use std::sync::Mutex;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use agencysh_os::lock;
-use jsonwebtoken::{Header, Validation};
+use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
+use jsonwebtoken::Header;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use super::JwtSecret;
+use super::{JwtSecret, create_signature, is_valid_signature};
 
 /// `iss` claim of all ArangoDB tokens.
 const ISSUER: &str = "arangodb";
@@ -79,7 +80,12 @@ fn sign_claims(secret: &JwtSecret, mut claims: Value, lifetime: Option<Duration>
     }
 
     let key = secret.key.signing.as_ref().ok_or(TokenError::NotSigned)?;
-    jsonwebtoken::encode(&Header::new(secret.key.algorithm), &claims, key).map_err(|_| TokenError::NotSigned)
+    let header = json!(Header::new(secret.key.algorithm));
+    let content = [header, claims]
+        .map(|part| BASE64_URL_SAFE_NO_PAD.encode(part.to_string()))
+        .join(".");
+    let signature = create_signature(content.as_bytes(), key, secret.key.algorithm)?;
+    Ok(format!("{content}.{signature}"))
 }
 
 /// Remaining time until the `exp` claim; `None` without one. Does not verify the signature.
@@ -151,18 +157,14 @@ fn decode(token: &str, secrets: &[JwtSecret]) -> Result<Map<String, Value>, Toke
         return Err(TokenError::Invalid);
     }
 
-    // The library checks the signature only: `exp` is optional, and is checked below without leeway.
-    let mut validation = Validation::new(header.alg);
-    validation.required_spec_claims.clear();
-    validation.validate_exp = false;
-    validation.validate_aud = false;
+    let (content, signature) = token.rsplit_once('.').ok_or(TokenError::Invalid)?;
+    let mut keys = secrets.iter().flat_map(|secret| secret.key.verifying(header.alg));
+    if !keys.any(|key| is_valid_signature(signature, content.as_bytes(), key, header.alg)) {
+        return Err(TokenError::Invalid);
+    }
 
-    let claims = secrets
-        .iter()
-        .flat_map(|secret| secret.key.verifying(header.alg))
-        .find_map(|key| jsonwebtoken::decode::<Map<String, Value>>(token, key, &validation).ok())
-        .ok_or(TokenError::Invalid)?
-        .claims;
+    let claims: Map<String, Value> =
+        jsonwebtoken::dangerous::insecure_decode_claims(token).map_err(|_| TokenError::Invalid)?;
     if claims.get("iss").and_then(Value::as_str) != Some(ISSUER) {
         return Err(TokenError::Claim { claim: "iss" });
     }
