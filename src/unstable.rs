@@ -7,7 +7,7 @@
 pub use {
     agencysh_client::{AgencyClient, ClientError, Transaction, json_excerpt},
     agencysh_cluster::Cluster,
-    agencysh_control::{Environment, RunControl, RunGuard, RunLock, positive_seconds},
+    agencysh_control::{Environment, OnCancel, RunControl, RunGuard, RunLock, is_work_cancelled, positive_seconds},
     agencysh_natives::{
         DataHandle, ErrorName, LargeInteger, NativeContext, NativeError, NativeResult, handle, of_tree, reference,
         to_json, to_plain,

@@ -20,6 +20,10 @@ use crate::{HostError, InterruptHandle};
 pub struct AgencyClient(pub(crate) agencysh_client::AgencyClient);
 
 impl AgencyClient {
+    pub(crate) fn new(client: agencysh_client::AgencyClient) -> Self {
+        client.control().obey_cancellation(agencysh_control::OnCancel::FailCall);
+        Self(client)
+    }
     /// Returns the value at a path, or `None` if the key does not exist.
     pub fn get(&self, path: &str) -> Result<Option<Value>, HostError> {
         Ok(self.0.get(path)?)
@@ -141,7 +145,7 @@ impl AgencyClient {
     /// Returns a client whose operations all fail once `timeout` has passed from now. It has its own interrupt handle.
     #[must_use]
     pub fn with_deadline(&self, timeout: Duration) -> Self {
-        Self(self.0.with_control(self.0.control().independent_after(timeout)))
+        Self::new(self.0.with_control(self.0.control().independent_after(timeout)))
     }
 
     /// Returns a handle that ends the current and all later operations of this client and its clones.

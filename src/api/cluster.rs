@@ -65,6 +65,12 @@ impl LaunchOptions {
 pub struct Cluster(pub(crate) agencysh_cluster::Cluster);
 
 impl Cluster {
+    pub(crate) fn new(cluster: agencysh_cluster::Cluster) -> Self {
+        cluster
+            .control()
+            .obey_cancellation(agencysh_control::OnCancel::FailCall);
+        Self(cluster)
+    }
     /// Starts a cluster, which stops when its last clone is dropped. Returns when the agency has a leader, and all
     /// servers are registered and GOOD.
     ///
@@ -72,7 +78,7 @@ impl Cluster {
     /// The options are invalid, or the cluster does not start.
     #[cfg(feature = "emulator")]
     pub fn launch(options: LaunchOptions) -> Result<Self, HostError> {
-        Ok(Self(agencysh_cluster::Cluster::launch(options.0)?))
+        Ok(Self::new(agencysh_cluster::Cluster::launch(options.0)?))
     }
 
     /// Controls servers that the program has started, by calling `harness`.
@@ -91,7 +97,7 @@ impl Cluster {
         harness: impl ServerControl + 'static,
         start_timeout: Duration,
     ) -> Result<Self, HostError> {
-        Ok(Self(agencysh_cluster::Cluster::attach(
+        Ok(Self::new(agencysh_cluster::Cluster::attach(
             servers,
             harness,
             start_timeout,
@@ -100,7 +106,7 @@ impl Cluster {
 
     /// Returns a client of its agency, with an interrupt handle of its own.
     pub fn agency(&self) -> Result<AgencyClient, HostError> {
-        Ok(AgencyClient(
+        Ok(AgencyClient::new(
             self.0.agency()?.with_control(self.0.control().independent()),
         ))
     }

@@ -359,6 +359,7 @@ impl HostBuilder {
         let exit = Arc::new(ExitRequest::default());
         let control = RunControl::in_environment(self.target.environment(self.context.seed)?);
         control.set_backoff(self.backoff);
+        control.obey_cancellation(agencysh_control::OnCancel::EndRun);
         if let Some(hook) = self.while_waiting {
             control.set_wait_hook(hook);
         }

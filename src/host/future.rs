@@ -1,41 +1,28 @@
 //! Runs of a host as futures, for any async runtime.
 
-use std::cell::RefCell;
 use std::future::Future;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::pin::Pin;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::task::{Context, Poll};
-use std::thread::{self, ThreadId};
+use std::thread;
 
+use agencysh_control::CancelToken;
 use agencysh_os::detached::spawn_detached;
 use tokio::sync::oneshot;
-use tokio::sync::oneshot::error::TryRecvError;
 
 use super::{Host, HostError};
 
-thread_local! {
-    /// If this thread works for a future, the flag that says whether the future has been dropped.
-    static FUTURE_DROPPED: RefCell<Option<Arc<AtomicBool>>> = const { RefCell::new(None) };
-}
-
-/// Returns whether this thread works for a future that has been dropped.
-pub(super) fn is_dropped() -> bool {
-    FUTURE_DROPPED.with_borrow(|dropped| dropped.as_ref().is_some_and(|flag| flag.load(Ordering::SeqCst)))
-}
-
-/// Result of [`Host::run_async`]. Dropping it interrupts the run.
+/// Result of [`Host::run_async`]. Dropping it cancels the work.
 struct HostFuture<T> {
     result: oneshot::Receiver<thread::Result<T>>,
-    host: Weak<Host>,
-    thread: ThreadId,
-    dropped: Arc<AtomicBool>,
+    token: CancelToken,
 }
 
 impl Host {
     /// Runs `work` on a new thread, for programs that must not block. Added functions and callbacks run on that thread,
-    /// too. The runs of one host take place one after the other. Dropping the future interrupts the run.
+    /// too. The runs of one host take place one after the other. Dropping the future cancels the work as a
+    /// [`CancelToken`] does, and does not wait for its end.
     ///
     /// ```
     /// # use std::sync::Arc;
@@ -56,25 +43,19 @@ impl Host {
         work: F,
     ) -> Result<impl Future<Output = T> + Send + Unpin + use<T, F>, HostError> {
         let (sender, result) = oneshot::channel();
-        let dropped = Arc::new(AtomicBool::new(false));
+        let token = CancelToken::default();
         let host = Arc::clone(self);
-        let dropped_flag = Arc::clone(&dropped);
+        let work_token = token.clone();
         let run = move || {
-            FUTURE_DROPPED.set(Some(dropped_flag));
-            let result = catch_unwind(AssertUnwindSafe(|| work(&host)));
+            let result = catch_unwind(AssertUnwindSafe(|| work_token.run(|| work(&host))));
             // The caller may expect to have the last reference.
             drop(host);
             // This fails if the future has been dropped.
             let _ = sender.send(result);
         };
 
-        let thread = spawn_detached("agencysh-async", run).map_err(HostError::no_thread)?;
-        Ok(HostFuture {
-            result,
-            host: Arc::downgrade(self),
-            thread,
-            dropped,
-        })
+        spawn_detached("agencysh-async", run).map_err(HostError::no_thread)?;
+        Ok(HostFuture { result, token })
     }
 }
 
@@ -91,13 +72,6 @@ impl<T> Future for HostFuture<T> {
 
 impl<T> Drop for HostFuture<T> {
     fn drop(&mut self) {
-        if matches!(self.result.try_recv(), Err(TryRecvError::Empty)) {
-            // A run that starts later sees this flag.
-            self.dropped.store(true, Ordering::SeqCst);
-            // The host may be running the work of another thread, which must not be interrupted.
-            if let Some(host) = self.host.upgrade().filter(|host| host.run_lock.is_held_by(self.thread)) {
-                host.interrupt_handle().interrupt();
-            }
-        }
+        self.token.cancel();
     }
 }

@@ -61,7 +61,7 @@ impl Host {
         };
 
         let own = shared.with_control(self.context.control.independent());
-        Ok(AgencyClient(own))
+        Ok(AgencyClient::new(own))
     }
 
     /// Cluster of the target. Its servers are started on first use.
@@ -72,6 +72,6 @@ impl Host {
         self.owner.check()?;
         let clusters = self.context.extension::<Clusters>();
         let cluster = clusters.current()?.with_control(self.context.control.independent());
-        Ok(Cluster(cluster.restrict_hosts(None)))
+        Ok(Cluster::new(cluster.restrict_hosts(None)))
     }
 }

@@ -46,7 +46,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh_control::{RunGuard, RunLock};
+use agencysh_control::{RunGuard, RunLock, Stop, WAIT_HOOK_INTERVAL, is_work_cancelled};
 use agencysh_os::{OwnerProcess, lock};
 
 use agencysh_natives::{Invocation, NativeContext};
@@ -205,7 +205,7 @@ impl Host {
         self.context.reset_output_count();
         self.context.control.start_run(timeout);
         // `start_run` clears interrupts. Repeat one that came just before it.
-        if self.cancel.is_set() || future::is_dropped() {
+        if self.cancel.is_set() {
             self.context.control.interrupt();
         }
     }
@@ -213,10 +213,22 @@ impl Host {
     /// Waits until no other thread runs a script.
     ///
     /// # Errors
-    /// This thread runs one, or the host belongs to another process.
+    /// This thread runs one, its work has been cancelled, or the host belongs to another process.
     fn lock_run(&self) -> Result<RunGuard<'_>, HostError> {
         self.owner.check()?;
-        let guard = self.run_lock.lock().ok_or_else(HostError::busy)?;
+        if self.run_lock.is_held_by_this_thread() {
+            return Err(HostError::busy());
+        }
+
+        let guard = loop {
+            let guard = self.run_lock.try_lock_for(WAIT_HOOK_INTERVAL);
+            if is_work_cancelled() {
+                return Err(Stop::Interrupted.into());
+            }
+            if let Some(guard) = guard {
+                break guard;
+            }
+        };
         agencysh_runtime::log::log_on_this_thread(&self.context);
         Ok(guard)
     }

@@ -8,6 +8,7 @@
 mod attached_servers;
 mod backends;
 mod caller;
+mod cancellation;
 mod clusters;
 mod errors;
 mod harness;

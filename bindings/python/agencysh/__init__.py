@@ -23,6 +23,7 @@ __all__ = [
     "Agency",
     "AgencyshError",
     "AssertionFailed",
+    "CancelToken",
     "Change",
     "Changes",
     "Cluster",

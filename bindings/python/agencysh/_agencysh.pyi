@@ -5,6 +5,7 @@ from typing import Any, Union, final
 from agencysh import ABSENT as ABSENT
 from agencysh import Absent as Absent
 from agencysh import Agency as Agency
+from agencysh import CancelToken as CancelToken
 from agencysh import Change as Change
 from agencysh import Changes as Changes
 from agencysh import Shell as Shell
@@ -15,7 +16,7 @@ __all__ = [
     "ABSENT",
     "Absent",
     "Agency",
-    "AsyncCall",
+    "CancelToken",
     "Change",
     "Changes",
     "ScriptValue",
@@ -29,12 +30,6 @@ __all__ = [
     "reference",
     "tests_of",
 ]
-
-@final
-class AsyncCall:
-    def __new__(cls, shell: Shell) -> AsyncCall: ...
-    def run(self, function: Callable[[], Any]) -> Any: ...
-    def cancel(self, shell: Shell) -> None: ...
 
 @final
 class SharedServers:

@@ -10,8 +10,6 @@ from typing import TYPE_CHECKING, Any, Callable
 if TYPE_CHECKING:
     from agencysh import Shell
 
-# Time between two interrupts of a cancelled call, in seconds.
-_CANCEL_INTERVAL = 0.02
 
 
 async def call(shell: Shell, method: Callable[..., Any], arguments: tuple[Any, ...]) -> Any:
@@ -19,10 +17,11 @@ async def call(shell: Shell, method: Callable[..., Any], arguments: tuple[Any, .
 
     Cancelling the call interrupts the method and waits for it.
     """
-    from agencysh._agencysh import AsyncCall
+    from agencysh._agencysh import CancelToken
 
     context = contextvars.copy_context()
-    async_call = AsyncCall(shell)
+    shell._check_idle()
+    token = CancelToken()
 
     def run() -> Any:
         try:
@@ -33,7 +32,7 @@ async def call(shell: Shell, method: Callable[..., Any], arguments: tuple[Any, .
 
     # calls that wait for a busy shell must not occupy the threads of the default executor
     executor = ThreadPoolExecutor(1, "agencysh")
-    running = asyncio.get_running_loop().run_in_executor(executor, async_call.run, run)
+    running = asyncio.get_running_loop().run_in_executor(executor, token.run, run)
     executor.shutdown(wait=False)
 
     try:
@@ -41,8 +40,6 @@ async def call(shell: Shell, method: Callable[..., Any], arguments: tuple[Any, .
     except asyncio.CancelledError:
         # the exception of the interrupt is expected; anyio also cancels the wait for it
         running.add_done_callback(lambda done: done.cancelled() or done.exception())
-        while not running.done():
-            # again, as the beginning of a run clears interrupts
-            async_call.cancel(shell)
-            await asyncio.wait([running], timeout=_CANCEL_INTERVAL)
+        token.cancel()
+        await asyncio.wait([running])
         raise

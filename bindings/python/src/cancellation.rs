@@ -1,20 +1,39 @@
-//! Tells the code on a thread whether the asyncio call that it works for has been cancelled.
+//! `CancelToken`: cancels one call.
 
-use std::cell::RefCell;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use pyo3::prelude::*;
+use pyo3::types::{PyDict, PyTuple};
 
-thread_local! {
-    /// Set if this thread works for asyncio: whether the call has been cancelled.
-    static CANCELLED: RefCell<Option<Arc<AtomicBool>>> = const { RefCell::new(None) };
-}
+/// Cancels one piece of work from any thread, even before it has begun::
+///
+///     token = agencysh.CancelToken()
+///     threading.Timer(5, token.cancel).start()
+///     token.run(shell.run, "soak.rhai")
+#[pyclass(frozen, module = "agencysh")]
+pub(crate) struct CancelToken(agencysh::CancelToken);
 
-/// Sets the flag of the call that this thread works for; `None` when it has ended.
-pub(crate) fn set_flag(flag: Option<Arc<AtomicBool>>) {
-    CANCELLED.set(flag);
-}
+#[pymethods]
+impl CancelToken {
+    #[new]
+    fn new() -> Self {
+        Self(agencysh::CancelToken::default())
+    }
 
-/// Returns whether this thread works for a call that has been cancelled.
-pub(crate) fn is_cancelled() -> bool {
-    CANCELLED.with_borrow(|flag| flag.as_ref().is_some_and(|flag| flag.load(Ordering::SeqCst)))
+    /// Calls a function on this thread, and returns its value.
+    ///
+    /// Once the token is cancelled, its scripts and its operations on agencies and clusters raise `Interrupted`, and
+    /// its test runs `TestsFailed`. Other calls of the same shells are not affected.
+    #[pyo3(signature = (function, /, *arguments, **keywords))]
+    fn run<'py>(
+        &self,
+        function: &Bound<'py, PyAny>,
+        arguments: &Bound<'py, PyTuple>,
+        keywords: Option<&Bound<'py, PyDict>>,
+    ) -> PyResult<Bound<'py, PyAny>> {
+        self.0.run(|| function.call(arguments, keywords))
+    }
+
+    /// Cancels the work for good, and returns without waiting for its end.
+    fn cancel(&self) {
+        self.0.cancel();
+    }
 }

@@ -71,6 +71,9 @@ impl ClientPool {
             .pop()
             .unwrap_or_else(|| self.base.with_control(self.base.control().independent()));
 
+        client
+            .control()
+            .obey_cancellation(agencysh::unstable::OnCancel::FailCall);
         let number = state.next_lease_number;
         state.next_lease_number += 1;
         state.active.push((number, client.control().clone()));

@@ -12,7 +12,6 @@
 
 mod absent;
 mod agency;
-mod async_call;
 mod callbacks;
 mod cancellation;
 mod changes;
@@ -46,7 +45,7 @@ fn _agencysh(module: &Bound<'_, PyModule>) -> PyResult<()> {
     module.add("ABSENT", absent::absent(module.py())?)?;
     module.add_class::<absent::Absent>()?;
     module.add_class::<agency::Agency>()?;
-    module.add_class::<async_call::AsyncCall>()?;
+    module.add_class::<cancellation::CancelToken>()?;
     module.add_class::<changes::Change>()?;
     module.add_class::<changes::Changes>()?;
     module.add_class::<handles::ScriptValue>()?;

@@ -4,13 +4,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock, PoisonError, RwLock, TryLockError};
 use std::time::{Duration, Instant};
 
-use agencysh::unstable::{RunGuard, RunLock};
+use agencysh::unstable::{RunGuard, RunLock, is_work_cancelled};
 use agencysh::{Host, HostError, InterruptHandle, ScriptOutcome, Stop};
 use pyo3::prelude::*;
 use rhai::Scope;
 
 use crate::callbacks::Callbacks;
-use crate::cancellation::is_cancelled;
 use crate::clients::ClientPool;
 use crate::errors;
 use crate::signals::{drop_detached, poll_until, run_detached, run_interruptible};
@@ -132,7 +131,7 @@ impl OpenShell {
     /// Waits until no other thread runs a script; Ctrl-C interrupts the wait.
     ///
     /// # Errors
-    /// This thread runs one; another run is past its deadline and may be waiting for this thread; the asyncio call has
+    /// This thread runs one; another run is past its deadline and may be waiting for this thread; the call has
     /// been cancelled; `deadline` has passed; the exception of a signal handler.
     pub(crate) fn lock_run(&self, py: Python<'_>, deadline: Option<Instant>) -> PyResult<RunGuard<'_>> {
         if self.run_lock.is_held_by_this_thread() {
@@ -140,14 +139,14 @@ impl OpenShell {
         }
 
         // A free lock is taken without releasing the GIL.
-        if !is_cancelled()
+        if !is_work_cancelled()
             && let Some(guard) = self.run_lock.try_lock_for(Duration::ZERO)
         {
             return Ok(guard);
         }
 
         let acquired = poll_until(py, |interval| {
-            if is_cancelled() {
+            if is_work_cancelled() {
                 return Some(Acquisition::Cancelled);
             }
             match self.run_lock.try_lock_for(interval) {

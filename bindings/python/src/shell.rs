@@ -2,7 +2,6 @@
 
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
-use std::thread::ThreadId;
 use std::time::Duration;
 
 use agencysh::unstable::{Glob, OwnerProcess, Selection, TestSettings, call_function, collect_tests, lock, run_tests};
@@ -35,23 +34,6 @@ impl Shell {
     pub(crate) fn open(&self, py: Python<'_>) -> PyResult<Arc<OpenShell>> {
         errors::check_owner(py, self.owner)?;
         lock(&self.open).clone().ok_or_else(|| errors::closed(py, "shell"))
-    }
-
-    /// Interrupts the run of a thread, if it runs one.
-    pub(crate) fn interrupt_run_of(&self, thread: ThreadId) {
-        let open = lock(&self.open).clone();
-        if let Some(open) = open.filter(|open| open.run_lock.is_held_by(thread)) {
-            open.interrupts.interrupt();
-        }
-    }
-
-    /// Fails inside of a run of this shell, and in a forked child.
-    pub(crate) fn check_idle(&self, py: Python<'_>) -> PyResult<()> {
-        if self.open(py)?.is_busy() {
-            Err(errors::busy())
-        } else {
-            Ok(())
-        }
     }
 }
 
@@ -275,6 +257,15 @@ impl Shell {
             ));
         }
         Ok(TestRun(run))
+    }
+
+    /// For asyncio: fails inside of a run of this shell, and in a forked child.
+    #[pyo3(name = "_check_idle")]
+    fn check_idle(&self, py: Python<'_>) -> PyResult<()> {
+        if self.open(py)?.is_busy() {
+            return Err(errors::busy());
+        }
+        Ok(())
     }
 
     /// For handles and modules: evaluates an expression with variables, within the deadline of ``receiver``.

@@ -159,7 +159,7 @@ pub(crate) fn poll_until<T: Send>(
     )
 }
 
-/// Runs work that cannot be interrupted on its own thread; after Ctrl-C the thread is detached.
+/// Runs work that cannot be interrupted on its own thread; after Ctrl-C or a cancellation the thread is detached.
 ///
 /// # Errors
 /// The exception of a signal handler.
@@ -169,6 +169,7 @@ pub(crate) fn run_detached<T: Send + 'static>(
 ) -> PyResult<Option<T>> {
     let control = RunControl::default();
     control.set_wait_hook(Arc::new(check_signals));
+    control.obey_cancellation(agencysh::unstable::OnCancel::FailCall);
 
     let handle = control.clone();
     let result = run_interruptible(py, move || handle.interrupt(), move || control.run_detached(work))?;

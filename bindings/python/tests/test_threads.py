@@ -221,10 +221,8 @@ def test_shells_in_reference_cycles_are_collected(python: Any) -> None:
 
 
 def test_cancelling_an_ended_call_does_not_interrupt_the_next_one_of_its_thread() -> None:
-    from agencysh._agencysh import AsyncCall
-
-    with agencysh.Shell(functions={"own": {"cancel": lambda: ended.cancel(shell)}}) as shell:
-        ended = AsyncCall(shell)
+    ended = agencysh.CancelToken()
+    with agencysh.Shell(functions={"own": {"cancel": ended.cancel}}) as shell:
         ended.run(lambda: None)
         assert shell.eval("own::cancel(); 7") == 7
 

@@ -5,12 +5,14 @@
 //! code waits in real time or in the virtual time of a simulation.
 
 mod backoff;
+mod cancel;
 mod environment;
 mod run_control;
 mod run_lock;
 mod seconds;
 
 pub use backoff::Backoff;
+pub use cancel::{CancelToken, OnCancel, is_work_cancelled};
 pub use environment::{Environment, Simulation, long_random_seed, random_seed};
 pub use run_control::{INTERRUPT_REASON, RunControl, Stop, TIMEOUT_REASON, WAIT_HOOK_INTERVAL};
 pub use run_lock::{RunGuard, RunLock};

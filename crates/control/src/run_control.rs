@@ -15,6 +15,7 @@ use agencysh_os::detached::run_detached;
 use agencysh_os::memory::MemoryMeter;
 use agencysh_os::{POLL_INTERVAL, lock};
 
+use crate::cancel::{OnCancel, is_work_cancellable, is_work_cancelled};
 use crate::{Backoff, Environment};
 
 /// Maximum time between two calls to the hook set with [`RunControl::set_wait_hook`].
@@ -250,6 +251,7 @@ struct ControlInner {
     real_limit: OnceLock<Instant>,
     log: OnceLock<Arc<LogQueue>>,
     memory: OnceLock<MemoryMeter>,
+    on_cancel: OnceLock<OnCancel>,
     wait_hook: OnceLock<Arc<dyn Fn() + Send + Sync>>,
     extensions: Mutex<Vec<Arc<dyn Any + Send + Sync>>>,
 }
@@ -276,6 +278,12 @@ impl RunControl {
     /// the wait; a second hook is ignored. It is called often and without locks, and must be quick.
     pub fn set_wait_hook(&self, hook: Arc<dyn Fn() + Send + Sync>) {
         self.inner.wait_hook.get_or_init(|| hook);
+    }
+
+    /// Makes this control obey the [`CancelToken`](crate::CancelToken) of the thread that checks it; a second call is
+    /// ignored. An [independent](Self::independent) control does not inherit this, because cleanups use those.
+    pub fn obey_cancellation(&self, on_cancel: OnCancel) {
+        self.inner.on_cancel.get_or_init(|| on_cancel);
     }
 
     /// An independent control without a deadline, but with the same environment, hook and backoff policy.
@@ -654,7 +662,11 @@ impl RunControl {
         self.check()?;
         let wake = self.now().checked_add(duration);
         let has_hook = self.inner.wait_hook.get().is_some();
-        let max_wait = if has_hook { WAIT_HOOK_INTERVAL } else { MAX_WAIT };
+        let max_wait = if has_hook || is_work_cancellable() {
+            WAIT_HOOK_INTERVAL
+        } else {
+            MAX_WAIT
+        };
 
         let mut state = lock(&self.inner.state);
         loop {
@@ -720,6 +732,15 @@ impl RunControl {
     }
 
     fn check_state(&self, state: &mut RunState, now: Instant) -> Result<(), Stop> {
+        if let Some(on_cancel) = self.inner.on_cancel.get()
+            && is_work_cancelled()
+        {
+            match on_cancel {
+                OnCancel::EndRun => state.stopped.get_or_insert(Stop::Interrupted),
+                OnCancel::FailCall => return Err(Stop::Interrupted),
+            };
+        }
+
         let result = state.check(now);
         self.inner
             .stopped

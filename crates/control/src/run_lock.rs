@@ -22,16 +22,6 @@ struct Holder {
 }
 
 impl RunLock {
-    /// Waits until no other thread holds the lock. Returns `None` if this thread holds it.
-    pub fn lock(&self) -> Option<RunGuard<'_>> {
-        if self.is_held_by_this_thread() {
-            return None;
-        }
-
-        let holder = self.released.wait_while(lock(&self.holder), |holder| holder.is_some());
-        Some(self.take(holder.unwrap_or_else(PoisonError::into_inner)))
-    }
-
     /// Waits at most `timeout` for the lock. Returns `None` if it is still held then, even by this thread.
     pub fn try_lock_for(&self, timeout: Duration) -> Option<RunGuard<'_>> {
         let holder = lock(&self.holder);
@@ -50,14 +40,9 @@ impl RunLock {
         RunGuard(self)
     }
 
-    /// Returns whether a thread holds the lock.
-    pub fn is_held_by(&self, thread: ThreadId) -> bool {
-        lock(&self.holder).is_some_and(|holder| holder.thread == thread)
-    }
-
     /// Returns whether the caller is inside of a run.
     pub fn is_held_by_this_thread(&self) -> bool {
-        self.is_held_by(thread::current().id())
+        lock(&self.holder).is_some_and(|holder| holder.thread == thread::current().id())
     }
 
     /// For how long the present holder has had the lock; `None` if it is free.

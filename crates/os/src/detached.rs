@@ -3,7 +3,7 @@
 use std::io;
 use std::sync::mpsc::{RecvTimeoutError, sync_channel};
 use std::sync::{Arc, Mutex};
-use std::thread::{Builder, ThreadId};
+use std::thread::Builder;
 use std::time::Duration;
 
 use crate::{POLL_INTERVAL, lock};
@@ -13,7 +13,7 @@ use crate::{POLL_INTERVAL, lock};
 ///
 /// # Errors
 /// The thread cannot be started.
-pub fn spawn_detached(name: &str, work: impl FnOnce() + Send + 'static) -> io::Result<ThreadId> {
+pub fn spawn_detached(name: &str, work: impl FnOnce() + Send + 'static) -> io::Result<()> {
     spawn_detached_with(Builder::new().name(name.to_owned()), work)
 }
 
@@ -21,7 +21,7 @@ pub fn spawn_detached(name: &str, work: impl FnOnce() + Send + 'static) -> io::R
 ///
 /// # Errors
 /// The thread cannot be started.
-pub fn spawn_detached_with(thread: Builder, work: impl FnOnce() + Send + 'static) -> io::Result<ThreadId> {
+pub fn spawn_detached_with(thread: Builder, work: impl FnOnce() + Send + 'static) -> io::Result<()> {
     // The channel keeps the thread from ending before its handle has been dropped.
     let (detaching, detached) = sync_channel::<()>(0);
     let handle = thread.spawn(move || {
@@ -30,10 +30,9 @@ pub fn spawn_detached_with(thread: Builder, work: impl FnOnce() + Send + 'static
         work();
     })?;
 
-    let id = handle.thread().id();
     drop(handle);
     drop(detaching);
-    Ok(id)
+    Ok(())
 }
 
 /// Runs a blocking call on its own thread. When `remaining` fails the thread is detached and its result dropped.

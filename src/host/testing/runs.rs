@@ -4,7 +4,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use agencysh_control::Stop;
+use agencysh_control::{Stop, is_work_cancelled};
 use agencysh_testing::{DiscoveryError, StopReason, Verdict};
 
 use super::{Observer, Selection, TestRun, TestRunner, TestSettings, TestTarget, find_files};
@@ -115,8 +115,19 @@ pub fn run_tests(
     let target = TestTarget::from_target(&host.builder.target);
     let runner = TestRunner::new(host.builder.clone(), target, settings);
     host.interrupt_handle.add_test_run(&runner.cancel);
+    // The tests have threads of their own, which do not see the token of this one.
+    let pass_on_cancellation = || {
+        if is_work_cancelled() && !runner.cancel.is_set() {
+            runner.cancel.cancel();
+        }
+    };
+    pass_on_cancellation();
+
     let run = catch_unwind(AssertUnwindSafe(|| {
-        runner.run_while(&files, selection, observer, || host.context.control.run_wait_hook())
+        runner.run_while(&files, selection, observer, || {
+            pass_on_cancellation();
+            host.context.control.run_wait_hook();
+        })
     }));
     host.interrupt_handle.remove_test_run(&runner.cancel);
     run.unwrap_or_else(|panic| resume_unwind(panic))

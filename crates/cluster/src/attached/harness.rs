@@ -53,6 +53,7 @@ impl Cluster {
         let mut attachment = Attachment::from_description(&description)?;
         let access = attachment.access()?;
         let control = RunControl::default();
+        control.obey_cancellation(agencysh_control::OnCancel::FailCall);
 
         let probe = Probe::new(
             attachment.clone().attach(access.clone(), control.clone()),
