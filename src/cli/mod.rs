@@ -265,6 +265,8 @@ enum Command {
 ///
 /// Unlike the rest of the library, it prints, handles signals and may end the process.
 pub fn run_command_line(argv: impl IntoIterator<Item = OsString>) -> u8 {
+    agencysh_logging::credentials::Credentials::share_in_process();
+
     let argv: Vec<OsString> = argv.into_iter().collect();
     if argv.get(1).is_some_and(|arg| arg == "arangod") {
         // Some of arangod's options are spelled like ours.

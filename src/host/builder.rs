@@ -358,6 +358,9 @@ impl HostBuilder {
         let builder = self.clone().permissions(permissions.clone().into());
         let exit = Arc::new(ExitRequest::default());
         let control = RunControl::in_environment(self.target.environment(self.context.seed)?);
+        let _secrets = control.credentials().enter();
+        self.target.register_secrets();
+
         control.set_backoff(self.backoff);
         control.obey_cancellation(agencysh_control::OnCancel::EndRun);
         if let Some(hook) = self.while_waiting {

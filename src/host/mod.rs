@@ -43,10 +43,12 @@ mod target_settings;
 pub(crate) mod testing;
 
 use std::path::Path;
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh_control::{RunGuard, RunLock, Stop, WAIT_HOOK_INTERVAL, is_work_cancelled};
+use agencysh_logging::credentials::EnteredCredentials;
 use agencysh_os::{OwnerProcess, lock};
 
 use agencysh_natives::{Invocation, NativeContext};
@@ -181,6 +183,7 @@ impl Host {
             script: None,
             arguments,
         });
+        self.context.serves_foreign_engine.store(true, Ordering::Relaxed);
         agencysh_natives::register_functions(engine, Arc::clone(&self.context));
     }
 
@@ -210,11 +213,11 @@ impl Host {
         }
     }
 
-    /// Waits until no other thread runs a script.
+    /// Waits until no other thread runs a script, and makes this thread work for the host.
     ///
     /// # Errors
     /// This thread runs one, its work has been cancelled, or the host belongs to another process.
-    fn lock_run(&self) -> Result<RunGuard<'_>, HostError> {
+    fn lock_run(&self) -> Result<(RunGuard<'_>, EnteredCredentials), HostError> {
         self.owner.check()?;
         if self.run_lock.is_held_by_this_thread() {
             return Err(HostError::busy());
@@ -230,7 +233,7 @@ impl Host {
             }
         };
         agencysh_runtime::log::log_on_this_thread(&self.context);
-        Ok(guard)
+        Ok((guard, self.context.control.credentials().enter()))
     }
 
     fn last_script(&self) -> Option<Arc<rhai::AST>> {

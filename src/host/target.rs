@@ -93,6 +93,29 @@ impl Target {
         }
     }
 
+    /// Makes the current host mask the credentials of this target.
+    pub(super) fn register_secrets(&self) {
+        match self {
+            Self::None => {}
+            #[cfg(feature = "emulator")]
+            Self::Launched(options) => {
+                agencysh_logging::secrets::register(options.jwt_secret.as_deref().unwrap_or_default())
+            }
+            Self::Running { agency, .. } => {
+                agency.access.auth.register_secret();
+                if let Some(proxy) = agency.access.routing.proxy() {
+                    proxy.register_secret();
+                }
+            }
+            Self::Shared(cluster) => {
+                // An error is reported when a script uses the cluster.
+                if let Ok(access) = cluster.backend().access() {
+                    access.auth.register_secret();
+                }
+            }
+        }
+    }
+
     /// Makes the target available to scripts.
     pub(super) fn register(
         mut self,

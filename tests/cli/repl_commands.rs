@@ -212,10 +212,10 @@ fn save_warns_about_commands_and_secrets() {
 #[test]
 fn save_warns_about_a_failed_statement_and_a_secret_from_the_command_line() {
     let folder = Folder::new();
-    folder.file("key", "hunter2");
+    folder.file("key", "hunter22");
     let mut repl = Repl::start_with(&["--jwt-secret-file", &folder.path_of("key")]);
     for (entry, warning) in [
-        ("let a = `hunter2`;", "contains a secret"),
+        ("let a = `hunter22`;", "contains a secret"),
         ("if true { a = 2; throw 1 }", "entries that failed"),
     ] {
         let scripts = Folder::new();

@@ -271,3 +271,22 @@ fn children_are_known_to_later_runs() {
     let end = host.eval(&format!("process::kill({pid}).signal")).unwrap().value;
     assert_eq!(end.as_int(), Ok(15));
 }
+
+#[test]
+fn credentials_are_masked_by_their_own_host_alone() {
+    let with_password = |password| {
+        let servers = agencysh::RunningServers::new(["tcp://127.0.0.1:1"]).unwrap();
+        Host::builder().target(servers.user("root", password)).build().unwrap()
+    };
+    let hosts = ["hazelnut", "chestnut", "test"].map(with_password);
+    let messages = hosts.map(|host| {
+        host.eval("throw `test hazelnut chestnut`")
+            .unwrap_err()
+            .message()
+            .to_owned()
+    });
+    assert_eq!(
+        messages,
+        ["test SECRET chestnut", "test hazelnut SECRET", "test hazelnut chestnut"]
+    );
+}

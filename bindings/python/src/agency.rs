@@ -73,6 +73,7 @@ impl Agency {
             control.set_run_timeout(remaining(self.clients.environment(), self.value.deadline));
         }
 
+        let _secrets = control.credentials().enter();
         let handle = control.clone();
         let result = run_interruptible(py, move || handle.interrupt(), || work(client));
         // The client returns to the pool, and its next operation may have no deadline.

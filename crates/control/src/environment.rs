@@ -100,6 +100,13 @@ impl Environment {
             return items.into_iter().map(work).collect();
         }
 
+        let credentials = agencysh_logging::credentials::Credentials::current();
+        let inherit_tokens = crate::cancel::inherit_tokens();
+        let work = |item| {
+            inherit_tokens();
+            let _secrets = credentials.enter();
+            work(item)
+        };
         std::thread::scope(|scope| {
             // The threads are collected, so that all of them run before the first one is joined.
             let threads: Vec<_> = items.into_iter().map(|item| scope.spawn(|| work(item))).collect();

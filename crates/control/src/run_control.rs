@@ -10,6 +10,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Condvar, Mutex, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
+use agencysh_logging::credentials::Credentials;
 use agencysh_logging::queue::LogQueue;
 use agencysh_os::detached::run_detached;
 use agencysh_os::memory::MemoryMeter;
@@ -250,6 +251,7 @@ struct ControlInner {
     max_operations: OnceLock<u64>,
     real_limit: OnceLock<Instant>,
     log: OnceLock<Arc<LogQueue>>,
+    credentials: OnceLock<Credentials>,
     memory: OnceLock<MemoryMeter>,
     on_cancel: OnceLock<OnCancel>,
     wait_hook: OnceLock<Arc<dyn Fn() + Send + Sync>>,
@@ -293,6 +295,7 @@ impl RunControl {
         Self {
             inner: Arc::new(ControlInner {
                 log: self.inner.log.clone(),
+                credentials: self.credentials().clone().into(),
                 environment,
                 wait_hook,
                 backoff: self.backoff().into(),
@@ -317,6 +320,16 @@ impl RunControl {
     /// The log of the host that this control belongs to.
     pub fn log(&self) -> Option<&LogQueue> {
         self.inner.log.get().map(Arc::as_ref)
+    }
+
+    /// The credentials of the host that this control belongs to.
+    pub fn credentials(&self) -> &Credentials {
+        self.inner.credentials.get_or_init(Credentials::default)
+    }
+
+    /// Uses the credentials of another host. This has no effect once [`Self::credentials`] has been called.
+    pub fn share_credentials(&self, credentials: Credentials) {
+        self.inner.credentials.get_or_init(|| credentials);
     }
 
     /// The policy for the pauses of all retries and waits under this control.

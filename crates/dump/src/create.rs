@@ -184,7 +184,9 @@ fn run_tasks<T: Send>(
         let mut threads = Vec::new();
         for task in tasks {
             let running = running.clone();
+            let credentials = agencysh_logging::credentials::Credentials::current();
             let work = move || {
+                let _secrets = credentials.enter();
                 // The sender is dropped when the thread ends, even by a panic.
                 let _running = running;
                 task()

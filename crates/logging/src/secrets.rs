@@ -9,12 +9,12 @@
 //! Whoever renders a value masks the third kind, because only then is the name known. Finished text is searched for
 //! the first two kinds alone, by [`mask`].
 
-use std::collections::BTreeSet;
-use std::sync::{LazyLock, Mutex};
+use std::sync::LazyLock;
 
-use agencysh_os::lock;
 use regex::Regex;
 use serde_json::Value;
+
+use crate::credentials::Credentials;
 
 /// Stands for a secret in text. It is a plain word, so that a masked command line is still valid in a shell.
 pub const MASK: &str = "SECRET";
@@ -42,11 +42,8 @@ pub const SECRET_NAMES: [&str; 16] = [
     "xapikey",
 ];
 
-/// Shorter credentials are not searched for, because they would occur everywhere by chance.
-const MIN_SECRET_BYTES: usize = 4;
-
-/// Shorter credentials count only as whole words, so that the password `test` leaves `test_login` alone.
-const MIN_EMBEDDED_SECRET_BYTES: usize = 8;
+/// Shorter credentials are not searched for, because that would damage ordinary words and so give them away.
+pub const MIN_CREDENTIAL_CHARACTERS: usize = 8;
 
 /// The beginning of every JWT, which is `{"` in Base64.
 const JWT_START: &str = "eyJ";
@@ -58,9 +55,6 @@ const LITERAL: &str =
 
 /// An argument of a call, with the comma that follows it.
 const ARGUMENT: &str = r#"(?:"[^"\n]*"|'[^'\n]*'|[^,()\[\n]|\([^()\n]*\)|\[[^\]\n]*\])+,\s*"#;
-
-/// The credentials of all hosts in this process. One host's message may well contain the password of another.
-static CREDENTIALS: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
 
 /// The forms of secrets in any text. In each pattern, the last group that matches is the secret. A pattern with the
 /// group `name` counts only for a secret name.
@@ -87,6 +81,7 @@ static SOURCE_FORMS: LazyLock<Vec<Regex>> = LazyLock::new(|| {
         r#"(?<name>--[[:word:].-]+)=([^\s"'`]+)"#,
         r#"(?<name>--[[:word:]]+\.[[:word:]-]+) ([[:word:]][^\s"'`]*)(?:["'`]| -)"#,
         &format!(r"reconnect(?:Retry)?\((?:{ARGUMENT}){{3}}{LITERAL}"),
+        &format!(r"reconnect(?:Retry)?\((?:{ARGUMENT}){{5}}{LITERAL}"),
         &format!(r"(?:create_user|isValid|users\W{{1,3}}(?:save|update|replace))\({ARGUMENT}{LITERAL}"),
         // The module of users may have any name. A collection gets an object here, or the ids of two vertices.
         &format!(
@@ -104,11 +99,11 @@ fn compile(patterns: &[&str]) -> Vec<Regex> {
     compiled.collect::<Result<_, _>>().expect("the patterns are valid")
 }
 
-/// Records a value that was given as a credential. It is masked in all later messages and dumps of this process.
+/// Records a value that was given as a credential. It is masked in all later messages and dumps of the current host.
 pub fn register(credential: &str) {
     // A JWT is recognized by its form, and a long run signs many of them.
-    if credential.len() >= MIN_SECRET_BYTES && !credential.starts_with(JWT_START) {
-        lock(&CREDENTIALS).insert(credential.to_owned());
+    if credential.chars().count() >= MIN_CREDENTIAL_CHARACTERS && !credential.starts_with(JWT_START) {
+        Credentials::current().insert(credential);
     }
 }
 
@@ -127,7 +122,7 @@ pub fn is_secret_name(name: &str) -> bool {
     SECRET_NAMES.iter().any(|secret| letters.clone().eq(secret.bytes()))
 }
 
-/// Replaces the credentials of this process, and values with the form of a secret, with [`MASK`].
+/// Replaces the credentials of the current host, and values with the form of a secret, with [`MASK`].
 pub fn mask(text: &str) -> String {
     mask_with(text, MASK)
 }
@@ -141,11 +136,7 @@ pub fn mask_with(text: &str, replacement: &str) -> String {
         masked = mask_forms(&VALUE_FORMS, masked, replacement);
     }
 
-    // In this order, a credential comes before another one with which it begins.
-    for credential in lock(&CREDENTIALS).iter().rev() {
-        masked = mask_credential(masked, credential, replacement);
-    }
-    masked
+    Credentials::current().replace_in(masked, replacement)
 }
 
 /// Like [`mask`] for source code, in which a literal is also a secret if it is given to a secret name.
@@ -206,21 +197,6 @@ pub fn mask_endpoint(text: &str) -> String {
     }
 }
 
-fn mask_credential(text: String, credential: &str, replacement: &str) -> String {
-    let is_in_word = |letter: char| letter.is_alphanumeric() || letter == '_';
-    let mut masked = String::new();
-    let mut copied = 0;
-    for (start, _) in text.match_indices(credential) {
-        let end = start + credential.len();
-        let is_embedded = text[..start].ends_with(is_in_word) || text[end..].starts_with(is_in_word);
-        if credential.len() >= MIN_EMBEDDED_SECRET_BYTES || !is_embedded {
-            masked.extend([&text[copied..start], replacement]);
-            copied = end;
-        }
-    }
-    if copied == 0 { text } else { masked + &text[copied..] }
-}
-
 fn mask_forms(forms: &[Regex], text: String, replacement: &str) -> String {
     forms
         .iter()
@@ -277,13 +253,14 @@ mod tests {
     }
 
     #[test]
-    fn a_credential_is_masked_but_a_short_one_only_as_a_word() {
+    fn a_credential_is_masked_unless_it_is_short() {
+        let _secrets = Credentials::default().enter();
         ["abc", "plum", "long-credential", "long-credential-2"]
             .into_iter()
             .for_each(register);
         assert_eq!(
             mask("abc plum plumber xlong-credential long-credential-2"),
-            "abc SECRET plumber xSECRET SECRET"
+            "abc plum plumber xSECRET SECRET"
         );
     }
 
@@ -295,6 +272,7 @@ mod tests {
             r#"["--a", "--server.password", "HIDE", "--server.jwt-secret=HIDE"]"#,
             "run('arangosh --server.password HIDE --server.username ada')",
             "reconnect(url(), 'd', 'u', 'HIDE')",
+            "reconnect(url, 'd', 'u', 'HIDE', true, 'HIDE')",
             "require('@arangodb/users').replace('u', 'HIDE'); text.replace('a', 'b')",
             "accounts.save('u', 'HIDE'); edges.save('v/1', 'v/2', {})",
             "accounts.update('u', 'HIDE')",

@@ -30,6 +30,8 @@ pub struct Invocation {
 
 /// State shared by the built-in functions of a run; see [`NativeContext::of`].
 pub struct NativeContext {
+    /// Whether an engine of the embedding program calls the functions. No run has entered the credentials then.
+    pub serves_foreign_engine: std::sync::atomic::AtomicBool,
     /// The deadlines, the interrupt and the environment of the run.
     pub control: RunControl,
     /// Allows escape sequences in the output; scripts can change it.
@@ -218,6 +220,7 @@ impl NativeContextBuilder {
         }
 
         let run = Arc::new(NativeContext {
+            serves_foreign_engine: false.into(),
             control: self.control,
             color: Mutex::new(self.color),
             pretty: Mutex::new(self.pretty),

@@ -258,7 +258,13 @@ pub fn call<T>(
 ) -> Result<T, Box<EvalAltResult>> {
     let tag = call.tag().and_then(|tag| tag.read_lock::<Arc<NativeContext>>());
     let result = match &tag {
-        Some(context) => body(context),
+        Some(context) => {
+            let mut _secrets = None;
+            if context.serves_foreign_engine.load(std::sync::atomic::Ordering::Relaxed) {
+                _secrets = Some(context.control.credentials().enter());
+            }
+            body(context)
+        }
         None => Err(NativeContext::missing()),
     };
     match result {

@@ -101,6 +101,8 @@ struct RecordingHost {
     output: Arc<Mutex<String>>,
     /// Where its cluster comes from, and for which requirements.
     origin: Option<(TestTarget, ClusterRequirements)>,
+    /// The runner also renders failures and takes dumps between the runs of the host.
+    _secrets: agencysh_logging::credentials::EnteredCredentials,
 }
 
 impl RecordingHost {
@@ -118,6 +120,7 @@ impl RecordingHost {
         host.context.extension::<TestRegistry>().set_pause(script_stack::pause);
         host.interpreter.resolver.linker.prepare_for_tests();
         Ok(Self {
+            _secrets: host.context.control.credentials().enter(),
             host,
             output,
             origin: None,

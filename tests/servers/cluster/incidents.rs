@@ -141,6 +141,7 @@ impl Shop {
 fn names_that_look_like_secrets_do_not_change_the_diagnosis_of_a_dump() {
     let shop = Shop::open();
     let password = "a-database-like-the-password";
+    let _secrets = agencysh_logging::credentials::Credentials::default().enter();
     secrets::register(password);
 
     for name in secrets::SECRET_NAMES.into_iter().chain([password, "Users", "authData"]) {

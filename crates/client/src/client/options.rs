@@ -33,8 +33,9 @@ pub enum ClientAuth {
 impl ClientAuth {
     /// JWTs signed with `secret`.
     pub fn secret(secret: JwtSecret) -> Self {
-        secrets::register(std::str::from_utf8(secret.identity()).unwrap_or_default());
-        Self::Signed(Arc::new(TokenSource::new(secret, "none")))
+        let auth = Self::Signed(Arc::new(TokenSource::new(secret, "none")));
+        auth.register_secret();
+        auth
     }
 
     /// A user and a password. The password is masked in all later messages and dumps.
@@ -47,6 +48,15 @@ impl ClientAuth {
     pub fn token(token: String) -> Self {
         secrets::register(&token);
         Self::Token(token)
+    }
+
+    /// Makes the current host mask the secret, the token or the password. They may be older than that host.
+    pub fn register_secret(&self) {
+        match self {
+            Self::None => {}
+            Self::Signed(source) => secrets::register(str::from_utf8(source.secret().identity()).unwrap_or_default()),
+            Self::Token(secret) | Self::Basic { password: secret, .. } => secrets::register(secret),
+        }
     }
 
     /// Sets the `server_id` claim of signed tokens.
@@ -73,6 +83,7 @@ impl ClientAuth {
 
     /// The `Authorization` header for one request.
     pub fn header(&self) -> Result<Option<Auth>> {
+        self.register_secret();
         Ok(match self {
             Self::None => None,
             Self::Signed(source) => Some(Auth::Bearer(source.token()?)),

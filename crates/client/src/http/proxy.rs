@@ -47,6 +47,15 @@ enum ProxyProtocol {
     Socks5,
 }
 
+impl Proxy {
+    /// Makes the current host mask the password, which may be older than that host.
+    pub fn register_secret(&self) {
+        if let Some((_, password)) = &self.login {
+            secrets::register(password);
+        }
+    }
+}
+
 /// An invalid URL of a proxy. The message does not quote it, because it may contain a password.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("a proxy is http://HOST:PORT or socks5://HOST:PORT, optionally with a user and a password before the host")]

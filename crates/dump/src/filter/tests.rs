@@ -7,6 +7,7 @@ use serde_json::Value;
 use super::*;
 
 fn run(text: &[u8], secrets: &[&str], member: Option<&'static str>, chunk: usize) -> (Vec<u8>, BodySummary) {
+    let _secrets = agencysh_logging::credentials::Credentials::default().enter();
     secrets.iter().copied().for_each(register);
     let mut filter = Filter::new(Vec::new(), member);
     for part in text.chunks(chunk.max(1)) {
@@ -89,16 +90,16 @@ fn m13_private_keys_are_masked_under_any_name() {
 
 #[test]
 fn m13_known_secrets_are_masked_wherever_they_occur() {
-    let secrets = ["hunter2!", "12345", "a\"b\\c", "zürich", "x/yz"];
+    let secrets = ["hunter2!", "12345678", "a\"b\\c123", "zürichsee", "x/yz1234"];
     for (before, after) in [
         (r#"{"say":"is hunter2! it"}"#, r#"{"say":"is *** it"}"#),
         (r#"{"hunter2!":["hunter2!hunter2!"]}"#, r#"{"hunter2!":["******"]}"#),
-        (r#"{"index":12345}"#, r#"{"index":12345}"#),
+        (r#"{"index":12345678}"#, r#"{"index":12345678}"#),
         (
-            r#"["a\"b\\c","z\u00fcrich","zürich","z\u00FCrich","x\/yz","x/yz"]"#,
+            r#"["a\"b\\c123","z\u00fcrichsee","zürichsee","z\u00FCrichsee","x\/yz1234","x/yz1234"]"#,
             r#"["***","***","***","***","***","***"]"#,
         ),
-        ("no JSON: hunter2! and a\"b\\c", "no JSON: *** and ***"),
+        ("no JSON: hunter2! and a\"b\\c123", "no JSON: *** and ***"),
     ] {
         assert_eq!(masked(before, &secrets), after);
     }
@@ -122,8 +123,11 @@ fn the_description_of_the_cluster_is_never_masked() {
 #[test]
 fn a_secret_is_not_found_within_an_escape_sequence() {
     assert_eq!(
-        masked(r#"["\nabc","\u00e9abc","nabc"]"#, &["nabc", "e9abc"]),
-        r#"["\nabc","\u00e9abc","***"]"#
+        masked(
+            r#"["\nabcdefg","\u00e9abcdefg","nabcdefg"]"#,
+            &["nabcdefg", "e9abcdefg"]
+        ),
+        r#"["\nabcdefg","\u00e9abcdefg","***"]"#
     );
 }
 

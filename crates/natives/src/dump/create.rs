@@ -13,6 +13,7 @@ use agencysh_dump::{
     CompletedDump, DumpDeduplicator, DumpDestination, DumpError, DumpFormat, DumpOptions, DumpTarget,
     cluster_dump_stem, discover_agents, dump_agency, failure_dump_timeout,
 };
+use agencysh_logging::secrets::{MIN_CREDENTIAL_CHARACTERS, register};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::resolve;
 use serde_json::{Map as JsonMap, Value, json};
@@ -54,7 +55,12 @@ pub(crate) fn before_shutdown(run: &Run, cluster: &Cluster) -> Result<Dynamic> {
 /// Makes the strings of the option `secrets` count as credentials.
 fn register_secrets(options: &CallOptions) -> Result<()> {
     for secret in options.strings("secrets")?.unwrap_or_default() {
-        agencysh_logging::secrets::register(&secret);
+        if secret.chars().count() < MIN_CREDENTIAL_CHARACTERS {
+            return Err(crate::NativeError::bad_parameter(format!(
+                "each of the 'secrets' needs at least {MIN_CREDENTIAL_CHARACTERS} characters to be told from other text"
+            )));
+        }
+        register(&secret);
     }
     Ok(())
 }

@@ -1,0 +1,89 @@
+//! The values that were given to one host as credentials.
+//!
+//! Text is masked where it is rendered, before it is shortened or escaped, and most of those places know no host. So a
+//! thread [enters](Credentials::enter) the credentials of a host for as long as it works for that host.
+
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+use std::fmt;
+use std::marker::PhantomData;
+use std::sync::{Arc, Mutex, OnceLock};
+
+use agencysh_os::lock;
+
+thread_local! {
+    /// The credentials that this thread has entered. The last ones apply.
+    static ENTERED: RefCell<Vec<Credentials>> = const { RefCell::new(Vec::new()) };
+}
+
+static OF_PROGRAM: OnceLock<Credentials> = OnceLock::new();
+
+/// The credentials of a host. Clones are the same set, which is freed with the last of them.
+#[derive(Clone, Default)]
+pub struct Credentials(Arc<Mutex<BTreeSet<String>>>);
+
+impl fmt::Debug for Credentials {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str("Credentials(…)")
+    }
+}
+
+impl Credentials {
+    /// Makes all hosts and threads of the process use one set. This is for the command line, whose hosts serve the
+    /// same user and write to the same output.
+    pub fn share_in_process() {
+        OF_PROGRAM.get_or_init(Self::default);
+    }
+
+    /// The set that applies on this thread; an empty one if the thread works for no host.
+    pub fn current() -> Self {
+        if let Some(shared) = OF_PROGRAM.get() {
+            return shared.clone();
+        }
+        let entered = ENTERED.try_with(|entered| entered.borrow().last().cloned());
+        entered.ok().flatten().unwrap_or_default()
+    }
+
+    /// Makes [`register`](crate::secrets::register) and [`mask`](crate::secrets::mask) use this set on this thread,
+    /// until the result is dropped.
+    pub fn enter(&self) -> EnteredCredentials {
+        // This fails only while the thread is ending.
+        let _ = ENTERED.try_with(|entered| entered.borrow_mut().push(self.clone()));
+        EnteredCredentials {
+            credentials: self.clone(),
+            bound_to_thread: PhantomData,
+        }
+    }
+
+    pub(crate) fn insert(&self, credential: &str) {
+        lock(&self.0).insert(credential.to_owned());
+    }
+
+    pub(crate) fn replace_in(&self, mut text: String, replacement: &str) -> String {
+        // In this order, a credential comes before another one with which it begins.
+        for credential in lock(&self.0).iter().rev() {
+            if text.contains(credential) {
+                text = text.replace(credential, replacement);
+            }
+        }
+        text
+    }
+}
+
+/// The result of [`Credentials::enter`].
+#[must_use = "the credentials are left at once otherwise"]
+pub struct EnteredCredentials {
+    credentials: Credentials,
+    bound_to_thread: PhantomData<*const ()>,
+}
+
+impl Drop for EnteredCredentials {
+    fn drop(&mut self) {
+        let _ = ENTERED.try_with(|entered| {
+            let mut entered = entered.borrow_mut();
+            if let Some(index) = entered.iter().rposition(|set| Arc::ptr_eq(&set.0, &self.credentials.0)) {
+                entered.remove(index);
+            }
+        });
+    }
+}
