@@ -69,8 +69,13 @@ impl Cluster {
         cluster
             .control()
             .obey_cancellation(agencysh_control::OnCancel::FailCall);
+        if let Ok(access) = cluster.backend().access() {
+            let _secrets = cluster.control().credentials().enter();
+            access.auth.register_secret();
+        }
         Self(cluster)
     }
+
     /// Starts a cluster, which stops when its last clone is dropped. Returns when the agency has a leader, and all
     /// servers are registered and GOOD.
     ///
@@ -84,11 +89,13 @@ impl Cluster {
     /// Controls servers that the program has started, by calling `harness`.
     ///
     /// `servers` is an object with the lists `agents`, `dbservers` and `coordinators`. They consist of endpoints, or of
-    /// objects with `endpoint` and `name`; the default names are `agent1`, `dbserver1` and so on. It may also have
-    /// `jwt_secret_file`, `ca_file`, `client_cert`, `client_key` and `insecure`.
+    /// objects with `endpoint` and `name`; the default names are `agent1`, `dbserver1` and so on. In their place,
+    /// `single` is the endpoint of a single server, whose name is `single1`. The object may also have one of
+    /// `jwt_secret`, `jwt_secret_file` and `jwt_token`, and `ca_file`, `client_cert`, `client_key` and `insecure`.
     ///
-    /// Returns when the agency has a leader, and all servers are registered and GOOD. `start_timeout` limits that wait,
-    /// and the wait after each restart. `examples/own_servers.rs` is a complete harness.
+    /// Returns when the agency has a leader, and each server is ready, or has joined the cluster earlier and is down
+    /// now. `start_timeout` limits that wait, and the wait after each restart. `examples/own_servers.rs` is a complete
+    /// harness.
     ///
     /// # Errors
     /// `servers` has another shape, a file cannot be read, or a server is not ready in time.
@@ -106,6 +113,7 @@ impl Cluster {
 
     /// Returns a client of its agency, with an interrupt handle of its own.
     pub fn agency(&self) -> Result<AgencyClient, HostError> {
+        let _secrets = self.0.control().credentials().enter();
         Ok(AgencyClient::new(
             self.0.agency()?.with_control(self.0.control().independent()),
         ))
@@ -121,11 +129,13 @@ impl Cluster {
     /// # Ok::<(), agencysh::HostError>(())
     /// ```
     pub fn sleep(&self, duration: Duration) -> Result<(), HostError> {
+        let _secrets = self.0.control().credentials().enter();
         Ok(self.0.control().sleep(duration)?)
     }
 
     /// Returns its agents, DB-servers and coordinators, each in the order in which they were started.
     pub fn servers(&self) -> Result<Vec<Server>, HostError> {
+        let _secrets = self.0.control().credentials().enter();
         let servers = self.0.observed_servers()?.into_iter().map(|server| Server {
             name: server.name,
             role: server.role,
@@ -138,21 +148,25 @@ impl Cluster {
 
     /// Kills, stops, restarts, suspends or resumes a server, and waits until that is done.
     pub fn act(&self, server: &str, action: &Action) -> Result<(), HostError> {
+        let _secrets = self.0.control().credentials().enter();
         Ok(self.0.act(server, action)?)
     }
 
     /// Begins a fault of the network, or ends all of them. The servers have to be embedded or simulated.
     pub fn inject(&self, fault: Fault) -> Result<(), HostError> {
+        let _secrets = self.0.control().credentials().enter();
         Ok(self.0.inject(fault)?)
     }
 
     /// Writes a dump of all agents that respond to a zip archive in `folder`, and returns its path.
     pub fn dump(&self, folder: impl Into<PathBuf>) -> Result<PathBuf, HostError> {
+        let _secrets = self.0.control().credentials().enter();
         Ok(self.0.dump(folder)?)
     }
 
     /// Stops all servers of a launched cluster, and kills those that still run after ten seconds.
     pub fn shutdown(&self) -> Result<(), HostError> {
+        let _secrets = self.0.control().credentials().enter();
         Ok(self.0.shutdown()?)
     }
 }

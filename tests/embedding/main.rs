@@ -6,6 +6,7 @@
 #![allow(clippy::disallowed_methods, reason = "tests prepare files and start programs")]
 
 mod attached_servers;
+mod attaching;
 mod backends;
 mod caller;
 mod cancellation;

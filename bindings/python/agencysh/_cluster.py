@@ -122,14 +122,17 @@ class Cluster(BaseCluster):
         """Attaches to servers that ``harness`` has started, and lets it perform all actions on them.
 
         ``servers`` has ``agents``, and optionally ``dbservers`` and ``coordinators``. Each is a list of endpoints, or
-        of dicts with ``endpoint`` and ``name``; the default names are ``agent1``, ``dbserver1`` and so on. It may also
-        have ``jwt_secret_file``, ``ca_file``, ``client_cert``, ``client_key`` and ``insecure``::
+        of dicts with ``endpoint`` and ``name``; the default names are ``agent1``, ``dbserver1`` and so on. In their
+        place, ``single`` is the endpoint of a single server, whose name is ``single1``. It may also have one of
+        ``jwt_secret``, ``jwt_secret_file`` and ``jwt_token``, and ``ca_file``, ``client_cert``, ``client_key`` and
+        ``insecure``::
 
             with agencysh.Cluster.attach({"agents": endpoints}, harness) as cluster:
                 cluster.leader().kill()
 
-        Returns when all servers are ready. ``start_timeout`` (seconds) limits that wait, and the wait after each
-        restart. The servers keep running when the cluster is closed.
+        Returns when each server is ready, or has joined the cluster earlier and is down now. ``start_timeout``
+        (seconds) limits that wait, and the wait after each restart. The servers keep running when the cluster is
+        closed.
 
         Errors: an `AgencyshError` of the kind ``cluster.not_ready`` or ``usage.options``.
         """

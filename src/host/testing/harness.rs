@@ -45,7 +45,7 @@ const SEED_VARIABLE: &str = "AGENCYSH_SEED";
 ///
 /// Names of tests have the form `FILE::FUNCTION`, such as `leader_test.rhai::test_resigns`, with the path below the
 /// directory. A file that cannot be compiled is one failing test with the name of the file. Files run concurrently,
-/// each with its own servers unless [`Self::host`] sets a target with running ones. The options are those of Rust's
+/// each with its own servers unless [`Self::cluster`] or the target has running ones. The options are those of Rust's
 /// test programs: parts of names, `--exact`, `--skip`, `--list`, `--nocapture`, `--show-output`, `--test-threads`,
 /// `--quiet`, `--format`, `--color`, `--ignored`, `--include-ignored`.
 ///
@@ -60,6 +60,7 @@ pub struct Harness {
     folder: PathBuf,
     builder: HostBuilder,
     options: TestOptions,
+    cluster: Option<crate::Cluster>,
 }
 
 impl Harness {
@@ -71,12 +72,19 @@ impl Harness {
             folder: folder.as_ref().to_owned(),
             builder,
             options: TestOptions::default(),
+            cluster: None,
         }
     }
 
     /// Sets the configuration of the hosts: target, permissions, added functions, …
     pub fn host(mut self, builder: HostBuilder) -> Self {
         self.builder = builder;
+        self
+    }
+
+    /// Runs all files on this cluster, one at a time, whatever the target of [`Self::host`] is.
+    pub fn cluster(mut self, cluster: crate::Cluster) -> Self {
+        self.cluster = Some(cluster);
         self
     }
 
@@ -148,7 +156,11 @@ impl Harness {
             harness: self,
             show_output: options.show_output,
         };
-        let host = self.seeded_builder()?.build()?;
+        let mut builder = self.seeded_builder()?;
+        if let Some(cluster) = &self.cluster {
+            builder = builder.target(cluster.clone());
+        }
+        let host = builder.build()?;
         let run = run_tests(&host, &files, settings, &selection, &reporter)?;
 
         // Cargo passes a filter to all test programs, and nextest runs each test on its own.

@@ -22,6 +22,7 @@ impl Attachment {
             final_statuses: OnceLock::new(),
         };
         Ok(Self {
+            auth: agencysh_client::ClientAuth::None,
             servers: topology
                 .servers()
                 .map(|server| Server {

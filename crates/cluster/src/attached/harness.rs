@@ -39,12 +39,8 @@ impl Cluster {
     /// Attaches to servers that a harness has started, and lets `harness` perform all actions on them. They keep
     /// running when the cluster is dropped, and [`Self::shutdown`] is refused.
     ///
-    /// `servers` is an object with `agents`, and optionally `dbservers` and `coordinators`. Each is an array of
-    /// endpoints, or of objects with `endpoint` and `name`; the default names are `agent1`, `dbserver1` and so on. It
-    /// may also have `jwt_secret_file`, `ca_file`, `client_cert`, `client_key` and `insecure`.
-    ///
-    /// Returns when the agency has a leader, and all servers are registered and GOOD. `start_timeout` limits that wait,
-    /// and the wait after each restart. `examples/own_servers.rs` is a complete harness.
+    /// `servers` is an object for [`Attachment::from_description`]. Returns when each server is ready, or is one that
+    /// the agency knows to be down. `start_timeout` limits that wait, and the wait after each restart.
     ///
     /// # Errors
     /// `servers` has another shape, a file cannot be read, or a server is not ready in time.
@@ -59,7 +55,7 @@ impl Cluster {
             attachment.clone().attach(access.clone(), control.clone()),
             start_timeout,
         );
-        probe.wait_for_start(&mut attachment.servers)?;
+        let down = probe.wait_for_start(&mut attachment.servers)?;
         for (server, pid) in attachment.servers.iter_mut().zip(FIRST_PID..) {
             server.pid = Some(pid);
         }
@@ -73,7 +69,9 @@ impl Cluster {
             servers: attachment.servers.clone(),
             probe,
         }));
-        Ok(attachment.attach(access, control))
+        let cluster = attachment.attach(access, control);
+        agencysh_os::lock(&cluster.taken_down).extend(down);
+        Ok(cluster)
     }
 }
 

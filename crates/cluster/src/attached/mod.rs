@@ -56,6 +56,8 @@ pub struct Attachment {
     pub servers: Vec<Server>,
     /// File with their JWT secret.
     pub jwt_secret_file: Option<PathBuf>,
+    /// A secret or a token that was given in place of the file.
+    auth: ClientAuth,
     /// Verification of their certificates.
     pub tls: TlsOptions,
     #[debug(skip)]
@@ -64,15 +66,19 @@ pub struct Attachment {
 }
 
 /// Argument of `cluster::adopt`.
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct ClusterDescription {
+    single: Option<ServerDescription>,
+    #[serde(default)]
     agents: Vec<ServerDescription>,
     #[serde(default)]
     dbservers: Vec<ServerDescription>,
     #[serde(default)]
     coordinators: Vec<ServerDescription>,
     jwt_secret_file: Option<PathBuf>,
+    jwt_secret: Option<String>,
+    jwt_token: Option<String>,
     ca_file: Option<PathBuf>,
     client_cert: Option<PathBuf>,
     client_key: Option<PathBuf>,
@@ -115,13 +121,16 @@ impl ServerDescription {
 }
 
 impl Attachment {
-    /// Reads an object with `agents`, and optionally `dbservers`, `coordinators`, `jwt_secret_file`, `ca_file`,
-    /// `client_cert`, `client_key` and `insecure`.
+    /// Reads an object with `single`, or with `agents` and optionally `dbservers` and `coordinators`. It may also have
+    /// one of `jwt_secret_file`, `jwt_secret` and `jwt_token`, and `ca_file`, `client_cert`, `client_key`, `insecure`.
     ///
     /// # Errors
-    /// It has another shape, or no agent.
+    /// It has another shape, or the secret is invalid.
     pub fn from_description(description: &Map<String, Value>) -> Result<Self> {
         let ClusterDescription {
+            single,
+            jwt_secret,
+            jwt_token,
             agents,
             dbservers,
             coordinators,
@@ -131,13 +140,25 @@ impl Attachment {
             client_key,
             insecure,
         } = serde_json::from_value(description.clone().into()).map_err(ClusterError::Description)?;
-        if agents.is_empty() {
-            return Err(ClusterError::InvalidArgument(
-                "a cluster has at least one agent".to_owned(),
-            ));
+        let invalid = |message: &str| Err(ClusterError::InvalidArgument(message.to_owned()));
+        if single.is_none() && agents.is_empty() {
+            return invalid("a cluster has at least one agent: give `agents`, or `single` for a single server");
+        }
+        if single.is_some() && agents.len() + dbservers.len() + coordinators.len() > 0 {
+            return invalid("a single server belongs to no cluster: give `single` without any other servers");
         }
 
+        let auth = match (&jwt_secret_file, jwt_secret, jwt_token) {
+            (_, None, None) => ClientAuth::None,
+            (None, Some(secret), None) => ClientAuth::secret(JwtSecret::new(secret.as_bytes())?),
+            (None, None, Some(token)) => ClientAuth::token(token),
+            _ => return invalid("give only one of `jwt_secret_file`, `jwt_secret` and `jwt_token`"),
+        };
+
         let mut servers: Vec<Server> = Vec::new();
+        if let Some(single) = single {
+            servers.push(single.into_server(Role::Single, 1)?);
+        }
         for (role, described) in Role::ALL.into_iter().zip([agents, dbservers, coordinators]) {
             for (server, number) in described.into_iter().zip(1..) {
                 let server = server.into_server(role, number)?;
@@ -163,6 +184,7 @@ impl Attachment {
                 client_key,
                 verify_depth: None,
             },
+            auth,
             owner: None,
             launch: None,
         })
@@ -175,7 +197,7 @@ impl Attachment {
     pub fn access(&self) -> Result<ServerAccess> {
         let secret = self.jwt_secret_file.as_deref().map(JwtSecret::from_path).transpose()?;
         Ok(ServerAccess {
-            auth: secret.map_or(ClientAuth::None, ClientAuth::secret),
+            auth: secret.map_or(self.auth.clone(), ClientAuth::secret),
             tls: self.tls.clone(),
             ..ServerAccess::default()
         })

@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use agencysh_client::AgencyClient;
+use agencysh_client::http::Endpoint;
 use agencysh_control::RunControl;
 use agencysh_model::{BOOTSTRAP_DONE_SUFFIX, paths};
 use agencysh_os::with_causes;
@@ -13,6 +14,7 @@ use crate::{Cluster, ClusterError, Result, Role, Server};
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
+const VERSION: &str = "/_api/version";
 const AGENT_CONFIG: &str = "/_api/agency/config";
 
 /// A value, or else why the server is not ready, such as "is not registered".
@@ -33,33 +35,91 @@ impl Probe {
         Self::new(self.cluster.with_control(control.clone()), self.timeout)
     }
 
-    /// Waits until all servers are ready, and sets their ids. The agents must come first.
-    pub(super) fn wait_for_start(&self, servers: &mut [Server]) -> Result<()> {
+    /// Waits until each server is ready or known to be down, and sets their ids. The agents must come first. Returns
+    /// the names of those that are down.
+    pub(super) fn wait_for_start(&self, servers: &mut [Server]) -> Result<Vec<String>> {
         let start = Instant::now();
+        if let [single] = servers
+            && single.role == Role::Single
+        {
+            self.wait(single, start, || self.get(single, VERSION))?;
+            return Ok(Vec::new());
+        }
+
         let agency = self.agency()?;
         let has_dbservers = servers.iter().any(|server| server.role == Role::DbServer);
 
         let mut is_supervised = false;
+        let mut down = Vec::new();
         for server in servers {
-            let id = self.wait(server, start, || self.id(server))?;
-            if server.role == Role::Agent {
+            let (id, is_down) = self.wait(server, start, || match self.id(server) {
+                Ok(id) => Ok((id, false)),
+                Err(problem) => Ok((self.id_if_down(&agency, server, is_supervised).ok_or(problem)?, true)),
+            })?;
+
+            if is_down {
+                down.push(server.name.clone());
+            } else if server.role == Role::Agent {
                 is_supervised = self.wait(server, start, || self.is_supervised(server))?;
             } else {
                 self.wait(server, start, || {
                     member_problem(&agency, server.role, &id, is_supervised).map_or(Ok(()), Err)
                 })?;
-            }
-            if server.role == Role::Coordinator && has_dbservers {
-                self.wait(server, start, || check_bootstrap(&agency))?;
+                if server.role == Role::Coordinator && has_dbservers {
+                    self.wait(server, start, || check_bootstrap(&agency))?;
+                }
             }
             server.id = Some(id);
         }
-        Ok(())
+        Ok(down)
+    }
+
+    /// Returns the id of a server that has been part of the cluster, and is down now.
+    ///
+    /// From outside, such a server looks like one that is still starting, or that has failed to start. Only the agency
+    /// can tell them apart, because it has never heard of those.
+    fn id_if_down(&self, agency: &AgencyClient, server: &Server, is_supervised: bool) -> Option<String> {
+        let is_this_server = |id: &str, endpoint: &str| match &server.id {
+            Some(given) => given == id,
+            None => Endpoint::parse(endpoint).is_ok_and(|endpoint| endpoint.url() == server.url),
+        };
+
+        let id = if server.role == Role::Agent {
+            let mut agents = agency.agents().ok()?.into_iter();
+            agents.find(|agent| is_this_server(&agent.id, &agent.endpoint))?.id
+        } else {
+            let tree = agency
+                .read(&[paths::REGISTERED_SERVERS, paths::HEALTH, paths::MAINTENANCE])
+                .ok()?;
+            let mut registered = tree.pointer(paths::REGISTERED_SERVERS)?.as_object()?.iter();
+            let (id, _) =
+                registered.find(|(id, entry)| is_this_server(id, entry["endpoint"].as_str().unwrap_or_default()))?;
+
+            // A server registers before it serves requests, so the supervision has to agree, if it is active.
+            if is_supervised && tree.pointer(paths::MAINTENANCE).is_none() {
+                let status = &tree.pointer(&paths::health(id))?["Status"];
+                if status != "BAD" && status != "FAILED" {
+                    return None;
+                }
+            }
+            id.clone()
+        };
+
+        // The server may have come up while we were asking the agency.
+        if !self.cluster.observe(server.clone()).ok()?.state.is_down() {
+            return None;
+        }
+        Some(id)
     }
 
     /// Waits until a server responds with its old id, and has registered again if it had a `reboot_id`.
     pub(super) fn wait_for_restart(&self, server: &Server, reboot_id: Option<i64>) -> Result<()> {
         self.wait(server, Instant::now(), || {
+            // A single server has no id.
+            if server.role == Role::Single {
+                return self.get(server, VERSION).map(drop);
+            }
+
             let id = self.id(server)?;
             if server.id.as_ref() != Some(&id) {
                 return Err(format!("has the new id {id}: restart it with its old data"));
@@ -98,7 +158,7 @@ impl Probe {
 
     fn id(&self, server: &Server) -> Readiness<String> {
         // A starting server may reveal its id before it serves other requests.
-        self.get(server, "/_api/version")?;
+        self.get(server, VERSION)?;
 
         let (path, pointer) = match server.role {
             Role::Agent => (AGENT_CONFIG, "/configuration/id"),
@@ -130,7 +190,10 @@ impl Probe {
         };
         match response.status {
             200 => Ok(serde_json::from_slice(&response.body).unwrap_or_default()),
-            401 => Err("rejects our credentials: name its secret in `jwt_secret_file`".to_owned()),
+            401 => Err(
+                "rejects our credentials: `jwt_secret`, `jwt_secret_file` or `jwt_token` is missing or wrong"
+                    .to_owned(),
+            ),
             status => Err(format!("responds to {path} with status {status}")),
         }
     }

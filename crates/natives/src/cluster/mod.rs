@@ -104,7 +104,8 @@ pub mod natives {
     ///
     /// `source` is the topology file of a `cluster up`, which also lets the script control its servers; or a map with
     /// `agents`, and optionally `dbservers` and `coordinators`: arrays of endpoints, or of maps as in a topology file,
-    /// and `jwt_secret_file`, `ca_file`, `client_cert`, `client_key`, `insecure`; or a snapshot (see
+    /// or with one `single` server in their place, and with `jwt_secret_file`, `jwt_secret` or `jwt_token`,
+    /// and `ca_file`, `client_cert`, `client_key`, `insecure`; or a snapshot (see
     /// `cluster.snapshot`), whose processes can be suspended and stopped. Servers known by endpoint only cannot be
     /// suspended, stopped or started. No request is sent before the cluster is used. Certificates are verified. The
     /// trust settings default to those of the run, and so do the credentials if all servers belong to its target.

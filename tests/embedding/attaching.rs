@@ -1,0 +1,106 @@
+//! `Cluster::attach` takes the servers and the credentials that a harness has.
+
+use std::error::Error;
+use std::time::Duration;
+
+use agencysh::{Action, Cluster, Harness, Host, HostError, LaunchOptions, Role, ServerControl};
+use serde_json::{Value, json};
+
+const SECRET: &str = "known-only-in-memory";
+
+struct Owner(Cluster);
+
+impl ServerControl for Owner {
+    fn supports(&self, _action: &Action) -> bool {
+        true
+    }
+
+    fn act(&self, server: &str, action: &Action) -> Result<(), Box<dyn Error + Send + Sync>> {
+        self.0.act(server, action)?;
+        Ok(())
+    }
+}
+
+fn launch(options: Value) -> Cluster {
+    Cluster::launch(LaunchOptions::from_json(&options).unwrap()).unwrap()
+}
+
+fn endpoints(cluster: &Cluster, role: Role) -> Vec<String> {
+    let servers = cluster.servers().unwrap().into_iter();
+    servers
+        .filter(|server| server.role == role)
+        .map(|server| server.endpoint)
+        .collect()
+}
+
+fn attach(own: &Cluster, servers: &Value, seconds: u64) -> Result<Cluster, HostError> {
+    Cluster::attach(servers, Owner(own.clone()), Duration::from_secs(seconds))
+}
+
+#[test]
+fn a_single_server_runs_the_tests_of_a_harness_with_a_secret_or_a_token() {
+    // The emulator has no single server. A coordinator has the same API for clients.
+    let own = launch(
+        json!({"agents": 1, "dbservers": 1, "coordinators": 1, "jwt_secret": SECRET,
+        "program": env!("CARGO_BIN_EXE_agencysh"), "dump_agency_on_shutdown": false}),
+    );
+    let endpoint = &endpoints(&own, Role::Coordinator)[0];
+    let token: String = Host::builder()
+        .build()
+        .unwrap()
+        .eval_as(&format!("jwt::server_token(`{SECRET}`)"))
+        .unwrap();
+
+    let folder = tempfile::tempdir().unwrap();
+    let test =
+        format!("fn test_a() {{ db::databases(); assert(cluster::current().servers()[0].endpoint == `{endpoint}`); }}");
+    std::fs::write(folder.path().join("a_test.rhai"), test).unwrap();
+
+    for servers in [
+        json!({"single": endpoint, "jwt_secret": SECRET}),
+        json!({"single": endpoint, "jwt_token": token}),
+    ] {
+        let harness = Harness::new(folder.path()).cluster(attach(&own, &servers, 60).unwrap());
+        let mut output = Vec::new();
+        assert_eq!(harness.run([], &mut output), 0, "{}", String::from_utf8_lossy(&output));
+    }
+
+    for (servers, problem) in [
+        (
+            json!({"single": endpoint, "jwt_secret": "wrong"}),
+            "rejects our credentials",
+        ),
+        (
+            json!({"single": endpoint, "jwt_secret": SECRET, "jwt_token": token}),
+            "only one of",
+        ),
+        (
+            json!({"single": endpoint, "agents": [endpoint]}),
+            "without any other servers",
+        ),
+    ] {
+        let error = attach(&own, &servers, 0).unwrap_err();
+        assert!(error.message().contains(problem), "{error}");
+    }
+}
+
+#[test]
+fn servers_may_be_down_unless_they_have_never_started() {
+    let own = launch(json!({"agents": 3, "dbservers": 2, "backend": "embedded"}));
+    let mut servers = json!({"agents": endpoints(&own, Role::Agent), "dbservers": endpoints(&own, Role::DbServer)});
+    own.act("agent1", &Action::KILL).unwrap();
+    own.act("dbserver2", &Action::KILL).unwrap();
+
+    let host = Host::builder()
+        .target(attach(&own, &servers, 120).unwrap())
+        .build()
+        .unwrap();
+    let script = r#"
+        assert::equal(cluster::current().check_alive(), []);
+        assert::equal(servers::revive_all().map(|server| server.name), ["agent1", "dbserver2"]);
+    "#;
+    host.eval(script).unwrap();
+
+    servers["dbservers"][1] = "tcp://127.0.0.1:1".into();
+    assert_eq!(attach(&own, &servers, 1).unwrap_err().kind(), "cluster.not_ready");
+}
