@@ -18,7 +18,9 @@ pub use {
     agencysh_store::path::{absolute_path, segments},
 };
 
-pub use crate::host::{Frontend, Target, call_function, eval_with, on_caller_stack, script_error};
+pub use crate::host::{
+    Frontend, Target, call_function, eval_with, on_caller_stack, script_error, set_variable, variable,
+};
 
 #[cfg(feature = "testing")]
 #[doc(no_inline)]

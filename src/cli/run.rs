@@ -257,7 +257,9 @@ pub(super) fn run_javascript_from_stdin(options: &GlobalOptions) -> CommandResul
         ))
     };
     let result = read_and_run(options, &host, read_stdin, run);
-    let result = result.and_then(|outcome| print_handles(&mut ReplSession::new(host), outcome));
+    // The objects in a value are valid only as long as the host.
+    let mut session = ReplSession::new(host);
+    let result = result.and_then(|outcome| print_handles(&mut session, outcome));
 
     Ok(print_result(options, &result, |_| ExitCode::OK))
 }
@@ -402,7 +404,7 @@ pub(super) fn eval(
     arguments: &[String],
     of_outcome: impl Fn(&ScriptOutcome) -> ExitCode,
 ) -> CommandResult {
-    let script = Script::of_kind(ScriptKind::Snippet, "<eval>", code).arguments(arguments);
+    let script = Script::snippet(code).arguments(arguments);
     let result = match source {
         SourceOptions { dump: None, at: None } => run_code(options, script)?,
         _ => run_code_on_dump(options, source, script)?,
@@ -416,6 +418,11 @@ fn print_result(
     result: &RunResult,
     of_outcome: impl Fn(&ScriptOutcome) -> ExitCode,
 ) -> ExitCode {
+    if let Err(error) = result
+        && let Some(value) = error.value_after_failed_suite()
+    {
+        options.print(value);
+    }
     exit_code(options, result, |outcome| {
         if outcome.has_exited {
             return ExitCode::OK;

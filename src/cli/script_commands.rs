@@ -111,7 +111,7 @@ fn call(host: &Host, name: &str, arguments: Map) -> Result<ExitCode, HostError> 
     let text = stdlib::command_source(name).unwrap_or_default();
     let arguments = vec![Dynamic::from(arguments)];
     host.load(std::path::Path::new(&stdlib::command_source_name(name)), text)?;
-    crate::host::call_function(host, "main", arguments).map(|outcome| ExitCode::of_integer(&outcome))
+    crate::host::call_function(host, "main", arguments, None).map(|outcome| ExitCode::of_integer(&outcome))
 }
 
 /// Reports the error of a command, and returns the exit code.

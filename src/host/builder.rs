@@ -61,6 +61,8 @@ pub struct HostBuilder {
     pub(super) module_sources: HashMap<String, Arc<str>>,
     pub(super) while_waiting: Option<Arc<dyn Fn() + Send + Sync>>,
     pub(super) cancel: TestRunCancelHandle,
+    /// The credentials of the host for which the new one works, as for its tests.
+    pub(super) credentials: Option<agencysh_logging::credentials::Credentials>,
     /// Whether the variables of scripts are leaked instead of freed, because the process is about to exit.
     pub(super) leaks_data: bool,
     /// Whether the value of a script keeps its `js` objects, which are valid only as long as the host.
@@ -355,9 +357,10 @@ impl HostBuilder {
 
         let permissions = self.pinned_permissions();
         // The host keeps its configuration for the hosts of its test runs.
-        let builder = self.clone().permissions(permissions.clone().into());
+        let mut builder = self.clone().permissions(permissions.clone().into());
         let exit = Arc::new(ExitRequest::default());
         let control = RunControl::in_environment(self.target.environment(self.context.seed)?);
+        control.share_credentials(builder.credentials.get_or_insert_default().clone());
         let _secrets = control.credentials().enter();
         self.target.register_secrets();
 
@@ -426,6 +429,8 @@ impl HostBuilder {
             timeout: self.timeout,
             exit,
             run_lock: RunLock::default(),
+            variables: Default::default(),
+            functions: Default::default(),
             last_script: std::sync::Mutex::default(),
             interrupt_handle: self.cancel.register(interrupt_handle),
             cancel: self.cancel,

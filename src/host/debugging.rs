@@ -72,6 +72,8 @@ impl Host {
             // This host is in the middle of a run, so the session gets a second one with the same engine.
             let context = Arc::clone(&interpreter.context);
             let host = Self {
+                variables: Default::default(),
+                functions: Default::default(),
                 builder: builder.clone(),
                 stack: stack.upgrade().unwrap_or_default(),
                 interpreter,

@@ -11,6 +11,7 @@
 //! * `clusters`: creates the clusters of a run, within its permissions
 //! * `script`: the description of a run; `run`: runs of scripts; `script_stack`: their stack
 //! * `javascript`: JavaScript, translated in memory; `checks`: the linter
+//! * `variables`: the variables that a program shares with its scripts
 //! * `future`: runs for async programs
 //! * `handles`: the agency and the cluster of a host; `interrupt`: ends runs from other threads
 //! * `session`: a REPL session; `probe`: quick requests to its target; `debugging`: sessions in paused runs
@@ -41,7 +42,9 @@ mod target;
 mod target_settings;
 #[cfg(feature = "testing")]
 pub(crate) mod testing;
+mod variables;
 
+use std::collections::HashMap;
 use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
@@ -79,6 +82,7 @@ pub use script_stack::on_caller_stack;
 pub(crate) use session::ReplSession;
 pub(crate) use settings::{AllowList, GrantedPermissions, HostSettings};
 pub use target::{Frontend, Target};
+pub use variables::{set_variable, variable};
 
 /// Runs scripts, one at a time.
 ///
@@ -128,7 +132,10 @@ pub struct Host {
     timeout: Option<Duration>,
     exit: Arc<ExitRequest>,
     run_lock: RunLock,
-    /// The functions of the last script, for [`Host::call`].
+    variables: Mutex<variables::Variables>,
+    /// For the name and the number of parameters of each function, the last script that has defined it.
+    functions: Mutex<HashMap<(String, usize), run::CallableScript>>,
+    /// The functions and closures of the last script.
     last_script: Mutex<Option<Arc<rhai::AST>>>,
     interrupt_handle: Arc<InterruptHandle>,
     /// Cancels the test run that this host belongs to.

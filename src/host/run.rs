@@ -11,6 +11,7 @@ use agencysh_natives::{Invocation, NativeError, from_json, into_plain, to_json};
 use agencysh_os::lock;
 use agencysh_runtime::failures::Failures;
 use agencysh_runtime::link::CurrentLine;
+use agencysh_runtime::rewrite::CLOSURE_PREFIX;
 use agencysh_runtime::script::interpreter::{CompileResult, Interpreter, without_top_level_code};
 use agencysh_runtime::script::{CallState, read_script};
 use agencysh_runtime::source::translation::{Form, is_javascript};
@@ -31,14 +32,21 @@ pub struct ScriptOutcome {
     pub(crate) has_exited: bool,
 }
 
-/// A function of the last script.
+/// A script that has run, and whose functions can still be called.
+#[derive(Clone)]
+pub(super) struct CallableScript {
+    ast: Arc<AST>,
+    text: Arc<str>,
+}
+
+/// A function of an earlier script, or a closure of the last one.
 pub(super) enum Callee<'a> {
     Name(&'a str),
     Closure(FnPtr),
 }
 
 /// Converts objects of the `js` library to arrays and maps, because they do not outlive the host.
-fn without_objects(value: Dynamic) -> Dynamic {
+pub(super) fn without_objects(value: Dynamic) -> Dynamic {
     into_plain(value.flatten())
 }
 
@@ -63,7 +71,7 @@ impl ScriptOutcome {
     }
 }
 
-fn from_result<T: DeserializeOwned>(result: Value) -> Result<T, HostError> {
+pub(super) fn from_result<T: DeserializeOwned>(result: Value) -> Result<T, HostError> {
     serde_json::from_value(result)
         .map_err(|error| NativeError::wrong_type(format!("the result has an unexpected type: {error}")).into())
 }
@@ -115,7 +123,7 @@ pub(super) fn explainer(interpreter: &Interpreter) -> Explainer<'_> {
 }
 
 impl Host {
-    /// Runs a script. Its variables are unknown to later runs, but [`Self::call`] finds its functions until the next.
+    /// Runs a script. Its variables are unknown to later runs, but [`Self::call`] finds its functions.
     ///
     /// # Errors
     /// The file cannot be read or translated, or the script fails. It also fails if it calls `exit` with a code other
@@ -172,7 +180,7 @@ impl Host {
     /// # Errors
     /// The code fails.
     pub fn eval(&self, code: &str) -> Result<ScriptOutcome, HostError> {
-        self.run(Script::of_kind(ScriptKind::Snippet, "<eval>", code))
+        self.run(Script::snippet(code))
     }
 
     /// As [`Self::eval`], but converts the value to a Rust type.
@@ -202,9 +210,9 @@ impl Host {
             .ok()
     }
 
-    /// Calls a function of the last script. An array contains the arguments; any other value is the only argument.
-    /// Modules that the script imports are available, its variables and constants are not. Returns null if the function
-    /// calls `exit(0)`.
+    /// Calls a function of the last script that has defined it. An array contains the arguments; any other value is the
+    /// only argument. Modules that the script imports are available, its variables and constants are not. Returns null
+    /// if the function calls `exit(0)`.
     ///
     /// ```
     /// use serde_json::json;
@@ -221,7 +229,7 @@ impl Host {
             Value::Array(arguments) => arguments.into_iter().map(from_json).collect(),
             argument => vec![from_json(argument)],
         };
-        let outcome = call_function(self, function, arguments)?;
+        let outcome = call_function(self, function, arguments, None)?;
         to_json(&outcome.value).map_err(|error| self.result_error(error))
     }
 
@@ -292,12 +300,40 @@ impl Host {
         let ast = self
             .compile(&name, text)?
             .map_err(|error| self.explain_error(&error, &name))?;
-        *lock(&self.last_script) = Some(Arc::new(without_top_level_code(&ast, &Scope::new())));
+        self.keep_functions(without_top_level_code(&ast, &Scope::new()), text);
         Ok(ast)
     }
 
-    /// Calls a function that the last script has defined, or a closure that it has created.
-    pub(super) fn call_in_last_script(
+    /// Makes the functions of a script callable, in place of earlier ones with the same signatures.
+    fn keep_functions(&self, ast: AST, text: &str) {
+        let script = CallableScript {
+            ast: Arc::new(ast),
+            text: text.into(),
+        };
+        for function in script.ast.iter_functions() {
+            if !function.name.starts_with(CLOSURE_PREFIX) {
+                lock(&self.functions).insert((function.name.to_owned(), function.params.len()), script.clone());
+            }
+        }
+        *lock(&self.last_script) = Some(script.ast);
+    }
+
+    /// Returns the script in which to call a function. That is the last one if none has defined it.
+    fn script_with(&self, function: &str, parameters: usize) -> Result<Option<Arc<AST>>, HostError> {
+        let Some(script) = lock(&self.functions).get(&(function.to_owned(), parameters)).cloned() else {
+            return Ok(self.last_script());
+        };
+
+        // Errors quote the text that was last compiled under a name, and all evaluations have the same name.
+        let name = script.ast.source().unwrap_or_default();
+        if self.interpreter.sources.text(name).as_ref() != Some(&script.text) {
+            drop(self.compile(name, &script.text)?);
+        }
+        Ok(Some(script.ast))
+    }
+
+    /// Calls a function or a closure.
+    pub(super) fn call_in_script(
         &self,
         callee: Callee<'_>,
         arguments: Vec<Dynamic>,
@@ -308,12 +344,12 @@ impl Host {
             Callee::Name(name) => (*name).to_owned(),
             Callee::Closure(closure) => closure.fn_name().to_owned(),
         };
-        let Some(script) = self.last_script() else {
+        self.start_run(None, timeout);
+        let Some(script) = self.script_with(&function, arguments.len())? else {
             let message = format!("no script has been run that could define '{function}'");
             return Err(HostError::new("host.nothing_to_call", message));
         };
 
-        self.start_run(None, timeout);
         let ast = Arc::clone(&script);
         let result = match callee {
             Callee::Name(_) => self.run_on_script_stack(move |Interpreter { engine, .. }| {
@@ -382,13 +418,23 @@ impl Host {
         self.check_before_run(kind, name, text)?;
 
         // Store the functions now, so that `call` finds them even after a panic.
-        *lock(&self.last_script) = ast
-            .has_functions()
-            .then(|| Arc::new(without_top_level_code(&ast, &Scope::new())));
+        if ast.has_functions() {
+            self.keep_functions(without_top_level_code(&ast, &Scope::new()), text);
+        }
+
+        let mut variables = lock(&self.variables).clone();
+        let is_translated = self.interpreter.sources.is_translated(name);
         let leaks_data = self.builder.leaks_data;
-        let work = move |Interpreter { engine, context, .. }: &Interpreter| {
-            let mut scope = Scope::new();
-            let result = engine.eval_ast_with_scope(&mut scope, &ast);
+        let work = move |interpreter: &Interpreter| {
+            let Interpreter { engine, context, .. } = interpreter;
+            let mut scope = variables.scope();
+            let result = if is_translated {
+                variables.as_globals(interpreter, || engine.eval_ast_with_scope(&mut scope, &ast))
+            } else {
+                let result = engine.eval_ast_with_scope(&mut scope, &ast);
+                variables.read_scope(&scope);
+                result
+            };
             if let Err(error) = &result {
                 context
                     .extension::<CurrentLine>()
@@ -399,11 +445,12 @@ impl Host {
             if leaks_data {
                 leak_data(scope);
             }
-            (result, callable)
+            (result, callable, variables)
         };
-        let (result, callable) = self.run_with_pauses(work, on_pause)?;
+        let (result, callable, variables) = self.run_with_pauses(work, on_pause)?;
 
-        *lock(&self.last_script) = Some(Arc::new(callable));
+        *lock(&self.variables) = variables;
+        self.keep_functions(callable, text);
         if self.builder.keeps_objects {
             return self.to_outcome(name, result);
         }
@@ -412,7 +459,8 @@ impl Host {
 
     pub(super) fn compile(&self, name: &str, text: &str) -> Result<CompileResult, HostError> {
         let (name, text) = (name.to_owned(), text.to_owned());
-        self.run_on_script_stack(move |interpreter| interpreter.compile(&Scope::new(), &name, &text))
+        let scope = lock(&self.variables).scope();
+        self.run_on_script_stack(move |interpreter| interpreter.compile(&scope, &name, &text))
     }
 
     /// Decides the verdict of a run, for the command line and for all bindings.
@@ -522,12 +570,17 @@ impl Host {
     }
 }
 
-/// As [`Host::call`], with Rhai values.
+/// As [`Host::call`], with Rhai values. `timeout` replaces the deadline of the host.
 ///
 /// # Errors
 /// As [`Host::call`].
-pub fn call_function(host: &Host, function: &str, arguments: Vec<Dynamic>) -> Result<ScriptOutcome, HostError> {
-    host.call_in_last_script(Callee::Name(function), arguments, host.timeout)
+pub fn call_function(
+    host: &Host,
+    function: &str,
+    arguments: Vec<Dynamic>,
+    timeout: Option<Duration>,
+) -> Result<ScriptOutcome, HostError> {
+    host.call_in_script(Callee::Name(function), arguments, timeout.or(host.timeout))
 }
 
 /// Evaluates an expression with variables, which is how a binding uses handles. The last script stays callable.

@@ -68,6 +68,11 @@ impl Script {
         Self::of_kind(ScriptKind::Text, name, text)
     }
 
+    /// Rhai code as for [`Host::eval`](super::Host::eval), which is run without any check or warning.
+    pub fn snippet(code: &str) -> Self {
+        Self::of_kind(ScriptKind::Snippet, "<eval>", code)
+    }
+
     /// Code that has been read, with the checks of a kind.
     pub(crate) fn of_kind(kind: ScriptKind, name: impl Into<PathBuf>, text: &str) -> Self {
         Self {

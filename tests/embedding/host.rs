@@ -290,3 +290,45 @@ fn credentials_are_masked_by_their_own_host_alone() {
         ["test SECRET chestnut", "test hazelnut SECRET", "test hazelnut chestnut"]
     );
 }
+
+#[test]
+fn variables_reach_scripts_in_both_languages_and_come_back() {
+    let folder = tempfile::tempdir().unwrap();
+    let host = Host::builder().build().unwrap();
+    host.set_variable("seen", [0]).unwrap();
+    for (name, text) in [
+        ("a.rhai", "const ONE = 1; let add = || seen.push(ONE); add.call();"),
+        ("b.js", "seen.push(2); seen = seen.map((n) => n * 2);"),
+        ("c.rhai", "const seen = seen + [5];"),
+    ] {
+        std::fs::write(folder.path().join(name), text).unwrap();
+        host.run_file(folder.path().join(name)).unwrap();
+    }
+    host.eval("seen.push(6); let own = 1; throw own").unwrap_err();
+
+    assert_eq!(host.variable::<Vec<i64>>("seen").unwrap(), [0, 2, 4, 5, 6]);
+    assert_eq!(host.variable::<i64>("own").unwrap_err().kind(), "host.unknown_variable");
+    assert_eq!(host.set_variable("a-b", 1).unwrap_err().kind(), "argument.invalid");
+}
+
+#[test]
+fn functions_stay_callable_with_their_imports_and_their_source() {
+    let host = Host::builder()
+        .module_source("pool", "fn run(f) { f.call() }")
+        .build()
+        .unwrap();
+    let first = r#"import "pool" as pool; const N = 7; fn seven() { pool::run(|| global::N) } fn old() { 1 }
+        fn fail() { throw "no" }"#;
+    host.eval(first).unwrap();
+    host.eval("const N = 8; fn old() { 2 } (|| N).call()").unwrap();
+    host.eval("1").unwrap();
+
+    assert_eq!(host.call_as::<i64>("seven", ()).unwrap(), 7);
+    assert_eq!(host.call_as::<i64>("old", ()).unwrap(), 2);
+    assert!(
+        host.call_as::<()>("fail", ())
+            .unwrap_err()
+            .report()
+            .contains("fn fail()")
+    );
+}

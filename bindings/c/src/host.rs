@@ -115,7 +115,7 @@ pub unsafe extern "C" fn agencysh_run_str(
     unsafe { with_host(host, error, body) }
 }
 
-/// Calls a function of the script that ran last and returns its value as JSON. An array contains the arguments; any
+/// Calls a function of an earlier script and returns its value as JSON. An array contains the arguments; any
 /// other JSON value is the only argument; NULL means no arguments.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn agencysh_call(

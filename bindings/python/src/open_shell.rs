@@ -5,14 +5,15 @@ use std::sync::{Arc, OnceLock, PoisonError, RwLock, TryLockError};
 use std::time::{Duration, Instant};
 
 use agencysh::unstable::{RunGuard, RunLock, is_work_cancelled};
-use agencysh::{Host, HostError, InterruptHandle, ScriptOutcome, Stop};
+use agencysh::{Host, HostError, InterruptHandle, Stop};
 use pyo3::prelude::*;
-use rhai::Scope;
+use rhai::{Dynamic, Scope};
 
 use crate::callbacks::Callbacks;
 use crate::clients::ClientPool;
 use crate::errors;
 use crate::signals::{drop_detached, poll_until, run_detached, run_interruptible};
+use crate::timeouts::seconds;
 use crate::values::from_dynamic;
 
 /// A run that has ignored its deadline for this long is blocked in a Python function.
@@ -182,20 +183,27 @@ impl OpenShell {
         }
     }
 
-    /// Runs a script, one at a time.
+    /// Runs a script, one at a time. `timeout` includes the wait for other threads, and `work` gets what is left of it.
     ///
     /// # Errors
     /// The exception of the run.
     pub(crate) fn run<'py>(
         &self,
         py: Python<'py>,
-        work: impl FnOnce(&Host) -> Result<ScriptOutcome, HostError> + Send,
+        timeout: Option<f64>,
+        work: impl FnOnce(&Host, Option<Duration>) -> Result<Dynamic, HostError> + Send,
     ) -> PyResult<Bound<'py, PyAny>> {
         if self.callbacks.is_in_callback() {
             return Err(errors::busy());
         }
 
-        self.run_in_turn(py, None, work)
+        let mut deadline = None;
+        if let Some(timeout) = timeout {
+            deadline = self.now().checked_add(seconds("timeout", timeout)?);
+        }
+        let guard = self.lock_run(py, deadline)?;
+        let remaining = deadline.map(|deadline| deadline.saturating_duration_since(self.now()));
+        self.run_locked(py, guard, None, |host| work(host, remaining))
     }
 
     /// Evaluates an expression for a handle or a module. Unlike a script, it may be part of the run of a callback.
@@ -209,21 +217,22 @@ impl OpenShell {
         variables: Scope<'static>,
         deadline: Option<Instant>,
     ) -> PyResult<Bound<'py, PyAny>> {
-        let work = |host: &Host| agencysh::unstable::eval_with(host, expression, variables, deadline);
+        let work = |host: &Host| Ok(agencysh::unstable::eval_with(host, expression, variables, deadline)?.value);
         if self.run_lock.is_held_by_this_thread() {
             return self.value(py, self.with_host(py, work)?, deadline);
         }
-        self.run_in_turn(py, deadline, work)
+        let guard = self.lock_run(py, deadline)?;
+        self.run_locked(py, guard, deadline, work)
     }
 
-    /// Waits for the runs of other threads first. `deadline` is passed on to the handles in the result.
-    fn run_in_turn<'py>(
+    /// `deadline` is passed on to the handles in the result.
+    fn run_locked<'py>(
         &self,
         py: Python<'py>,
+        _guard: RunGuard<'_>,
         deadline: Option<Instant>,
-        work: impl FnOnce(&Host) -> Result<ScriptOutcome, HostError> + Send,
+        work: impl FnOnce(&Host) -> Result<Dynamic, HostError> + Send,
     ) -> PyResult<Bound<'py, PyAny>> {
-        let _guard = self.lock_run(py, deadline)?;
         let outcome = self.with_host(py, work);
         let value = outcome.and_then(|outcome| self.value(py, outcome, deadline));
         self.callbacks.clear();
@@ -234,7 +243,7 @@ impl OpenShell {
     fn value<'py>(
         &self,
         py: Python<'py>,
-        outcome: Option<Result<ScriptOutcome, HostError>>,
+        outcome: Option<Result<Dynamic, HostError>>,
         deadline: Option<Instant>,
     ) -> PyResult<Bound<'py, PyAny>> {
         let outcome = outcome.ok_or_else(|| errors::closed(py, "shell"))?;
@@ -245,6 +254,6 @@ impl OpenShell {
             return Err(exception);
         }
 
-        from_dynamic(py, &outcome.value, &self.callbacks.handles, deadline)
+        from_dynamic(py, &outcome, &self.callbacks.handles, deadline)
     }
 }

@@ -35,6 +35,16 @@ impl Shell {
         errors::check_owner(py, self.owner)?;
         lock(&self.open).clone().ok_or_else(|| errors::closed(py, "shell"))
     }
+
+    fn run_script<'py>(&self, py: Python<'py>, script: Script, timeout: Option<f64>) -> PyResult<Bound<'py, PyAny>> {
+        self.open(py)?.run(py, timeout, |host, timeout| {
+            let script = match timeout {
+                Some(timeout) => script.deadline(timeout),
+                None => script,
+            };
+            Ok(host.run(script)?.value)
+        })
+    }
 }
 
 #[pymethods]
@@ -84,13 +94,17 @@ impl Shell {
 
     /// Runs code and returns the value of its last expression.
     ///
+    /// ``timeout`` is the time limit of this call in seconds, in place of the ``deadline`` of the shell. After it, the
+    /// call raises `DeadlineExceeded`.
+    ///
     /// `call` can call the functions that it defines. Errors: a `ScriptError` or another `AgencyshError`; `ScriptExit`
     /// if it calls ``exit`` with a code other than 0; `AssertionFailed` if a jsunity suite fails; exceptions of your
     /// Python functions; TypeError if the value cannot be converted to Python::
     ///
     ///     assert shell.eval("[1, 2.5, #{ a: () }]") == [1, 2.5, {"a": None}]
-    fn eval<'py>(&self, py: Python<'py>, code: &str) -> PyResult<Bound<'py, PyAny>> {
-        self.open(py)?.run(py, |host| host.eval(code))
+    #[pyo3(signature = (code, *, timeout=None))]
+    fn eval<'py>(&self, py: Python<'py>, code: &str, timeout: Option<f64>) -> PyResult<Bound<'py, PyAny>> {
+        self.run_script(py, Script::snippet(code), timeout)
     }
 
     /// Runs a script file and returns the value of its last expression.
@@ -98,40 +112,46 @@ impl Shell {
     /// ``arguments`` are those of ``env::args()``; default: those of the shell. Errors: see `eval`::
     ///
     ///     report = shell.run("maintenance/report.rhai", "--all")
-    #[pyo3(signature = (path, *arguments))]
-    fn run<'py>(&self, py: Python<'py>, path: PathBuf, arguments: Vec<String>) -> PyResult<Bound<'py, PyAny>> {
-        self.open(py)?
-            .run(py, |host| host.run(Script::file(path).arguments(arguments)))
+    #[pyo3(signature = (path, *arguments, timeout=None))]
+    fn run<'py>(
+        &self,
+        py: Python<'py>,
+        path: PathBuf,
+        arguments: Vec<String>,
+        timeout: Option<f64>,
+    ) -> PyResult<Bound<'py, PyAny>> {
+        self.run_script(py, Script::file(path).arguments(arguments), timeout)
     }
 
     /// Runs the source of a script like `run`; ``name`` is its name in errors::
     ///
     ///     assert shell.run_text("env::args()[0]", "one") == "one"
-    #[pyo3(signature = (text, *arguments, name="<text>"))]
+    #[pyo3(signature = (text, *arguments, name="<text>", timeout=None))]
     fn run_text<'py>(
         &self,
         py: Python<'py>,
         text: &str,
         arguments: Vec<String>,
         name: &str,
+        timeout: Option<f64>,
     ) -> PyResult<Bound<'py, PyAny>> {
-        self.open(py)?
-            .run(py, |host| host.run(Script::text(name, text).arguments(arguments)))
+        self.run_script(py, Script::text(name, text).arguments(arguments), timeout)
     }
 
-    /// Calls a function of the script that ran last and returns its value.
+    /// Calls a function of the last script that has defined it, and returns its value.
     ///
     /// The function can use modules that the script imports, but not its variables. Errors: see `eval`; TypeError for
     /// unsupported arguments::
     ///
     ///     shell.eval("fn twice(n) { 2 * n }")
     ///     assert shell.call("twice", 21) == 42
-    #[pyo3(signature = (function, *arguments))]
+    #[pyo3(signature = (function, *arguments, timeout=None))]
     fn call<'py>(
         &self,
         py: Python<'py>,
         function: &str,
         arguments: &Bound<'py, PyTuple>,
+        timeout: Option<f64>,
     ) -> PyResult<Bound<'py, PyAny>> {
         let open = self.open(py)?;
         let converted = arguments.iter().enumerate().map(|(index, argument)| {
@@ -139,7 +159,34 @@ impl Shell {
         });
         let converted = converted.collect::<PyResult<Vec<_>>>()?;
 
-        open.run(py, |host| call_function(host, function, converted))
+        open.run(py, timeout, |host, timeout| {
+            Ok(call_function(host, function, converted, timeout)?.value)
+        })
+    }
+
+    /// Sets a variable for all later scripts and evaluations. What they assign to it is kept.
+    ///
+    /// In Rhai it is a variable of the top level, which functions do not see. In JavaScript it is a global. Tests do
+    /// not get it. Errors: TypeError for an unsupported value::
+    ///
+    ///     shell.set_variable("shards", ["s1"])
+    ///     shell.eval('shards.push("s2")')
+    fn set_variable<'py>(&self, py: Python<'py>, name: &str, value: &Bound<'py, PyAny>) -> PyResult<Bound<'py, PyAny>> {
+        let open = self.open(py)?;
+        let value = dynamic(value, &open.callbacks).map_err(|error| error.into_error(name))?;
+        open.run(py, None, |host, _| {
+            agencysh::unstable::set_variable(host, name, value).map(Into::into)
+        })
+    }
+
+    /// Returns the current value of a variable of `set_variable`.
+    ///
+    /// Errors: an `AgencyshError` of the kind ``host.unknown_variable``::
+    ///
+    ///     assert shell.variable("shards") == ["s1", "s2"]
+    fn variable<'py>(&self, py: Python<'py>, name: &str) -> PyResult<Bound<'py, PyAny>> {
+        self.open(py)?
+            .run(py, None, |host, _| agencysh::unstable::variable(host, name))
     }
 
     /// Like `eval`, for asyncio: runs on another thread, as do Python functions; cancelling it ends this call alone::

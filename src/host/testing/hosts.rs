@@ -173,13 +173,13 @@ impl ScriptHost for RecordingHost {
                 };
                 host.run_pausing(limited(script), || host.reset_limits(Some(on_pause())))
             }
-            Code::Text(text) => host.run(limited(Script::of_kind(ScriptKind::Snippet, "<eval>", text))),
+            Code::Text(text) => host.run(limited(Script::snippet(text))),
             Code::Awaited(function, arguments, state) => {
                 host.call_during_pause(function, arguments, state.clone(), Some(timeout))
             }
-            Code::Function(name, arguments) => host.call_in_last_script(Callee::Name(name), arguments, Some(timeout)),
+            Code::Function(name, arguments) => host.call_in_script(Callee::Name(name), arguments, Some(timeout)),
             Code::Closure(closure, arguments) => {
-                host.call_in_last_script(Callee::Closure(closure), arguments, Some(timeout))
+                host.call_in_script(Callee::Closure(closure), arguments, Some(timeout))
             }
         };
 
