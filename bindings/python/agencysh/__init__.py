@@ -13,6 +13,7 @@ simulates failures::
 The agency manager and ``db`` are attributes of a shell, as in ``shell.logs.create().leader().kill()``; see ``Handle``.
 
 Values are None, bool, int (64 bits), float, str, list, dict with keys of type str, and bytes for blobs in scripts.
+A path is accepted as its string, an enum as its value, and a dataclass as the dict of its fields.
 Times are in seconds. Paths in the agency are relative to ``/arango`` unless they begin with ``/``. Blocking calls
 release the GIL, and Ctrl-C interrupts them.
 """

@@ -62,7 +62,7 @@ impl SharedServers {
         let start_timeout = timeouts::seconds("start_timeout", start_timeout)?;
         let servers = {
             let _guard = ExitGuard::new()?;
-            values::json(&values::normalize(servers)?).map_err(|error| error.into_error("servers"))?
+            values::json(servers).map_err(|error| error.into_error("servers"))?
         };
 
         let attached = signals::run_detached(py, move || Cluster::attach(&servers, Actions(actions), start_timeout))?;

@@ -108,8 +108,7 @@ impl<'py> ShellSettings<'py> {
 
 /// Converts a setting; `endpoints` and `connect_to` may be a single string.
 fn setting(name: &str, value: &Bound<'_, PyAny>) -> PyResult<Value> {
-    let value = values::normalize(value)?;
-    let value = values::json(&value).map_err(|error| error.into_error(name))?;
+    let value = values::json(value).map_err(|error| error.into_error(name))?;
     Ok(match value {
         endpoint @ Value::String(_) if matches!(name, "endpoints" | "connect_to") => Value::Array(vec![endpoint]),
         value => value,

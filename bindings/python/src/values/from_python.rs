@@ -149,8 +149,17 @@ fn convert<T: FromPython>(
         return Ok(value);
     }
 
+    let _guard = crate::exit::ExitGuard::new()?;
+    let plain = object
+        .py()
+        .import("agencysh._values")?
+        .call_method1("plain", (object,))?;
+    if !plain.is(object) {
+        return convert(&plain, below, fallback);
+    }
+
     Err(ConversionError::unsupported(format!(
-        "{} is not None, bool, int, float, str, bytes, list, tuple or dict",
+        "{} is not None, bool, int, float, str, bytes, list, tuple or dict, nor a path, an enum or a dataclass",
         type_name(object)
     )))
 }

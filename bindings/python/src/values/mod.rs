@@ -1,11 +1,9 @@
 //! Direct conversion between Python objects, values of scripts and JSON.
 
 mod from_python;
-mod normalize;
 mod to_python;
 
 pub(crate) use from_python::{dynamic, json, strings};
-pub(crate) use normalize::normalize;
 pub(crate) use to_python::{from_dynamic, from_json};
 
 /// Maximum nesting depth of lists and dicts.
