@@ -19,7 +19,8 @@ pub use {
 };
 
 pub use crate::host::{
-    Frontend, Target, call_function, eval_with, on_caller_stack, script_error, set_variable, variable,
+    Frontend, Target, call_function, cluster_of_scripts, eval_with, on_caller_stack, rebind_handle, script_error,
+    set_variable, spare_builder, variable,
 };
 
 #[cfg(feature = "testing")]

@@ -6,6 +6,38 @@ use agencysh_natives::cluster::Clusters;
 use super::{Host, HostError, InterruptHandle};
 use crate::{AgencyClient, Cluster};
 
+/// Returns `cluster::current()` of a host's scripts. This waits for a run only if the servers have to be discovered.
+pub fn cluster_of_scripts(host: &Host) -> Option<agencysh_cluster::Cluster> {
+    if let Ok(cluster) = host.context.extension::<Clusters>().current() {
+        return Some(cluster.clone());
+    }
+    let outcome = super::eval_with(host, "cluster::current()", rhai::Scope::new(), None);
+    outcome.ok()?.value.try_cast()
+}
+
+/// Returns a handle of the cluster `from` with the permissions and limits of a host; `None` if that has another
+/// cluster.
+pub fn rebind_handle(
+    host: &Host,
+    handle: &rhai::Dynamic,
+    from: &agencysh_cluster::Cluster,
+) -> Result<Option<rhai::Dynamic>, HostError> {
+    let Some(to) = cluster_of_scripts(host) else {
+        return Ok(None);
+    };
+    Ok(agencysh_natives::handle::rebound(handle, from, &to, &host.context)?)
+}
+
+/// Returns the settings of a host that can use the cluster of `host` while that is busy. It has the same permissions
+/// and limits, and none of its callbacks for output.
+pub fn spare_builder(host: &Host) -> Option<super::HostBuilder> {
+    let mut builder = host.builder.clone().target(host.cluster().ok()?);
+    builder.modules.clear();
+    // The first host already logs the lines of the servers.
+    builder.log_levels = Default::default();
+    Some(builder.output(|_| ()).notes(|_| ()).log_sink(|_| ()))
+}
+
 impl Host {
     /// The unsupported features requested from the emulator since the last call, such as `POST /_api/view`. An ignored
     /// option or failure point is returned for as long as it is set on a server.

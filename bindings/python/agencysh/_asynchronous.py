@@ -11,7 +11,6 @@ if TYPE_CHECKING:
     from agencysh import Shell
 
 
-
 async def call(shell: Shell, method: Callable[..., Any], arguments: tuple[Any, ...]) -> Any:
     """Calls a method on another thread, with the context of the caller.
 

@@ -5,60 +5,17 @@ from __future__ import annotations
 import contextlib
 import functools
 import os
-import threading
 from collections.abc import Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal
 
-from agencysh._agencysh import Agency, ScriptValue, SharedServers, Shell, check_launch
+from agencysh._agencysh import Agency, SharedServers, Shell, check_launch
 from agencysh._errors import AgencyshError
-from agencysh._handles import equivalent_of
 from agencysh._harness import ServerControl, provided_actions
 from agencysh._manager import BaseCluster
 
 if TYPE_CHECKING:
     from typing_extensions import Self
-
-
-class _ClusterShell(Shell):
-    """The private shell of a `Cluster`. While one thread uses it, the calls of others go to a spare shell."""
-
-    def __init__(self, origin: object, **target: Any) -> None:
-        # The shells that share the cluster report the log of its servers.
-        super().__init__(permissions="all", log_levels=["all=fatal"], **target)
-        self._origin = origin
-        self._in_use = threading.RLock()
-        self._spare: _ClusterShell | None = None
-        self._spare_lock = threading.Lock()
-
-    def _evaluate(self, expression: str, variables: dict[str, Any], receiver: ScriptValue | None = None) -> Any:
-        __tracebackhide__ = True
-        if self._in_use.acquire(blocking=False):
-            try:
-                return super()._evaluate(expression, variables, receiver)
-            finally:
-                self._in_use.release()
-
-        # A shell runs one call at a time, so a thread that waits for a failover would block the thread that is to
-        # cause it. A spare shell can find a cluster or a server again by its name. Any other handle, such as a cursor,
-        # exists only in this shell, so its call has to wait here.
-        if equivalent_of(variables.get("handle")) is None:
-            return super()._evaluate(expression, variables, receiver)
-
-        servers = self._share_servers()
-        with self._spare_lock:
-            spare = self._spare = self._spare or _ClusterShell(self._origin, cluster=servers)
-        return spare._evaluate(expression, variables, receiver)
-
-    def interrupt(self) -> None:
-        super().interrupt()
-        if self._spare:
-            self._spare.interrupt()
-
-    def close(self) -> None:
-        super().close()
-        if self._spare:
-            self._spare.close()
 
 
 class Cluster(BaseCluster):
@@ -141,7 +98,8 @@ class Cluster(BaseCluster):
         return cluster
 
     def _open(self, **target: Any) -> Shell:
-        self._own_shell = _ClusterShell(object(), **target)
+        # The shells that share the cluster report the log of its servers.
+        self._own_shell = Shell(permissions="all", log_levels=["all=fatal"], **target)
         self._script_value = self._own_shell.cluster._script_value
         return self._own_shell
 

@@ -23,7 +23,7 @@ class Handle:
 
     Its methods run in the shell that it came from, with the permissions and the deadline of that shell. It equals other
     handles of the same thing, and each name of that thing. In sets and dicts, only its id (or the name of a shard or a
-    collection) can stand for it.
+    collection) can stand for it. It can be passed to every shell of its cluster, for as long as its own is open.
     """
 
     #: the property that stands for the handle in JSON
@@ -54,7 +54,7 @@ class Handle:
             return NotImplemented
 
         try:
-            # A comparison does not need `rebind`, which bare values skip.
+            # A bare value is accepted even if it belongs to another cluster.
             return bool(self._evaluate("handle in [other]", other=getattr(other, "_script_value", other)))
         except AgencyshError as error:
             if error.kind != "host.closed":
@@ -62,7 +62,7 @@ class Handle:
 
         if not isinstance(other, Handle):
             return other in self._known_names()
-        is_comparable = type(other) is type(self) and _origin(other) is _origin(self)
+        is_comparable = type(other) is type(self) and _origin(other) == _origin(self)
         return is_comparable and not self._known_names().isdisjoint(other._known_names())
 
     def _known_names(self) -> set[object]:
@@ -101,36 +101,9 @@ class Module:
 
 
 def _origin(handle: Handle) -> object:
-    """Identifies the shell or the `Cluster` that a handle came from."""
-    shell = handle._script_value.shell
-    return getattr(shell, "_origin", shell)
-
-
-#: by type of handle: the expression that finds the same thing in another shell of the same cluster
-EQUIVALENTS = {
-    "Cluster": "if given == cluster::current() { cluster::current() }",
-    "Server": "if given.cluster == cluster::current() { cluster::current().find(given.name) }",
-}
-
-
-def equivalent_of(handle: object) -> str | None:
-    """Returns the entry of `EQUIVALENTS` for a handle."""
-    return next((EQUIVALENTS[base.__name__] for base in type(handle).__mro__ if base.__name__ in EQUIVALENTS), None)
-
-
-def rebind(handle: Handle, shell: Shell) -> Handle:
-    """Returns the equivalent of a handle in ``shell``. The original would keep the limits of its own shell."""
+    """Identifies the cluster of a handle, or else its shell."""
     value = handle._script_value
-    if value.shell is shell:
-        return handle
-
-    expression = equivalent_of(handle)
-    found: Handle | None = shell._evaluate(expression, {"given": value}) if expression else None
-    if found is None:
-        raise ValueError(
-            f"this {type(handle).__name__} belongs to another shell or cluster: get it from the shell that receives it"
-        )
-    return found
+    return value.shell if value.cluster_number is None else value.cluster_number
 
 
 def _unknown_member(owner: str, name: str, intended: str | None) -> AttributeError:

@@ -3,9 +3,9 @@
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::Instant;
 
-use agencysh::unstable::handle::HandleType;
-use agencysh::unstable::{AgencyClient, Cluster, lock};
-use pyo3::exceptions::PyTypeError;
+use agencysh::unstable::handle::{self, HandleType};
+use agencysh::unstable::{AgencyClient, Cluster, cluster_of_scripts, lock, rebind_handle};
+use pyo3::exceptions::{PyTypeError, PyValueError};
 use pyo3::prelude::*;
 use pyo3::pyclass::{PyTraverseError, PyVisit};
 use pyo3::types::PyWeakrefReference;
@@ -55,10 +55,12 @@ impl Handles {
         let shell = self.shell(py)?.unbind();
 
         let client = handle.clone().try_cast::<AgencyClient>();
+        let cluster_number = handle::cluster_of(&handle).map(|cluster| cluster.number());
         let slot = track(&self.slots, Mutex::new(Some(handle)));
         let value = ScriptValue {
             shell,
             slot: Some(slot),
+            cluster_number,
             deadline,
         };
         if let Some(client) = client {
@@ -74,19 +76,40 @@ impl Handles {
     /// Returns the handle behind a Python object, if there is one, with the limits of this shell.
     ///
     /// # Errors
-    /// It belongs to another shell, and has no equivalent in this one.
+    /// It belongs to another cluster.
     pub(crate) fn accept(&self, object: &Bound<'_, PyAny>) -> PyResult<Option<Dynamic>> {
         let _guard = ExitGuard::new()?;
-        if !object.hasattr("_script_value")? {
+        let Some(value) = object.getattr_opt("_script_value")? else {
             return ScriptValue::handle_of(object);
-        }
+        };
 
         let py = object.py();
+        let value = value.cast::<ScriptValue>()?.get();
+        let given = value.handle(py)?;
         let shell = self.shell(py)?;
-        ScriptValue::handle_of(
-            &py.import("agencysh._handles")?
-                .call_method1("rebind", (object, shell))?,
-        )
+        if shell.is(&value.shell) {
+            return Ok(Some(given));
+        }
+
+        let from = match handle::cluster_of(&given) {
+            Some(cluster) => Some(cluster),
+            None => value.shell.get().open(py)?.with_host(py, cluster_of_scripts)?.flatten(),
+        };
+        if let Some(from) = from {
+            let rebound = shell
+                .get()
+                .open(py)?
+                .with_host(py, |host| rebind_handle(host, &given, &from))?;
+            let rebound = rebound.ok_or_else(|| errors::closed(py, "shell"))?;
+            if let Some(rebound) = rebound.map_err(|error| errors::of_host(py, &error))? {
+                return Ok(Some(rebound));
+            }
+        }
+
+        let name = object.get_type().name()?;
+        Err(PyValueError::new_err(format!(
+            "this {name} belongs to another cluster: get it from the shell that receives it"
+        )))
     }
 
     /// Creates the clients of an agency, which are interrupted and closed with the shell.
@@ -128,6 +151,7 @@ pub(crate) struct ScriptValue {
     pub(crate) shell: Py<Shell>,
     /// `None` stands for the agency of the shell.
     slot: Option<Arc<Slot>>,
+    cluster_number: Option<i64>,
     /// Applies to its methods, and to those of the handles that they return.
     pub(crate) deadline: Option<Instant>,
 }
@@ -145,6 +169,7 @@ impl ScriptValue {
         Self {
             shell,
             slot: None,
+            cluster_number: None,
             deadline: None,
         }
     }
@@ -167,15 +192,23 @@ impl ScriptValue {
         Self {
             shell: self.shell.clone_ref(py),
             slot: self.slot.clone(),
+            cluster_number: self.cluster_number,
             deadline,
         }
+    }
+
+    /// The cluster that the handle names, if it names one.
+    pub(crate) fn cluster(&self) -> Option<Cluster> {
+        handle::cluster_of(lock(self.slot.as_deref()?).as_ref()?)
     }
 
     fn handle(&self, py: Python<'_>) -> PyResult<Dynamic> {
         let open = self.shell.get().open(py)?;
         let handle = match &self.slot {
             Some(slot) => lock(&**slot).clone(),
-            None => Self::handle_of(&open.evaluate(py, "agency::current()", rhai::Scope::new(), self.deadline)?)?,
+            None => {
+                Self::handle_of(&open.evaluate(py, None, "agency::current()", rhai::Scope::new(), self.deadline)?)?
+            }
         };
         handle.ok_or_else(|| errors::closed(py, "shell"))
     }
@@ -183,6 +216,12 @@ impl ScriptValue {
 
 #[pymethods]
 impl ScriptValue {
+    /// The number of the cluster that the handle names. It is still known when the shell has been closed.
+    #[getter]
+    fn cluster_number(&self) -> Option<i64> {
+        self.cluster_number
+    }
+
     /// Returns the same cluster with a deadline on its clock.
     fn within(slf: &Bound<'_, Self>, seconds: f64) -> PyResult<Self> {
         let cluster = cluster_of(slf.as_any())?;

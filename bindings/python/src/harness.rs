@@ -5,7 +5,6 @@ use std::error::Error;
 
 use agencysh::unstable::Cluster;
 use agencysh::{Action, ServerControl};
-use pyo3::exceptions::PyKeyboardInterrupt;
 use pyo3::prelude::*;
 
 use crate::exit::{ExitGuard, attach_unless_exiting};
@@ -50,7 +49,7 @@ pub(crate) struct HarnessException {
     pub(crate) exception: PyErr,
 }
 
-/// The servers of a harness or of another shell, which a shell accepts as its `cluster`.
+/// The servers of a harness, which a shell accepts as its `cluster`.
 #[pyclass(frozen, module = "agencysh._agencysh")]
 pub(crate) struct SharedServers(pub(crate) Cluster);
 
@@ -66,7 +65,7 @@ impl SharedServers {
         };
 
         let attached = signals::run_detached(py, move || Cluster::attach(&servers, Actions(actions), start_timeout))?;
-        let attached = attached.ok_or_else(|| PyKeyboardInterrupt::new_err(()))?;
+        let attached = attached.ok_or_else(|| errors::of_host(py, &agencysh::Stop::Interrupted.into()))?;
         attached.map(Self).map_err(|error| errors::of_host(py, &error.into()))
     }
 }

@@ -36,7 +36,7 @@ pub(crate) struct OpenShell {
     /// Held longer than the lock of the host: until the exceptions of the callbacks have been collected.
     pub(crate) run_lock: RunLock,
     /// Time limit of each run.
-    deadline: Option<Duration>,
+    pub(crate) deadline: Option<Duration>,
     pub(crate) interrupts: InterruptHandle,
     pub(crate) callbacks: Arc<Callbacks>,
     pub(crate) clients: OnceLock<Arc<ClientPool>>,
@@ -207,21 +207,26 @@ impl OpenShell {
     }
 
     /// Evaluates an expression for a handle or a module. Unlike a script, it may be part of the run of a callback.
+    /// `guard` is the run lock, if the caller has taken it for this.
     ///
     /// # Errors
     /// The exception of the expression.
     pub(crate) fn evaluate<'py>(
         &self,
         py: Python<'py>,
+        guard: Option<RunGuard<'_>>,
         expression: &str,
         variables: Scope<'static>,
         deadline: Option<Instant>,
     ) -> PyResult<Bound<'py, PyAny>> {
         let work = |host: &Host| Ok(agencysh::unstable::eval_with(host, expression, variables, deadline)?.value);
-        if self.run_lock.is_held_by_this_thread() {
-            return self.value(py, self.with_host(py, work)?, deadline);
-        }
-        let guard = self.lock_run(py, deadline)?;
+        let guard = match guard {
+            Some(guard) => guard,
+            None if self.run_lock.is_held_by_this_thread() => {
+                return self.value(py, self.with_host(py, work)?, deadline);
+            }
+            None => self.lock_run(py, deadline)?,
+        };
         self.run_locked(py, guard, deadline, work)
     }
 

@@ -1,7 +1,7 @@
 //! `Shell`: runs scripts.
 
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use agencysh::unstable::{Glob, OwnerProcess, Selection, TestSettings, call_function, collect_tests, lock, run_tests};
@@ -17,7 +17,6 @@ use crate::callbacks::Callbacks;
 use crate::errors;
 use crate::exit::ExitGuard;
 use crate::handles::ScriptValue;
-use crate::harness::SharedServers;
 use crate::open_shell::OpenShell;
 use crate::settings::ShellSettings;
 use crate::test_run::{self, EventCallback, TestRun};
@@ -25,15 +24,43 @@ use crate::values::{dynamic, strings};
 
 #[doc = include_str!("../docs/shell.txt")]
 #[pyclass(frozen, subclass, weakref, module = "agencysh")]
+#[derive(Default)]
 pub(crate) struct Shell {
     owner: OwnerProcess,
     open: Mutex<Option<Arc<OpenShell>>>,
+    /// Takes the calls of handles while another thread uses this shell.
+    spare: OnceLock<Py<Self>>,
 }
 
 impl Shell {
     pub(crate) fn open(&self, py: Python<'_>) -> PyResult<Arc<OpenShell>> {
         errors::check_owner(py, self.owner)?;
         lock(&self.open).clone().ok_or_else(|| errors::closed(py, "shell"))
+    }
+
+    /// Returns a second shell on the same cluster; `None` if this one knows only endpoints.
+    ///
+    /// A shell runs one call at a time, so a thread that waits for a failover would hold up the thread that is to cause
+    /// it. If the spare shell is busy as well, it has a spare of its own.
+    fn spare(&self, py: Python<'_>, open: &OpenShell) -> PyResult<Option<&Self>> {
+        if let Some(spare) = self.spare.get() {
+            return Ok(Some(spare.get()));
+        }
+        let Some(builder) = open.with_host(py, agencysh::unstable::spare_builder)?.flatten() else {
+            return Ok(None);
+        };
+
+        let spare = Bound::new(py, Self::default())?;
+        let callbacks = Arc::new(Callbacks::new());
+        callbacks.handles.set_shell(&spare)?;
+        let host = py
+            .detach(|| builder.build())
+            .map_err(|error| errors::of_host(py, &error))?;
+        *lock(&spare.get().open) = Some(Arc::new(OpenShell::new(host, callbacks, open.deadline)));
+
+        // A shell that was closed in the meantime would never close its spare.
+        self.open(py)?;
+        Ok(Some(self.spare.get_or_init(|| spare.unbind()).get()))
     }
 
     fn run_script<'py>(&self, py: Python<'py>, script: Script, timeout: Option<f64>) -> PyResult<Bound<'py, PyAny>> {
@@ -64,10 +91,7 @@ impl Shell {
                           color=None, functions=None, output=None)"
     )]
     fn new(_arguments: &Bound<'_, PyTuple>, _settings: Option<&Bound<'_, PyDict>>) -> Self {
-        Self {
-            owner: OwnerProcess::default(),
-            open: Mutex::new(None),
-        }
+        Self::default()
     }
 
     #[pyo3(signature = (**settings))]
@@ -331,21 +355,18 @@ impl Shell {
             let value = dynamic(&value, &open.callbacks).map_err(|error| error.into_error(&name))?;
             scope.push_dynamic(name, value);
         }
-        open.evaluate(
-            py,
-            expression,
-            scope,
-            receiver.and_then(|receiver| receiver.get().deadline),
-        )
-    }
+        let guard = open.run_lock.try_lock_for(Duration::ZERO);
+        if guard.is_none()
+            && !open.run_lock.is_held_by_this_thread()
+            && let Some(cluster) = receiver.as_ref().and_then(|receiver| receiver.get().cluster())
+            && let Some(spare) = self.spare(py, &open)?
+            && open.with_host(py, agencysh::unstable::cluster_of_scripts)?.flatten() == Some(cluster)
+        {
+            return spare.evaluate(py, expression, variables, receiver);
+        }
 
-    /// For `Cluster`: returns the servers as the ``cluster`` of another shell, without waiting for a run.
-    #[pyo3(name = "_share_servers")]
-    fn share_servers(&self, py: Python<'_>) -> PyResult<SharedServers> {
-        let cluster = self.open(py)?.with_host(py, Host::cluster)?;
-        let cluster = cluster.ok_or_else(|| errors::closed(py, "shell"))?;
-        let cluster = cluster.map_err(|error| errors::of_host(py, &error))?;
-        Ok(SharedServers(cluster.into()))
+        let deadline = receiver.and_then(|receiver| receiver.get().deadline);
+        open.evaluate(py, guard, expression, scope, deadline)
     }
 
     /// For the pytest plugin: loads the suites of a file, and returns a run in which all their tests are skipped.
@@ -376,6 +397,9 @@ impl Shell {
         if let Some(open) = open {
             open.interrupt();
         }
+        if let Some(spare) = self.spare.get() {
+            spare.get().interrupt();
+        }
     }
 
     /// Interrupts everything and stops the servers of this shell.
@@ -396,6 +420,9 @@ impl Shell {
         }
 
         drop(lock(&self.open).take());
+        if let Some(spare) = self.spare.get() {
+            spare.get().close(py)?;
+        }
         open.close(py)
     }
 
@@ -439,11 +466,20 @@ impl Shell {
     ///     shell.cluster.leader().kill()
     #[getter]
     fn cluster<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyAny>> {
-        self.open(py)?.evaluate(py, "cluster::current()", Scope::new(), None)
+        let open = self.open(py)?;
+        let guard = open.run_lock.try_lock_for(Duration::ZERO);
+        if guard.is_none()
+            && !open.run_lock.is_held_by_this_thread()
+            && let Some(spare) = self.spare(py, &open)?
+        {
+            return spare.cluster(py);
+        }
+        open.evaluate(py, guard, "cluster::current()", Scope::new(), None)
     }
 
     /// Python functions are often methods of the object that contains the shell.
     fn __traverse__(&self, visit: PyVisit<'_>) -> Result<(), PyTraverseError> {
+        visit.call(self.spare.get())?;
         match self.open.try_lock().as_deref() {
             Ok(Some(open)) => open.callbacks.traverse(&visit),
             _ => Ok(()),

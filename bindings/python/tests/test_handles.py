@@ -162,10 +162,11 @@ def test_handles_of_another_shell_do_not_escape_the_limits(shell: Shell) -> None
     with Shell(cluster=shell.cluster, permissions={"read_only": True}, deadline=1) as other:
         other.eval("""
             fn write(servers) { servers.agency().set("x", 1) }
+            fn write_to(given) { given.set("x", 1) }
             fn ask(server) { server.request("GET", "/_api/version", #{ timeout: 30 }) }
         """)
-        with pytest.raises(ValueError, match="another shell"):
-            other.call("write", shell.agency)
+        with pytest.raises(agencysh.PermissionDenied):
+            other.call("write_to", shell.agency)
         with pytest.raises(agencysh.PermissionDenied):
             other.call("write", shell.cluster)
 
@@ -188,12 +189,11 @@ def test_a_fault_does_not_wait_for_another_thread() -> None:
         resuming.join()
 
 
-def test_within_limits_the_wait_for_a_busy_shell() -> None:
+def test_a_timeout_limits_the_wait_for_a_busy_shell() -> None:
     with ThreadPoolExecutor() as pool, Shell(launch={"backend": "embedded", "agents": 1}) as shell:
-        cluster = shell.cluster
 
         def check() -> bool:
-            error = pool.submit(cluster.within(0.1).leader).exception(20)
+            error = pool.submit(shell.eval, "1", timeout=0.1).exception(20)
             return isinstance(error, agencysh.DeadlineExceeded)
 
         shell.wait.poll(check, timeout=20)

@@ -39,6 +39,10 @@ impl Handle for SharedWriter {
         self.to_string()
     }
 
+    fn through(&self, _cluster: &agencysh_cluster::Cluster, _run: &Run) -> Result<Self> {
+        Ok(Arc::clone(self))
+    }
+
     fn is_same(&self, other: &Self) -> Result<bool> {
         Ok(Arc::ptr_eq(self, other))
     }

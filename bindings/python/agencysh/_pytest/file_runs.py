@@ -94,6 +94,7 @@ class FileRun:
 
     def _work(self) -> None:
         from agencysh import TestsFailed
+
         run: Optional[TestRun] = None
         error: Optional[BaseException] = None
         try:

@@ -15,7 +15,7 @@ use crate::transport::{read_credentials, read_tls_options};
 
 /// Applies the permissions of the run to a client.
 pub(crate) fn apply_run_permissions(ctx: &Call, client: AgencyClient) -> Result<AgencyClient> {
-    Ok(with_permissions(&NativeContext::of(ctx)?, client))
+    Ok(with_permissions(NativeContext::of(ctx)?.as_ref(), client))
 }
 
 /// Returns the client of the agency that a run was started with, with the permissions of the run.
@@ -45,7 +45,7 @@ pub(crate) fn discovered_cluster(ctx: &Call) -> Result<Option<Cluster>> {
     Ok(cluster.clone())
 }
 
-fn with_permissions(run: &Arc<NativeContext>, client: AgencyClient) -> AgencyClient {
+pub(crate) fn with_permissions(run: &Run, client: AgencyClient) -> AgencyClient {
     let may_write = run.require(Permission::AgencyWrites).is_ok();
     let client = if may_write { client } else { client.read_only() };
 

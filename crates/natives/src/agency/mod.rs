@@ -22,7 +22,7 @@ use crate::handle::Handle;
 use crate::http::{new_request, set_body};
 use crate::response::text_response;
 
-pub(super) use connect::{apply_run_permissions, discovered_cluster};
+pub(super) use connect::{apply_run_permissions, discovered_cluster, with_permissions};
 
 pub use connect::{AgencyConnector, AgencyTarget, current_client};
 

@@ -22,6 +22,21 @@ pub struct ServerHandle {
 }
 
 impl ServerHandle {
+    /// The same server in another handle of its cluster, where it may have another name.
+    pub(super) fn in_cluster(&self, cluster: &Cluster) -> Result<Self> {
+        if *cluster == self.cluster {
+            return Ok(Self {
+                cluster: cluster.clone(),
+                name: Arc::clone(&self.name),
+            });
+        }
+        let status = self.status()?;
+        let server = cluster
+            .find(status.id.as_ref().unwrap_or(&status.url))
+            .map_err(crate::cluster_error)?;
+        Ok(Self::new(cluster, &server))
+    }
+
     /// Refers to a server of `cluster`.
     pub fn new(cluster: &Cluster, server: &Server) -> Self {
         Self {

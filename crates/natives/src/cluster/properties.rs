@@ -26,6 +26,12 @@ impl Handle for AgencyClient {
         Self::DECLARATION.name.to_owned()
     }
 
+    fn through(&self, cluster: &agencysh_cluster::Cluster, run: &Run) -> Result<Self> {
+        let agency = cluster.agency().map_err(crate::cluster_error)?;
+        ensure!(agency.is_same(self)?, "this agency belongs to another cluster");
+        Ok(crate::agency::with_permissions(run, agency))
+    }
+
     fn is_same(&self, other: &Self) -> Result<bool> {
         let endpoints = self.endpoints();
         if other.endpoints().iter().any(|endpoint| endpoints.contains(endpoint)) {
@@ -62,6 +68,10 @@ impl Handle for Cluster {
             "seed" => from_json(self.seed().into()),
             _ => return Ok(None),
         }))
+    }
+
+    fn through(&self, cluster: &agencysh_cluster::Cluster, _run: &Run) -> Result<Self> {
+        Ok(cluster.clone())
     }
 
     fn is_same(&self, other: &Self) -> Result<bool> {
@@ -138,6 +148,10 @@ impl Handle for ServerHandle {
         })
     }
 
+    fn through(&self, cluster: &agencysh_cluster::Cluster, _run: &Run) -> Result<Self> {
+        self.in_cluster(cluster)
+    }
+
     fn is_same(&self, other: &Self) -> Result<bool> {
         if self.cluster() == other.cluster() {
             return Ok(self.name() == other.name());
@@ -190,6 +204,13 @@ impl Handle for Shard {
             "name" => self.name.clone().into(),
             _ => return Ok(None),
         }))
+    }
+
+    fn through(&self, cluster: &agencysh_cluster::Cluster, _run: &Run) -> Result<Self> {
+        Ok(Self {
+            cluster: cluster.clone(),
+            ..self.clone()
+        })
     }
 
     fn is_same(&self, other: &Self) -> Result<bool> {

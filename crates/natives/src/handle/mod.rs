@@ -80,6 +80,9 @@ pub(crate) trait Handle: Clone + Send + Sync + 'static {
     /// Returns whether both handles refer to the same thing.
     fn is_same(&self, other: &Self) -> Result<bool>;
 
+    /// Returns the same thing as reached through another handle of its cluster, and so with the limits of another run.
+    fn through(&self, cluster: &Cluster, run: &Run) -> Result<Self>;
+
     /// The value of the key property, if it is known.
     fn key(&self) -> Option<Dynamic> {
         let key = self.property(Self::DECLARATION.key_property?).ok()?;
@@ -98,6 +101,28 @@ macro_rules! handle_types {
         pub fn types() -> &'static [HandleType] {
             static TYPES: LazyLock<Vec<HandleType>> = LazyLock::new(|| vec![$(describe::<$handle>()),+]);
             &TYPES
+        }
+
+        /// Returns the cluster that a handle names. A handle of `db` has none: it uses the connection of its run.
+        pub fn cluster_of(value: &Dynamic) -> Option<Cluster> {
+            if let Some(cluster) = value.read_lock::<Cluster>() {
+                return Some(cluster.clone());
+            }
+            $(if let Some(handle) = value.read_lock::<$handle>() {
+                return handle.property("cluster").ok()??.try_cast();
+            })+
+            None
+        }
+
+        /// Returns a handle of the cluster `from` for use in the run that has `to`; `None` if the clusters differ.
+        pub fn rebound(value: &Dynamic, from: &Cluster, to: &Cluster, run: &Run) -> Result<Option<Dynamic>> {
+            if !to.is_same(&from.with_control(to.control().independent()))? {
+                return Ok(None);
+            }
+            $(if let Some(handle) = value.read_lock::<$handle>() {
+                return Ok(Some(Dynamic::from(handle.through(to, run)?)));
+            })+
+            Ok(None)
         }
 
         /// Registers the types with their properties, operators and those methods that are written in Rhai.

@@ -152,6 +152,14 @@ impl<K: Kind> Handle for ScriptedHandle<K> {
         Ok(self.properties.get(name).cloned())
     }
 
+    fn through(&self, cluster: &Cluster, _run: &Run) -> Result<Self> {
+        let mut handle = self.clone();
+        if handle.properties.contains_key("cluster") {
+            Arc::make_mut(&mut handle.properties).insert("cluster".into(), Dynamic::from(cluster.clone()));
+        }
+        Ok(handle)
+    }
+
     fn is_same(&self, other: &Self) -> Result<bool> {
         // A handle without properties, such as a cursor, equals only its copies.
         let names = K::DECLARATION.properties;
