@@ -15,7 +15,9 @@ from agencysh._harness import ServerControl, provided_actions
 from agencysh._manager import BaseCluster
 
 if TYPE_CHECKING:
-    from typing_extensions import Self
+    from typing_extensions import Self, Unpack
+
+    from agencysh._manager import LaunchOptions
 
 
 class Cluster(BaseCluster):
@@ -51,8 +53,9 @@ class Cluster(BaseCluster):
         coordinators: int = 0,
         backend: Literal["simulated", "embedded", "processes"] = "embedded",
         arangod: str | os.PathLike[str] | None = None,
-        **launch: Any,
+        **options: Unpack[LaunchOptions],
     ) -> None:
+        launch = dict(options)
         launch.update(agents=agents, dbservers=dbservers, coordinators=coordinators, backend=backend, arangod=arangod)
         check_launch(launch)
         shell = self._open(launch=launch)

@@ -27,11 +27,19 @@ pub(crate) fn reference(py: Python<'_>) -> PyResult<Bound<'_, PyAny>> {
 
     from_json(
         py,
-        &json!({"handles": handles.collect::<Value>(), "modules": modules.collect::<Value>()}),
+        &json!({
+            "handles": handles.collect::<Value>(),
+            "modules": modules.collect::<Value>(),
+            "launch": functions_of("cluster").find(|function| function.name == "launch").map(function_json),
+        }),
     )
 }
 
 fn function_json(function: &NativeDoc) -> Value {
+    let options = function
+        .options
+        .iter()
+        .map(|option| json!({"name": option.name, "types": option.types}));
     let parameters = function.signature.parameters.iter().map(|parameter| {
         json!({"name": parameter.name, "types": parameter.types, "optional": parameter.label.contains('?')})
     });
@@ -39,6 +47,7 @@ fn function_json(function: &NativeDoc) -> Value {
         "name": function.name,
         "callee": function.signature.callee,
         "parameters": parameters.collect::<Value>(),
+        "options": options.collect::<Value>(),
         "result": function.signature.result,
         "element": element_type(function),
         "summary": function.summary,

@@ -20,7 +20,7 @@ HEADER = """\
 # Generated from the reference by tests/test_stubs.py; do not edit.
 
 from collections.abc import Callable
-from typing import Any, type_check_only
+from typing import Any, TypedDict, type_check_only
 
 from agencysh import Agency, Cluster
 from agencysh._handles import Handle, Module
@@ -66,11 +66,31 @@ def result_of(function: dict[str, Any]) -> str:
     return "Any" if "|" in result.removesuffix(" | None") else result
 
 
+def option_type(option: dict[str, Any]) -> str:
+    """Only numbers and booleans are typed. Where a script gives a string, Python may give a path or a handle."""
+    simple = {"boolean": "bool", "integer": "int", "float": "float", "number": "float", "seconds": "float"}
+    if option["types"] and all(name in simple for name in option["types"]):
+        return " | ".join([*(simple[name] for name in option["types"]), "None"])
+    return "Any"
+
+
+def launch_stub() -> Iterator[str]:
+    yield "@type_check_only\nclass LaunchOptions(TypedDict, total=False):"
+    # A script has the seed of its run, so the reference lacks this one.
+    yield "    seed: int | None"
+    for option in reference()["launch"]["options"]:
+        if option["name"] not in inspect.signature(agencysh.Cluster).parameters:
+            yield f"    {option['name']}: {option_type(option)}"
+
+
 def method_stub(function: dict[str, Any]) -> str:
     parameters = ["self"]
     for each in function["parameters"]:
         if each["name"] == "options":
-            parameters.append("**options: Any")
+            parameters.append("*")
+            for option in function["options"]:
+                if all(option["name"] != other["name"] for other in function["parameters"]):
+                    parameters.append(f"{python_name(option['name'])}: {option_type(option)} = ...")
         else:
             default = " | None = None" if each["optional"] else ""
             parameters.append(f"{python_name(each['name'])}: {annotation(each['types'])}{default}")
@@ -99,7 +119,8 @@ def handle_stub(handle: dict[str, Any]) -> Iterator[str]:
 
 
 def stubs() -> str:
-    lines, shell = [HEADER], ["@type_check_only\nclass BaseShell:"]
+    lines = [HEADER, *launch_stub()]
+    shell = ["@type_check_only\nclass BaseShell:"]
     for handle in reference()["handles"]:
         lines.extend(handle_stub(handle))
     for module in reference()["modules"]:
@@ -113,6 +134,13 @@ def stubs() -> str:
 
 def test_the_stubs_are_current() -> None:
     assert Path(agencysh.__file__).with_name("_manager.pyi").read_text() == stubs(), __doc__
+
+
+def test_mypy_rejects_a_misspelt_option(tmp_path: Path) -> None:
+    code = "import agencysh\nagencysh.Cluster(supervison=True, seed=1).leader(timeout=1.5).kill(timeuot=1)"
+    checked = subprocess.run([sys.executable, "-m", "mypy", "-c", code], cwd=tmp_path, capture_output=True, text=True)
+    assert '"supervison"' in checked.stdout and '"timeuot"' in checked.stdout
+    assert "Found 2 errors" in checked.stdout
 
 
 if __name__ == "__main__":
