@@ -3,6 +3,9 @@
 * ``agency``: an `agencysh.Agency` with a path prefix of its own per test
 * ``agency_cluster``: an `agencysh.Cluster` per test, for failure tests
 * ``agency_shell``: an `agencysh.Shell` on the agency of ``agency``
+* ``agency_shell_settings``: the settings of that shell, and of the shells that run tests in scripts
+
+A harness that starts servers itself overrides ``agency_cluster``. All fixtures and tests in scripts then use those.
 
 For example::
 
@@ -24,7 +27,7 @@ from __future__ import annotations
 import contextlib
 import os
 import sys
-from collections.abc import Generator, Iterator
+from collections.abc import Generator, Iterator, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Optional
 
@@ -34,8 +37,7 @@ from agencysh._pytest import options, unsupported
 
 if TYPE_CHECKING:
     from agencysh import Agency, Cluster, Shell
-    from agencysh._pytest.agencies import TestAgency
-    from agencysh._pytest.clusters import TestCluster
+    from agencysh._pytest.servers import Servers
 
 # Error in the markers of a test.
 _MARKER_ERROR = pytest.StashKey[str]()
@@ -98,6 +100,17 @@ def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> Optional[p
     return scripts.ScriptFile.from_parent(parent, path=file_path) if scripts.is_test_file(file_path, parent) else None
 
 
+@pytest.hookimpl(hookwrapper=True)
+def pytest_generate_tests(metafunc: pytest.Metafunc) -> Generator[None, Any, None]:
+    with contextlib.ExitStack() as stack:
+        # these cannot name `agency_cluster` as a parameter, as that would start a cluster for every test
+        if "_agencysh_servers" in metafunc.fixturenames or "_agencysh_script" in metafunc.fixturenames:
+            from agencysh._pytest import private_api
+
+            stack.enter_context(private_api.as_if_requesting_cluster(metafunc))
+        yield
+
+
 def start_cluster(request: pytest.FixtureRequest, **options: Any) -> contextlib.AbstractContextManager[Cluster]:
     """Starts an agencysh.Cluster for a fixture of your own, of any scope; takes its options.
 
@@ -115,53 +128,73 @@ def start_cluster(request: pytest.FixtureRequest, **options: Any) -> contextlib.
 
 
 @pytest.fixture
-def _agencysh_cluster(request: pytest.FixtureRequest) -> Iterator[TestCluster]:
-    from agencysh._pytest import clusters
+def _agencysh_script(request: pytest.FixtureRequest) -> Optional[Cluster]:
+    """The cluster of a test in a script, unless the file or the options choose its servers."""
+    from agencysh._pytest import harnesses
 
-    with clusters.provide_cluster(request.node) as cluster:
-        yield cluster
+    return harnesses.cluster_of(request)
 
 
 @pytest.fixture
-def _agencysh_agency(request: pytest.FixtureRequest) -> Iterator[TestAgency]:
+def _agencysh_servers(request: pytest.FixtureRequest) -> Iterator[tuple[Servers, bool]]:
     from agencysh._pytest import agencies
 
-    fixtures = request.fixturenames
-    cluster = request.getfixturevalue("_agencysh_cluster") if "agency_cluster" in fixtures else None
-    with agencies.provide_agency(request.node, fixtures, cluster) as agency:
-        yield agency
+    with agencies.provide_servers(request) as servers:
+        yield servers
 
 
 @pytest.fixture
-def agency(_agencysh_agency: TestAgency) -> Agency:
+def agency(_agencysh_servers: tuple[Servers, bool], request: pytest.FixtureRequest) -> Iterator[Agency]:
     """An agencysh.Agency with a path prefix of its own for the test; its keys are removed afterwards.
 
     With ``@pytest.mark.agency(fresh=True)`` it is a new agency; in a test that also uses ``agency_cluster``, the whole
     agency of that cluster.
     """
-    return _agencysh_agency.agency
+    from agencysh._pytest import agencies
+
+    with agencies.provide_agency(request.node, *_agencysh_servers) as agency:
+        yield agency
 
 
 @pytest.fixture
-def agency_cluster(_agencysh_cluster: TestCluster, request: pytest.FixtureRequest) -> Cluster:
+def agency_cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
     """An agencysh.Cluster for this test alone, for failure tests; it is stopped after the test.
 
     ``@pytest.mark.agency_cluster(agents=3, dbservers=2, coordinators=1)`` takes the options of agencysh.Cluster. A
     crashed server fails the test.
-    """
-    from agencysh._pytest import clusters
 
-    return clusters.limited(request.config, _agencysh_cluster.cluster)
+    Override it, with any scope and any parameters, to supply your own servers through `agencysh.Cluster.attach`.
+    """
+    from agencysh._pytest import clusters, harnesses
+
+    harnesses.check_not_shadowed(request.node)
+    with clusters.provide_cluster(request.node) as started:
+        yield clusters.limited(request.config, started.cluster)
+
+
+@pytest.fixture(scope="session")
+def agency_shell_settings() -> Mapping[str, Any]:
+    """Keywords of agencysh.Shell for ``agency_shell`` and for tests in scripts; by default they have all permissions.
+
+    Override it to set ``functions``, ``permissions``, ``modules`` and the like. It cannot select servers.
+    """
+    return {}
 
 
 @pytest.fixture
-def agency_shell(_agencysh_agency: TestAgency, request: pytest.FixtureRequest) -> Iterator[Shell]:
+def agency_shell(
+    _agencysh_servers: tuple[Servers, bool], agency_shell_settings: Mapping[str, Any], request: pytest.FixtureRequest
+) -> Iterator[Shell]:
     """An agencysh.Shell whose scripts use the agency of the fixture ``agency``, without its path prefix.
 
     Embedded and simulated servers are started for this test alone, as scripts may do anything with them.
     """
+    from agencysh._pytest.session import session_of
+
+    servers, _ = _agencysh_servers
+    settings = {"deadline": session_of(request.config).deadline, **agency_shell_settings}
     # servers of which only the endpoints are known tell nobody but this shell what they lack
-    with unsupported.watched(request.config, _agencysh_agency.shell()) as shell:
+    with unsupported.watched(request.config, servers.shell(**settings)) as shell:
         yield shell
 
 
@@ -189,8 +222,7 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
     if item.path.suffix in _SCRIPT_SUFFIXES:
         from agencysh._pytest import scripts
 
-        if isinstance(item, scripts.ScriptTest):
-            scripts.complete(item, outcome.get_result())
+        scripts.complete(item, outcome.get_result())
         return
 
     # not loaded means not used
@@ -201,9 +233,18 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
 
 
 @pytest.hookimpl(hookwrapper=True)
-def pytest_fixture_setup(request: pytest.FixtureRequest) -> Generator[None, Any, None]:
-    yield
+def pytest_fixture_setup(fixturedef: Any, request: pytest.FixtureRequest) -> Generator[None, Any, None]:
+    outcome = yield
+    if request.fixturename == "agency_cluster" and fixturedef.func.__module__ != __name__ and outcome.excinfo is None:
+        from agencysh._pytest import harnesses
+
+        harnesses.watch(request, outcome.get_result())
     unsupported.record_fixture(request)
+
+    # not loaded means not used
+    scripts = sys.modules.get("agencysh._pytest.scripts")
+    if scripts is not None:
+        scripts.end_run_with(request)
 
 
 @pytest.hookimpl(tryfirst=True)

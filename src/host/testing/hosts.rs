@@ -27,7 +27,21 @@ use crate::host::{Host, HostBuilder, HostError, Script, ScriptError, ScriptKind,
 /// # Errors
 /// The file cannot be read or compiled, or a test has parameters.
 pub fn list_tests(path: &Path) -> Result<Vec<(String, usize)>, Box<ScriptError>> {
-    agencysh_testing::tests_of(&RecordingHost::build(Host::builder())?, path)
+    let recording = RecordingHost::build(Host::builder())?;
+
+    // The host that will run the tests may have more modules. If it lacks one, that run fails.
+    let text = recording.host.source_text(path).map_err(to_script_error)?;
+    for pair in agencysh_syntax::tokens::tokenize(&text).windows(2) {
+        if pair[1].text(&text) == "::" {
+            recording
+                .host
+                .interpreter
+                .resolver
+                .parser
+                .declare_module(pair[0].text(&text));
+        }
+    }
+    agencysh_testing::tests_of(&recording, path)
 }
 
 impl HostFactory for TestRunner {

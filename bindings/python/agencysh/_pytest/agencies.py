@@ -3,70 +3,73 @@
 from __future__ import annotations
 
 import contextlib
+import inspect
 import uuid
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Optional
+from typing import TYPE_CHECKING
 
 import pytest
 
-from . import clusters, dumps, unsupported
-from .servers import Servers, StartedServers
+from . import clusters, dumps, harnesses, unsupported
+from .servers import ClusterServers, Servers, StartedServers
 from .session import TESTS, Session, session_of
 
 if TYPE_CHECKING:
-    from agencysh import Agency, Shell
+    from agencysh import Agency
 
 MARKER = "agency"
 
 
-class TestAgency:
-    """The agency of one test."""
+@contextlib.contextmanager
+def provide_servers(request: pytest.FixtureRequest) -> Iterator[tuple[Servers, bool]]:
+    """Provides the servers of ``agency`` and ``agency_shell``, and whether ``agency`` gets a path prefix in them.
 
-    def __init__(self, session: Session, servers: Servers, agency: Agency) -> None:
-        self._session = session
-        self._servers = servers
-        self.agency = agency
+    They are those of the test's cluster, if it has one; new servers, if the test requests them or runs scripts on
+    embedded servers, as scripts may do anything with these; otherwise the shared agency, or a new simulated one.
+    """
+    item = request.node
+    cluster = harnesses.cluster_of(request)
+    if cluster is not None:
+        # tests may share the cluster of a harness, so a test gets the whole agency only if it also reaches it otherwise
+        parameters = inspect.signature(request.function).parameters
+        sees_all = harnesses.FIXTURE in parameters or "agency_shell" in parameters
+        yield ClusterServers(cluster), harnesses.overrides(item, harnesses.FIXTURE) and not sees_all
+        return
 
-    def shell(self) -> Shell:
-        """A shell whose scripts use the same agency."""
-        return self._servers.shell(self._session.deadline)
+    session = session_of(item.config)
+    needs_own = _needs_own_servers(session, item, request.fixturenames)
+    with contextlib.ExitStack() as stack:
+        # a seed repeats a test only if no other test has used its servers
+        if needs_own or session.target.kind == "simulated":
+            servers: Servers = StartedServers.start(session.target, dumps.folder_of(item.config, item.nodeid))
+            stack.callback(servers.close)
+        else:
+            servers = session.shared()
+
+        stack.enter_context(unsupported.watched(item.config, servers.shell()))
+        stack.enter_context(dumps.registered(item, servers))
+        yield servers, not needs_own
 
 
 @contextlib.contextmanager
-def provide_agency(item: pytest.Item, fixtures: list[str], cluster: Optional[StartedServers]) -> Iterator[TestAgency]:
-    """Provides the agency of a test.
+def provide_agency(item: pytest.Item, servers: Servers, has_prefix: bool) -> Iterator[Agency]:
+    """Provides the agency of a test, and removes the keys below its prefix afterwards."""
+    if isinstance(servers, ClusterServers) and not servers.cluster.servers("agent"):
+        pytest.skip("a single server has no agency")
 
-    That of its ``cluster``, if it has one; new servers, if the test requests them or runs scripts on embedded servers,
-    as scripts may do anything with these; otherwise a path prefix of its own in the shared agency, or in a new
-    simulated one.
-    """
-    session = session_of(item.config)
+    agency = servers.agency
     with contextlib.ExitStack() as stack:
-        if cluster is not None:
-            servers: Servers = cluster
-            agency = servers.agency
-        elif _needs_own_servers(session, item, fixtures):
-            servers = StartedServers.start(session.target, dumps.folder_of(item.config, item.nodeid))
-            stack.callback(servers.close)
-            agency = servers.agency
-        elif session.target.kind == "simulated":
-            # a seed repeats a test only if no other test has used its servers
-            servers = StartedServers.start(session.target, dumps.folder_of(item.config, item.nodeid))
-            stack.callback(servers.close)
-            agency = servers.agency.prefix(f"{TESTS}/{dumps.name_of(item.nodeid)}")
-        else:
-            servers = session.shared()
-            # unique, as several sessions may share running servers, and several workers may run the same test
-            path = f"{TESTS}/{dumps.name_of(item.nodeid)}~{uuid.uuid4().hex[:8]}"
-            stack.callback(_remove, servers, path)
-            agency = servers.agency.prefix(path)
+        if has_prefix:
+            path = f"{TESTS}/{dumps.name_of(item.nodeid)}"
+            # a simulation has to be repeatable
+            if servers.seed is None:
+                # unique, as several sessions may share running servers, and several workers may run the same test
+                path += f"~{uuid.uuid4().hex[:8]}"
+                stack.callback(_remove, servers, path)
+            agency = agency.prefix(path)
 
-        if session.deadline is not None:
-            agency = agency.within(session.deadline)
-        if cluster is None:
-            stack.enter_context(unsupported.watched(item.config, servers.shell()))
-        with dumps.registered(item, servers):
-            yield TestAgency(session, servers, agency)
+        deadline = session_of(item.config).deadline
+        yield agency if deadline is None else agency.within(deadline)
 
 
 def _needs_own_servers(session: Session, item: pytest.Item, fixtures: list[str]) -> bool:

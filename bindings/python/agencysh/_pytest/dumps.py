@@ -13,6 +13,8 @@ from typing import TYPE_CHECKING, Optional
 
 import pytest
 
+from . import private_api
+
 if TYPE_CHECKING:
     from agencysh import Shell
 
@@ -45,8 +47,7 @@ def folder_of(config: pytest.Config, nodeid: str) -> Path:
     worker = os.environ.get("PYTEST_XDIST_WORKER")
     if chosen is None:
         # each worker has a basetemp of its own
-        factory: pytest.TempPathFactory = config._tmp_path_factory  # type: ignore[attr-defined]
-        return factory.getbasetemp() / "agencysh-dumps" / name_of(nodeid)
+        return private_api.base_temp(config) / "agencysh-dumps" / name_of(nodeid)
 
     name = name_of(nodeid)
     return chosen / (name if worker is None else f"{name}-{worker}")
@@ -86,8 +87,7 @@ def registered(node: pytest.Item | pytest.Collector, source: Servers, fixture: O
 
 
 def _sources_of(item: pytest.Item) -> list[Servers]:
-    # the request also knows fixtures from `request.getfixturevalue`
-    fixtures = getattr(getattr(item, "_request", None) or item, "fixturenames", ())
+    fixtures = private_api.used_fixtures(item)
     sources = (source for node in item.listchain() for source in node.stash.get(_SOURCES, []))
     return [source for fixture, source in sources if fixture is None or fixture in fixtures]
 

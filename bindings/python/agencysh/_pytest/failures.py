@@ -16,16 +16,6 @@ _DEFAULT_PHASES = ("test", "check")
 _COMPARED_KEYS = ("actual", "expected", "item", "pattern")
 
 
-class TestFailed(Exception):
-    """A test in a script failed; ``failures`` are those of `agencysh.TestRun`."""
-
-    __test__ = False
-
-    def __init__(self, failures: list[dict[str, Any]]) -> None:
-        super().__init__("\n".join(str(failure["message"]) for failure in failures))
-        self.failures = failures
-
-
 def rendered_all(failures: Iterable[Mapping[str, Any]]) -> str:
     """Returns the text of several failures."""
     return "\n\n".join(rendered(failure) for failure in failures)
@@ -51,7 +41,7 @@ def _context(failure: Mapping[str, Any]) -> Iterator[str]:
     """The members of the context that the message does not show already."""
     is_assertion = failure["kind"].startswith("assert.")
     for key, value in (failure.get("context") or {}).items():
-        if key == "func" or (is_assertion and key in _COMPARED_KEYS):
+        if key in ("func", "python_exception") or (is_assertion and key in _COMPARED_KEYS):
             continue
 
         text = value if isinstance(value, str) else json.dumps(value, ensure_ascii=False, default=str)

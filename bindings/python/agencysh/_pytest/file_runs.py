@@ -19,9 +19,13 @@ class FileRun:
     agencysh calls ``on_event`` before each test in file order; the callback blocks until pytest requests a test or
     finishes, and skips tests that were not requested. So ``set_up_all`` and ``tear_down_all`` run once, and no test
     runs before pytest requests it.
+
+    A jsunity file creates its tests by code, so it may have some on these servers that pytest has not ``collected``.
+    They run when their turn comes, because nobody would ever request them.
     """
 
-    def __init__(self, path: Path, shell: Shell, deadline: Optional[float], dumps: Path) -> None:
+    def __init__(self, path: Path, shell: Shell, deadline: Optional[float], dumps: Path, collected: set[str]) -> None:
+        self._collected = collected
         self._path = path
         self._shell = shell
         self._settings: dict[str, Any] = {
@@ -39,6 +43,7 @@ class FileRun:
         self._rejected: set[str] = set()
         self._finished_tests: set[str] = set()
         self._is_ending = False
+        self._has_raised = False
         self._run: Optional[TestRun] = None
         self._error: Optional[BaseException] = None
 
@@ -50,10 +55,10 @@ class FileRun:
         with self._changed:
             return test not in self._visited and (not self._is_over() or test in self._results)
 
-    def result(self, test: str) -> dict[str, Any]:
-        """Runs the test and returns its result as in `agencysh.TestRun`.
+    def result(self, test: str) -> Optional[dict[str, Any]]:
+        """Runs the test and returns its result as in `agencysh.TestRun`, or None if the run has ended without it.
 
-        Errors: `LookupError` if the run ended without it; exceptions of the run itself. A signal aborts the run.
+        Errors: exceptions of the run itself. A signal aborts the run.
         """
         try:
             with self._changed:
@@ -68,8 +73,9 @@ class FileRun:
             raise
 
         if self._error is not None:
+            self._has_raised = True
             raise self._error
-        raise LookupError(test)
+        return None
 
     def end(self) -> Optional[dict[str, Any]]:
         """Runs ``tear_down_all`` and returns the result of the file as in `agencysh.TestRun`, if there is one."""
@@ -86,6 +92,8 @@ class FileRun:
         finally:
             self._shell.close()
 
+        if self._error is not None and not self._has_raised:
+            raise self._error
         files = self._run.files if self._run is not None else []
         return files[0] if files else None
 
@@ -130,6 +138,8 @@ class FileRun:
     def _admits(self, test: str) -> bool:
         """Blocks until pytest requests a test or finishes; returns whether to run this one."""
         self._changed.wait_for(lambda: self._is_ending or self._requested is not None)
+        if test not in self._collected:
+            return True
         self._visited.add(test)
 
         if self._is_ending or self._requested != test:

@@ -1,4 +1,4 @@
-"""Tests in scripts as items: the functions ``test_…`` in ``test_*.rhai`` and ``*_test.rhai``, and jsunity suites."""
+"""Tests in scripts for pytest: the functions ``test_…`` in ``test_*.rhai`` and ``*_test.rhai``, and jsunity suites."""
 
 from __future__ import annotations
 
@@ -7,18 +7,26 @@ import fnmatch
 import os
 import random
 import sys
-from collections.abc import Iterator
+import types
+from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Optional
 
 import pytest
 
-from . import dumps, failures, options, unsupported
+from . import dumps, failures, harnesses, options, private_api, unsupported
 from .file_runs import FileRun
-from .session import Session, session_of
+from .servers import shell_settings
+from .session import session_of
 
 if TYPE_CHECKING:
-    from agencysh import Shell
+    from agencysh import Cluster, Shell
+
+# The one test of a jsunity file that cannot be loaded without its harness.
+_WHOLE_FILE = "all"
+
+# The file whose run has been started last.
+_CURRENT_FILE = pytest.StashKey["ScriptFile"]()
 
 # The marker of all tests in a file, by its extension.
 _MARKERS = {".rhai": "rhai", ".js": "jsunity"}
@@ -52,16 +60,26 @@ def _matches(path: Path, pattern: str) -> bool:
     return fnmatch.fnmatch(str(path), os.path.join("*", os.path.normpath(pattern)))
 
 
-class ScriptFile(pytest.File):
-    """A script with tests."""
+class ScriptFile(pytest.Module):
+    """A script with tests. Each becomes a Python function, which pytest then treats like any other."""
 
     _run: Optional[FileRun] = None
+    #: the parameters of the test that has started the run; a test with others needs another run
+    _parameters: dict[str, int]
+    #: the fixtures of the test that has started the run
+    _fixtures: set[str]
+    _collected: set[str]
+    #: the result of the file in the run that has ended last
+    _last_result: Optional[dict[str, Any]] = None
 
     #: seed of the last run
     seed: Optional[int] = None
 
     def collect(self) -> Iterator[pytest.Item]:
         """Returns the tests of the file without running them."""
+        self.obj = types.ModuleType(self.path.stem)
+        self.obj.__file__ = str(self.path)
+
         from agencysh import AgencyshError
         from agencysh._agencysh import tests_of
 
@@ -74,25 +92,49 @@ class ScriptFile(pytest.File):
         for mark in (_MARKERS[self.path.suffix], *tags):
             self.add_marker(_mark(self.config, mark))
 
-        is_skipped = _NIGHTLY in tags and not self._is_selected()
+        if _NIGHTLY in tags and not self._is_selected():
+            self.add_marker(pytest.mark.skip(reason=f"-{_NIGHTLY} is skipped by default"))
+
+        self._collected = {name for name, _ in tests}
         for name, line in tests:
-            item = ScriptTest.from_parent(self, name=name)
-            item.line = line
-            if is_skipped:
-                item.add_marker(pytest.mark.skip(reason=f"-{_NIGHTLY} is skipped by default"))
-            yield item
+            function = self._function(name, line)
+            setattr(self.obj, name, function)
+            items = self.ihook.pytest_pycollect_makeitem(collector=self, name=name, obj=function)
+            yield from items if isinstance(items, list) else [items]
+
+    def _function(self, name: str, line: int) -> Callable[..., None]:
+        def test(
+            request: pytest.FixtureRequest,
+            _agencysh_script: Optional[Cluster],
+            agency_shell_settings: Mapping[str, Any],
+        ) -> None:
+            __tracebackhide__ = True
+            self._run_test(request.node, name, _agencysh_script, agency_shell_settings)
+
+        # pytest takes the location of a test from its code, and collects it whatever `python_functions` is
+        test.__code__ = test.__code__.replace(co_filename=str(self.path), co_firstlineno=line)
+        test.__name__ = test.__qualname__ = name
+        vars(test)["__test__"] = True
+        return test
 
     def _tests_of_suites(self) -> list[tuple[str, int]]:
-        """Loads the file with its servers, because code creates the suites. Their lines are unknown."""
-        with self._exclusive(), self._shell(session_of(self.config)) as shell:
+        """Loads the file with its servers, because code creates the suites. Their lines are unknown.
+
+        No fixture exists yet. So for a harness, the emulator only suggests names, and its own servers decide later.
+        """
+        with self._exclusive(), self._shell(None, {}) as shell:
             files = shell._collect_tests(self.path).files
+
+        tests = [(test["test"], 1) for file in files for test in file["tests"]]
+        if harnesses.overrides(self, harnesses.FIXTURE) or harnesses.overrides(self, harnesses.SETTINGS):
+            return tests or [(_WHOLE_FILE, 1)]
 
         for file in files:
             if file["failures"]:
                 raise self.CollectError(failures.rendered_all(file["failures"]))
             if file["skip_reason"]:
                 pytest.skip(file["skip_reason"], allow_module_level=True)
-        return [(test["test"], 1) for file in files for test in file["tests"]]
+        return tests
 
     def _is_selected(self) -> bool:
         """Returns whether the command line selects this file or its marker."""
@@ -101,35 +143,59 @@ class ScriptFile(pytest.File):
             path.resolve() == self.path.resolve() for path in named
         )
 
-    def result_of(self, test: str) -> tuple[dict[str, Any], list[dict[str, Any]]]:
-        """Runs one test; returns its result and failures outside of tests."""
-        session = session_of(self.config)
+    def _run_test(self, item: pytest.Item, name: str, cluster: Optional[Cluster], settings: Mapping[str, Any]) -> None:
+        """Runs one test, and gives pytest its outcome."""
         with self._exclusive() as must_end:
             outside: list[dict[str, Any]] = []
-            if self._run is not None and not self._run.can_run(test):
-                # the run is past this test: start another one
+            if self._run is not None and not (self._run.can_run(name) and self._fits(item)):
                 outside.extend(self._end())
             if self._run is None:
-                self._run = self._start(session)
+                self._run = self._start(item, self._shell(cluster, settings))
 
-            try:
-                result = self._run.result(test)
-            except LookupError:
-                # the run has ended before this test, and the failures of the file tell why
-                return {"failures": []}, outside + self._end()
-
-            if must_end:
+            result = self._run.result(name)
+            # if the run has ended before this test, the failures of the file tell why
+            if must_end or result is None:
                 outside.extend(self._end())
-            return result, outside
 
-    def _start(self, session: Session) -> FileRun:
-        return FileRun(self.path, self._shell(session), session.deadline, dumps.folder_of(self.config, self.nodeid))
+        if result is not None:
+            _report(item, result, outside)
+        elif outside:
+            pytest.fail(failures.rendered_all(outside), pytrace=False)
+        else:
+            self._report_absent(name)
 
-    def _shell(self, session: Session) -> Shell:
+    def _report_absent(self, name: str) -> None:
+        """Gives pytest the outcome of a test that a run without failures did not have."""
+        file = self._last_result or {}
+        verdicts = {test["verdict"] for test in file.get("tests", ())}
+        if file.get("skip_reason"):
+            pytest.skip(file["skip_reason"])
+        if not verdicts or self.path.suffix == ".rhai":
+            pytest.fail(f"{self.nodeid} has not run this test", pytrace=False)
+        if name != _WHOLE_FILE or verdicts == {"skipped"}:
+            pytest.skip("the file does not run this test on these servers")
+
+    def _fits(self, item: pytest.Item) -> bool:
+        """Returns whether a test has the surroundings for which the run was started."""
+        has_cluster = harnesses.FIXTURE in private_api.used_fixtures(item)
+        return private_api.parameters_of(item) == self._parameters and has_cluster == (
+            harnesses.FIXTURE in self._fixtures
+        )
+
+    def _start(self, item: pytest.Item, shell: Shell) -> FileRun:
+        self._parameters = private_api.parameters_of(item)
+        self._fixtures = set(private_api.used_fixtures(item))
+        self.config.stash[_CURRENT_FILE] = self
+        folder = dumps.folder_of(self.config, self.nodeid)
+        return FileRun(self.path, shell, session_of(self.config).deadline, folder, self._collected)
+
+    def _shell(self, cluster: Optional[Cluster], settings: Mapping[str, Any]) -> Shell:
         from agencysh import Shell
 
-        self.seed = _random_seed() if session.target.seed is None else session.target.seed
-        return Shell(permissions="all", seed=self.seed, **session.target.script_shell())
+        target = session_of(self.config).target
+        servers = target.script_shell() if cluster is None else {"cluster": cluster}
+        self.seed = settings.get("seed", _random_seed() if target.seed is None else target.seed)
+        return Shell(**shell_settings({"seed": self.seed, **servers}, settings))
 
     @contextlib.contextmanager
     def _exclusive(self) -> Iterator[bool]:
@@ -144,16 +210,16 @@ class ScriptFile(pytest.File):
 
         import fcntl
 
-        factory: pytest.TempPathFactory = self.config._tmp_path_factory  # type: ignore[attr-defined]
         # the parent folder is common to all workers
-        with open(factory.getbasetemp().parent / "agencysh.lock", "w") as lock:
+        with open(private_api.base_temp(self.config).parent / "agencysh.lock", "w") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)
             yield True
 
     def _end(self) -> list[dict[str, Any]]:
-        """Ends the run of the file; returns failures outside of tests."""
+        """Ends the run of the file; returns the failures that belong to no collected test."""
         run, self._run = self._run, None
         result = None if run is None else run.end()
+        self._last_result = result
         if result is None:
             return []
 
@@ -162,9 +228,18 @@ class ScriptFile(pytest.File):
         for phase in result["unsupported_phases"]:
             unsupported.record(self.config, phase["unsupported"])
             print(failures.rendered_all(phase["failures"]))
-        if result["failures"]:
+        outside = list(result["failures"])
+        for test in result["tests"]:
+            if test["test"] in self._collected:
+                continue
+            if test["verdict"] == "failed":
+                outside.extend({**failure, "phase": test["test"]} for failure in test["failures"])
+            elif test["verdict"] == "unsupported":
+                unsupported.record(self.config, test["unsupported"])
+
+        if outside:
             unsupported.keep_failure(self.config)
-        return list(result["failures"])
+        return outside
 
     def teardown(self) -> None:
         """Runs ``tear_down_all`` after the last test."""
@@ -173,59 +248,54 @@ class ScriptFile(pytest.File):
             pytest.fail(f"{self.nodeid}, outside of its tests:\n" + failures.rendered_all(outside), pytrace=False)
 
 
-class ScriptTest(pytest.Item):
-    """A test in a script."""
+def end_run_with(request: pytest.FixtureRequest) -> None:
+    """Makes sure that no run of a file outlives a fixture that has just been set up, and that it may depend on.
 
-    #: line of the function, counted from 1
-    line: int = 1
+    Other fixtures of the scope ``function`` come and go between the tests of a run.
+    """
+    if request.scope == "function" and request.fixturename not in (harnesses.FIXTURE, harnesses.SETTINGS):
+        return
 
-    parent: ScriptFile
+    def end_run() -> None:
+        file = request.config.stash.get(_CURRENT_FILE, None)
+        if file is not None and request.fixturename in file._fixtures:
+            file.teardown()
 
-    def runtest(self) -> None:
-        """Runs the test."""
-        result, outside = self.parent.result_of(self.name)
-        if result.get("output"):
-            self.add_report_section("call", "stdout", result["output"])
-
-        archives = []
-        for note in result.get("notes", ()):
-            if note.startswith(_DUMP_NOTE):
-                archives.append(Path(note[len(_DUMP_NOTE) :]))
-            else:
-                self.add_report_section("call", "notes", note)
-        self.stash[_ARCHIVES] = archives
-
-        if result.get("verdict") == "unsupported":
-            unsupported.record(self.config, result["unsupported"])
-        elif result.get("verdict") == "failed":
-            unsupported.keep_failure(self.config)
-
-        failed = [*result["failures"], *outside] if result.get("verdict") != "flaky" else outside
-        if failed:
-            raise failures.TestFailed(failed)
-        if result.get("verdict") == "skipped":
-            pytest.skip(result["skip_reason"])
-        if "verdict" not in result:
-            raise RuntimeError(f"{self.nodeid} has not been run")
-
-    def reportinfo(self) -> tuple[Path, int, str]:
-        """Location of the test."""
-        return self.path, self.line - 1, self.name
-
-    def repr_failure(self, excinfo: pytest.ExceptionInfo[BaseException], style: Any = None) -> Any:
-        """Text of a failure."""
-        if isinstance(excinfo.value, failures.TestFailed):
-            return failures.rendered_all(excinfo.value.failures)
-        return super().repr_failure(excinfo, style)
+    request.addfinalizer(end_run)
 
 
-def complete(item: ScriptTest, report: pytest.TestReport) -> None:
+def _report(item: pytest.Item, result: dict[str, Any], outside: list[dict[str, Any]]) -> None:
+    """Turns the result of a test, and failures outside of tests, into the outcome of an item."""
+    if result["output"]:
+        item.add_report_section("call", "stdout", result["output"])
+
+    archives = []
+    for note in result["notes"]:
+        if note.startswith(_DUMP_NOTE):
+            archives.append(Path(note[len(_DUMP_NOTE) :]))
+        else:
+            item.add_report_section("call", "notes", note)
+    item.stash[_ARCHIVES] = archives
+
+    if result["verdict"] == "unsupported":
+        unsupported.record(item.config, result["unsupported"])
+    elif result["verdict"] == "failed":
+        unsupported.keep_failure(item.config)
+
+    failed = outside if result["verdict"] == "flaky" else [*result["failures"], *outside]
+    if failed:
+        pytest.fail(failures.rendered_all(failed), pytrace=False)
+    if result["verdict"] == "skipped":
+        pytest.skip(result["skip_reason"])
+
+
+def complete(item: pytest.Item, report: pytest.TestReport) -> None:
     """Adds seed, dumps and the location of a skipped test to a report."""
-    if report.when != "call":
+    if report.when != "call" or not isinstance(item.parent, ScriptFile):
         return
 
     if report.skipped and isinstance(report.longrepr, tuple):
-        report.longrepr = (str(item.path), item.line, report.longrepr[2])
+        report.longrepr = (str(item.path), (item.location[1] or 0) + 1, report.longrepr[2])
     if report.failed:
         if item.parent.seed is not None:
             # the whole file, as its tests share the servers

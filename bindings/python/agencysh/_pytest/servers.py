@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Optional
 
@@ -12,22 +13,34 @@ if TYPE_CHECKING:
     from agencysh import Agency, Cluster, Shell
 
 
+def shell_settings(servers: dict[str, Any], of_harness: Mapping[str, Any]) -> dict[str, Any]:
+    """Combines the settings that select servers with the fixture ``agency_shell_settings``."""
+    for name in ("cluster", "coordinator", "endpoints", "launch", "topology"):
+        if name in of_harness:
+            raise TypeError(f"agency_shell_settings must not have '{name}': override the fixture agency_cluster")
+
+    # as on the command line: the scripts are tests of the same project
+    return {"permissions": "all", **servers, **of_harness}
+
+
 class Servers:
     """Servers with an agency for tests."""
 
     #: the seed, if they are simulated
     seed: Optional[int] = None
-    #: the agency without a path prefix
-    agency: Agency
     #: the settings of `agencysh.Shell` that select these servers
     _settings: dict[str, Any]
 
-    def shell(self, deadline: Optional[float] = None) -> Shell:
+    @property
+    def agency(self) -> Agency:
+        """The agency without a path prefix."""
+        raise NotImplementedError
+
+    def shell(self, deadline: Optional[float] = None, **settings: Any) -> Shell:
         """Returns a shell for these servers, with a deadline for runs and agency operations."""
         from .limited_shell import LimitedShell
 
-        # as on the command line: the scripts are tests of the same project
-        shell = LimitedShell(permissions="all", deadline=deadline, **self._settings)
+        shell = LimitedShell(deadline=deadline, **shell_settings(self._settings, settings))
         shell.limit = deadline
         return shell
 
@@ -38,21 +51,34 @@ class Servers:
 
     def is_unchanged(self) -> bool:
         """Returns whether all servers are still the initial ones and running, as far as known."""
-        raise NotImplementedError
+        return True
 
     def close(self) -> None:
         """Stops servers that were started for tests."""
         raise NotImplementedError
 
 
-class StartedServers(Servers):
-    """A cluster that is started for tests."""
+class ClusterServers(Servers):
+    """The servers of a cluster, whoever has started it."""
 
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
         self.seed = cluster.seed
-        self.agency = cluster.agency
         self._settings = {"cluster": cluster}
+
+    @property
+    def agency(self) -> Agency:
+        return self.cluster.agency
+
+    def is_unchanged(self) -> bool:
+        return all(agent.state() == "running" for agent in self.cluster.servers("agent"))
+
+
+class StartedServers(ClusterServers):
+    """A cluster that is started for tests."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        super().__init__(cluster)
         self._initial = self._state()
 
     @classmethod
@@ -89,15 +115,14 @@ class RunningServers(Servers):
         self._settings = target.shell()
         self._shell = Shell(**self._settings)
         try:
-            self.agency = self._shell.agency
             (self.agency if deadline is None else self.agency.within(deadline)).leader()
         except BaseException:
             self.close()
             raise
 
-    def is_unchanged(self) -> bool:
-        # unknown, and there are no others
-        return True
+    @property
+    def agency(self) -> Agency:
+        return self._shell.agency
 
     def close(self) -> None:
         self._shell.close()

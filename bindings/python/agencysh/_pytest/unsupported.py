@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any, Optional
 
 import pytest
 
+from . import private_api
 from .options import PluginOptions
 
 if TYPE_CHECKING:
@@ -98,8 +99,7 @@ def record_fixture(request: pytest.FixtureRequest) -> None:
 def apply_to(item: pytest.Item, report: pytest.TestReport) -> None:
     """Changes the outcome of a report if its test is unsupported."""
     state = _record_of(item.config)
-    # the request also knows fixtures from `request.getfixturevalue`
-    fixtures = getattr(getattr(item, "_request", None) or item, "fixturenames", ())
+    fixtures = private_api.used_fixtures(item)
 
     # a test that a marker skips has used nothing, and one whose set-up has passed gets its outcome later
     if report.when == "call" or report.failed or state.has_run:

@@ -195,7 +195,7 @@ def test_the_plugin_is_loaded_only_if_used(suite):
         def test_a():
             loaded = {name for name in sys.modules if name.startswith("agencysh")}
             plugin = {"agencysh.pytest_plugin", "agencysh._pytest.options", "agencysh._pytest.unsupported"}
-            assert loaded == {"agencysh", "agencysh._pytest", *plugin}
+            assert loaded == {"agencysh", "agencysh._pytest", "agencysh._pytest.private_api", *plugin}
     """)
     text = (suite.path / "test_it.py").read_text()
     (suite.path / "test_it.py").write_text(text.replace("import os, pytest, agencysh", ""))

@@ -1,0 +1,52 @@
+"""All that the plugin needs from pytest beyond its public API. No other module may use such attributes."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Collection, Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+
+def base_temp(config: Any) -> Path:
+    """The folder of the fixture ``tmp_path_factory``, for hooks, which cannot request fixtures."""
+    factory: pytest.TempPathFactory = config._tmp_path_factory
+    return factory.getbasetemp()
+
+
+def used_fixtures(item: pytest.Item) -> Collection[str]:
+    """The fixtures of a test, including those from ``request.getfixturevalue``."""
+    return getattr(getattr(item, "_request", None) or item, "fixturenames", ())
+
+
+def parameters_of(item: pytest.Item) -> dict[str, int]:
+    """The index of the parameter that each parametrised fixture has in a test."""
+    callspec = getattr(item, "callspec", None)
+    return {} if callspec is None else dict(callspec.indices)
+
+
+def _fixtures_for(node: Any, function: object) -> Any:
+    return node.session._fixturemanager.getfixtureinfo(node, function, None)
+
+
+def modules_defining(node: pytest.Item | pytest.Collector, fixture: str) -> list[str]:
+    """The modules that define ``agency_cluster`` or ``agency_shell_settings`` for a node. The last one applies."""
+    needed = _fixtures_for(node, lambda agency_cluster, agency_shell_settings: None)
+    definitions = needed.name2fixturedefs.get(fixture, ())
+    return [definition.func.__module__ for definition in definitions]
+
+
+@contextlib.contextmanager
+def as_if_requesting_cluster(metafunc: Any) -> Iterator[None]:
+    """Lets the parameters of ``agency_cluster`` and of its fixtures multiply a test that requests it only later."""
+    needed = _fixtures_for(metafunc.definition, lambda agency_cluster: None)
+    added = [name for name in needed.names_closure if name not in metafunc.fixturenames]
+    metafunc.fixturenames.extend(added)
+    for name, definitions in needed.name2fixturedefs.items():
+        metafunc._arg2fixturedefs.setdefault(name, definitions)
+
+    yield
+    for name in added:
+        metafunc.fixturenames.remove(name)
