@@ -8,7 +8,12 @@ use xshell::{Cmd, Shell, cmd};
 use crate::workspace::{self, Python};
 
 /// The directories that contain Python files.
-const SOURCE_FOLDERS: [&str; 3] = ["bindings/python", "xtask/benches", "tests/compatibility"];
+const SOURCE_FOLDERS: [&str; 4] = [
+    "bindings/python",
+    "examples/pytest_harness",
+    "xtask/benches",
+    "tests/compatibility",
+];
 
 #[derive(clap::Args)]
 pub(crate) struct Options {
@@ -63,6 +68,7 @@ fn test(sh: &Shell, python: &Path) -> Result<()> {
         "tests/embedding/verdicts.json",
         sh.create_dir(work.join("tests/embedding"))?,
     )?;
+    workspace::copy_contents(sh, "examples/pytest_harness", &work.join("examples/pytest_harness"))?;
     // The examples of this page are tests.
     sh.copy_file("docs/guides/embedding.md", sh.create_dir(work.join("docs/guides"))?)?;
 
