@@ -254,18 +254,19 @@ void agencysh_error_free(agencysh_error *error);
 
 /**
  * Runs code and returns its value as JSON.
+ *
+ * Here and in all functions that run code, `exit` with a code other than 0 is the error "script.exit", whose context
+ * has `exit_code`. A jsunity suite that has failed is the error "test.suite_failed".
  */
 char *agencysh_eval(const agencysh_host *host, const char *code, agencysh_error **error);
 
 /**
  * Runs a script file and returns its value as JSON. `arguments_json` is an array of strings; if it is empty or NULL,
- * the setting `arguments` applies. The argument of `exit` is stored in `*exit_code`, 0 if the script does not call it;
- * `exit_code` may be NULL.
+ * the setting `arguments` applies.
  */
 char *agencysh_run_file(const agencysh_host *host,
                         const char *path,
                         const char *arguments_json,
-                        int64_t *exit_code,
                         agencysh_error **error);
 
 /**
@@ -275,11 +276,10 @@ char *agencysh_run_str(const agencysh_host *host,
                        const char *name,
                        const char *text,
                        const char *arguments_json,
-                       int64_t *exit_code,
                        agencysh_error **error);
 
 /**
- * Calls a function of the script that ran last and returns its value as JSON. An array contains the arguments; any
+ * Calls a function of an earlier script and returns its value as JSON. An array contains the arguments; any
  * other JSON value is the only argument; NULL means no arguments.
  */
 char *agencysh_call(const agencysh_host *host,
@@ -288,7 +288,8 @@ char *agencysh_call(const agencysh_host *host,
                     agencysh_error **error);
 
 /**
- * Runs the tests in scripts and returns the results as JSON; failed tests are not errors of this function.
+ * Runs the tests in scripts and returns the results as JSON. A run that is no success is the error
+ * "test.run_failed", whose context has the results as `run`.
  *
  * The options are a JSON object: `paths` of files and folders, which is required, and optionally `filters`
  * (words, or patterns such as "test_a*"), `only` (tests as "file::test"), `shard` ("1/3"), `skip_markers`,

@@ -46,7 +46,7 @@ int main(int count, char **arguments) {
   CHECK_VALUE(agencysh_run_file(host, arguments[1], "[\"z\"]", &error),
               "[\"z\"]", error);
   CHECK(agencysh_run_file(host, arguments[2], NULL, &error) == NULL);
-  CHECK_ERROR(strstr(agencysh_error_json(error), "\"exit_code\":3"), "script.exit", error);
+  CHECK_ERROR(strstr(agencysh_error_json(error), "\"exit_code\":3") != NULL, "script.exit", error);
 
   /* the error parameter is optional */
   CHECK(agencysh_eval(host, "throw 1", NULL) == NULL);
