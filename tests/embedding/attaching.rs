@@ -88,8 +88,9 @@ fn a_single_server_runs_the_tests_of_a_harness_with_a_secret_or_a_token() {
 fn servers_may_be_down_unless_they_have_never_started() {
     let own = launch(json!({"agents": 3, "dbservers": 2, "backend": "embedded"}));
     let mut servers = json!({"agents": endpoints(&own, Role::Agent), "dbservers": endpoints(&own, Role::DbServer)});
-    own.act("agent1", &Action::KILL).unwrap();
     own.act("dbserver2", &Action::KILL).unwrap();
+    attach(&own, &servers, 120).unwrap();
+    own.act("agent1", &Action::KILL).unwrap();
 
     let host = Host::builder()
         .target(attach(&own, &servers, 120).unwrap())
