@@ -10,6 +10,7 @@ use agencysh_client::JwtSecret;
 use agencysh_client::http::{HttpClient, Request};
 use agencysh_control::RunControl;
 use agencysh_os::foreign_process::{ForeignProcess, ForeignStatus};
+use agencysh_os::proc_stat::ProcessStat;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde::Deserialize;
@@ -239,6 +240,12 @@ impl SnapshotCluster {
     }
 }
 
+/// A process is a zombie as soon as its main thread has ended, but its port stays open until the last thread has.
+fn has_live_thread(process: ForeignProcess) -> bool {
+    process.status().is_some()
+        || ProcessStat::of(process.pid.as_raw()).is_some_and(|stat| stat.state == 'Z' && stat.threads > 1)
+}
+
 fn no_restart() -> ClusterError {
     not_ours("only the process that started a server can restart it")
 }
@@ -326,7 +333,7 @@ impl Backend for SnapshotCluster {
         kill(pid, signal).map_err(|error| not_ours(&format!("{instance} cannot get a signal: {error}")))?;
 
         let begin = Instant::now();
-        while ends_process && process.is_some_and(|process| process.status().is_some()) {
+        while ends_process && process.is_some_and(has_live_thread) {
             control.check()?;
             if begin.elapsed() >= STOP_TIMEOUT {
                 return Err(ClusterError::NotEnded {
