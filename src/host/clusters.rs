@@ -152,7 +152,7 @@ fn adopt_servers(run: &NativeContext, mut attachment: Attachment, source: &Clust
     let target = TargetAccess::for_urls(run, &urls)?;
     let described = attachment.access().map_err(cluster_error)?;
     let access = match source {
-        // What the user has said about these servers outranks the file.
+        // The user's settings for these servers take precedence over the file.
         ClusterSource::File(_) => target.access_to(&urls).or(described),
         // A map is what the script itself says, like the options of a call.
         ClusterSource::Map(map) => {

@@ -1,4 +1,4 @@
-//! What commands and scripts say about running servers comes from those servers.
+//! Commands and scripts ask running servers for their state and their time.
 
 use std::time::{Duration, SystemTime};
 

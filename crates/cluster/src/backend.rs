@@ -65,7 +65,7 @@ pub struct Capabilities {
 }
 
 impl Capabilities {
-    /// What follows from the roles that the servers have.
+    /// The capabilities that follow from the roles that the servers have.
     pub(crate) fn of_roles(has_role: impl Fn(Role) -> bool) -> Self {
         Self {
             coordinator_api: Some(has_role(Role::Coordinator)),
@@ -74,7 +74,7 @@ impl Capabilities {
         }
     }
 
-    /// What follows from the options with which the servers were started.
+    /// The capabilities that follow from the options with which the servers were started.
     #[cfg(feature = "emulator")]
     pub(crate) fn of_launch(options: &crate::LaunchOptions) -> Self {
         Self {

@@ -185,7 +185,7 @@ impl Server {
         }
     }
 
-    /// What it has to show at a learnt address.
+    /// The identity that it has to show at a learnt address.
     pub(crate) fn identity(&self) -> Option<Identity> {
         let id = self.id.clone()?;
         Some(if self.role == Role::Agent {

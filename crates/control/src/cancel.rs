@@ -45,7 +45,7 @@ impl CancelToken {
     }
 }
 
-/// What a [`RunControl`](crate::RunControl) does when a thread with cancelled work checks it.
+/// The reaction of a [`RunControl`](crate::RunControl) when a thread with cancelled work checks it.
 #[derive(Debug, Clone, Copy)]
 pub enum OnCancel {
     /// The run ends with its cleanups. This is for a host, which one thread uses at a time.

@@ -26,7 +26,7 @@ pub struct Snapshot {
     pub tree: Tree,
     /// When the tree was read, on the clock of the cluster; `None` if that is unknown.
     pub now: Option<SystemTime>,
-    /// What the clock of this machine showed at that moment; `None` for a dump.
+    /// The time of this machine at that moment; `None` for a dump.
     pub local_time: Option<SystemTime>,
     /// The agents; none if they are not known, as for a dump of the tree alone.
     pub agents: Agents,

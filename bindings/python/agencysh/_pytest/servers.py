@@ -59,7 +59,7 @@ class Servers:
 
 
 class ClusterServers(Servers):
-    """The servers of a cluster, whoever has started it."""
+    """The servers of a cluster that the plugin or a harness has started."""
 
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster

@@ -204,7 +204,7 @@ impl<'a> EndpointSelector<'a> {
             return error;
         }
 
-        // What an agent has said is more telling than that another server is none.
+        // The error of an agent takes precedence over the error that another server is not an agent.
         let of_agent = self
             .rejections
             .iter()

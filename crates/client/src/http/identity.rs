@@ -59,7 +59,7 @@ impl Recipient {
     }
 }
 
-/// What a server has answered to the question for its id.
+/// A server's response to the request for its id.
 #[derive(Debug, Clone)]
 pub(super) struct ShownIdentity {
     /// Behind a reverse proxy, one connection may lead to several servers, which the prefix in this URL tells apart.
@@ -110,7 +110,7 @@ impl ShownIdentity {
     }
 }
 
-/// What is known about the servers of one cluster. Clones share it, so all clients of a target learn from each other.
+/// The known servers of one cluster. Clones share it, so all clients of a target learn from each other.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct KnownServers(Arc<Mutex<Knowledge>>);
 

@@ -52,7 +52,7 @@ impl Pool {
 /// A connection to one server. Its first request opens it, and it is never opened again.
 pub(super) struct PooledConnection {
     pub(super) endpoint: Endpoint,
-    /// What the server has said about itself on this connection.
+    /// The identity that the server has reported on this connection.
     pub(super) identity: Option<ShownIdentity>,
     protocol: Option<Protocol>,
 }

@@ -66,7 +66,7 @@ fn tls_options(run: &Run, endpoint: &Endpoint, mut defaults: TlsOptions, options
             "the credentials of a verified server are not sent without TLS; use ssl://, or pass credentials"
         );
 
-        // Whoever keeps the credentials expects another server of the same cluster.
+        // A script that keeps the credentials expects another server of the same cluster.
         if defaults.ca_file.is_none() {
             defaults.ca_file.clone_from(&current.tls().ca_file);
         }

@@ -16,7 +16,7 @@ use crate::cluster::Clusters;
 use crate::cluster_error;
 use crate::target::TargetSettings;
 
-/// What a child gets from its parent. It includes what the parent has learnt, so that both use the same agency.
+/// The target that a child inherits. It includes the known servers, so that both use the same agency.
 #[derive(Serialize, Deserialize)]
 pub struct ParentTarget {
     /// The target of the run.
