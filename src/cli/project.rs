@@ -11,7 +11,7 @@ use agencysh_cluster::LaunchOptions;
 use agencysh_natives::{NativeContext, with_causes};
 use agencysh_os::lock;
 use agencysh_runtime::FinalSymlink;
-use agencysh_runtime::script::lookup::shortest_path;
+use agencysh_runtime::script::paths::shortest_path;
 use nix::unistd::Uid;
 use serde::Deserialize;
 use serde_json::{Map, Value};

@@ -7,9 +7,9 @@ use agencysh_client::AgencyClient;
 use agencysh_cluster::{Cluster, LaunchOptions};
 use agencysh_model::words;
 use agencysh_natives::agency::AgencyTarget;
+use agencysh_natives::js::is_javascript;
 use agencysh_natives::{from_json, open_source, source_error};
 use agencysh_runtime::script::read_script_bytes;
-use agencysh_runtime::source::translation::is_javascript;
 use agencysh_syntax::index::ScriptIndex;
 use agencysh_testing::{ClusterRequirements, is_ported_suite};
 
@@ -155,7 +155,7 @@ fn with_empty_agency(target: Target) -> Target {
 fn read_file(host: &Host, file: &Path) -> Result<String, HostError> {
     let text = host.script_text(file)?;
 
-    let count = host.translation(file).map_or(0, |script| script.findings.len());
+    let count = host.untranslated_places(file);
     if count > 0 {
         let places = words::count(count, "place");
         output::note(&format!(

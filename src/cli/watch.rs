@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, SystemTime};
 
 use agencysh_os::lock;
-use agencysh_runtime::script::lookup::{absolute_file, shortest_path};
+use agencysh_runtime::script::paths::{absolute_file, shortest_path};
 
 use super::project::Project;
 use super::{interrupt, output};

@@ -397,15 +397,14 @@ impl HostBuilder {
         };
         let context = self.target.register(context, settings)?.build();
 
+        #[cfg(feature = "javascript")]
+        agencysh_natives::js::loader::set_translator(&context, super::javascript::translate);
+
         let search = ModuleSearch {
             host_modules: self.module_sources,
             folders: self.module_folders,
             namespaces: NAMESPACES.iter().map(|(name, _)| *name).collect(),
             on_import: self.on_import,
-            #[cfg(feature = "javascript")]
-            translator: Some(super::javascript::translate),
-            #[cfg(not(feature = "javascript"))]
-            translator: None,
             working_dir: self.javascript_working_dir,
         };
 

@@ -68,7 +68,7 @@ impl Host {
         let errors = diagnostics.into_iter().map(|diagnostic| diagnostic.error);
         let errors = errors.filter(|error| !(is_translated && error.is_warning() && error.kind != BREAKPOINT_KIND));
 
-        let mut findings = translation.map(|script| script.findings.clone()).unwrap_or_default();
+        let mut findings = translation.map(|script| script.findings().to_vec()).unwrap_or_default();
         findings.extend(errors.map(|error| sources.with_original_locations(error)));
         Ok(findings)
     }
@@ -102,7 +102,7 @@ impl Host {
         let sources = &self.interpreter.sources;
         if sources
             .translation(name)
-            .is_some_and(|script| script.findings.is_empty())
+            .is_some_and(|script| script.findings().is_empty())
         {
             return Ok(());
         }

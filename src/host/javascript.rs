@@ -3,11 +3,12 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use agencysh_control::RunControl;
-use agencysh_natives::NativeError;
+use agencysh_natives::js::loader::lookup::Lookup;
+use agencysh_natives::js::loader::translation::{Form, TranslatedScript};
+use agencysh_natives::js::loader::with_lookup;
+use agencysh_natives::{NativeContext, NativeError};
 use agencysh_port::{Finding, SessionNames, Text, TranslateError, Translation};
-use agencysh_runtime::script::lookup::{Lookup, Search};
-use agencysh_runtime::source::translation::{Form, TranslatedScript};
+use agencysh_runtime::script::paths::Search;
 
 use super::{ErrorName, Host, HostError, ScriptError};
 
@@ -20,13 +21,13 @@ pub(crate) struct TranslatedEntry {
     pub(crate) undeclared_names: Vec<String>,
 }
 
-/// The [`Translator`](agencysh_runtime::script::resolver::Translator) of all hosts.
+/// The [`Translator`](agencysh_natives::js::loader::Translator) of all hosts.
 pub(super) fn translate(
     name: &str,
     source: &str,
     form: &Form,
     lookup: &Lookup<'_>,
-    control: &RunControl,
+    run: &NativeContext,
 ) -> Result<TranslatedScript, NativeError> {
     let text = Text {
         name,
@@ -34,7 +35,7 @@ pub(super) fn translate(
         form,
         session: None,
     };
-    Ok(convert(text, agencysh_port::translate_text(text, lookup, control))?.script)
+    Ok(convert(text, agencysh_port::translate_text(text, lookup, &run.control))?.script)
 }
 
 impl Host {
@@ -58,7 +59,7 @@ impl Host {
             session: Some(session),
         };
         let resolver = &self.interpreter.resolver;
-        let result = resolver.with_lookup(name, |lookup| {
+        let result = with_lookup(resolver, name, |lookup| {
             agencysh_port::translate_text(text, lookup, &self.context.control)
         });
 
@@ -80,12 +81,13 @@ impl Host {
 
     /// Where the translator finds the modules of this host's scripts.
     pub(crate) fn javascript_search(&self) -> Search {
-        self.interpreter.resolver.javascript_search()
+        self.interpreter.resolver.directories()
     }
 
-    /// The translation of a file that has been read; `None` for a file in Rhai.
-    pub(crate) fn translation(&self, file: &Path) -> Option<Arc<TranslatedScript>> {
-        self.interpreter.sources.translation(&file.to_string_lossy())
+    /// The number of places without a translation in a file that has been read.
+    pub(crate) fn untranslated_places(&self, file: &Path) -> usize {
+        let translation = self.interpreter.sources.translation(&file.to_string_lossy());
+        translation.map_or(0, |script| script.findings().len())
     }
 }
 

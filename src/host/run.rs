@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use agencysh_control::Stop;
 use agencysh_natives::explain::{Explainer, stop_error};
+use agencysh_natives::js::{is_javascript, translate_entry, translate_script};
 use agencysh_natives::test::TestRegistry;
 use agencysh_natives::{Invocation, NativeError, from_json, into_plain, to_json};
 use agencysh_os::lock;
@@ -14,7 +15,6 @@ use agencysh_runtime::link::CurrentLine;
 use agencysh_runtime::rewrite::CLOSURE_PREFIX;
 use agencysh_runtime::script::interpreter::{CompileResult, Interpreter, without_top_level_code};
 use agencysh_runtime::script::{CallState, read_script};
-use agencysh_runtime::source::translation::{Form, is_javascript};
 use rhai::{AST, CallFnOptions, Dynamic, EvalAltResult, FnPtr, Position, Scope};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -163,8 +163,8 @@ impl Host {
         // A missing file has the same error in both languages.
         let is_named = self.builder.javascript_files.iter().any(|file| file == path);
         if (is_named || is_javascript(path)) && path.exists() {
-            let translated = self.interpreter.resolver.translate_file(path, &Form::Main);
-            return Ok(translated.map_err(ScriptError::from)?.text.clone());
+            let translated = translate_script(&self.interpreter.resolver, path);
+            return Ok(translated.map_err(ScriptError::from)?);
         }
         Ok(read_script(path)?)
     }
@@ -403,8 +403,8 @@ impl Host {
 
         let text = &match script.text {
             Some(text) if kind == ScriptKind::JavaScript => {
-                let translated = self.interpreter.resolver.translate(name, &text, &Form::Entry);
-                translated.map_err(ScriptError::from)?.text.clone()
+                let translated = translate_entry(&self.interpreter.resolver, name, &text);
+                translated.map_err(ScriptError::from)?
             }
             Some(text) => text,
             None => self.read_code(&script.name)?,

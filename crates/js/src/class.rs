@@ -4,7 +4,6 @@ use std::sync::{Arc, Mutex, OnceLock};
 
 use agencysh_macros::natives;
 use agencysh_os::lock;
-use agencysh_runtime::source::translation::FunctionOrigin;
 use rhai::{Dynamic, ImmutableString};
 
 use crate::coercion::{to_string, to_string_or, type_of};
@@ -12,6 +11,7 @@ use crate::constructors::{array_of_length, new_regex};
 use crate::convert::{elements_of, is_function, to_js, to_object};
 use crate::function::{Function, call, get_property};
 use crate::function_object::{holder, is_constructor};
+use crate::loader::translation::FunctionOrigin;
 use crate::methods::call_built_in;
 use crate::null::{is_nil, is_null};
 use crate::object::{Accessor, Content, JsObject, Kind, Properties, define, prototypes_of};

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use agencysh_macros::natives;
-use agencysh_runtime::rewrite::written_key;
 use rhai::{Array, Dynamic, EvalAltResult, Map};
 
 use crate::coercion::{to_number, to_string_or};
@@ -12,6 +11,7 @@ use crate::function::call;
 use crate::iteration::{self, Iteration, Loop};
 use crate::object::{JsObject, Kind, Properties, define, new_array, new_object};
 use crate::regex::RegExp;
+use crate::rules::written_key;
 use crate::{
     Call, MAX_ARRAY_LENGTH, Optional, Rest, Result, array_like, check_size, collection, entries, error, properties,
 };

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use agencysh_macros::natives;
 use agencysh_runtime::failures::ErrorId;
-use agencysh_runtime::link::{CurrentLine, StackFrame, is_gateway_name};
+use agencysh_runtime::link::{CurrentLine, is_gateway_name};
 use agencysh_runtime::script::abort;
 use agencysh_runtime::{DataHandle, to_plain};
 use agencysh_store::ErrorCode;
@@ -15,6 +15,7 @@ use crate::coercion::{self, primitive_to_string};
 use crate::convert::{from_data, to_js};
 use crate::object::{Accessor, JsObject, Kind};
 use crate::prototypes::{Method, lacks_method};
+use crate::stack::{StackFrame, frames_of};
 use crate::{Call, Optional, Result, collection, function_object, run_of};
 
 /// Maximum number of frames in the `stack` of an error.
@@ -49,7 +50,7 @@ pub(crate) fn initialize(ctx: &Call, error: &JsObject, name: &str, message: &str
 
 fn current_frames(ctx: &Call) -> Vec<StackFrame> {
     run_of(ctx)
-        .map(|run| run.extension::<CurrentLine>().frames())
+        .map(|run| frames_of(run.extension::<CurrentLine>().sites()))
         .unwrap_or_default()
 }
 
@@ -362,7 +363,10 @@ pub mod natives {
     /// assert(js::instance_of(error, "TypeError"));
     /// ```
     fn caught(ctx: &Call, error: Dynamic) -> Result {
-        let frames = run_of(ctx)?.extension::<CurrentLine>().take_frames_of_error();
+        let frames = run_of(ctx)?
+            .extension::<CurrentLine>()
+            .take_sites_of_error()
+            .map(frames_of);
         let id = ErrorId::of(&error);
 
         let map = error.read_lock::<Map>().map(|map| map.clone()).unwrap_or_default();

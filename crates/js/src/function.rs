@@ -11,6 +11,7 @@ use crate::class::{Class, call_built_in_class, class_of};
 use crate::coercion::{to_integer, to_string, type_of};
 use crate::convert::{elements_of, is_function, to_js};
 use crate::function_object::{self, ClosureIdentity};
+use crate::loader::translation::function_origin;
 use crate::methods::call_method;
 use crate::modules::{self, ArangoshModule};
 use crate::native::Native;
@@ -404,7 +405,7 @@ pub mod natives {
             .map(|map| function_object::written_origin(&map));
         let listed = || {
             let (file, index) = calling_file(ctx).zip(properties::to_index(&origin))?;
-            file.translation()?.functions.get(index).cloned()
+            function_origin(file.translation()?, index)
         };
         let Some(origin) = written.or_else(listed) else {
             return Err(error::type_error(

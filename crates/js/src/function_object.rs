@@ -11,13 +11,13 @@ use std::sync::{Arc, Mutex, OnceLock};
 use agencysh_os::lock;
 use agencysh_runtime::link::{LinkedFunction, function_name, written_name};
 use agencysh_runtime::source::stdlib::SOURCE_PREFIX;
-use agencysh_runtime::source::translation::FunctionOrigin;
 use rhai::{Dynamic, FnPtr, ImmutableString, Map};
 
 use crate::class::Class;
 use crate::convert::from_len;
 use crate::equality::function_key;
 use crate::function::{Function, function_length, get_property};
+use crate::loader::translation::{FunctionOrigin, function_origin};
 use crate::modules::FileObjects;
 use crate::object::JsObject;
 use crate::recursion::release;
@@ -97,10 +97,12 @@ pub(crate) fn set_origin(ctx: &Call, pointer: &mut FnPtr, origin: Arc<FunctionOr
 
 fn declared_origin(ctx: &Call, pointer: &FnPtr) -> Option<Arc<FunctionOrigin>> {
     let linked = LinkedFunction::find(ctx, pointer, 0)?;
-    linked.origin().cloned().or_else(|| {
-        let origins = &linked.file().extension::<FileObjects>()?.function_objects.origins;
-        lock(origins).get(written_name(pointer.fn_name())).cloned()
-    })
+    if let Some(index) = linked.original_function() {
+        return function_origin(linked.file().translation()?, index);
+    }
+
+    let origins = &linked.file().extension::<FileObjects>()?.function_objects.origins;
+    lock(origins).get(written_name(pointer.fn_name())).cloned()
 }
 
 /// Returns the object with the properties of a function pointer, if it has been created.

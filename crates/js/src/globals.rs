@@ -6,16 +6,17 @@ use std::sync::{Arc, OnceLock};
 use agencysh_macros::natives;
 use agencysh_runtime::NativeContext;
 use agencysh_runtime::link;
-use agencysh_runtime::script::lookup::ShellModule;
-use agencysh_runtime::script::{ExitRequest, resolver};
+use agencysh_runtime::script::ExitRequest;
 use agencysh_runtime::source::Sources;
-use agencysh_runtime::source::translation::Form;
 use rhai::{Dynamic, EvalAltResult};
 
 use crate::builtins::{self, builtin};
 use crate::coercion::to_string;
 use crate::convert::{elements_of, to_js};
 use crate::function::get_property;
+use crate::loader;
+use crate::loader::lookup::ShellModule;
+use crate::loader::translation::Form;
 use crate::modules::{self, ArangoshModule, FileObjects};
 use crate::object::{JsObject, Kind};
 use crate::replacement::Owner;
@@ -119,7 +120,7 @@ pub(crate) fn new_function(ctx: &Call, args: &[Dynamic]) -> Result {
     let body = parameters.pop().unwrap_or_default();
 
     let text = format!("(function anonymous({}\n) {{\n{body}\n}})", parameters.join(","));
-    resolver::execute(ctx, None, &text, &Form::GlobalEval, |_| ())
+    loader::execute(ctx, None, &text, &Form::GlobalEval, |_| ())
 }
 
 /// Turns a place without a translation, which no `catch` inside the text could get, into an ordinary error.
@@ -213,7 +214,7 @@ pub mod natives {
             return Err(error::type_error(ctx, "the text of a script must be a string"));
         }
         let name = name.and_then(|name| name.into_string().ok());
-        let result = resolver::execute(ctx, name.as_deref(), &to_string(ctx, &text)?, &Form::Script, |_| ());
+        let result = loader::execute(ctx, name.as_deref(), &to_string(ctx, &text)?, &Form::Script, |_| ());
         result.map(to_js).or_else(|problem| as_catchable(ctx, problem))
     }
 
@@ -233,7 +234,7 @@ pub mod natives {
     /// assert::equal(js::globals().maxShards, 9);
     /// ```
     fn load(ctx: &Call, path: Dynamic) -> Result {
-        resolver::load(ctx, &to_string(ctx, &path)?).map(to_js)
+        loader::load(ctx, &to_string(ctx, &path)?).map(to_js)
     }
 
     /// Translates and evaluates JavaScript. Any value other than a string is returned as it is.
@@ -256,7 +257,7 @@ pub mod natives {
         let form = variables.as_ref().map_or(Form::GlobalEval, |variables| {
             Form::LocalEval(variables.own_keys().into_iter().map(Into::into).collect())
         });
-        let result = resolver::execute(ctx, None, &to_string(ctx, &text)?, &form, |file| {
+        let result = loader::execute(ctx, None, &to_string(ctx, &text)?, &form, |file| {
             if let (Some(objects), Some(variables)) = (file.extension::<FileObjects>(), variables) {
                 objects.outer_variables.get_or_init(|| variables);
             }

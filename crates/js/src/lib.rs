@@ -4,6 +4,8 @@
 //!
 //! A function's result depends on its arguments only, and Rhai's own types keep their operators and functions.
 //!
+//! * `language`, `rules`, [`loader`]: the rules for syntax trees and the loader that this crate gives the runtime
+//! * `stack`: the frames of `error.stack`
 //! * `builtins`, `prototypes`, `native`: functions and methods, by their JavaScript names and as values
 //! * `null`: `()` is `undefined`, and `null` is a value of its own
 //! * `object`, `ordered_map`, `object_registry`: objects, their properties, and the release of reference cycles
@@ -62,6 +64,8 @@ pub mod inspection;
 mod iteratee;
 mod iteration;
 pub mod json;
+mod language;
+pub mod loader;
 mod locale;
 pub mod lodash;
 pub mod math;
@@ -86,6 +90,8 @@ mod regex;
 mod regex_methods;
 mod regex_worker;
 mod replacement;
+mod rules;
+mod stack;
 mod string_methods;
 pub mod strings;
 
@@ -95,7 +101,6 @@ mod tests;
 use std::any::TypeId;
 use std::sync::Arc;
 
-use agencysh_runtime::link::{BoundFunction, MemberAccess};
 use agencysh_runtime::{EngineResult, ErrorName, NativeContext, NativeError, dispatch};
 use rhai::plugin::ModuleManifest;
 use rhai::{Dynamic, Engine, FuncRegistration, Module, NativeCallContext as Call};
@@ -103,6 +108,8 @@ use rhai::{Dynamic, Engine, FuncRegistration, Module, NativeCallContext as Call}
 pub use builtins::{Builtin, builtin, lodash_name};
 pub use error::{exact_form, thrown_to_error_map, type_error_message};
 pub use iteration::ITERATOR_KEY;
+pub use language::is_javascript;
+pub use loader::{read_required, translate_entry, translate_script};
 pub use modules::member_name;
 use native::Native;
 pub use native::bind;
@@ -112,6 +119,12 @@ pub use prototypes::is_missing_method;
 
 /// Maximum length of arrays that are created at once.
 const MAX_ARRAY_LENGTH: usize = 1 << 26;
+
+/// A function of `js`, which takes its arguments as they are.
+pub type BoundFunction = Box<dyn Fn(&Call, Vec<Dynamic>) -> EngineResult<Dynamic> + Send + Sync>;
+
+/// Finds the function of `js` that has this name and takes this number of arguments.
+pub type FunctionLookup = fn(&str, usize) -> Option<BoundFunction>;
 
 /// A parameter for all remaining arguments.
 #[derive(Clone)]
@@ -153,20 +166,9 @@ fn add_function(
 /// Lets `engine` use objects and call JavaScript's methods.
 ///
 /// It sets the engine's callback for missing functions, which finds the methods that scripts give to their objects.
-pub fn register(engine: &mut Engine, context: &NativeContext, function: fn(&str, usize) -> Option<BoundFunction>) {
+pub fn register(engine: &mut Engine, context: &NativeContext, find_function: FunctionLookup) {
     if let Some(linker) = context.linker() {
-        linker.set_member_access(MemberAccess {
-            function,
-            get: |ctx, value, key| match JsObject::of(value) {
-                Some(object) => properties::get(ctx, &object, key),
-                None => members::of_any(ctx, value.flatten_clone(), key),
-            },
-            set: |ctx, object, name, value| match JsObject::of(object) {
-                Some(object) => properties::assign(ctx, &object, &name.clone().into(), value),
-                None => Err(properties::no_properties(ctx, "set", object, name)),
-            },
-            call: methods::call_registered,
-        });
+        linker.set_language(Box::new(language::JavaScript(rules::Rules::new(find_function))));
     }
     properties::register(engine);
     methods::register(engine);

@@ -7,8 +7,6 @@ use std::sync::{Arc, Mutex, OnceLock};
 use agencysh_macros::natives;
 use agencysh_runtime::link::{self, Export, File, LinkedFunction};
 use agencysh_runtime::lock;
-use agencysh_runtime::script::lookup::{INSTALLATION_ADVICE, ShellModule, installed_names};
-use agencysh_runtime::script::resolver::{self, Required};
 use agencysh_runtime::source::stdlib::SOURCE_PREFIX;
 use rhai::{Dynamic, ImmutableString};
 
@@ -17,6 +15,8 @@ use crate::convert::{is_function, to_js};
 use crate::function::{Function, call, get_property};
 use crate::function_object::FunctionObjects;
 use crate::json::parse_text;
+use crate::loader::lookup::{INSTALLATION_ADVICE, ShellModule, installed_names};
+use crate::loader::{self, Required, replacements};
 use crate::object::{Accessor, JsObject, Kind, Properties};
 use crate::properties::has_own;
 use crate::replacement::Owner;
@@ -144,12 +144,12 @@ pub(crate) fn undeclared_property(ctx: &Call, object: &JsObject, name: &str) -> 
 /// Reads a member that our module lacks from ArangoDB's file of the same name, which is loaded only now.
 fn installed_member(ctx: &Call, module: &ArangoshModule, name: &str) -> Result {
     let is_asked_by_us = name == "_PRINT" || name == "toJSON" || INHERITED_METHODS.contains(&name);
-    let file = installed_names(&module.path).find(|file| !is_asked_by_us && resolver::is_installed(ctx, file));
+    let file = installed_names(&module.path).find(|file| !is_asked_by_us && loader::is_installed(ctx, file));
     let Some(file) = file else {
         return Ok(Dynamic::UNIT);
     };
 
-    let exports = JsObject::of(&require(ctx, &format!("{}{file}", resolver::INSTALLED_PREFIX))?);
+    let exports = JsObject::of(&require(ctx, &format!("{}{file}", loader::INSTALLED_PREFIX))?);
     match exports.filter(|exports| ArangoshModule::of(exports).is_none()) {
         Some(exports) => get_property(ctx, &exports, name),
         None => Ok(Dynamic::UNIT),
@@ -292,7 +292,7 @@ pub(crate) fn require(ctx: &Call, path: &str) -> Result {
         return Ok(exports.clone().into());
     }
 
-    let file = match resolver::require(ctx, path)? {
+    let file = match loader::require(ctx, path)? {
         Required::Module(file) => file,
         Required::Builtin(name) => return builtins::value(ctx, &name),
         Required::Json { path, text } => return json_module(ctx, &loaded, path, text),
@@ -406,9 +406,7 @@ pub mod natives {
     /// ```
     fn is_replaced(ctx: &Call, path: Dynamic, name: Dynamic) -> Result<bool> {
         let (file, name) = (format!("{SOURCE_PREFIX}{path}.rhai"), to_string(ctx, &name)?);
-        Ok(run_of(ctx)?
-            .linker()
-            .is_some_and(|linker| linker.is_replaced(&file, &name)))
+        Ok(replacements::is_replaced(&*run_of(ctx)?, &file, &name))
     }
 
     /// Returns the `module` object of the calling file.

@@ -3,10 +3,10 @@
 use std::any::TypeId;
 use std::ops::RangeInclusive;
 
-use agencysh_runtime::link::BoundFunction;
 use rhai::plugin::FnManifestEntry;
 use rhai::{Dynamic, FuncRegistration, Module, RhaiFunc};
 
+use crate::BoundFunction;
 use crate::lodash::arguments::drop_callback_arguments;
 use crate::{Call, Optional, Rest, Result, add_function};
 

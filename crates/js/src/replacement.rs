@@ -8,8 +8,9 @@ use rhai::{Dynamic, ImmutableString};
 
 use crate::equality::same_value_zero;
 use crate::function::get_property;
+use crate::loader::replacements;
 use crate::object::JsObject;
-use crate::{Call, Result, error, globals, modules, run_of};
+use crate::{Call, Result, error, globals, modules};
 
 /// The owner of an object whose members can also be reached by early binding.
 #[derive(Clone)]
@@ -51,10 +52,7 @@ pub(crate) fn check(ctx: &Call, object: &JsObject, name: &ImmutableString, value
         // The translator takes `internal.db` for `db`, and `internal.print` for `print`.
         Owner::Module(_) if is_alias(object, &former) => format!("the member {name} of this module"),
         Owner::Module(file) => {
-            let Some(linker) = run_of(ctx)?.linker() else {
-                return Ok(());
-            };
-            return linker.replace_member(ctx, (&file, name), former, |original| same_value_zero(original, value));
+            return replacements::replace_member(ctx, &file, name, former, value);
         }
     };
     let message =

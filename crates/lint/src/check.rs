@@ -3,6 +3,7 @@
 use std::collections::HashSet;
 use std::path::PathBuf;
 
+use agencysh_natives::js::read_required;
 use agencysh_runtime::script::ScriptError;
 use agencysh_runtime::source::stdlib::SOURCE_PREFIX;
 use agencysh_syntax::index::ScriptIndex;
@@ -67,7 +68,7 @@ impl Linter<'_> {
             let imported = index.imports().map(|(path, _)| resolver.read_module(&importer, path));
             let required = index
                 .requires()
-                .filter_map(|(path, _)| resolver.read_required(&importer, path).transpose());
+                .filter_map(|(path, _)| read_required(resolver, &importer, path).transpose());
 
             // Modules of the standard library and of the host have names in angle brackets.
             let modules = imported.chain(required).flatten();
@@ -96,7 +97,7 @@ impl Linter<'_> {
         // Unlike imports, modules of `js::require` may form cycles.
         let required = source.index.requires();
         let required = required
-            .filter_map(|(path, offset)| Some((resolver.read_required(&source.name, path).transpose()?, offset)));
+            .filter_map(|(path, offset)| Some((read_required(resolver, &source.name, path).transpose()?, offset)));
 
         let mut diagnostics = Vec::new();
         for (module, offset) in imported.chain(required) {

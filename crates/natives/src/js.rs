@@ -15,7 +15,7 @@ pub(crate) fn register_in(engine: &mut Engine, context: &NativeContext) {
 }
 
 /// Finds the function `js::name` for a call with `count` arguments.
-fn js_function(name: &str, count: usize) -> Option<agencysh_runtime::link::BoundFunction> {
+fn js_function(name: &str, count: usize) -> Option<BoundFunction> {
     static FUNCTIONS: LazyLock<HashMap<&str, &FnManifestEntry>> = LazyLock::new(|| {
         let manifests = NAMESPACES.iter().filter(|(namespace, _)| *namespace == "js");
         let functions = manifests.flat_map(|(_, manifest)| manifest.functions());

@@ -1,6 +1,33 @@
 //! The no-op implementation of the module `js`, for builds without the feature `javascript`.
 
+use std::path::Path;
+
+use agencysh_runtime::script::paths::has_extension;
+use agencysh_runtime::script::resolver::Resolver;
+use agencysh_runtime::{NativeError, NativeResult};
 use rhai::{Dynamic, Engine, Map};
+
+/// Returns whether a file is JavaScript by its name, so that it is refused instead of being read as Rhai.
+pub fn is_javascript(file: &Path) -> bool {
+    has_extension(file, "js")
+}
+
+/// Fails, and names the missing feature.
+pub fn translate_script(resolver: &Resolver, file: &Path) -> NativeResult<String> {
+    translate_entry(resolver, &file.to_string_lossy(), "")
+}
+
+/// Fails, and names the missing feature.
+pub fn translate_entry(_: &Resolver, name: &str, _: &str) -> NativeResult<String> {
+    let message =
+        format!("cannot run '{name}': agencysh was built without JavaScript; enable its Cargo feature `javascript`");
+    Err(NativeError::plain("port.not_translated", message))
+}
+
+/// Finds no code, since there is no `js::require`.
+pub fn read_required(_: &Resolver, _: &str, _: &str) -> NativeResult<Option<(String, String)>> {
+    Ok(None)
+}
 
 /// An engine has one hook for missing functions, which the linker otherwise shares with JavaScript's methods.
 pub(crate) fn register_in(engine: &mut Engine, _: &crate::NativeContext) {

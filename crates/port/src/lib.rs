@@ -47,8 +47,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use agencysh_control::{RunControl, Stop};
-use agencysh_runtime::script::lookup::{Files, Lookup, Search};
-use agencysh_runtime::source::translation::{Form, FunctionOrigin};
+use agencysh_js::loader::lookup::{Files, Lookup};
+use agencysh_js::loader::translation::{Form, FunctionOrigin};
+use agencysh_runtime::script::paths::Search;
 pub use entry::{global_entry, is_valid, join_entries, split_entries};
 pub use parser::has_open_end;
 

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use agencysh_js::loader::translation::FunctionOrigin;
 use agencysh_js::private_members;
-use agencysh_runtime::source::translation::FunctionOrigin;
 
 use crate::operator::BinaryOp;
 use crate::source::Edit;

@@ -5,8 +5,9 @@
 use std::path::{Path as FilePath, PathBuf};
 use std::sync::Arc;
 
-use agencysh_runtime::script::lookup::{Files, Importer, Lookup, Search, normalized};
-use agencysh_runtime::source::translation::Form;
+use agencysh_js::loader::lookup::{Files, Importer, Lookup};
+use agencysh_js::loader::translation::Form;
+use agencysh_runtime::script::paths::{Search, normalized};
 use foldhash::{HashMap, HashSet};
 
 use crate::emit::{self, Audience};

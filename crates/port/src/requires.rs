@@ -3,9 +3,8 @@
 use std::path::{Path as FilePath, PathBuf};
 use std::sync::Arc;
 
-use agencysh_runtime::script::lookup::{
-    Found, Inclusion, Lookup, ShellModule, comes_with_arangosh, has_extension, is_file_path, normalized, without_js,
-};
+use agencysh_js::loader::lookup::{Found, Inclusion, Lookup, ShellModule, comes_with_arangosh, without_js};
+use agencysh_runtime::script::paths::{has_extension, is_file_path, normalized};
 use agencysh_runtime::source::stdlib;
 
 use crate::interface::{Interface, Module};

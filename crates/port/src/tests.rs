@@ -5,8 +5,9 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use agencysh_control::RunControl;
-use agencysh_runtime::script::lookup::{Files, Lookup, Search};
-use agencysh_runtime::source::translation::Form;
+use agencysh_js::loader::lookup::{Files, Lookup};
+use agencysh_js::loader::translation::Form;
+use agencysh_runtime::script::paths::Search;
 
 use crate::{SessionNames, Text, TranslatedFile, Translation};
 use crate::{split_entries, translate, translate_text};

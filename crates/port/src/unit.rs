@@ -3,8 +3,9 @@
 use std::path::Path as FilePath;
 
 use agencysh_js::globals;
-use agencysh_runtime::script::lookup::{Lookup, is_file_path};
-use agencysh_runtime::source::translation::Form;
+use agencysh_js::loader::lookup::Lookup;
+use agencysh_js::loader::translation::Form;
+use agencysh_runtime::script::paths::is_file_path;
 use foldhash::HashSet;
 
 use crate::emit::{self, Audience};

@@ -38,7 +38,7 @@ pub struct NativeContext {
     pub color: Mutex<bool>,
     /// Makes `print` format values on several lines; scripts can change it.
     pub pretty: Mutex<bool>,
-    /// Makes JavaScript's `console.log` write to the log, as in arangosh, and not to the output.
+    /// Makes `console.log` write to the log, as in arangosh, and not to the output.
     pub logs_console: bool,
     pub(super) allows_missing_keys: bool,
     invocation: Mutex<Invocation>,
@@ -71,7 +71,7 @@ impl NativeContext {
     }
 
     /// Returns the resolver of the host that makes this call.
-    pub(super) fn resolver_of(call: &NativeCallContext) -> Option<Arc<Resolver>> {
+    pub fn resolver_of(call: &NativeCallContext) -> Option<Arc<Resolver>> {
         call.tag()?.read_lock::<Arc<Self>>()?.resolver.get()?.upgrade()
     }
 
@@ -90,7 +90,8 @@ impl NativeContext {
         Some(Arc::clone(&*tag.read_lock::<Arc<Self>>()?))
     }
 
-    pub(super) fn missing() -> NativeError {
+    /// Returns the error for an engine that does not belong to a host.
+    pub fn missing() -> NativeError {
         NativeError::internal("host.no_context", "this engine has no run attached; build it with Host")
     }
 

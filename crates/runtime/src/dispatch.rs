@@ -111,7 +111,7 @@ fn registration(native: &FnManifestEntry) -> FuncRegistration {
 }
 
 /// Makes a function that converts its arguments itself and changes none of them.
-pub(crate) fn pure_function(
+pub fn pure_function(
     run: impl Fn(Call, &mut [&mut Dynamic]) -> EngineResult<Dynamic> + Send + Sync + 'static,
 ) -> RhaiFunc {
     RhaiFunc::Pure {

@@ -5,7 +5,8 @@
 //! | [`script`] | the engine with its limits, compilation, imports |
 //! | [`link`] | lexical scope across modules |
 //! | [`rewrite`] | the pass that adapts a syntax tree before it runs |
-//! | [`source`] | the texts of scripts: the standard library, translated JavaScript |
+//! | [`source`] | the texts of scripts and of the standard library |
+//! | [`language`] | the interface for a language that is translated into Rhai |
 //! | [`prelude`] | names that most files of built-in functions use |
 //! | [`argument`], [`options`], [`convert`], [`dispatch`] | arguments, options, JSON, the module of a namespace |
 //! | `context`, `permissions`, `limits` | state, permissions and resource limits of a run |
@@ -59,6 +60,7 @@ pub mod failures;
 pub mod handle;
 mod json_parser;
 pub mod json_path;
+pub mod language;
 mod large_integer;
 mod limits;
 pub mod link;

@@ -2,13 +2,13 @@
 
 use std::path::Path;
 
+use agencysh_natives::js::is_javascript;
 use agencysh_natives::test::{LoadPhase, TEST_HOOKS};
 use agencysh_runtime::random::seed_generator;
 use agencysh_runtime::script::interpreter::public_functions;
 use agencysh_runtime::script::{Location, ScriptError};
 use agencysh_runtime::source::Sources;
 use agencysh_runtime::source::stdlib;
-use agencysh_runtime::source::translation::is_javascript;
 use agencysh_syntax::index::ScriptIndex;
 use rhai::AST;
 

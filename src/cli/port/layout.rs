@@ -3,8 +3,9 @@
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
+use agencysh_natives::js::loader::lookup::script_path;
 use agencysh_os::atomic_file;
-use agencysh_runtime::script::lookup::{absolute_file, script_path, shortest_path};
+use agencysh_runtime::script::paths::{absolute_file, shortest_path};
 
 use super::error::PortError;
 

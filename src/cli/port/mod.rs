@@ -14,9 +14,10 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
+use agencysh_natives::js::loader::lookup::CheckedFiles;
 use agencysh_os::atomic_file;
 use agencysh_port::{Finding, TranslatedFile, Translation};
-use agencysh_runtime::script::lookup::{CheckedFiles, absolute_file, shortest_path};
+use agencysh_runtime::script::paths::{absolute_file, shortest_path};
 use agencysh_syntax::index::ScriptIndex;
 use clap::Args;
 use error::PortError;

@@ -9,8 +9,8 @@ use std::time::{Duration, Instant};
 use agencysh_client::{AgencyClient, ClientError, truncated};
 use agencysh_logging::secrets::{mask_endpoint, mask_source};
 use agencysh_natives as natives;
+use agencysh_natives::js::is_javascript;
 use agencysh_os::atomic_file;
-use agencysh_runtime::source::translation::is_javascript;
 use rhai::Dynamic;
 
 use super::command::{self, Action, ReplCommand, expand_path};

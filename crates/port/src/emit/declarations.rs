@@ -1,6 +1,6 @@
 //! Declarations of variables and functions.
 
-use agencysh_runtime::source::translation::Form;
+use agencysh_js::loader::translation::Form;
 
 use super::Emitter;
 use super::jumps::FrameKind;

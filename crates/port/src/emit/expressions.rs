@@ -2,7 +2,7 @@
 
 use agencysh_js::builtin;
 use agencysh_js::globals::may_be_predefined;
-use agencysh_runtime::source::translation::Form;
+use agencysh_js::loader::translation::Form;
 
 use super::calls::MAX_ARGUMENTS;
 use super::conditions::is_nullish;

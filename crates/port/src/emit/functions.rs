@@ -1,6 +1,6 @@
 //! Functions and closures.
 
-use agencysh_runtime::source::translation::{ADDED_LINE, FunctionOrigin, ORIGIN_PARAMETER};
+use agencysh_js::loader::translation::{ADDED_LINE, FunctionOrigin, ORIGIN_PARAMETER};
 
 use super::effects::is_listed;
 use super::jumps::{FrameKind, Tail};

@@ -43,7 +43,7 @@ use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use agencysh_runtime::source::translation::{Form, FunctionOrigin};
+use agencysh_js::loader::translation::{Form, FunctionOrigin};
 use foldhash::{HashMap, HashSet};
 use jumps::{Frame, Tail};
 

@@ -5,8 +5,8 @@
 //! JavaScript that the translator has not seen, because that may replace any member.
 
 use agencysh_js::gaps::{may_have_member, may_have_more_parameters};
+use agencysh_js::loader::lookup::{INSTALLATION_ADVICE, comes_with_arangosh, installed_names};
 use agencysh_js::{Builtin, builtin};
-use agencysh_runtime::script::lookup::{INSTALLATION_ADVICE, comes_with_arangosh, installed_names};
 
 use super::Emitter;
 use super::calls::{MAX_ARGUMENTS, apply_method, needs_list};

@@ -1,56 +1,37 @@
-//! The unfinished calls of the tracked files, from which JavaScript's `error.stack` is made.
+//! The unfinished calls of the tracked files: the innermost is the current line, and all are a stack trace.
 
 use std::sync::Arc;
 
 use rhai::{ImmutableString, Position};
 
 use crate::failures::ErrorId;
-use crate::source::translation::{FunctionOrigin, TranslatedScript};
+use crate::language::Translation;
 
 /// A tracked function, or the top level of a file.
 #[derive(Debug, Clone)]
-pub(super) struct TrackedCode {
-    pub(super) source: ImmutableString,
-    pub(super) translation: Option<Arc<TranslatedScript>>,
-    pub(super) origin: Option<Arc<FunctionOrigin>>,
+pub struct TrackedCode {
+    /// The name of its file.
+    pub source: ImmutableString,
+    /// Set if that file is a translation.
+    pub translation: Option<Arc<dyn Translation>>,
+    /// See [`Translation::original_function`]; `None` at the top level and in Rhai.
+    pub original_function: Option<usize>,
     /// True for a function that the translator has added, such as the closure for a `try` block with `finally`.
-    pub(super) is_added: bool,
+    pub is_added: bool,
 }
 
 /// A position in tracked code.
 #[derive(Debug, Clone)]
-pub(super) struct Site {
-    pub(super) code: Arc<TrackedCode>,
-    pub(super) position: Position,
+pub struct Site {
+    /// The function or file.
+    pub code: Arc<TrackedCode>,
+    /// The position in its Rhai code.
+    pub position: Position,
 }
 
 impl PartialEq for Site {
     fn eq(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.code, &other.code) && self.position == other.position
-    }
-}
-
-/// An unfinished call, as the user's file has it.
-#[derive(Debug, Clone)]
-pub struct StackFrame {
-    /// The JavaScript function that is running; `None` at the top level and in Rhai.
-    pub function: Option<Arc<FunctionOrigin>>,
-    site: Site,
-}
-
-impl StackFrame {
-    /// Returns `file:line:column`. In JavaScript, the column is that at which the code of the line begins.
-    pub fn location(&self) -> String {
-        let Site { code, position } = &self.site;
-        let line = position.line().unwrap_or(1);
-        let (line, column) = match &code.translation {
-            Some(script) => {
-                let location = script.source_location(&code.source, script.source_line(line));
-                (location.line, location.column)
-            }
-            None => (line, position.position()),
-        };
-        format!("{}:{line}:{}", code.source, column.unwrap_or(1))
     }
 }
 
@@ -88,29 +69,13 @@ impl CallStack {
         });
     }
 
-    /// Returns the frames of the latest error if the running code can have caught it, and forgets that error.
-    pub(super) fn take_failure(&mut self) -> Option<Vec<StackFrame>> {
+    /// Returns the sites of the latest error if the running code can have caught it, and forgets that error.
+    pub(super) fn take_failure(&mut self) -> Option<Vec<Site>> {
         let Failure { mut sites, exit, .. } = self.failure.take()?;
         sites.last_mut()?.position = exit;
 
         // The innermost site has moved from the `try` block to the `catch` block.
         let callers = &self.sites[..self.sites.len().saturating_sub(1)];
-        sites.starts_with(callers).then(|| frames_of(&sites))
+        if sites.starts_with(callers) { Some(sites) } else { None }
     }
-}
-
-/// Returns a frame for each function that the user has written, the innermost first.
-pub(super) fn frames_of(sites: &[Site]) -> Vec<StackFrame> {
-    let mut frames: Vec<StackFrame> = Vec::new();
-    for site in sites.iter().cloned() {
-        match frames.last_mut() {
-            Some(outer) if site.code.is_added && outer.site.code.source == site.code.source => outer.site = site,
-            _ => frames.push(StackFrame {
-                function: site.code.origin.clone(),
-                site,
-            }),
-        }
-    }
-    frames.reverse();
-    frames
 }

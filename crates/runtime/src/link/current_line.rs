@@ -4,27 +4,25 @@
 //! each expression of a statement that calls something is wrapped in a node, which sets the line while it evaluates
 //! that expression. Rhai's feature `debugging` has a call stack, but it copies the arguments of every call.
 //!
-//! JavaScript is always tracked, including its top level, because each of its errors has a `stack`.
+//! A translation is always tracked, including its top level, so that its errors can have a stack trace.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
 use rhai::{
-    Dynamic, EvalAltResult, EvalContext, Expr, Expression, FnCallExpr, ImmutableString, Position, ScriptFuncDef,
-    ScriptFuncPayload, Stmt, StmtBlock,
+    Dynamic, EvalAltResult, EvalContext, Expr, Expression, ImmutableString, Position, ScriptFuncDef, ScriptFuncPayload,
+    Stmt, StmtBlock,
 };
 
-use super::call_stack::{CallStack, Site, StackFrame, TrackedCode, frames_of};
-use super::{FailedLocals, MemberAccess, early_binding};
+use super::FailedLocals;
+use super::call_stack::{CallStack, Site, TrackedCode};
 use crate::failures::{ErrorId, Failures};
+use crate::language::Translation;
+use crate::rewrite::node::Purpose;
 use crate::rewrite::visit::{self, Code, Part};
 use crate::rewrite::{CLOSURE_PREFIX, node};
 use crate::source::stdlib::SOURCE_PREFIX;
-use crate::source::translation::TranslatedScript;
 use crate::{EngineResult, lock};
-
-/// Functions of the library `js` that stand for tests of a value. They neither fail nor run a script.
-const VALUE_TESTS: [&str; 4] = ["identical", "is_list", "truthy", "typeof"];
 
 /// The kinds of code that are tracked.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -73,13 +71,13 @@ impl CurrentLine {
         })
     }
 
-    /// The unfinished calls of the tracked files, the innermost first.
-    pub fn frames(&self) -> Vec<StackFrame> {
-        frames_of(&lock(&self.stack).sites)
+    /// The unfinished calls of the tracked files, the outermost first.
+    pub fn sites(&self) -> Vec<Site> {
+        lock(&self.stack).sites.clone()
     }
 
-    /// For a `catch` block: returns what [`Self::frames`] was when its error was raised, if that is known.
-    pub fn take_frames_of_error(&self) -> Option<Vec<StackFrame>> {
+    /// For a `catch` block: returns what [`Self::sites`] was when its error was raised, if that is known.
+    pub fn take_sites_of_error(&self) -> Option<Vec<Site>> {
         lock(&self.stack).take_failure()
     }
 
@@ -128,43 +126,35 @@ pub(super) fn identify(context: &EvalContext, error: &mut EvalAltResult) -> Opti
 pub(super) struct Tracker {
     line: Arc<CurrentLine>,
     code: Arc<TrackedCode>,
-    /// Set for JavaScript. Tracking hides an expression from later rules, so [`early_binding`] has to happen here.
-    access: Option<MemberAccess>,
 }
 
 impl Tracker {
     /// Creates the tracker for the top level of a file.
-    pub(super) fn new(
-        line: &Arc<CurrentLine>,
-        source: &str,
-        translation: Option<Arc<TranslatedScript>>,
-        access: Option<MemberAccess>,
-    ) -> Self {
+    pub(super) fn new(line: &Arc<CurrentLine>, source: &str, translation: Option<Arc<dyn Translation>>) -> Self {
         Self {
-            access: access.filter(|_| translation.is_some()),
             line: Arc::clone(line),
             code: Arc::new(TrackedCode {
                 source: source.into(),
                 translation,
-                origin: None,
+                original_function: None,
                 is_added: false,
             }),
         }
     }
 
-    /// Returns whether the file is JavaScript, or the host tracks its Rhai files.
+    /// Returns whether the file is a translation, or the host tracks its Rhai files.
     pub(super) fn is_enabled(&self) -> bool {
         self.code.translation.is_some() || self.line.is_enabled.load(Ordering::Relaxed)
     }
 
     /// Adds the nodes to the code that is tracked.
     pub(super) fn apply(&self, code: &mut Code) {
-        let is_javascript = self.code.translation.is_some();
-        if !self.is_enabled() || !is_javascript && self.code.source.starts_with(SOURCE_PREFIX) {
+        let is_translated = self.code.translation.is_some();
+        if !self.is_enabled() || !is_translated && self.code.source.starts_with(SOURCE_PREFIX) {
             return;
         }
 
-        if is_javascript || self.line.includes_top_level.load(Ordering::Relaxed) {
+        if is_translated || self.line.includes_top_level.load(Ordering::Relaxed) {
             self.statements(&mut code.statements);
         }
         for function in &mut code.functions {
@@ -179,8 +169,8 @@ impl Tracker {
     /// Returns the tracker for a function, if it is tracked.
     fn function(&self, function: &ScriptFuncDef) -> Option<Self> {
         let translation = self.code.translation.as_ref();
-        let origin = translation.and_then(|script| script.origin_of(function));
-        let is_added = translation.is_some() && origin.is_none();
+        let original_function = translation.and_then(|script| script.original_function(function));
+        let is_added = translation.is_some() && original_function.is_none();
 
         // A `fn` that the translator has added is an overload that only passes its arguments on.
         if is_added && !function.name.starts_with(CLOSURE_PREFIX) {
@@ -188,24 +178,22 @@ impl Tracker {
         }
 
         let code = TrackedCode {
-            origin: origin.cloned(),
+            original_function,
             is_added,
             ..TrackedCode::clone(&self.code)
         };
         Some(Self {
             line: Arc::clone(&self.line),
             code: Arc::new(code),
-            access: self.access,
         })
     }
 
-    /// Returns whether a call needs the line, as all do but operators and tests of variables.
-    fn is_tracked_call(call: &FnCallExpr) -> bool {
-        let is_test_of_variables = call.is_qualified()
-            && call.namespace.root() == "js"
-            && VALUE_TESTS.contains(&call.name.as_str())
-            && call.args.iter().all(|argument| matches!(argument, Expr::Variable(..)));
-        !call.is_operator_call() && !is_test_of_variables
+    /// Returns whether an expression needs the line, without looking at its children.
+    fn may_call(&self, expression: &Expr) -> bool {
+        match &self.code.translation {
+            Some(translation) => translation.may_call(expression),
+            None => matches!(expression, Expr::FnCall(call, _) | Expr::MethodCall(call, _) if !call.is_operator_call()),
+        }
     }
 
     fn statements(&self, statements: &mut [Stmt]) {
@@ -218,12 +206,14 @@ impl Tracker {
             if let Stmt::TryCatch(flow, _) = statement {
                 self.watch(&mut flow.body);
             }
-            if let Some(bound) = self
-                .access
-                .and_then(|access| early_binding::bind_assignment(statement, access))
+            // In a translation, an assignment to a member may call a setter.
+            if self.code.translation.is_some()
+                && let Stmt::Assignment(parts) = statement
+                && let [_, .., member] = &visit::chain(&mut parts.1.lhs)[..]
             {
-                let start = bound.position();
-                *statement = Stmt::Expr(Box::new(node::new(start, self.evaluator(bound, start, Tracked::Line))));
+                let start = member.start_position();
+                let block = Expr::Stmt(Box::new(StmtBlock::new([statement.take()], start, start)));
+                *statement = Stmt::Expr(Box::new(self.node(block, start, Tracked::Line)));
             }
         }
     }
@@ -234,45 +224,36 @@ impl Tracker {
             return self.statements(block.statements_mut());
         }
 
-        let has_call = Part::Expression(expression).any(|part| match part {
-            Part::Expression(Expr::FnCall(call, _) | Expr::MethodCall(call, _)) => Self::is_tracked_call(call),
-            // In JavaScript, this calls a getter, which may throw.
-            Part::Expression(Expr::Property(..)) => self.code.translation.is_some(),
-            _ => false,
-        });
-        let (position, start) = (expression.position(), expression.start_position());
-        if let Some(access) = self.access {
-            early_binding::apply(expression, access);
-        }
-        if has_call {
-            *expression = node::new(position, self.evaluator(expression.take(), start, Tracked::Line));
+        let is_call = |part: &mut Part<'_>| matches!(part, Part::Expression(inner) if self.may_call(inner));
+        if Part::Expression(expression).any(is_call) {
+            let start = node::unwrapped(expression).start_position();
+            *expression = self.node(expression.take(), start, Tracked::Line);
         }
     }
 
     /// Makes the block of a `try` note where it fails, since an expression without a call can fail as well.
     fn watch(&self, block: &mut StmtBlock) {
-        let (start, inner) = (block.position(), Expr::Stmt(Box::new(std::mem::take(block))));
-        let watched = node::new(start, self.evaluator(inner, start, Tracked::TryBlock));
+        let start = block.position();
+        let watched = self.node(Expr::Stmt(Box::new(std::mem::take(block))), start, Tracked::TryBlock);
         *block = Stmt::Expr(Box::new(watched)).into();
     }
 
     /// Returns a body that notes where `block` fails.
     fn function_body(&self, block: StmtBlock) -> ScriptFuncPayload {
-        let (span, inner) = (block.span(), Expr::Stmt(Box::new(block)));
-        node::body(span, self.evaluator(inner, span.start(), Tracked::FunctionBody))
+        let span = block.span();
+        let body = self.node(Expr::Stmt(Box::new(block)), span.start(), Tracked::FunctionBody);
+        ScriptFuncPayload::Statements(StmtBlock::new_with_span([Stmt::Expr(Box::new(body))], span))
     }
 
-    fn evaluator(
-        &self,
-        code: Expr,
-        position: Position,
-        kind: Tracked,
-    ) -> impl Fn(&mut EvalContext) -> EngineResult<Dynamic> + use<> {
+    /// Returns a node that tracks `code`, which starts at `position`.
+    fn node(&self, code: Expr, position: Position, kind: Tracked) -> Expr {
         let line = Arc::clone(&self.line);
         let site = Site {
             code: Arc::clone(&self.code),
             position,
         };
-        move |context| line.evaluate(context, &Expression::from(&code), &site, kind)
+        node::with_purpose(Purpose::Other, code.position(), vec![code], move |context, children| {
+            line.evaluate(context, &children[0], &site, kind)
+        })
     }
 }

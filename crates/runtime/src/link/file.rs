@@ -11,9 +11,9 @@ use rhai::{
 };
 
 use super::{Imports, NOT_RUN, VisibleNames, hidden_methods, linker_of};
+use crate::language::Translation;
 use crate::rewrite::{CLOSURE_PREFIX, Names, node};
 use crate::source::Sources;
-use crate::source::translation::TranslatedScript;
 use crate::{EngineResult, lock};
 
 /// The name of the library variable that holds the number of its file. It is not a valid identifier in scripts.
@@ -48,8 +48,9 @@ pub struct Export {
 pub struct File {
     pub(super) number: usize,
     pub(super) name: ImmutableString,
-    pub(super) translation: Option<Arc<TranslatedScript>>,
-    pub(super) names: Arc<Names>,
+    pub(super) translation: Option<Arc<dyn Translation>>,
+    /// The names that its code uses.
+    pub names: Arc<Names>,
     /// For a text of [`super::Linker::run_text`], the depth of calls at which it begins.
     pub(super) text_level: Option<usize>,
     /// The file's functions and, for each function name, a variable that holds a pointer to its gateway.
@@ -154,8 +155,8 @@ impl File {
         &self.name
     }
 
-    /// The translation that it was compiled from, if it is JavaScript.
-    pub fn translation(&self) -> Option<&TranslatedScript> {
+    /// The translation that it was compiled from, if any.
+    pub fn translation(&self) -> Option<&dyn Translation> {
         self.translation.as_deref()
     }
 
@@ -234,7 +235,7 @@ impl File {
     }
 
     /// Returns the aliases under which it has imported the file `module` at its top level.
-    pub(super) fn aliases_of(&self, module: &str) -> Vec<ImmutableString> {
+    pub fn aliases_of(&self, module: &str) -> Vec<ImmutableString> {
         let environment = lock(&self.environment);
         let imports = environment.state.iter().flat_map(|state| state.scan_imports_raw());
         let of_module = imports.filter(|(_, import)| import.id() == Some(module));

@@ -6,7 +6,6 @@ use rhai::{Caches, Dynamic, EvalContext, FnPtr, ImmutableString, Module, NativeC
 
 use super::file::is_gateway_name;
 use super::{File, NOT_RUN, file_number};
-use crate::source::translation::FunctionOrigin;
 use crate::{EngineResult, NativeContext, lock};
 
 /// A function or closure of a linked file, resolved for a call from a built-in function.
@@ -58,11 +57,11 @@ impl<'a> LinkedFunction<'a> {
         &self.file
     }
 
-    /// The JavaScript function that it was translated from, in this run.
-    pub fn origin(&self) -> Option<&Arc<FunctionOrigin>> {
+    /// The [number](crate::language::Translation::original_function) of the function that it was translated from.
+    pub fn original_function(&self) -> Option<usize> {
         // The overloads with fewer parameters only call the last one.
         let number = self.file.overloads.get(self.pointer.fn_name())?.last()?;
-        self.file.translation()?.origin_of(self.file.function(*number))
+        self.file.translation()?.original_function(self.file.function(*number))
     }
 
     /// Its parameters, without captured variables and curried arguments.
@@ -134,7 +133,7 @@ pub fn call_new_gateway(
     is_method: bool,
     context: &mut EvalContext,
 ) -> EngineResult<Option<Dynamic>> {
-    // Return early, because every method call on a `js` object passes through this hook.
+    // Return early, because a language may pass all its method calls through this hook.
     if !is_gateway_name(name) {
         return Ok(None);
     }

@@ -8,44 +8,40 @@
 //!
 //! In a linked file, Rhai's stack of libraries is always: the functions of the file, the gateways of all files, and
 //! the functions of the file again. Rhai takes closures from the first entry, and searches names from the last.
-//! A script that uses neither modules nor `js` is not linked at all, unless its [`CurrentLine`] is tracked or one of
-//! its functions would hide the method of a handle.
+//! A script that cannot load modules is not linked at all, unless its [`CurrentLine`] is tracked or one of its
+//! functions would hide the method of a handle.
 
 mod call_stack;
 mod current_line;
-mod early_binding;
 mod file;
 mod function;
 mod hidden_methods;
 mod locals;
-mod members;
 mod pointers;
-mod replacements;
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use rhai::{
     AST, ASTFlags, Dynamic, Engine, EvalAltResult, EvalContext, FnPtr, GlobalRuntimeState, ImmutableString, Module,
     NativeCallContext, Position, Scope, Shared, Stmt,
 };
 
+use crate::language::Language;
 use crate::rewrite::node::{self, Purpose};
 use crate::rewrite::{Names, SyntaxTree, TextKind};
 use crate::source::Sources;
 use crate::{EngineResult, NativeContext, lock};
 use current_line::Tracker;
 use file::FILE_NUMBER;
-use members::Members;
 
-pub use call_stack::StackFrame;
+pub use call_stack::{Site, TrackedCode};
 pub use current_line::{CurrentLine, ScriptLine};
 pub use file::{Export, File, is_gateway_name, written_name};
 pub use function::{LinkedFunction, call_new_gateway};
 pub(crate) use locals::Locals;
 pub use locals::{FailedLocals, VisibleNames};
-pub use members::{BoundFunction, MemberAccess};
 pub use pointers::{closure_name, function_name};
 
 /// The number of the running script among the files.
@@ -74,8 +70,7 @@ pub struct Linker {
     is_paused: AtomicBool,
     /// Set in the hosts of the test runner.
     runs_tests: AtomicBool,
-    members: Members,
-    originals: Mutex<replacements::Originals>,
+    language: OnceLock<Box<dyn Language>>,
     current_line: Arc<CurrentLine>,
     sources: Arc<Sources>,
 }
@@ -180,7 +175,7 @@ enum Event {
 
 impl Linker {
     /// Creates a linker whose files keep `current_line` up to date once line tracking is enabled.
-    /// `sources` tells which files are translated from JavaScript.
+    /// `sources` tells which files are translations.
     pub fn new(current_line: Arc<CurrentLine>, sources: Arc<Sources>) -> Self {
         Self {
             current_line,
@@ -194,17 +189,29 @@ impl Linker {
         self.runs_tests.store(true, Ordering::Relaxed);
     }
 
-    /// Sets the operations that the files use for the members of objects. Only the first call counts.
-    pub fn set_member_access(&self, access: MemberAccess) {
-        self.members.access.get_or_init(|| access);
+    /// Adds a language to the host. Only the first call counts.
+    pub fn set_language(&self, language: Box<dyn Language>) {
+        self.language.get_or_init(|| language);
+    }
+
+    pub(crate) fn language(&self) -> Option<&dyn Language> {
+        self.language.get().map(AsRef::as_ref)
+    }
+
+    /// Returns the script and all modules.
+    pub fn files(&self) -> Vec<Arc<File>> {
+        lock(&self.files).all().cloned().collect()
     }
 
     /// Rewrites a text, and adds the functions that its library needs.
     pub(crate) fn prepare(&self, engine: &Engine, mut tree: SyntaxTree, name: &str, role: Role<'_>) -> Prepared {
         let is_text = matches!(role, Role::Text) || self.is_paused() && matches!(role, Role::Script | Role::Input(_));
+        if let Some(language) = self.language() {
+            language.apply_first_rules(&mut tree);
+        }
         tree.rewrite(match role {
             Role::Library(path) => TextKind::Library(path),
-            _ if self.sources.is_translated(name) => TextKind::JavaScript,
+            _ if self.sources.is_translated(name) => TextKind::Translated,
             _ if !self.sources.is_users_rhai(name) => TextKind::Command,
             _ if self.runs_tests.load(Ordering::Relaxed) => TextKind::Test,
             _ => TextKind::Script,
@@ -212,24 +219,18 @@ impl Linker {
         // The number tells a text from earlier ones of the same name, whose closures can still be called.
         pointers::apply(&mut tree, (name, if is_text { self.next_number() } else { 0 }));
         // The inputs of a session share their functions, so each of them has to be ordinary Rhai.
-        let translation = self
-            .sources
-            .translation(name)
-            .filter(|_| !matches!(role, Role::Input(_)));
-        let is_javascript = translation.is_some();
-        let tracker = Tracker::new(
-            &self.current_line,
-            name,
-            translation,
-            self.members.access.get().copied(),
-        );
+        let translation = match role {
+            Role::Input(_) => None,
+            _ => self.sources.translation(name),
+        };
+        let tracker = Tracker::new(&self.current_line, name, translation);
         tracker.apply(&mut tree.code);
+        if let Some(language) = self.language() {
+            language.apply_last_rules(engine, &mut tree, self.sources.is_translated(name));
+        }
 
         let (mut ast, analysis) = tree.into_parts();
         ast.set_source(name);
-        if let Some(functions) = self.members.functions(engine, &analysis, is_javascript) {
-            ast.combine(AST::new_from_module(functions));
-        }
         let hides_methods = hidden_methods::find(&ast).next().is_some();
         Prepared {
             ast,
@@ -282,7 +283,7 @@ impl Linker {
     }
 
     /// The module that has been loaded last under `name`, or is being loaded.
-    pub(crate) fn module(&self, name: &str) -> Option<Arc<File>> {
+    pub fn module(&self, name: &str) -> Option<Arc<File>> {
         lock(&self.files)
             .modules
             .iter()
@@ -328,7 +329,7 @@ impl Linker {
     }
 
     /// The number that the next module or text gets.
-    pub(crate) fn next_number(&self) -> usize {
+    pub fn next_number(&self) -> usize {
         lock(&self.files).modules.len() + 1
     }
 
@@ -419,7 +420,10 @@ impl Linker {
         let global = context.global_runtime_state_mut();
         self.refresh(global);
         file.set_state(global);
-        self.check_imports(&node::call_at(context, "import", Position::NONE), file)
+        match self.language() {
+            Some(language) => language.check_imports(&node::call_at(context, "import", Position::NONE), file),
+            None => Ok(()),
+        }
     }
 
     /// The first statement of a file: gives the run its constants, imports and stack of libraries.

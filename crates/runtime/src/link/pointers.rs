@@ -3,19 +3,19 @@
 //! Rhai names a closure after its text and position, which two files may have in common. It also binds an environment
 //! to it that doubles with each nested call (docs/explanation/dependencies.md), and that the linker does not need.
 //!
-//! A closure also gets what JavaScript expects of a function. It is [named](closure_name) after the variable or key
-//! that it initializes. And each evaluation copies the text of its name, whose address is thus its identity.
+//! A closure is also [named](closure_name) after the variable or key that it initializes. And each evaluation copies
+//! the text of its name, whose address is thus its identity.
 
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use rhai::{EvalAltResult, Expr, ScriptFuncDef, ScriptFuncPayload, Stmt, StmtBlock};
+use rhai::{EvalAltResult, Expr, ScriptFuncDef, ScriptFuncPayload, StmtBlock};
 
 use super::file::with_body;
 use super::named_pointer;
 use crate::prelude::*;
-use crate::rewrite::visit::{self, Code, Part};
-use crate::rewrite::{CLOSURE_PREFIX, SyntaxTree, node, written_key};
+use crate::rewrite::visit::{self, Part};
+use crate::rewrite::{CLOSURE_PREFIX, SyntaxTree, node};
 
 /// Returns the variable or key that a closure initializes, given the name in its pointer. It may be empty.
 pub fn closure_name(function: &str) -> &str {
@@ -33,7 +33,8 @@ pub fn function_name(function: &FnPtr) -> &str {
 
 /// Gives the closures names that depend on `file`, and replaces the pointers to them.
 pub(super) fn apply(tree: &mut SyntaxTree, file: impl Hash) {
-    let owners = owners(&mut tree.code);
+    tree.name_closures(|name, value| (name, value));
+    let owners = tree.closure_names.take().unwrap_or_default();
     let required_parameters = &mut tree.analysis.names.required_parameters;
 
     let mut signatures = HashMap::new();
@@ -66,37 +67,6 @@ pub(super) fn apply(tree: &mut SyntaxTree, file: impl Hash) {
         }
         _ => {}
     });
-}
-
-/// Returns the variable or key that each closure initializes, by the name of the closure.
-fn owners(code: &mut Code) -> HashMap<ImmutableString, String> {
-    let mut owners = HashMap::new();
-    let mut add = |owner: &str, mut value: &Expr| {
-        // `js::variadic(1, |first, rest| …)` and the like stand for their closure.
-        while let Expr::FnCall(call, _) = value
-            && call.is_qualified()
-            && let ("variadic" | "constructor", [_, inner]) | ("function", [inner, _]) = (&*call.name, &call.args[..])
-        {
-            value = inner;
-        }
-        // The key in a class may begin with a word such as `static`.
-        let owner = owner.rsplit(' ').next().unwrap_or_default();
-        owners.extend(visit::closure(value).map(|(name, _)| (name, owner.to_owned())));
-    };
-
-    code.walk_up(&mut |part| match part {
-        Part::Statement(Stmt::Var(declaration, ..)) => add(&declaration.0.name, &declaration.1),
-        Part::Statement(Stmt::Assignment(sides)) if let Expr::Variable(variable, ..) = &sides.1.lhs => {
-            add(&variable.1, &sides.1.rhs);
-        }
-        Part::Expression(Expr::Map(map, _)) => {
-            for (key, value) in &map.0 {
-                add(written_key(&key.name), value);
-            }
-        }
-        _ => {}
-    });
-    owners
 }
 
 fn new_pointer(position: rhai::Position, signature: ScriptFuncDef) -> Expr {

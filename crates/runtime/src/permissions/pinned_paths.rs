@@ -11,8 +11,7 @@ use std::sync::{Arc, Mutex};
 use agencysh_os::atomic_file::parent_folder;
 
 use super::{FinalSymlink, Permissions, resolve_symlinks};
-use crate::script::lookup::has_extension;
-use crate::source::translation::is_javascript;
+use crate::script::paths::has_extension;
 use crate::{NativeContext, NativeError, lock};
 
 /// The real path for each pinned absolute path.
@@ -96,9 +95,14 @@ impl NativeContext {
         &self,
         file: &Path,
         pinned: impl Iterator<Item = PathBuf>,
+        language: Option<&dyn crate::language::Language>,
     ) -> Result<(), NativeError> {
-        let is_code = is_code(&real_path(file));
-        self.check_source_path(file, pinned.filter(|_| is_code))
+        let real = real_path(file);
+        if is_code(&real) || language.is_some_and(|language| language.is_source(&real)) {
+            self.check_source_path(file, pinned)
+        } else {
+            self.check_source_path(file, [])
+        }
     }
 
     /// Allows a source file if it is at or below one of the `pinned` paths, or if the run has file access to it.
@@ -111,10 +115,10 @@ impl NativeContext {
     }
 }
 
-/// Returns whether a path is a source file, a JSON file of a package, or a directory that may have such files.
+/// Returns whether a path is a Rhai file, a JSON file of a package, or a directory that may have such files.
 fn is_code(path: &Path) -> bool {
     let is_of_package = path.ends_with("package.json") || path.iter().any(|name| name == "node_modules");
-    has_extension(path, "rhai") || is_javascript(path) || has_extension(path, "json") && is_of_package || path.is_dir()
+    has_extension(path, "rhai") || has_extension(path, "json") && is_of_package || path.is_dir()
 }
 
 fn absolute(path: &Path) -> PathBuf {

@@ -9,7 +9,7 @@ use super::visit::{self, Code, Part};
 use crate::source::stdlib;
 
 /// A name, and a number of parameters without the receiver.
-pub(crate) type Signature = (ImmutableString, usize);
+pub type Signature = (ImmutableString, usize);
 
 /// The function that pauses a script.
 pub(crate) const BREAKPOINT: &str = "breakpoint";
@@ -19,36 +19,38 @@ const READING_FUNCTIONS: [&str; 6] = [rhai::OP_CONTAINS, "get", "is_empty", "key
 
 /// The symbol information of a text that the linker needs at run time.
 #[derive(Debug, Default)]
-pub(crate) struct Names {
+pub struct Names {
     /// The alias and the member of each `alias::member`.
-    pub(crate) qualified: HashSet<(ImmutableString, ImmutableString)>,
+    pub qualified: HashSet<(ImmutableString, ImmutableString)>,
     /// The functions that it calls without a module, apart from one overload that calls another.
-    pub(crate) called: HashSet<ImmutableString>,
+    pub called: HashSet<ImmutableString>,
     /// For each function that has a parameter with a default, the number of parameters before that one.
     pub(crate) required_parameters: HashMap<ImmutableString, usize>,
 }
 
 /// The constructs that occur in a text.
 #[derive(Default)]
-pub(crate) struct Analysis {
+pub struct Analysis {
     /// The aliases of its imports.
     pub(crate) aliases: Vec<ImmutableString>,
     /// Whether `f!(…)` or `eval` may give it names that it does not declare.
     pub(crate) has_dynamic_names: bool,
-    /// Whether it uses a namespace whose functions load modules: `js`, or one of [`stdlib::PRELUDE`].
-    loads_modules: bool,
-    /// Whether it may use objects of `js`.
-    pub(crate) has_objects: bool,
+    /// The paths of its imports, as far as they are literals.
+    pub imported_paths: Vec<ImmutableString>,
+    /// Whether it uses a namespace whose functions load modules, such as those of [`stdlib::PRELUDE`].
+    pub loads_modules: bool,
+    /// Whether it is an input of a session, and so shares its variables and functions with other inputs.
+    pub is_session_input: bool,
     /// Whether it has a breakpoint, at which the inputs of a REPL may call its functions.
     has_breakpoint: bool,
     /// Levels of sub-modules in its longest path.
     pub(crate) nesting: usize,
     /// The methods that it calls.
-    pub(crate) methods: HashSet<Signature>,
+    pub methods: HashSet<Signature>,
     /// The names after its dots, other than those of methods.
-    pub(crate) properties: HashSet<ImmutableString>,
+    pub properties: HashSet<ImmutableString>,
     /// The properties on the left sides of its assignments.
-    pub(crate) assigned_properties: HashSet<ImmutableString>,
+    pub assigned_properties: HashSet<ImmutableString>,
     pub(crate) names: Names,
     /// The functions that it defines.
     functions: HashSet<Signature>,
@@ -82,7 +84,8 @@ impl Analysis {
 
     /// Adds the functions of the earlier inputs of a session. The code of other inputs may do anything.
     pub(crate) fn add_session(&mut self, functions: &Module) {
-        (self.has_objects, self.assigns_this) = (true, true);
+        self.is_session_input = true;
+        self.assigns_this = true;
         for (.., function) in functions.iter_script_fn_info() {
             self.functions.insert((function.name.clone(), function.params.len()));
             if function.name.starts_with(CLOSURE_PREFIX) {
@@ -90,6 +93,11 @@ impl Analysis {
             }
         }
         self.changed_by_closures.extend(self.captured.iter().cloned());
+    }
+
+    /// Returns whether the text has a name that begins with `namespace::`.
+    pub fn uses_namespace(&self, namespace: &str) -> bool {
+        self.names.qualified.iter().any(|(alias, _)| alias == namespace)
     }
 
     /// Returns whether a method may replace its receiver. `call` takes a function from anywhere.
@@ -130,7 +138,7 @@ impl Analysis {
             Part::Statement(Stmt::Import(import, _)) => {
                 self.aliases.push(import.1.name.clone());
                 if let Expr::StringConstant(path, _) = &import.0 {
-                    self.has_objects |= stdlib::module_name(path).starts_with("arangosh/");
+                    self.imported_paths.push(path.clone());
                 }
             }
             Part::Statement(Stmt::Share(variables)) => {
@@ -168,12 +176,8 @@ impl Analysis {
 
     fn add_path(&mut self, namespace: &Namespace, member: &ImmutableString) {
         let Some(root) = namespace.path.first() else { return };
-        if root.name == "js" {
-            self.has_objects = true;
-        } else {
-            self.names.qualified.insert((root.name.clone(), member.clone()));
-        }
-        self.loads_modules |= root.name == "js" || stdlib::prelude_module(&root.name).is_some();
+        self.names.qualified.insert((root.name.clone(), member.clone()));
+        self.loads_modules |= stdlib::prelude_module(&root.name).is_some();
         self.nesting = self.nesting.max(namespace.path.len() - 1);
     }
 

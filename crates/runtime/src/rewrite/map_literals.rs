@@ -26,7 +26,7 @@ enum Id {
 
 /// The keys of the map literals in a text.
 #[derive(Default)]
-pub(crate) struct MapLiterals {
+pub struct MapLiterals {
     keys: HashMap<Id, Vec<Key>>,
     /// The braces that are open, innermost last. A map literal has the keys that have been read.
     open: Vec<Option<(Id, Vec<Key>)>>,
@@ -107,7 +107,7 @@ impl MapLiterals {
     }
 
     /// Gives a map literal all its members in the order of the text. A constant value gets the position of its key.
-    pub(super) fn restore(&self, literal: &mut Expr) {
+    pub fn restore(&self, literal: &mut Expr) {
         let Expr::Map(map, position) = literal else { return };
         let mut marked = map.1.keys().take_while(|_| self.numbered > 0);
         let number = marked.find_map(|key| key.rsplit_once(MARKER)?.1.parse().ok());

@@ -2,8 +2,6 @@
 //!
 //! | Module | Rule |
 //! |---|---|
-//! | `key_order` | the keys of a `js::object` keep their order |
-//! | `templates` | `js::text` and `js::error` convert each value of a template |
 //! | `missing_keys` | `??`, `?.`, `== ()` and `=` allow a key to be missing |
 //! | `caught_errors` | a caught error of the engine has the members of all errors |
 //! | `membership` | `in` and `!in` do not copy their container |
@@ -15,33 +13,32 @@
 //!
 //! `visit` knows the shape of the tree, `analysis` collects facts about the whole text, and `node` makes the
 //! replacements. A node keeps the expressions that it evaluates as its children, so later rules still reach them. To
-//! add a rule, write a file like `caught_errors`, and apply it in `SyntaxTree::rewrite`. The linker and the debugger
-//! have rules of their own.
+//! add a rule, write a file like `caught_errors`, and apply it in `SyntaxTree::rewrite`. The linker, the debugger
+//! and a [language](crate::language) have rules of their own.
 
 mod analysis;
 mod assertions;
 mod caught_errors;
-mod key_order;
 mod library_options;
 mod map_literals;
 mod membership;
 mod missing_keys;
-pub(crate) mod node;
+pub mod node;
 mod ordering;
 mod receivers;
 mod secrets;
-mod templates;
-pub(crate) mod visit;
+pub mod visit;
 
-use rhai::{AST, Module, ParseError, Shared};
+use std::collections::HashMap;
+
+use rhai::{AST, Expr, ImmutableString, Module, ParseError, Shared, Stmt};
 
 use visit::{Code, Part};
 
-pub(crate) use analysis::{Analysis, BREAKPOINT, Names, Signature};
+pub(crate) use analysis::BREAKPOINT;
+pub use analysis::{Analysis, Names, Signature};
 pub use assertions::{Comparison, Operands};
-pub use key_order::written_key;
-pub use map_literals::MAX_POSITION;
-pub(crate) use map_literals::MapLiterals;
+pub use map_literals::{MAX_POSITION, MapLiterals};
 pub use ordering::CONVERSION;
 pub use secrets::has_secret_argument;
 
@@ -50,9 +47,16 @@ pub const CLOSURE_PREFIX: &str = "anon$";
 
 /// A parsed text.
 pub struct SyntaxTree {
-    pub(crate) code: Code,
-    pub(crate) analysis: Analysis,
-    literals: MapLiterals,
+    /// Its statements and functions.
+    pub code: Code,
+    /// The constructs that occur in it.
+    pub analysis: Analysis,
+    /// Its map literals as they are written.
+    pub literals: MapLiterals,
+    /// Built-in functions that a rule has made for this text alone.
+    pub native_functions: Module,
+    /// See [`Self::name_closures`].
+    pub(crate) closure_names: Option<HashMap<ImmutableString, String>>,
 }
 
 /// The kinds of texts for which the rules differ.
@@ -64,8 +68,8 @@ pub(crate) enum TextKind<'a> {
     Test,
     /// The module of the standard library with this path.
     Library(&'a str),
-    /// Translated JavaScript.
-    JavaScript,
+    /// A translation from another language.
+    Translated,
     /// A command of the standard library.
     Command,
 }
@@ -85,7 +89,39 @@ impl SyntaxTree {
             code,
             analysis,
             literals,
+            native_functions: Module::new(),
+            closure_names: None,
         })
+    }
+
+    /// Names each closure after the variable or key that it initializes. Only the first call counts.
+    ///
+    /// `unwrap` gets each such name with its value, and returns the name and the expression that they stand for.
+    pub fn name_closures(&mut self, unwrap: for<'a> fn(&'a str, &'a Expr) -> (&'a str, &'a Expr)) {
+        if self.closure_names.is_some() {
+            return;
+        }
+
+        let mut names = HashMap::new();
+        let mut add = |name: &str, value: &Expr| {
+            let (name, value) = unwrap(name, value);
+            if let Some((closure, _)) = visit::closure(value) {
+                names.insert(closure, name.to_owned());
+            }
+        };
+        self.code.walk_up(&mut |part| match part {
+            Part::Statement(Stmt::Var(declaration, ..)) => add(&declaration.0.name, &declaration.1),
+            Part::Statement(Stmt::Assignment(sides)) if let Expr::Variable(variable, ..) = &sides.1.lhs => {
+                add(&variable.1, &sides.1.rhs);
+            }
+            Part::Expression(Expr::Map(map, _)) => {
+                for (key, value) in &map.0 {
+                    add(&key.name, value);
+                }
+            }
+            _ => {}
+        });
+        self.closure_names = Some(names);
     }
 
     /// Returns the tree for a reader, such as `check`: no rule is applied, and map literals have all their members.
@@ -106,14 +142,11 @@ impl SyntaxTree {
             code,
             analysis,
             literals,
+            ..
         } = self;
-        if analysis.has_objects {
-            key_order::apply(code, literals);
-            code.walk_up(&mut templates::apply);
-        }
         // JavaScript may read any missing key, so only its assignments need the rule.
         code.walk_up(&mut |part| {
-            if kind != TextKind::JavaScript || matches!(part, Part::Statement(_)) {
+            if kind != TextKind::Translated || matches!(part, Part::Statement(_)) {
                 missing_keys::Rule(&literals.optional_indexes).apply(part);
             }
         });
@@ -133,7 +166,8 @@ impl SyntaxTree {
     }
 
     pub(crate) fn into_parts(self) -> (AST, Analysis) {
-        let functions = Module::from(self.code.functions.into_iter().map(Shared::new));
+        let mut functions = Module::from(self.code.functions.into_iter().map(Shared::new));
+        functions.combine(self.native_functions);
         (AST::new(self.code.statements, functions), self.analysis)
     }
 }

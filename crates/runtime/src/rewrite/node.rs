@@ -61,7 +61,7 @@ pub(crate) fn register_function(module: &mut Module) {
 }
 
 /// Returns an expression that calls `evaluate`.
-pub(crate) fn new(
+pub fn new(
     position: Position,
     evaluate: impl Fn(&mut EvalContext) -> EngineResult<Dynamic> + Send + Sync + 'static,
 ) -> Expr {
@@ -88,7 +88,7 @@ pub(crate) fn with_purpose(
 }
 
 /// Replaces an expression by a node that passes it to `evaluate`.
-pub(crate) fn wrap(
+pub fn wrap(
     expression: &mut Expr,
     evaluate: impl Fn(&mut EvalContext, &Expr) -> EngineResult<Dynamic> + Send + Sync + 'static,
 ) {
@@ -154,19 +154,21 @@ pub(crate) fn is_literal(expression: &Expr) -> bool {
 }
 
 /// Evaluates an expression that a node has replaced.
-pub(crate) fn evaluate(context: &mut EvalContext, expression: &Expr) -> EngineResult<Dynamic> {
+pub fn evaluate(context: &mut EvalContext, expression: &Expr) -> EngineResult<Dynamic> {
     context.eval_expression_tree(&Expression::from(expression))
 }
 
 /// An expression that a node evaluates, and to which no further rule is applied.
-pub(crate) enum Operand {
+pub enum Operand {
     /// Another node, which is called directly. Rhai would look up the custom syntax each time.
     Node(Arc<Evaluate>),
+    /// Any other expression.
     Expression(Expr),
 }
 
 impl Operand {
-    pub(crate) fn new(expression: Expr) -> Self {
+    /// Takes an expression out of the tree.
+    pub fn new(expression: Expr) -> Self {
         if let Expr::Custom(custom, _) = &expression
             && custom.inputs.is_empty()
             && let Some(node) = custom.state.read_lock::<Node>()
@@ -176,7 +178,8 @@ impl Operand {
         Self::Expression(expression)
     }
 
-    pub(crate) fn evaluate(&self, context: &mut EvalContext) -> EngineResult<Dynamic> {
+    /// Returns its value, or the error that it throws.
+    pub fn evaluate(&self, context: &mut EvalContext) -> EngineResult<Dynamic> {
         match self {
             Self::Node(node) => {
                 let value = node(context, &[])?;
@@ -189,6 +192,6 @@ impl Operand {
 }
 
 /// Returns the context of a call at `position`, through which a node calls functions as a built-in function does.
-pub(crate) fn call_at<'a>(context: &'a EvalContext, name: &'a str, position: Position) -> Call<'a> {
+pub fn call_at<'a>(context: &'a EvalContext, name: &'a str, position: Position) -> Call<'a> {
     Call::new_with_all_fields(context.engine(), name, None, context.global_runtime_state(), position)
 }

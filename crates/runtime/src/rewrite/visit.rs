@@ -10,14 +10,14 @@ use rhai::{ASTFlags, Expr, FlowControl, FnPtr, ImmutableString, ScriptFuncDef, S
 use super::CLOSURE_PREFIX;
 
 /// The statements and the functions of a text. Its closures are functions, too.
-pub(crate) struct Code {
+pub struct Code {
     pub(crate) statements: Vec<Stmt>,
     pub(crate) functions: Vec<ScriptFuncDef>,
 }
 
 impl Code {
     /// Returns the statements of the top level, and those of each function's body.
-    pub(crate) fn outermost_statements(&mut self) -> impl Iterator<Item = &mut Stmt> {
+    pub fn outermost_statements(&mut self) -> impl Iterator<Item = &mut Stmt> {
         let bodies = self.functions.iter_mut().map(body);
         self.statements
             .iter_mut()
@@ -25,13 +25,13 @@ impl Code {
     }
 
     /// Returns the closures.
-    pub(crate) fn closures(&mut self) -> impl Iterator<Item = &mut ScriptFuncDef> {
+    pub fn closures(&mut self) -> impl Iterator<Item = &mut ScriptFuncDef> {
         let functions = self.functions.iter_mut();
         functions.filter(|function| function.name.starts_with(CLOSURE_PREFIX))
     }
 
     /// Calls [`Part::walk_up`] for all of the code.
-    pub(crate) fn walk_up(&mut self, visit: &mut dyn FnMut(Part<'_>)) {
+    pub fn walk_up(&mut self, visit: &mut dyn FnMut(Part<'_>)) {
         for statement in self.outermost_statements() {
             Part::Statement(statement).walk_up(visit);
         }
@@ -39,8 +39,10 @@ impl Code {
 }
 
 /// A part of the syntax tree.
-pub(crate) enum Part<'a> {
+pub enum Part<'a> {
+    /// A statement.
     Statement(&'a mut Stmt),
+    /// An expression, or a step of a chain.
     Expression(&'a mut Expr),
     /// The left side of an assignment. Rhai does not evaluate it, so it cannot be replaced.
     Target(&'a mut Expr),
@@ -48,7 +50,7 @@ pub(crate) enum Part<'a> {
 
 impl Part<'_> {
     /// Calls `visit` for each direct child, in the order of the text.
-    pub(crate) fn children(self, visit: &mut dyn FnMut(Part<'_>)) {
+    pub fn children(self, visit: &mut dyn FnMut(Part<'_>)) {
         match self {
             Self::Statement(statement) => children_of_statement(statement, visit),
             Self::Expression(expression) | Self::Target(expression) => children_of_expression(expression, visit),
@@ -56,13 +58,13 @@ impl Part<'_> {
     }
 
     /// Calls `visit` for this part and then for everything in it. The body of a closure is a function of its own.
-    pub(crate) fn walk(mut self, visit: &mut dyn FnMut(&mut Part<'_>)) {
+    pub fn walk(mut self, visit: &mut dyn FnMut(&mut Part<'_>)) {
         visit(&mut self);
         self.children(&mut |child| child.walk(visit));
     }
 
     /// Calls `visit` for everything in this part and then for the part, so that no replacement is visited again.
-    pub(crate) fn walk_up(mut self, visit: &mut dyn FnMut(Part<'_>)) {
+    pub fn walk_up(mut self, visit: &mut dyn FnMut(Part<'_>)) {
         let same = match &mut self {
             Self::Statement(statement) => Part::Statement(statement),
             Self::Expression(expression) | Self::Target(expression) => Part::Expression(expression),
@@ -72,7 +74,7 @@ impl Part<'_> {
     }
 
     /// Returns whether `test` holds for this part or for anything in it.
-    pub(crate) fn any(self, mut test: impl FnMut(&mut Part<'_>) -> bool) -> bool {
+    pub fn any(self, mut test: impl FnMut(&mut Part<'_>) -> bool) -> bool {
         let mut is_found = false;
         self.walk(&mut |part| is_found = is_found || test(part));
         is_found
@@ -80,7 +82,7 @@ impl Part<'_> {
 }
 
 /// Returns the name of the function of a closure, and the variables that it captures.
-pub(crate) fn closure(expression: &Expr) -> Option<(ImmutableString, Vec<ImmutableString>)> {
+pub fn closure(expression: &Expr) -> Option<(ImmutableString, Vec<ImmutableString>)> {
     if let Expr::DynamicConstant(value, _) = expression {
         return Some((value.read_lock::<FnPtr>()?.fn_name().into(), Vec::new()));
     }
@@ -97,14 +99,14 @@ pub(crate) fn closure(expression: &Expr) -> Option<(ImmutableString, Vec<Immutab
 }
 
 /// Returns the statements of a function.
-pub(crate) fn body(function: &mut ScriptFuncDef) -> &mut StmtBlock {
+pub fn body(function: &mut ScriptFuncDef) -> &mut StmtBlock {
     let ScriptFuncPayload::Statements(block) = &mut function.body;
     block
 }
 
 /// Returns the parts of a chain such as `a.b[c].d(e)`: `a`, the property `b`, the index `c` and the method call `d(e)`.
 /// Any other expression is its own only part.
-pub(crate) fn chain(expression: &mut Expr) -> Vec<&mut Expr> {
+pub fn chain(expression: &mut Expr) -> Vec<&mut Expr> {
     let mut parts = Vec::new();
     let mut rest = expression;
 

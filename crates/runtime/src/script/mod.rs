@@ -5,7 +5,7 @@
 //! | [`interpreter`] | the engine of a host; compiles scripts with the [`parser`] |
 //! | [`engine`], `runtime_checks`, `exit` | settings of that engine; deadlines, limits and `exit` during a run |
 //! | `timeout_trace` | the place at which the deadline has ended a test |
-//! | [`resolver`], [`lookup`], `script_text` | imports; the search for their files; script files |
+//! | [`resolver`], [`paths`], `script_text` | imports; the paths of their files; script files |
 //! | `call_state` | calls into a script that waits in a built-in function |
 //! | [`debugger`], `breakpoints` | pauses at failures and at `breakpoint()` |
 
@@ -15,8 +15,8 @@ pub mod debugger;
 pub mod engine;
 mod exit;
 pub mod interpreter;
-pub mod lookup;
 pub mod parser;
+pub mod paths;
 pub mod resolver;
 mod runtime_checks;
 mod script_text;

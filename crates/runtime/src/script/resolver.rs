@@ -1,36 +1,27 @@
 //! Resolves imports: standard library, modules of the host, files beside the importing script, module directories.
 
-mod javascript;
 mod lazy;
-mod require;
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::SystemTime;
 
-use agencysh_control::RunControl;
 use agencysh_os::atomic_file::parent_folder;
 use rhai::{Engine, EvalAltResult, GlobalRuntimeState, Module, ModuleResolver, ParseError, Position, Scope, Shared};
 
 use super::engine::ReplInput;
-use super::lookup::{Found, Inclusion, Lookup, has_extension, is_file_path, shortest_path};
 use super::parser::Parser;
+use super::paths::{Search, has_extension, is_file_path, normalized, shortest_path, suffixed};
 use super::{breakpoints, script_text};
-use crate::link::{Linker, Prepared, Role};
+use crate::link::{File, Linker, Prepared, Role};
+use crate::prelude::Call;
 use crate::source::Sources;
 use crate::source::stdlib;
-use crate::source::translation::{Form, TranslatedScript};
 use crate::{EngineResult, NativeContext, NativeError, lock, with_causes};
 
-pub use javascript::{execute, load};
 pub use lazy::add_library_functions;
 pub(super) use lazy::register_prelude;
-pub use require::{INSTALLED_PREFIX, Required, is_installed, require};
-
-/// Translates a text, whose name in errors comes first. It reads no other code, but asks which modules exist. The host
-/// provides this function, as the translator depends on this crate.
-pub type Translator = fn(&str, &str, &Form, &Lookup<'_>, &RunControl) -> Result<TranslatedScript, NativeError>;
 
 /// Called with an importing script and a file.
 pub type ImportHook = Arc<dyn Fn(&Path, &Path) + Send + Sync>;
@@ -46,9 +37,7 @@ pub struct ModuleSearch {
     pub namespaces: Vec<&'static str>,
     /// Called for each candidate file of a module, before the file is read.
     pub on_import: Option<ImportHook>,
-    /// If set, JavaScript files can be imported as well.
-    pub translator: Option<Translator>,
-    /// The working directory for the paths in JavaScript; by default that of the process.
+    /// The working directory for the paths of modules; by default that of the process.
     pub working_dir: Option<PathBuf>,
 }
 
@@ -64,9 +53,12 @@ pub struct Resolver {
     pub linker: Arc<Linker>,
     /// Parses the script and its modules.
     pub parser: Parser,
-    sources: Arc<Sources>,
-    search: ModuleSearch,
-    context: Arc<NativeContext>,
+    /// The texts that have been compiled.
+    pub sources: Arc<Sources>,
+    /// The places where modules are found.
+    pub search: ModuleSearch,
+    /// The context of the host's runs.
+    pub context: Arc<NativeContext>,
     loaded: Mutex<HashMap<String, LoadedModule>>,
     /// Scripts being loaded, outermost first.
     loading: Mutex<Vec<ModuleSource>>,
@@ -79,14 +71,15 @@ struct LoadedModule {
 
 /// Origin of the source text of a module.
 #[derive(Debug, Clone, PartialEq, Eq)]
-struct ModuleSource {
+pub struct ModuleSource {
     /// Name in error locations.
-    name: String,
+    pub name: String,
     /// Unique key; for files the canonical path.
-    id: String,
+    pub id: String,
     /// Text of a module of the standard library or the host; `None` for files.
     text: Option<Arc<str>>,
-    path: PathBuf,
+    /// Empty unless the module is a file.
+    pub path: PathBuf,
 }
 
 impl ModuleSource {
@@ -204,7 +197,7 @@ impl Resolver {
     /// It is not found, or cannot be read.
     pub fn read_module(&self, importer: &str, path: &str) -> Result<(String, String), NativeError> {
         let module = self.locate(importer, path)?;
-        let text = self.read(&module, &Form::Module)?;
+        let text = self.read(&module)?;
         Ok((module.name, text))
     }
 
@@ -228,7 +221,7 @@ impl Resolver {
         if module.name.starts_with(stdlib::SOURCE_PREFIX) || !seen.insert(module.id.clone()) {
             return Ok(());
         }
-        let Ok(text) = self.read(&module, &Form::Module) else {
+        let Ok(text) = self.read(&module) else {
             return Ok(());
         };
 
@@ -243,11 +236,14 @@ impl Resolver {
     }
 
     /// Finds the module of an import: in the standard library, among the host's, or in a file.
-    fn locate(&self, importer: &str, path: &str) -> Result<ModuleSource, NativeError> {
+    ///
+    /// # Errors
+    /// The module is not found or is ambiguous, or the run must not read it.
+    pub fn locate(&self, importer: &str, path: &str) -> Result<ModuleSource, NativeError> {
         if let Some(module) = self.embedded_module(importer, path)? {
             return Ok(module);
         }
-        if let Some(Found::File(file)) = self.find(importer, Inclusion::Import, path) {
+        if let Some(file) = self.find_file(importer, path) {
             return self.permitted_source(&file);
         }
 
@@ -257,8 +253,65 @@ impl Resolver {
             return Err(NativeError::plain("import.not_needed", message).with_context("module", path.to_owned()));
         }
 
-        let tried = self.with_lookup(importer, |lookup| lookup.candidates(Inclusion::Import, path));
-        Err(not_found(path, &tried))
+        Err(not_found(path, &self.candidates(importer, path)))
+    }
+
+    /// Returns the module path and the working directory as canonical paths.
+    pub fn directories(&self) -> Search {
+        let working_dir = self.search.working_dir.as_deref().unwrap_or(Path::new("."));
+        let folders = self.search.folders.iter();
+        Search {
+            module_path: folders.filter_map(|folder| folder.canonicalize().ok()).collect(),
+            working_dir: working_dir.canonicalize().unwrap_or_else(|_| "/".into()),
+        }
+    }
+
+    /// Returns the files that an import may mean, the preferred one first.
+    fn candidates(&self, importer: &str, path: &str) -> Vec<PathBuf> {
+        let directories = self.directories();
+        let mut bases = vec![directories.directory_of(importer)];
+        if !is_file_path(path) {
+            bases.extend(directories.module_path);
+        }
+
+        let mut candidates = Vec::new();
+        for base in bases {
+            let file = normalized(&base.join(path));
+            if has_extension(&file, "rhai") {
+                candidates.push(file);
+            } else if let Some(language) = self.linker.language() {
+                candidates.extend(language.module_files(&file, self.sources.is_translated(importer)));
+            } else {
+                candidates.push(suffixed(&file, ".rhai"));
+            }
+        }
+        candidates
+    }
+
+    fn find_file(&self, importer: &str, path: &str) -> Option<PathBuf> {
+        let candidates = self.candidates(importer, path);
+        let found = candidates.iter().find(|file| file.is_file());
+        self.report_search(importer, &candidates, found);
+        found.cloned()
+    }
+
+    /// Tells [`ModuleSearch::on_import`] of the file that a search has found, and of the candidates that would be
+    /// found in its place if they existed.
+    pub fn report_search(&self, importer: &str, candidates: &[PathBuf], found: Option<&PathBuf>) {
+        let Some(hook) = &self.search.on_import else { return };
+        let preferred = candidates.iter().take_while(|candidate| Some(*candidate) != found);
+        for file in preferred.chain(found) {
+            hook(Path::new(importer), &shortest_path(file));
+        }
+    }
+
+    /// Returns a file that has been found as a module.
+    ///
+    /// # Errors
+    /// The run must not read it.
+    pub fn permitted_source(&self, file: &Path) -> Result<ModuleSource, NativeError> {
+        self.check_readable(file, self.context.invocation().script.as_deref())?;
+        Ok(ModuleSource::file(shortest_path(file)))
     }
 
     /// Returns the module of the host or of the standard library that `path` names, if any.
@@ -268,7 +321,7 @@ impl Resolver {
     ///
     /// # Errors
     /// The name is also that of a file, which a public module would hide.
-    fn embedded_module(&self, importer: &str, path: &str) -> Result<Option<ModuleSource>, NativeError> {
+    pub fn embedded_module(&self, importer: &str, path: &str) -> Result<Option<ModuleSource>, NativeError> {
         let host_name = path.strip_suffix(".rhai").unwrap_or(path);
         if let Some((name, text)) = self.search.host_modules.get_key_value(host_name) {
             return Ok(Some(ModuleSource::text(format!("<{name}>"), text)));
@@ -287,10 +340,10 @@ impl Resolver {
         }
 
         // A script called db.rhai cannot mean itself, and a copy of the module means the same.
-        if let Some(Found::File(file)) = self.find(importer, Inclusion::Import, path)
+        if let Some(file) = self.find_file(importer, path)
             && let Ok(hidden) = self.permitted_source(&file)
             && hidden.id != ModuleSource::file(importer.into()).id
-            && javascript::read_permitted(&file).is_ok_and(|own| own != text)
+            && read_file(&hidden).is_ok_and(|own| own != text)
         {
             let message = format!(
                 "'{path}' is both a module of the standard library and the file '{}'; \
@@ -313,20 +366,21 @@ impl Resolver {
         let module_folders = self.search.folders.iter().map(PathBuf::as_path);
         let folders = script.map(parent_folder).into_iter().chain(module_folders);
         let pinned = folders.map(|folder| self.context.permissions.pin(folder));
-        self.context.check_module_path(file, pinned)
+        self.context.check_module_path(file, pinned, self.linker.language())
     }
 
-    #[expect(clippy::disallowed_methods, reason = "`locate` has checked the file")]
-    fn read(&self, module: &ModuleSource, form: &Form) -> Result<String, NativeError> {
+    /// Returns the Rhai code of a module, which is translated first if necessary.
+    ///
+    /// # Errors
+    /// The file cannot be read or translated.
+    pub fn read(&self, module: &ModuleSource) -> Result<String, NativeError> {
         if let Some(text) = &module.text {
             return Ok(text.to_string());
         }
-        if !has_extension(&module.path, "rhai") {
-            return Ok(self.translate_file(&module.path, form)?.text.clone());
+        match self.linker.language() {
+            Some(language) if !has_extension(&module.path, "rhai") => language.translate_module(self, &module.path),
+            _ => read_file(module),
         }
-        script_text::read(&module.path).map_err(|error| {
-            NativeError::plain(error.kind(), with_causes(&error)).with_context("path", module.name.clone())
-        })
     }
 
     /// Fails if `module` is being loaded already.
@@ -345,7 +399,7 @@ impl Resolver {
     /// Reads, parses and runs a module, and returns its exports.
     fn load(&self, engine: &Engine, module: &ModuleSource) -> EngineResult<Shared<Module>> {
         let text = self
-            .read(module, &Form::Module)
+            .read(module)
             .map_err(|error| error.into_engine_error(Position::NONE))?;
         // Scripts choose the names of their files, so the name alone does not prove that this is our module.
         let library = module
@@ -374,6 +428,55 @@ impl Resolver {
         Ok(self.linker.view(&self.load_once(engine, source, position)?))
     }
 
+    /// Returns the linked file of a module, and loads it unless it has been loaded or is being loaded. Unlike an
+    /// import, this allows cycles.
+    ///
+    /// # Errors
+    /// The module cannot be read, or throws.
+    pub fn linked_file(&self, call: &Call, source: ModuleSource) -> EngineResult<Arc<File>> {
+        // The script is never loaded as a module, not even when only its functions are called, as in tests.
+        if let Some(script) = self.linker.script()
+            && source.text.is_none()
+            && ModuleSource::file(script.name().into()).id == source.id
+        {
+            return Ok(script);
+        }
+
+        // A file keeps the name under which it was first found.
+        let loading = lock(&self.loading)
+            .iter()
+            .find(|loading| loading.id == source.id)
+            .cloned();
+        let file = match loading {
+            Some(loading) => self.linker.module(&loading.name),
+            None => {
+                let exports = self.load_once(call.engine(), source, call.call_position())?;
+                exports.id().and_then(|name| self.linker.module(name))
+            }
+        };
+        file.ok_or_else(|| {
+            NativeError::internal("import.cycle", "the module has not begun").into_engine_error(call.call_position())
+        })
+    }
+
+    /// Runs Rhai code that is neither the script nor a module, and returns its value. `prepare` gets the linked code
+    /// before it runs.
+    ///
+    /// # Errors
+    /// The code has a syntax error, or throws.
+    pub fn run_text(
+        &self,
+        call: &Call,
+        name: &str,
+        text: &str,
+        prepare: impl FnOnce(&File),
+    ) -> EngineResult<rhai::Dynamic> {
+        self.compile(call.engine(), &Scope::new(), (name, text), Role::Text)
+            .map_err(Into::into)
+            .and_then(|text| self.linker.run_text(call, &text.ast, prepare))
+            .map_err(|error| EvalAltResult::ErrorInModule(name.to_owned(), error, call.call_position()).into())
+    }
+
     fn load_once(&self, engine: &Engine, source: ModuleSource, position: Position) -> EngineResult<Shared<Module>> {
         let version = source.version();
         if let Some(loaded) = lock(&self.loaded).get(&source.id)
@@ -392,6 +495,13 @@ impl Resolver {
         lock(&self.loaded).insert(source.id, loaded);
         Ok(module)
     }
+}
+
+#[expect(clippy::disallowed_methods, reason = "`permitted_source` has checked the file")]
+fn read_file(module: &ModuleSource) -> Result<String, NativeError> {
+    script_text::read(&module.path).map_err(|error| {
+        NativeError::plain(error.kind(), with_causes(&error)).with_context("path", module.name.clone())
+    })
 }
 
 /// The error for a module that is in none of the files that were tried.

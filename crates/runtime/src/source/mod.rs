@@ -1,17 +1,16 @@
 //! Source texts of all scripts and modules that a host has compiled.
 
 pub mod stdlib;
-pub mod translation;
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
 
 use rhai::{AST, Position};
 
+use crate::language::Translation;
 use crate::lock;
 use crate::rewrite::{CLOSURE_PREFIX, Names};
 use crate::script_error::{Location, ScriptError};
-use translation::{ADDED_LINE, ORIGIN_PARAMETER, TranslatedScript};
 
 /// Source texts by the name that errors use for them.
 #[derive(Debug, Default)]
@@ -19,8 +18,8 @@ pub struct Sources {
     texts: Mutex<HashMap<String, Source>>,
     /// Names of the REPL inputs, oldest first.
     repl_inputs: Mutex<Vec<String>>,
-    /// The sources that were translated from JavaScript.
-    translations: Mutex<HashMap<String, Arc<TranslatedScript>>>,
+    /// The sources that were translated from another language.
+    translations: Mutex<HashMap<String, Arc<dyn Translation>>>,
 }
 
 #[derive(Debug, Default)]
@@ -41,17 +40,17 @@ impl Sources {
         lock(&self.texts).insert(name.to_owned(), source);
     }
 
-    /// Records the JavaScript from which the source called `name` was translated.
-    pub fn add_translation(&self, name: &str, script: Arc<TranslatedScript>) {
+    /// Records that the source called `name` is a translation.
+    pub fn add_translation(&self, name: &str, script: Arc<dyn Translation>) {
         lock(&self.translations).insert(name.to_owned(), script);
     }
 
     /// Returns the latest translation that has this name.
-    pub fn translation(&self, name: &str) -> Option<Arc<TranslatedScript>> {
+    pub fn translation(&self, name: &str) -> Option<Arc<dyn Translation>> {
         lock(&self.translations).get(name).cloned()
     }
 
-    /// Returns whether the source called `name` was translated from JavaScript.
+    /// Returns whether the source called `name` was translated from another language.
     pub fn is_translated(&self, name: &str) -> bool {
         lock(&self.translations).contains_key(name)
     }
@@ -61,10 +60,10 @@ impl Sources {
         !name.starts_with(stdlib::SOURCE_PREFIX) && !self.is_translated(name)
     }
 
-    /// Maps a location to the user's file: for a translated script, to the corresponding line of the JavaScript.
+    /// Maps a location to the user's file: for a translated script, to the corresponding line of its source.
     pub fn original_location(&self, location: Location) -> Location {
         match lock(&self.translations).get(&location.source) {
-            Some(script) => script.source_location(&location.source, script.source_line(location.line)),
+            Some(script) => script.original_location(&location.source, location.line),
             None => location,
         }
     }
@@ -129,12 +128,13 @@ impl Sources {
         let Some(script) = self.translation(name) else {
             return false;
         };
-        let line = position.line().and_then(|line| script.source_lines.get(line - 1));
         let texts = lock(&self.texts);
         let parameters = texts.get(name).and_then(|source| source.functions.get(function));
-        let is_added_closure = function.starts_with(CLOSURE_PREFIX)
-            && parameters.is_some_and(|all| !all.iter().any(|name| name.starts_with(ORIGIN_PARAMETER)));
-        is_added_closure || line == Some(&ADDED_LINE)
+        if function.starts_with(CLOSURE_PREFIX) {
+            script.is_added_call(position.line(), parameters.map(Vec::as_slice))
+        } else {
+            script.is_added_call(position.line(), None)
+        }
     }
 
     /// Converts a position in the source called `name` to a location, which includes the text of the line.

@@ -10,42 +10,26 @@ use std::any::TypeId;
 use std::collections::HashSet;
 use std::sync::OnceLock;
 
+use agencysh_runtime::DataHandle;
+use agencysh_runtime::dispatch::pure_function;
+use agencysh_runtime::prelude::*;
+use agencysh_runtime::rewrite::{Analysis, Signature};
 use rhai::{Engine, FnNamespace, FuncRegistration, Module, RhaiFunc};
 
-use crate::DataHandle;
-use crate::dispatch::pure_function;
-use crate::prelude::*;
-use crate::rewrite::{Analysis, Signature};
-
-/// A function of the library `js`, which takes its arguments as they are.
-pub type BoundFunction = Box<dyn Fn(&Call, Vec<Dynamic>) -> EngineResult<Dynamic> + Send + Sync>;
-
-/// The operations on members. The library `js` provides them.
-#[derive(Clone, Copy)]
-pub struct MemberAccess {
-    /// Finds a member of `js` itself: the function with this name that takes this number of arguments.
-    pub function: fn(&str, usize) -> Option<BoundFunction>,
-    /// `value[key]`, and `value.key` for a string
-    pub get: fn(&Call, &Dynamic, &Dynamic) -> EngineResult<Dynamic>,
-    /// `object.name = value`
-    pub set: fn(&Call, &Dynamic, &ImmutableString, &Dynamic) -> EngineResult<()>,
-    /// `object.name(…)`. The object is the first argument.
-    pub call: fn(&Call, &str, &mut [&mut Dynamic]) -> EngineResult<Dynamic>,
-}
+use crate::methods::call_registered;
+use crate::object::JsObject;
+use crate::properties;
 
 /// Makes the functions for the files of one engine.
 #[derive(Default)]
 pub(super) struct Members {
-    pub(super) access: OnceLock<MemberAccess>,
     /// The engine's functions that take an object. A function of the same name in a file would shadow them.
     registered: OnceLock<HashSet<Signature>>,
 }
 
 impl Members {
-    /// Returns the getters, setters and methods for a file; `None` if it uses no objects.
-    pub(super) fn functions(&self, engine: &Engine, analysis: &Analysis, is_javascript: bool) -> Option<Module> {
-        let MemberAccess { get, set, call, .. } =
-            *self.access.get().filter(|_| analysis.has_objects || is_javascript)?;
+    /// Returns the getters, setters and methods for a file.
+    pub(super) fn functions(&self, engine: &Engine, analysis: &Analysis, is_javascript: bool) -> Module {
         let registered = self.registered.get_or_init(|| registered_methods(engine));
         let (object, any) = (TypeId::of::<DataHandle>(), TypeId::of::<Dynamic>());
 
@@ -77,10 +61,26 @@ impl Members {
             add(
                 name.clone(),
                 &[vec![object], vec![any; count]].concat(),
-                pure_function(move |context, arguments| call(&context, &name, arguments)),
+                pure_function(move |context, arguments| call_registered(&context, &name, arguments)),
             );
         }
-        Some(library)
+        library
+    }
+}
+
+/// Reads `value[key]` or `value.key`, for a value of any type.
+pub(super) fn get(ctx: &Call, value: &Dynamic, key: &Dynamic) -> EngineResult<Dynamic> {
+    match JsObject::of(value) {
+        Some(object) => properties::get(ctx, &object, key),
+        None => crate::members::of_any(ctx, value.flatten_clone(), key),
+    }
+}
+
+/// Executes `object.name = value`.
+fn set(ctx: &Call, object: &Dynamic, name: &ImmutableString, value: &Dynamic) -> EngineResult<()> {
+    match JsObject::of(object) {
+        Some(object) => properties::assign(ctx, &object, &name.clone().into(), value),
+        None => Err(properties::no_properties(ctx, "set", object, name)),
     }
 }
 

@@ -6,36 +6,39 @@
 //!
 //! They evaluate operands from left to right, as JavaScript does. Rhai's order differs, so the rule is not for Rhai.
 
+use agencysh_runtime::DataHandle;
+use agencysh_runtime::error::at_call;
+use agencysh_runtime::prelude::*;
+use agencysh_runtime::rewrite::node::{self, Operand, evaluate};
+use agencysh_runtime::rewrite::visit;
 use rhai::{ASTFlags, EvalContext, Expr, FnCallExpr, Position, Stmt, StmtBlock};
 
-use super::MemberAccess;
-use crate::DataHandle;
-use crate::error::at_call;
-use crate::prelude::*;
-use crate::rewrite::node::{self, Operand, evaluate};
-use crate::rewrite::visit::{self, Part};
+use super::members;
+use crate::FunctionLookup;
 
-/// Applies the rule to an expression and to everything in it.
-pub(super) fn apply(expression: &mut Expr, access: MemberAccess) {
-    Part::Expression(expression).walk_up(&mut |part| {
-        let Part::Expression(expression) = part else { return };
-        let position = expression.position();
-        let bound = match expression {
-            Expr::FnCall(call, _) => bind_call(call, position, access),
-            Expr::Dot(..) | Expr::Index(..) => bind_read(expression, access),
-            _ => None,
-        };
-        if let Some(bound) = bound {
-            *expression = bound;
-        }
-    });
+pub(super) fn bind_expression(expression: &mut Expr, find_function: FunctionLookup) {
+    let position = expression.position();
+    let bound = match expression {
+        Expr::FnCall(call, _) => bind_call(call, position, find_function),
+        Expr::Dot(..) | Expr::Index(..) => bind_read(expression),
+        _ => None,
+    };
+    if let Some(bound) = bound {
+        *expression = bound;
+    }
 }
 
-fn bind_call(call: &mut FnCallExpr, position: Position, access: MemberAccess) -> Option<Expr> {
+pub(super) fn bind_statement(statement: &mut Stmt, find_function: FunctionLookup) {
+    if let Some(bound) = bind_assignment(statement, find_function) {
+        *statement = Stmt::Expr(Box::new(bound));
+    }
+}
+
+fn bind_call(call: &mut FnCallExpr, position: Position, find_function: FunctionLookup) -> Option<Expr> {
     if !matches!(&call.namespace.path[..], [root] if root.name == "js") {
         return None;
     }
-    let function = (access.function)(&call.name, call.args.len())?;
+    let function = find_function(&call.name, call.args.len())?;
     let (name, arguments) = (call.name.clone(), Vec::from_iter(call.args.drain(..).map(Operand::new)));
 
     Some(node::new(position, move |context| {
@@ -81,21 +84,21 @@ impl Chain {
         root.is_some_and(|value| value.read_lock::<DataHandle>().is_some())
     }
 
-    fn follow(&self, context: &mut EvalContext, access: MemberAccess) -> EngineResult<Dynamic> {
+    fn follow(&self, context: &mut EvalContext) -> EngineResult<Dynamic> {
         let mut value = evaluate(context, &self.root)?;
         for step in &self.steps {
-            value = read(context, value, step, access)?;
+            value = read(context, value, step)?;
         }
         Ok(value)
     }
 }
 
-fn bind_read(expression: &mut Expr, access: MemberAccess) -> Option<Expr> {
+fn bind_read(expression: &mut Expr) -> Option<Expr> {
     let chain = Chain::of(expression)?;
     let original = expression.take();
     Some(node::new(original.position(), move |context| {
         if chain.begins_with_object(context) {
-            chain.follow(context, access)
+            chain.follow(context)
         } else {
             evaluate(context, &original)
         }
@@ -103,7 +106,7 @@ fn bind_read(expression: &mut Expr, access: MemberAccess) -> Option<Expr> {
 }
 
 /// Binds `a.b[c] = value`, after which Rhai would also write `a.b` back to `a`. As in Rhai, the value comes first.
-pub(super) fn bind_assignment(statement: &mut Stmt, access: MemberAccess) -> Option<Expr> {
+fn bind_assignment(statement: &mut Stmt, find_function: FunctionLookup) -> Option<Expr> {
     let Stmt::Assignment(parts) = statement else {
         return None;
     };
@@ -113,7 +116,7 @@ pub(super) fn bind_assignment(statement: &mut Stmt, access: MemberAccess) -> Opt
     }
     let mut chain = Chain::of(&mut sides.lhs)?;
     let (last, value) = (chain.steps.pop()?, sides.rhs.clone());
-    let set_member = (access.function)("set_member", 3)?;
+    let set_member = find_function("set_member", 3)?;
 
     let position = last.start_position();
     let original = Expr::Stmt(Box::new(StmtBlock::new([statement.take()], position, position)));
@@ -122,7 +125,7 @@ pub(super) fn bind_assignment(statement: &mut Stmt, access: MemberAccess) -> Opt
             return evaluate(context, &original);
         }
         let value = evaluate(context, &value)?.flatten();
-        let arguments = vec![chain.follow(context, access)?.flatten(), key(context, &last)?, value];
+        let arguments = vec![chain.follow(context)?.flatten(), key(context, &last)?, value];
         call_at(context, "set_member", position, |call| set_member(call, arguments)).map(|_| Dynamic::UNIT)
     }))
 }
@@ -141,7 +144,7 @@ fn has_optional_step(chain: &Expr) -> bool {
     flags.contains(ASTFlags::NEGATED) || !flags.contains(ASTFlags::BREAK) && has_optional_step(&pair.rhs)
 }
 
-fn read(context: &mut EvalContext, mut value: Dynamic, step: &Expr, access: MemberAccess) -> EngineResult<Dynamic> {
+fn read(context: &mut EvalContext, mut value: Dynamic, step: &Expr) -> EngineResult<Dynamic> {
     let key = match step {
         // A value other than an object may have a getter of its own, such as `len` for a string.
         Expr::Property(names, position) if !value.is::<DataHandle>() => {
@@ -155,7 +158,7 @@ fn read(context: &mut EvalContext, mut value: Dynamic, step: &Expr, access: Memb
         _ => key(context, step)?,
     };
     call_at(context, "index", step.start_position(), |call| {
-        (access.get)(call, &value, &key)
+        members::get(call, &value, &key)
     })
 }
 

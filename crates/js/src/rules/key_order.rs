@@ -3,10 +3,9 @@
 //! Rhai sorts the keys of a map. So if a literal in `js::object(…)` or `js::list(…)` has unsorted keys, each of them
 //! gets a number in front. No script sees such a map: it goes straight to the function, which removes the numbers.
 
+use agencysh_runtime::rewrite::MapLiterals;
+use agencysh_runtime::rewrite::visit::{Code, Part};
 use rhai::{Dynamic, Expr};
-
-use super::map_literals::MapLiterals;
-use super::visit::{Code, Part};
 
 /// Starts a numbered key. Unicode reserves this noncharacter for the internal use of programs.
 const MARKER: char = '\u{FDD0}';
@@ -15,7 +14,7 @@ const MARKER: char = '\u{FDD0}';
 const DIGITS: usize = 7;
 
 /// Returns a key as the script has written it.
-pub fn written_key(key: &str) -> &str {
+pub(crate) fn written_key(key: &str) -> &str {
     let written = key.strip_prefix(MARKER).and_then(|numbered| numbered.get(DIGITS..));
     written.unwrap_or(key)
 }

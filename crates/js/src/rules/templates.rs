@@ -4,9 +4,8 @@
 
 use std::sync::LazyLock;
 
+use agencysh_runtime::rewrite::visit::Part;
 use rhai::{Engine, Expr, FnCallExpr, Stmt};
-
-use super::visit::Part;
 
 /// A call of `js::text`. Only Rhai's parser can compute the hashes by which the function is found.
 static CONVERSION: LazyLock<Box<FnCallExpr>> = LazyLock::new(|| {

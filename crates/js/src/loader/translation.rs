@@ -1,12 +1,15 @@
 //! JavaScript that is translated when its text becomes known.
 
+use std::any::Any;
 use std::ops::Range;
-use std::path::Path;
 use std::sync::Arc;
 
-use rhai::ScriptFuncDef;
+use agencysh_runtime::language::Translation;
+use agencysh_runtime::script::{Location, ScriptError};
+use rhai::{Expr, FnCallExpr, ScriptFuncDef};
 
-use crate::script_error::{Location, ScriptError};
+/// Functions of `js` that test a value. They neither fail nor run a script.
+const VALUE_TESTS: [&str; 4] = ["identical", "is_list", "truthy", "typeof"];
 
 /// How a text is run, which decides where its top-level names live, and whether it has a value.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -77,15 +80,10 @@ impl FunctionOrigin {
 }
 
 impl TranslatedScript {
-    /// Returns what a function of the script was translated from; `None` if the translator has added it.
-    pub(crate) fn origin_of(&self, function: &ScriptFuncDef) -> Option<&Arc<FunctionOrigin>> {
-        let mut parameters = function.params.iter();
-        if let Some(index) = parameters.find_map(|name| name.strip_prefix(ORIGIN_PARAMETER)) {
-            return self.functions.get(index.parse::<usize>().ok()?);
-        }
-
-        let declaration = Some((function.name.to_string(), function.params.len()));
-        self.functions.iter().find(|origin| origin.declaration == declaration)
+    /// Returns the script behind a translation that the runtime has kept.
+    pub(crate) fn of(translation: &dyn Translation) -> Option<&Self> {
+        let any: &dyn Any = translation;
+        any.downcast_ref()
     }
 
     /// Returns the line of the JavaScript for a line of the script; both count from 1.
@@ -112,8 +110,56 @@ impl TranslatedScript {
     }
 }
 
-/// Returns whether a file is JavaScript by its name. ArangoDB's tests load parts that are called `*.inc`.
-pub fn is_javascript(file: &Path) -> bool {
-    file.extension()
-        .is_some_and(|extension| extension == "js" || extension == "inc")
+impl Translation for TranslatedScript {
+    fn original_location(&self, name: &str, line: usize) -> Location {
+        self.source_location(name, self.source_line(line))
+    }
+
+    fn original_function(&self, function: &ScriptFuncDef) -> Option<usize> {
+        let mut parameters = function.params.iter();
+        if let Some(index) = parameters.find_map(|name| name.strip_prefix(ORIGIN_PARAMETER)) {
+            return index.parse().ok();
+        }
+
+        let declaration = Some((function.name.to_string(), function.params.len()));
+        self.functions
+            .iter()
+            .position(|origin| origin.declaration == declaration)
+    }
+
+    fn is_added_call(&self, line: Option<usize>, closure_parameters: Option<&[String]>) -> bool {
+        if let Some(parameters) = closure_parameters
+            && !parameters.iter().any(|name| name.starts_with(ORIGIN_PARAMETER))
+        {
+            return true;
+        }
+        line.and_then(|line| self.source_lines.get(line - 1)) == Some(&ADDED_LINE)
+    }
+
+    fn may_call(&self, expression: &Expr) -> bool {
+        match expression {
+            Expr::FnCall(call, _) | Expr::MethodCall(call, _) => {
+                !call.is_operator_call() && !is_test_of_variables(call)
+            }
+            // A property may have a getter.
+            Expr::Property(..) => true,
+            _ => false,
+        }
+    }
+
+    fn findings(&self) -> &[ScriptError] {
+        &self.findings
+    }
+}
+
+fn is_test_of_variables(call: &FnCallExpr) -> bool {
+    call.is_qualified()
+        && call.namespace.root() == "js"
+        && VALUE_TESTS.contains(&call.name.as_str())
+        && call.args.iter().all(|argument| matches!(argument, Expr::Variable(..)))
+}
+
+/// Returns the function of the JavaScript that has this index in a translation.
+pub(crate) fn function_origin(translation: &dyn Translation, index: usize) -> Option<Arc<FunctionOrigin>> {
+    TranslatedScript::of(translation)?.functions.get(index).cloned()
 }

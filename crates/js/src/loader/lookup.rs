@@ -1,14 +1,14 @@
-//! Finds the file for an `import`, a `require` or a `load`, both for a run and for the translator.
+//! Finds the file for a `require` or a `load`, both for a run and for the translator.
 
 use std::collections::HashSet;
 use std::io;
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
-use super::{ScriptFileError, read_script_bytes, strip_bom_and_shebang};
-use crate::source::stdlib;
-use crate::source::translation::is_javascript;
-use crate::{NativeError, with_causes};
+use agencysh_runtime::script::paths::{Search, has_extension, is_file_path, normalized, suffixed};
+use agencysh_runtime::script::{ScriptFileError, read_script_bytes, strip_bom_and_shebang};
+use agencysh_runtime::source::stdlib;
+use agencysh_runtime::{NativeError, with_causes};
 
 /// The beginnings of our modules that are only fallbacks: ArangoDB's test support, and its graphs.
 const FALLBACKS: [&str; 2] = ["arangosh/general_graph", "arangosh/test_helper"];
@@ -85,15 +85,6 @@ impl<F: Fn(&Path) -> Result<(), NativeError> + Sync> Files for CheckedFiles<F> {
     }
 }
 
-/// Where modules are found, besides the directory of the file that requires them. All paths are absolute.
-#[derive(Debug, Clone)]
-pub struct Search {
-    /// The directories for names such as `@arangodb/testutils/helper`.
-    pub module_path: Vec<PathBuf>,
-    /// arangosh's working directory.
-    pub working_dir: PathBuf,
-}
-
 /// A module that agencysh provides.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ShellModule {
@@ -150,8 +141,6 @@ pub enum Found {
 /// The ways in which a file asks for code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Inclusion {
-    /// Rhai's `import`.
-    Import,
     /// arangosh's `require`, which also finds packages and JSON.
     Require,
     /// `internal.load`.
@@ -182,7 +171,7 @@ pub struct Lookup<'a> {
 impl Lookup<'_> {
     /// Finds the code that a name stands for. The modules of Rhai's standard library are the caller's business.
     pub fn find(&self, inclusion: Inclusion, name: &str) -> Option<Found> {
-        if inclusion != Inclusion::Require {
+        if inclusion == Inclusion::Load {
             let mut candidates = self.candidates(inclusion, name).into_iter();
             return candidates.find(|file| self.files.is_file(file)).map(Found::File);
         }
@@ -221,7 +210,7 @@ impl Lookup<'_> {
     pub fn candidates(&self, inclusion: Inclusion, name: &str) -> Vec<PathBuf> {
         let bases = self.bases(inclusion, name);
         let paths = bases.iter().map(|base| normalized(&base.join(name)));
-        paths.flat_map(|path| self.spellings(inclusion, &path)).collect()
+        paths.flat_map(|path| self.spellings(&path)).collect()
     }
 
     /// Returns the directories to which a name may be relative, in their order.
@@ -236,8 +225,7 @@ impl Lookup<'_> {
             Inclusion::Load => vec![working_dir, own],
             // The same holds for a script, such as a test. The paths in a module are relative to it alone.
             Inclusion::Require if is_file_path(name) && !is_module => vec![own, working_dir],
-            _ if is_file_path(name) => vec![own],
-            Inclusion::Import => [own].into_iter().chain(module_path).collect(),
+            Inclusion::Require if is_file_path(name) => vec![own],
             Inclusion::Require => {
                 let packages = self.folder.ancestors().map(|folder| folder.join("node_modules"));
                 let own = is_rhai.then_some(own).into_iter();
@@ -248,18 +236,12 @@ impl Lookup<'_> {
 
     /// Returns a path with each extension that it may have. The language of the importer comes first, so that a tree
     /// can be ported file by file.
-    fn spellings(&self, inclusion: Inclusion, path: &Path) -> Vec<PathBuf> {
+    fn spellings(&self, path: &Path) -> Vec<PathBuf> {
         if has_extension(path, "rhai") {
             return vec![path.to_owned()];
         }
 
-        let mut files = match inclusion {
-            Inclusion::Import if is_javascript(path) => vec![path.to_owned()],
-            Inclusion::Import => vec![suffixed(path, ".js")],
-            Inclusion::Require | Inclusion::Load => {
-                vec![path.to_owned(), suffixed(path, ".js"), suffixed(path, ".json")]
-            }
-        };
+        let mut files = vec![path.to_owned(), suffixed(path, ".js"), suffixed(path, ".json")];
         let position = if self.importer.is_rhai { 0 } else { files.len() };
         files.insert(position, script_path(path));
         files
@@ -282,7 +264,7 @@ impl Lookup<'_> {
 
     /// Tries a path as `require` does.
     fn file_at(&self, path: &Path) -> Option<PathBuf> {
-        let mut files = self.spellings(Inclusion::Require, path).into_iter();
+        let mut files = self.spellings(path).into_iter();
         files.find(|file| self.files.is_file(file))
     }
 
@@ -316,16 +298,6 @@ fn current_name(name: &str) -> String {
         .map_or_else(|| name.to_owned(), |rest| format!("@arangodb{rest}"))
 }
 
-/// Returns whether the name of a module is a relative or absolute path, rather than a name on the module path.
-pub fn is_file_path(name: &str) -> bool {
-    name == "." || name == ".." || ["./", "../", "/"].iter().any(|start| name.starts_with(start))
-}
-
-/// Returns whether the name of a file ends in a dot and `extension`.
-pub fn has_extension(file: &Path, extension: &str) -> bool {
-    file.extension().is_some_and(|own| own == extension)
-}
-
 /// Returns the path of the script for a source: `x.rhai` for `x.js`, and `x.inc.rhai` for `x.inc`.
 pub fn script_path(source: &Path) -> PathBuf {
     suffixed(&without_js(source), ".rhai")
@@ -337,42 +309,5 @@ pub fn without_js(source: &Path) -> PathBuf {
         source.with_extension("")
     } else {
         source.to_owned()
-    }
-}
-
-fn suffixed(path: &Path, suffix: &str) -> PathBuf {
-    let mut path = path.as_os_str().to_owned();
-    path.push(suffix);
-    path.into()
-}
-
-/// Removes `.` and `..` from an absolute path, without access to the file system.
-pub fn normalized(path: &Path) -> PathBuf {
-    let mut parts = PathBuf::new();
-    for part in path.components() {
-        match part {
-            Component::CurDir => {}
-            Component::ParentDir => drop(parts.pop()),
-            other => parts.push(other),
-        }
-    }
-    parts
-}
-
-/// A file's path in its canonical directory. A link keeps its name and place, as imports are relative to it.
-pub fn absolute_file(file: &Path) -> PathBuf {
-    let absolute = std::path::absolute(file).unwrap_or_else(|_| file.to_owned());
-    let folder = absolute.parent().and_then(|folder| folder.canonicalize().ok());
-    folder
-        .zip(file.file_name())
-        .map_or(absolute, |(folder, name)| folder.join(name))
-}
-
-/// Returns a canonical path as messages show it: relative if it is below the working directory.
-pub fn shortest_path(path: &Path) -> PathBuf {
-    let working_dir = std::env::current_dir().ok();
-    match working_dir.and_then(|folder| path.strip_prefix(folder).ok()) {
-        Some(relative) if relative == Path::new("") => ".".into(),
-        relative => relative.unwrap_or(path).to_owned(),
     }
 }

@@ -1,0 +1,186 @@
+//! Finds JavaScript, translates it when its text becomes known, and runs it.
+//!
+//! * this file: translation, and the texts that are not modules
+//! * `require`, [`lookup`]: modules, and the search for their files
+//! * [`translation`]: a translated text
+//! * `replacements`: members of modules that a script has replaced
+
+pub mod lookup;
+pub(crate) mod replacements;
+mod require;
+pub mod translation;
+
+use std::path::Path;
+use std::sync::{Arc, OnceLock};
+
+use agencysh_logging::LogLevel;
+use agencysh_runtime::link::{self, File};
+use agencysh_runtime::log::log;
+use agencysh_runtime::prelude::*;
+use agencysh_runtime::script::paths::has_extension;
+use agencysh_runtime::script::resolver::Resolver;
+
+use lookup::{CheckedFiles, Files, Found, Importer, Inclusion, Lookup};
+use translation::{Form, TranslatedScript};
+
+pub use require::read_required;
+pub(crate) use require::{INSTALLED_PREFIX, Required, is_installed, require};
+
+/// Translates a text, whose name in errors comes first. It reads no other code, but asks which modules exist.
+pub type Translator = fn(&str, &str, &Form, &Lookup<'_>, &Run) -> Result<TranslatedScript>;
+
+#[derive(Default)]
+struct HostTranslator(OnceLock<Translator>);
+
+/// Lets a host run JavaScript. The translator comes from outside, because its crate depends on this one.
+pub fn set_translator(run: &Run, translator: Translator) {
+    run.extension::<HostTranslator>().0.get_or_init(|| translator);
+}
+
+/// Stands between a file and a number in the name of a text that the file evaluates, as in `main.js#eval7`.
+const EVAL_SUFFIX: &str = "#eval";
+
+/// Translates and runs a text, and returns its value. `name` stands for its file in errors and relative paths.
+/// Without one, or if it is that of Rhai code, the text is named after the calling file.
+/// `prepare` gets the linked text before it runs.
+///
+/// # Errors
+/// The text is not JavaScript or throws, or the host has no translator.
+pub(crate) fn execute(
+    call: &Call,
+    name: Option<&str>,
+    text: &str,
+    form: &Form,
+    prepare: impl FnOnce(&File),
+) -> EngineResult<Dynamic> {
+    let (resolver, caller) = caller_of(call)?;
+    let file = caller.name().split(EVAL_SUFFIX).next().unwrap_or_default();
+    let after_caller = format!("{file}{EVAL_SUFFIX}{}", resolver.linker.next_number());
+    let sources = &resolver.sources;
+    let is_of_rhai =
+        |name: &str| name.ends_with(".rhai") || sources.text(name).is_some() && !sources.is_translated(name);
+    let name = name.filter(|name| !is_of_rhai(name)).unwrap_or(&after_caller);
+
+    let script = translate(&resolver, name, text, form);
+    let script = script.map_err(|error| error.into_engine_error(call.call_position()))?;
+    resolver.run_text(call, name, &script, prepare)
+}
+
+/// Runs a file in JavaScript or Rhai, as `internal.load` does, and returns its value.
+///
+/// # Errors
+/// The file is not found, cannot be read, or throws.
+pub(crate) fn load(call: &Call, path: &str) -> EngineResult<Dynamic> {
+    let at_call = |error: NativeError| error.into_engine_error(call.call_position());
+    let (resolver, caller) = caller_of(call)?;
+    let Some(Found::File(file)) = find(&resolver, caller.name(), Inclusion::Load, path) else {
+        let message = format!("cannot load '{path}': there is no such file");
+        return Err(at_call(NativeError::arango(
+            "fs.not_found",
+            ErrorCode::FileNotFound,
+            message,
+        )));
+    };
+
+    let source = resolver.permitted_source(&file).map_err(at_call)?;
+    let text = if has_extension(&file, "rhai") {
+        resolver.read(&source)
+    } else {
+        translate_file(&resolver, &source.path, &Form::Script)
+    };
+    resolver.run_text(call, &source.name, &text.map_err(at_call)?, |_| ())
+}
+
+/// Returns the resolver of the run, and the file in which a call is written.
+fn caller_of(call: &Call) -> EngineResult<(Arc<Resolver>, Arc<File>)> {
+    let found = Run::resolver_of(call).zip(link::calling_file(call));
+    found.ok_or_else(|| Run::missing().into_engine_error(call.call_position()))
+}
+
+/// Calls `action` with the lookup of modules for the source called `name`.
+pub fn with_lookup<T>(resolver: &Resolver, name: &str, action: impl FnOnce(&Lookup<'_>) -> T) -> T {
+    let search = resolver.directories();
+    let script = resolver.context.invocation().script;
+    let file = name.split(EVAL_SUFFIX).next().unwrap_or_default();
+    action(&Lookup {
+        search: &search,
+        files: &CheckedFiles(|file: &Path| resolver.check_readable(file, script.as_deref())),
+        folder: &search.directory_of(name),
+        importer: Importer {
+            is_rhai: !resolver.sources.is_translated(name),
+            is_module: resolver.linker.module(file).is_some(),
+        },
+    })
+}
+
+/// Looks up a name for the source called `importer`.
+fn find(resolver: &Resolver, importer: &str, inclusion: Inclusion, name: &str) -> Option<Found> {
+    with_lookup(resolver, importer, |lookup| {
+        let found = lookup.find(inclusion, name);
+        let file = match &found {
+            Some(Found::File(file)) => Some(file),
+            Some(Found::Shell(_)) => return found,
+            None => None,
+        };
+
+        if resolver.search.on_import.is_some() {
+            resolver.report_search(importer, &lookup.candidates(inclusion, name), file);
+        }
+        found
+    })
+}
+
+/// Returns the Rhai code for the script of a run, which the caller has found to be permitted.
+///
+/// # Errors
+/// The file cannot be read or is not JavaScript, or the host has no translator.
+pub fn translate_script(resolver: &Resolver, file: &Path) -> Result<String> {
+    translate_file(resolver, file, &Form::Main)
+}
+
+/// Returns the Rhai code for JavaScript that is typed or given on the command line. Errors call it `name`.
+///
+/// # Errors
+/// The text is not JavaScript, or the host has no translator.
+pub fn translate_entry(resolver: &Resolver, name: &str, text: &str) -> Result<String> {
+    translate(resolver, name, text, &Form::Entry)
+}
+
+pub(crate) fn translate_file(resolver: &Resolver, file: &Path, form: &Form) -> Result<String> {
+    translate(resolver, &file.to_string_lossy(), &read_permitted(file)?, form)
+}
+
+/// Translates the text that errors call `name`. An unchanged module or loaded file is translated only once.
+fn translate(resolver: &Resolver, name: &str, text: &str, form: &Form) -> Result<String> {
+    // When a script is run again, a module that was missing may have been added.
+    if !matches!(form, Form::Main | Form::Entry)
+        && let Some(known) = resolver.sources.translation(name)
+        && let Some(known) = TranslatedScript::of(&*known)
+        && known.form == *form
+        && known.source == text
+    {
+        return Ok(known.text.clone());
+    }
+
+    let run = &resolver.context;
+    let Some(translator) = run.extension::<HostTranslator>().0.get().copied() else {
+        let message = format!(
+            "cannot run '{name}': agencysh was built without JavaScript; enable its Cargo feature `javascript`"
+        );
+        return Err(NativeError::plain("port.not_translated", message));
+    };
+    log(run, LogLevel::Debug, "v8", &format!("translating {name}").into())?;
+
+    let script = with_lookup(resolver, name, |lookup| translator(name, text, form, lookup, run))?;
+    let code = script.text.clone();
+    resolver.sources.add_translation(name, Arc::new(script));
+    Ok(code)
+}
+
+/// Reads JavaScript or JSON from a file that has been checked.
+fn read_permitted(file: &Path) -> Result<String> {
+    CheckedFiles(|_: &Path| Ok(())).read(file).map_err(|reason| {
+        let message = format!("cannot read '{}': {reason}", file.display());
+        NativeError::plain("port.not_translated", message)
+    })
+}

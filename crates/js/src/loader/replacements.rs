@@ -1,0 +1,90 @@
+//! Ends the run if a member of a module is replaced while some code still reaches the original.
+//!
+//! JavaScript can replace any member of a module's object. But `helper::remove()` is bound to the declaration in that
+//! module, and so is a call of `remove()` in the module itself. Such a call would ignore the replacement, and a dry run
+//! would then really remove something. So the conflict is an error as soon as both sides exist: at the replacement, or
+//! at a later `import`. The standard library does not count, since it stands for native code.
+
+use std::collections::HashMap;
+use std::sync::Mutex;
+
+use agencysh_runtime::link::File;
+use agencysh_runtime::prelude::*;
+use agencysh_runtime::source::stdlib::SOURCE_PREFIX;
+
+use crate::equality::same_value_zero;
+use crate::{error, run_of};
+
+/// The original values of the members that are replaced at the moment, by the names of their module and their own.
+#[derive(Default)]
+struct Originals(Mutex<HashMap<(ImmutableString, ImmutableString), Dynamic>>);
+
+/// Notes that the `member` of the file `module` changes from the `former` value to a `new` one. Ends the run if a file
+/// would not see the new value.
+pub(crate) fn replace_member(
+    call: &Call,
+    module: &ImmutableString,
+    member: &ImmutableString,
+    former: Dynamic,
+    new: &Dynamic,
+) -> EngineResult<()> {
+    let run = run_of(call)?;
+    let Some(linker) = run.linker() else { return Ok(()) };
+    let originals = run.extension::<Originals>();
+    let mut originals = lock(&originals.0);
+
+    let key = (module.clone(), member.clone());
+    if originals
+        .get(&key)
+        .is_some_and(|original| same_value_zero(original, new))
+    {
+        originals.remove(&key);
+        return Ok(());
+    }
+
+    for file in linker.files() {
+        check(call, &file, module, member)?;
+    }
+    originals.entry(key).or_insert(former);
+    Ok(())
+}
+
+/// Returns whether the `member` of the file `module` is replaced at the moment.
+pub(crate) fn is_replaced(run: &Run, module: &str, member: &str) -> bool {
+    let originals = run.extension::<Originals>();
+    lock(&originals.0)
+        .keys()
+        .any(|(file, name)| file == module && name == member)
+}
+
+/// Ends the run if a file has just imported a module in which it would miss a replacement.
+pub(crate) fn check_imports(call: &Call, file: &File) -> EngineResult<()> {
+    let originals = run_of(call)?.extension::<Originals>();
+    for (module, member) in lock(&originals.0).keys() {
+        check(call, file, module, member)?;
+    }
+    Ok(())
+}
+
+fn check(call: &Call, file: &File, module: &str, member: &str) -> EngineResult<()> {
+    // A reserved word is followed by `_`, and the property of an arangosh module has a getter.
+    let is_member =
+        |name: &str| [Some(name), name.strip_suffix('_'), name.strip_prefix("get_")].contains(&Some(member));
+
+    let aliases = file.aliases_of(module);
+    let mut used = file.names.qualified.iter();
+    let is_alias = |alias| aliases.contains(alias) || alias == "global" && file.name() == module;
+    let is_imported = used.any(|(alias, name)| is_alias(alias) && is_member(name));
+    let is_own = file.name() == module && file.names.called.iter().any(|name| is_member(name));
+    if file.name().starts_with(SOURCE_PREFIX) || !is_imported && !is_own {
+        return Ok(());
+    }
+
+    let path = module.trim_start_matches(SOURCE_PREFIX).trim_end_matches(".rhai");
+    let message = format!(
+        "the member '{member}' of {path} is replaced, but '{}' would still use the original: \
+         write js::require(\"{path}\").{member} there",
+        file.name()
+    );
+    Err(error::unsupported(call, &message))
+}

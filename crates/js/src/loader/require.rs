@@ -1,0 +1,123 @@
+//! Loads modules for `js::require`, with arangosh's lookup. Unlike imports, they may form cycles.
+
+use std::sync::Arc;
+
+use agencysh_runtime::link::File;
+use agencysh_runtime::prelude::*;
+use agencysh_runtime::script::abort;
+use agencysh_runtime::script::paths::{has_extension, is_file_path};
+use agencysh_runtime::script::resolver::{ModuleSource, Resolver};
+use agencysh_runtime::source::stdlib;
+
+use super::lookup::{Found, INSTALLATION_ADVICE, Inclusion, ShellModule, comes_with_arangosh};
+use super::{caller_of, find, read_permitted, with_lookup};
+
+/// Precedes a name for [`require`] that means ArangoDB's file, although we have a module of that name.
+pub const INSTALLED_PREFIX: &str = "installed:";
+
+/// What [`require`] has found.
+pub enum Required {
+    /// A module in Rhai or JavaScript, which has run or is running.
+    Module(Arc<File>),
+    /// A name for `js::builtin`.
+    Builtin(String),
+    /// A file in JSON.
+    Json {
+        /// Its canonical path.
+        path: String,
+        /// Its contents.
+        text: String,
+    },
+}
+
+enum Location {
+    Source(ModuleSource),
+    Json(ModuleSource),
+    Builtin(String),
+}
+
+/// Returns the module that the calling file requires as `path`, loading it unless it is already loaded or loading.
+///
+/// # Errors
+/// Fails if the module is not found, cannot be read or throws, or if the engine does not belong to a host.
+pub fn require(call: &Call, path: &str) -> EngineResult<Required> {
+    let position = call.call_position();
+    let at_call = |error: NativeError| error.into_engine_error(position);
+    let (resolver, caller) = caller_of(call)?;
+    let location = locate(&resolver, caller.name(), path);
+    if location.as_ref().is_err_and(|error| error.kind() == "import.not_found") && comes_with_arangosh(path) {
+        return Err(abort(
+            call,
+            "port.unsupported",
+            &format!("the module {path} has no translation; {INSTALLATION_ADVICE}"),
+        ));
+    }
+
+    match location.map_err(at_call)? {
+        Location::Source(source) => resolver.linked_file(call, source).map(Required::Module),
+        Location::Builtin(name) => Ok(Required::Builtin(name)),
+        Location::Json(source) => {
+            let text = read_permitted(&source.path).map_err(at_call)?;
+            Ok(Required::Json { path: source.id, text })
+        }
+    }
+}
+
+/// Returns the name and source text of the module that `importer` requires as `path`; `None` if it has no code.
+///
+/// # Errors
+/// It is not found, or cannot be read.
+pub fn read_required(resolver: &Resolver, importer: &str, path: &str) -> Result<Option<(String, String)>, NativeError> {
+    let Location::Source(module) = locate(resolver, importer, path)? else {
+        return Ok(None);
+    };
+    let text = resolver.read(&module)?;
+    Ok(Some((module.name, text)))
+}
+
+fn locate(resolver: &Resolver, importer: &str, path: &str) -> Result<Location, NativeError> {
+    if let Some(name) = path.strip_prefix(INSTALLED_PREFIX) {
+        let file = with_lookup(resolver, importer, |lookup| lookup.installed(name));
+        let file = file.ok_or_else(|| not_found(name))?;
+        return resolver.permitted_source(&file).map(Location::Source);
+    }
+
+    // JavaScript must not get a module such as `options` from the standard library in place of its own.
+    let is_ours = stdlib::module_name(path).starts_with("arangosh/") || resolver.search.host_modules.contains_key(path);
+    let is_of_rhai = !resolver.sources.is_translated(importer) && ShellModule::named(path).is_none();
+    if (is_ours || is_of_rhai)
+        && let Some(module) = resolver.embedded_module(importer, path.strip_suffix(".js").unwrap_or(path))?
+    {
+        return Ok(Location::Source(module));
+    }
+
+    let found = find(resolver, importer, Inclusion::Require, path);
+    match found.filter(|_| !path.is_empty()).ok_or_else(|| not_found(path))? {
+        Found::Shell(ShellModule::Builtin(name)) => Ok(Location::Builtin(name)),
+        Found::Shell(ShellModule::Library(path)) => {
+            let name = format!("{}{path}", stdlib::SOURCE_PREFIX);
+            resolver.locate(importer, &name).map(Location::Source)
+        }
+        Found::File(file) if has_extension(&file, "json") => resolver.permitted_source(&file).map(Location::Json),
+        Found::File(file) => resolver.permitted_source(&file).map(Location::Source),
+    }
+}
+
+fn not_found(path: &str) -> NativeError {
+    let reason = if is_file_path(path) {
+        "there is no such file"
+    } else if path.starts_with("@arangodb") {
+        INSTALLATION_ADVICE
+    } else {
+        "add its directory to the module path"
+    };
+    let message = format!("module '{path}' not found: {reason}");
+    NativeError::arango("import.not_found", ErrorCode::ModuleNotFound, message).with_context("module", path.to_owned())
+}
+
+/// Returns whether [`require`] can find ArangoDB's file for a module that is ours.
+pub fn is_installed(call: &Call, name: &str) -> bool {
+    caller_of(call).is_ok_and(|(resolver, caller)| {
+        with_lookup(&resolver, caller.name(), |lookup| lookup.installed(name)).is_some()
+    })
+}

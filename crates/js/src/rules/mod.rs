@@ -1,0 +1,76 @@
+//! The rules that JavaScript adds to the [pass](agencysh_runtime::rewrite) over a syntax tree.
+//!
+//! | Module | Applies to | Rule |
+//! |---|---|---|
+//! | `key_order` | any text that uses objects | the keys of a `js::object` keep their order |
+//! | `templates` | any text that uses objects | `js::text` and `js::error` convert each value of a template |
+//! | `closure_names` | any text that uses objects | a closure in `js::function` and the like has a name |
+//! | `members` | any text that uses objects | `object.name` and `object.name(…)` reach the member directly |
+//! | `early_binding` | JavaScript that is run | calls of `js` and accesses to members are resolved once |
+
+mod closure_names;
+mod early_binding;
+mod key_order;
+mod members;
+mod templates;
+
+use agencysh_runtime::rewrite::visit::Part;
+use agencysh_runtime::rewrite::{Analysis, SyntaxTree};
+use agencysh_runtime::source::stdlib;
+use rhai::Engine;
+
+use crate::FunctionLookup;
+use members::Members;
+
+pub(crate) use key_order::written_key;
+
+/// The rules for the texts of one engine.
+pub(crate) struct Rules {
+    find_function: FunctionLookup,
+    members: Members,
+}
+
+impl Rules {
+    pub(crate) fn new(find_function: FunctionLookup) -> Self {
+        Self {
+            find_function,
+            members: Members::default(),
+        }
+    }
+
+    /// Applies the rules that look for literals.
+    pub(crate) fn apply_first(tree: &mut SyntaxTree) {
+        // Any function of `js` may reach `require`, through a getter for example.
+        tree.analysis.loads_modules |= tree.analysis.uses_namespace("js");
+
+        if uses_objects(&tree.analysis) {
+            key_order::apply(&mut tree.code, &tree.literals);
+            tree.code.walk_up(&mut templates::apply);
+            tree.name_closures(closure_names::unwrap);
+        }
+    }
+
+    /// Applies the other rules. Early binding has to be last, because its nodes hide their operands.
+    pub(crate) fn apply_last(&self, engine: &Engine, tree: &mut SyntaxTree, is_translated: bool) {
+        // The inputs of a session share their functions, so each of them has to be ordinary Rhai.
+        let is_javascript = is_translated && !tree.analysis.is_session_input;
+        if is_javascript || uses_objects(&tree.analysis) {
+            tree.native_functions = self.members.functions(engine, &tree.analysis, is_javascript);
+        }
+        if is_javascript {
+            tree.code.walk_up(&mut |part| match part {
+                Part::Statement(statement) => early_binding::bind_statement(statement, self.find_function),
+                Part::Expression(expression) => early_binding::bind_expression(expression, self.find_function),
+                Part::Target(_) => {}
+            });
+        }
+    }
+}
+
+/// Returns whether a text may get hold of the objects of `js`.
+fn uses_objects(analysis: &Analysis) -> bool {
+    let mut imports = analysis.imported_paths.iter();
+    analysis.is_session_input
+        || analysis.uses_namespace("js")
+        || imports.any(|path| stdlib::module_name(path).starts_with("arangosh/"))
+}

@@ -1,0 +1,73 @@
+//! The paths of scripts and modules.
+
+use std::path::{Component, Path, PathBuf};
+
+use agencysh_os::atomic_file::parent_folder;
+
+/// Where modules are found, besides the directory of the file that imports them. All paths are absolute.
+#[derive(Debug, Clone)]
+pub struct Search {
+    /// The directories for names that are not paths.
+    pub module_path: Vec<PathBuf>,
+    /// The working directory.
+    pub working_dir: PathBuf,
+}
+
+impl Search {
+    /// Returns the absolute directory to which the paths in the source called `name` are relative.
+    pub fn directory_of(&self, name: &str) -> PathBuf {
+        // A name in angle brackets is not a file.
+        if name.starts_with('<') {
+            return self.working_dir.clone();
+        }
+        parent_folder(&absolute_file(Path::new(name))).to_owned()
+    }
+}
+
+/// Returns whether the name of a module is a relative or absolute path, rather than a name on the module path.
+pub fn is_file_path(name: &str) -> bool {
+    name == "." || name == ".." || ["./", "../", "/"].iter().any(|start| name.starts_with(start))
+}
+
+/// Returns whether the name of a file ends in a dot and `extension`.
+pub fn has_extension(file: &Path, extension: &str) -> bool {
+    file.extension().is_some_and(|own| own == extension)
+}
+
+/// Appends a suffix such as `.rhai` to a path, which may have an extension already.
+pub fn suffixed(path: &Path, suffix: &str) -> PathBuf {
+    let mut path = path.as_os_str().to_owned();
+    path.push(suffix);
+    path.into()
+}
+
+/// Removes `.` and `..` from an absolute path, without access to the file system.
+pub fn normalized(path: &Path) -> PathBuf {
+    let mut parts = PathBuf::new();
+    for part in path.components() {
+        match part {
+            Component::CurDir => {}
+            Component::ParentDir => drop(parts.pop()),
+            other => parts.push(other),
+        }
+    }
+    parts
+}
+
+/// A file's path in its canonical directory. A link keeps its name and place, as imports are relative to it.
+pub fn absolute_file(file: &Path) -> PathBuf {
+    let absolute = std::path::absolute(file).unwrap_or_else(|_| file.to_owned());
+    let folder = absolute.parent().and_then(|folder| folder.canonicalize().ok());
+    folder
+        .zip(file.file_name())
+        .map_or(absolute, |(folder, name)| folder.join(name))
+}
+
+/// Returns a canonical path as messages show it: relative if it is below the working directory.
+pub fn shortest_path(path: &Path) -> PathBuf {
+    let working_dir = std::env::current_dir().ok();
+    match working_dir.and_then(|folder| path.strip_prefix(folder).ok()) {
+        Some(relative) if relative == Path::new("") => ".".into(),
+        relative => relative.unwrap_or(path).to_owned(),
+    }
+}
