@@ -29,7 +29,14 @@ fn a_missing_key_fails_a_test_wherever_it_is_read() {
         (r#"assert(health.status != "FAILED")"#, near),
         (r#"let is_up = all[0].status != "FAILED"; assert(is_up)"#, near),
         (r#"assert::soft(|| all.all(|one| one.status != "FAILED"))"#, near),
-        (r#"assert::equal(json::tree(health.to_json()).status, none)"#, near),
+        (
+            r#"let tree = json::tree(health.to_json()); assert::equal(tree.status, none)"#,
+            near,
+        ),
+        (
+            "assert::equal(json::tree(health.to_json()).status, none)",
+            Some("script.unknown_key"),
+        ),
         (r#"wait::poll(|| health.status != "FAILED", #{ timeout: 3 })"#, near),
         (
             r#"agency::current().wait_until("x", |x| health.status == 1, #{ timeout: 3 })"#,

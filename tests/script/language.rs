@@ -61,6 +61,8 @@ fn no_rule_copies_a_variable_a_constant_or_a_member() {
         "assert(!map.contains(key) && !nested.inner[0].contains(key) && 0 < nested.inner[same(0)].list.len)",
         "[map.b ?? 0, map[key] == (), nested?.inner?[0]?.list?.len(), nested.inner[0].c != ()]",
         "nested.inner[0][key] = 1; map.c = map.c ?? 1",
+        "nested.inner[0].list += 1; nested.inner[same(0)].list += 1; nested?.inner.push(1)",
+        "(|| if `${key}2` !in map { map[key] = 1; }).call()",
     ] {
         let script = format!(
             r#"import "other" as other;
@@ -152,6 +154,10 @@ fn only_some_forms_allow_a_missing_key() {
         "tree.no.no ?? 1",
         "m.no += `text`",
         "m[name] += 1",
+        "m[name.to_lower()] += `text`",
+        "m[m.no] ?? 1",
+        "m[tree[name]] ?? 1",
+        "m?.a.x = m.no",
         "name in m.no",
         "eval(`m.no`)",
         "tree.a.no",
@@ -169,6 +175,36 @@ fn only_some_forms_allow_a_missing_key() {
     let allowed = r#"let tree = json::tree(`{"a": null}`);
         [tree.a, tree.b ?? 1, tree?.tag, [tree][0][`${1}`] ?? (), tree["b"] == ()]"#;
     assert_eq!(host.eval(allowed).unwrap().value.to_string(), "[(), 1, (), (), true]");
+}
+
+#[test]
+fn the_error_of_a_missing_key_has_the_advice_that_its_line_allows() {
+    let similar = r#"did you mean "ready"?"#;
+    for (code, expected) in [
+        ("for one in all { print(1 + one.redy); }", similar),
+        ("let i = 1; all[i - 1].redy", similar),
+        ("json::tree(json::stringify([all])).map(|tree| tree[0].redy)", similar),
+        ("all[0].redy += 1", similar),
+        ("all.pop().redy", "has no key \"redy\"\n"),
+        ("if all[0].up {}", ".up ?? false"),
+        ("let is_down = true && !all[0].up;", ".up ?? false"),
+        ("assert(all[0].up)", ".up ?? false"),
+        ("if all[0].lag > 1 {}", ".lag ?? default"),
+    ] {
+        let error = printed(&format!("let all = [#{{ ready: 1 }}]; {code}")).unwrap_err();
+        assert!(error.to_string().contains(expected), "{code}: {error}");
+    }
+}
+
+#[test]
+fn a_module_that_the_harness_has_compiled_creates_keys_and_fails_at_missing_ones() {
+    let engine = Engine::new();
+    let functions = "fn tally(key) { let m = #{}; m[key] = 1; m.total = 1; m.len() } fn read(m) { m.no }";
+    let module = Module::eval_ast_as_new(Scope::new(), &engine.compile(functions).unwrap(), &engine).unwrap();
+    let host = Host::builder().module("rig", module).build().unwrap();
+
+    assert_eq!(host.eval_as::<i64>("rig::tally(`a`)").unwrap(), 2);
+    assert_eq!(host.eval("rig::read(#{})").unwrap_err().kind(), "script.unknown_key");
 }
 
 #[test]
@@ -323,8 +359,11 @@ fn programs_give_the_result_of_a_plain_engine() {
         "fn add(y) { x += y; } let x = 5; add!(1); x",
         "eval(\"let y = 2\"); y",
         "let x = 1; eval(\"x + 1\")",
-        "let m = #{}; let n = 1; eval(`let k = 2; m.a = m.b ?? k; return m; 3`).a + n",
+        "let m = #{}; let n = 1; eval(`let k = 2; m.a = m.get(\"b\") ?? k; return m; 3`).a + n",
         "let m = #{ a: #{ list: [] } }; m?.a?.list?.push(1); m.b?.c = 1; m.a[`x${1}`] = m?[`y`]; m",
+        "let m = #{ list: [] }; m?.list.push(1); [m, m?.no.type_of(), m.no?.a.b(), #{}?.no.to_string().len]",
+        "let m = #{ a: #{ b: 1 } }; let keys = [`b`, `a`, 2]; m[keys.pop()][keys.pop()] += keys.pop(); [m, keys]",
+        "let m = #{}; m.a += { m.a = 1; 2 }; m?.text += `x`; m",
         "fn put() { this.a = 1; } const MAP = #{}; try { MAP.put(); } catch { return MAP; }",
         "let m = #{ a: () }; [m.a, m.b ?? m.c ?? 1, m.b == (), () != m[`b`], m.b?.c, m?.b]",
         "let m = #{ a: #{ b: [#{}] } }; [m?[`a`].x, m.a.b?[0].x, m?[`a`][`b`][0].x]",

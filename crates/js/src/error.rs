@@ -220,7 +220,7 @@ fn missing_method_message(signature: &str) -> Option<String> {
 /// the depth of calls counts, since a run can go on after it.
 pub(crate) fn is_foreign(error: &EvalAltResult) -> bool {
     match error.unwrap_inner() {
-        EvalAltResult::ErrorRuntime(..) => false,
+        EvalAltResult::ErrorRuntime(..) | EvalAltResult::ErrorPropertyNotFound(..) => false,
         EvalAltResult::ErrorParsing(..) | EvalAltResult::ErrorStackOverflow(_) => true,
         inner => inner.is_catchable() && type_error_message(&inner.to_string()).is_none(),
     }

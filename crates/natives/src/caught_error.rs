@@ -2,8 +2,8 @@
 
 use agencysh_runtime::convert::int_member;
 use agencysh_runtime::failures::ErrorId;
-use agencysh_runtime::into_plain;
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::{into_plain, missing_key};
 use rhai::EvalAltResult;
 
 use crate::errors::error_map;
@@ -19,6 +19,7 @@ impl CaughtError {
     pub(crate) fn catch(error: NativeError) -> Result<Self> {
         let map = match error.script_error().map(EvalAltResult::unwrap_inner) {
             Some(EvalAltResult::ErrorRuntime(thrown, _)) => error_map(into_plain(thrown.clone())),
+            Some(EvalAltResult::ErrorPropertyNotFound(key, _)) => missing_key::error(key).to_map(),
             Some(other) if other.is_catchable() => {
                 let message = other.to_string();
                 NativeError::plain(agencysh_runtime::EngineError::kind_of(&message), message).to_map()

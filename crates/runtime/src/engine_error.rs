@@ -3,7 +3,7 @@
 use rhai::{Dynamic, Position};
 
 use super::convert::string_member;
-use super::{DataHandle, NativeError, to_plain};
+use super::{DataHandle, NativeError, missing_key, to_plain};
 
 /// An engine error read from the map that a script has caught.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -43,9 +43,10 @@ impl EngineError {
 
     /// Adds `kind`, `name`, `error_num`, `code` and `context` to the map of an engine error that has just been caught.
     pub(crate) fn complete(caught: &mut Dynamic) {
-        if let Some(error) = Self::from_caught(caught)
-            && let Ok(mut map) = caught.as_map_mut()
-        {
+        let Some(error) = Self::from_caught(caught) else { return };
+        if let Some(key) = error.message.strip_prefix("Property not found: ") {
+            *caught = missing_key::error(key).to_map().into();
+        } else if let Ok(mut map) = caught.as_map_mut() {
             let members = NativeError::plain(Self::kind_of(&error.message), "").to_map();
             for (key, value) in members {
                 map.entry(key).or_insert(value);
@@ -73,7 +74,8 @@ impl EngineError {
     /// The kind under which an uncaught error with this message is reported. Only the message tells it, because Rhai
     /// names every error inside of a function `ErrorInFunctionCall`.
     pub fn kind_of(message: &str) -> &'static str {
-        const KINDS: [(&str, &str); 5] = [
+        const KINDS: [(&str, &str); 6] = [
+            ("Property not found", missing_key::KIND),
             ("Function not found", "script.unknown_function"),
             ("Variable not found", "script.unknown_variable"),
             ("Module not found", "script.unknown_module"),

@@ -9,11 +9,11 @@ use std::sync::Arc;
 use agencysh_store::{Object, Value, equal};
 use rhai::{EvalAltResult, FuncRegistration, Module, Position};
 
+use crate::call;
 use crate::dispatch::add_function;
 use crate::handle::HandleType;
 use crate::large_integer::from_unsigned;
 use crate::prelude::*;
-use crate::{call, missing_key};
 
 /// Functions that only read a map or an array. They are called on the top level of a tree, whose values are trees.
 const READERS: [(&str, &[usize]); 25] = [
@@ -98,6 +98,14 @@ pub fn of_tree(value: &Dynamic) -> Option<Value> {
     value
         .read_lock::<ArrayTree>()
         .map(|tree| Value::Array(Arc::clone(&tree.0)))
+}
+
+/// Returns a member or an element of a tree; `None` if it has none, or is no tree.
+pub(crate) fn child(value: &Dynamic, key: &Dynamic) -> Option<Dynamic> {
+    if let Some(tree) = value.read_lock::<MapTree>() {
+        return tree.0.get(key.as_immutable_string_ref().ok()?.as_str()).map(to_tree);
+    }
+    value.read_lock::<ArrayTree>()?.element(key.as_int().ok()?)
 }
 
 /// Converts the top level of JSON to a map or an array; `convert` converts its values.
@@ -245,7 +253,10 @@ fn add_map_functions(module: &mut Module) {
     module.set_native_fn("index$get$", |call: Call, tree: MapTree, key: &str| {
         match tree.0.get(key) {
             Some(value) => Ok(to_tree(value)),
-            None => missing_key::in_tree(&call, key, tree.0.keys().map(|known| &**known)),
+            None if call.engine().fail_on_invalid_map_property() => {
+                Err(EvalAltResult::ErrorPropertyNotFound(key.to_owned(), Position::NONE).into())
+            }
+            None => Ok(Dynamic::UNIT),
         }
     });
     module.set_native_fn("index$set$", |tree: MapTree, key: &str, new: Dynamic| {

@@ -9,9 +9,10 @@
 use agencysh_runtime::DataHandle;
 use agencysh_runtime::error::at_call;
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::rewrite::missing_keys::evaluate_allowing_keys;
 use agencysh_runtime::rewrite::node::{self, Operand, evaluate};
-use agencysh_runtime::rewrite::visit;
-use rhai::{ASTFlags, EvalContext, Expr, FnCallExpr, Position, Stmt, StmtBlock};
+use agencysh_runtime::rewrite::visit::{self, Step};
+use rhai::{EvalContext, Expr, FnCallExpr, Position, Stmt, StmtBlock};
 
 use super::members;
 use crate::FunctionLookup;
@@ -58,7 +59,7 @@ struct Chain {
 
 impl Chain {
     fn of(chain: &mut Expr) -> Option<Self> {
-        let is_optional = has_optional_step(chain);
+        let is_optional = visit::steps(chain).iter().any(Step::is_optional);
         let parts = visit::chain(chain);
         let has_variable = match &parts[0] {
             Expr::Variable(variable, ..) => variable.2.is_empty(),
@@ -100,7 +101,7 @@ fn bind_read(expression: &mut Expr) -> Option<Expr> {
         if chain.begins_with_object(context) {
             chain.follow(context)
         } else {
-            evaluate(context, &original)
+            evaluate_allowing_keys(context, &original)
         }
     }))
 }
@@ -135,13 +136,6 @@ fn key(context: &mut EvalContext, step: &Expr) -> EngineResult<Dynamic> {
         Expr::Property(names, _) => Ok(names.2.clone().into()),
         index => evaluate(context, index).map(Dynamic::flatten),
     }
-}
-
-fn has_optional_step(chain: &Expr) -> bool {
-    let (Expr::Dot(pair, flags, _) | Expr::Index(pair, flags, _)) = chain else {
-        return false;
-    };
-    flags.contains(ASTFlags::NEGATED) || !flags.contains(ASTFlags::BREAK) && has_optional_step(&pair.rhs)
 }
 
 fn read(context: &mut EvalContext, mut value: Dynamic, step: &Expr) -> EngineResult<Dynamic> {

@@ -7,6 +7,8 @@
 //! | `closure_names` | any text that uses objects | a closure in `js::function` and the like has a name |
 //! | `members` | any text that uses objects | `object.name` and `object.name(…)` reach the member directly |
 //! | `early_binding` | JavaScript that is run | calls of `js` and accesses to members are resolved once |
+//!
+//! JavaScript also reads a key that one of Rhai's maps lacks as `undefined`, as if each of its chains had a `?.`.
 
 mod closure_names;
 mod early_binding;
@@ -15,7 +17,7 @@ mod members;
 mod templates;
 
 use agencysh_runtime::rewrite::visit::Part;
-use agencysh_runtime::rewrite::{Analysis, SyntaxTree};
+use agencysh_runtime::rewrite::{Analysis, SyntaxTree, missing_keys};
 use agencysh_runtime::source::stdlib;
 use rhai::Engine;
 
@@ -57,13 +59,20 @@ impl Rules {
         if is_javascript || uses_objects(&tree.analysis) {
             tree.native_functions = self.members.functions(engine, &tree.analysis, is_javascript);
         }
-        if is_javascript {
-            tree.code.walk_up(&mut |part| match part {
-                Part::Statement(statement) => early_binding::bind_statement(statement, self.find_function),
-                Part::Expression(expression) => early_binding::bind_expression(expression, self.find_function),
-                Part::Target(_) => {}
-            });
+        if !is_translated {
+            return;
         }
+
+        tree.code.walk_up(&mut |part| match part {
+            Part::Statement(statement) if is_javascript => early_binding::bind_statement(statement, self.find_function),
+            Part::Expression(expression) => {
+                if is_javascript {
+                    early_binding::bind_expression(expression, self.find_function);
+                }
+                missing_keys::allow_all_keys(expression);
+            }
+            _ => {}
+        });
     }
 }
 

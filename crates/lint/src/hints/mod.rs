@@ -24,7 +24,9 @@ pub(crate) fn explain(error: &EvalAltResult, offset: usize, names: &Names<'_>) -
     let described = || source.locate(describe(names.linter.interpreter, error), offset);
 
     let diagnostic = match error {
-        EvalAltResult::ErrorRuntime(..) | EvalAltResult::ErrorTerminated(..) => return described(),
+        EvalAltResult::ErrorRuntime(..)
+        | EvalAltResult::ErrorTerminated(..)
+        | EvalAltResult::ErrorPropertyNotFound(..) => return described(),
         EvalAltResult::ErrorParsing(ParseErrorType::VariableUndefined(name), _)
         | EvalAltResult::ErrorVariableNotFound(name, _) => variables::unknown(name, offset, names),
         EvalAltResult::ErrorParsing(ParseErrorType::ModuleUndefined(name), _)

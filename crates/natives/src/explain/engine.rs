@@ -32,6 +32,7 @@ pub fn describe(interpreter: &Interpreter, error: &EvalAltResult) -> ScriptError
         | EvalAltResult::ErrorVariableNotFound(..) => ScriptError::new("script.unknown_variable", message_of(error)),
         EvalAltResult::ErrorParsing(..) => ScriptError::new("script.syntax", message_of(error)),
         EvalAltResult::ErrorFunctionNotFound(..) => ScriptError::new("script.unknown_function", message_of(error)),
+        EvalAltResult::ErrorPropertyNotFound(key, _) => agencysh_runtime::missing_key::error(key).into(),
         EvalAltResult::ErrorDataRace(..) => simple(
             "script.data_race",
             "a closure uses a variable that is locked",

@@ -84,8 +84,11 @@ impl Explainer<'_> {
         let uses_js = |text: Arc<str>| ScriptIndex::new(text.to_string()).has_tokens(&["js", "::"]);
         let sources = &self.interpreter.sources;
         let is_ported = || sources.is_users_rhai(&name) && sources.text(&name).is_some_and(uses_js);
-        // A ported file expects the objects of JavaScript, whose missing members are `()`.
-        if explained.kind == missing_key::KIND && name != script && is_ported() {
+        let is_missing_key = explained.kind == missing_key::KIND;
+        if is_missing_key && trace.last().is_some_and(|frame| frame.function == "eval") {
+            explained.hint = Some("in the text of `eval`, only map.get(key) allows a key to be missing".into());
+        } else if is_missing_key && name != script && is_ported() {
+            // A ported file expects the objects of JavaScript, whose missing members are `()`.
             explained.hint =
                 Some("code that was ported from JavaScript expects js::object(map) in place of a map".into());
         } else if let Some(exact) = js::exact_form(&message).filter(|_| js::type_error_message(&message).is_none())

@@ -105,6 +105,11 @@ impl Analysis {
         method.name == "call" || self.assigns_this && self.defines(method)
     }
 
+    /// Returns whether the text has a function that a template may call.
+    pub(super) fn may_define_to_string(&self) -> bool {
+        self.functions.iter().any(|(name, _)| name == "to_string")
+    }
+
     pub(super) fn defines(&self, call: &FnCallExpr) -> bool {
         self.functions.contains(&(call.name.clone(), call.args.len()))
     }

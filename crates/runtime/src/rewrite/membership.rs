@@ -5,10 +5,11 @@
 
 use std::sync::OnceLock;
 
-use rhai::{EvalAltResult, EvalContext, Expr, FnCallExpr, Namespace, OP_CONTAINS, OP_EQUALS, Position};
+use rhai::{EvalAltResult, EvalContext, Expr, FnCallExpr, OP_CONTAINS, OP_EQUALS, Position};
 
 use super::analysis::{Analysis, variable_name};
 use super::node::{self, evaluate};
+use super::place::Place;
 use super::visit::{self, Code, Part};
 use crate::prelude::*;
 
@@ -23,7 +24,7 @@ pub(super) struct Membership {
     /// Whether Rhai evaluates the item before the container.
     is_item_first: bool,
     /// The variable and the keys that lead to the container, if it can be searched in place.
-    path: Option<(Expr, Vec<Expr>)>,
+    place: Option<Place>,
 }
 
 pub(super) fn apply(code: &mut Code, analysis: &Analysis) {
@@ -74,7 +75,8 @@ fn is_in_place(call: &mut FnCallExpr, analysis: &Analysis) -> bool {
     let may_change = Part::Expression(item).any(|part| {
         let is_call = match &*part {
             Part::Expression(Expr::FnCall(call, _) | Expr::MethodCall(call, _)) => !call.is_operator_call(),
-            other => matches!(other, Part::Expression(Expr::InterpolatedString(..))),
+            Part::Expression(Expr::InterpolatedString(..)) => analysis.may_define_to_string(),
+            _ => false,
         };
         is_call && is_changed_by_calls || analysis.changed_variable(part).is_some_and(|name| name == root)
     });
@@ -88,49 +90,42 @@ fn is_item_first(call: &FnCallExpr) -> bool {
 
 impl Membership {
     fn new(call: Box<FnCallExpr>, position: Position, is_in_place: bool) -> Self {
-        let (mut container, item) = (call.args[0].clone(), call.args[1].clone());
-        let path = is_in_place.then(|| {
-            let parts = visit::chain(&mut container);
-            let keys = parts[1..].iter().map(|step| match &**step {
-                Expr::Property(property, position) => Expr::StringConstant(property.2.clone(), *position),
-                index => index.clone(),
-            });
-            (parts[0].clone(), keys.collect())
-        });
+        let container = call.args[0].clone();
+        let item = call.args[1].clone();
+        let place = if is_in_place { Place::of(&container) } else { None };
 
         Self {
             is_item_first: is_item_first(&call),
             call: Expr::FnCall(call, position),
             container,
             item,
-            path,
+            place,
         }
     }
 
     /// Evaluates the operands once and in Rhai's order, and returns the result of `contains`.
     pub(super) fn test(&self, context: &mut EvalContext, observer: Option<Observer<'_>>) -> EngineResult<Dynamic> {
-        let Some((root, steps)) = &self.path else {
+        let Some(place) = &self.place else {
             return self.test_copy(context, &self.container, observer);
         };
-        let keys = steps.iter().map(|step| evaluate(context, step).map(Dynamic::flatten));
-        let keys = keys.collect::<EngineResult<Vec<_>>>()?;
+        let keys = place.keys(context)?;
 
         let is_collection = |value: &Dynamic| value.is_map() || value.is_array();
-        if read(context, root, &keys, &is_collection) != Some(true) {
+        if place.read(context, &keys, &is_collection) != Some(true) {
             if keys.is_empty() && observer.is_none() {
                 return evaluate(context, &self.call);
             }
-            return self.test_copy(context, &self.container_with(keys), observer);
+            return self.test_copy(context, &self.container_with(keys.into_owned()), observer);
         }
 
         let item = evaluate(context, &self.item)?.flatten();
         let call = node::call_at(context, OP_CONTAINS, self.call.position());
-        let result = read(context, root, &keys, &|container| {
+        let result = place.read(context, &keys, &|container| {
             let result = search(&call, container, &item)?;
             observer.inspect(|observe| observe(&item, container, &result));
             Ok(result)
         });
-        result.unwrap_or_else(|| Err(EvalAltResult::ErrorDataRace(String::new(), root.position()).into()))
+        result.unwrap_or_else(|| Err(EvalAltResult::ErrorDataRace(String::new(), place.root.position()).into()))
     }
 
     fn test_copy(
@@ -165,49 +160,6 @@ impl Membership {
         }
         container
     }
-}
-
-/// Calls `action` with a member of a variable. Returns `None` unless the keys lead there through maps and arrays.
-fn read<T>(context: &EvalContext, root: &Expr, keys: &[Dynamic], action: &dyn Fn(&Dynamic) -> T) -> Option<T> {
-    let Expr::Variable(variable, ..) = root else {
-        return read_member(context.this_ptr()?, keys, action);
-    };
-    let (_, name, Namespace { path, .. }, _) = &**variable;
-    let Some((alias, inner)) = path.split_first() else {
-        return read_member(context.scope().get(name)?, keys, action);
-    };
-
-    let global = context.global_runtime_state();
-    if let Some((_, module)) = global.iter_imports().find(|(known, _)| *known == alias.name) {
-        let module = inner
-            .iter()
-            .try_fold(module, |module, inner| module.get_sub_module(&inner.name))?;
-        return read_member(module.iter_var().find(|(known, _)| *known == name)?.1, keys, action);
-    }
-    let constants = global
-        .constants
-        .as_ref()
-        .filter(|_| alias.name == "global" && inner.is_empty())?;
-    read_member(constants.read().ok()?.get(name)?, keys, action)
-}
-
-fn read_member<T>(value: &Dynamic, keys: &[Dynamic], action: &dyn Fn(&Dynamic) -> T) -> Option<T> {
-    let value = value.read_lock::<Dynamic>()?;
-    let Some((key, rest)) = keys.split_first() else {
-        return Some(action(&value));
-    };
-
-    if let Ok(index) = key.as_int() {
-        let array = value.as_array_ref().ok()?;
-        let from_start = if index < 0 {
-            index + INT::try_from(array.len()).ok()?
-        } else {
-            index
-        };
-        return read_member(array.get(usize::try_from(from_start).ok()?)?, rest, action);
-    }
-    let (map, key) = (value.as_map_ref().ok()?, key.as_immutable_string_ref().ok()?);
-    read_member(map.get(key.as_str())?, rest, action)
 }
 
 /// Does what `contains` does, which itself would need a mutable reference.

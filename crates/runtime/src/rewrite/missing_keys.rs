@@ -1,15 +1,19 @@
-//! Marks the chains in which a key may be missing. In all others, that is an [error](crate::missing_key).
+//! Corrects Rhai's setting that makes a [missing key](crate::missing_key) an error, in two ways.
 //!
-//! `m.k ?? default`, a comparison with a literal `()` and `m.k = value` allow the last key to be missing, and a chain
-//! with `?.` or `?[` allows all of its keys. Rhai still evaluates the chain, so nothing is copied.
+//! The setting knows no form that allows a key to be missing. We have `m.k ?? default` and the comparison with a
+//! literal `()`, which allow the last key, and `?.` and `?[`, which allow all keys of their chain. Such a chain gets a
+//! node that catches the error. Rhai still evaluates the chain, so nothing is copied, and a method changes the original.
+//!
+//! And the setting lets `m.k += 1` create its key, as `m.k = 1` does. So the key is looked up first.
 
 use std::collections::HashSet;
 
-use rhai::{ASTFlags, EvalAltResult, EvalContext, Expr, Expression, Position, Stmt, StmtBlock, Token};
+use rhai::{EvalAltResult, EvalContext, Expr, Position, Stmt, StmtBlock, Token};
 
 use super::node::{self, evaluate};
-use super::visit::{self, Part};
-use crate::missing_key::{self, Access, Allowance};
+use super::place::Place;
+use super::visit::{self, Part, Step};
+use crate::missing_key::{MissingKey, first_keys};
 use crate::prelude::*;
 
 /// The positions of the tokens `?[`. Rhai's parser forgets that one is optional if a dot follows its index.
@@ -19,185 +23,217 @@ impl Rule<'_> {
     pub(super) fn apply(&self, part: Part<'_>) {
         match part {
             Part::Statement(statement) => self.assignment(statement),
-            Part::Expression(Expr::Coalesce(operands, _)) => operands
-                .iter_mut()
-                .rev()
-                .skip(1)
-                .for_each(|operand| self.allow_read(operand)),
-            Part::Expression(call) if is_eval(call) => eval(call),
+            Part::Expression(Expr::Coalesce(operands, _)) => {
+                if let [values @ .., _default] = &mut operands[..] {
+                    values.iter_mut().for_each(allow_last_key);
+                }
+            }
             Part::Expression(Expr::FnCall(call, _)) => {
                 let is_operator = matches!(call.op_token, Some(Token::EqualsTo | Token::NotEqualsTo));
                 let is_assertion = call.name == "equal" && call.is_qualified();
                 if let [Expr::Unit(_), other, ..] | [other, Expr::Unit(_), ..] = &mut call.args[..]
                     && (is_operator || is_assertion)
                 {
-                    self.allow_read(other);
+                    allow_last_key(other);
                 }
             }
-            Part::Expression(chain) if self.is_optional(chain) => self.allow_read(chain),
+            Part::Expression(chain) if self.is_optional(chain) => allow_all_keys(chain),
             _ => {}
         }
     }
 
     /// Returns whether an expression is a chain with `?.` or `?[`.
     fn is_optional(&self, chain: &Expr) -> bool {
-        let (Expr::Dot(pair, flags, position) | Expr::Index(pair, flags, position)) = chain else {
-            return false;
-        };
-        flags.contains(ASTFlags::NEGATED)
-            || self.0.contains(position)
-            || !flags.contains(ASTFlags::BREAK) && self.is_optional(&pair.rhs)
-    }
-
-    fn allow_read(&self, chain: &mut Expr) {
-        if let Some(allowance) = allowance(self.is_optional(chain), chain, Access::Read) {
-            node::wrap(chain, move |context, chain| {
-                let _restore = missing_key::allow(context.global_runtime_state(), Some(allowance.clone()));
-                evaluate(context, chain)
-            });
-        }
+        visit::steps(chain)
+            .iter()
+            .any(|step| step.is_optional() || self.0.contains(&step.link.position()))
     }
 
     fn assignment(&self, statement: &mut Stmt) {
         let Stmt::Assignment(parts) = statement else { return };
         let (operator, sides) = &mut **parts;
-        let is_optional = self.is_optional(&sides.lhs);
-        // `+=` and the like read their target first.
-        if operator.is_op_assignment() && !is_optional {
+        if self.is_optional(&sides.lhs) {
+            return wrap_assignment(statement, assign_if_present);
+        }
+        if !operator.is_op_assignment() || !ends_with_key(&sides.lhs) {
             return;
         }
-        let Some(allowance) = allowance(is_optional, &mut sides.lhs, Access::Create) else {
+        if !visit::steps(&sides.lhs).iter().all(Step::is_repeatable) {
+            return wrap_assignment(statement, assign_with_fixed_indexes);
+        }
+
+        // Rhai evaluates the value before the target, and the value may create the key.
+        let Some(target) = AssignedKey::of(&sides.lhs) else {
             return;
         };
-        exclude(&mut sides.rhs);
-
-        let root = visit::chain(&mut sides.lhs)[0].clone();
-        let block = StmtBlock::new([statement.take()], root.position(), Position::NONE);
-        let mut whole = Expr::Stmt(Box::new(block));
-        node::wrap(&mut whole, move |context, whole| {
-            let mut allowance = allowance.clone();
-            if is_constant(context, &root) {
-                allowance.access = Access::Refuse;
-            }
-            let _restore = missing_key::allow(context.global_runtime_state(), Some(allowance));
-            evaluate(context, whole)
+        node::wrap(&mut sides.rhs, move |context, value| {
+            let value = evaluate(context, value)?;
+            target.require_key(context)?;
+            Ok(value)
         });
-        *statement = Stmt::Expr(Box::new(whole));
     }
 }
 
-/// Rhai's hook for missing keys gets the map of a constant like any other.
-fn is_constant(context: &EvalContext, root: &Expr) -> bool {
-    let value = match root {
-        Expr::Variable(variable, ..) if variable.2.is_empty() => context.scope().get(&variable.1),
-        Expr::ThisPtr(_) => context.this_ptr(),
-        _ => None,
-    };
-    value.is_none_or(Dynamic::is_read_only)
+fn ends_with_key(chain: &Expr) -> bool {
+    visit::steps(chain).last().is_some_and(Step::may_be_key)
 }
 
-/// Prepares a chain, and returns its allowance; `None` if it has no key that may be missing.
-fn allowance(includes_earlier: bool, chain: &mut Expr, access: Access) -> Option<Allowance> {
-    let mut parts = visit::chain(chain);
-    let has_earlier = parts.len() > 2;
-    let [_, .., last] = &mut parts[..] else { return None };
-    let (last_key, is_computed) = match last {
-        Expr::MethodCall(..) | Expr::IntegerConstant(..) if !includes_earlier => return None,
-        Expr::MethodCall(..) => (None, false),
-        Expr::Property(names, _) => (Some(renew(&mut names.2)), false),
-        Expr::StringConstant(key, _) => (Some(renew(key)), false),
-        _ => (None, true),
+/// Returns the index of the step that has raised `error`, if that is a missing key of this very chain.
+///
+/// The position tells it from a key in one of the chain's indexes or arguments. The error of a called function is
+/// never mistaken for it, because Rhai wraps that in another error.
+pub(super) fn failed_step(steps: &[Step<'_>], error: &EvalAltResult) -> Option<usize> {
+    let EvalAltResult::ErrorPropertyNotFound(key, position) = error else {
+        return None;
     };
-
-    for part in &mut parts {
-        match part {
-            Expr::MethodCall(call, _) => call.args.iter_mut().for_each(exclude),
-            other => exclude(other),
+    steps.iter().position(|step| {
+        // A map fails at the key, and a tree at the dot or bracket.
+        let is_here = *position == step.operand.start_position() || *position == step.link.position();
+        // Positions repeat beyond `MAX_POSITION`, so the key is compared as well.
+        match step.operand {
+            Expr::Property(names, _) => is_here && names.2 == *key,
+            Expr::StringConstant(name, _) => is_here && name == key,
+            _ => is_here && step.may_be_key(),
         }
-    }
-    // Rhai evaluates all indexes before it follows the first.
-    if is_computed && has_earlier {
-        node::wrap(parts.pop()?, |context, index| {
-            let mut key = evaluate(context, index)?.flatten();
-            let text = key.as_immutable_string_mut().map(|mut text| renew(&mut text));
-            missing_key::set_last_key(text.unwrap_or_default());
-            Ok(key)
-        });
-    }
-    Some(Allowance {
-        last_key,
-        includes_earlier,
-        access,
     })
 }
 
-/// Gives a key an address that no other string has, and returns it.
-fn renew(key: &mut ImmutableString) -> ImmutableString {
-    *key = key.as_str().into();
-    key.clone()
+fn allow_last_key(chain: &mut Expr) {
+    if !ends_with_key(chain) {
+        return;
+    }
+    node::wrap(chain, |context, chain| {
+        evaluate(context, chain).or_else(|error| {
+            let steps = visit::steps(node::inner(chain));
+            match failed_step(&steps, &error) {
+                Some(failed) if failed + 1 == steps.len() => Ok(Dynamic::UNIT),
+                _ => Err(error),
+            }
+        })
+    });
 }
 
-/// Evaluates a part of a chain or of an assignment without their allowance, if it has keys of its own.
-fn exclude(expression: &mut Expr) {
-    let has_keys = |part: &mut Part<'_>| {
-        matches!(
-            part,
-            Part::Expression(Expr::Dot(..) | Expr::Index(..)) | Part::Target(Expr::Dot(..) | Expr::Index(..))
-        )
-    };
-    if Part::Expression(expression).any(has_keys) {
-        node::wrap(expression, |context, expression| {
-            let _restore = missing_key::allow(context.global_runtime_state(), None);
-            evaluate(context, expression)
-        });
+/// Makes a chain read each of its missing keys as `()`. Any other expression stays as it is.
+pub fn allow_all_keys(chain: &mut Expr) {
+    if visit::steps(chain).iter().any(Step::may_be_key) {
+        node::wrap(chain, evaluate_allowing_keys);
     }
 }
 
-fn is_eval(call: &Expr) -> bool {
-    matches!(call, Expr::FnCall(call, _) if call.name == "eval" && call.args.len() == 1 && !call.is_qualified())
+/// Evaluates a chain, and reads each of its missing keys as `()`.
+///
+/// # Errors
+/// Any other error of the chain.
+pub fn evaluate_allowing_keys(context: &mut EvalContext, chain: &Expr) -> EngineResult<Dynamic> {
+    let error = match evaluate(context, chain) {
+        Ok(value) => return Ok(value),
+        Err(error) => error,
+    };
+    let steps = visit::steps(node::inner(chain));
+    let Some(failed) = failed_step(&steps, &error) else {
+        return Err(error);
+    };
+
+    let remaining = &steps[failed + 1..];
+    let next = match remaining.first() {
+        Some(next) if !next.is_optional() => next,
+        _ => return Ok(Dynamic::UNIT),
+    };
+
+    // The chain goes on with `()`, which fails unless it calls a method such as `to_string`. Rhai has evaluated all
+    // arguments already, so the missing key stays an error if evaluating them again could repeat an effect.
+    if !remaining.iter().all(Step::is_repeatable) {
+        return Err(error);
+    }
+    let mut rest = next.link.clone();
+    *visit::chain(&mut rest)[0] = Expr::Unit(error.position());
+    evaluate_allowing_keys(context, &rest)
 }
 
-/// Replaces `eval(text)`. Rhai's own would run the text without this rule, so that no assignment could create a key.
-fn eval(call: &mut Expr) {
-    node::wrap(call, |context, original| {
-        let Expr::FnCall(call, position) = original else {
-            return evaluate(context, original);
-        };
-        let text = evaluate(context, &call.args[0])?.flatten();
-        let ast = text
-            .as_immutable_string_ref()
-            .ok()
-            .and_then(|text| context.engine().compile(text.trim()).ok());
-        let Some(ast) = ast.filter(|ast| !ast.has_functions()) else {
-            // Rhai says what is wrong with the text.
-            let mut call = call.clone();
-            call.args[0] = node::constant(call.args[0].position(), text);
-            return evaluate(context, &Expr::FnCall(call, *position));
-        };
+/// Replaces an assignment by a node that passes it to `execute`, as the only statement of a block.
+fn wrap_assignment(statement: &mut Stmt, execute: fn(&mut EvalContext, &Expr) -> EngineResult<Dynamic>) {
+    let position = statement.position();
+    let mut block = Expr::Stmt(Box::new(StmtBlock::new([statement.take()], position, position)));
+    node::wrap(&mut block, execute);
+    *statement = Stmt::Expr(Box::new(block));
+}
 
-        let mut block = Expr::Stmt(Box::new(StmtBlock::new(
-            ast.statements().to_vec(),
-            *position,
-            *position,
-        )));
-        Part::Expression(&mut block).walk_up(&mut |part| Rule(&HashSet::new()).apply(part));
-        Part::Expression(&mut block).walk_up(&mut super::caught_errors::apply);
+/// Executes an assignment such as `m.a?.b = 1`, which does nothing if `a` is missing.
+fn assign_if_present(context: &mut EvalContext, assignment: &Expr) -> EngineResult<Dynamic> {
+    let result = evaluate(context, assignment);
+    if let Err(error) = &result
+        && let Expr::Stmt(block) = assignment
+        && let [Stmt::Assignment(parts)] = block.statements()
+    {
+        let steps = visit::steps(&parts.1.lhs);
+        let next = failed_step(&steps, error).and_then(|failed| steps.get(failed + 1));
+        if next.is_some_and(Step::is_optional) {
+            return Ok(Dynamic::UNIT);
+        }
+    }
+    result
+}
 
-        let variables = context.scope().len();
-        context.global_runtime_state_mut().level += 1;
-        #[allow(deprecated, reason = "rhai marks unstable functions as deprecated")]
-        let result = context.eval_expression_tree_raw(&Expression::from(&block), false);
-        // New variables shift those whose places the parser has noted.
-        let has_declared = context.scope().len() != variables;
-        let global = context.global_runtime_state_mut();
-        global.always_search_scope |= has_declared;
-        global.level -= 1;
+/// Executes an assignment such as `m[next_key()] += 1`. Its indexes are needed twice, so it runs as a copy in which
+/// they are replaced by their values.
+fn assign_with_fixed_indexes(context: &mut EvalContext, assignment: &Expr) -> EngineResult<Dynamic> {
+    let mut copy = assignment.clone();
+    if let Expr::Stmt(block) = &mut copy
+        && let [Stmt::Assignment(parts)] = &mut block.statements_mut()[..]
+    {
+        let sides = &mut parts.1;
+        let steps = visit::chain(&mut sides.lhs).into_iter().skip(1);
+        for operand in [&mut sides.rhs].into_iter().chain(steps) {
+            if !matches!(operand, Expr::Property(..) | Expr::MethodCall(..)) {
+                *operand = node::constant(operand.start_position(), evaluate(context, operand)?.flatten());
+            }
+        }
+        if let Some(target) = AssignedKey::of(&sides.lhs) {
+            target.require_key(context)?;
+        }
+    }
+    evaluate(context, &copy)
+}
 
-        let source = context.source().unwrap_or_default().to_owned();
-        result.or_else(|error| match *error {
-            EvalAltResult::Return(value, _) => Ok(value),
-            EvalAltResult::Exit(..) => Err(error),
-            _ => Err(EvalAltResult::ErrorInFunctionCall("eval".into(), source, error, *position).into()),
+/// The left side of `+=` or the like.
+struct AssignedKey {
+    place: Place,
+    last_key: Position,
+}
+
+impl AssignedKey {
+    fn of(chain: &Expr) -> Option<Self> {
+        Some(Self {
+            place: Place::of(chain)?,
+            last_key: visit::steps(chain).last()?.operand.start_position(),
         })
-    });
+    }
+
+    /// Fails if the target is a key that its map lacks. All other mistakes are left to the assignment.
+    fn require_key(&self, context: &mut EvalContext) -> EngineResult<()> {
+        // The index of any other value may call a getter, which must not run twice.
+        let is_plain = self.place.read(context, &[], &|root| root.is_map() || root.is_array());
+        if is_plain != Some(true) || !context.engine().fail_on_invalid_map_property() {
+            return Ok(());
+        }
+
+        let keys = self.place.keys(context)?;
+        let Some((key, path)) = keys.split_last() else {
+            return Ok(());
+        };
+        let Ok(key) = key.as_immutable_string_ref() else {
+            return Ok(());
+        };
+        let lacks_key = |container: &Dynamic| container.as_map_ref().is_ok_and(|map| !map.contains_key(key.as_str()));
+        if self.place.read(context, path, &lacks_key) != Some(true) {
+            return Ok(());
+        }
+
+        let missing = MissingKey {
+            key: &key,
+            known_keys: self.place.read(context, path, &first_keys).flatten(),
+            is_condition: false,
+        };
+        Err(missing.to_error().into_engine_error(self.last_key))
+    }
 }

@@ -2,7 +2,8 @@
 //!
 //! | Module | Rule |
 //! |---|---|
-//! | `missing_keys` | `??`, `?.`, `== ()` and `=` allow a key to be missing |
+//! | `missing_keys` | `??`, `?.` and `== ()` allow a key to be missing, and `+=` does not |
+//! | `key_advice` | the error of a missing key proposes a similar one |
 //! | `caught_errors` | a caught error of the engine has the members of all errors |
 //! | `membership` | `in` and `!in` do not copy their container |
 //! | `assertions` | an assertion knows the values that it has compared |
@@ -19,12 +20,14 @@
 mod analysis;
 mod assertions;
 mod caught_errors;
+mod key_advice;
 mod library_options;
 mod map_literals;
 mod membership;
-mod missing_keys;
+pub mod missing_keys;
 pub mod node;
 mod ordering;
+mod place;
 mod receivers;
 mod secrets;
 pub mod visit;
@@ -144,12 +147,11 @@ impl SyntaxTree {
             literals,
             ..
         } = self;
-        // JavaScript may read any missing key, so only its assignments need the rule.
-        code.walk_up(&mut |part| {
-            if kind != TextKind::Translated || matches!(part, Part::Statement(_)) {
-                missing_keys::Rule(&literals.optional_indexes).apply(part);
-            }
-        });
+        // Another language has its own rule for missing keys.
+        if kind != TextKind::Translated {
+            let rule = missing_keys::Rule(&literals.optional_indexes);
+            code.walk_up(&mut |part| rule.apply(part));
+        }
         code.walk_up(&mut caught_errors::apply);
         membership::apply(code, analysis);
         if matches!(kind, TextKind::Script | TextKind::Test) {
@@ -160,6 +162,9 @@ impl SyntaxTree {
             code.walk_up(&mut ordering::apply);
         }
         receivers::apply(code, analysis);
+        if matches!(kind, TextKind::Script | TextKind::Test) {
+            code.walk_up(&mut key_advice::apply);
+        }
         if let TextKind::Library(module) = kind {
             library_options::apply(module, &mut code.functions);
         }

@@ -92,7 +92,16 @@ pub fn wrap(
     expression: &mut Expr,
     evaluate: impl Fn(&mut EvalContext, &Expr) -> EngineResult<Dynamic> + Send + Sync + 'static,
 ) {
-    let (position, children) = (expression.start_position(), vec![expression.take()]);
+    wrap_at(expression.start_position(), expression, evaluate);
+}
+
+/// As [`wrap`], with the position at which Rhai reports that the value has the wrong type.
+pub(super) fn wrap_at(
+    position: Position,
+    expression: &mut Expr,
+    evaluate: impl Fn(&mut EvalContext, &Expr) -> EngineResult<Dynamic> + Send + Sync + 'static,
+) {
+    let children = vec![expression.take()];
     *expression = with_purpose(Purpose::Wrapper, position, children, move |context, children| {
         evaluate(context, &children[0])
     });
@@ -103,6 +112,14 @@ pub(crate) fn unwrapped(expression: &mut Expr) -> &mut Expr {
     match (purpose(expression), expression) {
         (Some(Purpose::Wrapper), Expr::Custom(custom, _)) => unwrapped(&mut custom.inputs[0]),
         (_, other) => other,
+    }
+}
+
+/// As [`unwrapped`], for reading.
+pub(super) fn inner(expression: &Expr) -> &Expr {
+    match (purpose(expression), expression) {
+        (Some(Purpose::Wrapper), Expr::Custom(custom, _)) => inner(&custom.inputs[0]),
+        _ => expression,
     }
 }
 

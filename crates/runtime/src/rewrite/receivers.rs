@@ -157,7 +157,7 @@ fn is_handle(variable: &Dynamic) -> bool {
 
 /// Turns `root.method()` into `{ root }.method()`.
 fn beginning_with_copy(mut chain: Expr) -> Expr {
-    let root = visit::chain(&mut chain).swap_remove(0);
+    let root = visit::chain(node::unwrapped(&mut chain)).swap_remove(0);
     let position = root.position();
     let block = StmtBlock::new([Stmt::Expr(Box::new(root.take()))], position, Position::NONE);
     *root = Expr::Stmt(Box::new(block));

@@ -122,6 +122,77 @@ pub fn chain(expression: &mut Expr) -> Vec<&mut Expr> {
     parts
 }
 
+/// A step of a chain, such as `.b`, `[c]` or `?.d(e)`.
+pub struct Step<'a> {
+    /// The node of its dot or bracket. It holds the operand of the previous step, and the rest of the chain.
+    pub(super) link: &'a Expr,
+    /// The property, index or method call.
+    pub(super) operand: &'a Expr,
+}
+
+impl Step<'_> {
+    /// Returns whether it is written with `?.` or `?[`.
+    pub fn is_optional(&self) -> bool {
+        matches!(self.link, Expr::Dot(_, flags, _) | Expr::Index(_, flags, _) if flags.contains(ASTFlags::NEGATED))
+    }
+
+    /// Returns whether it may read a key of a map.
+    pub(super) fn may_be_key(&self) -> bool {
+        !matches!(self.operand, Expr::MethodCall(..) | Expr::IntegerConstant(..))
+    }
+
+    /// Returns whether its index or its arguments can be evaluated twice, because they call no function.
+    pub(super) fn is_repeatable(&self) -> bool {
+        if let Expr::MethodCall(call, _) = self.operand {
+            return call.args.iter().all(is_repeatable);
+        }
+        is_repeatable(self.operand)
+    }
+}
+
+fn is_repeatable(expression: &Expr) -> bool {
+    if let Expr::Dot(pair, ..) | Expr::Index(pair, ..) = expression {
+        is_repeatable(&pair.lhs) && is_repeatable(&pair.rhs)
+    } else if let Expr::FnCall(call, _) = expression {
+        call.is_operator_call() && call.args.iter().all(is_repeatable)
+    } else if let Expr::InterpolatedString(parts, _) = expression {
+        parts.iter().all(is_repeatable)
+    } else if let Expr::Stmt(block) = expression {
+        matches!(block.statements(), [Stmt::Expr(value)] if is_repeatable(value))
+    } else {
+        expression.is_constant() || matches!(expression, Expr::Variable(..) | Expr::ThisPtr(_) | Expr::Property(..))
+    }
+}
+
+/// Returns the first of the parts that [`chain`] returns.
+pub(super) fn root(expression: &Expr) -> &Expr {
+    if let Expr::Dot(pair, ..) | Expr::Index(pair, ..) = expression {
+        return &pair.lhs;
+    }
+    expression
+}
+
+/// Returns the steps of a chain, without the value with which it begins. Any other expression has none.
+pub fn steps(expression: &Expr) -> Vec<Step<'_>> {
+    let mut steps = Vec::new();
+    let mut link = expression;
+    while let Expr::Dot(pair, flags, _) | Expr::Index(pair, flags, _) = link {
+        if flags.contains(ASTFlags::BREAK) {
+            steps.push(Step {
+                link,
+                operand: &pair.rhs,
+            });
+            break;
+        }
+        steps.push(Step {
+            link,
+            operand: root(&pair.rhs),
+        });
+        link = &pair.rhs;
+    }
+    steps
+}
+
 fn children_of_statement(statement: &mut Stmt, visit: &mut dyn FnMut(Part<'_>)) {
     match statement {
         Stmt::If(flow, _) | Stmt::While(flow, _) | Stmt::Do(flow, ..) => flow_control(flow, visit),

@@ -14,7 +14,7 @@ use super::runtime_checks::RuntimeChecks;
 use crate::link::Linker;
 use crate::log::{LogLevels, log_queued_lines};
 use crate::rewrite::node;
-use crate::{Limits, MAX_CALL_DEPTH, NativeContext, lock, missing_key};
+use crate::{Limits, MAX_CALL_DEPTH, NativeContext, lock};
 
 /// Maximum nesting depth of expressions.
 const MAX_EXPRESSION_DEPTH: usize = 256;
@@ -101,9 +101,7 @@ pub(super) fn build(context: &Arc<NativeContext>, resolver: &Arc<Resolver>) -> E
     register_prelude(&mut engine);
     register_exit(&mut engine);
     node::register(&mut engine);
-    if !context.allows_missing_keys {
-        missing_key::register(&mut engine);
-    }
+    engine.set_fail_on_invalid_map_property(!context.allows_missing_keys);
     breakpoints::register(&mut engine, context);
 
     if let Some(max) = context.limits.operations {
