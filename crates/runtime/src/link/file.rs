@@ -6,8 +6,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 
 use rhai::{
-    AST, Caches, Dynamic, Engine, EvalAltResult, EvalContext, FnAccess, FnPtr, GlobalRuntimeState, ImmutableString,
-    Module, Position, Scope, ScriptFuncDef, ScriptFuncPayload, Shared, Span,
+    AST, Caches, Dynamic, Engine, EvalContext, Expr, FnAccess, FnPtr, GlobalRuntimeState, ImmutableString, Module,
+    Position, Scope, ScriptFuncDef, ScriptFuncPayload, Shared, Span,
 };
 
 use super::{Imports, NOT_RUN, VisibleNames, hidden_methods, linker_of};
@@ -62,6 +62,8 @@ pub struct File {
     pub(super) gateways: Module,
     /// The file's functions, indexed by number, each paired with the gateway of the same name.
     functions: Vec<(Shared<ScriptFuncDef>, Shared<ScriptFuncDef>)>,
+    /// The body of each function as an expression, made on the first call through its gateway.
+    bodies: Vec<OnceLock<Expr>>,
     /// Maps the name in a function pointer to the numbers of its overloads, sorted by parameter count.
     pub(super) overloads: HashMap<ImmutableString, Vec<usize>>,
     environment: Mutex<Environment>,
@@ -138,6 +140,7 @@ impl File {
             searched_library: hidden_methods::restore(ast, Shared::clone(&library)),
             library,
             gateways,
+            bodies: vec![OnceLock::new(); functions.len()],
             functions,
             overloads,
             environment: Mutex::default(),
@@ -304,40 +307,34 @@ impl File {
         lock(&self.environment).idle_frames.clear();
     }
 
-    /// Calls a function with the arguments and the `this` of its gateway, which runs in `caller`.
+    /// Runs the body of a function in the state of this file, as the body of its gateway, which runs in `caller`.
+    ///
+    /// The gateway has the same parameters, so its scope and its `this` are those that the body expects. Rhai's call of
+    /// the gateway also takes care of `return` and of the entry in the stack trace.
     pub(super) fn call(
         &self,
         function: usize,
         gateways: Shared<Module>,
         caller: &mut EvalContext,
     ) -> EngineResult<Dynamic> {
-        // The function runs at its gateway's call depth; `call_fn_raw` adds two levels.
-        let frame = self.frame(gateways, caller.call_level().saturating_sub(2));
-        let (Some((function, _)), Some(frame)) = (self.functions.get(function), frame) else {
-            return Err(NOT_RUN.into());
-        };
+        let body = self.bodies.get(function).ok_or(NOT_RUN)?.get_or_init(|| {
+            let ScriptFuncPayload::Statements(block) = &self.function(function).body;
+            Expr::Stmt(Box::new(block.clone()))
+        });
+        let mut frame = self.frame(gateways, caller.call_level()).ok_or(NOT_RUN)?;
 
-        // Besides the arguments, the scope holds the caller's variables if the caller used `call!`.
         let mut scope = std::mem::take(caller.scope_mut());
-        let mut values: Vec<Dynamic> = function
-            .params
-            .iter()
-            .map(|name| take_argument(&mut scope, name))
-            .collect();
-
-        let engine = caller.engine();
-        let this = caller.this_ptr_mut();
-        let result = self.run(engine, frame, &mut scope, function, this, &mut values);
+        let Frame { global, caches } = &mut *frame;
+        let mut context = EvalContext::new(caller.engine(), global, caches, &mut scope, caller.this_ptr_mut());
+        let result = node::evaluate(&mut context, body);
         *caller.scope_mut() = scope;
+        self.release(frame);
 
-        // Drop the function's own trace entry. Rhai is about to add one for the gateway, with the current source.
-        result.map_err(|error| {
+        // The entry in the stack trace gets the current source. `return` is an error, too.
+        if result.as_ref().is_err_and(|error| !error.is_pseudo_error()) {
             caller.global_runtime_state_mut().source = Some(self.name.clone());
-            match *error {
-                EvalAltResult::ErrorInFunctionCall(_, _, inner, _) => inner,
-                _ => error,
-            }
-        })
+        }
+        result
     }
 
     /// Returns a frame for a call at depth `level`, or `None` if the file has not run its first statement yet.
@@ -377,10 +374,16 @@ impl File {
         let mut context = EvalContext::new(engine, global, caches, scope, None);
         let result = context.call_fn_raw(&function.name, is_method, is_method, &mut arguments);
 
-        // The frame is used again, so the imports of this call must go.
-        global.truncate_imports(self.top_level_imports.load(Ordering::Relaxed));
-        lock(&self.environment).idle_frames.push(frame);
+        self.release(frame);
         result
+    }
+
+    /// Keeps a frame for another call, without the imports of the one that has ended.
+    fn release(&self, mut frame: Box<Frame>) {
+        frame
+            .global
+            .truncate_imports(self.top_level_imports.load(Ordering::Relaxed));
+        lock(&self.environment).idle_frames.push(frame);
     }
 
     /// Completes a module with the variables that its run has left, and returns its exports.
