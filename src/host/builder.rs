@@ -266,6 +266,9 @@ impl HostBuilder {
     /// [`native_call`](crate::native_call), which also adds the location of the call to errors. A function that waits
     /// has to check its run, so that it can be interrupted.
     ///
+    /// The module may also have Rhai functions that another engine has compiled. A missing key is an error in them, and
+    /// neither `??` nor `?.` allows it. Give their text to [`Self::module_source`] if they need those forms.
+    ///
     /// ```
     /// use std::time::Duration;
     ///

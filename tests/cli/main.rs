@@ -63,6 +63,7 @@ mod networks;
 #[cfg(feature = "emulator")]
 mod observation;
 mod options;
+mod plain_rhai_page;
 mod port;
 #[cfg(feature = "emulator")]
 mod port_cases;
