@@ -17,6 +17,18 @@
 
 import "<stdlib>/db/support" as support;
 
+const COLLECTION_OPTIONS = support::REQUEST_OPTIONS + #{ database: "string" };
+const CREATE_OPTIONS = COLLECTION_OPTIONS + #{
+    wait_for_sync_replication: "boolean",
+    enforce_replication_factor: "boolean",
+};
+const TRANSACTION_OPTIONS = support::REQUEST_OPTIONS + #{
+    allow_implicit: "boolean",
+    lock_timeout: "seconds",
+    max_transaction_size: "integer",
+    wait_for_sync: "boolean",
+};
+
 /// Returns the name of the current database.
 ///
 /// `db::name() -> string`
@@ -27,7 +39,9 @@ fn name() { arango::database() }
 /// `db::use_database(database: string, options?: map) -> ()`
 ///
 /// Errors: 1228 if it does not exist; nothing has changed then.
+fn use_database(name) { use_database(name, #{}) }
 fn use_database(name, options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
     support::send("GET", "/_api/database/current", (), #{ database: name }, options);
     arango::set_database(name);
     ()
@@ -37,7 +51,9 @@ fn use_database(name, options) {
 ///
 /// `db::create_database(name: string, properties?: map, options?: map) -> ()`
 fn create_database(name) { create_database(name, #{}) }
+fn create_database(name, properties) { create_database(name, properties, #{}) }
 fn create_database(name, properties, options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS, "other keys belong in the properties");
     support::check_maps("db::create_database(name, properties, options)", properties, options);
     send("POST", "/_api/database", #{ name: name, options: properties }, options);
     ()
@@ -46,17 +62,30 @@ fn create_database(name, properties, options) {
 /// Drops a database.
 ///
 /// `db::drop_database(database: string, options?: map) -> ()`
-fn drop_database(name, options) { send("DELETE", path("database", name), (), options); () }
+fn drop_database(name) { drop_database(name, #{}) }
+fn drop_database(name, options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    send("DELETE", path("database", name), (), options);
+    ()
+}
 
 /// Lists the names of the databases.
 ///
 /// `db::databases(options?: map) -> array`
-fn databases(options) { support::send("GET", "/_api/database", (), #{ database: "_system" }, options).result }
+fn databases() { databases(#{}) }
+fn databases(options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    support::send("GET", "/_api/database", (), #{ database: "_system" }, options).result
+}
 
 /// Returns the properties of the current database.
 ///
 /// `db::properties(options?: map) -> map`
-fn properties(options) { get_body("/_api/database/current", options).result }
+fn properties() { properties(#{}) }
+fn properties(options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    get_body("/_api/database/current", options).result
+}
 
 /// Creates a collection and returns it; its methods are in `db/collection`.
 ///
@@ -68,7 +97,10 @@ fn properties(options) { get_body("/_api/database/current", options).result }
 /// Options of `collection`.
 /// Errors: `argument.invalid` for an option among the properties, or the reverse.
 fn create(name) { create(name, #{}, #{}) }
+fn create(collection_name, properties) { create(collection_name, properties, #{}) }
 fn create(collection_name, properties, options) {
+    let options = errors::check_options(options, global::CREATE_OPTIONS, "other keys belong in the properties");
+
     support::check_maps("db::create(name, properties, options)", properties, options);
     let database = options.database ?? name();
     let query = #{
@@ -93,7 +125,10 @@ fn create(collection_name, properties, options) {
 /// Option `database: string`: the current one by default.
 /// Options of `databases`.
 /// Errors: 1203 if there is none.
+fn collection(collection_name) { collection(collection_name, #{}) }
 fn collection(collection_name, options) {
+    let options = errors::check_options(options, global::COLLECTION_OPTIONS);
+
     let database = options.database ?? name();
     let parts = #{ database: database, unless: [errors::ARANGO_DATA_SOURCE_NOT_FOUND] };
     let existing = support::send("GET", path("collection", collection_name), (), parts, options);
@@ -103,14 +138,20 @@ fn collection(collection_name, options) {
 /// Lists the names of the collections, including system collections.
 ///
 /// `db::collections(options?: map) -> array`
-fn collections(options) { sorted_names(get_body("/_api/collection", options).result) }
+fn collections() { collections(#{}) }
+fn collections(options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    sorted_names(get_body("/_api/collection", options).result)
+}
 
 /// Drops a collection, in the current database or that of the option `database`; a missing one is no error.
 ///
 /// `db::drop(collection: Collection | string, options?: map) -> ()`
 ///
 /// Options of `collection`.
+fn drop(target) { drop(target, #{}) }
 fn drop(target, options) {
+    let options = errors::check_options(options, global::COLLECTION_OPTIONS);
     if type_of(target) == "Collection" {
         return target.drop(options.filter(|name, value| value != ()));
     }
@@ -125,7 +166,10 @@ fn drop(target, options) {
 /// `db::document(selector: string | map, options?: map) -> map`
 ///
 /// Errors: 1202 if there is none.
+fn document(selector) { document(selector, #{}) }
 fn document(selector, options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+
     let id = if type_of(selector) == "map" { selector?._id } else { selector };
     if type_of(id) != "string" || !id.contains("/") {
         throw support::error(errors::ARANGO_DOCUMENT_HANDLE_BAD);
@@ -151,7 +195,11 @@ fn document(selector, options) {
 /// Option `allow_dirty_reads: boolean`.
 /// Options of `databases`.
 fn query(text) { query(text, #{}, #{}) }
-fn query(text, bind_vars, options) { support::rows(#{}, text, take(bind_vars), options) }
+fn query(text, bind_vars) { query(text, take(bind_vars), #{}) }
+fn query(text, bind_vars, options) {
+    let options = errors::check_options(options, support::QUERY_OPTIONS, "other keys belong in the bind_vars");
+    support::rows(#{}, text, take(bind_vars), options)
+}
 
 /// Like `query`, but returns a cursor, for rows one by one and for statistics; its methods are in `db/cursor`.
 ///
@@ -159,7 +207,10 @@ fn query(text, bind_vars, options) { support::rows(#{}, text, take(bind_vars), o
 ///
 /// Options of `query`.
 fn cursor(text) { cursor(text, #{}, #{}) }
+fn cursor(text, bind_vars) { cursor(text, take(bind_vars), #{}) }
 fn cursor(text, bind_vars, options) {
+    let options = errors::check_options(options, support::QUERY_OPTIONS, "other keys belong in the bind_vars");
+
     let batch = support::first_batch(#{}, text, take(bind_vars), options);
     let properties = #{ _database: name(), _count: batch?.count };
     properties._state = support::shared_state(#{ batch: take(batch), position: 0 });
@@ -170,29 +221,48 @@ fn cursor(text, bind_vars, options) {
 ///
 /// `db::explain(text: string, bind_vars?: map, options?: map) -> map`
 fn explain(text) { explain(text, #{}) }
+fn explain(text, bind_vars) { explain(text, bind_vars, #{}) }
 fn explain(text, bind_vars, options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS, "other keys belong in the bind_vars");
     support::without_status(send("POST", "/_api/explain", #{ query: text, bindVars: bind_vars }, options))
 }
 
 /// Checks the syntax of a query, and returns `bindVars`, `collections` and `ast`.
 ///
 /// `db::parse(text: string, options?: map) -> map`
-fn parse(text, options) { support::without_status(send("POST", "/_api/query", #{ query: text }, options)) }
+fn parse(text) { parse(text, #{}) }
+fn parse(text, options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    support::without_status(send("POST", "/_api/query", #{ query: text }, options))
+}
 
 /// Lists the running queries.
 ///
 /// `db::running_queries(options?: map) -> array`
-fn running_queries(options) { get_body("/_api/query/current", options) }
+fn running_queries() { running_queries(#{}) }
+fn running_queries(options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    get_body("/_api/query/current", options)
+}
 
 /// Lists the slow queries.
 ///
 /// `db::slow_queries(options?: map) -> array`
-fn slow_queries(options) { get_body("/_api/query/slow", options) }
+fn slow_queries() { slow_queries(#{}) }
+fn slow_queries(options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    get_body("/_api/query/slow", options)
+}
 
 /// Kills a running query.
 ///
 /// `db::kill_query(id: string, options?: map) -> ()`
-fn kill_query(id, options) { send("DELETE", path("query", id), (), options); () }
+fn kill_query(id) { kill_query(id, #{}) }
+fn kill_query(id, options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    send("DELETE", path("query", id), (), options);
+    ()
+}
 
 /// Begins a stream transaction; its methods are in `db/transaction`.
 ///
@@ -204,7 +274,9 @@ fn kill_query(id, options) { send("DELETE", path("query", id), (), options); () 
 /// Option `max_transaction_size: integer`.
 /// Option `wait_for_sync: boolean`.
 /// Options of `databases`.
+fn begin(collections) { begin(collections, #{}) }
 fn begin(collections, options) {
+    let options = errors::check_options(options, global::TRANSACTION_OPTIONS);
     let id = send("POST", "/_api/transaction/begin", transaction_body(collections, options), options).result.id;
     let state = support::shared_state(#{ has_ended: false });
     new_handle("Transaction", `transaction ${id}`, #{ id: id, _database: name(), _state: state })
@@ -213,7 +285,11 @@ fn begin(collections, options) {
 /// Lists `id` and `state` of the stream transactions.
 ///
 /// `db::transactions(options?: map) -> array`
-fn transactions(options) { get_body("/_api/transaction", options).transactions }
+fn transactions() { transactions(#{}) }
+fn transactions(options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    get_body("/_api/transaction", options).transactions
+}
 
 /// Runs the text of a JavaScript function as a transaction in the server, and returns its result.
 ///
@@ -222,7 +298,9 @@ fn transactions(options) { get_body("/_api/transaction", options).transactions }
 /// `collections` is as for `begin`.
 /// Option `params: any`: the argument of the function.
 /// Options of `begin`.
+fn execute_transaction(collections, action) { execute_transaction(collections, action, #{}) }
 fn execute_transaction(collections, action, options) {
+    let options = errors::check_options(options, global::TRANSACTION_OPTIONS + #{ params: "any" });
     send("POST", "/_api/transaction", transaction_body(collections, options) + #{ action: action }, options)?.result
 }
 
@@ -230,7 +308,9 @@ fn execute_transaction(collections, action, options) {
 ///
 /// `db::create_view(name: string, type: string, properties?: map, options?: map) -> ()`
 fn create_view(name, type) { create_view(name, type, #{}) }
+fn create_view(name, type, properties) { create_view(name, type, properties, #{}) }
 fn create_view(name, type, properties, options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS, "other keys belong in the properties");
     support::check_maps("db::create_view(name, type, properties, options)", properties, options);
     send("POST", "/_api/view", (properties ?? #{}) + #{ name: name, type: type }, options);
     ()
@@ -239,7 +319,11 @@ fn create_view(name, type, properties, options) {
 /// Lists the names of the views.
 ///
 /// `db::views(options?: map) -> array`
-fn views(options) { sorted_names(get_body("/_api/view", options).result) }
+fn views() { views(#{}) }
+fn views(options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    sorted_names(get_body("/_api/view", options).result)
+}
 
 /// Returns the properties of a view, after applying any `changes`.
 ///
@@ -247,7 +331,10 @@ fn views(options) { sorted_names(get_body("/_api/view", options).result) }
 ///
 /// Errors: 1203 if there is no such view.
 fn view_properties(name) { view_properties(name, ()) }
+fn view_properties(view_name, changes) { view_properties(view_name, changes, #{}) }
 fn view_properties(view_name, changes, options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS, "other keys belong in the changes");
+
     support::check_maps("db::view_properties(name, changes, options)", changes, options);
     let method = if changes == () { "GET" } else { "PATCH" };
     let parts = #{ unless: [errors::ARANGO_DATA_SOURCE_NOT_FOUND] };
@@ -260,7 +347,9 @@ fn view_properties(view_name, changes, options) {
 /// Drops a view; a missing one is no error.
 ///
 /// `db::drop_view(name: string, options?: map) -> ()`
+fn drop_view(name) { drop_view(name, #{}) }
 fn drop_view(name, options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
     support::send("DELETE", path("view", name), (), #{ unless: [errors::ARANGO_DATA_SOURCE_NOT_FOUND] }, options);
     ()
 }
@@ -270,7 +359,9 @@ fn drop_view(name, options) {
 /// `db::create_analyzer(name: string, type: string, properties?: map, features?: array, options?: map) -> map`
 fn create_analyzer(name, type) { create_analyzer(name, type, (), ()) }
 fn create_analyzer(name, type, properties) { create_analyzer(name, type, properties, ()) }
+fn create_analyzer(name, type, properties, features) { create_analyzer(name, type, properties, features, #{}) }
 fn create_analyzer(name, type, properties, features, options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
     let fields = #{ name: name, type: type, properties: properties, features: features };
     support::without_status(send("POST", "/_api/analyzer", fields.filter(|key, value| value != ()), options))
 }
@@ -278,27 +369,47 @@ fn create_analyzer(name, type, properties, features, options) {
 /// Lists the definitions of the analyzers.
 ///
 /// `db::analyzers(options?: map) -> array`
-fn analyzers(options) { get_body("/_api/analyzer", options).result }
+fn analyzers() { analyzers(#{}) }
+fn analyzers(options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    get_body("/_api/analyzer", options).result
+}
 
 /// Drops an analyzer that is not in use.
 ///
 /// `db::drop_analyzer(name: string, options?: map) -> ()`
-fn drop_analyzer(name, options) { send("DELETE", path("analyzer", name), (), options); () }
+fn drop_analyzer(name) { drop_analyzer(name, #{}) }
+fn drop_analyzer(name, options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    send("DELETE", path("analyzer", name), (), options);
+    ()
+}
 
 /// Creates a user.
 ///
 /// `db::create_user(name: string, password: string, options?: map) -> ()`
-fn create_user(name, password, options) { send("POST", "/_api/user", #{ user: name, passwd: password }, options); () }
+fn create_user(name, password) { create_user(name, password, #{}) }
+fn create_user(name, password, options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    send("POST", "/_api/user", #{ user: name, passwd: password }, options);
+    ()
+}
 
 /// Lists `user`, `active` and `extra` of all users.
 ///
 /// `db::users(options?: map) -> array`
-fn users(options) { get_body("/_api/user", options).result }
+fn users() { users(#{}) }
+fn users(options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    get_body("/_api/user", options).result
+}
 
 /// Sets the access level of a user for a database: "rw", "ro" or "none".
 ///
 /// `db::grant(user: string, database: string, level: string, options?: map) -> ()`
+fn grant(user, database, level) { grant(user, database, level, #{}) }
 fn grant(user, database, level, options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
     send("PUT", `${path("user", user)}/database/${http::percent_encode(database)}`, #{ grant: level }, options);
     ()
 }
@@ -306,12 +417,20 @@ fn grant(user, database, level, options) {
 /// Removes a user.
 ///
 /// `db::drop_user(name: string, options?: map) -> ()`
-fn drop_user(name, options) { send("DELETE", path("user", name), (), options); () }
+fn drop_user(name) { drop_user(name, #{}) }
+fn drop_user(name, options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    send("DELETE", path("user", name), (), options);
+    ()
+}
 
 /// Registers a task, whose `command` is JavaScript that runs in the server, and returns its description.
 ///
 /// `db::create_task(definition: map, options?: map) -> map`
+fn create_task(definition) { create_task(definition, #{}) }
 fn create_task(definition, options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+
     let task = if definition.id == () {
         send("POST", "/_api/tasks", definition, options)
     } else {
@@ -323,12 +442,21 @@ fn create_task(definition, options) {
 /// Lists the tasks.
 ///
 /// `db::tasks(options?: map) -> array`
-fn tasks(options) { get_body("/_api/tasks", options) }
+fn tasks() { tasks(#{}) }
+fn tasks(options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    get_body("/_api/tasks", options)
+}
 
 /// Removes a task.
 ///
 /// `db::drop_task(id: string, options?: map) -> ()`
-fn drop_task(id, options) { send("DELETE", path("tasks", id), (), options); () }
+fn drop_task(id) { drop_task(id, #{}) }
+fn drop_task(id, options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    send("DELETE", path("tasks", id), (), options);
+    ()
+}
 
 private fn send(method, path, body, limit) { support::send(method, path, body, #{}, limit) }
 

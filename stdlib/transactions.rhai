@@ -75,8 +75,15 @@ fn check_path(path) {
 /// agency.write(json::parse(fs::read(file)));
 /// assert(!agency.exists("Test/send"));
 /// ```
+fn send(agency, transactions) { send(agency, transactions, #{}) }
 fn send(agency, transactions, options) {
     const MAX_ATTEMPTS = 100;
+
+    let options = errors::check_options(options, #{
+        dry_run: #{ type: "boolean", "default": false },
+        force: #{ type: "boolean", "default": false },
+        undo: "string",
+    });
 
     for transaction in transactions {
         for part in transaction.filter(|part| type_of(part) == "map") {

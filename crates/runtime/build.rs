@@ -1,4 +1,4 @@
-//! Lists the public functions of the standard library and their options.
+//! Lists the public functions of the standard library and their documented options.
 //!
 //! Every start of a host needs those lists, and parsing the modules would take longer than all the rest of it.
 
@@ -21,7 +21,9 @@ fn main() -> io::Result<()> {
             let entry = entry?;
             if let Some(name) = entry.file_name().to_string_lossy().strip_suffix(".rhai") {
                 let module = format!("{folder}{name}");
-                let functions = read_module(&module, &fs::read_to_string(entry.path())?, &mut signatures)?;
+                let source = fs::read_to_string(entry.path())?;
+                let functions = public_functions(&source);
+                signatures.extend(documented_options(&module, &source).map_err(io::Error::other)?);
                 modules.push(format!("({module:?}, &{functions:?})"));
             }
         }
@@ -35,17 +37,31 @@ fn main() -> io::Result<()> {
     Ok(())
 }
 
-/// Returns the name and the number of parameters of each public function, and adds to `signatures` if it has options.
-///
-/// It reads only comments and the lines that begin with `fn`. A test compares the result with the loader's.
-fn read_module(module: &str, source: &str, signatures: &mut Vec<String>) -> io::Result<Vec<(String, usize)>> {
+/// Returns the name and the parameters of the function that a line begins, if it begins with `fn`.
+fn function_head(line: &str) -> Option<(&str, &str)> {
+    let (head, _) = line.strip_prefix("fn ")?.split_once(')')?;
+    head.split_once('(')
+}
+
+/// Returns the name and the number of parameters of each public function. A test compares them with the parser's.
+fn public_functions(source: &str) -> Vec<(&str, usize)> {
+    let heads = source.lines().filter_map(function_head);
+    let mut functions: Vec<_> = heads
+        .map(|(name, parameters)| (name, parameters.split_terminator(',').count()))
+        .collect();
+    functions.sort_unstable();
+    functions
+}
+
+/// Returns the Rust code of a `Signature` for each function whose comment mentions options.
+fn documented_options(module: &str, source: &str) -> Result<Vec<String>, String> {
     let header = source.lines().filter_map(|line| line.strip_prefix("//!"));
     let module_comment: String = header
         .filter(|line| line.starts_with(" Option `"))
         .flat_map(|line| [line, "\n"])
         .collect();
 
-    let mut functions = Vec::new();
+    let mut signatures = Vec::new();
     let mut comment = String::new();
     for line in source.lines() {
         // The overloads of a function share the comment of the first, and a blank line follows the last.
@@ -53,30 +69,15 @@ fn read_module(module: &str, source: &str, signatures: &mut Vec<String>) -> io::
             comment.clear();
         }
         comment.extend(line.strip_prefix("///").map(|text| format!("{text}\n")));
-        let signature = line.trim_start_matches("private ").strip_prefix("fn ");
-        let Some((name, parameters)) = signature.and_then(|rest| rest.split_once(')')?.0.split_once('(')) else {
+        let Some((name, parameters)) = function_head(line.trim_start_matches("private ")) else {
             continue;
         };
 
-        let count = parameters.split_terminator(',').count();
-        let mut counts = count..=count;
-        if parameters.ends_with("options")
-            && [" Option", "options?: map", "options: map"]
-                .iter()
-                .any(|mark| comment.contains(mark))
-        {
+        let marks = [" Option", "options?: map", "options: map"];
+        if parameters.ends_with("options") && marks.iter().any(|mark| comment.contains(mark)) {
             let function = format!("{module}::{name}");
-            signatures
-                .push(option_notation::signature(&function, &comment, &module_comment).map_err(io::Error::other)?);
-            counts = count - usize::from(option_notation::is_optional(&comment))..=count;
+            signatures.push(option_notation::signature(&function, &comment, &module_comment)?);
         }
-        functions.extend(
-            counts
-                .filter(|_| line.starts_with("fn "))
-                .map(|count| (name.to_owned(), count)),
-        );
     }
-    functions.sort();
-    functions.dedup();
-    Ok(functions)
+    Ok(signatures)
 }

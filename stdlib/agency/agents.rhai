@@ -12,6 +12,11 @@ import "<stdlib>/agency/support/requests" as requests;
 // A suspended agent never responds, and must not hold up a wait for long.
 const PROBE_TIMEOUT_SECONDS = 2;
 
+const WAIT_OPTIONS = #{
+    timeout: #{ type: "seconds", "default": 120 },
+    cluster: "Cluster",
+};
+
 /// Waits until all agents follow the same leader, and returns it.
 ///
 /// `agents::wait_until_ready(options?: map) -> Server`
@@ -25,7 +30,9 @@ const PROBE_TIMEOUT_SECONDS = 2;
 /// cluster::current().leader().restart();
 /// print(`the leader is now ${agents::wait_until_ready().name}`);
 /// ```
+fn wait_until_ready() { wait_until_ready(#{}) }
 fn wait_until_ready(options) {
+    let options = errors::check_options(options, global::WAIT_OPTIONS);
     wait_for_common_leader(options, ())
 }
 
@@ -43,7 +50,10 @@ fn wait_until_ready(options) {
 /// let old_leader = cluster::current().leader();
 /// assert(agents::elect_new_leader() != old_leader);
 /// ```
+fn elect_new_leader() { elect_new_leader(#{}) }
 fn elect_new_leader(options) {
+    let options = errors::check_options(options, global::WAIT_OPTIONS + #{ meanwhile: "function" });
+
     let limits = #{ cluster: options.cluster, timeout: options.timeout };
     let find_leader = || {
         if operation::controlled_cluster_in(options, ["suspend", "resume"]).servers("agent").len() < 3 {

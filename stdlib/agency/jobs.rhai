@@ -21,6 +21,9 @@
 import "<stdlib>/agency/support/operation" as operation;
 import "<stdlib>/agency/support/store" as store;
 
+const START_OPTIONS = #{ timeout: #{ type: "seconds", "default": 120 } };
+const READ_OPTIONS = #{ cluster: "Cluster", timeout: "seconds" };
+
 /// Starts to move a replica of a shard `from` one DB-server `to` another, and returns the job.
 ///
 /// `jobs::move_shard(shard: Shard, options: map) -> Job`
@@ -31,6 +34,11 @@ import "<stdlib>/agency/support/store" as store;
 /// Option `timeout: seconds = 120`.
 /// Errors: `change.refused`; `argument.invalid`; `cluster.unknown_server`; `cluster.unknown_shard`.
 fn move_shard(shard, options) {
+    let options = errors::check_options(options, global::START_OPTIONS + #{
+        to: "Server | string",
+        from: "Server | string",
+    });
+
     store::check_shard(shard);
     if options.to == () {
         throw errors::of_kind("argument.invalid", `the option 'to' must say where to move shard ${shard.name}`);
@@ -53,7 +61,11 @@ fn move_shard(shard, options) {
 ///
 /// Option `timeout: seconds = 120`.
 /// Errors: `change.refused`; `argument.invalid` unless it is a DB-server; `cluster.unknown_server`.
-fn clean_out(server, options) { start_for(server, options, #{ type: "clean_out" }) }
+fn clean_out(server) { clean_out(server, #{}) }
+fn clean_out(server, options) {
+    let options = errors::check_options(options, global::START_OPTIONS);
+    start_for(server, options, #{ type: "clean_out" })
+}
 
 /// Starts to hand over all shards and logs that a DB-server leads to their followers, and returns the job.
 ///
@@ -63,7 +75,12 @@ fn clean_out(server, options) { start_for(server, options, #{ type: "clean_out" 
 /// Option `timeout: seconds = 120`.
 /// Errors: as for `clean_out`.
 /// arangosh equivalent: `instanceManager.resignLeaderShip`.
+fn resign_leadership(server) { resign_leadership(server, #{}) }
 fn resign_leadership(server, options) {
+    let options = errors::check_options(options, global::START_OPTIONS + #{
+        undo_moves: #{ type: "boolean", "default": false },
+    });
+
     start_for(server, options, #{ type: "resign", undo_moves: options.undo_moves })
 }
 
@@ -74,7 +91,10 @@ fn resign_leadership(server, options) {
 /// Option `cluster: Cluster`: the current one by default.
 /// Option `timeout: seconds`: limits the whole call; by default each request has its own timeout.
 /// Errors: `jobs.not_found`.
+fn get(id) { get(id, #{}) }
 fn get(id, options) {
+    let options = errors::check_options(options, global::READ_OPTIONS);
+
     let job = all(options).find(|job| job.id == `${id}`);
     if job == () {
         throw errors::of_kind("jobs.not_found", `job ${id} does not exist; jobs::all() lists the jobs`, #{ id: id });
@@ -89,7 +109,10 @@ fn get(id, options) {
 /// Option `state: string | array`: "ToDo", "Pending", "Finished" or "Failed", or several; all by default.
 /// Options of `get`.
 /// Errors: `argument.invalid` for another state.
+fn all() { all(#{}) }
 fn all(options) {
+    let options = errors::check_options(options, global::READ_OPTIONS + #{ state: "string | array" });
+
     let states = [options.state ?? store::JOB_STATES].flat();
     if states.is_empty() || states.some(|state| state !in store::JOB_STATES) {
         throw errors::of_kind("argument.invalid", `state must be among ${store::JOB_STATES}, not ${options.state}`);

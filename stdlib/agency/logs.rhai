@@ -15,6 +15,16 @@ import "<stdlib>/agency/support/operation" as operation;
 import "<stdlib>/agency/support/specs" as specs;
 import "<stdlib>/agency/support/store" as store;
 
+const READ_OPTIONS = #{ database: "string", cluster: "Cluster", timeout: "seconds" };
+const CREATE_OPTIONS = READ_OPTIONS + #{
+    servers: #{ type: "array", "default": [] },
+    leader: "Server | string",
+    state_type: #{ type: "string", "default": "black-hole" },
+    plan_only: #{ type: "boolean", "default": false },
+    wait: #{ type: "boolean", "default": true },
+    timeout: #{ type: "seconds", "default": 120 },
+};
+
 /// Creates a log with a `config` such as `writeConcern`, on the `servers` in `options` or on random eligible ones.
 ///
 /// `logs::create(config?: map, options?: map) -> Log`
@@ -33,7 +43,9 @@ import "<stdlib>/agency/support/store" as store;
 /// arangosh equivalent: `agencyMgr.createReplicatedLog`, `agencyMgr.createReplicatedLogInTarget`,
 /// `agencyMgr.createReplicatedLogPlanOnly`, `agencyMgr.createReplicatedLogWithState`.
 fn create() { create(#{}, #{}) }
+fn create(config) { create(config, #{}) }
 fn create(config, options) {
+    let options = errors::check_options(options, global::CREATE_OPTIONS, "other keys belong in the config");
     let config = complete_config(config, options);
 
     operation::write_once("the creation of a log", options, || write_log(config, options), |log| {
@@ -50,7 +62,10 @@ fn create(config, options) {
 ///
 /// Options of `all`.
 /// Errors: `log.not_found`.
+fn get(id) { get(id, #{}) }
 fn get(id, options) {
+    let options = errors::check_options(options, global::READ_OPTIONS);
+
     let log = all(options).find(|log| `${log.id}` == `${id}`);
     if log == () {
         throw errors::of_kind("log.not_found", `there is no log ${database_in(options)}/${id}; logs::all() lists them`);
@@ -65,7 +80,10 @@ fn get(id, options) {
 /// Option `database: string`: the current one by default.
 /// Option `cluster: Cluster`: the current one by default.
 /// Option `timeout: seconds`: limits the whole call; by default each request has its own timeout.
+fn all() { all(#{}) }
 fn all(options) {
+    let options = errors::check_options(options, global::READ_OPTIONS);
+
     operation::read("the logs", options, || {
         let cluster = operation::cluster_in(options);
         let database = database_in(options);
@@ -84,7 +102,10 @@ fn all(options) {
 /// Option `timeout: seconds`: limits the whole call; by default each request has its own timeout.
 /// Errors: `log.unsupported` without replication version 2; `log.not_found` if the shard has been dropped.
 /// arangosh equivalent: `agencyMgr.getShardsToLogsMapping`.
+fn of_shard(shard) { of_shard(shard, #{}) }
 fn of_shard(shard, options) {
+    let options = errors::check_options(options, #{ timeout: "seconds" });
+
     store::check_shard(shard);
     let id = operation::read(`the log of shard ${shard}`, options, || {
         check_database(shard.cluster, shard.database);
@@ -123,11 +144,19 @@ private fn check_database(cluster, database) {
     }
 }
 
+/// Checks the `config` of `create`. `check` and completion take its keys from this comment.
 /// Option `replicationFactor: integer`.
 /// Option `writeConcern: integer`.
 /// Option `softWriteConcern: integer`.
 /// Option `waitForSync: boolean = false`.
-private fn checked_config(options) { options }
+private fn checked_config(options) {
+    errors::check_options(options, #{
+        replicationFactor: "integer",
+        writeConcern: "integer",
+        softWriteConcern: "integer",
+        waitForSync: #{ type: "boolean", "default": false },
+    })
+}
 
 private fn complete_config(given, options) {
     for name in given.keys().filter(|name| name in options) {

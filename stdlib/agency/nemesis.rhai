@@ -61,7 +61,18 @@ const NETWORK_FAULTS = ["partition", "cut", "delay", "lose_responses"];
 /// let schedule = nemesis::schedule(#{ count: 3, faults: ["kill", "suspend"], roles: ["dbserver"] });
 /// assert(schedule.all(|step| step.server.starts_with("dbserver")));
 /// ```
+fn schedule() { schedule(#{}) }
 fn schedule(options) {
+    let options = errors::check_options(options, #{
+        count: #{ type: "integer", "default": 10 },
+        faults: "array",
+        roles: #{ type: "array", "default": ["agent", "dbserver", "coordinator"] },
+        max_seconds: #{ type: "integer", "default": 30 },
+        max_active: #{ type: "integer", "default": 1 },
+        seed: "integer",
+        cluster: "Cluster",
+    });
+
     require(options.count >= 0, "count must not be negative");
     require(options.max_seconds > 0 && options.max_active > 0, "max_seconds and max_active must be at least 1");
 
@@ -114,6 +125,7 @@ fn schedule(options) {
 /// assert::equal(cluster::current().find("dbserver1").health(), "GOOD");
 /// ```
 fn run(steps, work, options) {
+    let options = errors::check_options(options, #{ timeout: "seconds", cluster: "Cluster" });
     require(type_of(work) in ["Fn", "()"], `the work must be a function, not ${term::compact(work)}`);
     let limit = #{ timeout: options.timeout };
 

@@ -22,7 +22,9 @@ import "<stdlib>/agency/support/operation" as operation;
 /// Options of `agency/logs::all`.
 /// Errors: `log.unsupported` without replication version 2; those of `cluster.shards`.
 /// arangosh equivalent: `agencyMgr.getCollectionShardsAndLogs`.
+fn logs_of(collection) { logs_of(collection, #{}) }
 fn logs_of(collection, options) {
+    let options = errors::check_options(options, #{ database: "string", cluster: "Cluster", timeout: "seconds" });
     if type_of(collection) == "string" {
         collection = #{ name: collection, database: options.database ?? arango::database() };
     }
@@ -48,7 +50,15 @@ fn logs_of(collection, options) {
 /// Options of `logs_of` except `timeout`.
 /// Errors: those of `logs_of`, before anything is written; those of `wait::poll`.
 /// arangosh equivalent: `agencyMgr.bumpTermOfLogsAndWaitForConfirmation`.
+fn recover(collection) { recover(collection, #{}) }
 fn recover(collection, options) {
+    let options = errors::check_options(options, #{
+        wait: #{ type: "boolean", "default": true },
+        timeout: #{ type: "seconds", "default": 120 },
+        database: "string",
+        cluster: "Cluster",
+    });
+
     let find_logs = || logs_of(collection, #{ cluster: options.cluster, database: options.database });
 
     operation::run_steps(`the recovery of ${collection}`, options, find_logs, |logs| {

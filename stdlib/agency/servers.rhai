@@ -26,7 +26,15 @@ const ROLLING_RESTART_SECONDS = 3600;
 /// cluster::current().find("dbserver1").restart();
 /// servers::set_maintenance(false);
 /// ```
+fn set_maintenance(on) { set_maintenance(on, #{}) }
 fn set_maintenance(on, options) {
+    let options = errors::check_options(options, #{
+        force: #{ type: "boolean", "default": false },
+        wait: #{ type: "boolean", "default": true },
+        timeout: #{ type: "seconds", "default": 120 },
+        cluster: "Cluster",
+    });
+
     if type_of(on) != "bool" {
         throw errors::of_kind("argument.type", `set_maintenance takes true or false, not ${term::compact(on)}`);
     }
@@ -66,7 +74,15 @@ fn set_maintenance(on, options) {
 /// servers::rolling_restart(#{ roles: ["coordinator"] });
 /// assert(cluster::current().find("coordinator1").reboot_id() > 1);
 /// ```
+fn rolling_restart() { rolling_restart(#{}) }
 fn rolling_restart(options) {
+    let options = errors::check_options(options, #{
+        roles: #{ type: "array", "default": global::ROLES_IN_START_ORDER },
+        upgrade: #{ type: "boolean", "default": false },
+        timeout: "seconds",
+        cluster: "Cluster",
+    });
+
     let limit = #{ timeout: options.timeout };
 
     let check = || {
@@ -105,7 +121,13 @@ fn rolling_restart(options) {
 /// server.kill();
 /// assert::equal(servers::revive_all(), [server]);
 /// ```
+fn revive_all() { revive_all(#{}) }
 fn revive_all(options) {
+    let options = errors::check_options(options, #{
+        timeout: #{ type: "seconds", "default": 120 },
+        cluster: "Cluster",
+    });
+
     let check = || {
         let states = operation::cluster_in(options).servers().map(|server| server.state());
         let down = states.filter(|state| state != "running");

@@ -27,7 +27,15 @@ import "<stdlib>/agency/support/store" as store;
 /// state::update(#{ "Shop/owner": "Ada" }, #{ bump: ["Shop/Version"] });
 /// assert::equal(agency::current().get("Shop"), #{ owner: "Ada", Version: 1 });
 /// ```
+fn update(changes) { update(changes, #{}) }
 fn update(changes, options) {
+    let options = errors::check_options(options, #{
+        bump: #{ type: "array", "default": [] },
+        preconditions: #{ type: "map", "default": #{} },
+        timeout: #{ type: "seconds", "default": 120 },
+        cluster: "Cluster",
+    });
+
     operation::write_once("the transaction", options, || {
         store::commit(options.cluster?.agency() ?? agency::current(), changes, options.bump, options.preconditions)
     })

@@ -14,13 +14,31 @@
 
 import "<stdlib>/db/support" as support;
 
+const REMOVE_OPTIONS = support::REQUEST_OPTIONS + #{
+    wait_for_sync: "boolean",
+    return_old: "boolean",
+    silent: "boolean",
+    refill_index_caches: "boolean",
+    overwrite: "boolean",
+};
+const REPLACE_OPTIONS = REMOVE_OPTIONS + #{
+    return_new: "boolean",
+    skip_document_validation: "boolean",
+    version_attribute: "string",
+};
+const UPDATE_OPTIONS = REPLACE_OPTIONS + #{ keep_null: "boolean", merge_objects: "boolean" };
+const INSERT_OPTIONS = UPDATE_OPTIONS.filter(|name, type| name != "overwrite") + #{ overwrite_mode: "string" };
+
 /// Inserts a document or an array of them, and returns `_id`, `_key` and `_rev`.
 ///
 /// `collection.insert(data: map | array, options?: map) -> map | array`
 ///
 /// Option `overwrite_mode: string`: what happens if the key exists: "conflict" (1210), "ignore", "replace" or "update".
 /// Options of `update` except `overwrite`.
+fn insert(data) { this.insert(take(data), #{}) }
 fn insert(data, options) {
+    let options = errors::check_options(options, global::INSERT_OPTIONS);
+
     check_type(type_of(data));
     let parts = scope_of(this) + #{ query: arango::parameters(options) };
     let result = support::send("POST", documents_path(this), take(data), take(parts), options);
@@ -32,12 +50,19 @@ fn insert(data, options) {
 /// `collection.get(selector: any, options?: map) -> map | array`
 ///
 /// Errors: 1202 if there is none.
-fn get(selector, options) { read(this, take(selector), (), options) }
+fn get(selector) { this.get(take(selector), #{}) }
+fn get(selector, options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    read(this, take(selector), (), options)
+}
 
 /// Returns whether a document exists.
 ///
 /// `collection.exists(selector: any, options?: map) -> boolean`
+fn exists(selector) { this.exists(selector, #{}) }
 fn exists(selector, options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+
     if type_of(selector) == "array" {
         throw support::error(errors::ARANGO_DOCUMENT_HANDLE_BAD);
     }
@@ -52,7 +77,11 @@ fn exists(selector, options) {
 /// Option `skip_document_validation: boolean`.
 /// Option `version_attribute: string`.
 /// Options of `remove`.
-fn replace(selector, data, options) { change(this, "PUT", take(selector), take(data), options) }
+fn replace(selector, data) { this.replace(take(selector), take(data), #{}) }
+fn replace(selector, data, options) {
+    let options = errors::check_options(options, global::REPLACE_OPTIONS);
+    change(this, "PUT", take(selector), take(data), options)
+}
 
 /// Like `replace`, but keeps the attributes that the patch lacks.
 ///
@@ -61,7 +90,11 @@ fn replace(selector, data, options) { change(this, "PUT", take(selector), take(d
 /// Option `keep_null: boolean`.
 /// Option `merge_objects: boolean`.
 /// Options of `replace`.
-fn update(selector, patch, options) { change(this, "PATCH", take(selector), take(patch), options) }
+fn update(selector, patch) { this.update(take(selector), take(patch), #{}) }
+fn update(selector, patch, options) {
+    let options = errors::check_options(options, global::UPDATE_OPTIONS);
+    change(this, "PATCH", take(selector), take(patch), options)
+}
 
 /// Removes the document for a selector, or one for each selector in an array.
 ///
@@ -73,17 +106,27 @@ fn update(selector, patch, options) { change(this, "PATCH", take(selector), take
 /// Option `refill_index_caches: boolean`.
 /// Option `overwrite: boolean`: ignores `_rev`.
 /// Options of `get`.
-fn remove(selector, options) { change(this, "DELETE", take(selector), (), options) }
+fn remove(selector) { this.remove(take(selector), #{}) }
+fn remove(selector, options) {
+    let options = errors::check_options(options, global::REMOVE_OPTIONS);
+    change(this, "DELETE", take(selector), (), options)
+}
 
 /// Returns all documents, in no defined order.
 ///
 /// `collection.all(options?: map) -> array`
-fn all(options) { this.find(#{}, options) }
+fn all() { this.all(#{}) }
+fn all(options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    this.find(#{}, options)
+}
 
 /// Returns the documents whose attributes equal those of an example; a dotted name refers to a nested attribute.
 ///
 /// `collection.find(example: map, options?: map) -> array`
+fn find(example) { this.find(example, #{}) }
 fn find(example, options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
     support::check_map(example, "an example");
     let search = support::by_example(this.name, example.keys(), example.values());
     support::rows(scope_of(this), search.query + " RETURN doc", search.bindVars, options)
@@ -95,13 +138,19 @@ fn find(example, options) {
 fn count() { this.count(false) }
 fn count(by_shard) { if type_of(by_shard) == "map" { this.count(false, by_shard) } else { this.count(by_shard, #{}) } }
 fn count(by_shard, options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
     send(this, "GET", if by_shard == true { "/count?details=true" } else { "/count" }, (), options).count
 }
 
 /// Removes all documents.
 ///
 /// `collection.truncate(options?: map) -> ()`
-fn truncate(options) { send(this, "PUT", "/truncate", (), options); () }
+fn truncate() { this.truncate(#{}) }
+fn truncate(options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    send(this, "PUT", "/truncate", (), options);
+    ()
+}
 
 /// Returns the properties, after applying any `changes`; they have ArangoDB's names, such as `writeConcern`.
 ///
@@ -109,7 +158,10 @@ fn truncate(options) { send(this, "PUT", "/truncate", (), options); () }
 ///
 /// Properties that cannot change, such as `numberOfShards`, are not sent. With `()` as `changes`, nothing is changed.
 fn properties() { this.properties(()) }
+fn properties(changes) { this.properties(changes, #{}) }
 fn properties(changes, options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS, "other keys belong in the changes");
+
     support::check_maps("collection.properties(changes, options)", changes, options);
     let all = if changes == () {
         send(this, "GET", "/properties", (), options)
@@ -122,7 +174,11 @@ fn properties(changes, options) {
 /// Lists the shards in `cluster::current()`, each with its leader, followers and wait methods.
 ///
 /// `collection.shards(options?: map) -> array`
-fn shards(options) { cluster::shards(cluster::current(), this.name, this.database, options) }
+fn shards() { this.shards(#{}) }
+fn shards(options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    cluster::shards(cluster::current(), this.name, this.database, options)
+}
 
 /// Lists the shards with a follower that counts as in sync, but whose documents differ from the leader's.
 ///
@@ -131,14 +187,20 @@ fn shards(options) { cluster::shards(cluster::current(), this.name, this.databas
 /// Each is a `Shard`. Writes in flight and followers that are not in sync do not count;
 /// `agencysh doc cluster::diverged_shards` has the details.
 /// Errors: `cluster.not_compared` if a shard does not hold still or a server does not answer.
-fn diverged_shards(options) { cluster::diverged_shards(cluster::current(), this.name, this.database, options) }
+fn diverged_shards() { this.diverged_shards(#{}) }
+fn diverged_shards(options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    cluster::diverged_shards(cluster::current(), this.name, this.database, options)
+}
 
 /// Returns the shard of a document or a key in `cluster::current()`, with its leader, followers and wait methods.
 ///
 /// `collection.shard(document: map | string, options?: map) -> Shard`
 ///
 /// The document need not exist. `agencysh doc shard` lists the methods.
+fn shard(document) { this.shard(document, #{}) }
 fn shard(document, options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
     let collection = this;
     support::within(options, || cluster::shard(cluster::current(), collection.shard_of(document), options))
 }
@@ -146,7 +208,9 @@ fn shard(document, options) {
 /// Returns the name of the shard that a document or a key belongs to.
 ///
 /// `collection.shard_of(document: map | string, options?: map) -> string`
+fn shard_of(document) { this.shard_of(document, #{}) }
 fn shard_of(document, options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
     let body = if type_of(document) in ["string", "i64"] { #{ _key: `${document}` } } else { document };
     send(this, "PUT", "/responsibleShard", body, options).shardId
 }
@@ -156,11 +220,16 @@ fn shard_of(document, options) {
 /// `collection.start_writer(options?: map) -> Writer`
 ///
 /// `agencysh doc writer` has the details.
-/// Option `operations: array = ["insert"]`: you can add "update" and "remove".
-/// Option `per_second: number = 10`: the highest rate.
-/// Option `timeout: seconds = 5`: after it, the outcome of a write is unknown.
+/// Options of `writer::start`.
 /// Errors: `argument.invalid` unless this is a document collection that accepts the writer's keys.
+fn start_writer() { this.start_writer(#{}) }
 fn start_writer(options) {
+    let options = errors::check_options(options, #{
+        operations: #{ type: "array", "default": ["insert"] },
+        per_second: #{ type: "number", "default": 10 },
+        timeout: #{ type: "seconds", "default": 5 },
+    });
+
     // Otherwise every write would fail, and a test would find that none was lost.
     let properties = send(this, "GET", "/properties", (), options);
     let accepts_keys = (properties.shardKeys ?? ["_key"]) == ["_key"] && properties.keyOptions?.allowUserKeys != false;
@@ -175,22 +244,36 @@ fn start_writer(options) {
 /// Returns the statistics of the collection.
 ///
 /// `collection.figures(options?: map) -> map`
-fn figures(options) { send(this, "GET", "/figures", (), options).figures }
+fn figures() { this.figures(#{}) }
+fn figures(options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    send(this, "GET", "/figures", (), options).figures
+}
 
 /// Returns a checksum of the keys, revisions and contents of all documents.
 ///
 /// `collection.checksum(options?: map) -> string`
-fn checksum(options) { send(this, "GET", "/checksum?withData=true&withRevisions=true", (), options).checksum }
+fn checksum() { this.checksum(#{}) }
+fn checksum(options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    send(this, "GET", "/checksum?withData=true&withRevisions=true", (), options).checksum
+}
 
 /// Lists the indexes.
 ///
 /// `collection.indexes(options?: map) -> array`
-fn indexes(options) { send_to_indexes(this, "GET", (), options).indexes }
+fn indexes() { this.indexes(#{}) }
+fn indexes(options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    send_to_indexes(this, "GET", (), options).indexes
+}
 
 /// Creates an index unless it exists, and returns its description with `isNewlyCreated`.
 ///
 /// `collection.ensure_index(description: map, options?: map) -> map`
+fn ensure_index(description) { this.ensure_index(description, #{}) }
 fn ensure_index(description, options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
     support::check_map(description, "the description of an index");
     support::without_status(send_to_indexes(this, "POST", description, options))
 }
@@ -198,7 +281,10 @@ fn ensure_index(description, options) {
 /// Drops an index, given by its id, name or description.
 ///
 /// `collection.drop_index(index: string | map, options?: map) -> ()`
+fn drop_index(index) { this.drop_index(index, #{}) }
 fn drop_index(index, options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+
     let given = if type_of(index) == "map" { index.id ?? index?.name } else { index };
     let segments = if type_of(given) in ["i64", "string"] { `${given}`.split("/") } else { [""] };
     if segments.len() == 2 && segments[0] != this.name {
@@ -216,7 +302,9 @@ fn drop_index(index, options) {
 /// Drops the collection, which may be gone already.
 ///
 /// `collection.drop(options?: map) -> ()`
+fn drop() { this.drop(#{}) }
 fn drop(options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
     let parts = scope_of(this) + #{ unless: [errors::ARANGO_DATA_SOURCE_NOT_FOUND] };
     support::send("DELETE", collection_path(this), (), parts, options);
     ()

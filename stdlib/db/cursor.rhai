@@ -14,7 +14,10 @@ import "<stdlib>/db/support" as support;
 /// Returns whether there is another row.
 ///
 /// `cursor.has_next(options?: map) -> boolean`
+fn has_next() { this.has_next(#{}) }
 fn has_next(options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+
     let state = this._state;
     let database = this._database;
     support::within(options, || state.call(|| {
@@ -30,7 +33,10 @@ fn has_next(options) {
 /// Returns the next row; it is an error if there is none.
 ///
 /// `cursor.next(options?: map) -> any`
+fn next() { this.next(#{}) }
 fn next(options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+
     if !this.has_next(options) {
         throw errors::make(errors::FAILED, "the cursor has no more results");
     }
@@ -43,7 +49,10 @@ fn next(options) {
 /// Returns the rows that have not been read yet.
 ///
 /// `cursor.rest(options?: map) -> array`
+fn rest() { this.rest(#{}) }
 fn rest(options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+
     let cursor = this;
     support::within(options, || {
         let rows = [];
@@ -67,7 +76,10 @@ fn extra() { this._state.call(|| this.batch.extra ?? #{}) }
 /// Deletes the cursor on the server if the server still has batches to send.
 ///
 /// `cursor.close(options?: map) -> ()`
+fn close() { this.close(#{}) }
 fn close(options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+
     let id = this._state.call(|| if this.batch?.hasMore == true { this.batch.id });
     if id != () {
         support::send("DELETE", `/_api/cursor/${id}`, (), #{ database: this._database }, options);

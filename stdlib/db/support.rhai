@@ -20,6 +20,23 @@ export const FIXED_PROPERTIES = [
     "numberOfShards", "shardKeys", "shardingStrategy", "smartGraphAttribute", "smartJoinAttribute", "syncByRevision",
 ];
 
+export const REQUEST_OPTIONS = #{ timeout: "seconds" };
+
+export const QUERY_OPTIONS = REQUEST_OPTIONS + #{
+    batch_size: "integer",
+    count: "boolean",
+    full_count: "boolean",
+    ttl: "seconds",
+    stream: "boolean",
+    cache: "boolean",
+    max_runtime: "seconds",
+    memory_limit: "integer",
+    optimizer: "map",
+    profile: "boolean | integer",
+    fail_on_warning: "boolean",
+    allow_dirty_reads: "boolean",
+};
+
 /// Calls `arango::request` with the options in `parts`. Of the caller's options, `limit`, only `timeout` counts.
 ///
 /// `support::send(method: string, path: string, body: any, parts: map, limit: map) -> any`

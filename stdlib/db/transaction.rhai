@@ -17,7 +17,9 @@ import "<stdlib>/db/support" as support;
 /// Returns a collection whose operations belong to the transaction.
 ///
 /// `transaction.collection(collection: Collection | string, options?: map) -> Collection`
+fn collection(collection) { this.collection(collection, #{}) }
 fn collection(collection, options) {
+    errors::check_options(options, support::REQUEST_OPTIONS);
     let name = if type_of(collection) == "Collection" { collection.name } else { collection };
     support::collection(#{ name: name }, this._database, this)
 }
@@ -28,22 +30,38 @@ fn collection(collection, options) {
 ///
 /// Options of `db::query`.
 fn query(text) { this.query(text, #{}, #{}) }
-fn query(text, bind_vars, options) { support::rows(support::scope_of(this), text, take(bind_vars), options) }
+fn query(text, bind_vars) { this.query(text, take(bind_vars), #{}) }
+fn query(text, bind_vars, options) {
+    let options = errors::check_options(options, support::QUERY_OPTIONS, "other keys belong in the bind_vars");
+    support::rows(support::scope_of(this), text, take(bind_vars), options)
+}
 
 /// Requests the status: "running", "committed" or "aborted".
 ///
 /// `transaction.status(options?: map) -> string`
-fn status(options) { send(this, "GET", options).result.status }
+fn status() { this.status(#{}) }
+fn status(options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    send(this, "GET", options).result.status
+}
 
 /// Commits the transaction.
 ///
 /// `transaction.commit(options?: map) -> ()`
-fn commit(options) { end(this, "PUT", options) }
+fn commit() { this.commit(#{}) }
+fn commit(options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    end(this, "PUT", options)
+}
 
 /// Aborts the transaction.
 ///
 /// `transaction.abort(options?: map) -> ()`
-fn abort(options) { end(this, "DELETE", options) }
+fn abort() { this.abort(#{}) }
+fn abort(options) {
+    let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    end(this, "DELETE", options)
+}
 
 private fn send(transaction, method, limit) {
     support::send(method, `/_api/transaction/${transaction.id}`, (), #{ database: transaction._database }, limit)

@@ -41,9 +41,14 @@ fn test_an_election_is_repeated_if_the_old_leader_comes_back() {
         },
     };
 
-    // Only the embedded module checks its options, so its source file accepts this mock of a cluster.
-    import "../../stdlib/agency/agents.rhai" as unchecked;
-    assert(unchecked::elect_new_leader(#{ cluster: cluster, timeout: 120, meanwhile: () }) != old_leader);
+    // This copy of the module accepts the mock in place of a cluster.
+    let source = fs::read(fs::join(env::script_dir(), "../../stdlib/agency/agents.rhai"));
+    source.replace(`cluster: "Cluster"`, `cluster: "map"`);
+    let copy = fs::join(fs::temp_dir(), "agents.rhai");
+    fs::write(copy, source);
+
+    import copy as mocked;
+    assert(mocked::elect_new_leader(#{ cluster: cluster }) != old_leader);
     assert(has_come_back);
 }
 

@@ -3,7 +3,7 @@
 use std::any::TypeId;
 use std::collections::{BTreeMap, BTreeSet};
 
-use agencysh_natives::reference::{NativeDoc, constants, reference};
+use agencysh_natives::reference::{constants, reference};
 use agencysh_runtime::DataHandle;
 use agencysh_runtime::source::stdlib;
 use agencysh_runtime::tree::{ArrayTree, MapTree};
@@ -171,15 +171,6 @@ impl<'a> Names<'a> {
                 .entry(format!("{prefix}{}", declaration.name))
                 .or_default();
             overloads.push(parameters.clone());
-
-            // In the standard library, the loader supplies the overload without options.
-            if declaration.comment.contains("options?: map)") {
-                let documented = NativeDoc::parse("", &declaration.name, &declaration.comment)
-                    .signature
-                    .parameters;
-                let names = documented.into_iter().map(|parameter| parameter.name);
-                overloads.push(names.filter(|name| name != "options").collect());
-            }
         }
     }
 

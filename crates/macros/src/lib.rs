@@ -131,7 +131,7 @@ impl ExportedParameters {
                 Type::Reference(reference) if is_named(&reference.elem, "Call") => parse_quote!(&call_context),
                 Type::Reference(reference) if is_named(&reference.elem, "Run") => parse_quote!(run),
                 ty if is_named(ty, "CallOptions") => {
-                    let is_optional = option_notation::is_optional(&comment_of(&function.attrs));
+                    let is_optional = comment_of(&function.attrs).contains("options?: ");
                     let map_type = if is_optional { quote!(Option<Map>) } else { quote!(Map) };
                     exported.parameters.push(parse_quote!(#name: #map_type));
                     parse_quote!({

@@ -4,11 +4,6 @@
 
 const TYPES: &str = "any array blob boolean function integer map number seconds string";
 
-/// Returns whether scripts can omit the options of the function that has this comment.
-pub(crate) fn is_optional(comment: &str) -> bool {
-    comment.contains("options?: ")
-}
-
 /// Returns the Rust code of a function's `Signature`, or says which declaration does not parse.
 ///
 /// The comments are given without their markers.
@@ -27,10 +22,8 @@ pub(crate) fn signature(function: &str, comment: &str, module_comment: &str) -> 
         entries.push(entry.ok_or_else(|| format!("{function} has an invalid declaration of options: {text}"))?);
     }
 
-    let (is_optional, follows_map) = (is_optional(comment), comment.contains("?: map, options"));
     Ok(format!(
-        "::agencysh_runtime::options::Signature {{ function: {function:?}, is_optional: {is_optional}, \
-         follows_map: {follows_map}, entries: &[{}] }}",
+        "::agencysh_runtime::options::Signature {{ function: {function:?}, entries: &[{}] }}",
         entries.join(", ")
     ))
 }

@@ -11,7 +11,7 @@ use agencysh_runtime::prelude::*;
 use agencysh_runtime::script::ExitRequest;
 use agencysh_runtime::source::Sources;
 use agencysh_runtime::tree::expand_trees;
-use agencysh_runtime::{EngineError, NativeContext, check_keys};
+use agencysh_runtime::{EngineError, NativeContext};
 use rhai::Module;
 
 use crate::caught_error::CaughtError;
@@ -256,22 +256,35 @@ pub(super) mod natives {
         }
     }
 
-    /// Throws if an option map has an unknown key.
+    /// Checks the options that a function has been given, and returns them with their defaults.
     ///
-    /// `errors::check_options(options: map, known: array) -> ()`
+    /// `errors::check_options(options: map, declared: map | array, hint?: string) -> map`
     ///
-    /// `known` lists the valid keys.
-    /// Errors: `argument.invalid` (number 10), which names the unknown key and the nearest known one.
+    /// `declared` maps each option to its type, or to a map of `type` and `"default"`. An array of names declares
+    /// options of any type. The types are "any", "array", "blob", "boolean", "function", "integer", "map", "number",
+    /// "seconds", "string", those of handles, such as "Server", and unions, such as "Server | string".
+    /// The result has every declared option. One that is missing or `()` gets its default, or else `()`.
+    /// `hint` is appended to the message about an unknown option.
+    /// Errors: `argument.invalid` (number 10) for an unknown option, with the nearest known one, and for a malformed
+    /// declaration; `argument.type` (10).
     ///
     /// ```rhai
-    /// let known = ["timeout", "label"];
-    /// errors::check_options(#{ timeout: 5 }, known);
-    /// let error = assert::throws(|| errors::check_options(#{ timout: 5 }, known), "argument.invalid");
+    /// let declared = #{ label: "string", timeout: #{ type: "seconds", "default": 120 } };
+    /// assert::equal(errors::check_options(#{ label: "restart" }, declared), #{ label: "restart", timeout: 120 });
+    /// let error = assert::throws(|| errors::check_options(#{ timout: 5 }, declared), "argument.invalid");
     /// assert("did you mean 'timeout'?" in error.message);
     /// ```
-    fn check_options(options: Map, known: Array) -> Result<()> {
-        let known: Vec<String> = known.iter().map(ToString::to_string).collect();
-        check_keys(&options, &known.iter().map(String::as_str).collect::<Vec<_>>())
+    fn check_options(options: Dynamic, declared: Dynamic, hint: Option<&str>) -> Result<Map> {
+        let declared = match declared.try_cast_result::<Array>() {
+            Ok(names) => names
+                .iter()
+                .map(|name| (name.to_string().into(), "any".into()))
+                .collect(),
+            Err(other) => other
+                .try_cast::<Map>()
+                .ok_or_else(|| NativeError::wrong_type("the declared options must be a map or an array"))?,
+        };
+        agencysh_runtime::options::check_options(options, declared, hint)
     }
 
     /// Formats an error as one line.

@@ -59,7 +59,9 @@ pub mod natives {
     /// retries. It uses the coordinators of the current server's cluster in turn, or else only that server. It runs
     /// until `writer.stop()`, or until no variable holds it. In a simulation it writes whenever time passes. Its
     /// choices come from the seed of the run, and do not affect `random`.
-    /// Options of `db/collection::start_writer`.
+    /// Option `operations: array = ["insert"]`: you can add "update" and "remove".
+    /// Option `per_second: number = 10`: the highest rate.
+    /// Option `timeout: seconds = 5`: after it, the outcome of a write is unknown.
     /// Errors: `argument.invalid` (10); `arango.no_connection`; `writer.start` (4) when no thread can be started.
     ///
     /// ```rhai

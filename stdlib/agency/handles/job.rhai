@@ -16,7 +16,11 @@ import "<stdlib>/agency/support/store" as store;
 ///
 /// Errors: as for `read`.
 /// Options of `read`.
-fn state(options) { this.read(options).state }
+fn state() { this.state(#{}) }
+fn state(options) {
+    let options = errors::check_options(options, #{ timeout: "seconds" });
+    this.read(options).state
+}
 
 /// Returns the job's record in the agency, such as its `type` and the `reason` of a failure, together with its `state`.
 ///
@@ -24,7 +28,10 @@ fn state(options) { this.read(options).state }
 ///
 /// Option `timeout: seconds`: that of the agency client by default.
 /// Errors: `jobs.not_found` if the job does not exist, for example because the supervision has deleted it as old.
+fn read() { this.read(#{}) }
 fn read(options) {
+    let options = errors::check_options(options, #{ timeout: "seconds" });
+
     // One request reads all four places, so that a job cannot be missed while it moves.
     let target = this.cluster.agency().read(paths(this), options).arango?.Target;
     for state in store::JOB_STATES {
@@ -43,7 +50,9 @@ fn read(options) {
 /// Option `timeout: seconds = 120`.
 /// Errors: `jobs.failed` as soon as it fails, with `reason` and the record `job` in the context; those of
 /// `wait::poll`.
+fn wait_until_finished() { this.wait_until_finished(#{}) }
 fn wait_until_finished(options) {
+    let options = errors::check_options(options, #{ timeout: #{ type: "seconds", "default": 120 } });
     let job = this;
 
     let is_finished = || {

@@ -23,17 +23,29 @@ import "<stdlib>/agency/support/requests" as requests;
 import "<stdlib>/agency/support/specs" as specs;
 import "<stdlib>/agency/support/store" as store;
 
+const READ_OPTIONS = #{ timeout: "seconds" };
+const OPERATION_OPTIONS = #{ timeout: #{ type: "seconds", "default": 120 } };
+const CHANGE_OPTIONS = OPERATION_OPTIONS + #{ wait: #{ type: "boolean", "default": true } };
+
 /// Returns `target`, `plan` and `current` as the agency has them at one moment; a missing part is `()`.
 ///
 /// `log.read(options?: map) -> map`
 ///
 /// arangosh equivalent: `agencyMgr.readReplicatedLogAgency`, `agencyMgr.getReplicatedLogLeaderTarget`.
-fn read(options) { reading(this, options, |log| store::read_parts(log)) }
+fn read() { this.read(#{}) }
+fn read(options) {
+    let options = errors::check_options(options, global::READ_OPTIONS);
+    reading(this, options, |log| store::read_parts(log))
+}
 
 /// Returns the number of the planned term.
 ///
 /// `log.term(options?: map) -> integer`
-fn term(options) { reading(this, options, |log| store::read_part(log, "Plan").currentTerm?.term ?? 0) }
+fn term() { this.term(#{}) }
+fn term(options) {
+    let options = errors::check_options(options, global::READ_OPTIONS);
+    reading(this, options, |log| store::read_part(log, "Plan").currentTerm?.term ?? 0)
+}
 
 /// Returns the planned leader. A leader that has just failed is still returned until the failover.
 ///
@@ -41,12 +53,19 @@ fn term(options) { reading(this, options, |log| store::read_part(log, "Plan").cu
 ///
 /// Errors: `cluster.no_leader` during an election.
 /// arangosh equivalent: `agencyMgr.getReplicatedLogLeaderPlan`.
-fn leader(options) { find_leader(this, reading(this, options, |log| status_of(log).leader)) }
+fn leader() { this.leader(#{}) }
+fn leader(options) {
+    let options = errors::check_options(options, global::READ_OPTIONS);
+    find_leader(this, reading(this, options, |log| status_of(log).leader))
+}
 
 /// Lists the planned participants other than the leader.
 ///
 /// `log.followers(options?: map) -> array`
+fn followers() { this.followers(#{}) }
 fn followers(options) {
+    let options = errors::check_options(options, global::READ_OPTIONS);
+
     reading(this, options, |log| {
         let plan = store::read_part(log, "Plan");
         find_servers(log, specs::participants_of(plan).keys().filter(|id| id != specs::leader_of(plan)))
@@ -56,14 +75,21 @@ fn followers(options) {
 /// Lists the planned participants, including the leader.
 ///
 /// `log.participants(options?: map) -> array`
-fn participants(options) { reading(this, options, |log| find_servers(log, planned_flags(log).keys())) }
+fn participants() { this.participants(#{}) }
+fn participants(options) {
+    let options = errors::check_options(options, global::READ_OPTIONS);
+    reading(this, options, |log| find_servers(log, planned_flags(log).keys()))
+}
 
 /// Returns the planned flags of a participant: `allowedAsLeader`, `allowedInQuorum` and `forced`.
 ///
 /// `log.flags(server: Server | string, options?: map) -> map`
 ///
 /// Errors: `log.not_a_participant`.
+fn flags(server) { this.flags(server, #{}) }
 fn flags(server, options) {
+    let options = errors::check_options(options, global::READ_OPTIONS);
+
     reading(this, options, |log| {
         let participants = planned_flags(log);
         specs::checked_flags(#{}) + participants[participant_id(log, participants, server)]
@@ -73,7 +99,9 @@ fn flags(server, options) {
 /// Returns why the leader cannot commit, such as "QuorumSizeNotReached"; `()` if it reports no obstacle.
 ///
 /// `log.commit_failure(options?: map) -> string | ()`
+fn commit_failure() { this.commit_failure(#{}) }
 fn commit_failure(options) {
+    let options = errors::check_options(options, global::READ_OPTIONS);
     let reason = reading(this, options, |log| store::read_part(log, "Current")).leader?.commitStatus?.reason;
     if reason != "NothingToCommit" { reason }
 }
@@ -86,7 +114,9 @@ fn commit_failure(options) {
 /// Option `wait: boolean = true`: otherwise it returns before the entry is committed.
 /// Option `timeout: seconds = 120`.
 /// Errors: `cluster.no_leader`; `agency.forbidden` for the log of a shard; those of `server.request`.
+fn append(payload) { this.append(payload, #{}) }
 fn append(payload, options) {
+    let options = errors::check_options(options, global::CHANGE_OPTIONS);
     let log = this;
 
     operation::write_once(`the write to ${log}`, options, || {
@@ -101,7 +131,9 @@ fn append(payload, options) {
 /// `log.entry(index: integer, options?: map) -> any`
 ///
 /// Errors: `cluster.no_leader`; `agency.bad_response` if there is no such entry; those of `server.request`.
+fn entry(index) { this.entry(index, #{}) }
 fn entry(index, options) {
+    let options = errors::check_options(options, global::READ_OPTIONS);
     let fetch = |log| requests::to_server(established_leader(log), "GET", route(log, `entry/${index}`), #{});
     reading(this, options, fetch).result?.payload
 }
@@ -116,7 +148,9 @@ fn entry(index, options) {
 /// Options of `bump_term`.
 /// Errors: `cluster.unknown_server`; `log.already_a_participant`.
 /// arangosh equivalent: `agencyMgr.replicatedLogUpdateTargetParticipants`.
+fn add_participant(server) { this.add_participant(server, #{}) }
 fn add_participant(server, options) {
+    let options = errors::check_options(options, global::CHANGE_OPTIONS + #{ flags: "map" });
     let requested = specs::checked_flags(options.flags ?? #{});
 
     change_part(this, "Target", options, |log, target| {
@@ -131,7 +165,10 @@ fn add_participant(server, options) {
 ///
 /// Options of `bump_term`.
 /// Errors: `log.not_a_participant`.
+fn remove_participant(server) { this.remove_participant(server, #{}) }
 fn remove_participant(server, options) {
+    let options = errors::check_options(options, global::CHANGE_OPTIONS);
+
     change_part(this, "Target", options, |log, target| {
         let id = participant_id(log, target.participants, server);
         target.participants.remove(id);
@@ -150,7 +187,10 @@ fn remove_participant(server, options) {
 /// With `forced`, nothing is committed without this participant.
 /// Options of `bump_term`.
 /// Errors: `log.not_a_participant`; `argument.invalid` for an unknown flag.
+fn set_flags(server, changes) { this.set_flags(server, changes, #{}) }
 fn set_flags(server, changes, options) {
+    let options = errors::check_options(options, global::CHANGE_OPTIONS);
+
     change_part(this, "Target", options, |log, target| {
         let id = participant_id(log, target.participants, server);
         target.participants[id] = specs::checked_flags(target.participants[id] + changes);
@@ -165,7 +205,10 @@ fn set_flags(server, changes, options) {
 /// Options of `bump_term`.
 /// Errors: `log.not_a_participant`.
 /// arangosh equivalent: `instanceManager.setLeader`, `unsetLeader`.
+fn set_leader(server) { this.set_leader(server, #{}) }
 fn set_leader(server, options) {
+    let options = errors::check_options(options, global::CHANGE_OPTIONS);
+
     change_part(this, "Target", options, server, |log, target| {
         target.remove("leader");
         if server != () {
@@ -183,7 +226,10 @@ fn set_leader(server, options) {
 /// Option `wait: boolean = true`: returns when the change has taken effect and the log is ready again.
 /// Option `timeout: seconds = 120`.
 /// arangosh equivalent: `agencyMgr.triggerLeaderElection`.
+fn bump_term() { this.bump_term(#{}) }
 fn bump_term(options) {
+    let options = errors::check_options(options, global::CHANGE_OPTIONS);
+
     change_part(this, "Plan", options, |log, plan| {
         plan.currentTerm.term += 1;
         if store::read_parts(log).target != () {
@@ -204,6 +250,12 @@ fn bump_term(options) {
 /// Errors: `log.already_a_participant`, `log.not_a_participant` and `argument.invalid`, before the job is started.
 /// arangosh equivalent: `agencyMgr.createReconfigureJob`.
 fn reconfigure(options) {
+    let options = errors::check_options(options, global::OPERATION_OPTIONS + #{
+        add: #{ type: "array", "default": [] },
+        remove: #{ type: "array", "default": [] },
+        leader: "Server | string",
+    });
+
     let log = this;
     operation::write_once(`the start of a job for ${log}`, options, || store::add_log_job(log, job_steps(log, options)))
 }
@@ -216,7 +268,11 @@ fn reconfigure(options) {
 /// Option `timeout: seconds = 120`.
 /// Errors: `log.bad_spec` for a result that servers could not read.
 /// arangosh equivalent: `agencyMgr.replicatedLogSetTarget`, `agencyMgr.replicatedLogSetTargetParticipantsConfig`.
-fn update_target(change, options) { edit_part(this, "Target", change, options) }
+fn update_target(change) { this.update_target(change, #{}) }
+fn update_target(change, options) {
+    let options = errors::check_options(options, global::OPERATION_OPTIONS);
+    edit_part(this, "Target", change, options)
+}
 
 /// Edits the Plan directly, as `update_target` edits the Target.
 ///
@@ -229,7 +285,11 @@ fn update_target(change, options) { edit_part(this, "Target", change, options) }
 /// arangosh equivalent: `agencyMgr.replicatedLogSetPlan`, `agencyMgr.replicatedLogSetPlanTerm`,
 /// `agencyMgr.replicatedLogSetPlanTermConfig`, `agencyMgr.replicatedLogSetPlanParticipantsConfig`,
 /// `agencyMgr.replicatedLogUpdatePlanParticipantsConfigParticipants`.
-fn update_plan(change, options) { edit_part(this, "Plan", change, options) }
+fn update_plan(change) { this.update_plan(change, #{}) }
+fn update_plan(change, options) {
+    let options = errors::check_options(options, global::OPERATION_OPTIONS);
+    edit_part(this, "Plan", change, options)
+}
 
 /// Removes the log from the agency, whereupon the servers delete its entries. A missing log is no error.
 ///
@@ -238,7 +298,10 @@ fn update_plan(change, options) { edit_part(this, "Plan", change, options) }
 /// Option `timeout: seconds = 120`.
 /// Errors: `log.unsupported` for the log of a shard.
 /// arangosh equivalent: `agencyMgr.replicatedLogDeleteTarget`, `agencyMgr.replicatedLogDeletePlan`.
+fn drop() { this.drop(#{}) }
 fn drop(options) {
+    let options = errors::check_options(options, global::OPERATION_OPTIONS);
+
     let log = this;
     operation::write_once(`the removal of ${log}`, options, || {
         if store::planned_shards(log.cluster, log.database).some(|shard| shard.log == `${log.id}`) {
@@ -254,7 +317,11 @@ fn drop(options) {
 ///
 /// Option `timeout: seconds = 120`.
 /// arangosh equivalent: `agencyMgr.replicatedLogIsReady`, `agencyMgr.replicatedLogLeaderEstablished`.
-fn wait_until_ready(options) { wait_for(this, `${this} to be ready`, options, |log| status_of(log).problem ?? true) }
+fn wait_until_ready() { this.wait_until_ready(#{}) }
+fn wait_until_ready(options) {
+    let options = errors::check_options(options, global::OPERATION_OPTIONS);
+    wait_for(this, `${this} to be ready`, options, |log| status_of(log).problem ?? true)
+}
 
 /// Waits until the log is ready under another leader than `former`, and returns that server.
 ///
@@ -262,7 +329,10 @@ fn wait_until_ready(options) { wait_for(this, `${this} to be ready`, options, |l
 ///
 /// The agency does not record who has led before, so take `former` from `leader()` before the fault.
 /// Option `timeout: seconds = 120`.
+fn wait_for_failover(former) { this.wait_for_failover(former, #{}) }
 fn wait_for_failover(former, options) {
+    let options = errors::check_options(options, global::OPERATION_OPTIONS);
+
     let successor = ();
     wait_for(this, `a failover of ${this}`, options, |log| {
         let status = status_of(log);
@@ -280,7 +350,10 @@ fn wait_for_failover(former, options) {
 /// `log.wait_until(check: function, options?: map) -> ()`
 ///
 /// Option `timeout: seconds = 120`.
+fn wait_until(check) { this.wait_until(check, #{}) }
 fn wait_until(check, options) {
+    let options = errors::check_options(options, global::OPERATION_OPTIONS);
+
     wait_for(this, `a state of ${this}`, options, |log| {
         let state = store::read_parts(log);
         if state.target == () && state.plan == () { dropped(log) } else { check.call(state) }

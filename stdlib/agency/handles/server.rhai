@@ -16,13 +16,20 @@ import "<stdlib>/agency/support/operation" as operation;
 
 const FAIL_POINTS_PATH = "/_admin/debug/failat";
 
+const REQUEST_OPTIONS = #{ timeout: "seconds" };
+const CHANGE_OPTIONS = #{ timeout: #{ type: "seconds", "default": 120 } };
+
 /// Returns the reboot id of a server, which each start increments; `()` for an unregistered server, such as an agent.
 ///
 /// `server.reboot_id(options?: map) -> integer | ()`
 ///
 /// Errors: those of `agency.get`.
 /// arangosh equivalent: `agencyMgr.getServerRebootId(serverId)`.
-fn reboot_id(options) { this.cluster.agency().get(reboot_id_path(this), options) }
+fn reboot_id() { this.reboot_id(#{}) }
+fn reboot_id(options) {
+    let options = errors::check_options(options, global::REQUEST_OPTIONS);
+    this.cluster.agency().get(reboot_id_path(this), options)
+}
 
 /// Increments the reboot id of a server, so that the cluster believes that it has restarted. Returns the new id.
 ///
@@ -31,7 +38,10 @@ fn reboot_id(options) { this.cluster.agency().get(reboot_id_path(this), options)
 /// Option `timeout: seconds = 120`.
 /// Errors: `cluster.unknown_server` if it has no reboot id; those of `agency.update`.
 /// arangosh equivalent: `agencyMgr.bumpServerRebootId(serverId)`.
+fn bump_reboot_id() { this.bump_reboot_id(#{}) }
 fn bump_reboot_id(options) {
+    let options = errors::check_options(options, global::CHANGE_OPTIONS);
+
     let server = this;
     let next = |id| {
         if id == () {
@@ -52,7 +62,10 @@ fn bump_reboot_id(options) {
 /// Option `timeout: seconds = 120`.
 /// Errors: those of `wait::poll`, which say what is in the way; those of `agency.write`; `usage.role` for an agent.
 /// arangosh equivalent: `agencyMgr.removeServerFromAgency(serverId)`.
+fn remove() { this.remove(#{}) }
 fn remove(options) {
+    let options = errors::check_options(options, global::CHANGE_OPTIONS);
+
     let server = this;
     if server.role == "agent" {
         throw errors::of_kind("usage.role", `only DB-servers and coordinators can be removed, not ${server.name}`);
@@ -69,7 +82,11 @@ fn remove(options) {
 ///
 /// Errors: those of `server.request`.
 /// arangosh equivalent: `instanceManager.debugCanUseFailAt()`.
-fn supports_fail_points(options) { this.request("GET", global::FAIL_POINTS_PATH, options).body == "true" }
+fn supports_fail_points() { this.supports_fail_points(#{}) }
+fn supports_fail_points(options) {
+    let options = errors::check_options(options, global::REQUEST_OPTIONS);
+    this.request("GET", global::FAIL_POINTS_PATH, options).body == "true"
+}
 
 /// Sets a failure point: the server fails whenever it reaches that point in its code.
 ///
@@ -77,7 +94,12 @@ fn supports_fail_points(options) { this.request("GET", global::FAIL_POINTS_PATH,
 ///
 /// Errors: `cluster.unsupported` if the server has no failure points; `cluster.refused`.
 /// arangosh equivalent: `instanceManager.debugSetFailAt(point, role, url)`.
-fn fail_at(point, options) { fail_point_request(this, "PUT", fail_point_path(point), options); () }
+fn fail_at(point) { this.fail_at(point, #{}) }
+fn fail_at(point, options) {
+    let options = errors::check_options(options, global::REQUEST_OPTIONS);
+    fail_point_request(this, "PUT", fail_point_path(point), options);
+    ()
+}
 
 /// Clears a failure point of a server, or all of them.
 ///
@@ -90,6 +112,7 @@ fn clear_fail_at(point) {
     if type_of(point) == "map" { this.clear_fail_at((), point) } else { this.clear_fail_at(point, #{}) }
 }
 fn clear_fail_at(point, options) {
+    let options = errors::check_options(options, global::REQUEST_OPTIONS);
     let path = if point == () { global::FAIL_POINTS_PATH } else { fail_point_path(point) };
     fail_point_request(this, "DELETE", path, options);
     ()
@@ -101,7 +124,11 @@ fn clear_fail_at(point, options) {
 ///
 /// Errors: as for `fail_at`.
 /// arangosh equivalent: `instance.debugGetFailurePoints()`.
-fn fail_points(options) { json::parse(fail_point_request(this, "GET", `${global::FAIL_POINTS_PATH}/all`, options)) }
+fn fail_points() { this.fail_points(#{}) }
+fn fail_points(options) {
+    let options = errors::check_options(options, global::REQUEST_OPTIONS);
+    json::parse(fail_point_request(this, "GET", `${global::FAIL_POINTS_PATH}/all`, options))
+}
 
 private fn reboot_id_path(server) { `Current/ServersKnown/${server.id}/rebootId` }
 

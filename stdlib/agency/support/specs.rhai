@@ -66,7 +66,13 @@ fn leader_of(plan) { plan?.currentTerm?.leader?.serverId }
 /// Option `allowedAsLeader: boolean = true`.
 /// Option `allowedInQuorum: boolean = true`.
 /// Option `forced: boolean = false`.
-fn checked_flags(options) { options }
+fn checked_flags(options) {
+    errors::check_options(options, #{
+        allowedAsLeader: #{ type: "boolean", "default": true },
+        allowedInQuorum: #{ type: "boolean", "default": true },
+        forced: #{ type: "boolean", "default": false },
+    })
+}
 
 /// Returns a Target or Plan if it is complete. A single incomplete log keeps real servers from loading any of the Plan.
 fn checked(log, part, spec) {

@@ -144,8 +144,8 @@ pub(crate) enum Role<'a> {
     /// The next input of a session that has these functions.
     Input(&'a Module),
     Module,
-    /// The module of the standard library with this path.
-    Library(&'a str),
+    /// A module of the standard library.
+    Library,
     /// A text for [`Linker::run_text`].
     Text,
 }
@@ -210,9 +210,9 @@ impl Linker {
             language.apply_first_rules(&mut tree);
         }
         tree.rewrite(match role {
-            Role::Library(path) => TextKind::Library(path),
+            Role::Library => TextKind::Library,
             _ if self.sources.is_translated(name) => TextKind::Translated,
-            _ if !self.sources.is_users_rhai(name) => TextKind::Command,
+            _ if !self.sources.is_users_rhai(name) => TextKind::Library,
             _ if self.runs_tests.load(Ordering::Relaxed) => TextKind::Test,
             _ => TextKind::Script,
         });

@@ -1,7 +1,7 @@
 //! The options of built-in functions and of the standard library.
 //!
-//! A function declares the keys of its last parameter, `options`, in its doc comment. Calls, `check`, completion and
-//! the reference all use that declaration:
+//! A built-in function declares the keys of its last parameter, `options`, in its doc comment. Calls, `check`,
+//! completion and the reference all use that declaration:
 //!
 //! ```text
 //! Option `wait: boolean = true`: a description, whose further
@@ -12,13 +12,17 @@
 //! ```
 //!
 //! A default is written in JSON. A function without such lines has those in the comment of its module. Scripts can omit
-//! the map if the signature says `options?: map`. The keys of another map, such as a parameter `config`, are the
-//! options of a function `checked_config` in the same module.
+//! the map if the signature says `options?: map`.
+//!
+//! A function in Rhai declares its options in code, for [`check_options`]. The standard library also documents them in
+//! the notation above, which has no effect on a call; a test compares the two. The keys of another map, such as a
+//! parameter `config`, are documented as the options of a function `checked_config` in the same module.
 //!
 //! `#[natives]` and `build.rs` turn the comments into tables. A declaration that does not parse, or that refers to an
 //! unknown function or option, fails the build.
 
 mod call;
+mod scripted;
 
 use std::fmt;
 use std::sync::Arc;
@@ -28,15 +32,12 @@ use crate::handle::HandleType;
 use crate::prelude::*;
 
 pub use call::{CallOptions, check_keys};
+pub use scripted::check_options;
 
 /// A function that has options.
 pub struct Signature {
     /// Its full name, such as `fs::write` or `agency/handles/log::append`.
     pub function: &'static str,
-    /// Whether scripts can omit the options.
-    pub is_optional: bool,
-    /// Whether the parameter before the options is an optional map.
-    pub follows_map: bool,
     /// Its declarations.
     pub entries: &'static [Entry],
 }
@@ -181,30 +182,39 @@ impl Declaration {
 
     /// Throws `argument.type` unless a value has one of its types.
     pub fn check(&self, value: &Dynamic) -> Result<()> {
-        let types = self.types.iter().map(|&name| match name {
-            "any" => (true, "any value"),
-            "array" => (value.is_array(), "an array"),
-            "blob" => (value.is_blob(), "a blob"),
-            "boolean" => (value.is_bool(), "a boolean"),
-            "function" => (value.is_fnptr(), "a function"),
-            "integer" => (as_integer(value).is_some(), "an integer"),
-            "map" => (value.is_map(), "a map"),
-            "number" => (as_float(value).is_some(), "a number"),
-            "seconds" => (as_float(value).is_some(), "a number of seconds"),
-            "string" => (value.is_string(), "a string"),
-            _ => HandleType::all()
-                .find(|handle| handle.name == name)
-                .map_or((false, name), |handle| {
-                    (HandleType::of(value) == Some(handle), handle.noun)
-                }),
-        });
-        if value.is_unit() || types.clone().any(|(fits, _)| fits) {
-            return Ok(());
-        }
-
-        let expected = types.map(|(_, noun)| noun).collect::<Vec<_>>().join(" or ");
-        Err(wrong_type(self.name, &expected, value))
+        check_type(self.name, self.types.iter().copied(), value)
     }
+}
+
+/// Throws `argument.type` unless the value of the option `key` is `()` or has one of the `types`.
+fn check_type<'a>(key: &str, types: impl Iterator<Item = &'a str> + Clone, value: &Dynamic) -> Result<()> {
+    let types = types.map(|name| match_type(name, value).unwrap_or((false, name)));
+    if value.is_unit() || types.clone().any(|(fits, _)| fits) {
+        return Ok(());
+    }
+
+    let expected = types.map(|(_, noun)| noun).collect::<Vec<_>>().join(" or ");
+    Err(wrong_type(key, &expected, value))
+}
+
+/// Returns whether a value has the type `name`, and what messages call that type; `None` if there is no such type.
+fn match_type(name: &str, value: &Dynamic) -> Option<(bool, &'static str)> {
+    Some(match name {
+        "any" => (true, "any value"),
+        "array" => (value.is_array(), "an array"),
+        "blob" => (value.is_blob(), "a blob"),
+        "boolean" => (value.is_bool(), "a boolean"),
+        "function" => (value.is_fnptr(), "a function"),
+        "integer" => (as_integer(value).is_some(), "an integer"),
+        "map" => (value.is_map(), "a map"),
+        "number" => (as_float(value).is_some(), "a number"),
+        "seconds" => (as_float(value).is_some(), "a number of seconds"),
+        "string" => (value.is_string(), "a string"),
+        _ => {
+            let handle = HandleType::all().find(|handle| handle.name == name)?;
+            (HandleType::of(value) == Some(handle), handle.noun)
+        }
+    })
 }
 
 fn wrong_type(key: &str, expected: &str, value: &Dynamic) -> NativeError {
@@ -241,12 +251,7 @@ mod tests {
     }
 
     const fn signature(function: &'static str, entries: &'static [Entry]) -> Signature {
-        Signature {
-            function,
-            is_optional: true,
-            follows_map: false,
-            entries,
-        }
+        Signature { function, entries }
     }
 
     const fn shared(function: &'static str, is_only: bool, names: &'static [&'static str]) -> Entry {

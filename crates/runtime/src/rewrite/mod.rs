@@ -10,7 +10,6 @@
 //! | `ordering` | a test does not order values of different types |
 //! | `secrets` | an assertion or a wait knows that a value was read under a secret name |
 //! | `receivers` | a closure can use the variable with which its chain begins |
-//! | `library_options` | the functions of the standard library check their options |
 //!
 //! `visit` knows the shape of the tree, `analysis` collects facts about the whole text, and `node` makes the
 //! replacements. A node keeps the expressions that it evaluates as its children, so later rules still reach them. To
@@ -21,7 +20,6 @@ mod analysis;
 mod assertions;
 mod caught_errors;
 mod key_advice;
-mod library_options;
 mod map_literals;
 mod membership;
 pub mod missing_keys;
@@ -64,17 +62,15 @@ pub struct SyntaxTree {
 
 /// The kinds of texts for which the rules differ.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum TextKind<'a> {
+pub(crate) enum TextKind {
     /// The user's Rhai.
     Script,
     /// The user's Rhai in a host of the test runner.
     Test,
-    /// The module of the standard library with this path.
-    Library(&'a str),
+    /// A module or a command of the standard library.
+    Library,
     /// A translation from another language.
     Translated,
-    /// A command of the standard library.
-    Command,
 }
 
 impl SyntaxTree {
@@ -140,7 +136,7 @@ impl SyntaxTree {
     }
 
     /// Applies the rules. Those that look for an operator come before those that replace it.
-    pub(crate) fn rewrite(&mut self, kind: TextKind<'_>) {
+    pub(crate) fn rewrite(&mut self, kind: TextKind) {
         let Self {
             code,
             analysis,
@@ -164,9 +160,6 @@ impl SyntaxTree {
         receivers::apply(code, analysis);
         if matches!(kind, TextKind::Script | TextKind::Test) {
             code.walk_up(&mut key_advice::apply);
-        }
-        if let TextKind::Library(module) = kind {
-            library_options::apply(module, &mut code.functions);
         }
     }
 

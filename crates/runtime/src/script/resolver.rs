@@ -140,7 +140,7 @@ impl Resolver {
 
         let prepare = || {
             let mut tree = match role {
-                Role::Library(_) => self.parser.parse(scope, &without_comment_lines(text))?,
+                Role::Library => self.parser.parse(scope, &without_comment_lines(text))?,
                 _ => self.parser.parse(scope, text)?,
             };
             if let Role::Input(functions) = role {
@@ -149,7 +149,7 @@ impl Resolver {
             breakpoints::apply(&mut tree);
             Ok(self.linker.prepare(engine, tree, name, role))
         };
-        let prepared = if matches!(role, Role::Library(_)) {
+        let prepared = if matches!(role, Role::Library) {
             prepared_once(name, prepare)?
         } else {
             prepare()?
@@ -343,7 +343,7 @@ impl Resolver {
         if let Some(file) = self.find_file(importer, path)
             && let Ok(hidden) = self.permitted_source(&file)
             && hidden.id != ModuleSource::file(importer.into()).id
-            && read_file(&hidden).is_ok_and(|own| own != text)
+            && read_file(&hidden).ok().as_deref() != Some(text)
         {
             let message = format!(
                 "'{path}' is both a module of the standard library and the file '{}'; \
@@ -402,11 +402,8 @@ impl Resolver {
             .read(module)
             .map_err(|error| error.into_engine_error(Position::NONE))?;
         // Scripts choose the names of their files, so the name alone does not prove that this is our module.
-        let library = module
-            .name
-            .strip_prefix(stdlib::SOURCE_PREFIX)
-            .filter(|_| module.text.is_some());
-        let role = library.map_or(Role::Module, |file| Role::Library(file.trim_end_matches(".rhai")));
+        let is_library = module.name.starts_with(stdlib::SOURCE_PREFIX) && module.text.is_some();
+        let role = if is_library { Role::Library } else { Role::Module };
         // A module does not see the variables of the importing script.
         let Prepared { ast, .. } = self.compile(engine, &Scope::new(), (&module.name, &text), role)?;
 

@@ -66,7 +66,7 @@ pub fn prelude_module(name: &str) -> Option<&'static str> {
 /// The modules that `build.rs` has read, each with its [`public_functions`].
 static PUBLIC_FUNCTIONS: &[(&str, &[(&str, usize)])] = include!(concat!(env!("OUT_DIR"), "/public_functions.rs"));
 
-/// The functions that have options, also from `build.rs`.
+/// The options that the doc comments list, also from `build.rs`. Only the reference, `check` and completion use them.
 pub const OPTIONS: &[Signature] = include!(concat!(env!("OUT_DIR"), "/options.rs"));
 
 /// Returns the name and the number of parameters of each public function of a module of the prelude or of a handle.
@@ -161,22 +161,16 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
-    use crate::link::{Linker, Role};
-    use crate::rewrite::{CLOSURE_PREFIX, SyntaxTree};
+    use crate::rewrite::CLOSURE_PREFIX;
 
     #[test]
-    fn the_public_functions_are_those_that_the_loader_finds() {
+    fn the_public_functions_are_those_that_the_parser_finds() {
         let mut parser = rhai::Engine::new_raw();
         parser.set_max_expr_depths(0, 0);
 
         for (module, _) in PUBLIC_FUNCTIONS {
-            let tree = SyntaxTree::new(
-                parser.compile(module_source(module).unwrap()).unwrap(),
-                Default::default(),
-            );
-            let prepared = Linker::default().prepare(&parser, tree.unwrap(), module, Role::Library(module));
-            let parsed: BTreeSet<_> = prepared
-                .ast
+            let ast = parser.compile(module_source(module).unwrap()).unwrap();
+            let parsed: BTreeSet<_> = ast
                 .iter_functions()
                 .filter(|function| function.access.is_public() && !function.name.starts_with(CLOSURE_PREFIX))
                 .map(|function| (function.name, function.params.len()))
