@@ -40,7 +40,9 @@ fn main() -> io::Result<()> {
 /// Returns the name and the parameters of the function that a line begins, if it begins with `fn`.
 fn function_head(line: &str) -> Option<(&str, &str)> {
     let (head, _) = line.strip_prefix("fn ")?.split_once(')')?;
-    head.split_once('(')
+    let (name, parameters) = head.split_once('(')?;
+    // The name of a method follows its type, as in `fn Log.term()`.
+    Some((name.rsplit('.').next()?, parameters))
 }
 
 /// Returns the name and the number of parameters of each public function. A test compares them with the parser's.

@@ -35,8 +35,8 @@ const INSERT_OPTIONS = UPDATE_OPTIONS.filter(|name, type| name != "overwrite") +
 ///
 /// Option `overwrite_mode: string`: what happens if the key exists: "conflict" (1210), "ignore", "replace" or "update".
 /// Options of `update` except `overwrite`.
-fn insert(data) { this.insert(take(data), #{}) }
-fn insert(data, options) {
+fn Collection.insert(data) { this.insert(take(data), #{}) }
+fn Collection.insert(data, options) {
     let options = errors::check_options(options, global::INSERT_OPTIONS);
 
     check_type(type_of(data));
@@ -50,8 +50,8 @@ fn insert(data, options) {
 /// `collection.get(selector: any, options?: map) -> map | array`
 ///
 /// Errors: 1202 if there is none.
-fn get(selector) { this.get(take(selector), #{}) }
-fn get(selector, options) {
+fn Collection.get(selector) { this.get(take(selector), #{}) }
+fn Collection.get(selector, options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
     read(this, take(selector), (), options)
 }
@@ -59,8 +59,8 @@ fn get(selector, options) {
 /// Returns whether a document exists.
 ///
 /// `collection.exists(selector: any, options?: map) -> boolean`
-fn exists(selector) { this.exists(selector, #{}) }
-fn exists(selector, options) {
+fn Collection.exists(selector) { this.exists(selector, #{}) }
+fn Collection.exists(selector, options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
 
     if type_of(selector) == "array" {
@@ -77,8 +77,8 @@ fn exists(selector, options) {
 /// Option `skip_document_validation: boolean`.
 /// Option `version_attribute: string`.
 /// Options of `remove`.
-fn replace(selector, data) { this.replace(take(selector), take(data), #{}) }
-fn replace(selector, data, options) {
+fn Collection.replace(selector, data) { this.replace(take(selector), take(data), #{}) }
+fn Collection.replace(selector, data, options) {
     let options = errors::check_options(options, global::REPLACE_OPTIONS);
     change(this, "PUT", take(selector), take(data), options)
 }
@@ -90,8 +90,8 @@ fn replace(selector, data, options) {
 /// Option `keep_null: boolean`.
 /// Option `merge_objects: boolean`.
 /// Options of `replace`.
-fn update(selector, patch) { this.update(take(selector), take(patch), #{}) }
-fn update(selector, patch, options) {
+fn Collection.update(selector, patch) { this.update(take(selector), take(patch), #{}) }
+fn Collection.update(selector, patch, options) {
     let options = errors::check_options(options, global::UPDATE_OPTIONS);
     change(this, "PATCH", take(selector), take(patch), options)
 }
@@ -106,8 +106,8 @@ fn update(selector, patch, options) {
 /// Option `refill_index_caches: boolean`.
 /// Option `overwrite: boolean`: ignores `_rev`.
 /// Options of `get`.
-fn remove(selector) { this.remove(take(selector), #{}) }
-fn remove(selector, options) {
+fn Collection.remove(selector) { this.remove(take(selector), #{}) }
+fn Collection.remove(selector, options) {
     let options = errors::check_options(options, global::REMOVE_OPTIONS);
     change(this, "DELETE", take(selector), (), options)
 }
@@ -115,8 +115,8 @@ fn remove(selector, options) {
 /// Returns all documents, in no defined order.
 ///
 /// `collection.all(options?: map) -> array`
-fn all() { this.all(#{}) }
-fn all(options) {
+fn Collection.all() { this.all(#{}) }
+fn Collection.all(options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
     this.find(#{}, options)
 }
@@ -124,8 +124,8 @@ fn all(options) {
 /// Returns the documents whose attributes equal those of an example; a dotted name refers to a nested attribute.
 ///
 /// `collection.find(example: map, options?: map) -> array`
-fn find(example) { this.find(example, #{}) }
-fn find(example, options) {
+fn Collection.find(example) { this.find(example, #{}) }
+fn Collection.find(example, options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
     support::check_map(example, "an example");
     let search = support::by_example(this.name, example.keys(), example.values());
@@ -135,9 +135,11 @@ fn find(example, options) {
 /// Returns the number of documents; with `by_shard`, a map of numbers.
 ///
 /// `collection.count(by_shard?: boolean, options?: map) -> integer | map`
-fn count() { this.count(false) }
-fn count(by_shard) { if type_of(by_shard) == "map" { this.count(false, by_shard) } else { this.count(by_shard, #{}) } }
-fn count(by_shard, options) {
+fn Collection.count() { this.count(false) }
+fn Collection.count(by_shard) {
+    if type_of(by_shard) == "map" { this.count(false, by_shard) } else { this.count(by_shard, #{}) }
+}
+fn Collection.count(by_shard, options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
     send(this, "GET", if by_shard == true { "/count?details=true" } else { "/count" }, (), options).count
 }
@@ -145,8 +147,8 @@ fn count(by_shard, options) {
 /// Removes all documents.
 ///
 /// `collection.truncate(options?: map) -> ()`
-fn truncate() { this.truncate(#{}) }
-fn truncate(options) {
+fn Collection.truncate() { this.truncate(#{}) }
+fn Collection.truncate(options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
     send(this, "PUT", "/truncate", (), options);
     ()
@@ -157,9 +159,9 @@ fn truncate(options) {
 /// `collection.properties(changes?: map, options?: map) -> map`
 ///
 /// Properties that cannot change, such as `numberOfShards`, are not sent. With `()` as `changes`, nothing is changed.
-fn properties() { this.properties(()) }
-fn properties(changes) { this.properties(changes, #{}) }
-fn properties(changes, options) {
+fn Collection.properties() { this.properties(()) }
+fn Collection.properties(changes) { this.properties(changes, #{}) }
+fn Collection.properties(changes, options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS, "other keys belong in the changes");
 
     support::check_maps("collection.properties(changes, options)", changes, options);
@@ -174,8 +176,8 @@ fn properties(changes, options) {
 /// Lists the shards in `cluster::current()`, each with its leader, followers and wait methods.
 ///
 /// `collection.shards(options?: map) -> array`
-fn shards() { this.shards(#{}) }
-fn shards(options) {
+fn Collection.shards() { this.shards(#{}) }
+fn Collection.shards(options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
     cluster::shards(cluster::current(), this.name, this.database, options)
 }
@@ -187,8 +189,8 @@ fn shards(options) {
 /// Each is a `Shard`. Writes in flight and followers that are not in sync do not count;
 /// `agencysh doc cluster::diverged_shards` has the details.
 /// Errors: `cluster.not_compared` if a shard does not hold still or a server does not answer.
-fn diverged_shards() { this.diverged_shards(#{}) }
-fn diverged_shards(options) {
+fn Collection.diverged_shards() { this.diverged_shards(#{}) }
+fn Collection.diverged_shards(options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
     cluster::diverged_shards(cluster::current(), this.name, this.database, options)
 }
@@ -198,8 +200,8 @@ fn diverged_shards(options) {
 /// `collection.shard(document: map | string, options?: map) -> Shard`
 ///
 /// The document need not exist. `agencysh doc shard` lists the methods.
-fn shard(document) { this.shard(document, #{}) }
-fn shard(document, options) {
+fn Collection.shard(document) { this.shard(document, #{}) }
+fn Collection.shard(document, options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
     let collection = this;
     support::within(options, || cluster::shard(cluster::current(), collection.shard_of(document), options))
@@ -208,8 +210,8 @@ fn shard(document, options) {
 /// Returns the name of the shard that a document or a key belongs to.
 ///
 /// `collection.shard_of(document: map | string, options?: map) -> string`
-fn shard_of(document) { this.shard_of(document, #{}) }
-fn shard_of(document, options) {
+fn Collection.shard_of(document) { this.shard_of(document, #{}) }
+fn Collection.shard_of(document, options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
     let body = if type_of(document) in ["string", "i64"] { #{ _key: `${document}` } } else { document };
     send(this, "PUT", "/responsibleShard", body, options).shardId
@@ -222,8 +224,8 @@ fn shard_of(document, options) {
 /// `agencysh doc writer` has the details.
 /// Options of `writer::start`.
 /// Errors: `argument.invalid` unless this is a document collection that accepts the writer's keys.
-fn start_writer() { this.start_writer(#{}) }
-fn start_writer(options) {
+fn Collection.start_writer() { this.start_writer(#{}) }
+fn Collection.start_writer(options) {
     let options = errors::check_options(options, #{
         operations: #{ type: "array", "default": ["insert"] },
         per_second: #{ type: "number", "default": 10 },
@@ -244,8 +246,8 @@ fn start_writer(options) {
 /// Returns the statistics of the collection.
 ///
 /// `collection.figures(options?: map) -> map`
-fn figures() { this.figures(#{}) }
-fn figures(options) {
+fn Collection.figures() { this.figures(#{}) }
+fn Collection.figures(options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
     send(this, "GET", "/figures", (), options).figures
 }
@@ -253,8 +255,8 @@ fn figures(options) {
 /// Returns a checksum of the keys, revisions and contents of all documents.
 ///
 /// `collection.checksum(options?: map) -> string`
-fn checksum() { this.checksum(#{}) }
-fn checksum(options) {
+fn Collection.checksum() { this.checksum(#{}) }
+fn Collection.checksum(options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
     send(this, "GET", "/checksum?withData=true&withRevisions=true", (), options).checksum
 }
@@ -262,8 +264,8 @@ fn checksum(options) {
 /// Lists the indexes.
 ///
 /// `collection.indexes(options?: map) -> array`
-fn indexes() { this.indexes(#{}) }
-fn indexes(options) {
+fn Collection.indexes() { this.indexes(#{}) }
+fn Collection.indexes(options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
     send_to_indexes(this, "GET", (), options).indexes
 }
@@ -271,8 +273,8 @@ fn indexes(options) {
 /// Creates an index unless it exists, and returns its description with `isNewlyCreated`.
 ///
 /// `collection.ensure_index(description: map, options?: map) -> map`
-fn ensure_index(description) { this.ensure_index(description, #{}) }
-fn ensure_index(description, options) {
+fn Collection.ensure_index(description) { this.ensure_index(description, #{}) }
+fn Collection.ensure_index(description, options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
     support::check_map(description, "the description of an index");
     support::without_status(send_to_indexes(this, "POST", description, options))
@@ -281,8 +283,8 @@ fn ensure_index(description, options) {
 /// Drops an index, given by its id, name or description.
 ///
 /// `collection.drop_index(index: string | map, options?: map) -> ()`
-fn drop_index(index) { this.drop_index(index, #{}) }
-fn drop_index(index, options) {
+fn Collection.drop_index(index) { this.drop_index(index, #{}) }
+fn Collection.drop_index(index, options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
 
     let given = if type_of(index) == "map" { index.id ?? index?.name } else { index };
@@ -302,8 +304,8 @@ fn drop_index(index, options) {
 /// Drops the collection, which may be gone already.
 ///
 /// `collection.drop(options?: map) -> ()`
-fn drop() { this.drop(#{}) }
-fn drop(options) {
+fn Collection.drop() { this.drop(#{}) }
+fn Collection.drop(options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
     let parts = scope_of(this) + #{ unless: [errors::ARANGO_DATA_SOURCE_NOT_FOUND] };
     support::send("DELETE", collection_path(this), (), parts, options);

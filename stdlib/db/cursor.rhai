@@ -14,8 +14,8 @@ import "<stdlib>/db/support" as support;
 /// Returns whether there is another row.
 ///
 /// `cursor.has_next(options?: map) -> boolean`
-fn has_next() { this.has_next(#{}) }
-fn has_next(options) {
+fn Cursor.has_next() { this.has_next(#{}) }
+fn Cursor.has_next(options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
 
     let state = this._state;
@@ -33,8 +33,8 @@ fn has_next(options) {
 /// Returns the next row; it is an error if there is none.
 ///
 /// `cursor.next(options?: map) -> any`
-fn next() { this.next(#{}) }
-fn next(options) {
+fn Cursor.next() { this.next(#{}) }
+fn Cursor.next(options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
 
     if !this.has_next(options) {
@@ -49,8 +49,8 @@ fn next(options) {
 /// Returns the rows that have not been read yet.
 ///
 /// `cursor.rest(options?: map) -> array`
-fn rest() { this.rest(#{}) }
-fn rest(options) {
+fn Cursor.rest() { this.rest(#{}) }
+fn Cursor.rest(options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
 
     let cursor = this;
@@ -66,18 +66,18 @@ fn rest(options) {
 /// Returns the number of all rows; `()` without the option `count`.
 ///
 /// `cursor.count() -> integer | ()`
-fn count() { this._count }
+fn Cursor.count() { this._count }
 
 /// Returns `stats` and `warnings` of the query.
 ///
 /// `cursor.extra() -> map`
-fn extra() { this._state.call(|| this.batch.extra ?? #{}) }
+fn Cursor.extra() { this._state.call(|| this.batch.extra ?? #{}) }
 
 /// Deletes the cursor on the server if the server still has batches to send.
 ///
 /// `cursor.close(options?: map) -> ()`
-fn close() { this.close(#{}) }
-fn close(options) {
+fn Cursor.close() { this.close(#{}) }
+fn Cursor.close(options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
 
     let id = this._state.call(|| if this.batch?.hasMore == true { this.batch.id });

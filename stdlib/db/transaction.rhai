@@ -17,8 +17,8 @@ import "<stdlib>/db/support" as support;
 /// Returns a collection whose operations belong to the transaction.
 ///
 /// `transaction.collection(collection: Collection | string, options?: map) -> Collection`
-fn collection(collection) { this.collection(collection, #{}) }
-fn collection(collection, options) {
+fn Transaction.collection(collection) { this.collection(collection, #{}) }
+fn Transaction.collection(collection, options) {
     errors::check_options(options, support::REQUEST_OPTIONS);
     let name = if type_of(collection) == "Collection" { collection.name } else { collection };
     support::collection(#{ name: name }, this._database, this)
@@ -29,9 +29,9 @@ fn collection(collection, options) {
 /// `transaction.query(text: string, bind_vars?: map, options?: map) -> array`
 ///
 /// Options of `db::query`.
-fn query(text) { this.query(text, #{}, #{}) }
-fn query(text, bind_vars) { this.query(text, take(bind_vars), #{}) }
-fn query(text, bind_vars, options) {
+fn Transaction.query(text) { this.query(text, #{}, #{}) }
+fn Transaction.query(text, bind_vars) { this.query(text, take(bind_vars), #{}) }
+fn Transaction.query(text, bind_vars, options) {
     let options = errors::check_options(options, support::QUERY_OPTIONS, "other keys belong in the bind_vars");
     support::rows(support::scope_of(this), text, take(bind_vars), options)
 }
@@ -39,8 +39,8 @@ fn query(text, bind_vars, options) {
 /// Requests the status: "running", "committed" or "aborted".
 ///
 /// `transaction.status(options?: map) -> string`
-fn status() { this.status(#{}) }
-fn status(options) {
+fn Transaction.status() { this.status(#{}) }
+fn Transaction.status(options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
     send(this, "GET", options).result.status
 }
@@ -48,8 +48,8 @@ fn status(options) {
 /// Commits the transaction.
 ///
 /// `transaction.commit(options?: map) -> ()`
-fn commit() { this.commit(#{}) }
-fn commit(options) {
+fn Transaction.commit() { this.commit(#{}) }
+fn Transaction.commit(options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
     end(this, "PUT", options)
 }
@@ -57,8 +57,8 @@ fn commit(options) {
 /// Aborts the transaction.
 ///
 /// `transaction.abort(options?: map) -> ()`
-fn abort() { this.abort(#{}) }
-fn abort(options) {
+fn Transaction.abort() { this.abort(#{}) }
+fn Transaction.abort(options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
     end(this, "DELETE", options)
 }

@@ -18,6 +18,13 @@ fn count() { "of the script" }
 fn shards(collection) { cluster::current().shards(collection, "shop") }
 fn servers(role) { cluster::current().servers(role) }
 
+fn reboot_id() { "of the script" }
+fn Server.reboot_id() { "of the type" }
+
+fn test_a_method_for_the_type_replaces_the_built_in_one() {
+    assert::equal(servers("dbserver")[0].reboot_id(), "of the type");
+}
+
 fn test_a_function_does_not_hide_a_method() {
     assert::equal(servers("dbserver")[0].health(), "GOOD");
     assert::equal(db::create("orders").count(), 0);

@@ -196,6 +196,12 @@ impl<'a> Names<'a> {
         self.scripted.get(name).map_or(&[], Vec::as_slice)
     }
 
+    /// Returns whether an imported module defines a method for a type, as in `fn Log.term()`.
+    pub(crate) fn imports_method(&self, type_name: &str, name: &str) -> bool {
+        let head = ["fn", type_name, ".", name];
+        self.modules.iter().any(|(_, module)| module.index.has_tokens(&head))
+    }
+
     pub(crate) fn functions(&self) -> impl Iterator<Item = &str> {
         let of_host = self
             .host_functions()

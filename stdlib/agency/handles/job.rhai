@@ -16,8 +16,8 @@ import "<stdlib>/agency/support/store" as store;
 ///
 /// Errors: as for `read`.
 /// Options of `read`.
-fn state() { this.state(#{}) }
-fn state(options) {
+fn Job.state() { this.state(#{}) }
+fn Job.state(options) {
     let options = errors::check_options(options, #{ timeout: "seconds" });
     this.read(options).state
 }
@@ -28,8 +28,8 @@ fn state(options) {
 ///
 /// Option `timeout: seconds`: that of the agency client by default.
 /// Errors: `jobs.not_found` if the job does not exist, for example because the supervision has deleted it as old.
-fn read() { this.read(#{}) }
-fn read(options) {
+fn Job.read() { this.read(#{}) }
+fn Job.read(options) {
     let options = errors::check_options(options, #{ timeout: "seconds" });
 
     // One request reads all four places, so that a job cannot be missed while it moves.
@@ -50,8 +50,8 @@ fn read(options) {
 /// Option `timeout: seconds = 120`.
 /// Errors: `jobs.failed` as soon as it fails, with `reason` and the record `job` in the context; those of
 /// `wait::poll`.
-fn wait_until_finished() { this.wait_until_finished(#{}) }
-fn wait_until_finished(options) {
+fn Job.wait_until_finished() { this.wait_until_finished(#{}) }
+fn Job.wait_until_finished(options) {
     let options = errors::check_options(options, #{ timeout: #{ type: "seconds", "default": 120 } });
     let job = this;
 

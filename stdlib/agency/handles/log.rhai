@@ -32,8 +32,8 @@ const CHANGE_OPTIONS = OPERATION_OPTIONS + #{ wait: #{ type: "boolean", "default
 /// `log.read(options?: map) -> map`
 ///
 /// arangosh equivalent: `agencyMgr.readReplicatedLogAgency`, `agencyMgr.getReplicatedLogLeaderTarget`.
-fn read() { this.read(#{}) }
-fn read(options) {
+fn Log.read() { this.read(#{}) }
+fn Log.read(options) {
     let options = errors::check_options(options, global::READ_OPTIONS);
     reading(this, options, |log| store::read_parts(log))
 }
@@ -41,8 +41,8 @@ fn read(options) {
 /// Returns the number of the planned term.
 ///
 /// `log.term(options?: map) -> integer`
-fn term() { this.term(#{}) }
-fn term(options) {
+fn Log.term() { this.term(#{}) }
+fn Log.term(options) {
     let options = errors::check_options(options, global::READ_OPTIONS);
     reading(this, options, |log| store::read_part(log, "Plan").currentTerm?.term ?? 0)
 }
@@ -53,8 +53,8 @@ fn term(options) {
 ///
 /// Errors: `cluster.no_leader` during an election.
 /// arangosh equivalent: `agencyMgr.getReplicatedLogLeaderPlan`.
-fn leader() { this.leader(#{}) }
-fn leader(options) {
+fn Log.leader() { this.leader(#{}) }
+fn Log.leader(options) {
     let options = errors::check_options(options, global::READ_OPTIONS);
     find_leader(this, reading(this, options, |log| status_of(log).leader))
 }
@@ -62,8 +62,8 @@ fn leader(options) {
 /// Lists the planned participants other than the leader.
 ///
 /// `log.followers(options?: map) -> array`
-fn followers() { this.followers(#{}) }
-fn followers(options) {
+fn Log.followers() { this.followers(#{}) }
+fn Log.followers(options) {
     let options = errors::check_options(options, global::READ_OPTIONS);
 
     reading(this, options, |log| {
@@ -75,8 +75,8 @@ fn followers(options) {
 /// Lists the planned participants, including the leader.
 ///
 /// `log.participants(options?: map) -> array`
-fn participants() { this.participants(#{}) }
-fn participants(options) {
+fn Log.participants() { this.participants(#{}) }
+fn Log.participants(options) {
     let options = errors::check_options(options, global::READ_OPTIONS);
     reading(this, options, |log| find_servers(log, planned_flags(log).keys()))
 }
@@ -86,8 +86,8 @@ fn participants(options) {
 /// `log.flags(server: Server | string, options?: map) -> map`
 ///
 /// Errors: `log.not_a_participant`.
-fn flags(server) { this.flags(server, #{}) }
-fn flags(server, options) {
+fn Log.flags(server) { this.flags(server, #{}) }
+fn Log.flags(server, options) {
     let options = errors::check_options(options, global::READ_OPTIONS);
 
     reading(this, options, |log| {
@@ -99,8 +99,8 @@ fn flags(server, options) {
 /// Returns why the leader cannot commit, such as "QuorumSizeNotReached"; `()` if it reports no obstacle.
 ///
 /// `log.commit_failure(options?: map) -> string | ()`
-fn commit_failure() { this.commit_failure(#{}) }
-fn commit_failure(options) {
+fn Log.commit_failure() { this.commit_failure(#{}) }
+fn Log.commit_failure(options) {
     let options = errors::check_options(options, global::READ_OPTIONS);
     let reason = reading(this, options, |log| store::read_part(log, "Current")).leader?.commitStatus?.reason;
     if reason != "NothingToCommit" { reason }
@@ -114,8 +114,8 @@ fn commit_failure(options) {
 /// Option `wait: boolean = true`: otherwise it returns before the entry is committed.
 /// Option `timeout: seconds = 120`.
 /// Errors: `cluster.no_leader`; `agency.forbidden` for the log of a shard; those of `server.request`.
-fn append(payload) { this.append(payload, #{}) }
-fn append(payload, options) {
+fn Log.append(payload) { this.append(payload, #{}) }
+fn Log.append(payload, options) {
     let options = errors::check_options(options, global::CHANGE_OPTIONS);
     let log = this;
 
@@ -131,8 +131,8 @@ fn append(payload, options) {
 /// `log.entry(index: integer, options?: map) -> any`
 ///
 /// Errors: `cluster.no_leader`; `agency.bad_response` if there is no such entry; those of `server.request`.
-fn entry(index) { this.entry(index, #{}) }
-fn entry(index, options) {
+fn Log.entry(index) { this.entry(index, #{}) }
+fn Log.entry(index, options) {
     let options = errors::check_options(options, global::READ_OPTIONS);
     let fetch = |log| requests::to_server(established_leader(log), "GET", route(log, `entry/${index}`), #{});
     reading(this, options, fetch).result?.payload
@@ -148,8 +148,8 @@ fn entry(index, options) {
 /// Options of `bump_term`.
 /// Errors: `cluster.unknown_server`; `log.already_a_participant`.
 /// arangosh equivalent: `agencyMgr.replicatedLogUpdateTargetParticipants`.
-fn add_participant(server) { this.add_participant(server, #{}) }
-fn add_participant(server, options) {
+fn Log.add_participant(server) { this.add_participant(server, #{}) }
+fn Log.add_participant(server, options) {
     let options = errors::check_options(options, global::CHANGE_OPTIONS + #{ flags: "map" });
     let requested = specs::checked_flags(options.flags ?? #{});
 
@@ -165,8 +165,8 @@ fn add_participant(server, options) {
 ///
 /// Options of `bump_term`.
 /// Errors: `log.not_a_participant`.
-fn remove_participant(server) { this.remove_participant(server, #{}) }
-fn remove_participant(server, options) {
+fn Log.remove_participant(server) { this.remove_participant(server, #{}) }
+fn Log.remove_participant(server, options) {
     let options = errors::check_options(options, global::CHANGE_OPTIONS);
 
     change_part(this, "Target", options, |log, target| {
@@ -187,8 +187,8 @@ fn remove_participant(server, options) {
 /// With `forced`, nothing is committed without this participant.
 /// Options of `bump_term`.
 /// Errors: `log.not_a_participant`; `argument.invalid` for an unknown flag.
-fn set_flags(server, changes) { this.set_flags(server, changes, #{}) }
-fn set_flags(server, changes, options) {
+fn Log.set_flags(server, changes) { this.set_flags(server, changes, #{}) }
+fn Log.set_flags(server, changes, options) {
     let options = errors::check_options(options, global::CHANGE_OPTIONS);
 
     change_part(this, "Target", options, |log, target| {
@@ -205,8 +205,8 @@ fn set_flags(server, changes, options) {
 /// Options of `bump_term`.
 /// Errors: `log.not_a_participant`.
 /// arangosh equivalent: `instanceManager.setLeader`, `unsetLeader`.
-fn set_leader(server) { this.set_leader(server, #{}) }
-fn set_leader(server, options) {
+fn Log.set_leader(server) { this.set_leader(server, #{}) }
+fn Log.set_leader(server, options) {
     let options = errors::check_options(options, global::CHANGE_OPTIONS);
 
     change_part(this, "Target", options, server, |log, target| {
@@ -226,8 +226,8 @@ fn set_leader(server, options) {
 /// Option `wait: boolean = true`: returns when the change has taken effect and the log is ready again.
 /// Option `timeout: seconds = 120`.
 /// arangosh equivalent: `agencyMgr.triggerLeaderElection`.
-fn bump_term() { this.bump_term(#{}) }
-fn bump_term(options) {
+fn Log.bump_term() { this.bump_term(#{}) }
+fn Log.bump_term(options) {
     let options = errors::check_options(options, global::CHANGE_OPTIONS);
 
     change_part(this, "Plan", options, |log, plan| {
@@ -249,7 +249,7 @@ fn bump_term(options) {
 /// Option `timeout: seconds = 120`.
 /// Errors: `log.already_a_participant`, `log.not_a_participant` and `argument.invalid`, before the job is started.
 /// arangosh equivalent: `agencyMgr.createReconfigureJob`.
-fn reconfigure(options) {
+fn Log.reconfigure(options) {
     let options = errors::check_options(options, global::OPERATION_OPTIONS + #{
         add: #{ type: "array", "default": [] },
         remove: #{ type: "array", "default": [] },
@@ -268,8 +268,8 @@ fn reconfigure(options) {
 /// Option `timeout: seconds = 120`.
 /// Errors: `log.bad_spec` for a result that servers could not read.
 /// arangosh equivalent: `agencyMgr.replicatedLogSetTarget`, `agencyMgr.replicatedLogSetTargetParticipantsConfig`.
-fn update_target(change) { this.update_target(change, #{}) }
-fn update_target(change, options) {
+fn Log.update_target(change) { this.update_target(change, #{}) }
+fn Log.update_target(change, options) {
     let options = errors::check_options(options, global::OPERATION_OPTIONS);
     edit_part(this, "Target", change, options)
 }
@@ -285,8 +285,8 @@ fn update_target(change, options) {
 /// arangosh equivalent: `agencyMgr.replicatedLogSetPlan`, `agencyMgr.replicatedLogSetPlanTerm`,
 /// `agencyMgr.replicatedLogSetPlanTermConfig`, `agencyMgr.replicatedLogSetPlanParticipantsConfig`,
 /// `agencyMgr.replicatedLogUpdatePlanParticipantsConfigParticipants`.
-fn update_plan(change) { this.update_plan(change, #{}) }
-fn update_plan(change, options) {
+fn Log.update_plan(change) { this.update_plan(change, #{}) }
+fn Log.update_plan(change, options) {
     let options = errors::check_options(options, global::OPERATION_OPTIONS);
     edit_part(this, "Plan", change, options)
 }
@@ -298,8 +298,8 @@ fn update_plan(change, options) {
 /// Option `timeout: seconds = 120`.
 /// Errors: `log.unsupported` for the log of a shard.
 /// arangosh equivalent: `agencyMgr.replicatedLogDeleteTarget`, `agencyMgr.replicatedLogDeletePlan`.
-fn drop() { this.drop(#{}) }
-fn drop(options) {
+fn Log.drop() { this.drop(#{}) }
+fn Log.drop(options) {
     let options = errors::check_options(options, global::OPERATION_OPTIONS);
 
     let log = this;
@@ -317,8 +317,8 @@ fn drop(options) {
 ///
 /// Option `timeout: seconds = 120`.
 /// arangosh equivalent: `agencyMgr.replicatedLogIsReady`, `agencyMgr.replicatedLogLeaderEstablished`.
-fn wait_until_ready() { this.wait_until_ready(#{}) }
-fn wait_until_ready(options) {
+fn Log.wait_until_ready() { this.wait_until_ready(#{}) }
+fn Log.wait_until_ready(options) {
     let options = errors::check_options(options, global::OPERATION_OPTIONS);
     wait_for(this, `${this} to be ready`, options, |log| status_of(log).problem ?? true)
 }
@@ -329,8 +329,8 @@ fn wait_until_ready(options) {
 ///
 /// The agency does not record who has led before, so take `former` from `leader()` before the fault.
 /// Option `timeout: seconds = 120`.
-fn wait_for_failover(former) { this.wait_for_failover(former, #{}) }
-fn wait_for_failover(former, options) {
+fn Log.wait_for_failover(former) { this.wait_for_failover(former, #{}) }
+fn Log.wait_for_failover(former, options) {
     let options = errors::check_options(options, global::OPERATION_OPTIONS);
 
     let successor = ();
@@ -350,8 +350,8 @@ fn wait_for_failover(former, options) {
 /// `log.wait_until(check: function, options?: map) -> ()`
 ///
 /// Option `timeout: seconds = 120`.
-fn wait_until(check) { this.wait_until(check, #{}) }
-fn wait_until(check, options) {
+fn Log.wait_until(check) { this.wait_until(check, #{}) }
+fn Log.wait_until(check, options) {
     let options = errors::check_options(options, global::OPERATION_OPTIONS);
 
     wait_for(this, `a state of ${this}`, options, |log| {

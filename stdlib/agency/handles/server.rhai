@@ -25,8 +25,8 @@ const CHANGE_OPTIONS = #{ timeout: #{ type: "seconds", "default": 120 } };
 ///
 /// Errors: those of `agency.get`.
 /// arangosh equivalent: `agencyMgr.getServerRebootId(serverId)`.
-fn reboot_id() { this.reboot_id(#{}) }
-fn reboot_id(options) {
+fn Server.reboot_id() { this.reboot_id(#{}) }
+fn Server.reboot_id(options) {
     let options = errors::check_options(options, global::REQUEST_OPTIONS);
     this.cluster.agency().get(reboot_id_path(this), options)
 }
@@ -38,8 +38,8 @@ fn reboot_id(options) {
 /// Option `timeout: seconds = 120`.
 /// Errors: `cluster.unknown_server` if it has no reboot id; those of `agency.update`.
 /// arangosh equivalent: `agencyMgr.bumpServerRebootId(serverId)`.
-fn bump_reboot_id() { this.bump_reboot_id(#{}) }
-fn bump_reboot_id(options) {
+fn Server.bump_reboot_id() { this.bump_reboot_id(#{}) }
+fn Server.bump_reboot_id(options) {
     let options = errors::check_options(options, global::CHANGE_OPTIONS);
 
     let server = this;
@@ -62,8 +62,8 @@ fn bump_reboot_id(options) {
 /// Option `timeout: seconds = 120`.
 /// Errors: those of `wait::poll`, which say what is in the way; those of `agency.write`; `usage.role` for an agent.
 /// arangosh equivalent: `agencyMgr.removeServerFromAgency(serverId)`.
-fn remove() { this.remove(#{}) }
-fn remove(options) {
+fn Server.remove() { this.remove(#{}) }
+fn Server.remove(options) {
     let options = errors::check_options(options, global::CHANGE_OPTIONS);
 
     let server = this;
@@ -82,8 +82,8 @@ fn remove(options) {
 ///
 /// Errors: those of `server.request`.
 /// arangosh equivalent: `instanceManager.debugCanUseFailAt()`.
-fn supports_fail_points() { this.supports_fail_points(#{}) }
-fn supports_fail_points(options) {
+fn Server.supports_fail_points() { this.supports_fail_points(#{}) }
+fn Server.supports_fail_points(options) {
     let options = errors::check_options(options, global::REQUEST_OPTIONS);
     this.request("GET", global::FAIL_POINTS_PATH, options).body == "true"
 }
@@ -94,8 +94,8 @@ fn supports_fail_points(options) {
 ///
 /// Errors: `cluster.unsupported` if the server has no failure points; `cluster.refused`.
 /// arangosh equivalent: `instanceManager.debugSetFailAt(point, role, url)`.
-fn fail_at(point) { this.fail_at(point, #{}) }
-fn fail_at(point, options) {
+fn Server.fail_at(point) { this.fail_at(point, #{}) }
+fn Server.fail_at(point, options) {
     let options = errors::check_options(options, global::REQUEST_OPTIONS);
     fail_point_request(this, "PUT", fail_point_path(point), options);
     ()
@@ -107,11 +107,11 @@ fn fail_at(point, options) {
 ///
 /// Errors: as for `fail_at`.
 /// arangosh equivalent: `instanceManager.debugClearFailAt(point, role, url)`.
-fn clear_fail_at() { this.clear_fail_at(#{}) }
-fn clear_fail_at(point) {
+fn Server.clear_fail_at() { this.clear_fail_at(#{}) }
+fn Server.clear_fail_at(point) {
     if type_of(point) == "map" { this.clear_fail_at((), point) } else { this.clear_fail_at(point, #{}) }
 }
-fn clear_fail_at(point, options) {
+fn Server.clear_fail_at(point, options) {
     let options = errors::check_options(options, global::REQUEST_OPTIONS);
     let path = if point == () { global::FAIL_POINTS_PATH } else { fail_point_path(point) };
     fail_point_request(this, "DELETE", path, options);
@@ -124,8 +124,8 @@ fn clear_fail_at(point, options) {
 ///
 /// Errors: as for `fail_at`.
 /// arangosh equivalent: `instance.debugGetFailurePoints()`.
-fn fail_points() { this.fail_points(#{}) }
-fn fail_points(options) {
+fn Server.fail_points() { this.fail_points(#{}) }
+fn Server.fail_points(options) {
     let options = errors::check_options(options, global::REQUEST_OPTIONS);
     json::parse(fail_point_request(this, "GET", `${global::FAIL_POINTS_PATH}/all`, options))
 }

@@ -74,7 +74,7 @@ pub(crate) fn warnings(script: &Script<'_>, linter: &Linter<'_>) -> Vec<Diagnost
 pub(crate) fn unknown_name(node: Node<'_>, names: &Names<'_>) -> impl Iterator<Item = Diagnostic> + use<> {
     let mut diagnostics = Vec::new();
     diagnostics.extend(unknown_function::check(node, names));
-    diagnostics.extend(unknown_option::check(node));
+    diagnostics.extend(unknown_option::check(node, names));
     diagnostics.extend(unknown_property::check(node));
     diagnostics.extend(unknown_variable::check(node, names));
     diagnostics.retain(|_| !node.is_expected_to_fail());

@@ -60,6 +60,9 @@ fn check_method(call: Node<'_>, handle: &HandleType, names: &Names<'_>) -> Optio
     if handle.accepts(name, arguments) || is_scripted || names.linter.has_method(handle.id, name, arguments) {
         return None;
     }
+    if names.imports_method(handle.name, name) {
+        return None;
+    }
 
     let overloads = handle.methods.iter().filter(|(method, _)| *method == name);
     let accepted: BTreeSet<usize> = overloads.map(|(_, count)| *count).collect();

@@ -3,9 +3,10 @@
 use agencysh_runtime::nearest;
 
 use crate::diagnostic::{Diagnostic, Hint};
+use crate::names::Names;
 use crate::semantic::{Kind, Node};
 
-pub(super) fn check(map: Node<'_>) -> Vec<Diagnostic> {
+pub(super) fn check(map: Node<'_>, names: &Names<'_>) -> Vec<Diagnostic> {
     let (Kind::Map(keys), Some(call)) = (map.kind(), map.parent()) else {
         return Vec::new();
     };
@@ -14,7 +15,7 @@ pub(super) fn check(map: Node<'_>) -> Vec<Diagnostic> {
         return Vec::new();
     };
     let known: Vec<&str> = doc.options_at(position).iter().map(|option| option.name).collect();
-    if known.is_empty() {
+    if known.is_empty() || is_imported_method(call, names) {
         return Vec::new();
     }
 
@@ -37,6 +38,13 @@ pub(super) fn check(map: Node<'_>) -> Vec<Diagnostic> {
         diagnostics.push(diagnostic.with_hint(hint));
     }
     diagnostics
+}
+
+/// Returns whether an import replaces the method of a handle. Its options may then differ from those in the reference.
+fn is_imported_method(call: Node<'_>, names: &Names<'_>) -> bool {
+    let Some(method) = call.method() else { return false };
+    let handle = call.child(0).handle_type();
+    handle.is_some_and(|handle| names.imports_method(handle.name, method))
 }
 
 #[cfg(test)]

@@ -168,6 +168,14 @@ impl File {
         self.library.get_var_value(function)
     }
 
+    /// Returns the number of a public function. Unlike [`Self::overloads`], this includes the methods for one type.
+    pub(super) fn public_function(&self, pointer: &FnPtr, parameters: usize) -> Option<usize> {
+        let name = written_name(pointer.fn_name());
+        self.functions.iter().position(|(function, _)| {
+            function.params.len() == parameters && function.access == FnAccess::Public && function.name == name
+        })
+    }
+
     /// Returns its public functions and the variables that it has exported so far, in the order of its text.
     pub fn declared_exports(&self) -> Vec<Export> {
         let functions = self

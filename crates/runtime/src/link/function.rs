@@ -24,15 +24,10 @@ impl<'a> LinkedFunction<'a> {
     ///
     /// Returns `None` if the caller is not linked, or if `pointer` does not point to a function in a linked file.
     pub fn find(call: &NativeCallContext, pointer: &'a FnPtr, arguments: usize) -> Option<Self> {
-        file_number(call.global_runtime_state())?;
-        Self::find_for_any_caller(call, pointer, arguments)
-    }
-
-    /// As [`Self::find`], but the caller need not be linked. In that case, the function cannot call its closures.
-    pub(crate) fn find_for_any_caller(call: &NativeCallContext, pointer: &'a FnPtr, arguments: usize) -> Option<Self> {
+        let caller = file_number(call.global_runtime_state())?;
         let linker = NativeContext::linker_in(call.tag()?)?;
         let files = lock(&linker.files);
-        let caller = file_number(call.global_runtime_state()).and_then(|number| files.get(number));
+        let caller = files.get(caller);
 
         // The closures of a module that has been reloaded have the same names in both versions.
         let name = pointer.fn_name();
@@ -47,6 +42,28 @@ impl<'a> LinkedFunction<'a> {
             pointer,
             file: Arc::clone(file),
             number: *fitting.or(overloads.last())?,
+            caller: caller.cloned(),
+            gateways: Shared::clone(&files.gateways),
+        })
+    }
+
+    /// Finds the public function or method of `file` that has the name in `pointer` and this number of parameters.
+    ///
+    /// The caller need not be linked. In that case, the function cannot call its closures.
+    pub(crate) fn in_file(
+        call: &NativeCallContext,
+        file: Arc<File>,
+        pointer: &'a FnPtr,
+        parameters: usize,
+    ) -> Option<Self> {
+        let linker = NativeContext::linker_in(call.tag()?)?;
+        let files = lock(&linker.files);
+        let caller = file_number(call.global_runtime_state()).and_then(|number| files.get(number));
+
+        Some(Self {
+            pointer,
+            number: file.public_function(pointer, parameters)?,
+            file,
             caller: caller.cloned(),
             gateways: Shared::clone(&files.gateways),
         })

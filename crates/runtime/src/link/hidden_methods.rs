@@ -10,21 +10,24 @@ use super::file::{take_argument, with_body};
 use crate::EngineResult;
 use crate::handle::HandleType;
 use crate::rewrite::node;
-use crate::source::stdlib::SOURCE_PREFIX;
 
 /// Returns the functions of a file that would hide a method, each with the type that has the method.
 pub(super) fn find(ast: &AST) -> impl Iterator<Item = (&'static HandleType, &Shared<ScriptFuncDef>)> {
-    // The functions in the module of a handle are its methods.
-    let module = ast
-        .source()
-        .and_then(|name| name.strip_prefix(SOURCE_PREFIX)?.strip_suffix(".rhai"));
-    let handles = HandleType::all().filter(move |handle| module.is_none() || handle.module != module);
-
-    handles
+    HandleType::all()
         .flat_map(|handle| ast.iter_fn_def().map(move |function| (handle, function)))
         .filter(|(handle, function)| {
             function.this_type.is_none() && handle.accepts(&function.name, function.params.len())
         })
+        .filter(|(handle, function)| !defines_method(ast, handle, function))
+}
+
+/// Returns whether a file has its own method for a type, with the name and the number of parameters of `function`.
+fn defines_method(ast: &AST, handle: &HandleType, function: &ScriptFuncDef) -> bool {
+    ast.iter_fn_def().any(|method| {
+        method.this_type.as_deref() == Some(handle.name)
+            && method.name == function.name
+            && method.params.len() == function.params.len()
+    })
 }
 
 /// Returns the library of a file with a method for each one that a function of the file would hide.

@@ -35,10 +35,9 @@ pub fn add_library_functions(module: &mut Module, path: &'static str, receiver: 
 
         add_function(module, FuncRegistration::new(name), types, move |call, arguments| {
             let missing = || format!("the module '{path}' has no function '{name}'");
-            let pointer = load(&call, path)?
-                .and_then(|file| file.pointer_to(name))
-                .ok_or_else(missing)?;
-            let function = LinkedFunction::find_for_any_caller(&call, &pointer, parameters).ok_or_else(missing)?;
+            let file = load(&call, path)?.ok_or_else(missing)?;
+            let pointer = file.pointer_to(name).ok_or_else(missing)?;
+            let function = LinkedFunction::in_file(&call, file, &pointer, parameters).ok_or_else(missing)?;
 
             // Rhai passes a pure function copies of all its arguments, even the first.
             let mut values = arguments.iter_mut().map(|argument| argument.take());
