@@ -139,6 +139,7 @@ fn job_operations() {
     [
         ["jobs::all", |it, options| jobs::all(options)],
         ["jobs::get", |it, options| jobs::get(it.job.id, options)],
+        ["job::abort", |it, options| it.job.abort(options)],
         ["job::read", |it, options| it.job.read(options)],
         ["job::state", |it, options| it.job.state(options)],
         ["job::wait_until_finished", |it, options| it.job.wait_until_finished(options)],

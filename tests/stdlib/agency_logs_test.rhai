@@ -175,6 +175,34 @@ fn test_md94_a_shard_moves_and_its_leader_resigns() {
     orders.drop();
 }
 
+fn test_an_aborted_move_fails_and_leaves_the_shard_in_place() {
+    let orders = db::create("staying", #{ replicationFactor: 1 }, #{ database: "_system" });
+    let shard = orders.shards()[0];
+    let leader = shard.leader();
+
+    // The move cannot finish while its destination is suspended.
+    let destination = spare([leader]);
+    destination.suspend();
+    let job = jobs::move_shard(shard, #{ to: destination });
+    errors::finally(|| job.abort(), || servers::revive_all());
+    assert::equal([job.state(), shard.leader()], ["Failed", leader]);
+
+    job.abort();
+    assert::equal(job.state(), "Failed");
+    orders.drop();
+}
+
+fn test_other_jobs_cannot_be_aborted() {
+    let log = logs::create();
+    servers::set_maintenance(true);
+    let job = log.reconfigure(#{ leader: log.followers()[0] });
+    assert::throws(|| job.abort(), "change.refused");
+
+    servers::set_maintenance(false);
+    job.wait_until_finished();
+    log.drop();
+}
+
 fn test_m62_m63_z1_all_logs_of_a_collection_get_a_new_term() {
     let orders = db::create("orders", #{ numberOfShards: 3, replicationFactor: 3, writeConcern: 2 });
     let logs = recovery::logs_of("orders");

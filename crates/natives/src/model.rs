@@ -92,6 +92,7 @@ enum ChangeRequest {
     MoveShard { shard: String, from: String, to: String },
     CleanOut { server: String },
     Resign { server: String, undo_moves: bool },
+    AbortJob { id: String },
     RemoveServer { server: String },
     MaintenanceOn { seconds: u64 },
     MaintenanceOff { force: bool },
@@ -103,6 +104,7 @@ impl ChangeRequest {
             Self::MoveShard { shard, from, to } => repair::shard::move_replica(snapshot, shard, from, to),
             Self::CleanOut { server } => repair::server::clean_out(snapshot, server),
             Self::Resign { server, undo_moves } => repair::server::resign(snapshot, server, *undo_moves),
+            Self::AbortJob { id } => repair::job::abort(snapshot, id),
             Self::RemoveServer { server } => repair::server::remove(snapshot, server),
             Self::MaintenanceOn { seconds } => repair::maintenance::start(snapshot, Duration::from_secs(*seconds)),
             Self::MaintenanceOff { force } => repair::maintenance::stop(snapshot, *force),
@@ -327,9 +329,9 @@ pub mod natives {
     ///
     /// `jobs`, `servers::set_maintenance` and `server.remove` are built on this function, and wait for the effect, too.
     /// The `type` of a change is "move_shard" with `shard`, `from` and `to`; "clean_out" or "remove_server" with
-    /// `server`; "resign" with `server` and `undo_moves`; "maintenance_on" with `seconds`; or "maintenance_off" with
-    /// `force`. If the same job is open already, its id is returned.
-    /// Errors: `change.refused` if the command would refuse the change; `usage.name` for an unknown server or shard;
+    /// `server`; "resign" with `server` and `undo_moves`; "abort_job" with `id`; "maintenance_on" with `seconds`; or
+    /// "maintenance_off" with `force`. If the same job is open already, its id is returned.
+    /// Errors: `change.refused` if the command would refuse it; `usage.name` for an unknown server, shard or open job;
     /// `argument.invalid` (number 10); those of `agency.write`.
     ///
     /// ```rhai

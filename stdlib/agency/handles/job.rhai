@@ -8,6 +8,7 @@
 //! assert::equal(job.read().type, "resignLeadership");
 //! ```
 
+import "<stdlib>/agency/support/operation" as operation;
 import "<stdlib>/agency/support/store" as store;
 
 /// Returns "ToDo", "Pending", "Finished" or "Failed".
@@ -65,6 +66,42 @@ fn Job.wait_until_finished(options) {
     };
     let agency = job.cluster.agency();
     wait::poll(is_finished, options + #{ label: `${job} to finish`, agency: agency, watch: paths(job) });
+}
+
+/// Asks the supervision to abort a move or a clean-out, which then ends as Failed.
+///
+/// `job.abort(options?: map) -> ()`
+///
+/// A job that has ended is left as it is, and one that is nearly done may still finish; `state()` tells which.
+/// Option `wait: boolean = true`: returns when the job has ended.
+/// Option `timeout: seconds = 120`.
+/// Errors: `change.refused` for an open job of another type; those of `agency.write`, `read` and `wait::poll`.
+fn Job.abort() { this.abort(#{}) }
+fn Job.abort(options) {
+    let options = errors::check_options(options, #{
+        wait: #{ type: "boolean", "default": true },
+        timeout: #{ type: "seconds", "default": 120 },
+    });
+    let job = this;
+
+    operation::write_once(`the abort of ${job}`, options, || request_abort(job), |result| if options.wait {
+        let watching = #{ label: `${job} to end`, agency: job.cluster.agency(), watch: paths(job) };
+        wait::poll(|| {
+            let state = job.state();
+            if state in ["Finished", "Failed"] { true } else { state }
+        }, watching + #{ timeout: options.timeout });
+    })
+}
+
+private fn request_abort(job) {
+    try {
+        model::apply(job.cluster.agency(), #{ type: "abort_job", id: job.id });
+    } catch (error) {
+        // Only an open job is found. It can end at any moment, so the caller could not avoid this error.
+        if errors::normalize(error).kind != "usage.name" {
+            throw;
+        }
+    }
 }
 
 private fn paths(job) { store::JOB_STATES.map(|state| `Target/${state}/${job.id}`) }

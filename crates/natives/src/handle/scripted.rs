@@ -62,6 +62,7 @@ impl Kind for Job {
         properties: &["cluster", "id"],
         key_property: Some("id"),
         alternatives: &[
+            ("cancel", "abort()"),
             ("reason", "read().reason"),
             ("status", "state()"),
             ("type", "read().type"),
