@@ -9,7 +9,7 @@ use agencysh_cluster::{BackendKind, LaunchOptions};
 use agencysh_testing::{Failure, Glob, Selection, TestSettings, find_files};
 
 /// Runs the tests in these files and folders; fails with the failures of all tests, or if one is skipped.
-fn run(paths: &[&str], backend: Option<BackendKind>) {
+pub(crate) fn run(paths: &[&str], backend: Option<BackendKind>) {
     run_selected(paths, backend, &Selection::default());
 }
 

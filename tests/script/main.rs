@@ -31,6 +31,8 @@ mod require;
 mod restrictions;
 mod simulation;
 mod stdlib_agents;
+#[cfg(feature = "emulator")]
+mod stdlib_copies;
 mod tree;
 mod waits;
 
