@@ -56,7 +56,7 @@ pub(crate) struct Function {
     pub(crate) counts: Vec<usize>,
     /// The last parameter is a list of all remaining arguments.
     pub(crate) has_rest: bool,
-    /// The result type, as given in the function's documentation.
+    /// The result type, as the reference of arangosh's modules gives it. It is empty for all other modules.
     pub(crate) result: String,
 }
 
@@ -177,7 +177,8 @@ impl Interface {
             if let Member::Function(function) = member {
                 function.counts.push(parameters.len());
                 function.has_rest |= is_library && parameters.last().is_some_and(|last| last == "rest");
-                if let Some(result) = documented_result(declaration) {
+                // A user's comment may be wrong, and must not change what the callers do.
+                if is_library && let Some(result) = documented_result(declaration) {
                     result.clone_into(&mut function.result);
                 }
             }

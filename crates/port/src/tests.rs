@@ -388,3 +388,14 @@ fn a_translation_obeys_the_deadline_and_the_memory_limit() {
         assert_eq!(stop.kind(), kind);
     }
 }
+
+#[test]
+fn a_comment_in_a_module_of_the_user_does_not_change_a_translation() {
+    let translated_with = |module: &str| {
+        let main = "const helper = require('./helper'); if (helper.count()) { print(helper.count() + 1); }";
+        let mut files = translate_tree(&[("main.js", main), ("helper.rhai", module)]);
+        files.remove(0).result.unwrap().text
+    };
+    let documented = translated_with("/// `helper::count() -> boolean`\nfn count() { 0 }");
+    assert_eq!(documented, translated_with("fn count() { 0 }"));
+}
