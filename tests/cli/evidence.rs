@@ -55,6 +55,48 @@ fn a_missing_key_fails_a_test_wherever_it_is_read() {
         ),
         (
             r#"assert(!agency::current().watch("x", |x| health.status == 1, #{ timeout: 3 }))"#,
+            near,
+        ),
+    ]);
+}
+
+#[test]
+fn a_wait_fails_with_the_missing_key_of_its_last_attempt() {
+    let cases = [
+        ("wait::poll(|| health.up, limit)", "script.unknown_key"),
+        ("wait::poll(|| health.up, #{ attempts: 2 })", "script.unknown_key"),
+        ("wait::poll(|| all.some(|one| one.up), limit)", "script.unknown_key"),
+        ("wait::poll(|| wait::poll(|| health.up), limit)", "script.unknown_key"),
+        ("wait::retry(|| wait::poll(|| health.up), limit)", "script.unknown_key"),
+        (
+            "time::with_deadline(3, || wait::poll(|| health.up))",
+            "script.unknown_key",
+        ),
+        (
+            "agency::current().wait_until(`x`, |x| health.up, limit)",
+            "script.unknown_key",
+        ),
+        // Only the first attempt reads the key.
+        ("wait::poll(|| all.pop() != () && health.up, limit)", "wait.timeout"),
+    ];
+    let bodies =
+        cases.map(|(wait, kind)| format!("let limit = #{{ timeout: 3 }}; assert::throws(|| {wait}, {kind:?})"));
+    assert_verdicts(&bodies.each_ref().map(|body| (body.as_str(), None)));
+}
+
+#[test]
+fn the_callback_of_a_watch_is_not_a_condition() {
+    assert_verdicts(&[
+        (
+            "let a = agency::current(); assert(a.watch(`x`, |x| { a.set(`x`, 1); x == 1 || health.up }))",
+            Some("script.unknown_key"),
+        ),
+        (
+            "assert(!agency::current().watch(`y`, |y| health.term > 5, #{ timeout: 3 }))",
+            Some("script.unlike_values"),
+        ),
+        (
+            "assert(!agency::current().watch(`y`, |y| y?.up, #{ timeout: 3 }))",
             None,
         ),
     ]);

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use agencysh_client::{AgencyClient, PollResult};
 use agencysh_logging::secrets::is_secret_name;
-use agencysh_runtime::log::{LogLevel, log};
 use agencysh_runtime::prelude::*;
 use agencysh_store::absolute_path;
 
@@ -73,7 +72,7 @@ pub mod natives {
     ///
     /// `changed` receives the value (`()` if there is none) and returns true to end the watch, false or `()` to
     /// continue. Changes in quick succession may be reported as one. Returns whether `changed` ended the watch.
-    /// If `changed` reads a missing key, the watch goes on; at the timeout, a warning names that key.
+    /// Any error of `changed` ends the watch, also that of a missing key: use `?.` for a key that may not exist yet.
     /// If contact with the agency is lost meanwhile, the watch logs a warning and keeps trying until its timeout.
     /// Option `timeout: seconds = 120`.
     /// Errors: `argument.invalid` if `changed` returns anything else; as for `get`; errors of `changed`.
@@ -84,11 +83,8 @@ pub mod natives {
     /// assert(agency.watch("Shop/open", |open| open == true, #{ timeout: 5 }));
     /// ```
     fn watch(ctx: &Call, agency: &mut AgencyClient, path: &str, changed: FnPtr, options: CallOptions) -> Result<bool> {
-        let (run, mut missing_key) = (Run::of(ctx)?, None);
-        let has_ended = agency.watch(path, options.timeout()?.unwrap_or_default(), |value| {
-            let result = condition(&run, || call_with(ctx, &changed, value))?;
-            missing_key = result.as_ref().err().cloned();
-            let result = result.unwrap_or_default();
+        agency.watch(path, options.timeout()?.unwrap_or_default(), |value| {
+            let result = call_with(ctx, &changed, value)?;
             match result.as_bool() {
                 Ok(true) => Ok(ControlFlow::Break(())),
                 Err(type_name) if !result.is_unit() => {
@@ -97,16 +93,7 @@ pub mod natives {
                 }
                 _ => Ok(ControlFlow::Continue(())),
             }
-        })?;
-
-        if let Some(reason) = missing_key {
-            let line = format!(
-                "the watch of '{}' has timed out; last seen: {reason}",
-                absolute_path(path)
-            );
-            log(&run, LogLevel::Warning, "agencycomm", &line.into())?;
-        }
-        Ok(has_ended)
+        })
     }
 
     /// Waits until a predicate holds for the value at a path and returns that value.
@@ -136,15 +123,14 @@ pub mod natives {
 
         let value = wait.until(run, || {
             let value = agency.get(path)?.map_or(Dynamic::UNIT, from_json);
-            let verdict = match condition(run, || Ok(predicate.call_within_context(ctx, (value.clone(),))?))? {
-                Ok(verdict) => verdict,
-                Err(missing) => return Ok(Attempt::NotYet(missing.into())),
-            };
-            match verdict.as_bool() {
-                Ok(true) => Ok(Attempt::Done(value)),
-                Ok(false) => Ok(Attempt::seen(value, is_secret_name(path))),
-                Err(type_name) => bail!("the predicate must return a boolean, not {type_name}"),
-            }
+            condition(run, || {
+                let verdict: Dynamic = predicate.call_within_context(ctx, (value.clone(),))?;
+                match verdict.as_bool() {
+                    Ok(true) => Ok(Attempt::Done(value)),
+                    Ok(false) => Ok(Attempt::seen(value, is_secret_name(path))),
+                    Err(type_name) => bail!("the predicate must return a boolean, not {type_name}"),
+                }
+            })
         });
         value.during("wait_until", path)
     }

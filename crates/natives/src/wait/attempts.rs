@@ -25,6 +25,8 @@ pub(crate) enum Attempt<T> {
     Done(T),
     /// The condition does not hold yet; this is what was seen instead.
     NotYet(Dynamic),
+    /// The condition has read a key that does not exist, or not yet.
+    MissingKey(CaughtError),
 }
 
 impl<T> Attempt<T> {
@@ -38,15 +40,18 @@ impl<T> Attempt<T> {
     }
 }
 
-/// Calls the condition of a wait. A missing key may yet be written, so the message of that error is the inner
-/// `Err`, which only ends the attempt.
-pub(crate) fn condition(run: &Run, call: impl FnOnce() -> Result<Dynamic>) -> Result<Result<Dynamic, String>> {
-    let error = match run.extension::<Failures>().in_condition(call) {
-        Ok(value) => return Ok(Ok(value)),
+/// Makes an attempt that calls a script's condition.
+///
+/// A missing key may yet be written, or it may be misspelt, and only time can tell. So it ends just this attempt. If it
+/// also ends the last one, the wait fails with the original error: a script that expects a timeout would otherwise take
+/// its own mistake for proof that the condition never held.
+pub(crate) fn condition<T>(run: &Run, attempt: impl FnOnce() -> Result<Attempt<T>>) -> Result<Attempt<T>> {
+    let error = match run.extension::<Failures>().in_condition(attempt) {
+        Ok(outcome) => return Ok(outcome),
         Err(error) => CaughtError::catch(error)?,
     };
     if error.kind() == missing_key::KIND {
-        Ok(Err(error.message()))
+        Ok(Attempt::MissingKey(error))
     } else {
         Err(error.into())
     }
@@ -55,6 +60,7 @@ pub(crate) fn condition(run: &Run, call: impl FnOnce() -> Result<Dynamic>) -> Re
 /// Why the latest attempt has not ended the wait.
 enum Obstacle {
     Seen(Dynamic),
+    MissingKey(CaughtError),
     Error(CaughtError),
 }
 
@@ -62,7 +68,7 @@ impl Obstacle {
     fn reason(&self) -> Dynamic {
         match self {
             Self::Seen(value) => value.clone(),
-            Self::Error(error) => error.message().into(),
+            Self::MissingKey(error) | Self::Error(error) => error.message().into(),
         }
     }
 
@@ -141,6 +147,7 @@ impl Wait {
             let latest = match attempt() {
                 Ok(Attempt::Done(result)) => return Ok(Some(result)),
                 Ok(Attempt::NotYet(seen)) => Obstacle::Seen(seen),
+                Ok(Attempt::MissingKey(error)) => Obstacle::MissingKey(error),
                 Err(error) if number == self.max_attempts => return Err(error),
                 Err(error) => Obstacle::Error(self.tolerate(run, error)?),
             };
@@ -194,7 +201,7 @@ impl Wait {
         // What was seen may be a secret, and the message of an error may quote one.
         let outcome = match obstacle {
             Obstacle::Seen(_) => "not yet".to_owned(),
-            Obstacle::Error(error) => error.kind(),
+            Obstacle::MissingKey(error) | Obstacle::Error(error) => error.kind(),
         };
         let (label, seconds) = (&self.label, pause.as_secs_f64());
         let line = format!("waiting for {label}, attempt {number}: {outcome}; pausing for {seconds:.3} s");
@@ -216,6 +223,7 @@ impl Wait {
         let (reason, seen) = (obstacle.reason(), obstacle.text());
 
         let (cause, error) = match (run.control.check(), obstacle) {
+            (_, Obstacle::MissingKey(error)) => return error.into(),
             (Err(stop @ Stop::ScriptDeadline { .. }), _) => (stop.to_string(), stop.into()),
             (_, Obstacle::Error(error)) => ("timeout".to_owned(), error.to_native()),
             _ if self.attempts == self.max_attempts => ("no attempts left".to_owned(), Stop::Timeout.into()),

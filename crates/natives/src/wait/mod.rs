@@ -92,8 +92,9 @@ pub mod natives {
     /// Option `watch: array`: paths at which a change ends the pause.
     /// Option `agency: Agency`: in which to watch them; the current one by default.
     /// Errors: `wait.timeout`, or the kind of the temporary error that has lasted until the timeout, or
-    /// `deadline.script`, each with `label`, `elapsed` and `reason` (what was seen last) in its context. Other errors
-    /// of `check` are passed on, and so is any error in the last of `attempts`.
+    /// `deadline.script`, each with `label`, `elapsed` and `reason` (what was seen last) in its context. If the last
+    /// call has read a missing key, the wait fails with that `script.unknown_key` instead. Other errors of `check` are
+    /// passed on at once, and so is any error in the last of `attempts`.
     /// arangosh equivalent: `agencyMgr.waitFor(check, maxTries, onError)`.
     ///
     /// ```rhai
@@ -108,10 +109,12 @@ pub mod natives {
         let check = expect_function(&check)?;
         let is_secret = has_secret_argument(ctx, run);
         wait_with(ctx, run, "the condition", &options)?.until(run, || {
-            Ok(match condition(run, || Ok(check.call_within_context(ctx, ())?))? {
-                Ok(seen) if seen.as_bool() == Ok(true) => Attempt::Done(()),
-                Ok(seen) => Attempt::seen(seen, is_secret),
-                Err(missing) => Attempt::NotYet(missing.into()),
+            condition(run, || {
+                let seen: Dynamic = check.call_within_context(ctx, ())?;
+                if seen.as_bool() == Ok(true) {
+                    return Ok(Attempt::Done(()));
+                }
+                Ok(Attempt::seen(seen, is_secret))
             })
         })
     }
@@ -121,7 +124,7 @@ pub mod natives {
     /// `wait::retry(action: function, options?: map) -> any`
     ///
     /// A request that has timed out may still have had its effect, so `action` must be safe to repeat. With a single
-    /// attempt, this gives several steps one timeout.
+    /// attempt, this gives several steps one timeout. A missing key is not a temporary error.
     /// Options of `poll`.
     /// Errors: as for `wait::poll`.
     ///
