@@ -98,6 +98,29 @@ fn test_a() {
 }
 
 #[test]
+fn a_failed_soft_check_is_one_failure_wherever_it_is() {
+    let folder = Folder::new();
+    let script = "
+        fn check(n) { assert::soft(|| n == 1) }
+        fn test_last() { assert::soft(|| assert::fail(`no`)); }
+        fn test_combined() { check(1) && [1, 2].all(|n| check(n)) }
+        fn test_nested() { assert::soft(|| check(2)); }
+        fn test_passed_check() { check(1); false }
+    ";
+    folder.file("a_test.rhai", format!("{AGENT}{script}"));
+    let result = test(&folder, &["--no-dump", "--report", "jsonl"]);
+
+    let counts: Vec<usize> = result
+        .stdout
+        .lines()
+        .map(|line| serde_json::from_str::<serde_json::Value>(line).unwrap())
+        .filter(|line| line["event"] == "test_ended")
+        .map(|line| line["failures"].as_array().unwrap().len())
+        .collect();
+    assert_eq!(counts, [1; 4], "{result:?}");
+}
+
+#[test]
 fn m86_a_failed_set_up_all_fails_all_tests_and_a_failed_set_up_one_and_both_tear_down() {
     let folder = Folder::new();
     let script = "

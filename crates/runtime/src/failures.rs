@@ -200,6 +200,11 @@ impl Failures {
         lock(&self.recorded).retain(|failure| id.is_none() || ErrorId::of(&failure.error) != id);
     }
 
+    /// Returns the number of recorded failures.
+    pub fn count(&self) -> usize {
+        lock(&self.recorded).len()
+    }
+
     /// Returns the first recorded failure that is `wanted`.
     pub fn find(&self, wanted: impl Fn(&RecordedFailure) -> bool) -> Option<RecordedFailure> {
         lock(&self.recorded).iter().find(|failure| wanted(failure)).cloned()

@@ -145,7 +145,7 @@ impl FileHost<'_> {
 
     /// Records the cluster after a failure, before `tear_down` changes it. Returns whether the hook has passed.
     fn tear_down(&self, begin: &TestStart, failures: &mut Vec<Failure>, result: &mut TestResult) -> bool {
-        let has_failed = !failures.is_empty() || self.host.failures().find(|_| true).is_some();
+        let has_failed = !failures.is_empty() || self.host.failures().count() > 0;
         if has_failed {
             self.record_cluster(begin, failures.first(), result);
         }
@@ -265,9 +265,12 @@ impl FileHost<'_> {
             (None, _) => Code::Function(function, arguments),
         };
 
+        let recorded_before = self.host.failures().count();
         let error = match self.host.call(function, code, self.settings) {
             // jsunity and mocha ignore the value of a test.
             Ok(_) if phase != Phase::Test || self.script.is_ported => None,
+            // A failed soft check returns false, which becomes the value of a test that ends with it.
+            Ok(value) if value.is_bool() && self.host.failures().count() > recorded_before => None,
             Ok(value) => false_passes::error_of(function, &value),
             Err(error) => Some(*error),
         };

@@ -121,9 +121,16 @@ pub(crate) mod natives {
     ///     assert::soft(|| assert(agency::current().exists(key), key));
     /// }
     /// ```
-    fn soft(ctx: &Call, action: FnPtr) -> Result<bool> {
+    fn soft(ctx: &Call, run: &Run, action: FnPtr) -> Result<bool> {
+        let failures = run.extension::<Failures>();
+        let recorded_before = failures.count();
+
         let error = match claims::attempt(ctx, &action)? {
             Ok(result) if result.as_bool() == Ok(false) => {
+                // The action may end with a soft check of its own, whose failure must not count twice.
+                if failures.count() > recorded_before {
+                    return Ok(false);
+                }
                 let text = "the check returned false\n  write assert(…) in it to see the operands";
                 Failure::new(text).into_error("soft", None).to_map().into()
             }
