@@ -5,7 +5,7 @@ use std::time::SystemTime;
 use agencysh_runtime::argument::{bytes, integer_in_range};
 use agencysh_runtime::prelude::*;
 use base64::Engine as _;
-use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use base64::engine::general_purpose::{STANDARD, URL_SAFE, URL_SAFE_NO_PAD};
 use jsonwebtoken::{Algorithm, EncodingKey};
 use subtle::ConstantTimeEq;
 
@@ -251,6 +251,36 @@ pub(super) mod natives {
     /// ```
     fn base64_decode(text: &str) -> Result<Blob> {
         STANDARD.decode(text).map_err(|error| bad_encoding("base64", &error))
+    }
+
+    /// Encodes a string (its UTF-8 bytes) or blob as base64url, as in a JWT.
+    ///
+    /// `crypto::base64url_encode(value: string | blob) -> string`
+    ///
+    /// The alphabet has `-` and `_` instead of `+` and `/` (RFC 4648, section 5). There is no padding.
+    /// Errors: `argument.type` for a value of another type.
+    ///
+    /// ```rhai
+    /// assert::equal(crypto::base64url_encode("ok?!"), "b2s_IQ");
+    /// ```
+    fn base64url_encode(run: &Run, value: Dynamic) -> Result<String> {
+        encode_in_chunks(run, &value, 3 * CHUNK_BYTES, |chunk| URL_SAFE_NO_PAD.encode(chunk))
+    }
+
+    /// Decodes base64url (RFC 4648, section 5), with or without padding.
+    ///
+    /// `crypto::base64url_decode(text: string) -> blob`
+    ///
+    /// Errors: `crypto.bad_encoding` (number 10).
+    ///
+    /// ```rhai
+    /// let token = jwt::encode("secret", #{ iss: "arangodb" });
+    /// let header = crypto::base64url_decode(token.split(".")[0]);
+    /// assert::equal(json::parse(header.as_string()).alg, "HS256");
+    /// ```
+    fn base64url_decode(text: &str) -> Result<Blob> {
+        let decoder = if text.ends_with('=') { URL_SAFE } else { URL_SAFE_NO_PAD };
+        decoder.decode(text).map_err(|error| bad_encoding("base64url", &error))
     }
 
     /// Encodes a string (its UTF-8 bytes) or blob as lower-case hexadecimal digits.

@@ -130,6 +130,24 @@ fn cr4_encodings_round_trip_all_bytes_and_reject_invalid_text() {
 }
 
 #[test]
+fn base64url_has_its_own_alphabet_and_optional_padding() {
+    let engine = TestEngine::new();
+    engine.assert_true(r#"crypto::base64url_encode(crypto::hex_decode("fbff")) == "-_8""#);
+    for text in ["-_8", "-_8="] {
+        engine.assert_true(&format!(
+            "crypto::hex_encode(crypto::base64url_decode({text:?})) == `fbff`"
+        ));
+    }
+    for text in ["+/8=", "-_8==", "a"] {
+        assert_eq!(
+            engine.error_num(&format!("crypto::base64url_decode({text:?})")),
+            10,
+            "{text}"
+        );
+    }
+}
+
+#[test]
 fn cr5_the_header_has_exactly_typ_and_alg() {
     TestEngine::new().assert_true(
         r#"
