@@ -74,6 +74,7 @@ pub(crate) fn hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
         .or_else(|| unit_hint(call, names))
         .or_else(|| javascript_hint(call, names))
         .or_else(|| assertion_hint(call, names))
+        .or_else(|| rounding_hint(call))
         .or_else(|| built_in_hint(call, names))
         .or_else(|| javascript::construct_hint(&names.source.index, call.offset))
         .or_else(|| module_hint(call, names))
@@ -149,6 +150,17 @@ fn assertion_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
         }
     };
     Some(Hint::new(text))
+}
+
+/// Returns the hint for `x.round(2)` and the like. Rhai rounds only to whole numbers.
+fn rounding_hint(call: &FailedCall<'_>) -> Option<Hint> {
+    let has_digits = call.arguments + usize::from(call.is_method) == 2;
+    if !has_digits || !["round", "round_to"].contains(&call.name) {
+        return None;
+    }
+    Some(Hint::new(
+        "x.to_fixed(2) returns a string with two decimals; for a number, write parse_float(x.to_fixed(2))",
+    ))
 }
 
 /// Returns the hint for `name(…)` where `name` is a variable. `range` is the location of the name.
@@ -371,6 +383,8 @@ mod tests {
             ("fs::delete(1)", "the functions of fs are"),
             ("js::nothing_like_it(1)", "agencysh doc js"),
             ("assert::is_odd(1)", "write a condition"),
+            ("1.256.round(2)", "x.to_fixed(2)"),
+            ("round(1.256, 2)", "x.to_fixed(2)"),
             ("assert(1)", "condition: boolean"),
             ("#{}.has(1)", "'contains'"),
             ("let y = 1; let f = |a, b| a + y; f.call(1)", "|a, b| takes 2, not 1"),
