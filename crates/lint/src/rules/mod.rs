@@ -19,6 +19,7 @@ mod reduce_start;
 mod response_status;
 mod string_subtraction;
 mod switch_type;
+mod temporary_copy;
 mod test_function;
 mod try_value;
 mod type_name;
@@ -54,6 +55,7 @@ const WARNINGS: &[fn(Node<'_>) -> Option<Diagnostic>] = &[
     response_status::check,
     string_subtraction::check,
     switch_type::check,
+    temporary_copy::check,
     try_value::check,
     type_name::check,
     unit_result::check,

@@ -2,7 +2,7 @@
 
 use crate::diagnostic::{Diagnostic, Fix, Hint};
 use crate::in_place::{copying_method, returns_unit};
-use crate::semantic::{Kind, Node, Script};
+use crate::semantic::{Node, Script};
 
 /// Methods that return a value when called on a `js` list, as they do in JavaScript.
 const JAVASCRIPT_METHODS: &[&str] = &["append", "push", "reverse", "sort", "splice"];
@@ -28,10 +28,7 @@ pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
 
 /// Returns whether a method may be called on a `js` object, which can have any method.
 fn may_be_of_js(method: &str, script: &Script<'_>) -> bool {
-    JAVASCRIPT_METHODS.contains(&method)
-        || script
-            .nodes()
-            .any(|node| matches!(node.kind(), Kind::Call { module: Some(module), .. } if module == "js"))
+    JAVASCRIPT_METHODS.contains(&method) || script.uses_js()
 }
 
 #[cfg(test)]

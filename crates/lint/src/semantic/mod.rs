@@ -152,6 +152,12 @@ impl<'a> Script<'a> {
         self.may_have_key(method) || self.functions.contains_key(method)
     }
 
+    /// Returns whether the script calls a function of the library `js`.
+    pub(crate) fn uses_js(&self) -> bool {
+        self.nodes()
+            .any(|node| matches!(node.kind(), Kind::Call { module: Some(module), .. } if module == "js"))
+    }
+
     pub(crate) fn may_have_key(&self, name: &str) -> bool {
         self.keys.contains(name)
     }

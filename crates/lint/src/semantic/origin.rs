@@ -3,7 +3,7 @@
 //! A parameter, or the result of a module's function, may be anything: a shared object of the library `js`, whose
 //! methods are JavaScript's, or a map with closures. Rules that hold only for Rhai's own values check a value's origin.
 
-use super::{Change, Kind, Node, Type, Variable};
+use super::{Change, Kind, Node, Type, Variable, VariableId};
 
 /// Maximum number of expressions through which a value is traced. The limit also breaks cycles.
 pub(super) const MAX_STEPS: usize = 200;
@@ -18,13 +18,36 @@ impl Node<'_> {
     /// Returns whether a value certainly comes from literals and from built-in functions outside `js`. A `depth` above
     /// 0 checks the value's parts instead: depth 1 means `value.key` and `value[index]`.
     pub(crate) fn is_plain(self, depth: usize) -> bool {
-        Search { steps_left: MAX_STEPS }.is_plain(self, depth)
+        Search {
+            steps_left: MAX_STEPS,
+            allows_handles: true,
+            visited: Vec::new(),
+        }
+        .is_plain(self, depth)
     }
+
+    /// Returns whether a value is plain and certainly no handle: it comes from literals, from JSON or from the agency.
+    pub(crate) fn is_data(self) -> bool {
+        Search {
+            steps_left: MAX_STEPS,
+            allows_handles: false,
+            visited: Vec::new(),
+        }
+        .is_plain(self, 0)
+    }
+}
+
+fn is_method_of_agency(call: Node<'_>) -> bool {
+    call.documented_callee()
+        .is_some_and(|method| method.namespace == "agency")
 }
 
 /// A search for the origins of a value; it gives up after [`MAX_STEPS`].
 struct Search {
     steps_left: usize,
+    allows_handles: bool,
+    /// The variables of `let` that the search has reached, each with the depth in question.
+    visited: Vec<(VariableId, usize)>,
 }
 
 impl Search {
@@ -62,6 +85,8 @@ impl Search {
         }
 
         match call.built_in_call() {
+            Some((Some(namespace), name)) if !self.allows_handles => (namespace, name) == ("json", "parse"),
+            Some((None, "get")) if !self.allows_handles && is_method_of_agency(call) => true,
             Some((Some(namespace), _)) => {
                 namespace != "js" && call.arguments().all(|argument| argument.closure().is_none())
             }
@@ -77,13 +102,34 @@ impl Search {
     fn holds_plain(&mut self, variable: Variable<'_>, depth: usize) -> bool {
         let declaration = variable.declaration();
         let begins_plain = match declaration.kind() {
-            Kind::Let => self.is_plain(declaration.child(0), depth),
+            // `m[key] = m[key] ?? []` leads back to `m`, which adds no further origin.
+            Kind::Let if self.visited.contains(&(variable.id, depth)) => return true,
+            Kind::Let => {
+                self.visited.push((variable.id, depth));
+                self.is_plain(declaration.child(0), depth)
+            }
             Kind::For => self.is_plain(declaration.child(0), depth + 1),
             Kind::Function { .. } => self.receives_plain(declaration, variable.place(), depth),
             _ => false,
         };
 
-        begins_plain && variable.changes().all(|change| self.stores_plain(change, depth))
+        // `set` is not among the changes, since the agency has such a method, too. On a map, it stores its argument.
+        let is_container = matches!(
+            variable.initial_value().and_then(Node::value_type),
+            Some(Type::Array | Type::Map)
+        );
+        let mut changes: Vec<Change<'_>> = variable.changes().collect();
+        for node in variable
+            .uses()
+            .filter(|place| place.is_first_child())
+            .filter_map(Node::parent)
+        {
+            if is_container && node.method() == Some("set") {
+                changes.push(Change { node, depth: 1 });
+            }
+        }
+
+        begins_plain && changes.into_iter().all(|change| self.stores_plain(change, depth))
     }
 
     fn stores_plain(&mut self, change: Change<'_>, depth: usize) -> bool {
