@@ -8,7 +8,7 @@ fn a_new_project_passes_the_commands_of_its_workflow() {
     let created = agencysh_in(&folder, &["init"]);
     assert_eq!(
         (created.code, created.stdout.lines().count()),
-        (Some(0), 3),
+        (Some(0), 4),
         "{created:?}"
     );
 
@@ -64,10 +64,23 @@ fn nothing_is_overwritten() {
         .collect();
     assert_eq!(
         (result.code, verbs),
-        (Some(0), vec!["kept", "kept", "created"]),
+        (Some(0), vec!["kept", "kept", "created", "created"]),
         "{result:?}"
     );
     assert_eq!(result.stderr, "next: agencysh test 'my project'\n");
     assert_eq!(std::fs::read_to_string(own).unwrap(), "# mine\n");
     assert!(!elsewhere.exists());
+}
+
+#[test]
+fn git_ignores_the_output_directory() {
+    let folder = Folder::new();
+    agencysh_in(&folder, &["init"]);
+    assert!(folder.read(".gitignore").ends_with("\n/out/\n"));
+    assert!(!agencysh_in(&folder, &["init"]).stdout.contains("created"));
+
+    folder.file(".gitignore", "/target\n");
+    agencysh_in(&folder, &["init"]);
+    assert_eq!(folder.read(".gitignore"), "/target\n");
+    assert_eq!(folder.read("out/.gitignore"), "*\n");
 }

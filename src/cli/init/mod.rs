@@ -9,11 +9,15 @@ use clap::Args;
 use super::{ExitCode, GlobalOptions, output};
 
 /// Paths in the project, and their contents.
-const FILES: [(&str, &str); 3] = [
+const FILES: [(&str, &str); 4] = [
     ("agencysh.toml", include_str!("project.toml.in")),
     ("tests/failover_test.rhai", include_str!("failover_test.rhai.in")),
     (".github/workflows/agencysh.yml", include_str!("workflow.yml.in")),
+    (".gitignore", "# reports, dumps and logs of agencysh\n/out/\n"),
 ];
+
+/// Makes git ignore the output directory of a project that has a `.gitignore` already, which must not be changed.
+const OUTPUT_GITIGNORE: (&str, &str) = ("out/.gitignore", "*\n");
 
 #[derive(Debug, Args)]
 pub(super) struct InitArgs {
@@ -24,8 +28,12 @@ pub(super) struct InitArgs {
 
 pub(super) fn run(options: &GlobalOptions, args: &InitArgs) -> ExitCode {
     let folder = args.folder.clone().unwrap_or_default();
+    let mut files = FILES.to_vec();
+    if lacks_output_directory(&folder.join(".gitignore")) {
+        files.push(OUTPUT_GITIGNORE);
+    }
 
-    for (name, text) in FILES {
+    for (name, text) in files {
         let path = folder.join(name);
         match create(&folder, Path::new(name), text) {
             Ok(true) => output::write_line(&format!("created {}", path.display())),
@@ -43,6 +51,15 @@ pub(super) fn run(options: &GlobalOptions, args: &InitArgs) -> ExitCode {
         .filter(|word| !word.is_empty());
     output::note(&format!("next: {}", shlex::try_join(words).unwrap_or_default()));
     ExitCode::OK
+}
+
+/// Returns whether a `.gitignore` exists, but has no line for the output directory.
+fn lacks_output_directory(gitignore: &Path) -> bool {
+    if !gitignore.is_file() {
+        return false;
+    }
+    let patterns = std::fs::read_to_string(gitignore).unwrap_or_default();
+    !patterns.lines().any(|pattern| pattern.trim_matches('/') == "out")
 }
 
 /// Writes a new file, and creates its directories. Returns false if the path exists, even as a broken link.
