@@ -19,6 +19,7 @@ fn tab_completes_variables_functions_imports_and_keys_along_a_path() {
     repl.run("let settings = #{ alpha: #{ beta: 1000 }, \"two words\": #{ gamma: 2000 } };");
     assert!(repl.run("sett\t.al\t.be\t + 1").contains("1001"));
     assert!(repl.run("settings[\"two words\"].ga\t + 1").contains("2001"));
+    assert!(repl.run("settings[\"tw\t\"][\"\t\"] + 2").contains("2002"));
     assert!(repl.run("type_of(rand\tflo\t))").contains("f64"));
     repl.run("fn tripled(x) { x * 3 }");
     assert!(repl.run("trip\t1001)").contains("3003"));

@@ -64,7 +64,7 @@ impl Workspace {
             CursorContext::ModuleItem { module } => self.module_items(document, module),
             CursorContext::Member { receiver } => members(index, receiver, start),
             CursorContext::Import => modules(&document.path),
-            CursorContext::StringArgument { .. } => Vec::new(),
+            CursorContext::Key { .. } | CursorContext::StringArgument { .. } => Vec::new(),
             CursorContext::Name => match Inference::new(index).option_keys(start) {
                 Some(keys) => keys
                     .into_iter()

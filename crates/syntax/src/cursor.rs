@@ -10,6 +10,8 @@ pub enum CursorContext<'a> {
     ModuleItem { module: &'a str },
     /// `receiver.name`
     Member { receiver: Receiver<'a> },
+    /// `receiver["key`
+    Key { receiver: Receiver<'a> },
     /// A string argument, such as `module::function("Plan/Co` or `receiver.function("Plan/Co`.
     StringArgument {
         module: Option<&'a str>,
@@ -111,10 +113,16 @@ fn callee<'a>(line: &'a str, before: &[Token]) -> Option<(CursorContext<'a>, &'a
     (name.kind == TokenKind::Word).then(|| (name_context(line, before), name.text(line)))
 }
 
-/// The context of an unfinished string: an `import` or a call. In a call, the string may be inside an array.
+/// The context of an unfinished string: an `import`, an index or a call. In a call, it may be inside an array.
 fn string_context<'a>(line: &'a str, mut before: &[Token]) -> Option<CursorContext<'a>> {
     if before.last().is_some_and(|last| last.text(line) == "import") {
         return Some(CursorContext::Import);
+    }
+    if let [indexed @ .., open] = before
+        && matches!(open.text(line), "[" | "?[")
+        && let receiver @ Receiver::Variable { .. } = receiver(line, indexed)
+    {
+        return Some(CursorContext::Key { receiver });
     }
 
     loop {
@@ -149,21 +157,18 @@ fn without_trivia(tokens: &[Token]) -> Vec<Token> {
 /// The expression that ends `tokens`, which are those of `line` without whitespace and comments.
 pub fn receiver<'a>(line: &'a str, tokens: &[Token]) -> Receiver<'a> {
     let expression = Receiver::Expression(&line[..tokens.last().map_or(0, |last| last.end)]);
+    let is_index = |open: &Token, close: &Token| matches!(open.text(line), "[" | "?[") && close.text(line) == "]";
     let mut rest = tokens;
     let mut keys = Vec::new();
 
     // Walk backwards, taking one key per iteration, until the start of the expression.
     loop {
         rest = match rest {
-            [before @ .., open, index, close]
-                if index.kind == TokenKind::Number && [open, close].map(|token| token.text(line)) == ["[", "]"] =>
-            {
+            [before @ .., open, index, close] if index.kind == TokenKind::Number && is_index(open, close) => {
                 keys.push(index.text(line));
                 before
             }
-            [before @ .., open, key, close]
-                if key.kind == TokenKind::String && [open, close].map(|token| token.text(line)) == ["[", "]"] =>
-            {
+            [before @ .., open, key, close] if key.kind == TokenKind::String && is_index(open, close) => {
                 let key = key.text(line);
                 keys.push(key.get(1..key.len() - 1).unwrap_or_default());
                 before
@@ -227,6 +232,18 @@ mod tests {
 
         assert_eq!(context("// wor"), None);
         assert_eq!(context("let x = \"abc"), None);
+    }
+
+    #[test]
+    fn a_string_in_an_index_is_a_key() {
+        for (line, receiver) in [
+            (r#"m["k"#, variable("m", &[])),
+            (r#"a.get(m.b[0]["k"#, variable("m", &["b", "0"])),
+            (r#"m?["b"]?["k"#, variable("m", &["b"])),
+        ] {
+            assert_eq!(context(line), Some((CursorContext::Key { receiver }, line.len() - 1)));
+        }
+        assert_eq!(context(r#"m = ["k"#), None);
     }
 
     #[test]

@@ -68,6 +68,7 @@ impl CompletionSources<'_> {
         match context {
             CursorContext::ModuleItem { module } => self.module_items(module),
             CursorContext::Member { receiver } => self.members(receiver),
+            CursorContext::Key { receiver } => self.keys(receiver),
             CursorContext::StringArgument {
                 module,
                 receiver,
@@ -97,6 +98,19 @@ impl CompletionSources<'_> {
             items.extend(reference::constants(module).into_iter().flatten().map(candidate));
         }
         items
+    }
+
+    /// The keys of a value, as they are written in a string.
+    fn keys(&self, receiver: &Receiver<'_>) -> Vec<Pair> {
+        if session_namespace(self.session, receiver).as_deref() == Some(DB) {
+            return name_candidates(self.names, &Subject::Collections, escaped);
+        }
+
+        let value = value_of(self.session, receiver).unwrap_or_default();
+        properties(&value)
+            .iter()
+            .map(|(key, _)| candidate(escaped(key)))
+            .collect()
     }
 
     /// The methods and properties of a value.
