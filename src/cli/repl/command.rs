@@ -217,6 +217,27 @@ pub(super) fn with_colon(code: &str) -> Option<String> {
     (!is_operand && names().contains(&name)).then_some(name)
 }
 
+/// Returns the code for a command of other database shells, such as `show collections` or `use shop`.
+pub(super) fn equivalent_code(entry: &str) -> Option<String> {
+    let (verb, argument) = entry.trim().trim_end_matches(';').split_once(' ')?;
+    let name = argument.trim_matches([' ', '"', '\'', '`']);
+
+    // Two names in a row are code in neither language, but `use -1` may be.
+    let is_name = name
+        .chars()
+        .all(|letter| letter.is_alphanumeric() || matches!(letter, '_' | '-'));
+    if !is_name || name.is_empty() || name.starts_with('-') {
+        return None;
+    }
+
+    match (verb.to_lowercase().as_str(), name.to_lowercase().as_str()) {
+        ("show", "collections" | "tables") => Some("db._collections()".to_owned()),
+        ("show", "databases" | "dbs") => Some("db._databases()".to_owned()),
+        ("use", _) => Some(format!("db._useDatabase({name:?})")),
+        _ => None,
+    }
+}
+
 /// The commands that start with a prefix.
 pub(super) fn matching(prefix: &str) -> Vec<String> {
     names().into_iter().filter(|name| name.starts_with(prefix)).collect()

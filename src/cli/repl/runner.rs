@@ -128,6 +128,11 @@ impl<'o> EntryRunner<'o> {
             }
             Some(command) => self.command(command),
             None if text.trim().is_empty() => return ControlFlow::Continue(()),
+            None if let Some(code) = command::equivalent_code(text) => {
+                let message = format!("unknown REPL command '{}'", text.trim());
+                self.fail(&message, Some(&format!("did you mean `{code}`?")));
+                ControlFlow::Continue(())
+            }
             None => self.run_code(text, Self::show),
         };
         self.last = begin.elapsed();
