@@ -201,7 +201,7 @@ fn properties(name: &str) -> String {
 }
 
 /// Shows the common functions of `array`, `map` or `string`, each as an example with its value.
-fn common_functions(name: &str) -> Option<String> {
+pub(super) fn common_functions(name: &str) -> Option<String> {
     let mut pages = include_str!("common_functions.txt").trim_end().split("\n\n");
     let page = pages.find_map(|page| page.strip_prefix(name)?.strip_prefix(": "))?;
     Some(format!(
@@ -284,7 +284,7 @@ fn restricting_options(permissions: &[Permission]) -> String {
     options.join(", ")
 }
 
-fn details(doc: &NativeDoc) -> String {
+pub(super) fn details(doc: &NativeDoc) -> String {
     let facts = facts(doc);
     let example: String = doc.example.lines().map(|line| format!("\n    {line}")).collect();
     let example = if example.is_empty() {

@@ -134,6 +134,29 @@ fn the_habits_of_other_shells_work_or_name_the_command() {
 }
 
 #[test]
+fn help_explains_a_value_and_its_methods() {
+    let mut repl = Repl::start_with(&["--simulated=1,1,1"]);
+    repl.run("let leader = cluster.leader(); let m = #{ list: [1.5] }; let vpack = 1; let list = js::value([]);");
+    for (entry, expected) in [
+        ("help leader", "The properties of a server"),
+        ("help leader.susp\t)", "server.suspend("),
+        ("help(leader.suspend)", "server.suspend("),
+        ("help cluster.leader().resume", "server.resume("),
+        ("help m", "has the type map"),
+        ("help m.list.push", "array.push("),
+        ("help m.list[0]", "to_fixed"),
+        ("help list.push", "JavaScript's built-in method"),
+        ("help m.nothing", "unknown name"),
+        ("help vpack", "has the type integer"),
+        (":doc vpack", "vpack::decode("),
+    ] {
+        let shown = repl.run(entry);
+        assert!(shown.contains(expected), "{entry}: {shown}");
+    }
+    repl.leave();
+}
+
+#[test]
 fn an_entry_with_a_secret_can_be_recalled_but_is_not_stored() {
     let mut repl = Repl::start();
     repl.run("let password = \"hunter2\"; 1001 * 3");

@@ -123,8 +123,7 @@ impl CompletionSources<'_> {
         let documented = documented_methods(&namespace);
         let mut members: Vec<Pair> = documented.iter().filter_map(|doc| documented_member(doc)).collect();
         if documented.is_empty() {
-            let of_rhai = METHODS.iter().filter(|(name, _)| name.eq_ignore_ascii_case(&namespace));
-            members.extend(of_rhai.flat_map(|(_, names)| names).map(|name| call(name)));
+            members.extend(rhai_methods(&namespace).into_iter().map(call));
             for name in inspection::built_in_methods(&value) {
                 members.push(call(name));
             }
@@ -187,7 +186,7 @@ fn infer<T>(session: &ReplSession, code: &str, query: impl Fn(&Inference<'_>) ->
 }
 
 /// The value of an expression, if it is known without running code.
-fn value_of(session: &ReplSession, receiver: &Receiver<'_>) -> Option<Dynamic> {
+pub(super) fn value_of(session: &ReplSession, receiver: &Receiver<'_>) -> Option<Dynamic> {
     match receiver {
         Receiver::String => Some("".into()),
         Receiver::Variable { name, keys } => keys.iter().try_fold(session.variable(name)?, |value, key| {
@@ -252,7 +251,7 @@ fn session_namespace(session: &ReplSession, receiver: &Receiver<'_>) -> Option<S
 }
 
 /// The methods in a namespace of the reference. In an arangosh module, every function is a method of the module object.
-fn documented_methods(namespace: &str) -> Vec<&'static NativeDoc> {
+pub(super) fn documented_methods(namespace: &str) -> Vec<&'static NativeDoc> {
     if let Some(handle) = handle::type_named(namespace) {
         return reference::methods_of(handle).collect();
     }
@@ -261,6 +260,12 @@ fn documented_methods(namespace: &str) -> Vec<&'static NativeDoc> {
     let docs = doc::functions().iter();
     docs.filter(|doc| doc.namespace == namespace && (doc.is_method || is_object))
         .collect()
+}
+
+/// The names of the methods that Rhai itself has for a type.
+pub(super) fn rhai_methods(type_name: &str) -> Vec<&'static str> {
+    let of_type = METHODS.iter().filter(|(name, _)| name.eq_ignore_ascii_case(type_name));
+    of_type.flat_map(|(_, names)| names).map(String::as_str).collect()
 }
 
 /// The candidate for a method, by the conventions of `stdlib/arangosh/README.md` where they apply.

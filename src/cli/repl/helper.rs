@@ -84,7 +84,11 @@ impl Completer for LineHelper {
             return self.complete_file(before, typed);
         }
         if let Some(typed) = command::help_argument(before) {
-            return Ok((before.len() - typed.len(), completion::help_topics(typed)));
+            // Anything else may be a value, which is completed as code.
+            let topics = completion::help_topics(typed);
+            if !topics.is_empty() {
+                return Ok((before.len() - typed.len(), topics));
+            }
         }
         if before.starts_with(':') && !before.contains(char::is_whitespace) {
             let commands = command::matching(before).into_iter().map(completion::candidate);

@@ -24,6 +24,7 @@ mod runner;
 pub(super) mod show;
 mod tokens;
 mod transcript;
+mod value_help;
 
 use std::cell::RefCell;
 use std::io::{BufRead, ErrorKind};

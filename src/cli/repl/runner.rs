@@ -18,7 +18,7 @@ use super::language::{self, Language};
 use super::prompt::{self, REQUEST_TIMEOUT};
 use super::show::{self, ShownValue, is_opaque};
 use super::transcript::{Saved, Transcript};
-use super::{arguments, completion, has_typed_ahead, pager, tokens};
+use super::{arguments, completion, has_typed_ahead, pager, tokens, value_help};
 use crate::cli::connection::TargetSummary;
 use crate::cli::{
     ExitCode, GlobalOptions, Reporter, UsageError, command_context, doc, interrupt, option_hints, output, run,
@@ -30,6 +30,7 @@ const HELP: &str = "\
 Enter code; its value is printed and stored as `_last`, in Rhai also as `_`. Unfinished code continues on the next line.
 The prompt shows the language, and `:language` switches it. A session in Rhai also runs what can only be JavaScript.
   help NAME       reference of a function, namespace or arangosh name: help agency::cas, help fs, help SYS_DOWNLOAD
+  help VALUE      the methods of a variable, or one of them: help leader, help leader.suspend
   help functions  all built-in functions
   :help           commands such as :doc, :load, :time, :vars
   exit            exits, like Ctrl-D; Ctrl-C interrupts running code, or clears the line
@@ -195,7 +196,7 @@ impl<'o> EntryRunner<'o> {
             (Action::ListCommands, "") => output::write(&command::help_text()),
             (Action::Help, "") => output::write(HELP),
             (Action::Help | Action::ListCommands, "functions") => self.show_reference(None, ""),
-            (Action::Help | Action::ListCommands, name) => self.show_reference(Some(name), "help functions"),
+            (Action::Help | Action::ListCommands, name) => self.show_help(name),
             (Action::Save, file) => {
                 let path = self.session.borrow().permitted_path(&expand_path(file));
                 let path =
@@ -544,6 +545,17 @@ impl<'o> EntryRunner<'o> {
     /// Returns false if lines have been pasted or typed ahead, because a pager would read them as its own commands.
     fn may_page(&self) -> bool {
         !self.has_more_entries && !has_typed_ahead()
+    }
+
+    /// Runs `help` for a value, a method of a value, or a name in the reference.
+    fn show_help(&mut self, topic: &str) {
+        let text = value_help::text(&self.session.borrow(), topic);
+        let Some(text) = text else {
+            return self.show_reference(Some(topic), "help functions");
+        };
+        if !(self.may_page() && pager::page_if_long(text.trim_end(), str::to_owned)) {
+            output::write(&text);
+        }
     }
 
     /// Shows the reference of a name, or the list of all names. `list_command` is the command that shows that list.

@@ -1,0 +1,79 @@
+//! `help leader` and `help leader.suspend`: the reference of a value or of its method, found without running code.
+
+use agencysh_natives::js::inspection;
+use agencysh_natives::language_reference::language_reference;
+use agencysh_natives::reference::NativeDoc;
+
+use super::completion::{documented_methods, namespace_of, rhai_methods, value_of};
+use super::cursor::{self, CursorContext};
+use crate::cli::doc;
+use crate::host::ReplSession;
+
+/// Returns the help for an expression; `None` if `topic` is a name in the reference, or has no known type.
+pub(super) fn text(session: &ReplSession, topic: &str) -> Option<String> {
+    // The reference also matches parts of names, so it would have an answer for nearly every short variable.
+    if !starts_with_own_variable(session, topic) && doc::text(Some(topic)).is_some() {
+        return None;
+    }
+    of_method(session, topic.trim_end_matches("()")).or_else(|| of_value(session, topic))
+}
+
+fn starts_with_own_variable(session: &ReplSession, topic: &str) -> bool {
+    let name = topic.split(['.', '[', '?']).next().unwrap_or(topic);
+    let is_predefined = ReplSession::predefined_variables().any(|variable| variable.name == name);
+    !is_predefined && session.variable(name).is_some()
+}
+
+fn of_method(session: &ReplSession, code: &str) -> Option<String> {
+    let (CursorContext::Member { receiver }, start) = cursor::context(code)? else {
+        return None;
+    };
+    let namespace = namespace_of(session, &receiver)?;
+    let name = &code[start..];
+
+    if let Some(method) = documented_methods(&namespace).into_iter().find(|doc| doc.name == name) {
+        return Some(doc::details(method));
+    }
+    let value = value_of(session, &receiver).unwrap_or_default();
+    if inspection::built_in_methods(&value).any(|method| method == name) {
+        return Some(format!("`{name}` is JavaScript's built-in method of that name.\n"));
+    }
+    if !rhai_methods(&namespace).contains(&name) {
+        return None;
+    }
+
+    // Rhai's signatures name the receiver after its type for arrays, maps and strings, but not for numbers.
+    let mut overloads: Vec<&NativeDoc> = language_reference().iter().filter(|doc| doc.name == name).collect();
+    let is_of_type = |doc: &&NativeDoc| doc.signature.receiver() == Some(namespace.as_str());
+    if overloads.iter().any(is_of_type) {
+        overloads.retain(is_of_type);
+    }
+    overloads
+        .into_iter()
+        .map(doc::details)
+        .reduce(|text, next| format!("{text}\n{next}"))
+}
+
+fn of_value(session: &ReplSession, code: &str) -> Option<String> {
+    let with_dot = format!("{code}.");
+    let (CursorContext::Member { receiver }, _) = cursor::context(&with_dot)? else {
+        return None;
+    };
+    let namespace = namespace_of(session, &receiver)?;
+
+    if !documented_methods(&namespace).is_empty() {
+        return doc::text(Some(&namespace));
+    }
+    let heading = format!("`{code}` has the type {namespace}.\n");
+    if let Some(page) = doc::common_functions(&namespace) {
+        return Some(format!("{heading}{page}"));
+    }
+
+    let value = value_of(session, &receiver).unwrap_or_default();
+    let mut methods = rhai_methods(&namespace);
+    methods.extend(inspection::built_in_methods(&value));
+    if methods.is_empty() {
+        return Some(heading);
+    }
+    Some(format!("{heading}Its methods: {}\n", methods.join(", ")))
+}
