@@ -29,9 +29,10 @@ use crate::workspace::{self, Python};
 type Benchmark = fn(&Bench) -> Result<Vec<Row>>;
 
 /// In the order of the table.
-const BENCHMARKS: [(&str, Benchmark); 12] = [
+const BENCHMARKS: [(&str, Benchmark); 13] = [
     ("startup", programs::startup),
     ("scripts", programs::scripts),
+    ("overhead", programs::overhead),
     ("tree", programs::tree),
     ("javascript", programs::javascript),
     ("text", programs::text),
@@ -52,6 +53,9 @@ pub(crate) struct Options {
     /// Measure this program instead of building one with the profile `dist`
     #[arg(long, value_name = "PATH", value_parser = workspace::parse_program)]
     program: Option<PathBuf>,
+    /// The baseline of `overhead`, built like --program [default: build it with the profile `dist`]
+    #[arg(long, value_name = "PATH", value_parser = workspace::parse_program)]
+    plain_rhai: Option<PathBuf>,
     /// ArangoDB's own shell, with which the scripts in JavaScript are compared
     #[arg(long, value_name = "PATH", value_parser = workspace::parse_program, default_value = "arangosh")]
     arangosh: PathBuf,
@@ -69,6 +73,8 @@ pub(crate) struct Options {
 struct Bench {
     sh: Shell,
     program: PathBuf,
+    /// `None` if it has to be built.
+    plain_rhai: Option<PathBuf>,
     /// For generated inputs and the data of servers.
     folder: PathBuf,
     size: Size,
@@ -183,6 +189,7 @@ fn prepare(options: &Options) -> Result<Bench> {
     let size = if options.quick { Size::QUICK } else { Size::FULL };
     Ok(Bench {
         program,
+        plain_rhai: options.plain_rhai.clone(),
         folder,
         cluster_sizes: options
             .collections

@@ -1,14 +1,16 @@
 //! The benchmarks that time whole processes, start-up included.
 
+use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use anyhow::{Context, Result, ensure};
-use xshell::{Cmd, cmd};
+use xshell::{Cmd, Shell, cmd};
 
 use super::stores::{Agency, Store};
 use super::table::{Row, Unit};
 use super::{Bench, large_tree};
 use crate::cluster::Cluster;
+use crate::workspace;
 
 /// Start-up takes only milliseconds, so it varies more than other tasks, and extra rounds are cheap.
 const STARTUP_ROUNDS_FACTOR: usize = 5;
@@ -36,6 +38,50 @@ pub(super) fn scripts(bench: &Bench) -> Result<Vec<Row>> {
         compare_with_python(bench, "Script: a loop of two million steps", "loop", &[])?,
         compare_with_python(bench, "Script: `map` and `filter` with closures", "closures", &[])?,
     ])
+}
+
+/// Measures what the host adds to Rhai's own time, with scripts that call none of its functions.
+pub(super) fn overhead(bench: &Bench) -> Result<Vec<Row>> {
+    let Bench { sh, program, .. } = bench;
+    if !has_gnu_time(bench, "overhead") {
+        return Ok(Vec::new());
+    }
+    let plain = match &bench.plain_rhai {
+        Some(plain) => plain.clone(),
+        None => build_plain_rhai(sh)?,
+    };
+
+    let mut rows = Vec::new();
+    for (name, work) in [
+        ("assign", "assign to keys and elements"),
+        ("default", "count in a map with `??`"),
+        ("calls", "call a function"),
+        ("module", "call a function of a module"),
+    ] {
+        let script = format!("xtask/benches/overhead/{name}.rhai");
+        check_same_output(&cmd!(sh, "{program} run {script}"), Some(&cmd!(sh, "{plain} {script}")))?;
+
+        rows.push(Row::compare(
+            &format!("Script: {work}; processor time"),
+            Unit::Seconds,
+            bench.size.rounds,
+            || Ok(resource_usage(bench, program, &["run", &script])?.processor_seconds),
+            "plain `rhai::Engine`",
+            Some(|| Ok(resource_usage(bench, &plain, &[&script])?.processor_seconds)),
+        )?);
+    }
+    Ok(rows)
+}
+
+fn build_plain_rhai(sh: &Shell) -> Result<PathBuf> {
+    // With both packages selected, Cargo gives the dependencies the features that they have in agencysh.
+    cmd!(
+        sh,
+        "cargo build --locked --profile dist --package agencysh --package xtask"
+    )
+    .args(["--features", "xtask/plain-rhai", "--bin", "plain-rhai"])
+    .run()?;
+    Ok(workspace::profile_dir("dist").join("plain-rhai"))
 }
 
 pub(super) fn tree(bench: &Bench) -> Result<Vec<Row>> {
@@ -186,31 +232,23 @@ pub(super) fn simulation(bench: &Bench) -> Result<Vec<Row>> {
 
 /// One round for each size: with a fixed seed, every run does the same work.
 pub(super) fn large_cluster(bench: &Bench) -> Result<Vec<Row>> {
-    let Bench { sh, program, .. } = bench;
-    if cmd!(sh, "time --version").output().is_err() {
-        eprintln!("skipping 'large-cluster': GNU time is not installed");
+    if !has_gnu_time(bench, "large-cluster") {
         return Ok(Vec::new());
     }
 
-    let usage = bench.folder.join("usage.json");
     let mut rows = Vec::new();
     for count in bench.cluster_sizes.iter().map(usize::to_string) {
-        cmd!(sh, "time --format [%U,%S,%M] --output {usage} {program} run")
-            .args([
-                "--simulated=3,5,1",
-                "--seed=1",
-                "xtask/benches/large_cluster.rhai",
-                &count,
-            ])
-            .read()?;
-        let [user, system, kibibytes]: [f64; 3] =
-            serde_json::from_str(&sh.read_file(&usage)?).context("unexpected output of GNU time")?;
+        let script = "xtask/benches/large_cluster.rhai";
+        let usage = resource_usage(
+            bench,
+            &bench.program,
+            &["run", "--simulated=3,5,1", "--seed=1", script, &count],
+        )?;
 
         let task = format!("Simulation: create {count} collections, fail a DB-server; processor time");
-        rows.push(Row::measure(&task, Unit::Seconds, 1, || Ok(user + system))?);
-        let megabytes = kibibytes * 1024.0 / 1e6;
+        rows.push(Row::measure(&task, Unit::Seconds, 1, || Ok(usage.processor_seconds))?);
         rows.push(Row::measure("The same; peak memory", Unit::Megabytes, 1, || {
-            Ok(megabytes)
+            Ok(usage.peak_megabytes)
         })?);
     }
     Ok(rows)
@@ -251,4 +289,31 @@ fn seconds(command: &Cmd) -> Result<f64> {
     let start = Instant::now();
     command.output()?;
     Ok(start.elapsed().as_secs_f64())
+}
+
+struct ResourceUsage {
+    processor_seconds: f64,
+    peak_megabytes: f64,
+}
+
+/// Returns whether [`resource_usage`] works, and otherwise says that the benchmark is skipped.
+fn has_gnu_time(bench: &Bench, benchmark: &str) -> bool {
+    let is_installed = cmd!(bench.sh, "time --version").output().is_ok();
+    if !is_installed {
+        eprintln!("skipping '{benchmark}': GNU time is not installed");
+    }
+    is_installed
+}
+
+fn resource_usage(bench: &Bench, program: &Path, arguments: &[&str]) -> Result<ResourceUsage> {
+    let Bench { sh, folder, .. } = bench;
+    let file = folder.join("usage.json");
+    cmd!(sh, "time --format [%U,%S,%M] --output {file} {program} {arguments...}").read()?;
+
+    let [user, system, kibibytes]: [f64; 3] =
+        serde_json::from_str(&sh.read_file(&file)?).context("unexpected output of GNU time")?;
+    Ok(ResourceUsage {
+        processor_seconds: user + system,
+        peak_megabytes: kibibytes * 1024.0 / 1e6,
+    })
 }
