@@ -149,6 +149,10 @@ fn a_test_orders_only_alike_values_unless_it_waits() {
         ("try { print(health.term < 9); } catch {}", Some("script.unlike_values")),
         ("print(wait::retry(|| none >= none))", Some("script.unlike_values")),
         (
+            "wait::retry(|| assert(!(health.term > 5)), #{ kinds: [`assert.is_true`] })",
+            Some("script.unlike_values"),
+        ),
+        (
             "let tries = 0; wait::poll(|| { tries += 1; [none].some(|x| x > 1) || tries > 2 })",
             None,
         ),

@@ -6,7 +6,6 @@ mod attempts;
 
 use agencysh_client::AgencyClient;
 use agencysh_control::Backoff;
-use agencysh_runtime::failures::Failures;
 use agencysh_runtime::masked;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::rewrite::has_secret_argument;
@@ -136,12 +135,7 @@ pub mod natives {
     fn retry(ctx: &Call, run: &Run, action: Dynamic, options: CallOptions) -> Result<Dynamic> {
         let action = expect_function(&action)?;
         let wait = wait_with(ctx, run, "an attempt to succeed", &options)?;
-        let attempt = || Ok(Attempt::Done(action.call_within_context(ctx, ())?));
-        // Assertions that are repeated until they hold are the condition of the wait.
-        if wait.kinds.iter().any(|kind| kind.starts_with("assert.")) {
-            return run.extension::<Failures>().in_condition(|| wait.until(run, attempt));
-        }
-        wait.until(run, attempt)
+        wait.until(run, || Ok(Attempt::Done(action.call_within_context(ctx, ())?)))
     }
 
     /// Sets `initial`, `factor`, `max` and `jitter` for the pauses of all retries and waits; returns the former policy.
