@@ -65,6 +65,10 @@ fn a_wait_fails_with_the_missing_key_of_its_last_attempt() {
     let cases = [
         ("wait::poll(|| health.up, limit)", "script.unknown_key"),
         ("wait::poll(|| health.up, #{ attempts: 2 })", "script.unknown_key"),
+        (
+            "{ let pause = 0; wait::poll(|| { sleep(pause); pause = 9; health.up }, #{ timeout: 3 }) }",
+            "script.unknown_key",
+        ),
         ("wait::poll(|| all.some(|one| one.up), limit)", "script.unknown_key"),
         ("wait::poll(|| wait::poll(|| health.up), limit)", "script.unknown_key"),
         ("wait::retry(|| wait::poll(|| health.up), limit)", "script.unknown_key"),

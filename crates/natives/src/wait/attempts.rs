@@ -158,6 +158,12 @@ impl Wait {
                 break;
             }
 
+            // An attempt that the timeout has interrupted does not show that the key exists now.
+            let is_interrupted = matches!(&latest, Obstacle::Error(error) if error.kind() == Stop::Timeout.kind());
+            if is_last && is_interrupted && matches!(obstacle, Some(Obstacle::MissingKey(_))) {
+                break;
+            }
+
             let latest = obstacle.insert(latest);
             if is_last {
                 break;
