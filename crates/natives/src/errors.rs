@@ -284,7 +284,7 @@ pub(super) mod natives {
                 .try_cast::<Map>()
                 .ok_or_else(|| NativeError::wrong_type("the declared options must be a map or an array"))?,
         };
-        agencysh_runtime::options::check_options(options, declared, hint)
+        agencysh_runtime::options::check_options(expand_trees(options), declared, hint)
     }
 
     /// Formats an error as one line.
