@@ -208,6 +208,13 @@ fn a_module_that_the_harness_has_compiled_creates_keys_and_fails_at_missing_ones
 }
 
 #[test]
+fn a_getter_in_the_index_of_a_compound_assignment_runs_once() {
+    let script = r#"let keys = js::execute_script("var all = ['a', 'b']; ({ get next() { return all.shift(); } })");
+        let m = #{ a: 1, b: 1 }; m[keys.next] += 1; print(m.a, m.b);"#;
+    assert_eq!(printed(script).unwrap(), "2 1\n");
+}
+
+#[test]
 fn a_host_can_read_a_missing_key_as_unit() {
     let script = r#"print(#{}.a, json::tree("{}").a);"#;
     assert_eq!(
@@ -363,6 +370,7 @@ fn programs_give_the_result_of_a_plain_engine() {
         "let m = #{ a: #{ list: [] } }; m?.a?.list?.push(1); m.b?.c = 1; m.a[`x${1}`] = m?[`y`]; m",
         "let m = #{ list: [] }; m?.list.push(1); [m, m?.no.type_of(), m.no?.a.b(), #{}?.no.to_string().len]",
         "let m = #{ a: #{ b: 1 } }; let keys = [`b`, `a`, 2]; m[keys.pop()][keys.pop()] += keys.pop(); [m, keys]",
+        "fn or(other) { this ?? other } let m = #{}; let x = 1; m?.a.or([x, #{ x: x }])",
         "let m = #{}; m.a += { m.a = 1; 2 }; m?.text += `x`; m",
         "fn put() { this.a = 1; } const MAP = #{}; try { MAP.put(); } catch { return MAP; }",
         "let m = #{ a: () }; [m.a, m.b ?? m.c ?? 1, m.b == (), () != m[`b`], m.b?.c, m?.b]",

@@ -2,7 +2,7 @@
 //!
 //! The setting knows no form that allows a key to be missing. We have `m.k ?? default` and the comparison with a
 //! literal `()`, which allow the last key, and `?.` and `?[`, which allow all keys of their chain. Such a chain gets a
-//! node that catches the error. Rhai still evaluates the chain, so nothing is copied, and a method changes the original.
+//! node that catches the error. Rhai still evaluates the chain, so nothing is copied, and methods work in place.
 //!
 //! And the setting lets `m.k += 1` create its key, as `m.k = 1` does. So the key is looked up first.
 
@@ -211,9 +211,7 @@ impl AssignedKey {
 
     /// Fails if the target is a key that its map lacks. All other mistakes are left to the assignment.
     fn require_key(&self, context: &mut EvalContext) -> EngineResult<()> {
-        // The index of any other value may call a getter, which must not run twice.
-        let is_plain = self.place.read(context, &[], &|root| root.is_map() || root.is_array());
-        if is_plain != Some(true) || !context.engine().fail_on_invalid_map_property() {
+        if !context.engine().fail_on_invalid_map_property() {
             return Ok(());
         }
 

@@ -141,26 +141,26 @@ impl Step<'_> {
         !matches!(self.operand, Expr::MethodCall(..) | Expr::IntegerConstant(..))
     }
 
-    /// Returns whether its index or its arguments can be evaluated twice, because they call no function.
+    /// Returns whether its index or arguments can be evaluated twice, because they call no function and no getter.
     pub(super) fn is_repeatable(&self) -> bool {
         if let Expr::MethodCall(call, _) = self.operand {
             return call.args.iter().all(is_repeatable);
         }
-        is_repeatable(self.operand)
+        matches!(self.operand, Expr::Property(..)) || is_repeatable(self.operand)
     }
 }
 
 fn is_repeatable(expression: &Expr) -> bool {
-    if let Expr::Dot(pair, ..) | Expr::Index(pair, ..) = expression {
-        is_repeatable(&pair.lhs) && is_repeatable(&pair.rhs)
+    if let Expr::Map(map, _) = expression {
+        map.0.iter().all(|(_, value)| is_repeatable(value))
     } else if let Expr::FnCall(call, _) = expression {
         call.is_operator_call() && call.args.iter().all(is_repeatable)
-    } else if let Expr::InterpolatedString(parts, _) = expression {
+    } else if let Expr::Array(parts, _) | Expr::InterpolatedString(parts, _) = expression {
         parts.iter().all(is_repeatable)
     } else if let Expr::Stmt(block) = expression {
         matches!(block.statements(), [Stmt::Expr(value)] if is_repeatable(value))
     } else {
-        expression.is_constant() || matches!(expression, Expr::Variable(..) | Expr::ThisPtr(_) | Expr::Property(..))
+        expression.is_constant() || matches!(expression, Expr::Variable(..) | Expr::ThisPtr(_))
     }
 }
 
