@@ -9,7 +9,7 @@ use crate::semantic::{Kind, Node};
 
 pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
     let method = call.method()?;
-    if call.script.may_define(method) || !only_changes_receiver(call, method) {
+    if call.script.may_define(method) || !only_changes_receiver(call, method) || call.is_expected_to_fail() {
         return None;
     }
 
@@ -88,6 +88,9 @@ mod tests {
             r#"let m = #{ a: js::value([]) }; m.get("a").push(1); (m.a ?? []).push(2);"#,
             r#"let m = #{}; m.set("a", js::value([])); m.get("a").push(1);"#,
             r#"fn f(m) { m.get("a").push(1); }"#,
+            r#"let m = #{}; m.mixin(#{ a: agency::current() }); m.get("a").set("x", 1);"#,
+            r#"let m = #{ a: #{} }; m.a.set("k", agency::current()); m.a.get("k").set("x", 1);"#,
+            r#"fn add() { this.push(agency::current()) } let all = []; all.add(); all.get(0).set("x", 1);"#,
         ]);
     }
 }

@@ -119,13 +119,14 @@ impl Search {
             Some(Type::Array | Type::Map)
         );
         let mut changes: Vec<Change<'_>> = variable.changes().collect();
-        for node in variable
-            .uses()
-            .filter(|place| place.is_first_child())
-            .filter_map(Node::parent)
-        {
-            if is_container && node.method() == Some("set") {
-                changes.push(Change { node, depth: 1 });
+        for (node, depth) in variable.uses().filter_map(first_method_call) {
+            let method = node.method().unwrap_or_default();
+            if method == "set" && (is_container || !self.allows_handles) {
+                changes.push(Change { node, depth: depth + 1 });
+            }
+            // Through `this`, these can store anything.
+            if !self.allows_handles && (method == "for_each" || node.script.may_define(method)) {
+                return false;
             }
         }
 
@@ -133,7 +134,9 @@ impl Search {
     }
 
     fn stores_plain(&mut self, change: Change<'_>, depth: usize) -> bool {
+        let stores_parts = matches!(change.node.method(), Some("append" | "fill_with" | "mixin" | "splice"));
         match (change.stored_value(), depth.checked_sub(change.depth)) {
+            (Some(stored), Some(below)) if stores_parts => self.is_plain(stored, below + 1),
             (Some(stored), Some(below)) => self.is_plain(stored, below),
             // The change stores nothing, or only at a deeper level than the one in question.
             _ => true,
@@ -164,4 +167,20 @@ impl Search {
                     .is_some_and(|argument| self.is_plain(argument, depth))
             })
     }
+}
+
+/// Returns the first method call in the chain that begins with `start`, and the number of members before it.
+fn first_method_call(start: Node<'_>) -> Option<(Node<'_>, usize)> {
+    let mut receiver = start;
+    let mut depth = 0;
+    while receiver.is_first_child() {
+        let step = receiver.parent()?;
+        match step.kind() {
+            Kind::Method(_) => return Some((step, depth)),
+            Kind::Member(_) | Kind::Index => depth += 1,
+            _ => break,
+        }
+        receiver = step;
+    }
+    None
 }
