@@ -215,6 +215,14 @@ fn a_getter_in_the_index_of_a_compound_assignment_runs_once() {
 }
 
 #[test]
+fn javascript_reads_a_key_that_a_map_lacks_as_undefined() {
+    let script = r#"let read = js::execute_script("m => typeof m.no");
+        let write = js::execute_script("m => { try { m.no.key = 1; } catch (error) { return error.name; } }");
+        print(read.call(#{}), write.call(#{}));"#;
+    assert_eq!(printed(script).unwrap(), "undefined TypeError\n");
+}
+
+#[test]
 fn a_host_can_read_a_missing_key_as_unit() {
     let script = r#"print(#{}.a, json::tree("{}").a);"#;
     assert_eq!(

@@ -12,10 +12,11 @@ use agencysh_runtime::prelude::*;
 use agencysh_runtime::rewrite::missing_keys::evaluate_allowing_keys;
 use agencysh_runtime::rewrite::node::{self, Operand, evaluate};
 use agencysh_runtime::rewrite::visit::{self, Step};
-use rhai::{EvalContext, Expr, FnCallExpr, Position, Stmt, StmtBlock};
+use rhai::{EvalAltResult, EvalContext, Expr, FnCallExpr, Position, Stmt, StmtBlock};
 
 use super::members;
 use crate::FunctionLookup;
+use crate::error::type_error;
 
 pub(super) fn bind_expression(expression: &mut Expr, find_function: FunctionLookup) {
     let position = expression.position();
@@ -123,7 +124,15 @@ fn bind_assignment(statement: &mut Stmt, find_function: FunctionLookup) -> Optio
     let original = Expr::Stmt(Box::new(StmtBlock::new([statement.take()], position, position)));
     Some(node::new(position, move |context| {
         if !chain.begins_with_object(context) {
-            return evaluate(context, &original);
+            let result = evaluate(context, &original);
+            // The value reads its own missing keys as `undefined`, so this key is on the way to the target.
+            if let Err(error) = &result
+                && let EvalAltResult::ErrorPropertyNotFound(..) = **error
+            {
+                let call = node::call_at(context, "set_member", position);
+                return Err(type_error(&call, "Cannot set properties of undefined"));
+            }
+            return result;
         }
         let value = evaluate(context, &value)?.flatten();
         let arguments = vec![chain.follow(context)?.flatten(), key(context, &last)?, value];
