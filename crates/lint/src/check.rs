@@ -57,11 +57,16 @@ impl Linter<'_> {
     }
 
     /// Returns the name and text of each file that a script imports or requires, directly or indirectly.
+    ///
+    /// For a script in Rhai, the search ends at JavaScript. A library such as ArangoDB's test framework has many
+    /// functions that the script never calls, and they are not the concern of whoever has ported that script.
     pub fn imported_files(&self, name: &str, text: &str) -> Vec<(String, String)> {
         let mut seen = HashSet::from([file_id(name)]);
         let mut files = vec![(name.to_owned(), text.to_owned())];
 
         let mut next = 0;
+        let sources = &self.interpreter.sources;
+        let includes_javascript = sources.is_translated(name);
         while let Some((importer, text)) = files.get(next).cloned() {
             let resolver = &self.interpreter.resolver;
             let index = ScriptIndex::new(text);
@@ -72,6 +77,7 @@ impl Linter<'_> {
 
             // Modules of the standard library and of the host have names in angle brackets.
             let modules = imported.chain(required).flatten();
+            let modules = modules.filter(|(name, _)| includes_javascript || !sources.is_translated(name));
             files.extend(modules.filter(|(name, _)| !name.starts_with('<') && seen.insert(file_id(name))));
             next += 1;
         }
