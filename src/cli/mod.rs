@@ -218,8 +218,8 @@ enum Command {
     Arangod,
     /// Translate arangosh JavaScript into Rhai
     ///
-    /// Writes `FILE.rhai` beside each file, also for the modules that it requires, and lists what could not be
-    /// translated.
+    /// Writes `FILE.rhai` beside each file, and lists what could not be translated. Other modules stay JavaScript. Run
+    /// it again to update the translations that you have not edited.
     #[command(after_help = examples(&["port tests/", "port --stdout failover.js"]))]
     #[command(add = shared_options::PORT)]
     Port(port::PortOptions),

@@ -9,18 +9,11 @@ const FOREIGN_FOLDERS: [&str; 2] = ["target", "node_modules"];
 /// A file, or the Rhai scripts in a directory and below, sorted. Like `test`, skips hidden directories, `target` and
 /// `node_modules`.
 pub(super) fn scripts_below(path: &Path) -> io::Result<Vec<PathBuf>> {
-    collect(path, "rhai", &|name| {
-        !name.starts_with('.') && !FOREIGN_FOLDERS.contains(&name)
-    })
+    files_below(path, "rhai")
 }
 
-/// A file, or the files with this extension in a directory and below, sorted.
+/// As [`scripts_below`], for the files with another extension.
 pub(super) fn files_below(path: &Path, extension: &str) -> io::Result<Vec<PathBuf>> {
-    collect(path, extension, &|_| true)
-}
-
-/// `is_searched` gets the name of each directory below `path`.
-fn collect(path: &Path, extension: &str, is_searched: &dyn Fn(&str) -> bool) -> io::Result<Vec<PathBuf>> {
     if !path.is_dir() {
         // This fails for a missing file.
         std::fs::metadata(path)?;
@@ -35,8 +28,9 @@ fn collect(path: &Path, extension: &str, is_searched: &dyn Fn(&str) -> bool) -> 
     for entry in entries {
         // Links to directories may form a cycle, and reading a device or a pipe may never end.
         if entry.is_dir() && !entry.is_symlink() {
-            if is_searched(&entry.file_name().unwrap_or_default().to_string_lossy()) {
-                files.extend(collect(&entry, extension, is_searched)?);
+            let name = entry.file_name().unwrap_or_default().to_string_lossy();
+            if !name.starts_with('.') && !FOREIGN_FOLDERS.contains(&&*name) {
+                files.extend(files_below(&entry, extension)?);
             }
         } else if entry.is_file() && entry.extension().is_some_and(|actual| actual == extension) {
             files.push(entry);

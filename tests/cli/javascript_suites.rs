@@ -1,7 +1,5 @@
 //! `agencysh test` runs suites as arangosh and its runners do.
 
-use std::time::SystemTime;
-
 use crate::support::{Folder, agencysh_in, assert_contains};
 
 /// A project whose files get one agent, and have `jsunity`.
@@ -118,16 +116,34 @@ fn the_options_of_a_file_are_applied_or_named() {
 
 #[test]
 fn an_outdated_translation_does_not_hide_its_original() {
-    let folder = project(&[("a.js", "jsunity.run(() => ({ testNew() { fail(); } }));")]);
-    folder.file("a.rhai", "fn test_old() {}");
-    let translation = std::fs::File::open(folder.path().join("a.rhai")).unwrap();
-    translation.set_modified(SystemTime::UNIX_EPOCH).unwrap();
+    let suite = "jsunity.run(() => ({ testOld() { require('./helper').f(); } }));";
+    let folder = project(&[("a.js", suite)]);
+    folder.file("helper.js", "exports.f = () => 1;");
+    assert_eq!(agencysh_in(&folder, &["port", "."]).code, Some(0));
 
+    let source = folder.read("a.js");
+    folder.file("a.js", source.replace('\n', "\r\n"));
+    assert_report(&folder, &[], 0, &["1 test: 1 passed"]);
+
+    // The translation is the newer file, as it may be after a checkout.
+    folder.file("a.js", source.replace("testOld", "testNew"));
+    folder.file("a.rhai", folder.read("a.rhai"));
     assert_report(
         &folder,
         &[],
         1,
-        &["1 passed, 1 failed", "'a.rhai' is older than 'a.js'"],
+        &["2 passed", "'a.js' has changed since it was ported to 'a.rhai'"],
+    );
+
+    std::fs::remove_file(folder.path().join("a.js")).unwrap();
+    assert_report(&folder, &[], 0, &["1 test: 1 passed"]);
+
+    folder.file("helper.js", "exports.f = () => 2;");
+    assert_report(
+        &folder,
+        &[],
+        1,
+        &["'helper.js' has changed since it was ported to 'helper.rhai'"],
     );
 }
 

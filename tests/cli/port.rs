@@ -150,9 +150,63 @@ fn leftovers_are_listed_and_fail_a_strict_run() {
     assert_eq!(output.code, Some(1));
     assert_contains(&output.stdout, "query.js:2: ");
 
-    let again = agencysh(&["port", &file]);
-    assert_eq!(again.code, Some(1), "existing files are not overwritten");
-    assert_eq!(agencysh(&["port", "--force", &file]).code, Some(0));
+    assert_eq!(agencysh(&["port", &file]).code, Some(0));
+}
+
+#[test]
+fn port_can_be_repeated_and_discards_an_edit_only_by_force() {
+    let folder = Folder::new();
+    let port = |options: &[&str], code: i32, part: &str| {
+        let result = agencysh_in(&folder, &[&["port", "."], options].concat());
+        assert!(result.code == Some(code) && result.stdout.contains(part), "{result:?}");
+        result.stdout
+    };
+    let printed = || agencysh_in(&folder, &["run", "a.rhai"]).stdout;
+
+    folder.file("a.js", "print('first');\n");
+    port(&[], 0, "0 failed\n");
+    for file in ["a.js", "a.rhai"] {
+        folder.file(file, folder.read(file).replace('\n', "\r\n"));
+    }
+    port(&[], 0, "1 up to date");
+
+    folder.file("a.js", "print('second');\n");
+    port(&[], 0, "0 failed\n");
+    folder.file("a.rhai", folder.read("a.rhai").replace("second", "edited"));
+    port(&[], 0, "a.rhai: kept");
+
+    folder.file("a.js", "print('third');\n");
+    let conflict = port(&[], 1, "'a.rhai' has been edited");
+    assert_eq!(printed(), "edited\n");
+
+    let mut script = folder.read("a.rhai");
+    let old_hash = script.find("source ").unwrap()..script.find(',').unwrap();
+    script.replace_range(old_hash, conflict.split('`').nth(1).unwrap());
+    folder.file("a.rhai", script);
+    port(&[], 0, "a.rhai: kept");
+
+    port(&["--force"], 0, "a.rhai: overwritten");
+    assert_eq!(printed(), "third\n");
+
+    folder.file("a.rhai", "print(`by hand`);");
+    port(&[], 1, "was not ported from this file");
+}
+
+#[test]
+fn a_ported_script_shares_a_ported_module_with_the_javascript_that_it_uses() {
+    let folder = Folder::new();
+    folder.file("counter.js", "let count = 0; exports.next = () => ++count;");
+    folder.file("other.js", "exports.next = () => require('./counter').next();");
+    folder.file(
+        "main.js",
+        "print(require('./counter').next(), require('./other').next());",
+    );
+
+    for file in ["main.js", "counter.js", "main.js"] {
+        assert_eq!(agencysh_in(&folder, &["port", "--strict", file]).code, Some(0));
+        assert_eq!(agencysh_in(&folder, &["run", "main.rhai"]).stdout, "1 2\n");
+    }
+    assert!(!folder.path().join("other.rhai").exists());
 }
 
 #[test]
@@ -191,16 +245,23 @@ fn nothing_is_written_outside_of_the_output_folder() {
     let [from, to] = ["in", "work/out"].map(|name| at(name).display().to_string());
     let output = agencysh(&["port", "--force", "--output", &to, &from]);
     assert_eq!(output.code, Some(1));
-    for problem in ["is outside of --output", "is a symbolic link"] {
-        assert_eq!(output.stdout.matches(problem).count(), 2, "{}", output.stdout);
-    }
-    assert!(at("work/out/a.rhai").is_file());
+    assert_eq!(
+        output.stdout.matches("is a symbolic link").count(),
+        2,
+        "{}",
+        output.stdout
+    );
+    assert_eq!(
+        agencysh(&["run", &format!("{to}/a.rhai")]).code,
+        Some(0),
+        "its modules stay where they are"
+    );
     let entries = ["lib", "work"].map(|name| at(name).read_dir().unwrap().count());
     assert_eq!(entries, [2, 1]);
 }
 
 #[test]
-fn modules_are_translated_once_and_their_findings_count_until_they_are_completed() {
+fn the_findings_of_a_module_count_if_it_is_named_and_until_they_are_completed() {
     let folder = Folder::new();
     folder.file("agencysh.toml", "module-path = [\"lib\"]");
     folder.file(
@@ -208,9 +269,13 @@ fn modules_are_translated_once_and_their_findings_count_until_they_are_completed
         format!("exports.rate = () => 19;\nexports.old = () => {{ {UNTRANSLATABLE} }};\n"),
     );
     folder.file("tests/a.js", "print(require('shop/tax').rate());\n");
-    let port = || agencysh_in(&folder, &["port", "--force", "--strict", "tests"]);
+    assert_eq!(agencysh_in(&folder, &["port", "--strict", "tests"]).code, Some(0));
+    assert_eq!(agencysh_in(&folder, &["check", "tests/a.rhai"]).code, Some(0));
+    assert!(!folder.path().join("lib/shop/tax.rhai").exists());
 
-    for summary in ["0 failed\n", "0 failed; 1 existing module script kept\n"] {
+    let port = || agencysh_in(&folder, &["port", "--strict", "tests", "lib"]);
+
+    for summary in ["0 failed; 1 up to date\n", "0 failed; 2 up to date\n"] {
         let result = port();
         assert_eq!(result.code, Some(1));
         assert!(
@@ -220,14 +285,11 @@ fn modules_are_translated_once_and_their_findings_count_until_they_are_completed
     }
     assert!(folder.path().join("lib/shop/tax.rhai").is_file());
 
-    let script = folder.file("lib/shop/tax.rhai", "fn rate() { 7 }\n");
-    let result = port();
-    assert!(result.code == Some(0) && !result.stdout.contains("older"), "{result:?}");
+    let script = folder.read("lib/shop/tax.rhai");
+    let (header, _) = script.split_once("\n\n").unwrap();
+    folder.file("lib/shop/tax.rhai", format!("{header}\nfn rate() {{ 7 }}\n"));
+    assert_eq!(port().code, Some(0));
     assert_eq!(agencysh_in(&folder, &["tests/a.rhai"]).stdout, "7\n");
-
-    let file = std::fs::File::options().write(true).open(script).unwrap();
-    file.set_modified(std::time::SystemTime::UNIX_EPOCH).unwrap();
-    assert!(port().stdout.contains("lib/shop/tax.js: its script is older"));
 }
 
 #[test]
@@ -238,7 +300,16 @@ fn modules_of_the_module_path_go_below_the_output_folder_by_their_names() {
 
     let result = agencysh_in(
         &folder,
-        &["port", "--strict", "--module-path", "lib", "--output", "out", "in"],
+        &[
+            "port",
+            "--strict",
+            "--module-path",
+            "lib",
+            "--output",
+            "out",
+            "in",
+            "lib/shop/tax.js",
+        ],
     );
     assert_eq!(result.code, Some(0), "{result:?}");
     assert_eq!(

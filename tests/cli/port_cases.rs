@@ -83,7 +83,10 @@ fn snapshot_mismatches(copy: &Folder) -> Vec<String> {
     let files = files_below(Path::new(CASES));
     for script in files.iter().filter(|file| has_extension(file, "rhai")) {
         let problem = match fs::read_to_string(copy.path().join(script)) {
-            Ok(actual) => snapshot::mismatch(&actual, &Path::new(CASES).join(script)),
+            Ok(actual) => {
+                let (_header, code) = actual.split_once("\n\n").unwrap();
+                snapshot::mismatch(code, &Path::new(CASES).join(script))
+            }
             Err(_) => Some("there is no translation for this snapshot".to_owned()),
         };
         failures.extend(problem.map(|problem| format!("{}: {problem}", script.display())));
@@ -176,7 +179,7 @@ fn run_and_port(files: &[(&str, &str)]) -> [ProgramOutput; 2] {
     }
 
     let original = offline(&folder, "run", "main.js");
-    offline(&folder, "port", "main.js");
+    offline(&folder, "port", ".");
     [original, offline(&folder, "run", "main.rhai")]
 }
 

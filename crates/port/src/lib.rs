@@ -10,8 +10,8 @@
 //!    tells what other modules offer, those of arangosh included.
 //! 4. `emit` builds the tree of `rhai`, which prints it. For a reader, `rhai::shorten` simplifies it first.
 //!
-//! A text has the same meaning whoever asks for it. For running, no other code is read. `port` has to write the other
-//! files as well, so `project` follows the `requires` to them, and links them with imports, which read better.
+//! A text has the same meaning whoever asks for it. For running, no other code is read. For `port`, `project` also
+//! follows the `requires` to the other files, and links those that are ported with imports, which read better.
 
 mod cancel;
 mod emit;
@@ -86,13 +86,18 @@ pub struct SessionNames {
     pub modules: Vec<String>,
 }
 
-/// A file that was given to [`translate`], or a dependency of such a file.
+/// A file that is to be ported. Both paths are absolute, without `.` and `..`.
+#[derive(Debug, Clone)]
+pub struct FileToPort {
+    /// The JavaScript file.
+    pub source: PathBuf,
+    /// The directory of its script, from which that has to reach the modules that are not ported with it.
+    pub script_directory: PathBuf,
+}
+
+/// The result for a [`FileToPort`].
 #[derive(Debug)]
 pub struct TranslatedFile {
-    /// Its absolute path, without `.` and `..`.
-    pub source: PathBuf,
-    /// Whether the file was passed to [`translate`], rather than found as a dependency.
-    pub is_root: bool,
     /// Its number of lines.
     pub lines: usize,
     /// The script.
@@ -148,12 +153,13 @@ pub enum TranslateError {
     Stopped(#[from] Stop),
 }
 
-/// Translates the root files first, then all files that they require or load. Each file is translated once.
+/// Translates the `roots`, which must be distinct, and returns the results in the same order. The files that they
+/// require or load are only read.
 ///
 /// # Errors
 /// The run has ended.
 pub fn translate(
-    roots: &[PathBuf],
+    roots: &[FileToPort],
     search: &Search,
     files: &dyn Files,
     control: &RunControl,

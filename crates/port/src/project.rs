@@ -1,13 +1,15 @@
-//! Translates files for `port`, together with all that they need.
+//! Translates files for `port`.
 //!
-//! Each file is translated as it is for running. A `require` becomes an `import` where that has the same effect.
+//! Each file is translated as it is for running. A `require` becomes an `import` if its module is ported, now or
+//! earlier, and if that has the same effect. All other modules stay JavaScript. They are read nevertheless, because
+//! they may declare global variables, replace members of modules, or close a cycle.
 
 use std::path::{Path as FilePath, PathBuf};
 use std::sync::Arc;
 
-use agencysh_js::loader::lookup::{Files, Importer, Lookup};
+use agencysh_js::loader::lookup::{Files, Importer, Lookup, script_path, without_js};
 use agencysh_js::loader::translation::Form;
-use agencysh_runtime::script::paths::{Search, normalized};
+use agencysh_runtime::script::paths::{Search, has_extension, is_file_path};
 use foldhash::{HashMap, HashSet};
 
 use crate::emit::{self, Audience};
@@ -18,17 +20,16 @@ use crate::requires::{self, Request, Required, Target};
 use crate::scopes::Scopes;
 use crate::source::Source;
 use crate::unit::{Assignments, Unit};
-use crate::{Finding, TranslateError, TranslatedFile, Translation};
+use crate::{FileToPort, Finding, TranslateError, TranslatedFile, Translation};
 
 type FileId = usize;
 
-pub(crate) fn translate(roots: &[PathBuf], search: &Search, files: &dyn Files) -> Vec<TranslatedFile> {
+pub(crate) fn translate(roots: &[FileToPort], search: &Search, files: &dyn Files) -> Vec<TranslatedFile> {
     let finder = Finder { search, files };
     let mut graph = Graph::default();
     for root in roots {
-        graph.add(normalized(&search.working_dir.join(root)));
+        graph.add(root.source.clone());
     }
-    let root_count = graph.paths.len();
     let sources = graph.discover(&finder);
 
     let lines: Vec<usize> = sources
@@ -41,6 +42,7 @@ pub(crate) fn translate(roots: &[PathBuf], search: &Search, files: &dyn Files) -
         .map(|(id, source)| LinkedUnit::new(source?, id, &graph))
         .collect();
     let mut project = Project {
+        roots,
         finder,
         graph,
         units,
@@ -48,18 +50,11 @@ pub(crate) fn translate(roots: &[PathBuf], search: &Search, files: &dyn Files) -
     };
     project.find_assignments();
 
-    let translations: Vec<_> = (0..lines.len()).map(|id| project.translate(id)).collect();
-    let outcomes = project
-        .units
-        .into_iter()
-        .zip(translations)
-        .zip(project.graph.paths)
-        .enumerate();
+    let translations: Vec<_> = (0..roots.len()).map(|id| project.translate(id)).collect();
+    let outcomes = project.units.into_iter().zip(translations).zip(lines);
     outcomes
-        .map(|(id, ((unit, translation), source))| TranslatedFile {
-            source,
-            is_root: id < root_count,
-            lines: lines[id],
+        .map(|((unit, translation), lines)| TranslatedFile {
+            lines,
             result: unit.map(|_| translation.expect("each unit has a translation")),
         })
         .collect()
@@ -79,6 +74,7 @@ impl Finder<'_> {
             folder: file.parent().unwrap_or(file),
             importer: Importer {
                 is_rhai: false,
+                is_in_rhai_run: false,
                 is_module: graph.form(id) == Form::Module,
             },
         }
@@ -87,7 +83,7 @@ impl Finder<'_> {
     fn requests<'a>(&self, graph: &Graph, id: FileId, scopes: &Scopes<'a>) -> Vec<Request<'a>> {
         let mut requests = requires::requests(&self.lookup(graph, id), scopes);
 
-        // The tree's test support requires most of ArangoDB's test framework, which nobody wants to have ported.
+        // Ours can be imported, while the tree's test support loads most of ArangoDB's test framework.
         for request in &mut requests {
             if let Some(module) = request.sufficient_fallback(scopes) {
                 request.target = Target::Library(module);
@@ -149,7 +145,8 @@ impl Graph {
     }
 
     fn form(&self, id: FileId) -> Form {
-        if self.loaded.contains(&id) {
+        // An include file may be ported without the suite that loads it.
+        if self.loaded.contains(&id) || has_extension(&self.paths[id], "inc") {
             Form::Script
         } else if self.needs.iter().any(|needs| needs.contains(&id)) {
             Form::Module
@@ -204,6 +201,8 @@ impl LinkedUnit {
 }
 
 struct Project<'a> {
+    /// They have the first ids.
+    roots: &'a [FileToPort],
     finder: Finder<'a>,
     graph: Graph,
     units: Vec<Result<LinkedUnit, TranslateError>>,
@@ -239,11 +238,19 @@ impl Project<'_> {
 
     fn required(&self, id: FileId, request: &Request<'_>, scopes: &Scopes<'_>) -> Option<Required> {
         let (interface, path) = match &request.target {
-            Target::File { file, import_path } => (self.importable(id, file), import_path),
+            Target::File { file, import_path } if self.is_root(file) => {
+                (self.importable(id, file), import_path.clone())
+            }
+            Target::File { file, import_path } => (
+                self.importable(id, file),
+                self.path_from_script(id, &without_js(file), import_path),
+            ),
             Target::Script { file, import_path } => {
-                let text = self.finder.files.read(file).ok();
-                let interface = text.and_then(|text| Interface::of_script(&text));
-                (interface.map(Arc::new), import_path)
+                let interface = self.script_interface(file).map(Arc::new);
+                (
+                    interface,
+                    self.path_from_script(id, &file.with_extension(""), import_path),
+                )
             }
             Target::Library(module) => return Some(Required::Module(module.clone())),
             Target::AtRunTime(_) => return None,
@@ -252,18 +259,40 @@ impl Project<'_> {
 
         // An import runs the module at once, so it can only stand where the `require` is certain to be reached.
         Some(match interface.filter(|_| !request.is_load) {
-            Some(interface) if request.is_top_level(scopes) => Required::Module(Module {
-                path: path.clone(),
-                interface,
-            }),
-            interface => Required::Object(path.clone(), interface),
+            Some(interface) if request.is_top_level(scopes) => Required::Module(Module { path, interface }),
+            interface => Required::Object(path, interface),
         })
+    }
+
+    fn is_root(&self, file: &FilePath) -> bool {
+        self.graph.ids.get(file).is_some_and(|id| *id < self.roots.len())
+    }
+
+    /// Returns whether a JavaScript file is being ported, or has a script beside it that can be imported.
+    fn is_ported(&self, file: &FilePath) -> bool {
+        self.is_root(file) || self.script_interface(&script_path(file)).is_some()
+    }
+
+    fn script_interface(&self, script: &FilePath) -> Option<Interface> {
+        if !self.finder.files.is_file(script) {
+            return None;
+        }
+        Interface::of_script(&self.finder.files.read(script).ok()?)
+    }
+
+    /// Returns the path by which the script of `importer` reaches a module that stays where it is. `from_source` is the
+    /// path by which its source does.
+    fn path_from_script(&self, importer: FileId, module: &FilePath, from_source: &str) -> String {
+        match self.roots.get(importer) {
+            Some(root) if is_file_path(from_source) => requires::relative_import_path(module, &root.script_directory),
+            _ => from_source.to_owned(),
+        }
     }
 
     /// The interface of `file`, if `importer` can import it: imports must not form a cycle.
     fn importable(&self, importer: FileId, file: &FilePath) -> Option<Arc<Interface>> {
         let id = *self.graph.ids.get(file)?;
-        if self.graph.reaches(id, importer) {
+        if !self.is_ported(file) || self.graph.reaches(id, importer) {
             return None;
         }
         self.units[id].as_ref().ok()?.interface.clone()
@@ -278,6 +307,7 @@ impl Project<'_> {
             if let Target::File { file, import_path } = &request.target
                 && self.interface_of(file).is_some_and(|interface| interface.is_reordered)
                 && request.is_enumerated(&scopes)
+                && self.is_ported(file)
             {
                 findings.push(Finding {
                     line: unit.source.line_of(request.call.span.start),

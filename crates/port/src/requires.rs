@@ -4,7 +4,7 @@ use std::path::{Path as FilePath, PathBuf};
 use std::sync::Arc;
 
 use agencysh_js::loader::lookup::{Found, Inclusion, Lookup, ShellModule, comes_with_arangosh, without_js};
-use agencysh_runtime::script::paths::{has_extension, is_file_path, normalized};
+use agencysh_runtime::script::paths::{has_extension, is_file_path, normalized, relative_path};
 use agencysh_runtime::source::stdlib;
 
 use crate::interface::{Interface, Module};
@@ -47,7 +47,7 @@ pub(crate) enum Target {
     },
     /// A module of arangosh that is named by the path of its file, or our fallback for ArangoDB's test support.
     Library(Module),
-    /// A module that is found at run time. `port` writes these files, as the name may mean any of them.
+    /// A module that is found at run time. The name may mean any of these files.
     AtRunTime(Vec<PathBuf>),
     Missing(String),
 }
@@ -257,18 +257,14 @@ fn import_path(file: &FilePath, folder: &FilePath, module_folder: Option<&PathBu
         return name.into_owned();
     }
 
-    // Only the directories are compared, because `shape.js` may stand beside a directory `shape`.
-    let common = file
-        .parent()
-        .unwrap_or(&file)
-        .components()
-        .zip(folder.components())
-        .take_while(|(ours, theirs)| ours == theirs)
-        .count();
-    let up = "../".repeat(folder.components().count() - common);
-    let down: PathBuf = file.components().skip(common).collect();
-    let up = if up.is_empty() { "./" } else { &up };
-    format!("{up}{}", down.display())
+    relative_import_path(&file, folder)
+}
+
+/// The path of a module, given without its extension, in an `import` of a file in `folder`.
+pub(crate) fn relative_import_path(module: &FilePath, folder: &FilePath) -> String {
+    let relative = relative_path(module, folder);
+    let prefix = if relative.starts_with("..") { "" } else { "./" };
+    format!("{prefix}{}", relative.display())
 }
 
 /// Evaluates a path as far as it consists of literals, constants, `__dirname` and functions that join paths.

@@ -34,6 +34,11 @@ impl Files for Tree {
 
 /// Translates the first of some files below `/tree`, whose module path is `modules`.
 fn translate_tree(files: &[(&str, &str)]) -> Vec<TranslatedFile> {
+    translate_first(1, files)
+}
+
+/// As [`translate_tree`], for the first `count` files.
+fn translate_first(count: usize, files: &[(&str, &str)]) -> Vec<TranslatedFile> {
     let root = Path::new("/tree");
     let tree = Tree(
         files
@@ -45,7 +50,11 @@ fn translate_tree(files: &[(&str, &str)]) -> Vec<TranslatedFile> {
         module_path: vec![root.join("modules")],
         working_dir: root.to_owned(),
     };
-    translate(&[files[0].0.into()], &search, &tree, &RunControl::default()).unwrap()
+    let roots = files[..count].iter().map(|(name, _)| crate::FileToPort {
+        source: root.join(name),
+        script_directory: root.join(name).parent().unwrap().to_owned(),
+    });
+    translate(&Vec::from_iter(roots), &search, &tree, &RunControl::default()).unwrap()
 }
 
 fn translation(source: &str) -> Translation {
@@ -93,41 +102,32 @@ fn an_escaped_surrogate_pair_is_one_character() {
 }
 
 #[test]
-fn all_files_that_a_root_needs_are_translated_once() {
+fn the_files_that_a_root_needs_are_read_but_not_translated() {
     let main = "const helper = require('@shop/helper');
         const folder = './tasks/';
         require(folder + ARGUMENTS[0]);
-        require('internal').load('/tree/' + 'common.inc');";
+        require('internal').load('/tree/' + 'common.inc');
+        print(ofModule, ofTask, ofInclude, ofUnused);";
     let files = translate_tree(&[
         ("main.js", main),
         ("modules/@shop/helper.js", "require('./other');"),
-        ("modules/@shop/other.js", "require('@shop/helper');"),
-        ("modules/@shop/unused.js", ""),
-        ("tasks/one.js", ""),
+        (
+            "modules/@shop/other.js",
+            "require('@shop/helper'); global.ofModule = 1;",
+        ),
+        ("modules/@shop/unused.js", "global.ofUnused = 1;"),
+        ("tasks/one.js", "global.ofTask = 1;"),
         ("tasks/notes.txt", ""),
-        ("common.inc", "1;"),
+        ("common.inc", "var ofInclude = 1;"),
     ]);
 
-    let names: Vec<_> = files
-        .iter()
-        .map(|file| file.source.strip_prefix("/tree").unwrap().to_str().unwrap())
-        .collect();
-    assert_eq!(
-        names,
-        [
-            "main.js",
-            "modules/@shop/helper.js",
-            "tasks/one.js",
-            "common.inc",
-            "modules/@shop/other.js"
-        ]
-    );
-    assert_eq!(files.iter().filter(|file| file.is_root).count(), 1);
+    assert_eq!(files.len(), 1);
+    let translation = files[0].result.as_ref().unwrap();
+    assert_eq!(translation.undeclared_names, ["ofUnused"]);
     assert!(
-        files
-            .iter()
-            .all(|file| file.result.as_ref().unwrap().findings.is_empty()),
-        "{files:?}"
+        translation.text.contains("js::require(\"@shop/helper\")"),
+        "{}",
+        translation.text
     );
 }
 
@@ -282,13 +282,16 @@ fn literals_keep_their_line_breaks() {
 
 #[test]
 fn imports_keep_their_names_and_calls_their_arguments() {
-    let files = translate_tree(&[
-        ("main.js", "const LH = require('log-helper');\nLH.wait(1);"),
-        (
-            "modules/log-helper.js",
-            "exports.wait = function (id, seconds = 2) { print(id, seconds); };",
-        ),
-    ]);
+    let files = translate_first(
+        2,
+        &[
+            ("main.js", "const LH = require('log-helper');\nLH.wait(1);"),
+            (
+                "modules/log-helper.js",
+                "exports.wait = function (id, seconds = 2) { print(id, seconds); };",
+            ),
+        ],
+    );
     let text = &files[0].result.as_ref().unwrap().text;
     assert!(
         text.starts_with("import \"log-helper\" as LH;\n") && text.ends_with("\nLH::wait(1);\n"),

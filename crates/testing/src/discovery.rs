@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use agencysh_runtime::script::read_script_bytes;
 use agencysh_syntax::index::ScriptIndex;
 
+use crate::PortHeader;
 use crate::protocols::TEST_MODULE_PREFIX;
 
 /// Prefix of the names of test functions.
@@ -102,23 +103,18 @@ fn is_suite_to_run(path: &Path) -> bool {
         return is_ported_suite(path);
     }
 
-    let translation = path.with_extension("rhai");
-    let is_replaced = translation.is_file() && newer_original(&translation).is_none();
     // Not every host has the translator.
-    cfg!(feature = "javascript") && !is_replaced && is_ported_suite(path)
+    cfg!(feature = "javascript") && !has_current_translation(path) && is_ported_suite(path)
 }
 
-/// The JavaScript file (`NAME.js` or `NAME.inc`) beside a script, if it is newer than the script.
-pub(crate) fn newer_original(script: &Path) -> Option<PathBuf> {
-    let stem = has_extension(script, "rhai").then(|| script.with_extension(""))?;
-    let original = if has_extension(&stem, "inc") {
-        stem
-    } else {
-        script.with_extension("js")
+/// Returns whether the script beside a JavaScript file says that it was ported from the present contents of that file.
+fn has_current_translation(source: &Path) -> bool {
+    let script = source.with_extension("rhai");
+    let Some(header) = text_of(&script).and_then(|text| PortHeader::read(&script, &text)) else {
+        return false;
     };
-
-    let modified = |path: &Path| path.metadata().and_then(|data| data.modified()).ok();
-    (modified(&original)? > modified(script)?).then_some(original)
+    #[expect(clippy::disallowed_methods, reason = "the user names the tests")]
+    read_script_bytes(source).is_ok_and(|contents| PortHeader::hash(&contents) == header.source_hash)
 }
 
 /// Returns whether a file is a jsunity or mocha suite, or a translation of one. The file name does not show that.

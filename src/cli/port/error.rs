@@ -13,14 +13,20 @@ use crate::host::{HostError, ScriptFileError};
 pub(super) enum PortError {
     #[error(transparent)]
     Translate(#[from] TranslateError),
-    #[error("its script is outside of --output; name a directory that contains this module, too")]
+    #[error("its script is outside of --output; name a directory that contains it")]
     OutsideOfOutput,
     #[error(transparent)]
     SymbolicLink(io::Error),
     #[error("'{}' is the script of '{}' already", .path.display(), .other.display())]
     PathTaken { path: PathBuf, other: PathBuf },
-    #[error("'{}' exists already; --force overwrites it", .0.display())]
+    #[error("'{}' exists, and was not ported from this file; --force overwrites it", .0.display())]
     Exists(PathBuf),
+    #[error(
+        "it has changed, and '{}' has been edited; make the same change there and write `source {source_hash}` \
+         into the comment at its top, or discard the edits with --force",
+        .path.display()
+    )]
+    Conflict { path: PathBuf, source_hash: String },
     #[error("'{}' is not a regular file", .0.display())]
     NotAFile(PathBuf),
     #[error("{}", with_causes(.0))]

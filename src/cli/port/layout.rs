@@ -34,10 +34,6 @@ impl Layout {
         }
     }
 
-    pub(super) fn is_in_given_folder(&self, source: &Path) -> bool {
-        relative_to(&self.folders, source).is_some()
-    }
-
     /// Returns the path for the script of a source.
     ///
     /// # Errors

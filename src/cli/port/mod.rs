@@ -12,13 +12,14 @@ mod report;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::time::SystemTime;
 
 use agencysh_natives::js::loader::lookup::CheckedFiles;
 use agencysh_os::atomic_file;
-use agencysh_port::{Finding, TranslatedFile, Translation};
-use agencysh_runtime::script::paths::{absolute_file, shortest_path};
+use agencysh_port::{FileToPort, Finding, Translation};
+use agencysh_runtime::script::paths::{Search, absolute_file, normalized, shortest_path};
+use agencysh_runtime::script::{read_script_bytes, strip_bom_and_shebang};
 use agencysh_syntax::index::ScriptIndex;
+use agencysh_testing::PortHeader;
 use clap::Args;
 use error::PortError;
 use layout::Layout;
@@ -26,7 +27,7 @@ use layout::Layout;
 use super::project::{ModuleSettings, Project};
 use super::script_files::files_below;
 use super::{CommandResult, ExitCode, GlobalOptions, UsageError, options, output};
-use crate::host::{Host, HostBuilder, read_script};
+use crate::host::{Host, HostBuilder};
 
 #[derive(Debug, Args)]
 pub(super) struct PortOptions {
@@ -36,23 +37,23 @@ pub(super) struct PortOptions {
     /// Write the scripts to this directory instead of beside the sources
     #[arg(long, value_name = "DIR", conflicts_with = "stdout")]
     output: Option<PathBuf>,
-    /// Print the scripts instead of writing files; required modules are not printed
+    /// Print the scripts instead of writing files
     #[arg(long)]
     stdout: bool,
-    /// Overwrite existing translations of the given files, and of the files in the given directories
+    /// Also overwrite scripts that have been edited or written by hand, and list them
     #[arg(long)]
     force: bool,
-    /// Exit with code 1 when something in a file or its modules could not be translated
+    /// Exit with code 1 when something could not be translated
     #[arg(long)]
     strict: bool,
 }
 
-/// Files with the same module settings, which are translated together.
-struct Batch {
-    builder: HostBuilder,
-    /// The canonical module directories.
-    module_path: Vec<PathBuf>,
-    files: Vec<TranslatedFile>,
+/// A file that is about to be translated.
+struct SourceFile {
+    path: PathBuf,
+    /// It is taken before the translator reads the file, so that a change in between makes the script outdated.
+    hash: String,
+    script: PathBuf,
 }
 
 /// The result of porting one file.
@@ -75,35 +76,39 @@ struct Script {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum ScriptStatus {
+    /// The script is new, or replaces a translation that nobody has edited.
     Translated,
-    /// The script of a module existed already.
+    /// The script was up to date.
+    Unchanged,
+    /// The script has been edited, and its source has not changed.
     Kept,
-    /// Like `Kept`, but the script is older than its source and differs from the new translation.
-    Outdated,
+    /// --force has discarded edits.
+    Overwritten,
 }
 
-/// Translates all files, and the modules that they require.
+/// Translates the files of the command line.
 pub(super) fn run(options: &GlobalOptions, args: &PortOptions) -> CommandResult {
-    let mut batches = translate(&args.paths, &options.offline_builder()?)?;
+    let builder = options.offline_builder()?;
     let mut layout = Layout::new(&args.paths, args.output.as_deref());
 
-    let mut written: Vec<Vec<PortedFile>> = Vec::new();
-    for Batch { files, module_path, .. } in &mut batches {
-        let ported = files
-            .drain(..)
-            .map(|file| write(file, options, args, &mut layout, module_path));
-        written.push(ported.collect());
+    let mut batches = Vec::new();
+    for (settings, sources) in sources_by_settings(&args.paths, &builder)? {
+        let builder = settings.apply(builder.clone());
+        let search = options::build(builder.clone())?.javascript_search();
+        let files = port_together(sources, &search, &mut layout, options, args);
+        let folders = layout.output_module_path(&search.module_path);
+        batches.push((builder.prepend_module_folders(folders), files));
     }
 
-    for (batch, files) in batches.into_iter().zip(&mut written) {
-        let folders = layout.output_module_path(&batch.module_path);
-        let host = options::build(batch.builder.prepend_module_folders(folders))?;
-        for file in files {
+    let mut files = Vec::new();
+    for (builder, batch) in batches {
+        let host = options::build(builder)?;
+        for mut file in batch {
             file.check(&host);
+            files.push(file);
         }
     }
 
-    let files: Vec<PortedFile> = written.into_iter().flatten().collect();
     report::print(options.format, args.stdout, &files);
 
     let has_failed = files.iter().any(|file| file.script.is_err());
@@ -115,8 +120,11 @@ pub(super) fn run(options: &GlobalOptions, args: &PortOptions) -> CommandResult 
     })
 }
 
-/// Translates the files of the command line and their modules, each once.
-fn translate(paths: &[PathBuf], builder: &HostBuilder) -> CommandResult<Vec<Batch>> {
+/// Returns the files of the command line, each once, grouped by the module settings of their projects.
+fn sources_by_settings(
+    paths: &[PathBuf],
+    builder: &HostBuilder,
+) -> CommandResult<BTreeMap<ModuleSettings, Vec<PathBuf>>> {
     let mut roots = BTreeSet::new();
     let mut groups: BTreeMap<ModuleSettings, Vec<PathBuf>> = BTreeMap::new();
     // All files of a directory have the same settings.
@@ -140,155 +148,172 @@ fn translate(paths: &[PathBuf], builder: &HostBuilder) -> CommandResult<Vec<Batc
         }
     }
 
-    let mut modules = BTreeSet::new();
-    let mut batches = Vec::new();
-    for (settings, own_roots) in groups {
-        let builder = settings.apply(builder.clone());
-        let search = options::build(builder.clone())?.javascript_search();
-        let mut files = agencysh_port::translate(
-            &own_roots,
-            &search,
-            &CheckedFiles(|_: &Path| Ok(())),
-            &Default::default(),
-        )
+    Ok(groups)
+}
+
+/// Translates and writes files that find their modules in the same places.
+fn port_together(
+    paths: Vec<PathBuf>,
+    search: &Search,
+    layout: &mut Layout,
+    options: &GlobalOptions,
+    args: &PortOptions,
+) -> Vec<PortedFile> {
+    let mut ported = Vec::new();
+    let mut sources = Vec::new();
+    for path in paths {
+        match SourceFile::new(&path, layout, &search.module_path) {
+            Ok(source) => sources.push(source),
+            Err(error) => ported.push(PortedFile::new(&path, 0, Err(error))),
+        }
+    }
+
+    let roots: Vec<FileToPort> = sources.iter().map(SourceFile::to_port).collect();
+    let translated = agencysh_port::translate(&roots, search, &CheckedFiles(|_: &Path| Ok(())), &Default::default())
         .expect("nothing stops this translation");
-
-        // A file that is a root of another batch gets the settings of its own project.
-        files.retain(|file| file.is_root || (!roots.contains(&file.source) && modules.insert(file.source.clone())));
-        batches.push(Batch {
-            builder,
-            module_path: search.module_path,
-            files,
-        });
+    for (source, file) in sources.iter().zip(translated) {
+        let outcome = match file.result {
+            Ok(translation) => source.write_script(translation, options, args),
+            Err(error) => Err(error.into()),
+        };
+        ported.push(PortedFile::new(&source.path, file.lines, outcome));
     }
-    Ok(batches)
+    ported
 }
 
-/// Writes or prints the script for a file, unless an existing script must be kept.
-fn write(
-    file: TranslatedFile,
-    options: &GlobalOptions,
-    args: &PortOptions,
-    layout: &mut Layout,
-    module_path: &[PathBuf],
-) -> PortedFile {
-    let TranslatedFile {
-        source,
-        is_root,
-        lines,
-        result,
-    } = file;
-
-    let outcome = result
-        .map_err(PortError::from)
-        .and_then(|translation| write_script(&source, is_root, translation, options, args, layout, module_path));
-    let (script, findings) = match outcome {
-        Ok((script, findings)) => (Ok(script), findings),
-        Err(problem) => (Err(problem), Vec::new()),
-    };
-    PortedFile {
-        source: shortest_path(&source),
-        lines,
-        script,
-        findings,
-    }
-}
-
-fn write_script(
-    source: &Path,
-    is_root: bool,
-    translation: Translation,
-    options: &GlobalOptions,
-    args: &PortOptions,
-    layout: &mut Layout,
-    module_path: &[PathBuf],
-) -> Result<(Script, Vec<Finding>), PortError> {
-    if args.stdout {
-        if is_root {
-            output::write(&translation.text);
+impl SourceFile {
+    fn new(path: &Path, layout: &mut Layout, module_path: &[PathBuf]) -> Result<Self, PortError> {
+        // A pipe would be empty for the translator.
+        if !path.is_file() {
+            return Err(PortError::NotAFile(path.to_owned()));
         }
-        return Ok(new_script(None, translation));
+        Ok(Self {
+            path: path.to_owned(),
+            hash: PortHeader::hash(&read_script_bytes(path).map_err(PortError::Read)?),
+            script: layout.script_path(path, module_path)?,
+        })
     }
 
-    let path = layout.script_path(source, module_path)?;
-    let may_replace = args.force && (is_root || layout.is_in_given_folder(source));
-    if path.exists() && !may_replace {
-        if is_root {
-            return Err(PortError::Exists(path));
+    fn to_port(&self) -> FileToPort {
+        FileToPort {
+            source: self.path.clone(),
+            script_directory: normalized(atomic_file::parent_folder(&absolute_file(&self.script))),
         }
-        return kept_script(source, path, translation);
     }
 
-    let permitted = options.check_output_path(&path).map_err(std::io::Error::other);
-    match permitted.and_then(|()| write_with_folders(&path, &translation.text, may_replace)) {
-        Ok(()) => Ok(new_script(Some(path), translation)),
-        Err(error) => Err(PortError::Io { path, error }),
+    /// Writes or prints the script, unless an existing one must be kept.
+    fn write_script(
+        &self,
+        translation: Translation,
+        options: &GlobalOptions,
+        args: &PortOptions,
+    ) -> Result<(Script, Vec<Finding>), PortError> {
+        let mut script = Script {
+            path: None,
+            text: PortHeader::prepend(&self.script, &self.path, &self.hash, &translation.text),
+            source_lines: [vec![1; PortHeader::LINES], translation.source_lines].concat(),
+            status: ScriptStatus::Translated,
+        };
+        if args.stdout {
+            output::write(&script.text);
+            return Ok((script, translation.findings));
+        }
+
+        script.path = Some(self.script.clone());
+        let existing = self.existing_script()?;
+        if let Some(existing) = &existing {
+            script.status = self.decide(existing, &script.text, args.force)?;
+        }
+
+        match (script.status, existing) {
+            (ScriptStatus::Unchanged, _) => {}
+            (ScriptStatus::Kept, Some(edited)) => {
+                let findings = self.remaining_findings(&edited, translation.findings);
+                script.text = strip_bom_and_shebang(edited);
+                script.source_lines.clear();
+                return Ok((script, findings));
+            }
+            (_, existing) => self
+                .save(&script.text, existing.is_some(), options)
+                .map_err(|error| PortError::Io {
+                    path: self.script.clone(),
+                    error,
+                })?,
+        }
+        Ok((script, translation.findings))
     }
-}
 
-fn write_with_folders(path: &Path, text: &str, may_replace: bool) -> std::io::Result<()> {
-    fs::create_dir_all(atomic_file::parent_folder(path))?;
-    if may_replace {
-        atomic_file::replace(path, text)
-    } else {
-        atomic_file::create(path, text, atomic_file::DEFAULT_MODE)
-    }
-}
-
-fn new_script(path: Option<PathBuf>, translation: Translation) -> (Script, Vec<Finding>) {
-    let script = Script {
-        path,
-        text: translation.text,
-        source_lines: translation.source_lines,
-        status: ScriptStatus::Translated,
-    };
-    (script, translation.findings)
-}
-
-/// Reads the existing script of a module. The source's findings are reported as long as the script has gaps.
-fn kept_script(source: &Path, path: PathBuf, translation: Translation) -> Result<(Script, Vec<Finding>), PortError> {
-    if !path.is_file() {
-        return Err(PortError::NotAFile(path));
-    }
-    let text = read_script(&path).map_err(PortError::Read)?;
-
-    if text == translation.text {
-        let (mut script, findings) = new_script(Some(path), translation);
-        script.status = ScriptStatus::Kept;
-        return Ok((script, findings));
+    fn existing_script(&self) -> Result<Option<String>, PortError> {
+        if !self.script.exists() {
+            return Ok(None);
+        }
+        if !self.script.is_file() {
+            return Err(PortError::NotAFile(self.script.clone()));
+        }
+        let bytes = read_script_bytes(&self.script).map_err(PortError::Read)?;
+        Ok(Some(String::from_utf8_lossy(&bytes).into_owned()))
     }
 
-    let status = if modified(&path) < modified(source) {
-        ScriptStatus::Outdated
-    } else {
-        ScriptStatus::Kept
-    };
+    /// Decides what becomes of an `existing` script, given the `new` one.
+    fn decide(&self, existing: &str, new: &str, is_forced: bool) -> Result<ScriptStatus, PortError> {
+        if existing.lines().eq(new.lines()) {
+            return Ok(ScriptStatus::Unchanged);
+        }
 
-    let has_gaps = ScriptIndex::new(text.clone()).has_tokens(&["js", "::", "unsupported"]);
-    let findings = match translation.findings {
-        _ if !has_gaps => Vec::new(),
-        findings if findings.is_empty() => vec![Finding {
+        // The hash still identifies a source that has been renamed.
+        let header = PortHeader::read(&self.script, existing);
+        match header.filter(|header| header.source == self.path || header.source_hash == self.hash) {
+            Some(header) if !header.is_edited => Ok(ScriptStatus::Translated),
+            _ if is_forced => Ok(ScriptStatus::Overwritten),
+            Some(header) if header.source_hash == self.hash => Ok(ScriptStatus::Kept),
+            Some(_) => Err(PortError::Conflict {
+                path: self.script.clone(),
+                source_hash: self.hash.clone(),
+            }),
+            None => Err(PortError::Exists(self.script.clone())),
+        }
+    }
+
+    fn save(&self, text: &str, may_replace: bool, options: &GlobalOptions) -> std::io::Result<()> {
+        options.check_output_path(&self.script).map_err(std::io::Error::other)?;
+        fs::create_dir_all(atomic_file::parent_folder(&self.script))?;
+        if may_replace {
+            atomic_file::replace(&self.script, text)
+        } else {
+            atomic_file::create(&self.script, text, atomic_file::DEFAULT_MODE)
+        }
+    }
+
+    /// The findings of the source count as long as the `edited` script has a place without a translation.
+    fn remaining_findings(&self, edited: &str, of_source: Vec<Finding>) -> Vec<Finding> {
+        if !ScriptIndex::new(edited.to_owned()).has_tokens(&["js", "::", "unsupported"]) {
+            return Vec::new();
+        }
+        if !of_source.is_empty() {
+            return of_source;
+        }
+        vec![Finding {
             line: 1,
-            construct: format!("a place in the existing '{}'", path.display()),
-            advice: "complete it, or remove the script to have the module translated again".to_owned(),
-        }],
-        findings => findings,
-    };
-
-    let script = Script {
-        path: Some(path),
-        text,
-        source_lines: Vec::new(),
-        status,
-    };
-    Ok((script, findings))
-}
-
-fn modified(file: &Path) -> Option<SystemTime> {
-    file.metadata().and_then(|metadata| metadata.modified()).ok()
+            construct: format!("a place in the existing '{}'", self.script.display()),
+            advice: "complete it, or translate the file again with --force".to_owned(),
+        }]
+    }
 }
 
 impl PortedFile {
+    fn new(source: &Path, lines: usize, outcome: Result<(Script, Vec<Finding>), PortError>) -> Self {
+        let (script, findings) = match outcome {
+            Ok((script, findings)) => (Ok(script), findings),
+            Err(error) => (Err(error), Vec::new()),
+        };
+        Self {
+            source: shortest_path(source),
+            lines,
+            script,
+            findings,
+        }
+    }
+
     /// Adds a finding for each error that `check` reports in the script.
     fn check(&mut self, host: &Host) {
         let Ok(script) = &self.script else { return };

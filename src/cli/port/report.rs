@@ -21,7 +21,7 @@ const MAX_GROUPS: usize = 40;
 /// Number of locations shown for each finding in a shortened report.
 const MAX_PLACES: usize = 3;
 
-/// Number of failed files, and of outdated scripts, in the text.
+/// Number of failed files, and of edited scripts, in the text.
 const MAX_FILES: usize = 20;
 
 #[derive(Serialize)]
@@ -30,7 +30,9 @@ struct Summary {
     lines: usize,
     complete: usize,
     failed: usize,
-    /// Modules whose existing scripts were left as they are.
+    /// Scripts that were up to date.
+    unchanged: usize,
+    /// Scripts that were left as they are, because they have been edited.
     kept: usize,
     findings: usize,
 }
@@ -83,9 +85,13 @@ impl Summary {
                 .filter(|file| file.script.is_ok() && file.findings.is_empty())
                 .count(),
             failed: files.len() - scripts.len(),
+            unchanged: scripts
+                .iter()
+                .filter(|script| script.status == ScriptStatus::Unchanged)
+                .count(),
             kept: scripts
                 .iter()
-                .filter(|script| script.status != ScriptStatus::Translated)
+                .filter(|script| script.status == ScriptStatus::Kept)
                 .count(),
             findings: files.iter().map(|file| file.findings.len()).sum(),
         }
@@ -97,6 +103,7 @@ impl Summary {
             lines,
             complete,
             failed,
+            unchanged,
             kept,
             findings,
         } = *self;
@@ -107,8 +114,11 @@ impl Summary {
             files - complete - failed,
             count(findings, "place"),
         );
+        if unchanged > 0 {
+            line += &format!("; {unchanged} up to date");
+        }
         if kept > 0 {
-            line += &format!("; {} kept", count(kept, "existing module script"));
+            line += &format!("; {} kept", count(kept, "edited script"));
         }
         line
     }
@@ -126,7 +136,8 @@ fn file_json(file: &PortedFile) -> Value {
         "status": match script.map(|script| script.status) {
             Some(ScriptStatus::Translated) => "translated",
             Some(ScriptStatus::Kept) => "kept",
-            Some(ScriptStatus::Outdated) => "outdated",
+            Some(ScriptStatus::Unchanged) => "unchanged",
+            Some(ScriptStatus::Overwritten) => "overwritten",
             None => "failed",
         },
         "lines": file.lines,
@@ -200,21 +211,33 @@ fn count_of(places: &[(&Path, usize)]) -> String {
     )
 }
 
-/// The files that have no script, or an outdated one.
+/// The files that have no script, or one that had been edited. The list of discarded edits is never shortened.
 fn file_lines(files: &[PortedFile]) -> Vec<String> {
-    let (mut outdated, mut failed) = (Vec::new(), Vec::new());
+    let mut kept = Vec::new();
+    let mut overwritten = Vec::new();
+    let mut failed = Vec::new();
     for file in files {
-        let source = file.source.display();
         match &file.script {
-            Ok(script) if script.status == ScriptStatus::Outdated => outdated.push(format!(
-                "{source}: its script is older than this source; `agencysh port --force {source}` replaces it"
-            )),
-            Ok(_) => {}
-            Err(problem) => failed.push(format!("{source}: not translated: {problem}")),
+            Ok(script) => {
+                let path = script.path.as_ref().unwrap_or(&file.source).display();
+                match script.status {
+                    ScriptStatus::Kept => kept.push(format!("{path}: kept, because it has been edited")),
+                    ScriptStatus::Overwritten => {
+                        overwritten.push(format!("{path}: overwritten; its edits are discarded"))
+                    }
+                    ScriptStatus::Translated | ScriptStatus::Unchanged => {}
+                }
+            }
+            Err(problem) => failed.push(format!("{}: not translated: {problem}", file.source.display())),
         }
     }
 
-    [shortened(outdated, "outdated script"), shortened(failed, "failed file")].concat()
+    [
+        shortened(kept, "edited script"),
+        overwritten,
+        shortened(failed, "failed file"),
+    ]
+    .concat()
 }
 
 fn shortened(mut lines: Vec<String>, noun: &str) -> Vec<String> {

@@ -152,6 +152,9 @@ pub enum Inclusion {
 pub struct Importer {
     /// Whether it is in Rhai. It then gets the ported version of a file, if there is one.
     pub is_rhai: bool,
+    /// Whether the script of the run is in Rhai. JavaScript then gets the ported version of a module, too. Otherwise
+    /// both versions would be loaded, each with a state of its own.
+    pub is_in_rhai_run: bool,
     /// Whether it runs as a module, and not as a script.
     pub is_module: bool,
 }
@@ -210,12 +213,12 @@ impl Lookup<'_> {
     pub fn candidates(&self, inclusion: Inclusion, name: &str) -> Vec<PathBuf> {
         let bases = self.bases(inclusion, name);
         let paths = bases.iter().map(|base| normalized(&base.join(name)));
-        paths.flat_map(|path| self.spellings(&path)).collect()
+        paths.flat_map(|path| self.spellings(inclusion, &path)).collect()
     }
 
     /// Returns the directories to which a name may be relative, in their order.
     pub fn bases(&self, inclusion: Inclusion, name: &str) -> Vec<PathBuf> {
-        let Importer { is_rhai, is_module } = self.importer;
+        let Importer { is_rhai, is_module, .. } = self.importer;
         let (own, working_dir) = (self.folder.to_owned(), self.search.working_dir.clone());
         let module_path = self.search.module_path.iter().cloned();
 
@@ -236,13 +239,18 @@ impl Lookup<'_> {
 
     /// Returns a path with each extension that it may have. The language of the importer comes first, so that a tree
     /// can be ported file by file.
-    fn spellings(&self, path: &Path) -> Vec<PathBuf> {
+    fn spellings(&self, inclusion: Inclusion, path: &Path) -> Vec<PathBuf> {
         if has_extension(path, "rhai") {
             return vec![path.to_owned()];
         }
 
         let mut files = vec![path.to_owned(), suffixed(path, ".js"), suffixed(path, ".json")];
-        let position = if self.importer.is_rhai { 0 } else { files.len() };
+        let shares_ported_module = inclusion == Inclusion::Require && self.importer.is_in_rhai_run;
+        let position = if self.importer.is_rhai || shares_ported_module {
+            0
+        } else {
+            files.len()
+        };
         files.insert(position, script_path(path));
         files
     }
@@ -264,7 +272,7 @@ impl Lookup<'_> {
 
     /// Tries a path as `require` does.
     fn file_at(&self, path: &Path) -> Option<PathBuf> {
-        let mut files = self.spellings(path).into_iter();
+        let mut files = self.spellings(Inclusion::Require, path).into_iter();
         files.find(|file| self.files.is_file(file))
     }
 

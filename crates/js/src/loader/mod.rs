@@ -108,6 +108,7 @@ pub fn with_lookup<T>(resolver: &Resolver, name: &str, action: impl FnOnce(&Look
         folder: &search.directory_of(name),
         importer: Importer {
             is_rhai: !resolver.sources.is_translated(name),
+            is_in_rhai_run: script.as_deref().is_some_and(|script| has_extension(script, "rhai")),
             is_module: resolver.linker.module(file).is_some(),
         },
     })

@@ -71,3 +71,16 @@ pub fn shortest_path(path: &Path) -> PathBuf {
         relative => relative.unwrap_or(path).to_owned(),
     }
 }
+
+/// Returns the path that leads from a directory to a file. Both must be absolute and [`normalized`].
+pub fn relative_path(file: &Path, directory: &Path) -> PathBuf {
+    // Only the directories are compared, because the module `shape` may stand beside a directory `shape`.
+    let parents = parent_folder(file).components();
+    let common = parents
+        .zip(directory.components())
+        .take_while(|(ours, theirs)| ours == theirs)
+        .count();
+
+    let up = directory.components().skip(common).map(|_| Component::ParentDir);
+    up.chain(file.components().skip(common)).collect()
+}

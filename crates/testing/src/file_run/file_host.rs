@@ -5,10 +5,11 @@ use std::path::Path;
 
 use agencysh_cluster::{IncidentKind, IncidentMonitor};
 use agencysh_natives::test::{SuiteCounts, TestSuite};
+use agencysh_runtime::script::ScriptError;
 use agencysh_runtime::source::Sources;
 use serde_json::Value;
 
-use crate::discovery::newer_original;
+use crate::PortHeader;
 use crate::isolation::StateSnapshot;
 use crate::script::TestScript;
 use crate::test_host::TestHost;
@@ -87,17 +88,20 @@ impl FileHost<'_> {
         is_function || self.added_names.contains(name)
     }
 
-    /// Notes for the scripts in use, modules included, whose JavaScript has changed since their translation.
-    pub(super) fn outdated_translations(&self) -> Vec<String> {
-        let names = self.host.context().extension::<Sources>().names();
-        let notes = names.iter().filter_map(|name| {
-            let original = newer_original(Path::new(name))?;
-            let original = original.display();
-            Some(format!(
-                "'{name}' is older than '{original}'; `agencysh port --force {original}` replaces it"
-            ))
-        });
-        notes.collect()
+    /// Errors for the scripts in use, modules included, whose JavaScript has changed since their translation.
+    pub(super) fn outdated_translations(&self) -> Vec<ScriptError> {
+        let sources = self.host.context().extension::<Sources>();
+        let mut errors = Vec::new();
+        for name in sources.names() {
+            let script = Path::new(&name);
+            if sources.is_users_rhai(&name)
+                && let Some(text) = sources.text(&name)
+                && let Some(header) = PortHeader::read(script, &text)
+            {
+                errors.extend(header.outdated_error(script));
+            }
+        }
+        errors
     }
 
     /// The suite that contains a test; `None` if the test is a function of the file.

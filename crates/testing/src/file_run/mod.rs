@@ -56,6 +56,8 @@ pub(crate) struct FileRun<'a> {
     options_host: Option<TestHost>,
     /// The number of suites whose tests are known, until a host has loaded the whole file.
     known_suites: Option<usize>,
+    /// The messages about outdated translations that have been reported.
+    outdated_translations: BTreeSet<String>,
 }
 
 impl<'a> FileRun<'a> {
@@ -76,6 +78,7 @@ impl<'a> FileRun<'a> {
             options: FileOptions::default(),
             options_host: None,
             known_suites: Some(0),
+            outdated_translations: BTreeSet::new(),
         }
     }
 
@@ -203,8 +206,8 @@ impl<'a> FileRun<'a> {
 
         if known_suites.is_some() {
             tests.extend(self.added_tests(script, &host.suites[awaited..]));
-            self.result.notes.extend(host.outdated_translations());
         }
+        self.report_outdated_translations(&host);
         match loaded {
             Ok(()) => self.skip_missing_tests(&host, &mut tests),
             Err(failure) => {
@@ -218,12 +221,23 @@ impl<'a> FileRun<'a> {
         }
 
         let remaining = self.run_suites(&mut host, &tests);
+        // The tests may have loaded further modules.
+        self.report_outdated_translations(&host);
         // A file may have been loaded only to find out that it has none of the selected tests.
         if remaining.is_empty() && !(self.file.is_filtered() && self.result.tests.is_empty()) {
             self.report_remaining_unsupported(Phase::Load, &BTreeSet::new());
         }
         self.finish_host(&mut host);
         remaining.to_vec()
+    }
+
+    /// Fails the file once for each translation that it has used although the source has changed.
+    fn report_outdated_translations(&mut self, host: &FileHost<'_>) {
+        for error in host.outdated_translations() {
+            if self.outdated_translations.insert(error.message.clone()) {
+                self.result.failures.push(Failure::new(Phase::Load, error));
+            }
+        }
     }
 
     /// Skips and removes the `tests` whose suite the file has not run. Also reports a file that has no tests at all.

@@ -1,0 +1,130 @@
+//! The comment at the top of a ported file, which tells `port` and `test` whether the file or its source has changed.
+//!
+//! ```text
+//! // Ported from "orders.js"
+//! // Hashes: source 5f1c0e6a9b3d2c47, translation 0a8e41d7c2b96f35
+//! ```
+//!
+//! File times cannot tell that, because a checkout gives all files the same one. The comment has no effect on a run.
+
+use std::path::{Path, PathBuf};
+
+use agencysh_os::atomic_file::parent_folder;
+use agencysh_runtime::script::paths::{absolute_file, normalized, relative_path, shortest_path};
+use agencysh_runtime::script::{ScriptError, read_script_bytes};
+use agencysh_runtime::with_causes;
+use sha2::{Digest, Sha256};
+
+const SOURCE_LINE: &str = "// Ported from ";
+const HASHES_LINE: &str = "// Hashes: source ";
+const BETWEEN_HASHES: &str = ", translation ";
+
+/// A hash has to notice edits, not attacks, so the beginning of SHA-256 is enough.
+const HASH_BYTES: usize = 8;
+
+/// The header of a ported file.
+#[derive(Debug)]
+pub struct PortHeader {
+    /// The absolute path of the source.
+    pub source: PathBuf,
+    /// The [`Self::hash`] that the source had when it was ported.
+    pub source_hash: String,
+    /// Whether the rest of the file differs from what `port` has written.
+    pub is_edited: bool,
+}
+
+impl PortHeader {
+    /// The number of lines that [`Self::prepend`] adds.
+    pub const LINES: usize = 3;
+
+    /// Returns the hash of a file's contents. It is the same for both kinds of line endings.
+    pub fn hash(contents: &[u8]) -> String {
+        let mut hasher = Sha256::new();
+        for line in contents.split(|byte| *byte == b'\n') {
+            hasher.update(line.strip_suffix(b"\r").unwrap_or(line));
+            hasher.update(b"\n");
+        }
+        hex::encode(&hasher.finalize()[..HASH_BYTES])
+    }
+
+    /// Returns the contents of the file `script`: a header, and the translation of the file `source`.
+    pub fn prepend(script: &Path, source: &Path, source_hash: &str, translation: &str) -> String {
+        let relative = relative_path(source, &directory_of(script));
+        // As JSON, no file name can end the comment.
+        let name = serde_json::Value::from(relative.to_string_lossy());
+        let rest = format!("\n{translation}");
+        let own_hash = Self::hash(rest.trim_end().as_bytes());
+        let text = format!("{SOURCE_LINE}{name}\n{HASHES_LINE}{source_hash}{BETWEEN_HASHES}{own_hash}\n{rest}");
+        format!("{}\n", text.trim_end())
+    }
+
+    /// Reads the header in the `text` of the file `script`. It is also found below a licence, for example.
+    pub fn read(script: &Path, text: &str) -> Option<Self> {
+        let mut lines: Vec<&str> = text.lines().collect();
+        let first = lines
+            .windows(2)
+            .position(|pair| pair[0].starts_with(SOURCE_LINE) && pair[1].starts_with(HASHES_LINE))?;
+        let name: String = serde_json::from_str(lines.remove(first).strip_prefix(SOURCE_LINE)?).ok()?;
+        let (source_hash, own_hash) = lines
+            .remove(first)
+            .strip_prefix(HASHES_LINE)?
+            .split_once(BETWEEN_HASHES)?;
+
+        Some(Self {
+            source: normalized(&directory_of(script).join(name)),
+            source_hash: source_hash.to_owned(),
+            is_edited: Self::hash(lines.join("\n").trim_end().as_bytes()) != own_hash,
+        })
+    }
+
+    /// Returns an error if the source of the file `script` has changed. A source that is gone has not changed: the
+    /// script has replaced it.
+    pub(crate) fn outdated_error(&self, script: &Path) -> Option<ScriptError> {
+        if !self.source.is_file() {
+            return None;
+        }
+
+        let source = shortest_path(&self.source);
+        let source = source.display();
+        #[expect(
+            clippy::disallowed_methods,
+            reason = "the contents are only compared, and no script gets them"
+        )]
+        let problem = match read_script_bytes(&self.source) {
+            Ok(contents) if Self::hash(&contents) == self.source_hash => return None,
+            Ok(_) => format!("'{source}' has changed since it was ported to '{}'", script.display()),
+            Err(error) => format!("'{}' may be outdated: {}", script.display(), with_causes(&error)),
+        };
+        let hint = format!("run `agencysh port` for '{source}' again, or remove that file if it is no longer used");
+        Some(ScriptError::new("test.outdated_translation", problem).with_hint(hint))
+    }
+}
+
+fn directory_of(script: &Path) -> PathBuf {
+    normalized(parent_folder(&absolute_file(script)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn any_change_but_that_of_line_endings_is_an_edit() {
+        let script = Path::new("/tree/out/a.rhai");
+        let source = Path::new("/tree/in/a \"b\"\n.js");
+        for translation in ["print(1);\n", ""] {
+            let text = PortHeader::prepend(script, source, "1234", translation);
+            for (text, is_edited) in [
+                (text.clone(), false),
+                (text.replace('\n', "\r\n"), false),
+                (format!("{text}print(2);\n"), true),
+                (format!("// A licence\n{text}"), true),
+            ] {
+                let header = PortHeader::read(script, &text).unwrap();
+                assert_eq!(header.source, source);
+                assert_eq!(header.is_edited, is_edited, "{text}");
+            }
+        }
+        assert!(PortHeader::read(script, "// Ported from memory\nprint(1);").is_none());
+    }
+}
