@@ -6,7 +6,7 @@ use agencysh_macros::natives;
 use agencysh_runtime::failures::ErrorId;
 use agencysh_runtime::link::{CurrentLine, is_gateway_name};
 use agencysh_runtime::script::abort;
-use agencysh_runtime::{DataHandle, to_plain};
+use agencysh_runtime::{DataHandle, EngineErrorKind, to_plain};
 use agencysh_store::ErrorCode;
 use rhai::{Dynamic, EvalAltResult, ImmutableString, Map};
 
@@ -141,71 +141,55 @@ pub(crate) fn no_property(action: &str, value: &str, key: &str) -> String {
 
 /// For an error of Rhai that a short form of `port` causes in a rare case, returns how to write the exact form.
 pub fn exact_form(message: &str) -> Option<String> {
-    let is_string_index = message.starts_with("Data type incorrect: string (expecting i64");
-    if message.starts_with("Unknown property") || message.starts_with("Indexer unavailable") || is_string_index {
-        let name = message
-            .strip_prefix("Unknown property '")
-            .and_then(|rest| rest.split('\'').next());
-        let key = name.map_or("key".to_owned(), |name| format!("\"{name}\""));
-        Some(format!(
-            "js::property(value, {key}) reads a member of any value, as JavaScript does"
-        ))
-    } else if message.contains("(expecting bool)") || message.starts_with("Function not found: ! (") {
-        Some("js::truthy(value) takes any value as a condition, as JavaScript does".to_owned())
-    } else if message.contains("(expecting Fn)") || is_call_of_pointer(message) {
-        Some("js::invoke(function, …) calls any function with any number of arguments".to_owned())
-    } else if message.starts_with("'this' not bound") {
-        let origin = "js::function(|function__| …, #{ global_this: true })";
-        Some(format!(
-            "in a plain call, {origin} gets the global object as `this`; without that flag it gets ()"
-        ))
-    } else {
-        None
-    }
-}
+    const TRUTHY: &str = "js::truthy(value) takes any value as a condition, as JavaScript does";
+    const INVOKE: &str = "js::invoke(function, …) calls any function with any number of arguments";
+    let read = |key: &str| format!("js::property(value, {key}) reads a member of any value, as JavaScript does");
 
-/// Returns whether Rhai has found no overload for `pointer.call(…)`.
-fn is_call_of_pointer(message: &str) -> bool {
-    let call = message
-        .strip_prefix("Function not found: ")
-        .and_then(|call| call.split_once(" ("));
-    call.is_some_and(|(name, _)| is_gateway_name(name))
+    Some(match EngineErrorKind::of(message) {
+        EngineErrorKind::NoGetter { property, .. } => read(&format!("\"{property}\"")),
+        EngineErrorKind::NoIndexer(_)
+        | EngineErrorKind::WrongType {
+            actual: "string",
+            expected: "i64",
+        } => read("key"),
+        EngineErrorKind::WrongType { expected: "bool", .. } | EngineErrorKind::UnknownFunction { name: "!", .. } => {
+            TRUTHY.to_owned()
+        }
+        EngineErrorKind::WrongType { expected: "Fn", .. } => INVOKE.to_owned(),
+        // Rhai has found no overload for `pointer.call(…)`.
+        EngineErrorKind::UnknownFunction { name, .. } if is_gateway_name(name) => INVOKE.to_owned(),
+        EngineErrorKind::UnboundThis => {
+            let origin = "js::function(|function__| …, #{ global_this: true })";
+            format!("in a plain call, {origin} gets the global object as `this`; without that flag it gets ()")
+        }
+        _ => return None,
+    })
 }
 
 /// The message of the `TypeError` that JavaScript throws where Rhai has this error; `None` if it throws none.
 pub fn type_error_message(message: &str) -> Option<String> {
-    if let Some(signature) = message.strip_prefix("Function not found: ") {
-        return missing_method_message(signature).filter(|_| !is_call_of_pointer(message));
-    }
-
-    let property = message.split('\'').nth(1).unwrap_or_default();
-    let is_assignment = message.starts_with("No writable property");
-    if message.contains("for type '()'") {
-        Some(no_property(
-            if is_assignment { "set" } else { "read" },
-            "undefined",
-            property,
-        ))
-    } else if message.starts_with("Indexer unavailable: ()") {
-        Some("undefined has no properties".to_owned())
-    } else if message.starts_with("For loop expects") {
-        Some("the value is not iterable".to_owned())
-    } else {
+    match EngineErrorKind::of(message) {
+        EngineErrorKind::UnknownFunction { name, receiver } => missing_method_message(name, receiver),
+        EngineErrorKind::NoGetter { property, owner: "()" } => Some(no_property("read", "undefined", property)),
+        EngineErrorKind::NoSetter { property, owner: "()" } => Some(no_property("set", "undefined", property)),
         // A function can have properties in JavaScript.
-        (is_assignment && !message.contains("for type 'Fn'")).then(|| format!("cannot create property '{property}'"))
+        EngineErrorKind::NoSetter { owner: "Fn", .. } => None,
+        EngineErrorKind::NoSetter { property, .. } => Some(format!("cannot create property '{property}'")),
+        EngineErrorKind::NoIndexer("()") => Some("undefined has no properties".to_owned()),
+        EngineErrorKind::NotIterable => Some("the value is not iterable".to_owned()),
+        _ => None,
     }
 }
 
-/// [`type_error_message`] for a signature such as `push ((), i64)`.
-fn missing_method_message(signature: &str) -> Option<String> {
-    let (name, types) = signature.split_once(" (")?;
-    // JavaScript's operators accept all types, and the functions of a module take any number of arguments.
-    if !rhai::is_valid_identifier(name) {
+/// [`type_error_message`] for a method that Rhai has not found for the type `receiver`.
+fn missing_method_message(name: &str, receiver: &str) -> Option<String> {
+    // JavaScript's operators accept all types, and its functions take any number of arguments.
+    if !rhai::is_valid_identifier(name) || is_gateway_name(name) {
         return None;
     }
 
-    let class = match types.split([',', ')', ' ']).next()? {
-        "(" => return Some(no_property("read", "undefined", name)),
+    let class = match receiver {
+        "()" => return Some(no_property("read", "undefined", name)),
         "&str" | "string" | "char" => Some("String"),
         "i64" | "f64" => Some("Number"),
         "array" => Some("Array"),

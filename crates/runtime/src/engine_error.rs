@@ -1,9 +1,106 @@
-//! Errors of the engine that a script has caught.
+//! Errors of the engine that a script has caught, and what their messages say.
 
 use rhai::{Dynamic, Position};
 
 use super::convert::string_member;
 use super::{DataHandle, NativeError, missing_key, to_plain};
+
+/// The cause of an engine error. Types have the names that Rhai gives them, such as `()` and `i64`.
+///
+/// It is read from the message, because Rhai names every caught error inside of a function `ErrorInFunctionCall`, and
+/// has one variant for several of these causes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum EngineErrorKind<'a> {
+    /// A map lacks this key.
+    MissingKey(&'a str),
+    /// A property cannot be read.
+    NoGetter {
+        /// The name of the property.
+        property: &'a str,
+        /// The type that lacks it.
+        owner: &'a str,
+    },
+    /// A property cannot be assigned.
+    NoSetter {
+        /// The name of the property.
+        property: &'a str,
+        /// The type that lacks it.
+        owner: &'a str,
+    },
+    /// This type cannot be indexed.
+    NoIndexer(&'a str),
+    /// No function or operator accepts the arguments.
+    UnknownFunction {
+        /// The name of the function, or the operator.
+        name: &'a str,
+        /// The type of the first argument; empty if there is none.
+        receiver: &'a str,
+    },
+    /// A value has the wrong type.
+    WrongType {
+        /// The type of the value.
+        actual: &'a str,
+        /// The first of the types that are accepted.
+        expected: &'a str,
+    },
+    /// A variable does not exist.
+    UnknownVariable,
+    /// A module does not exist.
+    UnknownModule,
+    /// `for` cannot iterate over a value.
+    NotIterable,
+    /// A variable is used while it is locked.
+    DataRace,
+    /// A function uses `this`, but was called without an object.
+    UnboundThis,
+    /// Any other error.
+    Other,
+}
+
+impl<'a> EngineErrorKind<'a> {
+    /// Classifies a message of Rhai.
+    pub fn of(message: &'a str) -> Self {
+        let (title, details) = message.split_once(": ").unwrap_or((message, ""));
+        let mut quoted = message.split('\'').skip(1).step_by(2);
+        let property = quoted.next().unwrap_or_default();
+        let owner = quoted.next().unwrap_or_default();
+
+        match title {
+            "Property not found" => Self::MissingKey(details),
+            "Variable not found" => Self::UnknownVariable,
+            "Module not found" => Self::UnknownModule,
+            "Indexer unavailable" => Self::NoIndexer(first_type(details)),
+            "Function not found" => {
+                let (name, types) = details.split_once(" (").unwrap_or((details, ""));
+                Self::UnknownFunction {
+                    name,
+                    receiver: first_type(types),
+                }
+            }
+            "Data type incorrect" | "Output type incorrect" => {
+                let (actual, types) = details.split_once(" (expecting ").unwrap_or((details, ""));
+                Self::WrongType {
+                    actual,
+                    expected: first_type(types),
+                }
+            }
+            _ if title.starts_with("Unknown property") => Self::NoGetter { property, owner },
+            _ if title.starts_with("No writable property") => Self::NoSetter { property, owner },
+            _ if title.starts_with("For loop expects") => Self::NotIterable,
+            _ if title.starts_with("Data race") => Self::DataRace,
+            _ if title.starts_with("'this' not bound") => Self::UnboundThis,
+            _ => Self::Other,
+        }
+    }
+}
+
+/// Returns the first type of a list such as `i64, bool)`.
+fn first_type(types: &str) -> &str {
+    if types.starts_with("()") {
+        return "()";
+    }
+    types.split([',', ')', ' ']).next().unwrap_or_default()
+}
 
 /// An engine error read from the map that a script has caught.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -44,7 +141,7 @@ impl EngineError {
     /// Adds `kind`, `name`, `error_num`, `code` and `context` to the map of an engine error that has just been caught.
     pub(crate) fn complete(caught: &mut Dynamic) {
         let Some(error) = Self::from_caught(caught) else { return };
-        if let Some(key) = error.message.strip_prefix("Property not found: ") {
+        if let EngineErrorKind::MissingKey(key) = EngineErrorKind::of(&error.message) {
             *caught = missing_key::error(key).to_map().into();
         } else if let Ok(mut map) = caught.as_map_mut() {
             let members = NativeError::plain(Self::kind_of(&error.message), "").to_map();
@@ -71,19 +168,17 @@ impl EngineError {
         })
     }
 
-    /// The kind under which an uncaught error with this message is reported. Only the message tells it, because Rhai
-    /// names every error inside of a function `ErrorInFunctionCall`.
+    /// The kind under which an uncaught error with this message is reported.
     pub fn kind_of(message: &str) -> &'static str {
-        const KINDS: [(&str, &str); 6] = [
-            ("Property not found", missing_key::KIND),
-            ("Function not found", "script.unknown_function"),
-            ("Variable not found", "script.unknown_variable"),
-            ("Module not found", "script.unknown_module"),
-            ("Data race", "script.data_race"),
-            ("'this' not bound", "script.unbound_this"),
-        ];
-        let known = KINDS.into_iter().find(|(start, _)| message.starts_with(start));
-        known.map_or("script.failed", |(_, kind)| kind)
+        match EngineErrorKind::of(message) {
+            EngineErrorKind::MissingKey(_) => missing_key::KIND,
+            EngineErrorKind::UnknownFunction { .. } => "script.unknown_function",
+            EngineErrorKind::UnknownVariable => "script.unknown_variable",
+            EngineErrorKind::UnknownModule => "script.unknown_module",
+            EngineErrorKind::DataRace => "script.data_race",
+            EngineErrorKind::UnboundThis => "script.unbound_this",
+            _ => "script.failed",
+        }
     }
 
     /// Line and column, as the engine has them.
@@ -111,6 +206,49 @@ mod tests {
     fn caught(functions: &str, action: &str) -> EngineError {
         let script = format!("let caught = (); {functions} try {{ {action} }} catch (e) {{ caught = e; }} caught");
         EngineError::from_caught(&rhai::Engine::new().eval::<Dynamic>(&script).unwrap()).unwrap()
+    }
+
+    #[test]
+    fn the_messages_of_rhai_are_classified() {
+        use EngineErrorKind::*;
+
+        for (script, kind) in [
+            (
+                "let x; x.a",
+                NoGetter {
+                    property: "a",
+                    owner: "()",
+                },
+            ),
+            (
+                "let x = 1; x.a = true",
+                NoSetter {
+                    property: "a",
+                    owner: "i64",
+                },
+            ),
+            ("let x; x[0]", NoIndexer("()")),
+            (
+                "let x; x.push(1)",
+                UnknownFunction {
+                    name: "push",
+                    receiver: "()",
+                },
+            ),
+            (
+                "let x = 1; if x { print(x) }",
+                WrongType {
+                    actual: "i64",
+                    expected: "bool",
+                },
+            ),
+            ("let b = true; for x in b { print(x) }", NotIterable),
+            ("fn f() { this } f()", UnboundThis),
+            ("x", UnknownVariable),
+        ] {
+            let error = rhai::Engine::new().eval::<Dynamic>(script).unwrap_err();
+            assert_eq!(EngineErrorKind::of(&error.unwrap_inner().to_string()), kind, "{script}");
+        }
     }
 
     #[test]

@@ -91,7 +91,7 @@ pub use agencysh_store::ErrorCode;
 pub use context::{Invocation, NativeContext, NativeContextBuilder, OutputSink, stop_error};
 pub use convert::{from_json, to_json};
 pub use data_handle::{DataHandle, HandleContent, SharedData, into_plain, to_plain};
-pub use engine_error::EngineError;
+pub use engine_error::{EngineError, EngineErrorKind};
 pub use error::{ErrorName, NativeError, NativeResult, call};
 pub use json_parser::JsonParser;
 pub use large_integer::LargeInteger;
