@@ -258,6 +258,33 @@ fn nothing_hides_the_rare_case_of_a_short_form() {
 }
 
 #[test]
+fn a_stop_runs_the_finally_blocks_which_cannot_cancel_it() {
+    for (action, message) in [
+        ("print(rows[0].missing);", "js::property"),
+        ("try { print(rows[0].missing); } catch (e) {}", "js::property"),
+        ("new Proxy({}, {});", "Proxy has no translation"),
+    ] {
+        for ending in [
+            "return 1;",
+            "throw new Error('other');",
+            "require('process').exit(0);",
+            "try { require('internal').executeScript('Reflect', undefined, 'text'); } catch (e) {}",
+        ] {
+            let main = format!(
+                "const rows = JSON.parse('[1]');
+                function work() {{ try {{ {action} }} finally {{ print('inner'); {ending} }} }}
+                try {{ work(); }} catch (e) {{ print('caught'); }} finally {{ print('outer'); }}
+                print('passed');"
+            );
+            let [_, ported] = run_and_port(&[("main.js", &main)]);
+            assert_eq!(ported.stdout, "inner\nouter\n", "{main}");
+            assert_eq!(ported.code, Some(1), "{main}");
+            assert_contains(&ported.stderr, message);
+        }
+    }
+}
+
+#[test]
 fn an_import_fails_while_a_member_that_it_uses_is_replaced() {
     let folder = Folder::new();
     folder.file(

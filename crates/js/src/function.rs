@@ -4,6 +4,7 @@ use std::sync::{Arc, OnceLock};
 
 use agencysh_macros::natives;
 use agencysh_runtime::link::{LinkedFunction, calling_file, function_name};
+use agencysh_runtime::script::ExitRequest;
 use agencysh_runtime::source::stdlib::SOURCE_PREFIX;
 use rhai::{Dynamic, EvalAltResult, FnPtr, ImmutableString, Map, Module};
 
@@ -113,14 +114,31 @@ pub(crate) fn call(ctx: &Call, function: &Dynamic, this: Option<&Dynamic>, mut a
 /// An error of the `finally` block replaces that of the `try` block, so it stands for the same failure.
 /// Nothing replaces an error that ends the run.
 fn call_finally_block(ctx: &Call, result: &Result, block: &Dynamic) -> Result {
-    let mut cleaned = call(ctx, block, None, Vec::new());
-    if result.as_ref().is_err_and(|first| !error::can_catch(first)) {
+    let run_block = || call(ctx, block, None, Vec::new());
+    let Err(first) = result else { return run_block() };
+
+    // JavaScript would have gone on where a translation stops, so the script relies on this block to release what it
+    // holds. The stop is set aside meanwhile, where neither `exit` nor an `executeScript` of the block can reach it.
+    // After an exit, the block does not run, as in JavaScript.
+    let run = crate::run_of(ctx)?;
+    let exit = run.extension::<ExitRequest>();
+    if exit.is_set() {
+        if let Some(stop) = exit.recover(error::UNSUPPORTED) {
+            drop(run_block());
+            exit.resume_abort(stop);
+        }
         return Ok(Dynamic::UNIT);
     }
-    if let (Err(first), Err(replacement)) = (result, &mut cleaned)
+    if !error::can_catch(first) {
+        drop(exit.postponed(true, run_block));
+        return Ok(Dynamic::UNIT);
+    }
+
+    let mut cleaned = run_block();
+    if let Err(replacement) = &mut cleaned
         && !is_skip(first)
     {
-        let failures = crate::run_of(ctx)?.extension::<agencysh_runtime::failures::Failures>();
+        let failures = run.extension::<agencysh_runtime::failures::Failures>();
         if let Some(id) = failures.id_of(first) {
             failures.set_id(replacement, id);
         }

@@ -65,6 +65,12 @@ impl ExitRequest {
         Some(error)
     }
 
+    /// Ends the run with an error that [`Self::recover`] has returned, whatever has been requested since.
+    pub fn resume_abort(&self, error: ScriptError) {
+        *lock(&self.exit) = Some(Exit::Error(error.into()));
+        self.is_set.store(true, Ordering::Release);
+    }
+
     /// Lets `cleanup` run although the script has asked to exit. Afterwards, the earlier request is in force again.
     /// If the script `is_failing`, an `exit(0)` of the cleanup is dropped, so that it cannot hide the failure.
     pub fn postponed<T>(&self, is_failing: bool, cleanup: impl FnOnce() -> T) -> T {
