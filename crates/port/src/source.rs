@@ -122,6 +122,12 @@ impl Source {
         self.line_starts.partition_point(|start| *start <= offset)
     }
 
+    /// Returns the white space at the beginning of the line that contains `offset`.
+    pub(crate) fn indentation_at(&self, offset: usize) -> &str {
+        let line = self.between(self.line_starts[self.line_of(offset) - 1], offset);
+        &line[..line.len() - line.trim_start().len()]
+    }
+
     /// Returns whether there is a line break between two offsets.
     pub(crate) fn breaks(&self, start: usize, end: usize) -> bool {
         self.line_of(start) < self.line_of(end)

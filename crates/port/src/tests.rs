@@ -187,6 +187,26 @@ fn places_without_a_translation_are_reported_and_end_the_run() {
 }
 
 #[test]
+fn code_without_a_translation_is_kept() {
+    for source in [
+        "require('missing').scan(1, function () {\n  print('kept');\n});",
+        "require('fs').readDecrypt('kept');",
+        "require('semver').valid('a', 'kept');",
+        "async function f() { print('kept'); }",
+        "function* g() { try { yield 'kept'; } finally {} }",
+        "function* g(a) { a[0] = yield 'kept'; }",
+        "class A { ['a' + 1]() { return 'kept'; } }",
+        "print({ get ['a' + 1]() { return 'kept'; } });",
+        "Math.floor = () => 'kept';",
+        "with (Math) { print('kept'); }",
+    ] {
+        let translation = translation(source);
+        assert_ne!(translation.findings, [], "{source}");
+        assert!(translation.text.contains("kept"), "{}", translation.text);
+    }
+}
+
+#[test]
 fn a_slice_of_a_log_is_no_log() {
     assert_eq!(translation("print(db._replicatedLog(1).slice().length);").findings, []);
 }

@@ -70,7 +70,7 @@ impl<'a> Emitter<'a> {
 
         match self.scopes.binding_at(name.span.start) {
             Some(id) => self.push_assign(self.variable(id), value),
-            None if Path::constant(&name.text).is_some() => self.reject_assignment(name.span),
+            None if Path::constant(&name.text).is_some() => self.reject_assignment(name.span, value),
             None => self.set(js("globals", []), rhai::Expr::string(&name.text), value),
         }
     }
@@ -79,13 +79,14 @@ impl<'a> Emitter<'a> {
     pub(super) fn assign_member(&mut self, target: &'a Expr, value: rhai::Expr) {
         match self.object_and_key(target) {
             Some((object, key)) => self.push_effect(js("set_member", [object, key, value])),
-            None => self.reject_assignment(target.span),
+            None => self.reject_assignment(target.span, value),
         }
     }
 
     fn assign_to(&mut self, target: &'a Expr, value: &'a Expr) {
         let Some((object, key)) = self.object_and_key(target) else {
-            return self.reject_assignment(target.span);
+            let value = self.value(value);
+            return self.reject_assignment(target.span, value);
         };
 
         if let Some(args) = self.appended(target, value) {
@@ -126,7 +127,13 @@ impl<'a> Emitter<'a> {
         self.push_effect(js("set_member", [object, key, value]));
     }
 
-    fn reject_assignment(&mut self, target: Span) {
+    /// Stops at an assignment. Its value is kept for whoever completes the script.
+    fn reject_assignment(&mut self, target: Span, value: rhai::Expr) {
+        self.reject_change(target);
+        self.temporary("new_value", value);
+    }
+
+    fn reject_change(&mut self, target: Span) {
         let construct = format!("a new value for {}", self.excerpt(target));
         self.push_unsupported(target, &construct, "use a variable or function of your own instead");
     }
@@ -198,7 +205,8 @@ impl<'a> Emitter<'a> {
     /// Translates compound assignments such as `target += value;`. Returns the new value.
     pub(super) fn compound(&mut self, operator: BinaryOp, target: &'a Expr, value: &'a Expr) -> rhai::Expr {
         let Some(place) = self.place(target, Some(value)) else {
-            self.reject_assignment(target.span);
+            let value = self.value(value);
+            self.reject_assignment(target.span, value);
             return rhai::Expr::Unit;
         };
 
@@ -264,7 +272,7 @@ impl<'a> Emitter<'a> {
     pub(super) fn count(&mut self, target: &'a Expr, by: i8) {
         match self.place(target, None) {
             Some(place) => drop(self.step(target, place.clone(), place, by)),
-            None => self.reject_assignment(target.span),
+            None => self.reject_change(target.span),
         }
     }
 
@@ -272,7 +280,7 @@ impl<'a> Emitter<'a> {
     pub(super) fn count_value(&mut self, target: &'a Expr, by: i8, is_prefix: bool) -> rhai::Expr {
         self.block_value(|this| {
             let Some(place) = this.place(target, None) else {
-                this.reject_assignment(target.span);
+                this.reject_change(target.span);
                 return rhai::Expr::Unit;
             };
             if is_prefix {

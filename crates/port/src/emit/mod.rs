@@ -155,8 +155,8 @@ struct Output {
     block: rhai::Block,
     findings: Vec<Finding>,
     undeclared_names: Vec<String>,
-    /// The number of findings that have already been marked with a comment in the script.
-    marked_findings: usize,
+    /// The comments about findings, which go before the statements that are being translated.
+    marks: Vec<String>,
     /// How many of the source's comments have been consumed.
     taken_comments: usize,
     /// The alias of each imported module, by its path.
@@ -307,6 +307,8 @@ impl Emitter<'_> {
 
     /// Adds a finding to the report.
     fn report(&mut self, span: Span, construct: &str, advice: &str) {
+        self.out.marks.push(format!(" PORT: {construct}: {advice}"));
+
         let line = self.source.line_of(span.start);
         self.out.findings.push(Finding {
             line,
@@ -315,9 +317,26 @@ impl Emitter<'_> {
         });
     }
 
-    /// Reports a construct that has no translation; returns the call that ends the run there.
-    fn unsupported(&mut self, span: Span, construct: &str, advice: &str) -> rhai::Expr {
+    /// Adds a finding for code that is left out. Its JavaScript is kept as a comment, to be completed by hand.
+    fn report_omitted(&mut self, span: Span, construct: &str, advice: &str) {
         self.report(span, construct, advice);
+
+        let code = self.source.of(span);
+        if !construct.contains(code)
+            && let Some(mark) = self.out.marks.last_mut()
+        {
+            let indentation = self.source.indentation_at(span.start);
+            for line in code.split(['\n', '\r']) {
+                mark.push_str("\n     ");
+                mark.push_str(line.strip_prefix(indentation).unwrap_or(line));
+            }
+        }
+    }
+
+    /// Reports a construct that has no translation; returns the call that ends the run there. `span` has to cover all
+    /// the code that this call replaces.
+    fn unsupported(&mut self, span: Span, construct: &str, advice: &str) -> rhai::Expr {
+        self.report_omitted(span, construct, advice);
         js(
             "unsupported",
             [rhai::Expr::string(format!("{construct} has no translation"))],

@@ -170,7 +170,7 @@ impl<'a> Emitter<'a> {
 
     /// Reports what an installation of ArangoDB may supply. The error at run time names the option, too.
     fn not_installed(&mut self, span: Span, construct: &str) -> rhai::Expr {
-        self.report(span, construct, INSTALLATION_ADVICE);
+        self.report_omitted(span, construct, INSTALLATION_ADVICE);
         let message = format!("{construct} has no translation; {INSTALLATION_ADVICE}");
         js("unsupported", [rhai::Expr::string(message)])
     }

@@ -97,14 +97,13 @@ impl<'a> Emitter<'a> {
         self.blank_before(stmt.span.start);
 
         let temporaries = self.at.temporaries.len();
+        let outer_marks = self.out.marks.len();
         let mut code = self.block(|this| this.code(stmt, tail));
         self.at.temporaries.truncate(temporaries);
 
         // Comments inside expressions, and the comments that mark findings, go before the statement.
         let mut comments = self.comment_lines(stmt.span.end);
-        let marks = self.out.findings[self.out.marked_findings..].iter();
-        comments.extend(marks.map(|finding| format!(" PORT: {}: {}", finding.construct, finding.advice)));
-        self.out.marked_findings = self.out.findings.len();
+        comments.extend(self.out.marks.drain(outer_marks..));
         comments.dedup();
         for text in comments.iter().flat_map(|text| text.split(['\n', '\r'])) {
             self.push(rhai::StmtKind::Comment(text.to_owned()));
