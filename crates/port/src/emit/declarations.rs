@@ -261,13 +261,19 @@ impl<'a> Emitter<'a> {
         }
 
         let mut value = self.function_value(function);
-        if self.scopes.is_class_like(id) {
+        if self.becomes_class(id, function) {
             value = js(
                 "constructor",
                 [rhai::Expr::string(&self.scopes.bindings[id].name), value],
             );
         }
         self.declare_variable(id, value);
+    }
+
+    /// Returns whether the variable `id` gets its function through `js::constructor`. That creates another object,
+    /// which the function's own name would not refer to.
+    pub(super) fn becomes_class(&self, id: BindingId, function: &Function) -> bool {
+        self.scopes.is_class_like(id) && self.scopes.used_own_name(function).is_none()
     }
 
     /// `let name = value;`, or an assignment if the variable exists.

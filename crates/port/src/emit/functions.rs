@@ -24,16 +24,7 @@ impl<'a> Emitter<'a> {
             return self.with_origin(function.span, None, rhai::Expr::closure(Vec::new(), body));
         }
 
-        // A function expression may call itself by a name of its own.
-        let own = function
-            .name
-            .as_ref()
-            .and_then(|name| self.scopes.binding_at(name.span.start));
-        let own = own.filter(|id| {
-            let binding = &self.scopes.bindings[*id];
-            binding.function == self.scopes.id_of(function) && !binding.references.is_empty()
-        });
-        let Some(own) = own else {
+        let Some(own) = self.scopes.used_own_name(function) else {
             return self.closure(function, None);
         };
         if let Some(group) = self.plan.groups.get(&own) {

@@ -488,6 +488,16 @@ impl<'a> Scopes<'a> {
         }
     }
 
+    /// The name of a function expression, if the function refers to itself by it.
+    pub(crate) fn used_own_name(&self, function: &Function) -> Option<BindingId> {
+        let id = self.binding_at(function.name.as_ref()?.span.start)?;
+        let binding = &self.bindings[id];
+        if binding.function != self.id_of(function) || binding.references.is_empty() {
+            return None;
+        }
+        Some(id)
+    }
+
     /// The arguments of all calls of a function; `None` if other files or functions may call it, too.
     pub(crate) fn calls(&self, function: &Function) -> Option<Vec<&'a [Expr]>> {
         let calls = self.call_exprs(function)?.into_iter();

@@ -40,6 +40,13 @@ pub(super) fn build(body: &[Stmt]) -> Scopes<'_> {
     ids.sort_by_key(|id| scopes.bindings[*id].at);
 
     for id in ids {
+        // The uses of such a variable are not all uses of its function, so nothing may be inferred from them.
+        if let Some(function) = scopes.value_of(id).and_then(Expr::function)
+            && scopes.used_own_name(function).is_some()
+        {
+            scopes.bindings[id].sources.push(Source::Unknown);
+        }
+
         let binding = &mut scopes.bindings[id];
         // A `var` is undefined until its declaration has run.
         if binding.kind == BindingKind::Var && is_used_early(binding) {
@@ -373,8 +380,9 @@ impl<'a> Walker<'a> {
             .is_some_and(|name| self.scopes.binding_at(name.span.start).is_some());
         if let Some(name) = function.name.as_ref().filter(|_| !is_declaration) {
             match (variable, self.blocks.last_mut()) {
-                // `const f = function g () { … g() … }`
-                (Some(variable), Some(block)) => {
+                // In `const f = function g () { … g() … }`, both names mean the same. Any other variable may get a
+                // new value, even from another file.
+                (Some(variable), Some(block)) if self.scopes.bindings[variable].kind == BindingKind::Const => {
                     block.names.insert(name.text.clone(), variable);
                 }
                 _ => {
