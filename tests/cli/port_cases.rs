@@ -285,6 +285,15 @@ fn a_stop_runs_the_finally_blocks_which_cannot_cancel_it() {
 }
 
 #[test]
+fn a_constructor_can_be_chosen_at_run_time() {
+    let main = "const kinds = { pool: function (size) { this.size = size; } };
+        for (const name in kinds) { print(new kinds[name](3).size); }";
+    for output in run_and_port(&[("main.js", main)]) {
+        assert_eq!(output.stdout, "3\n", "{}", output.stderr);
+    }
+}
+
+#[test]
 fn an_import_fails_while_a_member_that_it_uses_is_replaced() {
     let folder = Folder::new();
     folder.file(

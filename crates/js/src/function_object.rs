@@ -176,6 +176,11 @@ pub(crate) fn origin(ctx: &Call, function: &Dynamic) -> Option<Arc<FunctionOrigi
     }
 }
 
+/// Guesses from its name whether a function is a constructor. `port` writes out the origin where this would be wrong.
+pub fn is_constructor_name(name: &str) -> bool {
+    name.starts_with(char::is_uppercase)
+}
+
 /// Returns false for an arrow function or a method.
 ///
 /// A closure or `fn` without an origin does not say which it was. It counts as a constructor if its name is
@@ -189,7 +194,7 @@ pub(crate) fn is_constructor(ctx: &Call, function: &Dynamic) -> Result<bool> {
     };
 
     let name = function_name(&pointer);
-    if name.starts_with(char::is_uppercase) || is_native(ctx, &pointer.clone().into()) {
+    if is_constructor_name(&name) || is_native(ctx, &pointer.clone().into()) {
         return Ok(true);
     }
     let message = format!(

@@ -107,6 +107,7 @@ use rhai::{Dynamic, Engine, FuncRegistration, Module, NativeCallContext as Call}
 
 pub use builtins::{Builtin, builtin, lodash_name};
 pub use error::{exact_form, thrown_to_error_map, type_error_message};
+pub use function_object::is_constructor_name;
 pub use iteration::ITERATOR_KEY;
 pub use language::is_javascript;
 pub use loader::{read_required, translate_entry, translate_script};

@@ -99,9 +99,9 @@ js::print_line(collect(2, mine), mine.length);
 
 fn create(name, options) {
     let parts = options ?? js::object();
-    let shards = parts.shards ?? 1;
-    let replicas = parts.replicas ?? 1;
-    let wait = parts.wait;
+    let shards = js::property(parts, "shards") ?? 1;
+    let replicas = js::property(parts, "replicas") ?? 1;
+    let wait = js::property(parts, "wait");
     js::print_line(name, shards, replicas, wait == ());
 }
 

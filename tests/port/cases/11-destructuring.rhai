@@ -3,7 +3,7 @@ let server = js::object(#{ id: "PRMR-1", endpoint: "tcp://127.0.0.1:8530", statu
 let id = server.id;
 let status = server.status;
 let address = server.endpoint;
-let shortName = server.shortName ?? "none";
+let shortName = js::property(server, "shortName") ?? "none";
 let list2 = js::list(server.shards);
 let firstShard = list2[0];
 let otherShards = list2.slice(1);
@@ -39,7 +39,7 @@ print(show(server));
 
 fn place(options, entry) {
     let id = options.id;
-    let parts = options.position ?? js::object(#{ row: 0, column: 0 });
+    let parts = js::property(options, "position") ?? js::object(#{ row: 0, column: 0 });
     let row = parts.row;
     let column = parts.column;
     let list = js::iterate(entry, 2);
@@ -107,7 +107,7 @@ let x = ();
 let y = ();
 let parts = js::object(#{ x: 1 });
 x = parts.x;
-y = parts.y ?? 5;
+y = js::property(parts, "y") ?? 5;
 js::print_line(x, y);
-let deep = (js::object().a ?? js::object()).b ?? "deep";
+let deep = js::property(js::property(js::object(), "a") ?? js::object(), "b") ?? "deep";
 js::print_line(deep);

@@ -21,7 +21,7 @@ js::print_line(
 js::print_line(
     js::identical(js::require("./lib/counters"), js::require("./lib/counters")),
     js::require("./lib/counters").LIMIT,
-    js::require("./lib/counters").counters == ()
+    js::property(js::require("./lib/counters"), "counters") == ()
 );
 
 let plan = root.below("Plan");
@@ -44,7 +44,7 @@ exports.name = "modules";
 js::set_member(exports, "run", || {
     `${js::text(exports.name)}!`
 });
-js::print_line(exports.run(), js::typeof(js::current_module().exports.run));
+js::print_line(exports.run(), js::typeof(js::property(js::current_module().exports, "run")));
 const name = "only in here";
 print(name.length);
 print(js::typeof(js::require("arangosh/internal").wait), js::typeof(js::builtin("lodash.each")));

@@ -168,6 +168,10 @@ impl<'a> Emitter<'a> {
             _ => return None,
         };
 
+        if scopes.written_names.contains(name) {
+            return None;
+        }
+
         let call = scopes
             .binding_of(module)
             .and_then(|id| scopes.value_of(id))

@@ -2,7 +2,8 @@
 
 use super::Emitter;
 use crate::operator::{BinaryOp, UnaryOp};
-use crate::rhai::{self, js};
+use crate::rhai::{self, Fact, js};
+use crate::scopes::PREDICATES;
 use crate::syntax::{Expr, ExprKind};
 use crate::types::{Kinds, Type};
 
@@ -37,8 +38,18 @@ impl<'a> Emitter<'a> {
             ExprKind::Binary(BinaryOp::Instanceof, value, class) => {
                 js("instance_of", [self.operand(value), self.class_value(class)])
             }
+            ExprKind::Call { callee, .. } if self.is_predicate(callee) && !self.types.expr(expr).is(Kinds::BOOL) => {
+                js("truthy", [self.operand(expr)]).with_fact(Fact::BuiltInPredicate)
+            }
             _ => truth(self.operand(expr), self.types.expr(expr)),
         }
+    }
+
+    /// Returns whether a method is named like one of JavaScript's predicates, and like no method of the file.
+    fn is_predicate(&self, callee: &Expr) -> bool {
+        callee
+            .member()
+            .is_some_and(|(_, name)| PREDICATES.contains(&name) && !self.scopes.methods.contains(name))
     }
 
     fn equality(&mut self, left: &'a Expr, right: &'a Expr, equality: Equality) -> rhai::Expr {

@@ -4,17 +4,17 @@ use agencysh_js::builtin;
 use agencysh_js::globals::may_be_predefined;
 use agencysh_js::loader::translation::Form;
 
+use super::Emitter;
 use super::calls::MAX_ARGUMENTS;
 use super::conditions::is_nullish;
 use super::effects::is_listed;
 use super::jumps::FrameKind;
-use super::{Audience, Emitter};
 use crate::names::is_member_name;
 use crate::numbers;
 use crate::operator::UnaryOp;
 use crate::origins::required_parameters;
 use crate::paths::Path;
-use crate::rhai::{self, Items, Link, js};
+use crate::rhai::{self, Fact, Items, Link, js};
 use crate::scopes::{BindingId, BindingKind, Parent, Source};
 use crate::suites::PHASE_NAMES;
 use crate::syntax::{Expr, ExprKind, Span};
@@ -367,49 +367,53 @@ impl<'a> Emitter<'a> {
         let is_rhai_property = expr.member().is_some_and(|(_, name)| is_listed(RHAI_PROPERTIES, name));
         let may_differ =
             optional || self.may_be_primitive(object) || is_rhai_property && !self.types.expr(object).is(Kinds::OBJECT);
-        let needs_js = has_odd_key || may_differ && !is_length || self.needs_any_value(expr, object);
 
-        let (holder, key) = (self.value(object), self.key(expr));
-        if needs_js {
-            js("property", [holder, key])
+        let holder = self.value(object);
+        let key = self.key(expr);
+        if has_odd_key || may_differ && !is_length {
+            return js("property", [holder, key]);
+        }
+        if !self.types.expr(object).is_unknown() || self.is_in_target(expr) {
+            return holder.index(key);
+        }
+
+        if self.expects_object(expr) {
+            self.member_of_object(holder, key)
         } else {
-            holder.index(key)
+            js("property", [holder, key])
         }
     }
 
-    /// Returns whether a member of a value of unknown type is read with `js::property`.
-    fn needs_any_value(&self, member: &Expr, object: &Expr) -> bool {
-        if !self.types.expr(object).is_unknown() || self.is_in_target(member) {
+    /// Returns whether Rhai's own access can read a member of a value of unknown type. It must fail for a string or a
+    /// number that lacks the member, and the source must not allow for one, as `doc._key ? doc._key : doc` does.
+    fn expects_object(&self, member: &Expr) -> bool {
+        let is_of_this = member
+            .link()
+            .is_some_and(|(object, _)| matches!(object.kind, ExprKind::This));
+        if !is_of_this && self.scopes.is_tested(member) {
             return false;
         }
 
         match (&member.kind, member.member()) {
-            (_, Some((_, name))) => !self.is_plain_member(name),
+            (_, Some((_, name))) => is_plain_member(name),
             // For a string or a number, Rhai has an error if the key is a string. Any other key gives a character or a
             // bit, so it needs a member after it, which these lack.
-            (ExprKind::Index { index, .. }, _) => {
-                let next = self.scopes.member_of(member).filter(|next| !next.is_optional_chain());
-                let has_member = next
-                    .and_then(Expr::member)
-                    .is_some_and(|(_, name)| self.is_plain_member(name));
-                let is_called = next.is_some_and(|next| self.scopes.call_of(next).is_some());
-                let would_fail = has_member && !is_called || self.types.expr(index).is(Kinds::STRING);
-                self.audience == Audience::Engine || !would_fail
-            }
-            _ => true,
+            (ExprKind::Index { index, .. }, _) if self.types.expr(index).is(Kinds::STRING) => true,
+            _ => match self.scopes.member_of(member) {
+                Some(next) if next.is_optional_chain() || self.scopes.call_of(next).is_some() => false,
+                Some(next) => self.expects_object(next),
+                None => false,
+            },
         }
     }
 
-    /// Returns whether `value.name` can be written as it is, whatever the value.
-    ///
-    /// JavaScript that is run has a getter for each such name. In ordinary Rhai, it is an error for a string or a
-    /// number, which no translated `catch` gets.
-    pub(super) fn is_plain_member(&self, name: &str) -> bool {
-        let mut classes = ["Number", "String"].into_iter();
-        let is_of_primitives = ["__proto__", "constructor"].contains(&name)
-            || classes.any(|class| builtin(&format!("{class}.prototype.{name}")).is_some());
-        let is_exact = is_member_name(name) && !self.is_standalone();
-        (is_exact || self.audience == Audience::Reader) && !is_of_primitives && !is_listed(RHAI_PROPERTIES, name)
+    /// Reads a member of a value that is expected to be an object, but not known to be one.
+    pub(super) fn member_of_object(&self, object: rhai::Expr, key: rhai::Expr) -> rhai::Expr {
+        match &key {
+            // A file of JavaScript that is run has a getter for each such name, which takes any value.
+            rhai::Expr::Str(name) if is_member_name(name) && self.scopes.session.is_none() => object.index(key),
+            _ => js("property", [object, key]).with_fact(Fact::ExpectsObject),
+        }
     }
 
     /// Returns whether a member is assigned to, or begins a chain that is.
@@ -468,4 +472,12 @@ impl<'a> Emitter<'a> {
         let value_type = self.types.expr(value);
         !value_type.is_unknown() && value_type.may_be(Kinds::PRIMITIVE)
     }
+}
+
+/// Returns whether `value.name` in Rhai either means what it does in JavaScript or fails, whatever the value.
+pub(super) fn is_plain_member(name: &str) -> bool {
+    let mut classes = ["Number", "String"].into_iter();
+    let is_of_primitives = ["__proto__", "constructor"].contains(&name)
+        || classes.any(|class| builtin(&format!("{class}.prototype.{name}")).is_some());
+    !is_of_primitives && !is_listed(RHAI_PROPERTIES, name)
 }

@@ -1,13 +1,15 @@
 //! Functions and closures.
 
+use std::sync::Arc;
+
 use agencysh_js::loader::translation::{ADDED_LINE, FunctionOrigin, ORIGIN_PARAMETER};
 
+use super::Emitter;
 use super::effects::is_listed;
 use super::jumps::{FrameKind, Tail};
-use super::{Audience, Emitter};
 use crate::names::singular;
 use crate::operator::BinaryOp;
-use crate::rhai::{self, Block, Fact, StmtKind, js};
+use crate::rhai::{self, Block, Fact, FunctionNeeds, StmtKind, js};
 use crate::scopes::{BindingId, Parent};
 use crate::syntax::{self, Body, Expr, ExprKind, Function, Key, Mode, Pattern, Property, Span};
 
@@ -85,121 +87,92 @@ impl<'a> Emitter<'a> {
         origin.has_global_this &= function.is_some_and(|function| self.scopes.info(function).uses_this);
         origin.ignores_this = function.is_some_and(|function| function.arrow && !self.scopes.info(function).uses_this);
 
-        let index = self.out.functions.len();
-        if let rhai::Expr::Closure { params, .. } = &mut value {
-            let suffix = if self.is_standalone() {
-                String::new()
-            } else {
-                index.to_string()
-            };
-            params.insert(0, format!("{ORIGIN_PARAMETER}{suffix}"));
-        } else if self.audience == Audience::Reader && !self.may_need_source(&origin, None) {
-            // `js::class` has all that there is to say.
-            return value;
-        }
-        if !self.is_standalone() {
-            self.out.functions.push(origin.into());
-            return js("function", [value, rhai::Expr::position(index)]);
+        let needs = self.needs_of(origin, function);
+        // The entries of a session run as ordinary Rhai, which has no table of origins.
+        if self.scopes.session.is_some() {
+            return rhai::described(value, &needs.origin, true).with_fact(Fact::Function(needs));
         }
 
-        let call = js("function", [value, self.written_origin(&origin, function)]);
-        if self.needs_origin(&origin, function) {
-            return call;
+        let index = self.out.functions.len();
+        self.out.functions.push(Arc::clone(&needs.origin));
+        if let rhai::Expr::Closure { params, .. } = &mut value {
+            params.insert(0, format!("{ORIGIN_PARAMETER}{index}"));
         }
-        call.with_fact(Fact::OnlyName(origin.name))
+        js("function", [value, rhai::Expr::position(index)]).with_fact(Fact::Function(needs))
     }
 
-    /// Adds its origin to the `pointer` of a `fn` in a standalone script, if the declaration does not tell all of it.
-    pub(super) fn with_declared_origin(&self, id: BindingId, pointer: rhai::Expr) -> rhai::Expr {
-        let function = self.scopes.function_of(id).filter(|_| self.is_standalone());
-        let Some((function, origin)) = function.and_then(|it| Some((it, self.source.origins.get(it.span)?))) else {
+    /// Gives the `pointer` of a `fn` its origin. Outside of a session, the table of origins has it under its name.
+    pub(super) fn with_declared_origin(&self, id: BindingId, mut pointer: rhai::Expr) -> rhai::Expr {
+        let function = self.scopes.function_of(id);
+        let Some(origin) = function.and_then(|function| self.source.origins.get(function.span)) else {
             return pointer;
         };
 
-        if origin.name == self.plan.name(id) && !self.needs_origin(origin, Some(function)) {
-            return pointer;
+        if self.scopes.session.is_some() {
+            pointer = rhai::described(pointer, origin, true);
         }
-        js("function", [pointer, self.written_origin(origin, Some(function))])
+        let needs = self.needs_of(origin.clone(), function);
+        pointer.with_fact(Fact::Pointer(self.plan.name(id).into(), needs))
     }
 
-    /// Returns whether the file shows that it needs more of a function than the runtime reads from plain Rhai.
-    fn needs_origin(&self, origin: &FunctionOrigin, function: Option<&Function>) -> bool {
-        let Some(function) = function else { return true };
-        let info = self.scopes.info(function);
+    /// `function` is `None` for a class, and for a function without a translation.
+    fn needs_of(&self, origin: FunctionOrigin, function: Option<&Function>) -> FunctionNeeds {
+        FunctionNeeds {
+            source: self.may_need_source(&origin, function),
+            length: function.is_none_or(|function| !self.has_plain_length(&origin, function)),
+            this: function.is_some_and(|function| self.may_lack_receiver(function)),
+            constructor: function.is_some_and(|function| self.needs_constructor_flag(&origin, function)),
+            origin: Arc::new(origin),
+        }
+    }
 
-        // The runtime counts the parameters up to the first `let name = name ?? default`.
-        let has_plain_length = match function.params.get(origin.length) {
-            _ if info.uses_arguments => origin.length == 0,
+    /// The runtime counts the parameters up to the first `let name = name ?? default`.
+    fn has_plain_length(&self, origin: &FunctionOrigin, function: &Function) -> bool {
+        match function.params.get(origin.length) {
+            _ if self.scopes.info(function).uses_arguments => origin.length == 0,
             Some(Pattern::Default(inner, _)) => matches!(**inner, Pattern::Name(_)),
             _ => true,
-        };
-
-        // It takes a capitalized name for that of a constructor, and knows nothing about other names.
-        let key = info.expr.and_then(|expr| self.member_key_of(expr));
-        let is_capitalized = origin.name.starts_with(char::is_uppercase);
-        let is_constructed = info.expr.is_some_and(|expr| self.scopes.is_used_as_class(expr))
-            || key.is_some_and(|key| key.starts_with(char::is_uppercase));
-        let is_misjudged = if origin.is_constructor {
-            is_constructed && !is_capitalized
-        } else {
-            let is_class_like = self
-                .scopes
-                .name_of(function)
-                .is_some_and(|id| self.scopes.is_class_like(id));
-            is_capitalized || is_constructed || is_class_like
-        };
-
-        // Nor does it know the `this` of a call without an object, which only a method need not expect.
-        let is_method = key.is_some_and(|key| key != "exports") || !origin.is_constructor;
-        let needs_this = info.uses_this && !function.arrow && !is_method && !is_capitalized;
-        !has_plain_length || is_misjudged || needs_this || self.may_need_source(origin, Some(function))
-    }
-
-    /// Returns the name of the member whose value a function is. It is empty in an object literal or a class.
-    fn member_key_of(&self, function: &Expr) -> Option<&'a str> {
-        let user = match self.scopes.parent(function) {
-            Parent::Expr(user) => user,
-            parent => return matches!(parent, Parent::Other).then_some(""),
-        };
-        match &user.kind {
-            ExprKind::Object(_) => Some(""),
-            ExprKind::Assign { target, .. } if let Pattern::Target(member) = &**target => {
-                Some(member.member().map_or("", |(_, key)| key))
-            }
-            _ => None,
         }
     }
 
-    /// The map that describes a function to `js::function`. Members with their default values are left out.
-    fn written_origin(&self, origin: &FunctionOrigin, function: Option<&Function>) -> rhai::Expr {
-        let flag = |is_set: bool| is_set.then_some(rhai::Expr::Bool(true));
-        let members = [
-            (
-                "name",
-                (!origin.name.is_empty()).then(|| rhai::Expr::string(&origin.name)),
-            ),
-            (
-                "length",
-                (origin.length > 0).then(|| rhai::Expr::position(origin.length)),
-            ),
-            ("constructor", flag(origin.is_constructor)),
-            ("global_this", flag(origin.has_global_this)),
-            (
-                "source",
-                self.may_need_source(origin, function)
-                    .then(|| rhai::Expr::string(origin.text())),
-            ),
-        ];
-        let items = members.into_iter().filter_map(|(name, value)| {
-            Some(rhai::Item {
-                key: Some(name.to_owned()),
-                ..value?.into()
-            })
-        });
-        rhai::Expr::Map(rhai::Items {
-            items: items.collect(),
-            last_comments: Vec::new(),
-        })
+    fn needs_constructor_flag(&self, origin: &FunctionOrigin, function: &Function) -> bool {
+        match self.scopes.name_of(function) {
+            // `js::constructor` makes a constructor of any function whose origin does not object.
+            Some(id) if self.becomes_class(id, function) => !origin.is_constructor,
+            _ => self.scopes.may_be_constructed(function),
+        }
+    }
+
+    /// Returns whether a function uses `this`, and the file allows for a call without an object and without `new`.
+    fn may_lack_receiver(&self, function: &Function) -> bool {
+        let scopes = self.scopes;
+        let info = scopes.info(function);
+        if info.this_exprs.is_empty() {
+            return false;
+        }
+        if info.this_exprs.iter().any(|this| scopes.is_tested(this)) {
+            return true;
+        }
+
+        if scopes.name_of(function).is_some_and(|id| scopes.is_class_like(id)) {
+            return scopes.uses_of(function).any(|usage| scopes.call_of(usage).is_some());
+        }
+        !info.expr.is_some_and(|expr| self.is_method(expr))
+    }
+
+    /// Returns whether a function is the value of a member, other than `module.exports`.
+    fn is_method(&self, function: &Expr) -> bool {
+        let user = match self.scopes.parent(function) {
+            Parent::Expr(user) => user,
+            parent => return matches!(parent, Parent::Other),
+        };
+        match &user.kind {
+            ExprKind::Object(_) => true,
+            ExprKind::Assign { target, .. } if let Pattern::Target(member) = &**target => {
+                !matches!(member.member(), Some((_, "exports")))
+            }
+            _ => false,
+        }
     }
 
     /// Returns whether a function seems to be printed or sent to a server. Without its source, that would end the run.
@@ -218,12 +191,8 @@ impl<'a> Emitter<'a> {
             _ => false,
         };
 
-        let own = function.and_then(|function| self.scopes.info(function).expr);
-        let name = function.and_then(|function| self.scopes.name_of(function));
-        let references = name.into_iter().flat_map(|id| &self.scopes.bindings[id].references);
-        let mut uses = own.into_iter().chain(references.filter_map(|usage| usage.expr));
-        self.scopes.session.is_some() && self.audience == Audience::Engine
-            || is_code(&origin.name)
+        let mut uses = function.into_iter().flat_map(|function| self.scopes.uses_of(function));
+        is_code(&origin.name)
             || uses.any(|usage| matches!(self.scopes.parent(usage), Parent::Expr(user) if takes_text(user)))
     }
 
@@ -235,7 +204,7 @@ impl<'a> Emitter<'a> {
         self.out.declared.insert(id);
 
         let name = self.plan.name(id).to_owned();
-        if !self.is_standalone() {
+        if self.scopes.session.is_none() {
             // A function that an edit has put around the file has no source, but its lines belong in a stack.
             let mut origin = self.source.origins.get(function.span).cloned().unwrap_or_default();
             origin.declaration = Some((name.clone(), params.len()));

@@ -58,7 +58,7 @@ use crate::types::Types;
 use crate::unit::Unit;
 use crate::{Finding, Line, Translation, names};
 
-/// Whom a translation is for.
+/// Whom a translation is for. It decides only what happens to the finished tree.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Audience {
     /// It is run at once, and means exactly what the JavaScript does.
@@ -74,7 +74,6 @@ pub(crate) fn script(unit: &Unit, scopes: &Scopes<'_>, mut findings: Vec<Finding
     let plan = &Plan::of(scopes, &unit.exports, unit.suite.as_ref());
     let has_value = !matches!(form, Form::Main | Form::Module);
     let mut emitter = Emitter {
-        audience,
         source,
         scopes,
         types,
@@ -135,7 +134,6 @@ pub(crate) fn script(unit: &Unit, scopes: &Scopes<'_>, mut findings: Vec<Finding
 
 /// Translates the code of one file. Each module of this directory adds the methods for its constructs.
 struct Emitter<'a> {
-    audience: Audience,
     source: &'a Source,
     scopes: &'a Scopes<'a>,
     types: &'a Types<'a>,
@@ -196,11 +194,6 @@ struct Place<'a> {
 }
 
 impl Emitter<'_> {
-    /// Returns whether the script runs as ordinary Rhai, of which the runtime does not know that it was JavaScript.
-    fn is_standalone(&self) -> bool {
-        self.audience == Audience::Reader || self.scopes.session.is_some()
-    }
-
     fn push(&mut self, kind: rhai::StmtKind) {
         self.out.block.push(rhai::Stmt::new(kind, self.at.line.max(1)));
     }

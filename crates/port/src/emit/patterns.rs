@@ -1,6 +1,7 @@
 //! Destructuring.
 
 use super::Emitter;
+use super::expressions::is_plain_member;
 use crate::names::singular;
 use crate::paths::Path;
 use crate::rhai::{self, js};
@@ -151,7 +152,9 @@ impl<'a> Emitter<'a> {
             keys.push(key.clone());
 
             let part = match &entry.key {
-                Key::Name(name) if self.is_plain_member(name) => object.clone().member(name),
+                Key::Name(name) if is_plain_member(name) && !self.scopes.is_part_tested(&entry.value) => {
+                    self.member_of_object(object.clone(), key)
+                }
                 _ => js("property", [object.clone(), key]),
             };
             self.destructure(&entry.value, part, mode);

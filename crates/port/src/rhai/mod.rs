@@ -3,10 +3,12 @@
 //! Nothing reads the text of a translation: it is built as this tree, and `print` alone knows about quotes,
 //! parentheses, comments and line breaks.
 
+mod origin;
 mod print;
 mod shorten;
 mod text;
 
+pub(crate) use origin::{FunctionNeeds, described};
 pub(crate) use print::print;
 pub(crate) use shorten::shorten;
 pub(crate) use text::is_verbatim;
@@ -123,7 +125,7 @@ pub(crate) enum Expr {
         function: String,
         args: Items,
     },
-    /// A call of `js`, with a fact that may let [`shorten`] do without it.
+    /// An exact form, with a fact from which [`shorten`] chooses the form for a reader.
     Annotated(Box<Expr>, Fact),
     Link {
         object: Box<Expr>,
@@ -149,11 +151,17 @@ pub(crate) enum Expr {
     },
 }
 
-/// An annotation on a call of `js`, which allows a short form.
+/// What the source shows about an expression.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Fact {
-    /// For `js::function`: the file needs nothing of the origin but this name.
-    OnlyName(String),
+    /// For `js::function` with a closure or a class.
+    Function(FunctionNeeds),
+    /// For the pointer to the `fn` of this name, which in a session is inside of `js::function`.
+    Pointer(Box<str>, FunctionNeeds),
+    /// For `js::property`: nothing suggests a string or a number, and Rhai's own access would fail for one.
+    ExpectsObject,
+    /// For `js::truthy`: the value comes from a method such as `startsWith`, and the file defines none of that name.
+    BuiltInPredicate,
     /// For `js::iterate`: the file has no iterators of its own, and the value is not known to be a string.
     NoIterator,
     /// For `js::invoke`: the module that declares the function has an overload for these arguments.

@@ -10,23 +10,13 @@
 //! | `for x in js::iterate(list)` | `for x in list` | a generator or an iterator from another file |
 //! | `js::invoke(f, x)` | `f.call(x)` | the member of a module from which `f` was read has been replaced |
 //! | `` `${js::text(a)}/${js::text(b)}` `` | ``js::text(`${a}/${b}`)``, or the same in `js::error` | none |
+//! | `js::property(x, "a-b")` | `x["a-b"]` | a string or a number lacks the member |
 //!
-//! `x.name` has no rule here, because it is exact in JavaScript that is run. In a ported file, its rare case is a
-//! member that a string or a number lacks. The emitter chooses it, and `x["a-b"]`, while it builds a chain.
+//! The emitter builds the same tree for every audience. It attaches a [`Fact`] where the source does not allow for the
+//! rare case. `x.name` needs no rule, because it is exact in JavaScript that is run; in a ported file, it has the rare
+//! case of `x["a-b"]`. A ported file has no table of origins, so this pass also writes out those that are needed.
 
-use super::{Expr, Fact, Item, Items, Link, Stmt, StmtKind, js};
-
-/// JavaScript's methods that return a boolean.
-const PREDICATES: [&str; 8] = [
-    "endsWith",
-    "every",
-    "has",
-    "hasOwnProperty",
-    "includes",
-    "some",
-    "startsWith",
-    "test",
-];
+use super::{Expr, Fact, FunctionNeeds, Item, Items, Link, Stmt, StmtKind, described, js};
 
 pub(crate) fn shorten(block: &mut [Stmt]) {
     for stmt in block {
@@ -84,7 +74,7 @@ fn expr(value: &mut Expr) {
 fn initializer(value: &mut Expr, owner: &str) {
     match value {
         Expr::Annotated(call, fact) => {
-            *value = short_call(std::mem::replace(call, Expr::Unit), fact, owner);
+            *value = short_form(std::mem::replace(call, Expr::Unit), fact, owner);
             expr(value);
         }
         Expr::Call { function, args } if function == "js::variadic" || function == "js::constructor" => {
@@ -168,34 +158,50 @@ fn converted(part: &mut Expr) -> Option<&mut Expr> {
     }
 }
 
-/// Returns the short form of a call of `js`, or the call itself if the `fact` is of no use here.
-fn short_call(call: Expr, fact: &Fact, owner: &str) -> Expr {
-    // The key in a class may begin with a word such as `static`. Nothing sees the name of a constructor.
-    let is_name_of_owner = |name: &str| Some(name) == owner.rsplit(' ').next() || name.starts_with("new ");
-    if matches!(fact, Fact::OnlyName(name) if !is_name_of_owner(name)) {
-        return call;
-    }
+/// Returns the form for a reader, which is the `exact` one if the `fact` is of no use here.
+fn short_form(exact: Expr, fact: &Fact, owner: &str) -> Expr {
+    let (first, mut rest) = match exact {
+        _ if *fact == Fact::BuiltInPredicate => return exact,
+        Expr::Call { function, mut args } if function.starts_with("js::") => (args.items.remove(0).value, args),
+        pointer => (pointer, Items::default()),
+    };
 
-    let Expr::Call { mut args, .. } = call else { return call };
-    match (fact, args.items.remove(0).value) {
-        (Fact::OnlyName(_), Expr::Closure { mut params, body }) => {
-            params.remove(0);
-            Expr::Closure { params, body }
-        }
-        (Fact::FitsParameters, function) => function.method("call", args),
-        (_, first) => first,
+    match fact {
+        Fact::Function(needs) => short_function(first, needs, owner),
+        Fact::Pointer(name, needs) if **name == needs.origin.name && needs.are_met_by_plain_rhai() => first,
+        Fact::Pointer(_, needs) => described(first, &needs.origin, needs.source),
+        Fact::ExpectsObject => first.index(rest.items.remove(0).value),
+        Fact::FitsParameters => first.method("call", rest),
+        Fact::BuiltInPredicate | Fact::NoIterator => first,
+    }
+}
+
+/// Returns the closure or class from a call of `js::function`, with its origin only if that is needed.
+fn short_function(mut function: Expr, needs: &FunctionNeeds, owner: &str) -> Expr {
+    let is_plain = if let Expr::Closure { params, .. } = &mut function {
+        params.remove(0);
+
+        // The key in a class may begin with a word such as `static`. Nothing sees the name of a constructor.
+        let name = needs.origin.name.as_str();
+        let has_name_of_owner = Some(name) == owner.rsplit(' ').next() || name.starts_with("new ");
+        has_name_of_owner && needs.are_met_by_plain_rhai()
+    } else {
+        // `js::class` knows everything but the source.
+        !needs.source
+    };
+
+    if is_plain {
+        function
+    } else {
+        described(function, &needs.origin, needs.source)
     }
 }
 
 /// Shortens an expression in a place where Rhai accepts only a boolean.
 fn condition(test: &mut Expr) {
-    if let Expr::Call { function, args } = test
-        && function == "js::truthy"
-        && let Expr::Link {
-            link: Link::Method { name, .. },
-            ..
-        } = &args.items[0].value
-        && PREDICATES.contains(&name.as_str())
+    if let Expr::Annotated(call, Fact::BuiltInPredicate) = test
+        && let Expr::Call { args, .. } = &mut **call
+        && matches!(args.items[0].value, Expr::Link { .. })
     {
         *test = args.items.swap_remove(0).value;
     }

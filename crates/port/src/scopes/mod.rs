@@ -4,9 +4,13 @@
 //! module and the modules that handle requires and exports refer to each other.
 
 mod builder;
+mod constructors;
+mod presence;
 
 use std::collections::BTreeSet;
 
+use agencysh_js::is_constructor_name;
+use constructors::Constructors;
 use foldhash::{HashMap, HashSet};
 
 use crate::SessionNames;
@@ -21,6 +25,18 @@ pub(crate) type FunctionId = usize;
 
 /// The file itself, as a function.
 pub(crate) const FILE: FunctionId = 0;
+
+/// JavaScript's methods that return a boolean.
+pub(crate) const PREDICATES: [&str; 8] = [
+    "endsWith",
+    "every",
+    "has",
+    "hasOwnProperty",
+    "includes",
+    "some",
+    "startsWith",
+    "test",
+];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum BindingKind {
@@ -109,6 +125,8 @@ pub(crate) struct FunctionInfo<'a> {
     /// The free variables: bindings of enclosing functions that this function, or one nested in it, uses.
     pub(crate) free: BTreeSet<BindingId>,
     pub(crate) uses_this: bool,
+    /// The `this` expressions that belong to it, including those of its arrow functions.
+    pub(crate) this_exprs: Vec<&'a Expr>,
     pub(crate) uses_arguments: bool,
     pub(crate) returns: Vec<Option<&'a Expr>>,
 }
@@ -189,6 +207,7 @@ pub(crate) struct Scopes<'a> {
     exported: HashSet<String>,
     /// All calls, including `new` expressions, in source order.
     call_sites: Vec<&'a Expr>,
+    constructors: Constructors,
     /// The session that the code continues, if the code is a session entry.
     pub(crate) session: Option<&'a SessionNames>,
 }
@@ -334,7 +353,7 @@ impl<'a> Scopes<'a> {
             Some(Source::Value(value)) => value.function(),
             _ => None,
         };
-        let is_constructor = binding.name.starts_with(char::is_uppercase)
+        let is_constructor = is_constructor_name(&binding.name)
             && declared.is_some_and(|function| !function.arrow && self.info(function).uses_this);
         is_constructor || binding.uses().any(|expr| self.is_used_as_class(expr))
     }

@@ -3,6 +3,7 @@
 use super::{Kinds, Type, Types};
 use crate::interface::{Function, Member};
 use crate::paths::Path;
+use crate::scopes::PREDICATES;
 use crate::syntax::{Expr, ExprKind};
 
 impl Types<'_> {
@@ -51,9 +52,7 @@ impl Types<'_> {
             | "toString" => Type::of(Kinds::STRING),
             "indexOf" | "lastIndexOf" | "search" | "findIndex" | "localeCompare" | "push" => Type::of(Kinds::INT),
             "charCodeAt" | "getTime" => Type::of(Kinds::NUMBER),
-            "includes" | "startsWith" | "endsWith" | "some" | "every" | "hasOwnProperty" | "test" | "has" => {
-                Type::of(Kinds::BOOL)
-            }
+            _ if PREDICATES.contains(&name) => Type::of(Kinds::BOOL),
             "forEach" => Type::of(Kinds::UNDEFINED),
             "split" => Type::list(Type::of(Kinds::STRING)),
             "match" | "exec" => Type::of(Kinds::ARRAY | Kinds::NULL),

@@ -74,16 +74,20 @@ fn extractCollections(info, dump) {
     info.zombies = [];
     js::each(dump.arango.Plan.Collections, |collections, database| {
         js::each(collections, |collection, cid| {
-            if collection.name == () && collection.id == () {
+            if js::property(collection, "name") == () && js::property(collection, "id") == () {
                 info.zombies.push(#{ cid: cid, data: collection, database: database });
                 return;
             }
             info.collections[`${database}/${js::text(collection.name)}`] = #{
                 cid: cid,
                 database: database,
-                follows: js::or(collection.distributeShardsLike, ""),
+                follows: js::or(js::property(collection, "distributeShardsLike"), ""),
                 shards: collection.shards,
-                writeConcern: if js::truthy(collection.writeConcern) { collection.writeConcern } else { 1 },
+                writeConcern: if js::truthy(js::property(collection, "writeConcern")) {
+                    collection.writeConcern
+                } else {
+                    1
+                },
             };
         });
         ()

@@ -5,7 +5,8 @@ mod declarations;
 use foldhash::{HashMap, HashSet};
 
 use super::{
-    Binding, BindingId, BindingKind, FILE, FunctionId, FunctionInfo, Parent, Reference, Scopes, Source, address,
+    Binding, BindingId, BindingKind, Constructors, FILE, FunctionId, FunctionInfo, PREDICATES, Parent, Reference,
+    Scopes, Source, address,
 };
 use crate::operator::BinaryOp;
 use crate::syntax::{
@@ -21,6 +22,7 @@ pub(super) fn build(body: &[Stmt]) -> Scopes<'_> {
         block: Span::default(),
         assigned: Vec::new(),
         initialized: HashSet::default(),
+        constructors: Vec::new(),
     };
 
     walker.scopes.functions.push(FunctionInfo::default());
@@ -34,6 +36,7 @@ pub(super) fn build(body: &[Stmt]) -> Scopes<'_> {
     }
 
     let mut scopes = walker.scopes;
+    scopes.constructors = Constructors::of(&scopes, walker.constructors);
     scopes.call_sites.sort_by_key(|call| call.span.start);
     scopes.written_members.sort_by_key(|member| member.span.start);
     let mut ids: Vec<BindingId> = (0..scopes.bindings.len()).collect();
@@ -83,6 +86,8 @@ struct Walker<'a> {
     assigned: Vec<BindingId>,
     /// The variables whose declarations have been passed.
     initialized: HashSet<BindingId>,
+    /// The expressions that are used as constructors.
+    constructors: Vec<&'a Expr>,
 }
 
 impl<'a> Walker<'a> {
@@ -426,6 +431,7 @@ impl<'a> Walker<'a> {
 
     fn class(&mut self, class: &'a Class) {
         if let Some(parent) = &class.parent {
+            self.constructors.push(parent);
             self.expr(parent, Parent::Class);
         }
         if let Some(name) = &class.name {
@@ -444,6 +450,14 @@ impl<'a> Walker<'a> {
         }
     }
 
+    /// Returns whether the value of a member counts as a method. A predicate is often passed in or built by a call.
+    fn is_method(&self, name: &str, value: &Expr) -> bool {
+        if PREDICATES.contains(&name) {
+            return !value.is_literal();
+        }
+        self.scopes.function_in(value).is_some()
+    }
+
     fn method(&mut self, name: &str, kind: MemberKind) {
         self.scopes.methods.insert(name.to_owned());
         if matches!(kind, MemberKind::Getter | MemberKind::Setter) {
@@ -452,13 +466,14 @@ impl<'a> Walker<'a> {
     }
 
     /// `this` belongs to the innermost function that is no arrow function.
-    fn this(&mut self) {
+    fn this(&mut self, expr: &'a Expr) {
         let mut id = self.function;
         self.scopes.functions[id].uses_this = true;
         while self.scopes.is_arrow(id) {
             id = self.scopes.functions[id].parent;
             self.scopes.functions[id].uses_this = true;
         }
+        self.scopes.functions[id].this_exprs.push(expr);
     }
 
     /// `arguments`, too, belongs to the innermost function that is no arrow function.
@@ -479,6 +494,8 @@ impl<'a> Walker<'a> {
             self.scopes.written_names.extend(expr.member().map(|(_, name)| name));
         }
 
+        self.constructors.extend(Constructors::operand_of(expr));
+
         let here = Parent::Expr(expr);
         match &expr.kind {
             ExprKind::Name(name) => {
@@ -490,7 +507,7 @@ impl<'a> Walker<'a> {
             ExprKind::Intrinsic(_) => self.scopes.has_generators = true,
             ExprKind::This | ExprKind::Super => {
                 self.scopes.this_uses.push((self.function, expr.span.start));
-                self.this();
+                self.this(expr);
             }
             ExprKind::Template(parts) => {
                 for part in parts {
@@ -510,7 +527,7 @@ impl<'a> Walker<'a> {
                             }
                             self.expr(value, here);
                             if let Key::Name(name) = key
-                                && self.scopes.function_in(value).is_some()
+                                && self.is_method(name, value)
                             {
                                 self.method(name, *kind);
                             }
@@ -562,7 +579,7 @@ impl<'a> Walker<'a> {
                 self.expr(member, here);
                 self.expr(value, here);
                 if let Some((_, name)) = member.member()
-                    && self.scopes.function_in(value).is_some()
+                    && self.is_method(name, value)
                 {
                     self.method(name, MemberKind::Method);
                 }
