@@ -135,7 +135,12 @@ fn an_outdated_translation_does_not_hide_its_original() {
         &["2 passed", "'a.js' has changed since it was ported to 'a.rhai'"],
     );
 
-    std::fs::remove_file(folder.path().join("a.js")).unwrap();
+    for (old, new) in [("a.js", "b.js"), ("a.rhai", "b.rhai")] {
+        std::fs::rename(folder.path().join(old), folder.path().join(new)).unwrap();
+    }
+    assert_report(&folder, &[], 1, &["'b.js' has changed"]);
+
+    std::fs::remove_file(folder.path().join("b.js")).unwrap();
     assert_report(&folder, &[], 0, &["1 test: 1 passed"]);
 
     folder.file("helper.js", "exports.f = () => 2;");

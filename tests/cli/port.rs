@@ -371,3 +371,22 @@ fn the_report_of_a_large_tree_is_short_and_a_syntax_error_stops_no_other_file() 
     }
     assert!(folder.path().join("b29.rhai").is_file());
 }
+
+#[test]
+fn a_loaded_file_shares_its_names_in_whatever_order_the_files_are_ported() {
+    let folder = Folder::new();
+    folder.file("part.js", "var n = 5; function f() { return n; }");
+    folder.file(
+        "main.js",
+        "require('internal').load('./part.js'); print(typeof f, typeof n);",
+    );
+
+    for path in ["main.js", "part.js", "main.js", ".", "part.js"] {
+        assert_eq!(agencysh_in(&folder, &["port", "--strict", path]).code, Some(0));
+        assert_eq!(
+            agencysh_in(&folder, &["run", "main.rhai"]).stdout,
+            "function number\n",
+            "{path}"
+        );
+    }
+}

@@ -93,11 +93,15 @@ pub struct FileToPort {
     pub source: PathBuf,
     /// The directory of its script, from which that has to reach the modules that are not ported with it.
     pub script_directory: PathBuf,
+    /// Whether `internal.load` is known to run it, even if no file that is ported with it does.
+    pub is_loaded: bool,
 }
 
 /// The result for a [`FileToPort`].
 #[derive(Debug)]
 pub struct TranslatedFile {
+    /// Whether it is translated for `internal.load`, which makes its names global.
+    pub is_loaded: bool,
     /// Its number of lines.
     pub lines: usize,
     /// The script.

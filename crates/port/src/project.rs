@@ -28,7 +28,10 @@ pub(crate) fn translate(roots: &[FileToPort], search: &Search, files: &dyn Files
     let finder = Finder { search, files };
     let mut graph = Graph::default();
     for root in roots {
-        graph.add(root.source.clone());
+        let id = graph.add(root.source.clone());
+        if root.is_loaded || has_extension(&root.source, "inc") {
+            graph.loaded.insert(id);
+        }
     }
     let sources = graph.discover(&finder);
 
@@ -51,10 +54,11 @@ pub(crate) fn translate(roots: &[FileToPort], search: &Search, files: &dyn Files
     project.find_assignments();
 
     let translations: Vec<_> = (0..roots.len()).map(|id| project.translate(id)).collect();
-    let outcomes = project.units.into_iter().zip(translations).zip(lines);
+    let outcomes = project.units.into_iter().zip(translations).enumerate();
     outcomes
-        .map(|((unit, translation), lines)| TranslatedFile {
-            lines,
+        .map(|(id, (unit, translation))| TranslatedFile {
+            is_loaded: project.graph.loaded.contains(&id),
+            lines: lines[id],
             result: unit.map(|_| translation.expect("each unit has a translation")),
         })
         .collect()
@@ -145,8 +149,7 @@ impl Graph {
     }
 
     fn form(&self, id: FileId) -> Form {
-        // An include file may be ported without the suite that loads it.
-        if self.loaded.contains(&id) || has_extension(&self.paths[id], "inc") {
+        if self.loaded.contains(&id) {
             Form::Script
         } else if self.needs.iter().any(|needs| needs.contains(&id)) {
             Form::Module
@@ -240,6 +243,10 @@ impl Project<'_> {
         let (interface, path) = match &request.target {
             Target::File { file, import_path } if self.is_root(file) => {
                 (self.importable(id, file), import_path.clone())
+            }
+            // Ported by itself, a file may keep its names to itself. With the extension, `load` takes the original.
+            Target::File { file, import_path } if request.is_load => {
+                (None, self.path_from_script(id, file, import_path))
             }
             Target::File { file, import_path } => (
                 self.importable(id, file),

@@ -260,7 +260,7 @@ fn import_path(file: &FilePath, folder: &FilePath, module_folder: Option<&PathBu
     relative_import_path(&file, folder)
 }
 
-/// The path of a module, given without its extension, in an `import` of a file in `folder`.
+/// The path of a module in an `import` of a file in `folder`.
 pub(crate) fn relative_import_path(module: &FilePath, folder: &FilePath) -> String {
     let relative = relative_path(module, folder);
     let prefix = if relative.starts_with("..") { "" } else { "./" };

@@ -52,6 +52,7 @@ fn translate_first(count: usize, files: &[(&str, &str)]) -> Vec<TranslatedFile> 
     };
     let roots = files[..count].iter().map(|(name, _)| crate::FileToPort {
         source: root.join(name),
+        is_loaded: false,
         script_directory: root.join(name).parent().unwrap().to_owned(),
     });
     translate(&Vec::from_iter(roots), &search, &tree, &RunControl::default()).unwrap()

@@ -16,6 +16,7 @@ use agencysh_runtime::with_causes;
 use sha2::{Digest, Sha256};
 
 const SOURCE_LINE: &str = "// Ported from ";
+const LOADED_MARK: &str = ", for internal.load";
 const HASHES_LINE: &str = "// Hashes: source ";
 const BETWEEN_HASHES: &str = ", translation ";
 
@@ -29,6 +30,8 @@ pub struct PortHeader {
     pub source: PathBuf,
     /// The [`Self::hash`] that the source had when it was ported.
     pub source_hash: String,
+    /// Whether it was translated for `internal.load`, which only the file that loads it shows.
+    pub is_loaded: bool,
     /// Whether the rest of the file differs from what `port` has written.
     pub is_edited: bool,
 }
@@ -48,30 +51,40 @@ impl PortHeader {
     }
 
     /// Returns the contents of the file `script`: a header, and the translation of the file `source`.
-    pub fn prepend(script: &Path, source: &Path, source_hash: &str, translation: &str) -> String {
+    pub fn prepend(script: &Path, source: &Path, source_hash: &str, is_loaded: bool, translation: &str) -> String {
         let relative = relative_path(source, &directory_of(script));
         // As JSON, no file name can end the comment.
         let name = serde_json::Value::from(relative.to_string_lossy());
         let rest = format!("\n{translation}");
         let own_hash = Self::hash(rest.trim_end().as_bytes());
-        let text = format!("{SOURCE_LINE}{name}\n{HASHES_LINE}{source_hash}{BETWEEN_HASHES}{own_hash}\n{rest}");
+        let mark = if is_loaded { LOADED_MARK } else { "" };
+        let text = format!("{SOURCE_LINE}{name}{mark}\n{HASHES_LINE}{source_hash}{BETWEEN_HASHES}{own_hash}\n{rest}");
         format!("{}\n", text.trim_end())
     }
 
     /// Reads the header in the `text` of the file `script`. It is also found below a licence, for example.
     pub fn read(script: &Path, text: &str) -> Option<Self> {
-        let mut lines: Vec<&str> = text.lines().collect();
+        let mut lines: Vec<&str> = text.trim_start_matches('\u{FEFF}').lines().collect();
         let first = lines
             .windows(2)
             .position(|pair| pair[0].starts_with(SOURCE_LINE) && pair[1].starts_with(HASHES_LINE))?;
-        let name: String = serde_json::from_str(lines.remove(first).strip_prefix(SOURCE_LINE)?).ok()?;
+        let source_line = lines.remove(first).strip_prefix(SOURCE_LINE)?;
+        let name: String = serde_json::from_str(source_line.trim_end_matches(LOADED_MARK)).ok()?;
         let (source_hash, own_hash) = lines
             .remove(first)
             .strip_prefix(HASHES_LINE)?
             .split_once(BETWEEN_HASHES)?;
 
+        // If both files have been renamed, the source is not gone.
+        let mut source = normalized(&directory_of(script).join(name));
+        let sibling = absolute_file(&script.with_extension("js"));
+        if !source.is_file() && sibling.is_file() {
+            source = sibling;
+        }
+
         Some(Self {
-            source: normalized(&directory_of(script).join(name)),
+            source,
+            is_loaded: source_line.ends_with(LOADED_MARK),
             source_hash: source_hash.to_owned(),
             is_edited: Self::hash(lines.join("\n").trim_end().as_bytes()) != own_hash,
         })
@@ -113,9 +126,10 @@ mod tests {
         let script = Path::new("/tree/out/a.rhai");
         let source = Path::new("/tree/in/a \"b\"\n.js");
         for translation in ["print(1);\n", ""] {
-            let text = PortHeader::prepend(script, source, "1234", translation);
+            let text = PortHeader::prepend(script, source, "1234", true, translation);
             for (text, is_edited) in [
                 (text.clone(), false),
+                (format!("\u{FEFF}{text}"), false),
                 (text.replace('\n', "\r\n"), false),
                 (format!("{text}print(2);\n"), true),
                 (format!("// A licence\n{text}"), true),

@@ -173,7 +173,7 @@ fn port_together(
         .expect("nothing stops this translation");
     for (source, file) in sources.iter().zip(translated) {
         let outcome = match file.result {
-            Ok(translation) => source.write_script(translation, options, args),
+            Ok(translation) => source.write_script(translation, file.is_loaded, options, args),
             Err(error) => Err(error.into()),
         };
         ported.push(PortedFile::new(&source.path, file.lines, outcome));
@@ -195,8 +195,11 @@ impl SourceFile {
     }
 
     fn to_port(&self) -> FileToPort {
+        // A script that cannot be read is reported when it is to be written.
+        let existing = self.existing_script().ok().flatten().unwrap_or_default();
         FileToPort {
             source: self.path.clone(),
+            is_loaded: PortHeader::read(&self.script, &existing).is_some_and(|header| header.is_loaded),
             script_directory: normalized(atomic_file::parent_folder(&absolute_file(&self.script))),
         }
     }
@@ -205,12 +208,13 @@ impl SourceFile {
     fn write_script(
         &self,
         translation: Translation,
+        is_loaded: bool,
         options: &GlobalOptions,
         args: &PortOptions,
     ) -> Result<(Script, Vec<Finding>), PortError> {
         let mut script = Script {
             path: None,
-            text: PortHeader::prepend(&self.script, &self.path, &self.hash, &translation.text),
+            text: PortHeader::prepend(&self.script, &self.path, &self.hash, is_loaded, &translation.text),
             source_lines: [vec![1; PortHeader::LINES], translation.source_lines].concat(),
             status: ScriptStatus::Translated,
         };

@@ -245,12 +245,11 @@ impl Lookup<'_> {
         }
 
         let mut files = vec![path.to_owned(), suffixed(path, ".js"), suffixed(path, ".json")];
-        let shares_ported_module = inclusion == Inclusion::Require && self.importer.is_in_rhai_run;
-        let position = if self.importer.is_rhai || shares_ported_module {
-            0
-        } else {
-            files.len()
+        let prefers_rhai = match inclusion {
+            Inclusion::Require => self.importer.is_rhai || self.importer.is_in_rhai_run,
+            Inclusion::Load => self.importer.is_rhai && !has_extension(path, "js"),
         };
+        let position = if prefers_rhai { 0 } else { files.len() };
         files.insert(position, script_path(path));
         files
     }
