@@ -341,3 +341,11 @@ fn objects_keep_their_order_beyond_the_last_line_that_rhai_counts() {
         );
     }
 }
+
+#[test]
+fn a_case_for_undefined_is_a_test_of_presence() {
+    let main = "const doc = JSON.parse('\"key\"'); switch (doc._key) { case undefined: print('none'); }";
+    for output in run_and_port(&[("main.js", main)]) {
+        assert_eq!(output.stdout, "none\n", "{}", output.stderr);
+    }
+}

@@ -62,6 +62,9 @@ impl Scopes<'_> {
     fn is_operand_of_test(&self, value: &Expr) -> bool {
         match self.parent(value) {
             Parent::Expr(user) => is_test_of(user, value),
+            Parent::Stmt(stmt) if let StmtKind::Switch { cases, .. } = &stmt.kind => {
+                cases.iter().any(|case| case.test.as_ref().is_some_and(is_nullish))
+            }
             Parent::Stmt(stmt) => matches!(
                 stmt.kind,
                 StmtKind::If { .. } | StmtKind::For { .. } | StmtKind::While { .. } | StmtKind::DoWhile { .. }
