@@ -18,6 +18,7 @@ mod deadlines;
 mod dump;
 mod examples;
 mod http;
+mod js_collections;
 mod js_values;
 mod language;
 mod manager_http;

@@ -5,6 +5,7 @@
 
 use std::any::TypeId;
 
+use agencysh_runtime::DataHandle;
 use rhai::{Dynamic, EvalAltResult, FuncRegistration, ImmutableString, Module, RhaiFunc, Shared};
 
 use crate::characters::{self, LONG_TEXT_BYTES};
@@ -117,8 +118,12 @@ pub(crate) fn add_operator(module: &mut Module) {
         Ok(Dynamic::UNIT)
     }
 
-    // Rhai's own `+=` for a string and any value would win over one for any two values.
-    for target in [TypeId::of::<ImmutableString>(), TypeId::of::<Dynamic>()] {
+    // The `+=` for a string or an object and any value would win over one for any two values.
+    for target in [
+        TypeId::of::<ImmutableString>(),
+        TypeId::of::<DataHandle>(),
+        TypeId::of::<Dynamic>(),
+    ] {
         let function = RhaiFunc::Method {
             func: Shared::new(assign),
             has_context: true,

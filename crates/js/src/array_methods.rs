@@ -1,21 +1,23 @@
 //! The methods of arrays.
 
+use std::ops::{Range, RangeInclusive};
+
 use agencysh_runtime::merge_sort;
 use rhai::{Dynamic, INT};
 
 use crate::coercion::{clamped_index, join, relative_index, to_integer, to_number, to_string, to_string_or};
-use crate::collection::{concat, iterate};
+use crate::collection::concat;
 use crate::convert::{elements_of, from_index, from_len, to_js};
 use crate::equality::{is_strictly_equal, same_value_zero};
 use crate::function::call as call_function;
 use crate::object::{JsObject, Kind, new_array};
 use crate::recursion::Level;
-use crate::{Call, MethodResult, Result, arg, array_like, error};
+use crate::{Call, MethodResult, Result, arg, array_like, error, rhai_collections};
 
 pub(crate) fn is_mutating(name: &str) -> bool {
     matches!(
         name,
-        "append" | "fill" | "pop" | "push" | "reverse" | "shift" | "sort" | "splice" | "unshift"
+        "fill" | "pop" | "push" | "reverse" | "shift" | "sort" | "splice" | "unshift"
     )
 }
 
@@ -56,12 +58,8 @@ pub(crate) fn call(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -
     let new_elements = || args.iter().cloned().map(to_js).collect::<Vec<_>>();
 
     Ok(Some(match name {
-        "push" | "append" => {
-            let new = if name == "push" {
-                new_elements()
-            } else {
-                iterate(ctx, first)?
-            };
+        "push" => {
+            let new = new_elements();
             from_len(array.with_elements(|elements| {
                 elements.extend(new);
                 elements.len()
@@ -80,6 +78,9 @@ pub(crate) fn call(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -
             step.insert("value", call(ctx, array, "shift", &[])?.unwrap_or_default());
             step.insert("done", (length == 0).into());
             step.into()
+        }
+        "splice" if first.is::<Range<INT>>() || first.is::<RangeInclusive<INT>>() => {
+            return Err(rhai_collections::needs_plain(ctx, "splice with a range is not defined"));
         }
         "splice" => {
             let start = relative_index(ctx, first, length, 0)?;
@@ -117,7 +118,7 @@ pub(crate) fn call(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -
             array.with_elements(|elements| *elements = sorted);
             this()
         }
-        "indexOf" | "index_of" => {
+        "indexOf" => {
             let start = relative_index(ctx, second, length, 0)?;
             from_index(position(array, first, start, is_strictly_equal))
         }
@@ -170,11 +171,6 @@ pub(crate) fn call(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -
             let depth = if first.is_unit() { 1.0 } else { to_number(ctx, first)? };
             new_array(flatten(ctx, array, depth)?)
         }
-        "clear" => {
-            array.with_elements(Vec::clear);
-            Dynamic::UNIT
-        }
-        "is_empty" => (length == 0).into(),
         _ => return call_with_callback(ctx, array, name, args),
     }))
 }
@@ -236,14 +232,14 @@ fn call_with_callback(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]
             new_array(results)
         }
         "filter" | "map" | "some" => visit(name)?,
-        "forEach" | "for_each" => visit("forEach")?,
-        "every" | "all" => visit("every")?,
-        "find" | "findIndex" | "find_index" | "findLast" | "findLastIndex" => array_like::find(ctx, this, name, args)?,
+        "forEach" => visit("forEach")?,
+        "every" => visit("every")?,
+        "find" | "findIndex" | "findLast" | "findLastIndex" => array_like::find(ctx, this, name, args)?,
         "reduce" | "reduceRight" => {
             let args: Vec<Dynamic> = args.iter().cloned().map(to_js).collect();
             array_like::reduce(ctx, this, name, &args, length, &read)?
         }
-        _ => return Ok(None),
+        _ => return rhai_collections::call_on_list(ctx, array, name, args),
     }))
 }
 

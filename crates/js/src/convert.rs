@@ -159,6 +159,14 @@ impl SharedData for Inner {
     fn class_name(self: Arc<Self>) -> Option<ImmutableString> {
         script_class(&JsObject::from(self))
     }
+
+    fn noun(self: Arc<Self>) -> Option<&'static str> {
+        match JsObject::from(self).class_name() {
+            "Array" => Some("a list of js, which js::plain converts to an array"),
+            "Object" => Some("an object of js, which js::plain converts to a map"),
+            _ => None,
+        }
+    }
 }
 
 /// Returns the name of the script's class of which an object is an instance.

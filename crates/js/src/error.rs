@@ -361,6 +361,7 @@ pub mod natives {
         let is_converted = map.contains_key("kind") || engine_error.is_some();
         let message = text("message").filter(|_| is_converted);
         let Some(message) = message else {
+            crate::rhai_collections::remove_advice(&error);
             return Ok(ErrorId::attach(id, to_js(error)));
         };
 

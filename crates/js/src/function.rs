@@ -296,8 +296,6 @@ pub(crate) fn get_property(ctx: &Call, object: &JsObject, name: &str) -> Result 
     match object.property(name) {
         Some(property) if property.is::<Accessor>() => value_of(ctx, &object.clone().into(), property),
         Some(value) => Ok(value),
-        // Translated scripts read `length` by this name.
-        None if name == "len" && object.property("length").is_some() => get_property(ctx, object, "length"),
         None => match properties::built_in(ctx, object, name)? {
             value if value.is_unit() => modules::undeclared_property(ctx, object, name),
             value => Ok(value),

@@ -11,6 +11,7 @@
 //! * `object`, `ordered_map`, `object_registry`: objects, their properties, and the release of reference cycles
 //! * `convert`, `coercion`, `equality`, `deep`, `number`, `characters`: conversions, comparisons, copies
 //! * `properties`, `methods`: what Rhai calls for `object.name` and `value.name(…)`
+//! * `rhai_collections`: the operators and functions of Rhai's arrays and maps, for lists and objects
 //! * `private_members`: `object.#name`
 //! * `function_object`, `function_members`: the source and properties of functions
 //! * `array_methods`, `string_methods`, `regex_methods`, `entries`, `date`, `locale`: methods of JavaScript's types
@@ -90,6 +91,7 @@ mod regex;
 mod regex_methods;
 mod regex_worker;
 mod replacement;
+mod rhai_collections;
 mod rules;
 mod stack;
 mod string_methods;

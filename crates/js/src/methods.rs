@@ -23,14 +23,14 @@ use crate::prototypes::{Method, lacks_method};
 use crate::recursion::Level;
 use crate::{
     Call, MethodResult, Result, add_function, arg, array_like, array_methods, buffer, check_size, collection, date,
-    entries, error, function_object, generator, number, properties, regex_methods, string_methods,
+    entries, error, function_object, generator, number, properties, regex_methods, rhai_collections, string_methods,
 };
 
 /// Entry `n` lists the methods that take at most `n` arguments, separated by spaces.
 type MethodTable = &'static [&'static str];
 
 /// The methods of objects that are also called as functions, or that would be hidden by a function for all values.
-const OBJECT_METHODS: MethodTable = &["is_empty keys len tag take values", "exit set_tag sleep"];
+const OBJECT_METHODS: MethodTable = &["is_empty keys len tag values", "exit set_tag sleep"];
 
 /// Methods that Rhai's strings lack.
 const STRING_METHODS: MethodTable = &[
@@ -68,6 +68,11 @@ thread_local! {
     static HAS_FAILED: Cell<bool> = const { Cell::new(false) };
 }
 
+/// Keeps the hook for missing functions from running a registered method again; see [`HAS_FAILED`].
+pub(crate) fn mark_failure() {
+    HAS_FAILED.set(true);
+}
+
 /// The methods as functions, which all engines share.
 static MODULE: LazyLock<Shared<Module>> = LazyLock::new(|| {
     let tables = [
@@ -86,11 +91,12 @@ static MODULE: LazyLock<Shared<Module>> = LazyLock::new(|| {
             for count in 0..=max {
                 let types = [vec![receiver], vec![TypeId::of::<Dynamic>(); count]].concat();
                 add_function(&mut module, FuncRegistration::new(name), &types, move |ctx, args| {
-                    call_method(&ctx, &args[0], name, &args[1..]).inspect_err(|_| HAS_FAILED.set(true))
+                    call_method(&ctx, &args[0], name, &args[1..]).inspect_err(|_| mark_failure())
                 });
             }
         }
     }
+    rhai_collections::register(&mut module);
     module.into()
 });
 
@@ -104,7 +110,7 @@ pub(crate) fn call_registered(ctx: &Call, name: &str, args: &mut [&mut Dynamic])
     };
 
     let result = find_and_call(ctx, &args[0], name, &args[1..]).and_then(|result| result.ok_or_else(not_found));
-    result.inspect_err(|_| HAS_FAILED.set(true))
+    result.inspect_err(|_| mark_failure())
 }
 
 /// Lets `engine` call the methods of all values.
@@ -281,10 +287,7 @@ fn call_on_any_object(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic
         "is_empty" => (size(object) == 0).into(),
         "values" => collection::values(ctx, &this)?,
         "entries" => collection::entries(ctx, &this)?,
-        "remove" => {
-            properties::delete(ctx, object, &to_string(ctx, first)?)?;
-            true.into()
-        }
+        "remove" if !object.is_array() => rhai_collections::remove_member(ctx, object, first)?,
         "toString" => built_in_string(ctx, object)?.into(),
         "toLocaleString" if object.is_array() => {
             let elements = object.elements().unwrap_or_default().into_iter();

@@ -16,7 +16,7 @@ type Operator = fn(&Call, &Dynamic, &Dynamic) -> Result;
 
 /// Operators that Rhai applies to objects, such as dates.
 pub(crate) const OPERATORS: [(&str, Operator); 9] = [
-    ("+", add),
+    ("+", crate::rhai_collections::add),
     ("-", |ctx, a, b| calculate(ctx, a, b, |a, b| a - b)),
     ("*", |ctx, a, b| calculate(ctx, a, b, |a, b| a * b)),
     ("/", |ctx, a, b| calculate(ctx, a, b, |a, b| a / b)),

@@ -3,7 +3,7 @@
 use std::any::TypeId;
 use std::sync::LazyLock;
 
-use agencysh_runtime::DataHandle;
+use agencysh_runtime::{DataHandle, to_plain};
 use rhai::{Array, Dynamic, Engine, EvalAltResult, FuncRegistration, INT, ImmutableString, Map, Module, Shared};
 
 use crate::characters::Characters;
@@ -21,7 +21,7 @@ use crate::operators::OPERATORS;
 use crate::prototypes::{Method, lacks_method};
 use crate::{
     Call, MAX_ARRAY_LENGTH, Result, add_function, arg, buffer, builtins, check_size, collection, error,
-    function_members, function_object, inheritance, private_members, replacement,
+    function_members, function_object, inheritance, private_members, replacement, rhai_collections,
 };
 
 /// The engine's name for `object[key] = value`.
@@ -35,7 +35,7 @@ pub(crate) const INDEX_GETTER: &str = "index$get$";
 /// Functions that Rhai calls implicitly: name, number of arguments, action.
 type Implicit = (&'static str, usize, fn(&Call, &JsObject, &[Dynamic]) -> Result);
 
-const IMPLICIT: [Implicit; 7] = [
+const IMPLICIT: [Implicit; 10] = [
     (INDEX_GETTER, 1, |ctx, object, args| get(ctx, object, &args[0])),
     (INDEX_SETTER, 2, |ctx, object, args| {
         assign(ctx, object, &args[0], &args[1]).map(Into::into)
@@ -45,10 +45,26 @@ const IMPLICIT: [Implicit; 7] = [
     ("set$tag", 1, |ctx, object, args| {
         set_property(ctx, object, "tag".into(), to_js(args[0].clone())).map(Into::into)
     }),
+    // Lists have these properties of arrays only after a dot, which is not how translated code reads them.
+    ("get$is_empty", 0, |ctx, object, _| match object.array_len() {
+        Some(length) => Ok((length == 0).into()),
+        None => get_property(ctx, object, "is_empty"),
+    }),
+    ("get$len", 0, |ctx, object, _| {
+        get_property(ctx, object, len_key(object))
+    }),
+    ("set$len", 1, |ctx, object, args| {
+        assign(ctx, object, &len_key(object).into(), &args[0]).map(Into::into)
+    }),
     ("contains", 1, |ctx, object, args| contains(ctx, object, &args[0])),
     ("to_string", 0, |ctx, object, _| to_text(ctx, object, "to_string")),
     ("to_debug", 0, |ctx, object, _| to_text(ctx, object, "to_debug")),
 ];
+
+/// The property that `object.len` stands for.
+fn len_key(object: &JsObject) -> &'static str {
+    if object.is_array() { "length" } else { "len" }
+}
 
 /// Returns whether a method call reaches a function of [`IMPLICIT`].
 pub(crate) fn is_implicit(name: &str, arguments: usize) -> bool {
@@ -59,9 +75,13 @@ pub(crate) fn is_implicit(name: &str, arguments: usize) -> bool {
 
 /// Converts an object to a string, preferring its own method if it has one with the Rhai name `method`.
 fn to_text(ctx: &Call, object: &JsObject, method: &str) -> Result {
+    let value = object.clone().into();
     match invoke(ctx, object, method, &[])? {
         Some(result) => Ok(result),
-        None => to_string(ctx, &object.clone().into()).map(Into::into),
+        None if method == "to_debug" && rhai_collections::is_collection(&value) => {
+            ctx.call_native_fn_raw(method, true, &mut [&mut to_plain(&value)])
+        }
+        None => to_string(ctx, &value).map(Into::into),
     }
 }
 
@@ -69,8 +89,8 @@ fn to_text(ctx: &Call, object: &JsObject, method: &str) -> Result {
 fn on_null(ctx: &Call, name: &str, args: &[Dynamic]) -> Result {
     let (action, key) = match name {
         "to_string" | "to_debug" => return Ok("null".into()),
-        "get$tag" => ("read", "tag".into()),
-        "set$tag" => ("set", "tag".into()),
+        _ if let Some(key) = name.strip_prefix("get$") => ("read", key.into()),
+        _ if let Some(key) = name.strip_prefix("set$") => ("set", key.into()),
         INDEX_SETTER => ("set", to_string(ctx, &args[1])?),
         _ => ("read", to_string(ctx, &args[1])?),
     };
@@ -230,7 +250,7 @@ pub(crate) fn set(ctx: &Call, object: &JsObject, key: &Dynamic, value: Dynamic) 
     }
 
     let name = to_string(ctx, key)?;
-    if is_array && matches!(name.as_str(), "len" | "length") {
+    if is_array && name == "length" {
         let length = checked_length(ctx, &value)?;
         object.with_elements(|elements| elements.resize(length, Dynamic::UNIT));
         return check_size(ctx, object);
@@ -332,7 +352,7 @@ pub(crate) fn built_in(ctx: &Call, object: &JsObject, name: &str) -> Result {
 /// A property that is computed from the state of the object.
 fn computed(object: &JsObject, name: &str) -> Dynamic {
     object.with(|content| match (&content.kind, name) {
-        (Kind::Array(elements), "len" | "length") => from_len(elements.len()),
+        (Kind::Array(elements), "length") => from_len(elements.len()),
         (Kind::Buffer(bytes), "length") => from_len(bytes.len()),
         (Kind::Set(entries) | Kind::Map(entries), "size") => from_len(entries.len()),
         (Kind::RegExp(regex), "source") => regex.source().into(),
@@ -354,9 +374,15 @@ fn contains(ctx: &Call, object: &JsObject, value: &Dynamic) -> Result {
         return Ok(result);
     }
 
+    let has_identity = !value.is_array() && !value.is_map();
     let value = to_js(value.clone());
     if !object.is_array() {
         return has_property(ctx, object, &to_string(ctx, &value)?).map(Into::into);
+    }
+
+    if !has_identity {
+        let elements = object.elements().unwrap_or_default();
+        return Ok(elements.iter().any(|element| is_equal(element, &value)).into());
     }
 
     let is_element = object.with_elements(|elements| elements.iter().any(|element| same_value_zero(element, &value)));

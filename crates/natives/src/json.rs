@@ -81,7 +81,11 @@ fn replace_part(value: Dynamic, segments: &[ImmutableString], part: Dynamic) -> 
         return Ok(part);
     };
 
-    let value = open_tree(value);
+    let value = if value.is::<crate::DataHandle>() {
+        crate::into_plain(value)
+    } else {
+        open_tree(value)
+    };
     if value.is_array() {
         let mut items = value.cast::<Array>();
         let length = items.len();

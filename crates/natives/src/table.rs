@@ -1,5 +1,6 @@
 //! Formats rows as a table.
 
+use agencysh_runtime::into_plain;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::printing::{compact, escape_control_characters};
 use agencysh_runtime::tree::open_tree;
@@ -12,7 +13,7 @@ use comfy_table::{CellAlignment, ContentArrangement, Table, presets};
 pub fn table(rows: &Array, columns: Option<Vec<String>>) -> Result<String> {
     let mut maps = Vec::with_capacity(rows.len());
     for row in rows {
-        let map = open_tree(row.flatten_clone()).try_cast::<Map>();
+        let map = into_plain(open_tree(row.flatten_clone())).try_cast::<Map>();
         maps.push(map.ok_or_else(|| NativeError::wrong_type("each row must be a map"))?);
     }
 

@@ -3,6 +3,7 @@
 use std::any::TypeId;
 use std::time::Duration;
 
+use crate::DataHandle;
 use crate::handle::HandleType;
 use crate::prelude::*;
 
@@ -103,7 +104,8 @@ pub fn bytes(value: &Dynamic, subject: &str) -> Result<Vec<u8>> {
 
 /// Returns the type of a script value for use in a message, such as "an array".
 pub fn type_with_article(value: &Dynamic) -> &'static str {
-    type_id_with_article(value.type_id())
+    let noun = DataHandle::of(value).and_then(|handle| handle.noun());
+    noun.unwrap_or_else(|| type_id_with_article(value.type_id()))
 }
 
 pub(crate) fn type_id_with_article(id: TypeId) -> &'static str {

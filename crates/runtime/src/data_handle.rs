@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use rhai::{Array, Dynamic, ImmutableString, Map};
 
-use crate::tree::{expand_trees, of_tree};
+use crate::tree::{expand_trees, of_tree, top_level};
 
 /// Maximum depth of the arrays and maps that handles are converted to.
 const MAX_PLAIN_DEPTH: usize = 250;
@@ -37,6 +37,11 @@ pub trait SharedData: Any + Send + Sync {
 
     /// The name of the script's class, which `print` shows before the members.
     fn class_name(self: Arc<Self>) -> Option<ImmutableString> {
+        None
+    }
+
+    /// What a type error calls the value, with an article. It may also say how to convert it.
+    fn noun(self: Arc<Self>) -> Option<&'static str> {
         None
     }
 }
@@ -70,6 +75,10 @@ impl DataHandle {
         Arc::clone(&self.0).class_name()
     }
 
+    pub(crate) fn noun(&self) -> Option<&'static str> {
+        Arc::clone(&self.0).noun()
+    }
+
     pub(crate) fn printed(&self) -> HandleContent {
         Arc::clone(&self.0).printed()
     }
@@ -81,19 +90,58 @@ impl PartialEq for DataHandle {
     }
 }
 
-/// Converts a handle or a tree to arrays and maps, at any depth; copies other values.
+/// Converts a handle or a tree to arrays and maps, at any depth, and so the handles inside of an array or map.
 ///
 /// A reference to an enclosing handle becomes `()`.
 pub fn to_plain(value: &Dynamic) -> Dynamic {
-    to_plain_within(value, &mut Vec::new())
+    into_plain(value.flatten_clone())
 }
 
 /// Like [`to_plain`], but does not copy a value that is neither a handle nor a tree.
-pub fn into_plain(value: Dynamic) -> Dynamic {
-    if value.is::<DataHandle>() || of_tree(&value).is_some() {
-        to_plain(&value)
-    } else {
-        value
+pub fn into_plain(mut value: Dynamic) -> Dynamic {
+    if of_tree(&value).is_some() {
+        return expand_trees(value.flatten());
+    }
+    replace_handles(&mut value, 0);
+    value
+}
+
+fn replace_handles(value: &mut Dynamic, depth: usize) {
+    if value.is::<DataHandle>() {
+        *value = to_plain_within(value, &mut Vec::new());
+        return;
+    }
+    // A shared value is a variable of the script, which must stay as it is.
+    if value.is_shared() || depth == MAX_PLAIN_DEPTH {
+        return;
+    }
+
+    if let Ok(mut elements) = value.as_array_mut() {
+        elements
+            .iter_mut()
+            .for_each(|element| replace_handles(element, depth + 1));
+    }
+    if let Ok(mut members) = value.as_map_mut() {
+        members
+            .values_mut()
+            .for_each(|member| replace_handles(member, depth + 1));
+    }
+}
+
+/// Returns an array with the elements of a handle or a tree that is a list; `None` for other values.
+pub(crate) fn open_list(value: &Dynamic) -> Option<Dynamic> {
+    if !value.is_variant() && !value.is_shared() {
+        return None;
+    }
+    if let Some(json) = of_tree(value)
+        && json.as_array().is_some()
+    {
+        return Some(top_level(&json));
+    }
+
+    match DataHandle::of(value)?.data() {
+        HandleContent::Elements(elements) => Some(Dynamic::from_array(elements)),
+        _ => None,
     }
 }
 

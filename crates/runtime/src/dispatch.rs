@@ -11,8 +11,8 @@ use rhai::{FnNamespace, FuncRegistration, Module, RhaiFunc, Shared, Variant};
 
 use super::argument::{as_integer, type_id_with_article, type_with_article};
 use super::error::NativeError;
-use super::into_plain;
 use super::tree::open_tree;
+use super::{DataHandle, into_plain};
 use crate::prelude::*;
 
 /// A parameter of any type. Unlike `Dynamic`, it does not turn a `js` object into a map, which would sort its members.
@@ -223,8 +223,11 @@ fn to_argument(value: Dynamic, expected: TypeId) -> Dynamic {
     let value = open_tree(value.flatten());
     if expected == TypeId::of::<Ordered>() {
         Dynamic::from(Ordered(value))
-    } else {
+    } else if value.is::<DataHandle>() {
         into_plain(value)
+    } else {
+        // The handles inside of an array or map keep their identity, since the function may return them.
+        value
     }
 }
 

@@ -18,7 +18,7 @@ use rhai::{Engine, FnNamespace, FuncRegistration, Module, RhaiFunc};
 
 use crate::methods::call_registered;
 use crate::object::JsObject;
-use crate::properties;
+use crate::{properties, rhai_collections};
 
 /// Makes the functions for the files of one engine.
 #[derive(Default)]
@@ -35,7 +35,9 @@ impl Members {
 
         let mut library = Module::new();
         let mut add = |name: ImmutableString, types: &[TypeId], function: RhaiFunc| {
-            if !registered.contains(&(name.clone(), types.len() - 1)) {
+            // Advice about Rhai is of no use in JavaScript, so there the function that gives it is shadowed.
+            let may_shadow = is_javascript && rhai_collections::has_advice(&name);
+            if may_shadow || !registered.contains(&(name.clone(), types.len() - 1)) {
                 FuncRegistration::new(name).set_into_module_raw(&mut library, types, function);
             }
         };

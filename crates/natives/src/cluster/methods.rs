@@ -770,6 +770,7 @@ pub mod natives {
 
 /// The identifiers of the servers in one group.
 fn server_names(group: &Dynamic) -> Result<Vec<String>> {
+    let group = &crate::to_plain(group);
     let Some(members) = group.read_lock::<Array>() else {
         return Err(argument::wrong_type("a group", "an array", group));
     };

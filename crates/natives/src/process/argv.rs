@@ -116,6 +116,7 @@ pub(crate) mod natives {
         let equals = equals.unwrap_or_default();
         let mut argv = Vec::new();
         for (key, value) in &map {
+            let value = &crate::to_plain(value);
             match (key.as_str(), value.read_lock::<Array>()) {
                 (POSITIONAL, Some(arguments)) => {
                     for argument in arguments.iter() {

@@ -254,8 +254,9 @@ impl<'a> Emitter<'a> {
 
     /// Emits `receiver.name(args)`, or an indirect call if Rhai would resolve the name to a different function.
     pub(super) fn method(&self, receiver: rhai::Expr, name: &str, args: Items, starts_line: bool) -> rhai::Expr {
-        if !is_member_name(name) || is_listed(INDIRECT_METHODS, name) || self.plan.has_function(name, Some(args.len()))
-        {
+        // Rhai's `take()` would clear the variable if the object had no such method.
+        let is_indirect = is_listed(INDIRECT_METHODS, name) || (name, args.len()) == ("take", 0);
+        if !is_member_name(name) || is_indirect || self.plan.has_function(name, Some(args.len())) {
             return apply_method(receiver, name, rhai::Expr::Array(args));
         }
 

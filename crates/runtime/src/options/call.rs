@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use agencysh_control::RunControl;
 
-use super::{Declaration, Declarations, wrong_type};
+use super::{Declaration, Declarations, convert_handles, wrong_type};
 use crate::argument::{as_float, as_integer, duration};
 use crate::did_you_mean;
 use crate::prelude::*;
@@ -38,6 +38,9 @@ impl CallOptions {
         check_keys(&map, &declared.iter().map(|option| option.name).collect::<Vec<_>>())?;
 
         for option in declared.iter() {
+            if let Some(value) = map.get_mut(option.name) {
+                convert_handles(option.types.iter().copied(), value);
+            }
             match map.get(option.name).filter(|value| !value.is_unit()) {
                 Some(value) => option.check(value)?,
                 None if option.default.is_some() => drop(map.insert(option.name.into(), option.default_value())),

@@ -73,6 +73,13 @@ pub struct Declaration {
     pub description: &'static str,
 }
 
+/// Converts the handles in the value of an option that takes a map or an array. Any other option gets them as they are.
+fn convert_handles<'a>(mut types: impl Iterator<Item = &'a str>, value: &mut Dynamic) {
+    if types.any(|name| matches!(name, "array" | "map")) {
+        *value = crate::into_plain(value.take());
+    }
+}
+
 /// All options of a function.
 pub type Declarations = Arc<[Declaration]>;
 

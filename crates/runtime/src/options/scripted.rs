@@ -1,6 +1,6 @@
 //! The options of a function in Rhai, which declares them in a map.
 
-use super::{check_keys, check_type, match_type};
+use super::{check_keys, check_type, convert_handles, match_type};
 use crate::argument::{as_float, as_integer, type_with_article};
 use crate::prelude::*;
 
@@ -27,6 +27,9 @@ pub fn check_options(given: Dynamic, mut declared: Map, hint: Option<&str>) -> R
             let forms = r#""boolean" or #{ type: "boolean", "default": true }"#;
             bail!("option '{key}' must be declared in a form such as {forms}");
         };
+        if let Some(value) = given.get_mut(key) {
+            convert_handles(types.split('|').map(str::trim), value);
+        }
         let value = given.remove(key).filter(|value| !value.is_unit()).unwrap_or(default);
         *entry = checked_value(key, &types, value)?;
     }

@@ -8,11 +8,12 @@ use rhai::{FuncRegistration, Module};
 use super::bounded_functions::{check_array, check_string, ordered, replace};
 use crate::argument::type_with_article;
 use crate::call;
+use crate::data_handle::open_list;
 use crate::decimals::fixed;
 use crate::dispatch::add_function;
 use crate::handle::HandleType;
 use crate::prelude::*;
-use crate::tree::{of_tree, open_tree, top_level};
+use crate::tree::open_tree;
 
 /// Maximum number of decimals; a float has no more.
 const MAX_DECIMALS: INT = 1100;
@@ -353,7 +354,8 @@ fn member(index: usize, pair: Dynamic) -> Result<(ImmutableString, Dynamic)> {
             "element {index} must be a pair, as in [[key, value], …].to_map(), not {found}"
         ))
     };
-    let pair = open_tree(pair.flatten()).try_cast_result::<Array>();
+    let pair = open_list(&pair).unwrap_or_else(|| open_tree(pair.flatten()));
+    let pair = pair.try_cast_result::<Array>();
     let pair = pair.map_err(|other| not_a_pair(type_with_article(&other)))?;
     let [key, value] =
         <[Dynamic; 2]>::try_from(pair).map_err(|array| not_a_pair(&format!("an array of length {}", array.len())))?;
@@ -375,9 +377,7 @@ fn member(index: usize, pair: Dynamic) -> Result<(ImmutableString, Dynamic)> {
 fn flattened(ctx: &Call, array: &Array, levels: INT) -> EngineResult<Array> {
     let mut flat = Array::new();
     for item in array {
-        let opened = of_tree(item)
-            .filter(|json| json.as_array().is_some())
-            .map(|json| top_level(&json));
+        let opened = open_list(item);
         let inner = opened.as_ref().unwrap_or(item).read_lock::<Array>();
         match inner.filter(|_| levels > 0) {
             Some(inner) => flat.append(&mut flattened(ctx, &inner, levels - 1)?),

@@ -6,6 +6,7 @@
 //! | `key_advice` | the error of a missing key proposes a similar one |
 //! | `caught_errors` | a caught error of the engine has the members of all errors |
 //! | `membership` | `in` and `!in` do not copy their container |
+//! | `appended_lists` | `+=` takes a tree or a handle that is a list as it takes an array |
 //! | `assertions` | an assertion knows the values that it has compared |
 //! | `ordering` | a test does not order values of different types |
 //! | `secrets` | an assertion or a wait knows that a value was read under a secret name |
@@ -17,6 +18,7 @@
 //! and a [language](crate::language) have rules of their own.
 
 mod analysis;
+mod appended_lists;
 mod assertions;
 mod caught_errors;
 mod key_advice;
@@ -160,6 +162,9 @@ impl SyntaxTree {
         receivers::apply(code, analysis);
         if matches!(kind, TextKind::Script | TextKind::Test) {
             code.walk_up(&mut key_advice::apply);
+        }
+        if kind != TextKind::Translated {
+            code.walk_up(&mut appended_lists::apply);
         }
     }
 
