@@ -54,6 +54,7 @@ fn create_database(name) { create_database(name, #{}) }
 fn create_database(name, properties) { create_database(name, properties, #{}) }
 fn create_database(name, properties, options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS, "other keys belong in the properties");
+    let properties = support::plain(take(properties));
     support::check_maps("db::create_database(name, properties, options)", properties, options);
     send("POST", "/_api/database", #{ name: name, options: properties }, options);
     ()
@@ -100,6 +101,7 @@ fn create(name) { create(name, #{}, #{}) }
 fn create(collection_name, properties) { create(collection_name, properties, #{}) }
 fn create(collection_name, properties, options) {
     let options = errors::check_options(options, global::CREATE_OPTIONS, "other keys belong in the properties");
+    let properties = support::plain(take(properties));
 
     support::check_maps("db::create(name, properties, options)", properties, options);
     let database = options.database ?? name();
@@ -169,6 +171,7 @@ fn drop(target, options) {
 fn document(selector) { document(selector, #{}) }
 fn document(selector, options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    let selector = support::plain(take(selector));
 
     let id = if type_of(selector) == "map" { selector?._id } else { selector };
     if type_of(id) != "string" || !id.contains("/") {
@@ -311,6 +314,7 @@ fn create_view(name, type) { create_view(name, type, #{}) }
 fn create_view(name, type, properties) { create_view(name, type, properties, #{}) }
 fn create_view(name, type, properties, options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS, "other keys belong in the properties");
+    let properties = support::plain(take(properties));
     support::check_maps("db::create_view(name, type, properties, options)", properties, options);
     send("POST", "/_api/view", (properties ?? #{}) + #{ name: name, type: type }, options);
     ()
@@ -334,6 +338,7 @@ fn view_properties(name) { view_properties(name, ()) }
 fn view_properties(view_name, changes) { view_properties(view_name, changes, #{}) }
 fn view_properties(view_name, changes, options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS, "other keys belong in the changes");
+    let changes = support::plain(take(changes));
 
     support::check_maps("db::view_properties(name, changes, options)", changes, options);
     let method = if changes == () { "GET" } else { "PATCH" };
@@ -430,6 +435,7 @@ fn drop_user(name, options) {
 fn create_task(definition) { create_task(definition, #{}) }
 fn create_task(definition, options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    let definition = support::plain(take(definition));
 
     let task = if definition.id == () {
         send("POST", "/_api/tasks", definition, options)
@@ -480,9 +486,10 @@ private fn sorted_names(descriptions) {
 
 /// The server takes the collections of each kind of access as an array.
 private fn transaction_body(collections, given) {
+    let collections = support::plain(take(collections));
     support::check_map(collections, `the collections of a transaction, such as #{ write: "orders" },`);
     for access in ["read", "write", "exclusive"] {
-        if collections[access] != () && type_of(collections[access]) != "array" {
+        if collections[access] != () && type_of(support::plain(collections[access])) != "array" {
             collections[access] = [collections[access]];
         }
     }

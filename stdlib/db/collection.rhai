@@ -38,6 +38,7 @@ const INSERT_OPTIONS = UPDATE_OPTIONS.filter(|name, type| name != "overwrite") +
 fn Collection.insert(data) { this.insert(take(data), #{}) }
 fn Collection.insert(data, options) {
     let options = errors::check_options(options, global::INSERT_OPTIONS);
+    let data = support::plain(take(data));
 
     check_type(type_of(data));
     let parts = scope_of(this) + #{ query: arango::parameters(options) };
@@ -53,6 +54,7 @@ fn Collection.insert(data, options) {
 fn Collection.get(selector) { this.get(take(selector), #{}) }
 fn Collection.get(selector, options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    let selector = support::plain(take(selector));
     read(this, take(selector), (), options)
 }
 
@@ -62,6 +64,7 @@ fn Collection.get(selector, options) {
 fn Collection.exists(selector) { this.exists(selector, #{}) }
 fn Collection.exists(selector, options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    let selector = support::plain(take(selector));
 
     if type_of(selector) == "array" {
         throw support::error(errors::ARANGO_DOCUMENT_HANDLE_BAD);
@@ -127,6 +130,7 @@ fn Collection.all(options) {
 fn Collection.find(example) { this.find(example, #{}) }
 fn Collection.find(example, options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    let example = support::plain(take(example));
     support::check_map(example, "an example");
     let search = support::by_example(this.name, example.keys(), example.values());
     support::rows(scope_of(this), search.query + " RETURN doc", search.bindVars, options)
@@ -137,6 +141,7 @@ fn Collection.find(example, options) {
 /// `collection.count(by_shard?: boolean, options?: map) -> integer | map`
 fn Collection.count() { this.count(false) }
 fn Collection.count(by_shard) {
+    let by_shard = support::plain(take(by_shard));
     if type_of(by_shard) == "map" { this.count(false, by_shard) } else { this.count(by_shard, #{}) }
 }
 fn Collection.count(by_shard, options) {
@@ -163,6 +168,7 @@ fn Collection.properties() { this.properties(()) }
 fn Collection.properties(changes) { this.properties(changes, #{}) }
 fn Collection.properties(changes, options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS, "other keys belong in the changes");
+    let changes = support::plain(take(changes));
 
     support::check_maps("collection.properties(changes, options)", changes, options);
     let all = if changes == () {
@@ -276,6 +282,7 @@ fn Collection.indexes(options) {
 fn Collection.ensure_index(description) { this.ensure_index(description, #{}) }
 fn Collection.ensure_index(description, options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    let description = support::plain(take(description));
     support::check_map(description, "the description of an index");
     support::without_status(send_to_indexes(this, "POST", description, options))
 }
@@ -286,6 +293,7 @@ fn Collection.ensure_index(description, options) {
 fn Collection.drop_index(index) { this.drop_index(index, #{}) }
 fn Collection.drop_index(index, options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
+    let index = support::plain(take(index));
 
     let given = if type_of(index) == "map" { index.id ?? index?.name } else { index };
     let segments = if type_of(given) in ["i64", "string"] { `${given}`.split("/") } else { [""] };
@@ -344,6 +352,8 @@ private fn read(collection, selector, unless, limit) {
 
 /// Replaces (PUT), updates (PATCH) or removes (DELETE) the documents for a selector or an array of selectors.
 private fn change(collection, method, selector, data, given) {
+    let selector = support::plain(take(selector));
+    let data = support::plain(take(data));
     if method != "DELETE" {
         check_type(type_of(data));
     }
@@ -361,7 +371,7 @@ private fn change(collection, method, selector, data, given) {
 }
 
 private fn check_type(type) {
-    if type !in ["map", "array", "Object"] {
+    if type !in ["map", "array"] {
         throw support::error(errors::ARANGO_DOCUMENT_TYPE_INVALID);
     }
 }
@@ -386,6 +396,8 @@ private fn with_identities(selectors, documents) {
     }
 
     selectors.zip(documents, |selector, document| {
+        let selector = support::plain(take(selector));
+        let document = support::plain(take(document));
         if type_of(document) != "map" {
             return document;
         }

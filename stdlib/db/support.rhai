@@ -66,6 +66,14 @@ fn within(limit, action) {
     wait::retry(attempt, #{ timeout: limit.timeout, attempts: 1 })
 }
 
+/// Converts a list or object of ported code to an array or map; returns other values as they are.
+///
+/// `support::plain(value: any) -> any`
+///
+/// The value is on its way to a server, so its JSON is all that counts. `js::plain` would not do, because a host may
+/// lack that library.
+fn plain(value) { if type_of(value) == "Object" { json::parse(json::stringify(value)) } else { take(value) } }
+
 /// Throws `argument.invalid` unless a value is a map. `subject` names it in the message.
 ///
 /// `support::check_map(value: any, subject: string) -> ()`
@@ -132,7 +140,7 @@ fn shared_state(state) { |action| state.call(action) }
 fn first_batch(scope, text, bind_vars, given) {
     let sent = arango::parameters(given);
     let body = members(sent, ["batchSize", "cache", "count", "ttl"]);
-    body += #{ query: text, bindVars: take(bind_vars) ?? #{}, options: sent };
+    body += #{ query: text, bindVars: plain(take(bind_vars)) ?? #{}, options: sent };
     if sent?.allowDirtyReads == true {
         scope.headers = #{ "x-arango-allow-dirty-read": true };
     }

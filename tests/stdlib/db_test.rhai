@@ -31,6 +31,25 @@ fn error_num(action) {
     "no error"
 }
 
+fn test_lists_and_objects_of_js_are_accepted_as_arrays_and_maps() {
+    let orders = db::collection("orders");
+    let first = orders.insert(js::object(#{ _key: "a", coins: 1 }), js::object(#{ wait_for_sync: true }));
+    orders.insert(js::list([#{ _key: "b" }]));
+    orders.update(js::object(first), js::object(#{ coins: 2 }));
+    orders.replace([js::object(#{ _key: "b" })], [js::object(#{ coins: 3 })]);
+
+    assert::equal(orders.get(js::list(["a", "b"])).map(|order| order.coins), [2, 3]);
+    assert::equal(orders.find(js::object(#{ coins: 3 })).len(), 1);
+    assert::equal(db::document(js::object(#{ _id: "orders/a" })).coins, 2);
+    assert::equal(db::query("RETURN @a", js::object(#{ a: [1] })), [[1]]);
+    assert(orders.properties(js::object(#{ waitForSync: true })).waitForSync);
+
+    orders.drop_index(js::object(orders.ensure_index(js::object(#{ type: "persistent", fields: ["coins"] }))));
+    orders.remove(js::list(["a", "b"]));
+    assert::equal(orders.count(js::object(#{ timeout: 30 })), 0);
+    db::create("others", js::object(#{ numberOfShards: 2 })).drop();
+}
+
 fn test_a_document_from_insert_to_removal() {
     let orders = db::collection("orders");
     let first = orders.insert(#{ _key: "a", coins: 3, note: () });
