@@ -3,20 +3,63 @@
 //! Rhai's evaluator pushes a value of any other type as one element, without looking for a registered `+=`. So the
 //! value has to be an array by the time that the operator gets it. Rhai's own types are not affected.
 
-use rhai::{Expr, Stmt, Token};
+use std::collections::HashSet;
 
+use rhai::{Expr, ImmutableString, Stmt, Token};
+
+use super::analysis::{Analysis, variable_name};
 use super::node::{self, evaluate};
-use super::visit::Part;
+use super::visit::{Code, Part};
 use crate::data_handle::open_list;
 
-pub(super) fn apply(part: Part<'_>) {
+pub(super) fn apply(code: &mut Code, analysis: &Analysis) {
+    let sums = sums(code, analysis);
+    code.walk_up(&mut |part| convert_value(part, &sums));
+}
+
+/// Returns the variables that only ever begin with a number, as `let total = 0` does. They are the usual targets of `+=`
+/// in a loop, and never become arrays.
+fn sums(code: &mut Code, analysis: &Analysis) -> HashSet<ImmutableString> {
+    let mut sums = HashSet::new();
+    if analysis.is_session_input || analysis.has_dynamic_names {
+        return sums;
+    }
+
+    let mut others: HashSet<_> = code
+        .functions
+        .iter()
+        .flat_map(|function| &function.params)
+        .cloned()
+        .collect();
+    code.walk_up(&mut |part| match part {
+        Part::Statement(Stmt::Var(declaration, ..)) => {
+            let (variable, value, _) = &**declaration;
+            if matches!(value, Expr::IntegerConstant(..) | Expr::FloatConstant(..)) {
+                sums.insert(variable.name.clone());
+            } else {
+                others.insert(variable.name.clone());
+            }
+        }
+        Part::Statement(Stmt::For(parts, _)) => {
+            others.insert(parts.0.name.clone());
+        }
+        Part::Statement(Stmt::Assignment(parts)) if !parts.0.is_op_assignment() => {
+            others.extend(variable_name(&parts.1.lhs))
+        }
+        _ => {}
+    });
+    &sums - &others
+}
+
+fn convert_value(part: Part<'_>, sums: &HashSet<ImmutableString>) {
     let Part::Statement(Stmt::Assignment(parts)) = part else {
         return;
     };
     let (operator, sides) = &mut **parts;
     let is_addition = matches!(operator.get_op_assignment_info(), Some((_, _, Token::PlusAssign, ..)));
 
-    if is_addition && may_be_list(node::inner(&sides.rhs)) {
+    let is_sum = variable_name(&sides.lhs).is_some_and(|name| sums.contains(&name));
+    if is_addition && !is_sum && may_be_list(node::inner(&sides.rhs)) {
         node::wrap(&mut sides.rhs, |context, value| {
             let value = evaluate(context, value)?;
             Ok(open_list(&value).unwrap_or(value))

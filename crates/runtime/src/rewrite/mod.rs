@@ -164,7 +164,7 @@ impl SyntaxTree {
             code.walk_up(&mut key_advice::apply);
         }
         if kind != TextKind::Translated {
-            code.walk_up(&mut appended_lists::apply);
+            appended_lists::apply(code, analysis);
         }
     }
 
