@@ -50,6 +50,18 @@ fn modules_are_found_as_in_arangosh() {
 }
 
 #[test]
+fn functions_stay_callable_while_nested_texts_are_linked() {
+    let main = "const found = [];
+        global.link = depth => {
+          const inner = depth > 0 ? `link(${depth - 1}); eval('1'); link(0);` : '';
+          found.push(require('internal').executeScript(`${inner} (() => ${depth})`));
+        };
+        [2, 0, 1].forEach(link);
+        print(found.map(action => action()).join(''));";
+    check_unported(&[("main.js", main)], "001020001\n");
+}
+
+#[test]
 fn test_support_on_the_module_path_wins_but_the_api_of_the_shell_does_not() {
     let helper = "exports.origin = typeof require('../../client/bootstrap/modules/internal').time;";
     let files = [

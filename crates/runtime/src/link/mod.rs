@@ -81,6 +81,8 @@ struct Files {
     /// The module with the number `n` is at index `n - 1`.
     modules: Vec<Arc<File>>,
     gateways: Shared<Module>,
+    /// Former versions of `gateways`, oldest first, each with the number of the first module that it lacks.
+    former_gateways: Vec<(Shared<Module>, usize)>,
     /// The number of the file for each name in `gateways`.
     owners: HashMap<ImmutableString, usize>,
 }
@@ -95,6 +97,29 @@ impl Files {
             .extend(file.overloads.keys().map(|name| (name.clone(), file.number)));
     }
 
+    /// Prepares the gateways for the addition of the next module.
+    ///
+    /// The code that loads a module holds the present gateways, so they cannot be changed in place, and a copy for each
+    /// module takes quadratic time. A former version that nobody holds any more only lacks the latest modules. So there
+    /// are only about as many copies as loads are nested.
+    fn unshare_gateways(&mut self) {
+        let is_unused = |gateways: &Shared<Module>| Arc::strong_count(gateways) == 1;
+        if is_unused(&self.gateways) {
+            return;
+        }
+        self.former_gateways
+            .push((Shared::clone(&self.gateways), self.modules.len() + 1));
+
+        let Some(index) = self.former_gateways.iter().rposition(|(former, _)| is_unused(former)) else {
+            return;
+        };
+        let (mut gateways, first_missing) = self.former_gateways.remove(index);
+        for file in self.modules.iter().skip(first_missing - 1) {
+            Arc::make_mut(&mut gateways).merge(&file.gateways);
+        }
+        self.gateways = gateways;
+    }
+
     /// Makes `script` the running script. The gateways are rebuilt, leaving out the previous script's gateways.
     fn replace_script(&mut self, script: &Arc<File>) {
         self.script = Some(Arc::clone(script));
@@ -102,6 +127,7 @@ impl Files {
         let mut gateways = Module::new();
         gateways.set_sub_module(SCRIPT_MODULE, Shared::clone(&script.library));
         self.gateways = gateways.into();
+        self.former_gateways.clear();
         self.owners.clear();
 
         for file in self.all().cloned().collect::<Vec<_>>() {
@@ -339,11 +365,12 @@ impl Linker {
         let file = Arc::new(file);
 
         let mut files = lock(&self.files);
-        files.modules.push(Arc::clone(&file));
         // The idle frames refer to the present gateways, and would keep each version of them alive.
         if !file.gateways.is_empty() {
             files.all().for_each(|file| file.release_gateways());
+            files.unshare_gateways();
         }
+        files.modules.push(Arc::clone(&file));
         files.add_gateways(&file);
         self.publish(&files);
         Ok(file)
