@@ -62,6 +62,22 @@ fn functions_stay_callable_while_nested_texts_are_linked() {
 }
 
 #[test]
+fn a_run_loads_a_module_once_but_searches_again_for_a_missing_one() {
+    let main = "for (const [file, text] of [['a.js', 'exports.n = 1;'], ['b.json', '{\"n\": 1}']]) {
+          const get = () => require('./new/' + file);
+          try { get(); } catch (e) { print(e.errorNum); }
+          fs.makeDirectoryRecursive('new');
+          fs.write('new/' + file, text);
+          get().n++;
+          fs.write('new/' + file, text + ' ');
+          get().n++;
+          fs.remove('new/' + file);
+          print(get().n);
+        }";
+    check_unported(&[("main.js", main)], "3100\n3\n3100\n3\n");
+}
+
+#[test]
 fn test_support_on_the_module_path_wins_but_the_api_of_the_shell_does_not() {
     let helper = "exports.origin = typeof require('../../client/bootstrap/modules/internal').time;";
     let files = [

@@ -176,14 +176,14 @@ fn a_changed_module_file_is_reloaded() {
     std::fs::write(&module, "fn n() { 1 }").unwrap();
     assert_eq!((value(), value()), (1, 1));
 
+    // The content decides, even if the size and the time stay the same.
+    let modified = module.metadata().unwrap().modified().unwrap();
     std::fs::write(&module, "fn n() { 2 }").unwrap();
-    // Both writes may fall into one tick of the file system's clock.
-    let later = std::time::SystemTime::now() + Duration::from_secs(5);
     std::fs::File::options()
         .write(true)
         .open(&module)
         .unwrap()
-        .set_modified(later)
+        .set_modified(modified)
         .unwrap();
     assert_eq!(value(), 2);
 }

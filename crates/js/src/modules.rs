@@ -49,7 +49,7 @@ pub(crate) struct FileObjects {
     pub(crate) outer_variables: OnceLock<JsObject>,
 }
 
-/// Our modules by their paths, and JSON files by path and text: like any module, a changed file is loaded again.
+/// Our modules by their paths, and JSON files by path and text: a later run loads a changed file again.
 #[derive(Default)]
 struct LoadedValues {
     library: Mutex<HashMap<String, JsObject>>,

@@ -7,6 +7,7 @@
 use std::path::{Path as FilePath, PathBuf};
 use std::sync::Arc;
 
+use agencysh_js::loader::FoundModules;
 use agencysh_js::loader::lookup::{Files, Importer, Lookup, script_path, without_js};
 use agencysh_js::loader::translation::Form;
 use agencysh_runtime::script::paths::{Search, has_extension, is_file_path};
@@ -25,7 +26,11 @@ use crate::{FileToPort, Finding, TranslateError, TranslatedFile, Translation};
 type FileId = usize;
 
 pub(crate) fn translate(roots: &[FileToPort], search: &Search, files: &dyn Files) -> Vec<TranslatedFile> {
-    let finder = Finder { search, files };
+    let finder = Finder {
+        search,
+        files,
+        found: FoundModules::default(),
+    };
     let mut graph = Graph::default();
     for root in roots {
         let id = graph.add(root.source.clone());
@@ -67,6 +72,7 @@ pub(crate) fn translate(roots: &[FileToPort], search: &Search, files: &dyn Files
 struct Finder<'a> {
     search: &'a Search,
     files: &'a dyn Files,
+    found: FoundModules,
 }
 
 impl Finder<'_> {
@@ -75,6 +81,7 @@ impl Finder<'_> {
         Lookup {
             search: self.search,
             files: self.files,
+            found: &self.found,
             folder: file.parent().unwrap_or(file),
             importer: Importer {
                 is_rhai: false,

@@ -23,6 +23,10 @@ impl Files for Tree {
         self.0.contains_key(path)
     }
 
+    fn is_dir(&self, path: &Path) -> bool {
+        self.0.keys().any(|file| file != path && file.starts_with(path))
+    }
+
     fn list(&self, folder: &Path) -> Vec<PathBuf> {
         self.0
             .keys()
@@ -369,6 +373,7 @@ fn an_entry_has_a_value_and_shares_its_variables_with_the_session() {
         let lookup = Lookup {
             search: &search,
             files: &Tree(BTreeMap::new()),
+            found: &Default::default(),
             folder: &search.working_dir,
             importer: Default::default(),
         };

@@ -8,7 +8,9 @@ use std::sync::LazyLock;
 use agencysh_runtime::script::paths::{Search, has_extension, is_file_path, normalized, suffixed};
 use agencysh_runtime::script::{ScriptFileError, read_script_bytes, strip_bom_and_shebang};
 use agencysh_runtime::source::stdlib;
-use agencysh_runtime::{NativeError, with_causes};
+use agencysh_runtime::{NativeError, lock, with_causes};
+
+use super::cache::{FoundModules, RequireKey};
 
 /// The beginnings of our modules that are only fallbacks: ArangoDB's test support, and its graphs.
 const FALLBACKS: [&str; 2] = ["arangosh/general_graph", "arangosh/test_helper"];
@@ -53,6 +55,9 @@ pub trait Files: Sync {
     /// Returns whether a path is a regular file.
     fn is_file(&self, path: &Path) -> bool;
 
+    /// Returns whether a path is a directory.
+    fn is_dir(&self, path: &Path) -> bool;
+
     /// Returns the regular files directly in a directory.
     fn list(&self, folder: &Path) -> Vec<PathBuf>;
 }
@@ -75,6 +80,10 @@ impl<F: Fn(&Path) -> Result<(), NativeError> + Sync> Files for CheckedFiles<F> {
 
     fn is_file(&self, path: &Path) -> bool {
         path.is_file()
+    }
+
+    fn is_dir(&self, path: &Path) -> bool {
+        path.is_dir()
     }
 
     fn list(&self, folder: &Path) -> Vec<PathBuf> {
@@ -148,7 +157,7 @@ pub enum Inclusion {
 }
 
 /// The kind of file that asks for code.
-#[derive(Debug, Clone, Copy, Default)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub struct Importer {
     /// Whether it is in Rhai. It then gets the ported version of a file, if there is one.
     pub is_rhai: bool,
@@ -165,6 +174,8 @@ pub struct Lookup<'a> {
     pub search: &'a Search,
     /// The files that exist.
     pub files: &'a dyn Files,
+    /// The modules that need no further search.
+    pub found: &'a FoundModules,
     /// The absolute directory of the file that asks.
     pub folder: &'a Path,
     /// The kind of that file.
@@ -181,12 +192,20 @@ impl Lookup<'_> {
         if let Some(module) = ShellModule::named(name) {
             return Some(Found::Shell(module));
         }
+        if let Some(found) = lock(&self.found.required).get(&self.key(name)) {
+            return Some(found.clone());
+        }
 
         let name = current_name(name);
         for base in self.bases(inclusion, &name) {
             let path = normalized(&base.join(&name));
             if let Some(module) = self.shell_module_at(&path) {
                 return Some(Found::Shell(module));
+            }
+
+            // Most of the directories do not exist. One test then saves those of all spellings.
+            if path.parent().is_some_and(|folder| !self.files.is_dir(folder)) {
+                continue;
             }
 
             let names_folder = matches!(name.rsplit('/').next(), Some("" | "." | ".."));
@@ -198,10 +217,30 @@ impl Lookup<'_> {
         ShellModule::with_fallbacks(&name).map(Found::Shell)
     }
 
+    /// Keeps the result of a `require` for the rest of the run. [`Self::find`] does not do so itself, because the
+    /// translator asks ahead of time, and the script may write or remove files before it gets to that `require`.
+    pub(super) fn remember(&self, name: &str, found: &Found) {
+        lock(&self.found.required).insert(self.key(name), found.clone());
+    }
+
+    fn key(&self, name: &str) -> RequireKey {
+        RequireKey {
+            folder: self.folder.to_owned(),
+            importer: self.importer,
+            name: name.to_owned(),
+        }
+    }
+
     /// Finds ArangoDB's own file for a module that is ours.
     pub fn installed(&self, name: &str) -> Option<PathBuf> {
+        if let Some(file) = lock(&self.found.installed).get(name) {
+            return Some(file.clone());
+        }
+
         let mut paths = self.search.module_path.iter().map(|folder| folder.join(name));
-        paths.find_map(|path| self.file_at(&path).or_else(|| self.package_at(&path)))
+        let file = paths.find_map(|path| self.file_at(&path).or_else(|| self.package_at(&path)))?;
+        lock(&self.found.installed).insert(name.to_owned(), file.clone());
+        Some(file)
     }
 
     /// Returns whether ArangoDB's modules are on the module path.

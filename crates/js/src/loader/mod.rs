@@ -2,9 +2,11 @@
 //!
 //! * this file: translation, and the texts that are not modules
 //! * `require`, [`lookup`]: modules, and the search for their files
+//! * `cache`: the modules that a run has found
 //! * [`translation`]: a translated text
 //! * `replacements`: members of modules that a script has replaced
 
+mod cache;
 pub mod lookup;
 pub(crate) mod replacements;
 mod require;
@@ -23,6 +25,7 @@ use agencysh_runtime::script::resolver::Resolver;
 use lookup::{CheckedFiles, Files, Found, Importer, Inclusion, Lookup};
 use translation::{Form, TranslatedScript};
 
+pub use cache::FoundModules;
 pub use require::read_required;
 pub(crate) use require::{INSTALLED_PREFIX, Required, is_installed, require};
 
@@ -105,7 +108,8 @@ pub fn with_lookup<T>(resolver: &Resolver, name: &str, action: impl FnOnce(&Look
     action(&Lookup {
         search: &search,
         files: &CheckedFiles(|file: &Path| resolver.check_readable(file, script.as_deref())),
-        folder: &search.directory_of(name),
+        found: &FoundModules::of(resolver),
+        folder: &resolver.directory_of(name),
         importer: Importer {
             is_rhai: !resolver.sources.is_translated(name),
             is_in_rhai_run: script.as_deref().is_some_and(|script| has_extension(script, "rhai")),
@@ -118,6 +122,10 @@ pub fn with_lookup<T>(resolver: &Resolver, name: &str, action: impl FnOnce(&Look
 fn find(resolver: &Resolver, importer: &str, inclusion: Inclusion, name: &str) -> Option<Found> {
     with_lookup(resolver, importer, |lookup| {
         let found = lookup.find(inclusion, name);
+        if let (Inclusion::Require, Some(found)) = (inclusion, &found) {
+            lookup.remember(name, found);
+        }
+
         let file = match &found {
             Some(Found::File(file)) => Some(file),
             Some(Found::Shell(_)) => return found,

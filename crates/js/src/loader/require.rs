@@ -10,7 +10,7 @@ use agencysh_runtime::script::resolver::{ModuleSource, Resolver};
 use agencysh_runtime::source::stdlib;
 
 use super::lookup::{Found, INSTALLATION_ADVICE, Inclusion, ShellModule, comes_with_arangosh};
-use super::{caller_of, find, read_permitted, with_lookup};
+use super::{FoundModules, caller_of, find, read_permitted, with_lookup};
 
 /// Precedes a name for [`require`] that means ArangoDB's file, although we have a module of that name.
 pub const INSTALLED_PREFIX: &str = "installed:";
@@ -57,10 +57,22 @@ pub fn require(call: &Call, path: &str) -> EngineResult<Required> {
         Location::Source(source) => resolver.linked_file(call, source).map(Required::Module),
         Location::Builtin(name) => Ok(Required::Builtin(name)),
         Location::Json(source) => {
-            let text = read_permitted(&source.path).map_err(at_call)?;
+            let text = read_json(&resolver, &source).map_err(at_call)?;
             Ok(Required::Json { path: source.id, text })
         }
     }
+}
+
+/// Returns the text that a JSON file had when the run first required it.
+fn read_json(resolver: &Resolver, source: &ModuleSource) -> Result<String> {
+    let found = FoundModules::of(resolver);
+    if let Some(text) = lock(&found.json).get(&source.id) {
+        return Ok(text.clone());
+    }
+
+    let text = read_permitted(&source.path)?;
+    lock(&found.json).insert(source.id.clone(), text.clone());
+    Ok(text)
 }
 
 /// Returns the name and source text of the module that `importer` requires as `path`; `None` if it has no code.

@@ -215,6 +215,10 @@ impl Linker {
         self.runs_tests.store(true, Ordering::Relaxed);
     }
 
+    pub(crate) fn runs_tests(&self) -> bool {
+        self.runs_tests.load(Ordering::Relaxed)
+    }
+
     /// Adds a language to the host. Only the first call counts.
     pub fn set_language(&self, language: Box<dyn Language>) {
         self.language.get_or_init(|| language);
@@ -239,7 +243,7 @@ impl Linker {
             Role::Library => TextKind::Library,
             _ if self.sources.is_translated(name) => TextKind::Translated,
             _ if !self.sources.is_users_rhai(name) => TextKind::Library,
-            _ if self.runs_tests.load(Ordering::Relaxed) => TextKind::Test,
+            _ if self.runs_tests() => TextKind::Test,
             _ => TextKind::Script,
         });
         // The number tells a text from earlier ones of the same name, whose closures can still be called.

@@ -97,6 +97,11 @@ impl NativeContext {
         pinned: impl Iterator<Item = PathBuf>,
         language: Option<&dyn crate::language::Language>,
     ) -> Result<(), NativeError> {
+        // This comes first because it needs no system call in an unrestricted run.
+        if self.permitted_path(file, FinalSymlink::Follow).is_ok() {
+            return Ok(());
+        }
+
         let real = real_path(file);
         if is_code(&real) || language.is_some_and(|language| language.is_source(&real)) {
             self.check_source_path(file, pinned)

@@ -2,8 +2,6 @@
 
 use std::path::{Component, Path, PathBuf};
 
-use agencysh_os::atomic_file::parent_folder;
-
 /// Where modules are found, besides the directory of the file that imports them. All paths are absolute.
 #[derive(Debug, Clone)]
 pub struct Search {
@@ -11,17 +9,6 @@ pub struct Search {
     pub module_path: Vec<PathBuf>,
     /// The working directory.
     pub working_dir: PathBuf,
-}
-
-impl Search {
-    /// Returns the absolute directory to which the paths in the source called `name` are relative.
-    pub fn directory_of(&self, name: &str) -> PathBuf {
-        // A name in angle brackets is not a file.
-        if name.starts_with('<') {
-            return self.working_dir.clone();
-        }
-        parent_folder(&absolute_file(Path::new(name))).to_owned()
-    }
 }
 
 /// Returns whether the name of a module is a relative or absolute path, rather than a name on the module path.

@@ -3,9 +3,9 @@
 mod lazy;
 
 use std::collections::{BTreeMap, HashMap, HashSet};
+use std::hash::{DefaultHasher, Hasher};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock};
-use std::time::SystemTime;
 
 use agencysh_os::atomic_file::parent_folder;
 use rhai::{Engine, EvalAltResult, GlobalRuntimeState, Module, ModuleResolver, ParseError, Position, Scope, Shared};
@@ -47,7 +47,7 @@ pub struct BuiltInModules(pub OnceLock<&'static [(&'static str, Shared<Module>)]
 
 /// The modules of a host, loaded on their first import.
 ///
-/// A file that has changed since it was loaded is reloaded.
+/// A run loads a module at most once. A later run reloads it if the content of its file has changed.
 pub struct Resolver {
     /// Keeps the names of the script and of each module apart.
     pub linker: Arc<Linker>,
@@ -62,11 +62,23 @@ pub struct Resolver {
     loaded: Mutex<HashMap<String, LoadedModule>>,
     /// Scripts being loaded, outermost first.
     loading: Mutex<Vec<ModuleSource>>,
+    run: Mutex<RunCache>,
+}
+
+/// What the current run has found. Failures are not kept, because a script may create a file that was missing.
+#[derive(Default)]
+struct RunCache {
+    number: u64,
+    canonical_paths: HashMap<PathBuf, PathBuf>,
+    /// By the name of the importer and the imported path.
+    imports: HashMap<(String, String), ModuleSource>,
 }
 
 struct LoadedModule {
     module: Shared<Module>,
-    version: Option<SystemTime>,
+    content_hash: Option<u64>,
+    /// The number of the last run that has used it.
+    last_run: u64,
 }
 
 /// Origin of the source text of a module.
@@ -92,19 +104,16 @@ impl ModuleSource {
         }
     }
 
-    fn file(path: PathBuf) -> Self {
-        let canonical = std::fs::canonicalize(&path).unwrap_or_else(|_| path.clone());
-        Self {
-            name: path.to_string_lossy().into_owned(),
-            id: canonical.to_string_lossy().into_owned(),
-            text: None,
-            path,
+    /// `None` unless the module is a readable file.
+    #[expect(clippy::disallowed_methods, reason = "`permitted_source` has checked the file")]
+    fn content_hash(&self) -> Option<u64> {
+        if self.text.is_some() {
+            return None;
         }
-    }
 
-    /// Modification time of a file.
-    fn version(&self) -> Option<SystemTime> {
-        std::fs::metadata(&self.path).and_then(|data| data.modified()).ok()
+        let mut hasher = DefaultHasher::new();
+        hasher.write(&script_text::read_bytes(&self.path).ok()?);
+        Some(hasher.finish())
     }
 }
 
@@ -124,6 +133,7 @@ impl Resolver {
             context,
             loaded: Mutex::default(),
             loading: Mutex::default(),
+            run: Mutex::default(),
         }
     }
 
@@ -174,9 +184,42 @@ impl Resolver {
             self.context.permissions.pin_script(script);
         }
 
+        // The test runner calls each test separately, but they all belong to the run of their file.
+        if script.is_some() || !self.linker.runs_tests() {
+            let mut run = lock(&self.run);
+            *run = RunCache {
+                number: run.number + 1,
+                ..RunCache::default()
+            };
+        }
+
         let mut loading = lock(&self.loading);
         loading.clear();
-        loading.extend(script.map(|path| ModuleSource::file(path.to_owned())));
+        loading.extend(script.map(|path| self.file_source(path.to_owned())));
+    }
+
+    /// Identifies the current run. What has been found out about files is valid until this number changes.
+    pub fn run_number(&self) -> u64 {
+        lock(&self.run).number
+    }
+
+    /// Returns the canonical path that a file or directory had when the run first found it.
+    fn canonical_path(&self, path: &Path) -> Option<PathBuf> {
+        let known = &mut lock(&self.run).canonical_paths;
+        if !known.contains_key(path) {
+            known.insert(path.to_owned(), path.canonicalize().ok()?);
+        }
+        known.get(path).cloned()
+    }
+
+    fn file_source(&self, path: PathBuf) -> ModuleSource {
+        let canonical = self.canonical_path(&path).unwrap_or_else(|| path.clone());
+        ModuleSource {
+            name: path.to_string_lossy().into_owned(),
+            id: canonical.to_string_lossy().into_owned(),
+            text: None,
+            path,
+        }
     }
 
     /// Returns the module that `importer` imports as `path`, if it has been loaded.
@@ -240,6 +283,22 @@ impl Resolver {
     /// # Errors
     /// The module is not found or is ambiguous, or the run must not read it.
     pub fn locate(&self, importer: &str, path: &str) -> Result<ModuleSource, NativeError> {
+        let key = (importer.to_owned(), path.to_owned());
+        let known = lock(&self.run).imports.get(&key).cloned();
+        if let Some(module) = known {
+            // The caller may read the file, which a script may have replaced with a link meanwhile.
+            if module.text.is_none() {
+                self.check_readable(&module.path, self.context.invocation().script.as_deref())?;
+            }
+            return Ok(module);
+        }
+
+        let module = self.search_module(importer, path)?;
+        lock(&self.run).imports.insert(key, module.clone());
+        Ok(module)
+    }
+
+    fn search_module(&self, importer: &str, path: &str) -> Result<ModuleSource, NativeError> {
         if let Some(module) = self.embedded_module(importer, path)? {
             return Ok(module);
         }
@@ -261,17 +320,29 @@ impl Resolver {
         let working_dir = self.search.working_dir.as_deref().unwrap_or(Path::new("."));
         let folders = self.search.folders.iter();
         Search {
-            module_path: folders.filter_map(|folder| folder.canonicalize().ok()).collect(),
-            working_dir: working_dir.canonicalize().unwrap_or_else(|_| "/".into()),
+            module_path: folders.filter_map(|folder| self.canonical_path(folder)).collect(),
+            working_dir: self.canonical_path(working_dir).unwrap_or_else(|| "/".into()),
         }
+    }
+
+    /// Returns the absolute directory to which the paths in the source called `name` are relative. For a link, that is
+    /// the directory of the link itself.
+    pub fn directory_of(&self, name: &str) -> PathBuf {
+        // A name in angle brackets is not a file.
+        if name.starts_with('<') {
+            return self.directories().working_dir;
+        }
+
+        let folder = parent_folder(Path::new(name));
+        let absolute = self.canonical_path(folder).or_else(|| std::path::absolute(folder).ok());
+        absolute.unwrap_or_else(|| folder.to_owned())
     }
 
     /// Returns the files that an import may mean, the preferred one first.
     fn candidates(&self, importer: &str, path: &str) -> Vec<PathBuf> {
-        let directories = self.directories();
-        let mut bases = vec![directories.directory_of(importer)];
+        let mut bases = vec![self.directory_of(importer)];
         if !is_file_path(path) {
-            bases.extend(directories.module_path);
+            bases.extend(self.directories().module_path);
         }
 
         let mut candidates = Vec::new();
@@ -311,7 +382,7 @@ impl Resolver {
     /// The run must not read it.
     pub fn permitted_source(&self, file: &Path) -> Result<ModuleSource, NativeError> {
         self.check_readable(file, self.context.invocation().script.as_deref())?;
-        Ok(ModuleSource::file(shortest_path(file)))
+        Ok(self.file_source(shortest_path(file)))
     }
 
     /// Returns the module of the host or of the standard library that `path` names, if any.
@@ -342,7 +413,7 @@ impl Resolver {
         // A script called db.rhai cannot mean itself, and a copy of the module means the same.
         if let Some(file) = self.find_file(importer, path)
             && let Ok(hidden) = self.permitted_source(&file)
-            && hidden.id != ModuleSource::file(importer.into()).id
+            && hidden.id != self.file_source(importer.into()).id
             && read_file(&hidden).ok().as_deref() != Some(text)
         {
             let message = format!(
@@ -413,7 +484,7 @@ impl Resolver {
         exports
     }
 
-    /// Returns a module's exports. Loads the module first if it is new or has changed since its last import.
+    /// Returns a module's exports. Loads the module first if it is new or has changed since an earlier run.
     fn exports(&self, engine: &Engine, importer: &str, path: &str, position: Position) -> EngineResult<Shared<Module>> {
         let at_import = |error: NativeError| error.into_engine_error(position);
         let source = self.locate(importer, path).map_err(at_import)?;
@@ -434,7 +505,7 @@ impl Resolver {
         // The script is never loaded as a module, not even when only its functions are called, as in tests.
         if let Some(script) = self.linker.script()
             && source.text.is_none()
-            && ModuleSource::file(script.name().into()).id == source.id
+            && self.file_source(script.name().into()).id == source.id
         {
             return Ok(script);
         }
@@ -475,19 +546,23 @@ impl Resolver {
     }
 
     fn load_once(&self, engine: &Engine, source: ModuleSource, position: Position) -> EngineResult<Shared<Module>> {
-        let version = source.version();
-        if let Some(loaded) = lock(&self.loaded).get(&source.id)
-            && loaded.version == version
+        let run = self.run_number();
+        if let Some(loaded) = lock(&self.loaded).get_mut(&source.id)
+            && (loaded.last_run == run || loaded.content_hash == source.content_hash())
         {
+            loaded.last_run = run;
             return Ok(Arc::clone(&loaded.module));
         }
 
+        // The hash comes first, so that the next run notices a change made while the module is loading.
+        let content_hash = source.content_hash();
         let module = self
             .load(engine, &source)
             .map_err(|error| EvalAltResult::ErrorInModule(source.name.clone(), error, position))?;
         let loaded = LoadedModule {
             module: Arc::clone(&module),
-            version,
+            content_hash,
+            last_run: run,
         };
         lock(&self.loaded).insert(source.id, loaded);
         Ok(module)
