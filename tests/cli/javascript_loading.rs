@@ -78,6 +78,19 @@ fn a_run_loads_a_module_once_but_searches_again_for_a_missing_one() {
 }
 
 #[test]
+fn only_a_script_finds_packages_by_a_relative_path() {
+    let files = [
+        ("main.js", "print(require('./table').legs); require('./inner');"),
+        (
+            "inner.js",
+            "try { require('./table'); } catch (e) { print(e.errorNum); }",
+        ),
+        ("node_modules/table/index.js", "exports.legs = 4;"),
+    ];
+    check_unported(&files, "4\n3100\n");
+}
+
+#[test]
 fn test_support_on_the_module_path_wins_but_the_api_of_the_shell_does_not() {
     let helper = "exports.origin = typeof require('../../client/bootstrap/modules/internal').time;";
     let files = [

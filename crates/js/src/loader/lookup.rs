@@ -265,8 +265,13 @@ impl Lookup<'_> {
             // `port` writes such paths relative to the file, while arangosh has them relative to its working directory.
             Inclusion::Load if is_rhai => vec![own, working_dir],
             Inclusion::Load => vec![working_dir, own],
-            // The same holds for a script, such as a test. The paths in a module are relative to it alone.
+            // The same holds for a script, such as a test, whose `./NAME` may also be a package in that directory.
+            Inclusion::Require if name.starts_with("./") && !is_module => {
+                let packages = working_dir.join("node_modules");
+                vec![own, working_dir, packages]
+            }
             Inclusion::Require if is_file_path(name) && !is_module => vec![own, working_dir],
+            // The paths in a module are relative to it alone.
             Inclusion::Require if is_file_path(name) => vec![own],
             Inclusion::Require => {
                 let packages = self.folder.ancestors().map(|folder| folder.join("node_modules"));
