@@ -507,6 +507,17 @@ fn a_section_for_an_edition_applies_if_the_server_beside_the_shell_has_it() {
             edition.as_bytes()
         );
     }
+
+    // The configuration and the script share one answer.
+    executable(
+        &folder,
+        "arangod",
+        "echo asked >> \"$0.log\"; echo 'license: enterprise'",
+    );
+    let script = "--javascript.execute-string=print(internal.isEnterprise())";
+    let output = Command::new(&shell).args(["-c", &settings, script]).output().unwrap();
+    assert_eq!(output.stdout, b"true\n");
+    assert_eq!(std::fs::read(folder.path().join("arangod.log")).unwrap(), b"asked\n");
 }
 
 #[test]

@@ -34,6 +34,7 @@ mod server;
 mod snapshot;
 mod tool;
 mod topology;
+pub mod version_cache;
 pub mod writer;
 
 pub use agencysh_client::ServerAccess;

@@ -6,8 +6,8 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use super::{LaunchOptions, POLL_INTERVAL, ProcessClusterError, Result, Role};
-use crate::layout;
 use crate::tool::ToolProcess;
+use crate::{layout, version_cache};
 
 /// Time limit for `arangod --version`; a debug build has several gigabytes to load.
 const VERSION_TIMEOUT: Duration = Duration::from_secs(60);
@@ -140,8 +140,12 @@ fn needs_startup_directory(launch: &LaunchOptions) -> bool {
     (launch.single || launch.coordinators > 0) && !is_given
 }
 
-/// Runs `command` with `--version`, and returns its output.
+/// Runs `command` with `--version`, and returns its output. A program is asked only once.
 fn version_output(program: &Path, mut command: Command, interrupted: &dyn Fn() -> bool) -> Result<String> {
+    if let Some(output) = version_cache::get(program) {
+        return Ok(output);
+    }
+
     let not_started = |source| ProcessClusterError::Start {
         program: program.display().to_string(),
         source,
@@ -176,6 +180,7 @@ fn version_output(program: &Path, mut command: Command, interrupted: &dyn Fn() -
     if exit.code != Some(0) {
         return Err(failed(format!("{exit}\n{output}").trim_end().to_owned()));
     }
+    version_cache::insert(program, output.clone());
     Ok(output)
 }
 

@@ -8,6 +8,7 @@ use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::fs::OpenOptionsExt;
 use std::sync::{Arc, Mutex};
 
+use agencysh_cluster::version_cache;
 use agencysh_runtime::argument::bytes;
 use agencysh_runtime::prelude::*;
 
@@ -409,7 +410,8 @@ pub(crate) mod natives {
     /// `process::arangod_version() -> map | ()`
     ///
     /// The result is `()` if there is no such file. arangosh knows its build without the permission to start
-    /// programs, so this also works with `--no-local-exec`.
+    /// programs, so this also works with `--no-local-exec`. Once the program has succeeded, it is not started again,
+    /// and `pid` is 0.
     /// Errors: those of `process::run`.
     ///
     /// ```rhai
@@ -418,6 +420,14 @@ pub(crate) mod natives {
     fn arangod_version(run: &Run) -> Result<Dynamic> {
         run.require_server_control()?;
         let program = std::env::current_exe().unwrap_or_default().with_file_name("arangod");
+        run.require_real_time("other processes")?;
+        if let Some(output) = version_cache::get(&program) {
+            let mut result = status_map(0, "TERMINATED", Some(("exit", Dynamic::from_int(0))));
+            result.insert("stdout".into(), output.into());
+            result.insert("stderr".into(), "".into());
+            return Ok(result.into());
+        }
+
         let request = SpawnRequest {
             program: program.to_string_lossy().into_owned(),
             arguments: vec!["--version".to_owned()],
@@ -425,9 +435,16 @@ pub(crate) mod natives {
             ..SpawnRequest::default()
         };
         let stdio = [StdioTarget::Null, StdioTarget::Pipe, StdioTarget::Pipe];
-        match run_to_end(run, request, &stdio, None, true, Some(VERSION_TIMEOUT)) {
-            Err(error) if error.kind() == "process.not_found" => Ok(Dynamic::UNIT),
-            result => result.map(Dynamic::from),
+        let result = match run_to_end(run, request, &stdio, None, true, Some(VERSION_TIMEOUT)) {
+            Err(error) if error.kind() == "process.not_found" => return Ok(Dynamic::UNIT),
+            result => result?,
+        };
+
+        if result.get("exit").is_some_and(|code| code.as_int() == Ok(0))
+            && let Some(output) = result.get("stdout")
+        {
+            version_cache::insert(&program, output.to_string());
         }
+        Ok(result.into())
     }
 }
