@@ -265,7 +265,7 @@ impl GlobalOptions {
             .tls(self.connection.tls_options())
             .operation_timeout(self.connection.timeout);
         builder.javascript_files.clone_from(&self.javascript_files);
-        builder.context.logs_console = self.profile.is_arangosh();
+        builder.context.is_arangosh = self.profile.is_arangosh();
         builder.debugging.clone_from(&self.debugging);
         if let Some(seed) = self.connection.seed {
             builder = builder.seed(seed);

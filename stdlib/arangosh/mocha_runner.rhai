@@ -26,7 +26,10 @@ fn mocha_runner(files, details, filter) {
     js::assign(js::globals(), mocha::globals());
     let result = results::of_file(js::join(paths, ", "), (), || {
         for path in paths {
-            js::invoke(js::execute_script("(function () {" + fs::read(path) + "\n})", path));
+            // Unlike a suite of jsunity, a spec is a module in arangosh.
+            let own = js::object(#{ id: path, filename: path, exports: js::object() });
+            let spec = js::execute_script("(function (module, exports) {" + fs::read(path) + "\n})", path);
+            js::invoke(spec, own, own.exports);
         }
         mocha::run(filter)
     });

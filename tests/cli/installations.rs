@@ -412,6 +412,29 @@ fn the_options_of_arangosh_lack_the_internal_marker() {
 }
 
 #[test]
+fn a_script_is_no_module_under_the_name_arangosh() {
+    let folder = Folder::new();
+    let code = "print(typeof module, typeof exports, this === global);
+        try { module.exports = 1; } catch (error) { print(error.name); }";
+    folder.file("both.js", code);
+    folder.file("caller.js", "require('./both');");
+    agencysh_in(&folder, &["port", "both.js"]);
+
+    let as_script = "undefined undefined true\nReferenceError\n";
+    let as_module = "object object false\n";
+    for (file, expected) in [
+        ("both.js", as_script),
+        ("both.rhai", as_script),
+        ("caller.js", as_module),
+    ] {
+        let args = ["--server.endpoint=none", "--javascript.execute", file];
+        let output = arangosh(&folder).args(args).output().unwrap();
+        assert_eq!(output.stdout, expected.as_bytes(), "{file}: {output:?}");
+        assert_eq!(agencysh_in(&folder, &args).stdout, as_module, "{file}");
+    }
+}
+
+#[test]
 fn arangosh_answers_each_statement_on_a_pipe() {
     let folder = Folder::new();
     folder.file(".arangosh.rc", "var coins = 7;");

@@ -74,7 +74,7 @@ fn message(ctx: &Call, level: LogLevel, values: &[Dynamic]) -> Result<String> {
 }
 
 fn is_output(ctx: &Call, level: LogLevel) -> Result<bool> {
-    Ok(level == LogLevel::Info && !run_of(ctx)?.logs_console)
+    Ok(level == LogLevel::Info && !run_of(ctx)?.is_arangosh)
 }
 
 /// Writes a message of `console`, indented by the open groups.

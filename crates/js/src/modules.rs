@@ -360,6 +360,25 @@ fn script_file(ctx: &Call) -> String {
     }
 }
 
+/// The `module` of the calling file, which is created on first use.
+fn module_object(ctx: &Call) -> Result<JsObject> {
+    let file = link::calling_file(ctx);
+    let objects = objects_of(ctx, file.as_deref())?;
+    let module = objects.module.get_or_init(|| {
+        // In a `require` cycle, another module may already hold the exports object.
+        let exports = objects.exports.get().cloned();
+        let exports = exports.unwrap_or_else(|| JsObject::new(Kind::Plain));
+
+        let module = JsObject::new(Kind::Plain);
+        let path = Dynamic::from(script_file(ctx));
+        module.insert("id", path.clone());
+        module.insert("exports", exports.into());
+        module.insert("filename", path);
+        module
+    });
+    Ok(module.clone())
+}
+
 #[natives("js")]
 pub mod natives {
     /// Loads a module, and returns it as an object.
@@ -415,6 +434,7 @@ pub mod natives {
     ///
     /// It has `exports`, at first an empty object, and the path of the file as `filename` and `id`. From the first
     /// call on, `js::require` returns whatever `exports` is at that moment.
+    /// Errors: a ReferenceError outside of a module, if the program runs under the name `arangosh`.
     /// arangosh equivalent: `module`, which is a reserved word of Rhai.
     ///
     /// ```rhai
@@ -423,21 +443,34 @@ pub mod natives {
     /// assert::equal(js::current_module().exports.port, 8529);
     /// ```
     fn current_module(ctx: &Call) -> Result {
-        let file = link::calling_file(ctx);
-        let objects = objects_of(ctx, file.as_deref())?;
-        let module = objects.module.get_or_init(|| {
-            // In a `require` cycle, another module may already hold the exports object.
-            let exports = objects.exports.get().cloned();
-            let exports = exports.unwrap_or_else(|| JsObject::new(Kind::Plain));
+        if loader::lacks_module_variables(ctx) {
+            let global = globals::object(ctx)?.own_property("module");
+            return global.ok_or_else(|| error::thrown(ctx, "ReferenceError", "module is not defined"));
+        }
+        Ok(module_object(ctx)?.into())
+    }
 
-            let module = JsObject::new(Kind::Plain);
-            let path = Dynamic::from(super::script_file(ctx));
-            module.insert("id", path.clone());
-            module.insert("exports", exports.into());
-            module.insert("filename", path);
-            module
-        });
-        Ok(module.clone().into())
+    /// Returns the variable `module` or `exports` of the calling file, or `()` if the file does not have it.
+    ///
+    /// `js::module_variable(name: string) -> any`
+    ///
+    /// Under the name `arangosh`, only modules have these variables. Otherwise all files do.
+    /// arangosh equivalent: the operand in `typeof module` and `typeof exports`.
+    ///
+    /// ```rhai
+    /// assert(js::module_variable("exports") == js::current_module().exports);
+    /// ```
+    fn module_variable(ctx: &Call, name: Dynamic) -> Result {
+        let name = to_string(ctx, &name)?;
+        if loader::lacks_module_variables(ctx) {
+            return Ok(globals::object(ctx)?.own_property(&name).unwrap_or_default());
+        }
+
+        match name.as_str() {
+            "module" => Ok(module_object(ctx)?.into()),
+            "exports" => get_property(ctx, &module_object(ctx)?, "exports"),
+            _ => Ok(Dynamic::UNIT),
+        }
     }
 
     /// Returns the absolute path of the file in which the call is written.

@@ -64,7 +64,15 @@ pub(crate) fn rewrite(source: Source, cycle: Cycle) -> Result<(Source, Exports),
         // `exports` is then `module.exports`, unless the file assigns to one of them.
         None if cycle == Cycle::Unknown && !replaces_object(&scopes) => (Vec::new(), Exports::Object),
         None => {
-            let edit = object_declaration(&source, &scopes, cycle);
+            // A script in arangosh has no `module`, and must not fail at a use that we have added. A reader is spared
+            // the test if the file exports unconditionally, since it then cannot be such a script.
+            let mut assignments = source.program.body.iter().filter_map(assignment);
+            let value = if cycle != Cycle::Unknown && assignments.any(|(target, _)| rewriter.is_export(target)) {
+                "module.exports"
+            } else {
+                "typeof module === 'undefined' ? undefined : module.exports"
+            };
+            let edit = object_declaration(&source, &scopes, cycle, value);
             (edit.into_iter().collect(), Exports::Object)
         }
     };
@@ -80,7 +88,7 @@ fn replaces_object(scopes: &Scopes<'_>) -> bool {
 }
 
 /// Returns an edit that adds an early use of `module`, which tells `js::require` to ignore the file's functions.
-fn object_declaration(source: &Source, scopes: &Scopes<'_>, cycle: Cycle) -> Option<Edit> {
+fn object_declaration(source: &Source, scopes: &Scopes<'_>, cycle: Cycle, value: &str) -> Option<Edit> {
     let is_needed = scopes.globals.contains_key("exports") || !matches!(cycle, Cycle::None | Cycle::Unknown);
     // The heading of the file may come after "use strict".
     let mut statements = source.program.body.iter().filter(|_| is_needed);
@@ -88,7 +96,7 @@ fn object_declaration(source: &Source, scopes: &Scopes<'_>, cycle: Cycle) -> Opt
 
     let is_declared = scopes.bindings_named("exports").any(|binding| binding.function == FILE);
     let declaration = if is_declared { "" } else { "var exports = " };
-    Some((Span::at(first.span.start), format!("{declaration}module.exports; ")))
+    Some((Span::at(first.span.start), format!("{declaration}{value}; ")))
 }
 
 /// Collects the edits that turn assignments to `exports` into declarations.

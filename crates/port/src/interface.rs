@@ -116,7 +116,11 @@ impl Interface {
     /// Reads the functions and variables that a script exports; `None` if it exports an object.
     pub(crate) fn of_script(text: &str) -> Option<Self> {
         let index = ScriptIndex::new(text.to_owned());
-        (!index.has_tokens(&["js", "::", "current_module"])).then(|| Self::of_index(&index, false))
+        let calls = |name| index.has_tokens(&["js", "::", name]);
+        if calls("current_module") || calls("module_variable") {
+            return None;
+        }
+        Some(Self::of_index(&index, false))
     }
 
     fn of_library(path: &str, text: &str) -> Self {

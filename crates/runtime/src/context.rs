@@ -38,8 +38,8 @@ pub struct NativeContext {
     pub color: Mutex<bool>,
     /// Makes `print` format values on several lines; scripts can change it.
     pub pretty: Mutex<bool>,
-    /// Makes `console.log` write to the log, as in arangosh, and not to the output.
-    pub logs_console: bool,
+    /// Whether the program runs under the name `arangosh`, and so has that shell's defaults.
+    pub is_arangosh: bool,
     pub(super) allows_missing_keys: bool,
     invocation: Mutex<Invocation>,
     output: Mutex<OutputSink>,
@@ -170,8 +170,8 @@ pub struct NativeContextBuilder {
     pub color: bool,
     /// Makes `print` format values on several lines.
     pub pretty: bool,
-    /// See [`NativeContext::logs_console`].
-    pub logs_console: bool,
+    /// See [`NativeContext::is_arangosh`].
+    pub is_arangosh: bool,
     /// Reads a key that a map lacks as `()`, as plain Rhai does.
     pub allows_missing_keys: bool,
     /// Receives the output; `None` discards it.
@@ -225,7 +225,7 @@ impl NativeContextBuilder {
             control: self.control,
             color: Mutex::new(self.color),
             pretty: Mutex::new(self.pretty),
-            logs_console: self.logs_console,
+            is_arangosh: self.is_arangosh,
             allows_missing_keys: self.allows_missing_keys,
             invocation: Mutex::new(self.invocation),
             output: Mutex::new(self.output.unwrap_or_else(|| Arc::new(|_: &str| {}))),

@@ -104,7 +104,6 @@ fn caller_of(call: &Call) -> EngineResult<(Arc<Resolver>, Arc<File>)> {
 pub fn with_lookup<T>(resolver: &Resolver, name: &str, action: impl FnOnce(&Lookup<'_>) -> T) -> T {
     let search = resolver.directories();
     let script = resolver.context.invocation().script;
-    let file = name.split(EVAL_SUFFIX).next().unwrap_or_default();
     action(&Lookup {
         search: &search,
         files: &CheckedFiles(|file: &Path| resolver.check_readable(file, script.as_deref())),
@@ -113,9 +112,20 @@ pub fn with_lookup<T>(resolver: &Resolver, name: &str, action: impl FnOnce(&Look
         importer: Importer {
             is_rhai: !resolver.sources.is_translated(name),
             is_in_rhai_run: script.as_deref().is_some_and(|script| has_extension(script, "rhai")),
-            is_module: resolver.linker.module(file).is_some(),
+            is_module: is_module(resolver, name),
         },
     })
+}
+
+/// Returns whether the source called `name` runs as a module, or is a text that a module evaluates.
+fn is_module(resolver: &Resolver, name: &str) -> bool {
+    let file = name.split(EVAL_SUFFIX).next().unwrap_or_default();
+    resolver.linker.module(file).is_some()
+}
+
+/// Returns whether the calling file lacks `module` and `exports`, which arangosh gives only to a required file.
+pub(crate) fn lacks_module_variables(call: &Call) -> bool {
+    caller_of(call).is_ok_and(|(resolver, caller)| resolver.context.is_arangosh && !is_module(&resolver, caller.name()))
 }
 
 /// Looks up a name for the source called `importer`.

@@ -341,7 +341,8 @@ impl<'a> Emitter<'a> {
             .filter(|id| !self.scopes.shared.contains(id))
         {
             let name = &self.scopes.bindings[*id].name;
-            let value = super::modules::variable_of_file(name).unwrap_or_else(|| js("globals", []).member(name));
+            let value =
+                super::modules::optional_variable_of_file(name).unwrap_or_else(|| js("globals", []).member(name));
             self.declare_variable(*id, value);
         }
     }

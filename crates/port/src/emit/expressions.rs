@@ -157,7 +157,7 @@ impl<'a> Emitter<'a> {
                 "this in the text of eval",
                 "put it into a variable first",
             ),
-            _ => js("current_module", []).member("exports"),
+            _ => js("module_variable", [rhai::Expr::string("exports")]).binary("??", js("globals", [])),
         }
     }
 
@@ -200,6 +200,7 @@ impl<'a> Emitter<'a> {
 
         match name {
             _ if self.scopes.session_function(expr).is_some() => rhai::Expr::call("Fn", [rhai::Expr::string(name)]),
+            _ if is_asked_for && let Some(value) = super::modules::optional_variable_of_file(name) => value,
             _ if let Some(value) = super::modules::variable_of_file(name) => value,
             "arguments" if !self.at.frames.is_empty() => rhai::Expr::name(name),
             "arguments" if matches!(self.form, Form::LocalEval(_)) => self.unsupported(

@@ -369,6 +369,14 @@ pub(super) fn variable_of_file(name: &str) -> Option<rhai::Expr> {
     })
 }
 
+/// As [`variable_of_file`], for a use that must not throw if the file turns out not to run as a module.
+pub(super) fn optional_variable_of_file(name: &str) -> Option<rhai::Expr> {
+    match name {
+        "module" | "exports" => Some(js("module_variable", [rhai::Expr::string(name)])),
+        _ => variable_of_file(name),
+    }
+}
+
 fn require_function() -> rhai::Expr {
     rhai::Expr::Closure {
         params: vec!["path".to_owned()],
