@@ -56,6 +56,7 @@ const IGNORED_VALUE: ArangoshOption = Value(None);
 const TIMEOUTS: [&str; 2] = ["--server.request-timeout", "--server.connection-timeout"];
 const NO_LIMIT: &str = "315360000";
 
+const ENDPOINT: &str = "--server.endpoint";
 const CONFIG_OPTIONS: [&str; 3] = ["-c", "--config", "--configuration"];
 pub(super) const DEFINE: &str = "--define";
 
@@ -344,6 +345,15 @@ impl RewrittenArgs {
         option.overrides_with(id)
     }
 
+    /// arangosh connects to the last of its endpoints, while ours are alternatives.
+    fn keep_last_endpoint(&mut self) {
+        if let Some(last) = self.args.iter().rposition(|token| token.option == ENDPOINT) {
+            let rest = self.args.split_off(last);
+            self.args.retain(|token| token.option != ENDPOINT);
+            self.args.extend(rest);
+        }
+    }
+
     /// Takes an option that stands before the command. One without its value is left for clap to report.
     fn add_option(&mut self, token: Token, config: &mut ConfigFiles) -> CommandResult<()> {
         match (arangosh_option(&token.option), &token.value) {
@@ -502,6 +512,9 @@ pub(super) fn rewrite(tokens: &[Token], command: &clap::Command) -> CommandResul
     result.settings.extend(from_files.settings);
 
     result.args.splice(1..1, from_files.args);
+    if profile.is_arangosh() {
+        result.keep_last_endpoint();
+    }
     for token in &mut result.args {
         let is_zero = token
             .value
@@ -751,6 +764,15 @@ mod tests {
         documented.sort_unstable();
         ignored.sort_unstable();
         assert_eq!(documented, ignored);
+    }
+
+    #[test]
+    fn only_arangosh_drops_all_endpoints_but_the_last() {
+        for (program, expected) in [("arangosh", &["y"][..]), ("agencysh", &["x", "y"])] {
+            let result = rewritten(&format!("{program} -c none --server.endpoint x --server.endpoint=y"));
+            let endpoints = result.args.into_iter().filter(|token| token.option == ENDPOINT);
+            assert_eq!(endpoints.filter_map(|token| token.value).collect::<Vec<_>>(), expected);
+        }
     }
 
     #[test]
