@@ -40,7 +40,7 @@ pub(super) const AUTHENTICATION: &str = "server.authentication";
 const COMPRESS_THRESHOLD: &str = "compress-request-threshold";
 const COMPRESS_TRANSFER: &str = "compress-transfer";
 pub(super) const PRETTY_PRINT: &str = "console.pretty-print";
-const STARTUP_DIRECTORY: &str = "javascript.startup-directory";
+pub(super) const STARTUP_DIRECTORY: &str = "javascript.startup-directory";
 const MODULE_DIRECTORY: &str = "javascript.module-directory";
 const TEST_FILTER: &str = "javascript.unit-test-filter";
 
@@ -59,6 +59,9 @@ const NO_LIMIT: &str = "315360000";
 const ENDPOINT: &str = "--server.endpoint";
 const CONFIG_OPTIONS: [&str; 3] = ["-c", "--config", "--configuration"];
 pub(super) const DEFINE: &str = "--define";
+
+/// The commands that load scripts. Their errors advise options such as [`STARTUP_DIRECTORY`], so those may follow them.
+const SCRIPT_COMMANDS: [&str; 6] = ["check", "eval", "port", "repl", "run", "test"];
 
 const LEAVE_OUT: &str = "leave it out";
 
@@ -354,7 +357,7 @@ impl RewrittenArgs {
         }
     }
 
-    /// Takes an option that stands before the command. One without its value is left for clap to report.
+    /// Takes an option that may be one of arangosh. One without its value is left for clap to report.
     fn add_option(&mut self, token: Token, config: &mut ConfigFiles) -> CommandResult<()> {
         match (arangosh_option(&token.option), &token.value) {
             (_, Some(file)) if CONFIG_OPTIONS.contains(&token.option.as_str()) => {
@@ -381,7 +384,12 @@ impl RewrittenArgs {
     }
 
     /// Takes the command or its short form, and all that follows.
-    fn add_command(&mut self, mut tokens: Vec<Token>, program: &clap::Command) {
+    fn add_command(
+        &mut self,
+        mut tokens: Vec<Token>,
+        program: &clap::Command,
+        config: &mut ConfigFiles,
+    ) -> CommandResult<()> {
         if tokens[0].is("-e") {
             tokens[0] = Token::new("eval");
         } else if !is_command(&tokens[0], program) {
@@ -399,11 +407,23 @@ impl RewrittenArgs {
             }
         }
         self.tail = tokens.split_off(end);
-        self.args.extend(tokens);
+
+        // After one of our commands, such a setting must not bring arangosh's default endpoint with it.
+        let had_arangosh_options = self.has_arangosh_options;
+        let loads_scripts = SCRIPT_COMMANDS.iter().any(|name| tokens[0].is(name));
+        for token in tokens {
+            if loads_scripts && is_javascript_setting(&token) {
+                self.add_option(token, config)?;
+            } else {
+                self.args.push(token);
+            }
+        }
+        self.has_arangosh_options = had_arangosh_options;
+        Ok(())
     }
 }
 
-/// Rewrites everything before the first command or script; their own arguments stay as they are.
+/// Rewrites the options of arangosh and the short forms of commands. The arguments of a script stay as they are.
 ///
 /// # Errors
 /// A configuration file cannot be read or is invalid, or an option of arangosh has a value that we cannot honour.
@@ -466,7 +486,7 @@ pub(super) fn rewrite(tokens: &[Token], command: &clap::Command) -> CommandResul
         _ => profile.settings(),
     };
     if has_command {
-        result.add_command(rest.into(), command);
+        result.add_command(rest.into(), command, &mut config)?;
     }
     result.args.splice(1..1, result.translated_settings()?);
     result.has_arangosh_options |= !has_command && profile.is_arangosh();
@@ -544,6 +564,10 @@ pub(super) fn takes_word(option: &str, word: &OsStr) -> bool {
 
 fn is_script_option(token: &Token) -> bool {
     matches!(arangosh_option(&token.option), Some((_, Script(_))))
+}
+
+fn is_javascript_setting(token: &Token) -> bool {
+    token.option.starts_with("--javascript.") && !is_script_option(token)
 }
 
 fn is_command(token: &Token, program: &clap::Command) -> bool {
@@ -804,6 +828,7 @@ mod tests {
             ("a run --server.database d x.rhai", true),
             ("a eval 1 --ssl.cafile x", true),
             ("a --database d --ca-file=x.pem x.rhai", false),
+            ("a test x.js --javascript.startup-directory js", false),
             ("a x.rhai --server.database d", false),
             ("a x.rhai first --server.database d", false),
         ] {

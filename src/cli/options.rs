@@ -266,6 +266,7 @@ impl GlobalOptions {
             .operation_timeout(self.connection.timeout);
         builder.javascript_files.clone_from(&self.javascript_files);
         builder.context.is_arangosh = self.profile.is_arangosh();
+        builder.context.has_startup_directory = self.arangosh_settings.contains_key(argv::STARTUP_DIRECTORY);
         builder.debugging.clone_from(&self.debugging);
         if let Some(seed) = self.connection.seed {
             builder = builder.seed(seed);

@@ -391,6 +391,34 @@ fn the_installation_supplies_what_our_modules_lack() {
     );
 }
 
+#[test]
+fn the_advised_startup_directory_works_after_the_command_and_is_not_advised_again() {
+    const OPTION: &str = "--javascript.startup-directory";
+    let folder = Folder::new();
+    folder.file("js/client/modules/@arangodb/shop.js", "exports.name = 'shop';");
+    folder.file("a.js", "print(require('@arangodb/shop').name);");
+    folder.file("b.js", "require('assert').ok(true);");
+
+    for command in [&["check"][..], &["port", "--stdout"], &["run", "--endpoint=none"]] {
+        for (args, is_found, advises) in [
+            (&["a.js"][..], false, true),
+            (&[OPTION, "js", "a.js"], true, false),
+            (&[OPTION, "elsewhere", "a.js"], false, false),
+            (&["b.js"], false, false),
+        ] {
+            let result = agencysh_in(&folder, &[command, args].concat());
+            let output = format!("{}{}", result.stdout, result.stderr);
+            assert_eq!(
+                output.contains("has no translation"),
+                !is_found,
+                "{command:?} {args:?}: {output}"
+            );
+            assert_ne!(result.code, Some(2), "{output}");
+            assert_eq!(output.contains(OPTION), advises, "{command:?} {args:?}: {output}");
+        }
+    }
+}
+
 /// The program under the name arangosh, with `folder` as its home and its working directory.
 fn arangosh(folder: &Folder) -> Command {
     let link = folder.path().join("arangosh");

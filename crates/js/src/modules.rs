@@ -15,7 +15,7 @@ use crate::convert::{is_function, to_js};
 use crate::function::{Function, call, get_property};
 use crate::function_object::FunctionObjects;
 use crate::json::parse_text;
-use crate::loader::lookup::{INSTALLATION_ADVICE, ShellModule, installed_names};
+use crate::loader::lookup::{ShellModule, installation_advice, installed_names};
 use crate::loader::{self, Required, replacements};
 use crate::object::{Accessor, JsObject, Kind, Properties};
 use crate::properties::has_own;
@@ -113,7 +113,7 @@ impl ArangoshModule {
 
         // The real arangosh may have this method, so a `catch` must not mistake its absence for a script error.
         let advice = match installed_names(&self.path).next() {
-            Some(_) => INSTALLATION_ADVICE.to_owned(),
+            Some(module) => installation_advice(module, run_of(ctx)?.has_startup_directory).to_owned(),
             None => format!("`agencysh doc {}` lists its methods", self.path),
         };
         let message = format!(

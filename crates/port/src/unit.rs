@@ -146,6 +146,8 @@ impl Unit {
         scopes.assigned_members = members;
         scopes.known_globals.extend(globals);
         scopes.has_installation = lookup.has_installation();
+        scopes.has_startup_directory = lookup.search.has_startup_directory;
+        scopes.is_ported = ported.is_some();
 
         // A function such as `load` may be called through any variable or object.
         let names_runner = RUNNING_MEMBERS.iter().any(|name| scopes.member_names.contains(name));

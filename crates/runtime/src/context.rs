@@ -40,6 +40,8 @@ pub struct NativeContext {
     pub pretty: Mutex<bool>,
     /// Whether the program runs under the name `arangosh`, and so has that shell's defaults.
     pub is_arangosh: bool,
+    /// Whether the user has named an installation of ArangoDB, so that no error should advise that.
+    pub has_startup_directory: bool,
     pub(super) allows_missing_keys: bool,
     invocation: Mutex<Invocation>,
     output: Mutex<OutputSink>,
@@ -170,6 +172,8 @@ pub struct NativeContextBuilder {
     pub color: bool,
     /// Makes `print` format values on several lines.
     pub pretty: bool,
+    /// See [`NativeContext::has_startup_directory`].
+    pub has_startup_directory: bool,
     /// See [`NativeContext::is_arangosh`].
     pub is_arangosh: bool,
     /// Reads a key that a map lacks as `()`, as plain Rhai does.
@@ -226,6 +230,7 @@ impl NativeContextBuilder {
             color: Mutex::new(self.color),
             pretty: Mutex::new(self.pretty),
             is_arangosh: self.is_arangosh,
+            has_startup_directory: self.has_startup_directory,
             allows_missing_keys: self.allows_missing_keys,
             invocation: Mutex::new(self.invocation),
             output: Mutex::new(self.output.unwrap_or_else(|| Arc::new(|_: &str| {}))),

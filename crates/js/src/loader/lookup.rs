@@ -32,9 +32,20 @@ const PARTIAL_MODULES: [(&str, &str); 9] = [
     ("users", "@arangodb/users"),
 ];
 
-/// The remedy for a module or a member of the shell that we lack.
-pub const INSTALLATION_ADVICE: &str =
-    "if it comes with ArangoDB, name the directory js of an installation with --javascript.startup-directory";
+/// The modules that arangosh defines while it starts. They are not on the module path of any installation.
+const BOOTSTRAP_MODULES: [&str; 3] = ["assert", "events", "vm"];
+
+/// Returns the remedy if we lack a module of the shell, or one of its members.
+pub fn installation_advice(module: &str, has_startup_directory: bool) -> &'static str {
+    if BOOTSTRAP_MODULES.contains(&module) {
+        "it is built into arangosh; do without it, or put a module of that name on the module path"
+    } else if has_startup_directory {
+        "the startup directory lacks it too; check the name, and that this is the directory js of an installation"
+    } else {
+        "if it comes with ArangoDB, name the directory js of an installation with --javascript.startup-directory, \
+         before the script"
+    }
+}
 
 /// Returns the names of ArangoDB's modules that may supply what our module with this path lacks.
 pub fn installed_names(path: &str) -> impl Iterator<Item = &'static str> {

@@ -9,7 +9,7 @@ use agencysh_runtime::script::paths::{has_extension, is_file_path};
 use agencysh_runtime::script::resolver::{ModuleSource, Resolver};
 use agencysh_runtime::source::stdlib;
 
-use super::lookup::{Found, INSTALLATION_ADVICE, Inclusion, ShellModule, comes_with_arangosh};
+use super::lookup::{Found, Inclusion, ShellModule, comes_with_arangosh, installation_advice};
 use super::{FoundModules, caller_of, find, read_permitted, with_lookup};
 
 /// Precedes a name for [`require`] that means ArangoDB's file, although we have a module of that name.
@@ -46,10 +46,11 @@ pub fn require(call: &Call, path: &str) -> EngineResult<Required> {
     let (resolver, caller) = caller_of(call)?;
     let location = locate(&resolver, caller.name(), path);
     if location.as_ref().is_err_and(|error| error.kind() == "import.not_found") && comes_with_arangosh(path) {
+        let advice = installation_advice(path, resolver.context.has_startup_directory);
         return Err(abort(
             call,
             "port.unsupported",
-            &format!("the module {path} has no translation; {INSTALLATION_ADVICE}"),
+            &format!("the module {path} has no translation; {advice}"),
         ));
     }
 
@@ -90,7 +91,7 @@ pub fn read_required(resolver: &Resolver, importer: &str, path: &str) -> Result<
 fn locate(resolver: &Resolver, importer: &str, path: &str) -> Result<Location, NativeError> {
     if let Some(name) = path.strip_prefix(INSTALLED_PREFIX) {
         let file = with_lookup(resolver, importer, |lookup| lookup.installed(name));
-        let file = file.ok_or_else(|| not_found(name))?;
+        let file = file.ok_or_else(|| not_found(resolver, name))?;
         return resolver.permitted_source(&file).map(Location::Source);
     }
 
@@ -104,7 +105,10 @@ fn locate(resolver: &Resolver, importer: &str, path: &str) -> Result<Location, N
     }
 
     let found = find(resolver, importer, Inclusion::Require, path);
-    match found.filter(|_| !path.is_empty()).ok_or_else(|| not_found(path))? {
+    match found
+        .filter(|_| !path.is_empty())
+        .ok_or_else(|| not_found(resolver, path))?
+    {
         Found::Shell(ShellModule::Builtin(name)) => Ok(Location::Builtin(name)),
         Found::Shell(ShellModule::Library(path)) => {
             let name = format!("{}{path}", stdlib::SOURCE_PREFIX);
@@ -115,11 +119,11 @@ fn locate(resolver: &Resolver, importer: &str, path: &str) -> Result<Location, N
     }
 }
 
-fn not_found(path: &str) -> NativeError {
+fn not_found(resolver: &Resolver, path: &str) -> NativeError {
     let reason = if is_file_path(path) {
         "there is no such file"
     } else if path.starts_with("@arangodb") {
-        INSTALLATION_ADVICE
+        installation_advice(path, resolver.context.has_startup_directory)
     } else {
         "add its directory to the module path"
     };

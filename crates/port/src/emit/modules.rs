@@ -5,7 +5,7 @@
 //! JavaScript that the translator has not seen, because that may replace any member.
 
 use agencysh_js::gaps::{may_have_member, may_have_more_parameters};
-use agencysh_js::loader::lookup::{INSTALLATION_ADVICE, comes_with_arangosh, installed_names};
+use agencysh_js::loader::lookup::{comes_with_arangosh, installation_advice, installed_names};
 use agencysh_js::{Builtin, builtin};
 
 use super::Emitter;
@@ -142,7 +142,7 @@ impl<'a> Emitter<'a> {
                 _ => object_of(module).member(name),
             },
             Path::Missing(Missing::Module(name)) if name.starts_with("@arangodb") || comes_with_arangosh(name) => {
-                self.not_installed(span, &format!("the module {name}"))
+                self.not_installed(span, name, &format!("the module {name}"))
             }
             Path::Missing(Missing::Module(name)) => {
                 let advice =
@@ -168,17 +168,25 @@ impl<'a> Emitter<'a> {
             && (is_installed || !may_have_member(&module.path, name))
     }
 
-    /// Reports what an installation of ArangoDB may supply. The error at run time names the option, too.
-    fn not_installed(&mut self, span: Span, construct: &str) -> rhai::Expr {
-        self.report_omitted(span, construct, INSTALLATION_ADVICE);
-        let message = format!("{construct} has no translation; {INSTALLATION_ADVICE}");
+    /// Reports what an installation of ArangoDB may supply.
+    fn not_installed(&mut self, span: Span, module: &str, construct: &str) -> rhai::Expr {
+        let advice = installation_advice(module, self.scopes.has_startup_directory);
+        self.report_omitted(span, construct, advice);
+
+        // No option of a later run can remove a stop that has been written to a file.
+        let advice = if self.scopes.is_ported {
+            "it was missing when this file was ported"
+        } else {
+            advice
+        };
+        let message = format!("{construct} has no translation; {advice}");
         js("unsupported", [rhai::Expr::string(message)])
     }
 
     pub(super) fn missing_member(&mut self, span: Span, module: &Module, name: &str) -> rhai::Expr {
         let construct = format!("{}.{name}", module.name());
         if installed_names(&module.path).next().is_some() {
-            return self.not_installed(span, &construct);
+            return self.not_installed(span, &module.path, &construct);
         }
 
         let has_functions = module

@@ -188,6 +188,10 @@ pub(crate) struct Scopes<'a> {
     pub(crate) binds_late: bool,
     /// Whether ArangoDB's own modules are on the module path. They supply the members that ours lack.
     pub(crate) has_installation: bool,
+    /// Whether the user has named an installation, which may be incomplete.
+    pub(crate) has_startup_directory: bool,
+    /// Whether the modules were looked up by `port`, and not by the run that uses them.
+    pub(crate) is_ported: bool,
     pub(crate) has_generators: bool,
     /// The blocks in braces, other than the bodies of functions.
     pub(crate) blocks: HashSet<Span>,

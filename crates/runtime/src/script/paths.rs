@@ -2,6 +2,8 @@
 
 use std::path::{Component, Path, PathBuf};
 
+use agencysh_os::atomic_file::parent_folder;
+
 /// Where modules are found, besides the directory of the file that imports them. All paths are absolute.
 #[derive(Debug, Clone)]
 pub struct Search {
@@ -9,6 +11,8 @@ pub struct Search {
     pub module_path: Vec<PathBuf>,
     /// The working directory.
     pub working_dir: PathBuf,
+    /// See [`crate::NativeContext::has_startup_directory`].
+    pub has_startup_directory: bool,
 }
 
 /// Returns whether the name of a module is a relative or absolute path, rather than a name on the module path.

@@ -322,6 +322,7 @@ impl Resolver {
         Search {
             module_path: folders.filter_map(|folder| self.canonical_path(folder)).collect(),
             working_dir: self.canonical_path(working_dir).unwrap_or_else(|| "/".into()),
+            has_startup_directory: self.context.has_startup_directory,
         }
     }
 
