@@ -518,6 +518,21 @@ fn arangosh_finds_its_configuration_and_passes_words_to_its_script() {
 }
 
 #[test]
+fn a_known_media_type_loses_its_parameters() {
+    let code = r#"import "<stdlib>/arangosh/support/requests" as requests;
+        for name in ["application/x-arango-dump", "text/csv"] {
+            let headers = #{ "content-type": name + "; charset=utf-8" };
+            let result = requests::result_of(#{ code: 200, message: "OK", error: false, headers: headers });
+            print(result.headers["content-type"]);
+        }"#;
+    let output = agencysh_in(&Folder::new(), &["eval", "--endpoint=none", code]);
+    assert_eq!(
+        output.stdout, "application/x-arango-dump\ntext/csv; charset=utf-8\n",
+        "{output:?}"
+    );
+}
+
+#[test]
 fn a_collection_is_remembered_and_has_the_older_methods() {
     let folder = Folder::new();
     let script = "db._create('c').insert([{_key: 'a'}, {_key: 'b'}]);

@@ -7,6 +7,15 @@
 
 import "<stdlib>/arangosh/support/values" as values;
 
+const KNOWN_MEDIA_TYPES = [
+    "application/json",
+    "application/x-arango-batchpart",
+    "application/x-arango-dump",
+    "application/x-velocypack",
+    "text/html",
+    "text/plain",
+];
+
 /// Sends a request and returns `code`, `error`, `headers`, `body` and `parsedBody`, whatever the status.
 ///
 /// `requests::raw(method: string, path: string, body: any, headers: any) -> Object`
@@ -34,7 +43,7 @@ fn exchange(method, path, body, parts) {
 fn result_of(response) {
     // arangosh's connection reports the media types that it knows without their parameters.
     let media_type = response.headers["content-type"]?.split(";")?[0];
-    if media_type in ["application/json", "text/plain"] {
+    if media_type in global::KNOWN_MEDIA_TYPES {
         response.headers["content-type"] = media_type;
     }
 
