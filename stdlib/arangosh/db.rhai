@@ -40,10 +40,10 @@ fn _name() {
     name
 }
 
-/// Returns `[object ArangoDatabase "NAME"]`, which is also what `print` shows.
+/// Returns `[object ArangoDatabase "NAME"]`, which is also what `print` shows. It asks the server as `_name` does.
 ///
 /// `db::toString() -> string`
-fn toString() { `[object ArangoDatabase "${requests::if_connected(|| arango::database()) ?? "_system"}"]` }
+fn toString() { `[object ArangoDatabase "${requests::if_connected(|| _name()) ?? "_system"}"]` }
 
 /// Changes the current database.
 ///
@@ -200,23 +200,16 @@ fn _createDocumentCollection(name, properties) { _create(name, properties, globa
 fn _createEdgeCollection(name) { _createEdgeCollection(name, ()) }
 fn _createEdgeCollection(name, properties) { _create(name, properties, global::EDGE_TYPE) }
 
-/// Returns the collection with a name or an id; null if there is none.
+/// Returns the collection with a name or an id; null if there is none. A name is remembered as for `member`.
 ///
 /// `db::_collection(collection: string) -> collection`
-fn _collection(name) {
-    let description = description_of("collection", name_of(name));
-    if description != () {
-        return data_sources::handle_of("collection", description);
-    }
-    data_sources::forget("collection", #{ _dbName: arango::database(), _name: name_of(name) });
-    js::NULL
-}
+fn _collection(name) { data_source("collection", name_of(name)) }
 
 /// Returns the collection or view `db.NAME`; undefined if there is none. A collection is remembered until this script
 /// drops it, changes the database or calls `_flushCache`.
 ///
 /// `db::member(name: string) -> collection`
-fn member(name) { data_sources::find("collection", name) ?? js::defined(_collection(name)) ?? js::defined(_view(name)) }
+fn member(name) { js::defined(_collection(name)) ?? js::defined(_view(name)) }
 
 /// Lists the collections of the current database, sorted by name.
 ///
@@ -407,10 +400,7 @@ fn _createView(name, type, properties) {
 /// Returns the view with a name or an id; null if there is none.
 ///
 /// `db::_view(name: string) -> view`
-fn _view(name) {
-    let description = description_of("view", name);
-    if description == () { js::NULL } else { data_sources::handle_of("view", description) }
-}
+fn _view(name) { data_source("view", name) }
 
 /// Lists the views of the current database, sorted by name.
 ///
@@ -449,6 +439,17 @@ private fn type_number(type) {
 }
 
 private fn name_of(source) { if js::is_object(source) { source._name } else { source } }
+
+/// Returns the remembered handle of a collection or view, or else asks the server; null if there is none.
+private fn data_source(kind, name) {
+    let known = data_sources::find(kind, name);
+    if known != () {
+        return known;
+    }
+
+    let description = description_of(kind, name);
+    if description == () { js::NULL } else { data_sources::handle_of(kind, description) }
+}
 
 /// Asks the server for a collection or view; `()` if there is none.
 private fn description_of(kind, name) {

@@ -9,6 +9,7 @@
 //! ```
 
 import "<stdlib>/arangosh/support/api" as api;
+import "<stdlib>/arangosh/support/data_sources" as data_sources;
 import "<stdlib>/arangosh/support/values" as values;
 
 /// Returns an edge or vertex collection of the graph; undefined if it has none of this name.
@@ -99,6 +100,9 @@ fn _removeVertexCollection(name, dropCollection) {
 
 private fn change(graph, method, path, parts) {
     graph._description = api::send(graph, method + " /_api/gharial/{_name}/" + path, parts).graph;
+
+    // The change may have dropped collections.
+    data_sources::forget_all();
 }
 
 private fn edge_names(description) { js::map(description.edgeDefinitions, "collection") }

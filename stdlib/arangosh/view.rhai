@@ -46,7 +46,9 @@ fn rename(name) {
 /// `view.drop() -> ()`
 fn drop() {
     api::send(this, "DELETE /_api/view/{_name}", #{ unless: [errors::ARANGO_DATA_SOURCE_NOT_FOUND] });
-    data_sources::forget("view", this);
+
+    // The handle of `db._dropView` may have an id in place of the name.
+    if this._id == () { data_sources::forget_all() } else { data_sources::forget("view", this) }
 }
 
 /// Appends the text that `print` shows to `context.output`.

@@ -533,19 +533,32 @@ fn a_known_media_type_loses_its_parameters() {
 }
 
 #[test]
+fn a_missing_database_has_no_text() {
+    let folder = Folder::new();
+    folder.file(
+        "a.js",
+        "arango.setDatabaseName('gone'); try { String(db); } catch (e) { print(e.errorNum); }",
+    );
+    let output = agencysh_in(&folder, &["run", "--simulated=1,1,1", "a.js"]);
+    assert_eq!(output.stdout, "1228\n", "{output:?}");
+}
+
+#[test]
 fn a_collection_is_remembered_and_has_the_older_methods() {
     let folder = Folder::new();
     let script = "db._create('c').insert([{_key: 'a'}, {_key: 'b'}]);
         print(db.c.documents(['a', 'x']).documents.length, db.c.removeByKeys(['a', 'x']).ignored);
         db.c.iterate((document, position) => printf('%s at %d\\n', document._key, position));
         arango.DELETE('/_api/collection/c');
-        print(db.c.name(), db._collection('c'), db.c);
+        print(db.c.name(), db._collection('c').name());
+        db._flushCache();
+        print(db._collection('c'), db.c);
         db._drop(db._create('d')._id);
         print(db.d);";
     folder.file("a.js", script);
     let output = agencysh_in(&folder, &["run", "--simulated=1,1,1", "a.js"]);
     assert_eq!(
-        output.stdout, "1 1\nb at 0\nc null undefined\nundefined\n",
+        output.stdout, "1 1\nb at 0\nc c\nnull undefined\nundefined\n",
         "{output:?}"
     );
 }

@@ -1,6 +1,6 @@
 //! Remembers the handles of collections and views, so that `db.orders === db.orders` holds as in arangosh.
 //!
-//! `db.NAME` trusts them, as it does in arangosh. `db._collection(name)` always asks the server.
+//! `db.NAME`, `db._collection(name)` and `db._view(name)` trust them, as they do in arangosh.
 //!
 //! ```rhai
 //! import "<stdlib>/arangosh/support/data_sources" as data_sources;
