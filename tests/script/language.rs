@@ -567,3 +567,10 @@ fn a_caught_error_has_the_kind_of_an_uncaught_one() {
         assert_eq!(caught.value.to_string(), uncaught.kind(), "{code}");
     }
 }
+
+#[test]
+fn a_list_of_js_is_added_to_a_string_as_text_and_has_no_ranges() {
+    let script = "let text = `x`; text += js::list([1, 2]); let all = [0]; all += js::list([1]); print(text, all);";
+    assert_eq!(printed(script).unwrap(), "x1,2 [ 0, 1 ]\n");
+    assert!(printed("js::list([1, 2])[0..1]").is_err());
+}

@@ -194,7 +194,7 @@ pub(crate) fn is_constructor(ctx: &Call, function: &Dynamic) -> Result<bool> {
     };
 
     let name = function_name(&pointer);
-    if is_constructor_name(&name) || is_native(ctx, &pointer.clone().into()) {
+    if is_constructor_name(name) || is_native(ctx, &pointer.clone().into()) {
         return Ok(true);
     }
     let message = format!(

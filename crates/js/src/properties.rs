@@ -35,7 +35,7 @@ pub(crate) const INDEX_GETTER: &str = "index$get$";
 /// Functions that Rhai calls implicitly: name, number of arguments, action.
 type Implicit = (&'static str, usize, fn(&Call, &JsObject, &[Dynamic]) -> Result);
 
-const IMPLICIT: [Implicit; 10] = [
+const IMPLICIT: [Implicit; 9] = [
     (INDEX_GETTER, 1, |ctx, object, args| get(ctx, object, &args[0])),
     (INDEX_SETTER, 2, |ctx, object, args| {
         assign(ctx, object, &args[0], &args[1]).map(Into::into)
@@ -52,9 +52,6 @@ const IMPLICIT: [Implicit; 10] = [
     }),
     ("get$len", 0, |ctx, object, _| {
         get_property(ctx, object, len_key(object))
-    }),
-    ("set$len", 1, |ctx, object, args| {
-        assign(ctx, object, &len_key(object).into(), &args[0]).map(Into::into)
     }),
     ("contains", 1, |ctx, object, args| contains(ctx, object, &args[0])),
     ("to_string", 0, |ctx, object, _| to_text(ctx, object, "to_string")),
@@ -195,6 +192,9 @@ pub(crate) fn get(ctx: &Call, object: &JsObject, key: &Dynamic) -> Result {
     }
     if let Some(key) = private_members::as_key(key) {
         return private_members::get(ctx, &object.clone().into(), &key);
+    }
+    if key.is::<std::ops::Range<rhai::INT>>() || key.is::<std::ops::RangeInclusive<rhai::INT>>() {
+        return Err(crate::rhai_collections::needs_plain(ctx, "a range is not an index"));
     }
     get_property(ctx, object, &to_string(ctx, key)?)
 }

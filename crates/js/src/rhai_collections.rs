@@ -163,7 +163,8 @@ pub(crate) fn call_on_list(ctx: &Call, list: &JsObject, name: &str, args: &[Dyna
         ("append", [more]) => extend(ctx, list, collection::iterate(ctx, more)?)?.into(),
         ("clear", []) => {
             properties::check_not_frozen(ctx, list)?;
-            list.with_elements(Vec::clear).into()
+            list.with_elements(Vec::clear);
+            Dynamic::UNIT
         }
         ("remove", [position]) if let Ok(position) = position.as_int() => {
             properties::check_not_frozen(ctx, list)?;
@@ -217,7 +218,9 @@ fn take(ctx: &Call, value: &mut Dynamic) -> Result {
 fn call_with_advice(ctx: &Call, name: &str, args: &mut [&mut Dynamic]) -> Result {
     let receiver = args[0].clone();
     call_registered(ctx, name, args).map_err(|error| match &*error {
-        EvalAltResult::ErrorFunctionNotFound(call, _) if call.starts_with(name) && is_collection(&receiver) => {
+        EvalAltResult::ErrorFunctionNotFound(call, _)
+            if call.split(' ').next() == Some(name) && is_collection(&receiver) =>
+        {
             needs_plain(ctx, &format!("{name} is not a function"))
         }
         _ => error,

@@ -263,7 +263,7 @@ const EXPRESSIONS: &[(&str, &str)] = &[
         r#"[[2,3],[0,"x",4,5],5,1,5,6,4]"#,
     ),
     (
-        r#"{ let l = js::list(); l[2] = "c"; l.len = 2; [l, l.len, l[7], l[-1]] }"#,
+        r#"{ let l = js::list(); l[2] = "c"; l.length = 2; l.len = 0; [l, l.len, l[7], l[-1]] }"#,
         "[[null,null],2,null,null]",
     ),
     ("js::list([1, 2, 3]).concat([4], 5, [[6]])", "[1,2,3,4,5,[6]]"),

@@ -5,11 +5,12 @@
 
 use std::collections::HashSet;
 
-use rhai::{Expr, ImmutableString, Stmt, Token};
+use rhai::{Dynamic, Expr, ImmutableString, Stmt, Token};
 
 use super::analysis::{Analysis, variable_name};
 use super::node::{self, evaluate};
-use super::visit::{Code, Part};
+use super::place::Place;
+use super::visit::{self, Code, Part, Step};
 use crate::data_handle::open_list;
 
 pub(super) fn apply(code: &mut Code, analysis: &Analysis) {
@@ -17,8 +18,8 @@ pub(super) fn apply(code: &mut Code, analysis: &Analysis) {
     code.walk_up(&mut |part| convert_value(part, &sums));
 }
 
-/// Returns the variables that only ever begin with a number, as `let total = 0` does. They are the usual targets of `+=`
-/// in a loop, and never become arrays.
+/// Returns the variables that only ever begin with a number, as `let total = 0` does. They are the usual targets of
+/// `+=` in a loop, and never become arrays.
 fn sums(code: &mut Code, analysis: &Analysis) -> HashSet<ImmutableString> {
     let mut sums = HashSet::new();
     if analysis.is_session_input || analysis.has_dynamic_names {
@@ -60,9 +61,22 @@ fn convert_value(part: Part<'_>, sums: &HashSet<ImmutableString>) {
 
     let is_sum = variable_name(&sides.lhs).is_some_and(|name| sums.contains(&name));
     if is_addition && !is_sum && may_be_list(node::inner(&sides.rhs)) {
-        node::wrap(&mut sides.rhs, |context, value| {
+        let is_repeatable = visit::steps(&sides.lhs).iter().all(Step::is_repeatable);
+        let target = if is_repeatable { Place::of(&sides.lhs) } else { None };
+        node::wrap(&mut sides.rhs, move |context, value| {
             let value = evaluate(context, value)?;
-            Ok(open_list(&value).unwrap_or(value))
+            let Some(array) = open_list(&value) else {
+                return Ok(value);
+            };
+
+            // A string gets the text of the list itself, as it does with `+`.
+            if let Some(target) = &target {
+                let keys = target.keys(context)?;
+                if target.read(context, &keys, &Dynamic::is_string) == Some(true) {
+                    return Ok(value);
+                }
+            }
+            Ok(array)
         });
     }
 }
