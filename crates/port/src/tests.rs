@@ -416,7 +416,12 @@ fn a_translation_obeys_the_deadline_and_the_memory_limit() {
     let limited = RunControl::default();
     limited.limit_memory(1 << 20);
     for (control, kind) in [(expired, "deadline.reached"), (limited, "limit.memory")] {
-        let stop = translate(&["a.js".into()], &search, &tree, &control).unwrap_err();
+        let root = crate::FileToPort {
+            source: "/tree/a.js".into(),
+            script_directory: "/tree".into(),
+            is_loaded: false,
+        };
+        let stop = translate(&[root], &search, &tree, &control).unwrap_err();
         assert_eq!(stop.kind(), kind);
     }
 }

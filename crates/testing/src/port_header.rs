@@ -76,9 +76,10 @@ impl PortHeader {
             .split_once(BETWEEN_HASHES)?;
 
         // If both files have been renamed, the source is not gone.
-        let mut source = normalized(&directory_of(script).join(name));
+        let mut source = normalized(&directory_of(script).join(&name));
         let sibling = absolute_file(&script.with_extension("js"));
-        if !source.is_file() && sibling.is_file() {
+        let was_sibling = !name.contains('/');
+        if was_sibling && !source.is_file() && sibling.is_file() {
             source = sibling;
         }
 
