@@ -113,23 +113,26 @@ fn the_files_that_a_root_needs_are_read_but_not_translated() {
         const folder = './tasks/';
         require(folder + ARGUMENTS[0]);
         require('internal').load('/tree/' + 'common.inc');
-        print(ofModule, ofTask, ofInclude, ofUnused);";
+        const fs = require('fs');
+        print(fs.exists('.'), fs.isFile('.'), fs.read('.'), fs.list('.'));";
     let files = translate_tree(&[
         ("main.js", main),
         ("modules/@shop/helper.js", "require('./other');"),
         (
             "modules/@shop/other.js",
-            "require('@shop/helper'); global.ofModule = 1;",
+            "require('@shop/helper'); require('fs').exists = () => 1;",
         ),
-        ("modules/@shop/unused.js", "global.ofUnused = 1;"),
-        ("tasks/one.js", "global.ofTask = 1;"),
+        ("modules/@shop/unused.js", "require('fs').list = () => 1;"),
+        ("tasks/one.js", "require('fs').isFile = () => 1;"),
         ("tasks/notes.txt", ""),
-        ("common.inc", "var ofInclude = 1;"),
+        ("common.inc", "require('fs').read = () => 1;"),
     ]);
 
     assert_eq!(files.len(), 1);
     let translation = files[0].result.as_ref().unwrap();
-    assert_eq!(translation.undeclared_names, ["ofUnused"]);
+    // A member that one of those files replaces is not imported.
+    let is_imported = ["exists", "isFile", "read", "list"].map(|name| translation.text.contains(&format!("::{name}(")));
+    assert_eq!(is_imported, [false, false, false, true], "{}", translation.text);
     assert!(
         translation.text.contains("js::require(\"@shop/helper\")"),
         "{}",
