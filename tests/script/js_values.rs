@@ -53,9 +53,10 @@ fn no_catch_gets_the_error_of_a_missing_translation() {
 
         let error = result.unwrap_err();
         let location = error.location().unwrap();
+        let printed = if action.contains("finally") { "finally\n" } else { "" };
         assert_eq!(
             (error.kind(), error.message(), &*output),
-            ("port.unsupported", "eval", ""),
+            ("port.unsupported", "eval", printed),
             "{action}"
         );
         assert!(
