@@ -59,7 +59,7 @@ impl Linter<'_> {
     /// Returns the name and text of each file that a script imports or requires, directly or indirectly.
     ///
     /// For a script in Rhai, the search ends at JavaScript. A library such as ArangoDB's test framework has many
-    /// functions that the script never calls, and they are not the concern of whoever has ported that script.
+    /// functions that the script never calls, and their findings must not fail the script.
     pub fn imported_files(&self, name: &str, text: &str) -> Vec<(String, String)> {
         let mut seen = HashSet::from([file_id(name)]);
         let mut files = vec![(name.to_owned(), text.to_owned())];

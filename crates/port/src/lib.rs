@@ -10,7 +10,7 @@
 //!    tells what other modules offer, those of arangosh included.
 //! 4. `emit` builds the tree of `rhai`, which prints it. For a reader, `rhai::shorten` simplifies it first.
 //!
-//! A text has the same meaning whoever asks for it. For running, no other code is read. For `port`, `project` also
+//! A text has the same meaning for every command. For running, no other code is read. For `port`, `project` also
 //! follows the `requires` to the other files, and links those that are ported with imports, which read better.
 
 mod cancel;

@@ -40,7 +40,7 @@ pub trait SharedData: Any + Send + Sync {
         None
     }
 
-    /// What a type error calls the value, with an article. It may also say how to convert it.
+    /// The name of its type in error messages, with an article. It may also say how to convert it.
     fn noun(self: Arc<Self>) -> Option<&'static str> {
         None
     }

@@ -258,7 +258,7 @@ impl SourceFile {
         Ok(Some(String::from_utf8_lossy(&bytes).into_owned()))
     }
 
-    /// Decides what becomes of an `existing` script, given the `new` one.
+    /// Decides whether the `new` script replaces an `existing` one.
     fn decide(&self, existing: &str, new: &str, is_forced: bool) -> Result<ScriptStatus, PortError> {
         if existing.lines().eq(new.lines()) {
             return Ok(ScriptStatus::Unchanged);

@@ -1,4 +1,4 @@
-//! What the loader remembers until the end of a run.
+//! The cache of the loader, which lasts until the end of a run.
 
 use std::collections::HashMap;
 use std::path::PathBuf;

@@ -15,7 +15,7 @@ use super::{FoundModules, caller_of, find, read_permitted, with_lookup};
 /// Precedes a name for [`require`] that means ArangoDB's file, although we have a module of that name.
 pub const INSTALLED_PREFIX: &str = "installed:";
 
-/// What [`require`] has found.
+/// The result of [`require`].
 pub enum Required {
     /// A module in Rhai or JavaScript, which has run or is running.
     Module(Arc<File>),

@@ -127,7 +127,7 @@ impl<'a> Emitter<'a> {
         self.push_effect(js("set_member", [object, key, value]));
     }
 
-    /// Stops at an assignment. Its value is kept for whoever completes the script.
+    /// Stops at an assignment. Its value is kept, so that the script can be completed by hand.
     fn reject_assignment(&mut self, target: Span, value: rhai::Expr) {
         self.reject_change(target);
         self.temporary("new_value", value);

@@ -151,7 +151,7 @@ pub(crate) enum Expr {
     },
 }
 
-/// What the source shows about an expression.
+/// A property of an expression that follows from the source.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Fact {
     /// For `js::function` with a closure or a class.

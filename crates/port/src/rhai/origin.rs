@@ -7,7 +7,7 @@ use agencysh_js::loader::translation::{FunctionOrigin, ORIGIN_PARAMETER};
 
 use super::{Expr, Item, Items, js};
 
-/// What a file needs of one of its functions or classes.
+/// The features of a function or class that its file uses.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct FunctionNeeds {
     pub(crate) origin: Arc<FunctionOrigin>,

@@ -65,7 +65,7 @@ pub struct Resolver {
     run: Mutex<RunCache>,
 }
 
-/// What the current run has found. Failures are not kept, because a script may create a file that was missing.
+/// The lookups of the current run. Failures are not kept, because a script may create a file that was missing.
 #[derive(Default)]
 struct RunCache {
     number: u64,
