@@ -136,8 +136,9 @@ fn nothing_remains_after_ctrl_c() {
     assert_eq!(out.len(), 1, "the list of failed tests is missing: {out:?}");
 }
 
+/// Spec: M75
 #[test]
-fn m75_a_failed_mark_does_not_fail_the_test() {
+fn a_failed_mark_does_not_fail_the_test() {
     let folder = Folder::new();
     let script = "fn test_a() { cluster::current().find(\"agent1\").suspend(); }";
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
@@ -148,8 +149,9 @@ fn m75_a_failed_mark_does_not_fail_the_test() {
     assert_contains(&result.stdout, note);
 }
 
+/// Spec: M88
 #[test]
-fn m88_a_server_that_stays_suspended_is_a_leftover() {
+fn a_server_that_stays_suspended_is_a_leftover() {
     let folder = Folder::new();
     let script = "
         fn cluster() { #{ agents: 1, dbservers: 1 } }
@@ -165,8 +167,9 @@ fn m88_a_server_that_stays_suspended_is_a_leftover() {
     assert_contains(&result.stdout, "2 tests: 2 passed, 1 failed outside of tests");
 }
 
+/// Spec: M89
 #[test]
-fn m89_files_are_skipped_by_markers_in_their_names() {
+fn files_are_skipped_by_markers_in_their_names() {
     let folder = Folder::new();
     for name in ["a-cluster", "b-noncluster", "c-nightly", "d-grey", "e"] {
         folder.file(&format!("{name}_test.rhai"), format!("{AGENT}fn test_x() {{}}"));

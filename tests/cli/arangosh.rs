@@ -2,8 +2,9 @@
 
 use crate::support::{Folder, agencysh, agencysh_in, assert_contains, assert_exit, assert_prints, output_of, program};
 
+/// Spec: SH2
 #[test]
-fn sh2_invalid_scripts_have_different_exit_codes() {
+fn invalid_scripts_have_different_exit_codes() {
     let folder = Folder::new();
     let broken = folder.file("broken.rhai", "let x = ;\n");
     for (args, code, text) in [
@@ -19,8 +20,9 @@ fn sh2_invalid_scripts_have_different_exit_codes() {
     }
 }
 
+/// Spec: SH3
 #[test]
-fn sh3_scripts_run_in_order_until_one_fails() {
+fn scripts_run_in_order_until_one_fails() {
     let folder = Folder::new();
     let first = folder.file("first.rhai", "print(`first ${env::args()}`);");
     let failing = folder.file("failing.rhai", "print(\"failing\"); throw \"no\";");

@@ -44,8 +44,9 @@ fn value(cluster: &RunningCluster, path: &str) -> Value {
     client.unwrap().get(path).unwrap().unwrap_or_default()
 }
 
+/// Spec: S1
 #[test]
-fn s1_all_members_are_registered_and_good_when_the_cluster_is_ready() {
+fn all_members_are_registered_and_good_when_the_cluster_is_ready() {
     let cluster = RunningCluster::start(&["--agents", "1", "--dbservers", "2", "--coordinators", "1"]);
     let topology = topology(&cluster);
     for (list, key, prefix) in [
@@ -96,8 +97,9 @@ fn members_use_tls_and_require_the_secret() {
     assert_eq!(registered.trim(), id(&cluster, "dbserver1"));
 }
 
+/// Spec: S3
 #[test]
-fn s3_members_are_killed_suspended_and_restarted_by_name_or_id() {
+fn members_are_killed_suspended_and_restarted_by_name_or_id() {
     let cluster = RunningCluster::start(&["--agents", "1", "--dbservers", "1", "--coordinators", "1"]);
     let (dbserver, coordinator) = (id(&cluster, "dbserver1"), id(&cluster, "coordinator1"));
     let reboot_id = |id: &str| value(&cluster, &format!("Current/ServersKnown/{id}/rebootId"));
@@ -255,8 +257,9 @@ fn members_join_an_agency_from_a_dump_with_renamed_servers() {
     assert_exit(&result, 2, "--from");
 }
 
+/// Spec: DS1
 #[test]
-fn ds1_a_cluster_that_was_killed_during_its_bootstrap_finishes_it_before_it_is_ready() {
+fn a_cluster_that_was_killed_during_its_bootstrap_finishes_it_before_it_is_ready() {
     let args = ["--agents", "1", "--dbservers", "2", "--coordinators", "2"];
     let cluster = RunningCluster::start(&args);
     let planned = value(&cluster, "Plan/Collections/_system");
@@ -317,8 +320,9 @@ fn start_from_dump(bootstrap: &str, collections: &Value) -> RunningCluster {
     RunningCluster::start_in(folder, &args)
 }
 
+/// Spec: DS1
 #[test]
-fn ds1_a_dump_from_before_the_bootstrap_gets_system_collections_on_running_servers() {
+fn a_dump_from_before_the_bootstrap_gets_system_collections_on_running_servers() {
     let cluster = start_from_dump("CRDN-old", &json!({}));
 
     let shards =
@@ -327,8 +331,9 @@ fn ds1_a_dump_from_before_the_bootstrap_gets_system_collections_on_running_serve
     assert_eq!(value(&cluster, "SystemCollectionsCreated"), true);
 }
 
+/// Spec: DS1
 #[test]
-fn ds1_other_dumps_keep_their_collections() {
+fn other_dumps_keep_their_collections() {
     let graphs = json!({ "7": { "id": "7", "name": "_graphs", "shards": { "s8": ["PRMR-old"] } } });
     for (bootstrap, collections) in [("CRDN-old: done", json!({})), ("CRDN-old", graphs)] {
         let cluster = start_from_dump(bootstrap, &collections);
@@ -688,8 +693,9 @@ fn an_agent_without_its_data_comes_back_under_its_old_id_at_another_address() {
     wait_until("the second address", || endpoint() == *second);
 }
 
+/// Spec: DS43
 #[test]
-fn ds43_documents_survive_the_kill_of_all_db_servers() {
+fn documents_survive_the_kill_of_all_db_servers() {
     let cluster = RunningCluster::start(&["--agents", "1", "--dbservers", "2", "--coordinators", "1"]);
     cluster.eval(
         r#"arango::check(arango::post_raw("/_api/database", #{ name: "logs", options: #{ replicationVersion: "2" } }));

@@ -114,8 +114,9 @@ fn a_dump_is_complete_and_contains_no_secrets() {
     assert_eq!(file_names(out.path()).len(), dumps);
 }
 
+/// Spec: M71
 #[test]
-fn m71_suspended_and_crashed_agents_are_skipped_with_the_reason() {
+fn suspended_and_crashed_agents_are_skipped_with_the_reason() {
     let cluster = RunningCluster::start(&[]);
     let out = Folder::new();
     cluster.control(&["suspend", "agent2"]);

@@ -2,8 +2,9 @@
 
 use crate::support::{Folder, agencysh, assert_contains, assert_exit};
 
+/// Spec: ER5
 #[test]
-fn er5_an_uncaught_error_shows_number_message_file_and_line_with_a_caret() {
+fn an_uncaught_error_shows_number_message_file_and_line_with_a_caret() {
     let folder = Folder::new();
     let script = folder.file("a.rhai", "let x = 1;\n  fs::read(\"/no/such/file\");\n");
     let result = agencysh(&[&script]);

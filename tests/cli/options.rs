@@ -215,8 +215,9 @@ fn a_missing_target_is_reported_on_first_use() {
     assert_exit(&result, 2, "--topology");
 }
 
+/// Spec: A8
 #[test]
-fn a8_without_a_server_the_script_starts_and_its_first_request_fails() {
+fn without_a_server_the_script_starts_and_its_first_request_fails() {
     let result = agencysh(&["--endpoint", "none", "eval", "print(1); arango::get(\"/x\")"]);
     assert_eq!((result.stdout.as_str(), result.code), ("1\n", Some(1)));
     assert_contains(&result.stderr, "arango.no_connection");
@@ -259,8 +260,9 @@ fn options_configure_the_arango_functions() {
     }
 }
 
+/// Spec: A12
 #[test]
-fn a12_there_is_no_prompt_for_a_missing_password() {
+fn there_is_no_prompt_for_a_missing_password() {
     let code = "try { arango::reconnect(\"tcp://127.0.0.1:1\", #{ username: \"u\", warn: false }); } \
         catch (e) { print(e.error_num); }
         print(arango::get_raw(\"/x\").error_num); print(term::read_line())";
@@ -299,8 +301,9 @@ fn topology_files_are_validated() {
     }
 }
 
+/// Spec: T4
 #[test]
-fn t4_colors_need_an_option_or_a_terminal() {
+fn colors_need_an_option_or_a_terminal() {
     let escape = "\u{1b}[";
     assert!(!agencysh(&["eval", "nope"]).stderr.contains(escape));
     assert!(agencysh(&["--color", "always", "eval", "nope"]).stderr.contains(escape));

@@ -62,8 +62,9 @@ impl Waiting {
     }
 }
 
+/// Spec: D11
 #[test]
-fn d11_a_script_can_clean_up_after_an_interrupt_and_exit_with_0() {
+fn a_script_can_clean_up_after_an_interrupt_and_exit_with_0() {
     let (waiting, line) = Waiting::start(
         "time::interrupt_sets_deadline(true); \
          let child = process::start(\"sleep\", [60], #{ new_group: true }); \
@@ -144,9 +145,10 @@ fn ctrl_c_reaches_children_of_the_same_group_only() {
     wait_until("exit of the child", || !is_running(own));
 }
 
+/// Spec: P9
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
-fn p9_children_of_a_background_job_can_be_interrupted() {
+fn children_of_a_background_job_can_be_interrupted() {
     // A shell without job control starts background jobs with both signals ignored.
     let line = "trap '' INT QUIT; exec \"$0\" --endpoint none eval \
                 'print(process::run(\"grep\", [\"SigIgn\", \"/proc/self/status\"], #{ capture: true }).stdout)'";
@@ -162,8 +164,9 @@ fn p9_children_of_a_background_job_can_be_interrupted() {
     assert_eq!(ignored & 0b110, 0, "{result}");
 }
 
+/// Spec: SH1
 #[test]
-fn sh1_process_exit_is_the_exit_code() {
+fn process_exit_is_the_exit_code() {
     for (code, exit) in [("process::exit(0)", 0), ("try { process::exit(7); } catch {}", 7)] {
         let output = program().args(["--endpoint", "none", "eval", code]).output().unwrap();
         assert_eq!(output.status.code(), Some(exit), "{code}");

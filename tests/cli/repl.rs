@@ -85,8 +85,9 @@ impl Repl {
     }
 }
 
+/// Spec: SH9
 #[test]
-fn sh9_values_are_printed_and_the_last_one_is_stored() {
+fn values_are_printed_and_the_last_one_is_stored() {
     let mut repl = Repl::start();
     assert!(repl.run("6 * 7").contains("42"));
     assert!(repl.run("_last + 58").contains("100"));
@@ -98,8 +99,9 @@ fn sh9_values_are_printed_and_the_last_one_is_stored() {
     assert_eq!(repl.ended().0, 0);
 }
 
+/// Spec: SH9
 #[test]
-fn sh9_incomplete_input_continues_on_the_next_line() {
+fn incomplete_input_continues_on_the_next_line() {
     let mut repl = Repl::start();
     repl.enter("fn twice(x) {");
     repl.enter("x * 2");
@@ -111,8 +113,9 @@ fn sh9_incomplete_input_continues_on_the_next_line() {
     assert_eq!(repl.ended().0, 5);
 }
 
+/// Spec: SH9
 #[test]
-fn sh9_ctrl_c_stops_a_loop_and_a_sleep() {
+fn ctrl_c_stops_a_loop_and_a_sleep() {
     let mut repl = Repl::start();
     for code in ["print(`begin ${1}`); loop {}", "print(`begin ${1}`); time::sleep(600)"] {
         repl.enter(code);
@@ -124,8 +127,9 @@ fn sh9_ctrl_c_stops_a_loop_and_a_sleep() {
     repl.leave();
 }
 
+/// Spec: SH9
 #[test]
-fn sh9_the_exit_status_is_that_of_the_last_command() {
+fn the_exit_status_is_that_of_the_last_command() {
     for (lines, expected) in [
         (["1 + 1", "throw 1"], 1),
         (["throw 1", "1 + 1"], 0),

@@ -435,8 +435,9 @@ fn the_init_file_runs_first_and_its_errors_are_not_fatal() {
     plain.leave();
 }
 
+/// Spec: SH9
 #[test]
-fn sh9_ctrl_c_aborts_a_hanging_request() {
+fn ctrl_c_aborts_a_hanging_request() {
     let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}/", silent.local_addr().unwrap());
     let mut repl = Repl::start();

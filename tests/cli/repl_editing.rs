@@ -146,8 +146,9 @@ fn tab_inserts_nothing_after_db_while_the_collections_are_late() {
     assert!(!repl.expect("…").contains("db._"));
 }
 
+/// Spec: SH10
 #[test]
-fn sh10_tab_starts_no_agency_and_sends_no_request_without_a_path() {
+fn tab_starts_no_agency_and_sends_no_request_without_a_path() {
     let mut repl = Repl::start();
     repl.press("agency::current().get(\"Pl\t");
     repl.press_control('u');
@@ -234,8 +235,9 @@ fn input_and_output_are_coloured() {
     assert_eq!(repl.ended().0, 1);
 }
 
+/// Spec: T4
 #[test]
-fn t4_no_color_and_dumb_terminals_disable_colors() {
+fn no_color_and_dumb_terminals_disable_colors() {
     let mut repl = Repl::start();
     let shown = repl.run("let a = #{ b: \"text\" }; a");
 

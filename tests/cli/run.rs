@@ -15,8 +15,9 @@ fn the_command_run_is_optional() {
     assert_eq!(agencysh(&[&script]).stdout, expected);
 }
 
+/// Spec: SH4
 #[test]
-fn sh4_the_arguments_after_the_script_belong_to_it() {
+fn the_arguments_after_the_script_belong_to_it() {
     let folder = Folder::new();
     let script = folder.file("a.rhai", "print(env::args());");
     let result = agencysh(&[&script, "-x", "--y", "3", "--timeout", "z"]);
@@ -26,8 +27,9 @@ fn sh4_the_arguments_after_the_script_belong_to_it() {
     assert_eq!(result.stdout, "[ \"--endpoint\", \"z\" ]\n");
 }
 
+/// Spec: SH5
 #[test]
-fn sh5_a_shebang_line_and_a_byte_order_mark_are_skipped() {
+fn a_shebang_line_and_a_byte_order_mark_are_skipped() {
     let folder = Folder::new();
     let text = "\u{feff}#!/usr/bin/env agencysh\nprint(2); throw 1;";
     let result = agencysh(&[&folder.file("a.rhai", text)]);
@@ -80,8 +82,9 @@ fn the_value_of_a_script_file_is_not_its_exit_code() {
     assert_prints(&result, "");
 }
 
+/// Spec: SH1
 #[test]
-fn sh1_exit_ends_the_run_from_within_functions_and_try() {
+fn exit_ends_the_run_from_within_functions_and_try() {
     let folder = Folder::new();
     let script = "
         fn leave() { try { exit(7); } catch { print(\"caught\"); } print(\"went on\"); }
@@ -111,8 +114,9 @@ fn a_deadline_ends_a_script_that_catches_everything() {
     }
 }
 
+/// Spec: SH6
 #[test]
-fn sh6_recursion_of_200_levels_works_and_infinite_recursion_is_an_error() {
+fn recursion_of_200_levels_works_and_infinite_recursion_is_an_error() {
     let deep = "fn down(n) { if n == 0 { 0 } else { 1 + down(n - 1) } } print(down(200));";
     assert_eq!(agencysh(&["eval", deep]).stdout, "200\n");
 
@@ -173,8 +177,9 @@ fn the_examples_for_operators_refuse_a_target_that_nobody_chose() {
     }
 }
 
+/// Spec: L9
 #[test]
-fn l9_logs_go_to_stderr_by_topic_and_level() {
+fn logs_go_to_stderr_by_topic_and_level() {
     let code = "log::info(\"one\"); log::at(\"debug\", \"agency\", \"two\"); log::info(\"requests\", \"three\");";
     let plain = agencysh(&["eval", code]);
     assert_eq!(plain.stdout, "");
@@ -186,8 +191,9 @@ fn l9_logs_go_to_stderr_by_topic_and_level() {
     assert_eq!((&line["topic"], &line["message"]), (&"agency".into(), &"two".into()));
 }
 
+/// Spec: L10
 #[test]
-fn l10_log_lines_are_written_only_to_the_given_outputs() {
+fn log_lines_are_written_only_to_the_given_outputs() {
     let folder = Folder::new();
     let path = folder.path().join("log");
     let file = format!("file://{}", path.display());
@@ -207,8 +213,9 @@ fn l10_log_lines_are_written_only_to_the_given_outputs() {
     }
 }
 
+/// Spec: L13
 #[test]
-fn l13_log_lines_are_colored_on_a_terminal_only() {
+fn log_lines_are_colored_on_a_terminal_only() {
     let folder = Folder::new();
     let file = format!("file://{}", folder.path().join("log").display());
     let code = "log::error(\"bad\"); log::warn(\"odd\"); log::info(\"well\")";
@@ -317,8 +324,9 @@ fn the_last_value_exists_in_the_repl_only() {
     assert_eq!(agencysh(&["eval", "switch 5 { 1 => 2, _ => 3 }"]).stdout, "3\n");
 }
 
+/// Spec: SH10
 #[test]
-fn sh10_the_target_gets_no_request_unless_the_script_sends_one() {
+fn the_target_gets_no_request_unless_the_script_sends_one() {
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     listener.set_nonblocking(true).unwrap();
     let endpoint = format!("tcp://{}", listener.local_addr().unwrap());

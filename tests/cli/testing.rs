@@ -120,8 +120,9 @@ fn a_failed_soft_check_is_one_failure_wherever_it_is() {
     assert_eq!(counts, [1; 4], "{result:?}");
 }
 
+/// Spec: M86
 #[test]
-fn m86_a_failed_set_up_all_fails_all_tests_and_a_failed_set_up_one_and_both_tear_down() {
+fn a_failed_set_up_all_fails_all_tests_and_a_failed_set_up_one_and_both_tear_down() {
     let folder = Folder::new();
     let script = "
         fn set_up_all() { throw \"too early\"; }
@@ -256,8 +257,9 @@ fn files_can_be_repeated_and_sharded() {
     );
 }
 
+/// Spec: Z4
 #[test]
-fn z4_each_failure_has_its_own_dump_and_nothing_is_overwritten() {
+fn each_failure_has_its_own_dump_and_nothing_is_overwritten() {
     let folder = Folder::new();
     let script = "
         fn test_a() {}
@@ -310,8 +312,9 @@ fn z4_each_failure_has_its_own_dump_and_nothing_is_overwritten() {
     );
 }
 
+/// Spec: M87
 #[test]
-fn m87_the_summary_is_pessimistic_before_the_first_test() {
+fn the_summary_is_pessimistic_before_the_first_test() {
     let folder = Folder::new();
     let script = "
         fn test_a() {
@@ -374,8 +377,9 @@ fn m87_the_summary_is_pessimistic_before_the_first_test() {
     assert!(xml.contains("<skipped/>"), "{xml}");
 }
 
+/// Spec: M75
 #[test]
-fn m75_marks_are_written_to_the_agency_only_with_the_option() {
+fn marks_are_written_to_the_agency_only_with_the_option() {
     let folder = Folder::new();
     let script = "
         fn test_a() { print(agency::current().get(\"Testing\")); }
@@ -391,8 +395,9 @@ fn m75_marks_are_written_to_the_agency_only_with_the_option() {
     );
 }
 
+/// Spec: M88
 #[test]
-fn m88_leftovers_of_a_file_are_reported_and_are_failures_on_shared_servers() {
+fn leftovers_of_a_file_are_reported_and_are_failures_on_shared_servers() {
     let folder = Folder::new();
     let script = "
         fn test_a() {}

@@ -268,8 +268,9 @@ fn http() -> HttpClient {
     HttpClient::new(HttpOptions::default()).unwrap()
 }
 
+/// Spec: S1
 #[test]
-fn s1_every_member_of_a_fresh_cluster_is_registered() {
+fn every_member_of_a_fresh_cluster_is_registered() {
     let test = TestCluster::simulated(3, 2);
     let servers = test.cluster.servers().unwrap();
     let names: Vec<&str> = servers.iter().map(|server| server.name.as_str()).collect();
@@ -325,8 +326,9 @@ fn s1_every_member_of_a_fresh_cluster_is_registered() {
     });
 }
 
+/// Spec: S3
 #[test]
-fn s3_a_restarted_member_keeps_its_id_and_has_a_new_reboot_id() {
+fn a_restarted_member_keeps_its_id_and_has_a_new_reboot_id() {
     let test = TestCluster::simulated(1, 1);
     for (name, short_name_stays) in [("dbserver1", true), ("coordinator1", false)] {
         let id = test.id(name);
@@ -346,8 +348,9 @@ fn s3_a_restarted_member_keeps_its_id_and_has_a_new_reboot_id() {
     }
 }
 
+/// Spec: cluster-model.md §2.3
 #[test]
-fn c2_3_a_running_member_adopts_a_larger_reboot_id_and_no_smaller_one() {
+fn a_running_member_adopts_a_larger_reboot_id_and_no_smaller_one() {
     let test = TestCluster::simulated(1, 0);
     let (name, id) = ("dbserver1", test.id("dbserver1"));
     let known = || test.fetch(name, "/_admin/status")["serverInfo"]["rebootId"].clone();
@@ -366,8 +369,9 @@ fn c2_3_a_running_member_adopts_a_larger_reboot_id_and_no_smaller_one() {
     test.wait_until("adopted", || known() == json!(9));
 }
 
-on_both_backends!(c2_2_a_clean_shutdown_logs_off_and_a_kill_does_not);
-fn c2_2_a_clean_shutdown_logs_off_and_a_kill_does_not(backend: BackendKind) {
+on_both_backends!(a_clean_shutdown_logs_off_and_a_kill_does_not);
+/// See cluster-model.md §2.2.
+fn a_clean_shutdown_logs_off_and_a_kill_does_not(backend: BackendKind) {
     let test = TestCluster::start(backend, 1, 2, 0);
     let (stopped, killed) = (test.id("dbserver1"), test.id("dbserver2"));
     let version = test.get("Current/Version");
@@ -402,8 +406,9 @@ fn c2_2_a_clean_shutdown_logs_off_and_a_kill_does_not(backend: BackendKind) {
     );
 }
 
+/// Spec: cluster-model.md §2.2
 #[test]
-fn c2_2_a_member_that_leaves_the_cluster_is_forgotten() {
+fn a_member_that_leaves_the_cluster_is_forgotten() {
     let test = TestCluster::simulated(1, 1);
     let id = test.id("coordinator1");
     let version = test.get("Plan/Version").as_u64();
@@ -507,8 +512,10 @@ fn web_pages_of_all_origins_may_read_but_not_write() {
 }
 
 /// On loopback, where the clients are threads that compete.
+///
+/// Spec: S2
 #[test]
-fn s2_ids_are_unique_across_clients() {
+fn ids_are_unique_across_clients() {
     let test = TestCluster::start(BackendKind::Embedded, 1, 1, 1);
     let control = test.cluster.control();
     let drawn = control.environment().map_concurrently(0..4, |_| {
@@ -608,8 +615,9 @@ fn a_server_is_found_by_each_of_its_names(backend: BackendKind) {
     }
 }
 
-on_both_backends!(c2_4_a_suspended_member_sends_nothing_and_responds_when_resumed);
-fn c2_4_a_suspended_member_sends_nothing_and_responds_when_resumed(backend: BackendKind) {
+on_both_backends!(a_suspended_member_sends_nothing_and_responds_when_resumed);
+/// See cluster-model.md §2.4.
+fn a_suspended_member_sends_nothing_and_responds_when_resumed(backend: BackendKind) {
     let settings = EmulatorSettings {
         heartbeat: Duration::from_millis(50),
         ..EmulatorSettings::default()

@@ -61,8 +61,9 @@ fn functions_of_the_last_script_can_be_called() {
     );
 }
 
+/// Spec: ER4
 #[test]
-fn er4_a_rethrown_error_is_unchanged() {
+fn a_rethrown_error_is_unchanged() {
     let host = Host::builder().permissions(Permissions::all()).build().unwrap();
     let script = "try { fs::read(\"/no/such\"); } catch (e) { throw e; }";
     let error = host.eval(script).unwrap_err();
@@ -141,8 +142,9 @@ fn an_interrupt_from_another_thread_ends_loops_and_sleeps() {
     interrupter.join().unwrap();
 }
 
+/// Spec: SH8
 #[test]
-fn sh8_hosts_in_one_process_are_isolated() {
+fn hosts_in_one_process_are_isolated() {
     let (first, first_printed) = printing(Host::builder());
     let (second, second_printed) = printing(Host::builder().deadline(Duration::from_secs(60)));
     let script = "let name = env::args()[0]; log::set_level(\"agency=debug\"); for i in 0..100 { print(name); }";
@@ -238,8 +240,9 @@ fn other_namespaces_need_the_file_permission_for_files_as_well() {
     }
 }
 
+/// Spec: SH1
 #[test]
-fn sh1_process_exit_ends_a_run_like_exit() {
+fn process_exit_ends_a_run_like_exit() {
     let host = Host::builder().build().unwrap();
     for (script, code) in [
         ("process::exit()", 0),

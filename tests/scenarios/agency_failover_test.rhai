@@ -54,7 +54,8 @@ fn wait_for_successor(old) {
     cluster::current().leader()
 }
 
-fn test_z5_counting_continues_while_leaders_fail() {
+/// Spec: Z5
+fn test_counting_continues_while_leaders_fail() {
     let agency = agency::current();
     let folder = fs::temp_dir();
     let files = [0, 1, 2, 3].map(|n| `${folder}/agencysh-${process::id()}-${random::alphanumeric(8)}-${n}`);
@@ -89,7 +90,8 @@ fn test_z5_counting_continues_while_leaders_fail() {
     assert::equal(agency.get("Test/counter"), 4 * increments());
 }
 
-fn test_z5_a_call_ends_in_time_when_no_agent_responds() {
+/// Spec: Z5
+fn test_a_call_ends_in_time_when_no_agent_responds() {
     let agency = agency::current();
     agency.set("Test/counter", 0);
     for agent in cluster::current().servers("agent") {

@@ -148,7 +148,8 @@ fn check_reports(folder, timeout) {
     }
 }
 
-fn test_z4_each_failure_leaves_a_dump_and_no_secret() {
+/// Spec: Z4
+fn test_each_failure_leaves_a_dump_and_no_secret() {
     let folder = fs::temp_file();
     let backend = if cluster::current().backend == "processes" { "processes" } else { "simulated" };
 

@@ -102,8 +102,9 @@ fn incidents_end_as_on_arangodb() {
     run_selected(&["xtask/real/incidents_test.rhai"], None, &selection);
 }
 
+/// Spec: M84
 #[test]
 #[ignore = "run by .ci/run: repeats `scenarios` with processes"]
-fn m84_scenarios_on_processes() {
+fn scenarios_on_processes() {
     run(&["scripts/scenarios", "tests/scenarios"], Some(BackendKind::Processes));
 }

@@ -42,8 +42,9 @@ fn simulate(script: &str) {
     run_on(LaunchOptions::simulated(1, 0, 0).into(), folder.path(), script);
 }
 
+/// Spec: M11
 #[test]
-fn m11_an_even_number_of_agents_is_rejected_before_anything_is_created() {
+fn an_even_number_of_agents_is_rejected_before_anything_is_created() {
     run(r#"
         for backend in ["processes", "embedded"] {
             for agents in [0, 2] {
@@ -59,8 +60,9 @@ fn m11_an_even_number_of_agents_is_rejected_before_anything_is_created() {
     "#);
 }
 
+/// Spec: M10, M14
 #[test]
-fn m10_m14_the_default_is_three_agents_and_options_are_not_modified() {
+fn the_default_is_three_agents_and_options_are_not_modified() {
     simulate(
         r#"
         let options = #{};
@@ -76,8 +78,9 @@ fn m10_m14_the_default_is_three_agents_and_options_are_not_modified() {
     );
 }
 
+/// Spec: M12
 #[test]
-fn m12_a_cluster_attached_by_its_snapshot_has_the_same_data() {
+fn a_cluster_attached_by_its_snapshot_has_the_same_data() {
     simulate(
         r#"
         let c = cluster::launch(#{ agents: 3, dbservers: 1, coordinators: 1 });
@@ -103,8 +106,9 @@ fn m12_a_cluster_attached_by_its_snapshot_has_the_same_data() {
     );
 }
 
+/// Spec: M13
 #[test]
-fn m13_a_snapshot_has_secrets_only_on_request() {
+fn a_snapshot_has_secrets_only_on_request() {
     run(r#"
         let c = cluster::launch(#{
             agents: 1, program: program, root: folder + "/root", output_directory: folder + "/out",
@@ -136,8 +140,9 @@ fn m13_a_snapshot_has_secrets_only_on_request() {
     "#);
 }
 
+/// Spec: M81
 #[test]
-fn m81_servers_start_and_stop_in_order_and_maintenance_comes_first() {
+fn servers_start_and_stop_in_order_and_maintenance_comes_first() {
     let folder = tempfile::tempdir().unwrap();
     let wrapper = folder.path().join("wrapper");
     // The wrapper records when each server starts and ends.
@@ -180,8 +185,9 @@ fn m81_servers_start_and_stop_in_order_and_maintenance_comes_first() {
     );
 }
 
+/// Spec: M82
 #[test]
-fn m82_only_processes_killed_by_others_are_reported_as_crashed() {
+fn only_processes_killed_by_others_are_reported_as_crashed() {
     let folder = tempfile::tempdir().unwrap();
     run_in(
         folder.path(),
@@ -213,8 +219,9 @@ fn m82_only_processes_killed_by_others_are_reported_as_crashed() {
     );
 }
 
+/// Spec: M82
 #[test]
-fn m82_a_crash_can_expire_the_scripts_deadline_with_a_reason() {
+fn a_crash_can_expire_the_scripts_deadline_with_a_reason() {
     run(r#"
         let c = cluster::launch(#{
             agents: 1, program: program, root: folder + "/root", output_directory: folder + "/out",
@@ -227,8 +234,9 @@ fn m82_a_crash_can_expire_the_scripts_deadline_with_a_reason() {
     "#);
 }
 
+/// Spec: ME8
 #[test]
-fn me8_a_stopped_server_has_no_pid_and_reports_its_exit() {
+fn a_stopped_server_has_no_pid_and_reports_its_exit() {
     run(r#"
         let servers = [
             cluster::launch(#{ agents: 1, dbservers: 1, program: program, root: folder + "/root" }),
@@ -244,8 +252,9 @@ fn me8_a_stopped_server_has_no_pid_and_reports_its_exit() {
     "#);
 }
 
+/// Spec: M83
 #[test]
-fn m83_a_restarted_instance_keeps_its_identity_and_is_monitored_again() {
+fn a_restarted_instance_keeps_its_identity_and_is_monitored_again() {
     run(r#"
         let c = cluster::launch(#{
             agents: 1, dbservers: 1, program: program, root: folder + "/root", output_directory: folder + "/out",
@@ -305,8 +314,9 @@ fn a_cluster_launched_by_another_process_is_attached_by_its_topology() {
     "#);
 }
 
+/// Spec: ME15
 #[test]
-fn me15_servers_use_ports_of_the_given_range() {
+fn servers_use_ports_of_the_given_range() {
     run(r#"
         let c = cluster::launch(#{ agents: 1, dbservers: 1, program: program, ports: [23000, 23400] });
         for server in c.servers() {
@@ -315,8 +325,9 @@ fn me15_servers_use_ports_of_the_given_range() {
     "#);
 }
 
+/// Spec: ME15
 #[test]
-fn me15_a_server_that_cannot_listen_is_reported_with_its_port() {
+fn a_server_that_cannot_listen_is_reported_with_its_port() {
     let taken = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let address = taken.local_addr().unwrap();
     run(&format!(
@@ -329,9 +340,10 @@ fn me15_a_server_that_cannot_listen_is_reported_with_its_port() {
     ));
 }
 
+/// Spec: ME15
 #[cfg(target_os = "linux")]
 #[test]
-fn me15_a_server_keeps_its_port_while_it_is_down() {
+fn a_server_keeps_its_port_while_it_is_down() {
     run(r#"
         for backend in ["embedded", "processes"] {
             let c = cluster::launch(#{
@@ -475,8 +487,9 @@ fn an_error_of_the_agency_names_the_operation_and_the_key() {
     );
 }
 
+/// Spec: M15
 #[test]
-fn m15_the_endpoint_of_an_agent_gives_servers_that_cannot_be_controlled() {
+fn the_endpoint_of_an_agent_gives_servers_that_cannot_be_controlled() {
     let folder = tempfile::tempdir().unwrap();
     let _owner = run_in(
         folder.path(),

@@ -46,8 +46,9 @@ fn connect(endpoint: &str) -> String {
     format!("let agency = agency::connect(#{{ endpoints: `{endpoint}` }});")
 }
 
+/// Spec: H24
 #[test]
-fn h24_an_agent_that_never_responds() {
+fn an_agent_that_never_responds() {
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = silent.local_addr().unwrap().to_string();
     for call in ["read(`/`)", "set(`x`, 1)", "health()", "poll(0)"] {
@@ -55,8 +56,9 @@ fn h24_an_agent_that_never_responds() {
     }
 }
 
+/// Spec: H24
 #[test]
-fn h24_a_server_that_sends_a_byte_at_a_time() {
+fn a_server_that_sends_a_byte_at_a_time() {
     for head in [
         "HTTP/1.1 200 OK\r\nX: ",
         "HTTP/1.1 200 OK\r\nContent-Length: 99999\r\n\r\n",
@@ -66,16 +68,18 @@ fn h24_a_server_that_sends_a_byte_at_a_time() {
     }
 }
 
+/// Spec: H24
 #[test]
-fn h24_a_server_that_accepts_no_connection() {
+fn a_server_that_accepts_no_connection() {
     let full = FullBacklog::new();
     let address = &full.address;
     assert_stops("", &format!("net::can_connect(`{address}`, 20)"));
     assert_stops(&connect(address), "agency.read(`/`)");
 }
 
+/// Spec: D4
 #[test]
-fn d4_agents_without_a_leader() {
+fn agents_without_a_leader() {
     let server = MockServer::start(|_| json(503, r#"{"message":"No leader"}"#));
     for call in [
         "set(\"x\", 1)",

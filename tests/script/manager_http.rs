@@ -20,8 +20,9 @@ fn body(request: &ReceivedRequest) -> Value {
     serde_json::from_str(&request.body).unwrap()
 }
 
+/// Spec: M20
 #[test]
-fn m20_a_redirect_keeps_method_body_and_token_and_the_leader_is_remembered() {
+fn a_redirect_keeps_method_body_and_token_and_the_leader_is_remembered() {
     let leader = MockServer::start(leader_response);
     let follower = follower_of(&leader);
     let secret = JwtSecret::new(b"s3cret").unwrap();
@@ -51,8 +52,9 @@ fn m20_a_redirect_keeps_method_body_and_token_and_the_leader_is_remembered() {
     }
 }
 
+/// Spec: M21
 #[test]
-fn m21_a_port_with_a_known_port_as_prefix_is_another_server() {
+fn a_port_with_a_known_port_as_prefix_is_another_server() {
     let leader = MockServer::start(|_| json(403, "{}"));
     // This is the port of a known endpoint without its last digit.
     let shorter = leader.url[..leader.url.len() - 1].to_owned();
@@ -64,8 +66,9 @@ fn m21_a_port_with_a_known_port_as_prefix_is_another_server() {
     assert_eq!(client.get("x").unwrap_err().kind(), "agency.redirect_unknown");
 }
 
+/// Spec: M23
 #[test]
-fn m23_an_unknown_leader_is_reported_by_url_and_a_missing_one_as_a_bad_response() {
+fn an_unknown_leader_is_reported_by_url_and_a_missing_one_as_a_bad_response() {
     let unknown_leader = MockServer::start(leader_response);
     let follower = follower_of(&unknown_leader);
     let client = client_with(&[&follower.url], |options| options.discovery = Discovery::Off);
@@ -84,8 +87,9 @@ fn m23_an_unknown_leader_is_reported_by_url_and_a_missing_one_as_a_bad_response(
     assert_eq!(error.kind(), "agency.bad_response");
 }
 
+/// Spec: M24
 #[test]
-fn m24_reads_and_writes_succeed_while_the_first_agent_is_stopped_or_suspended() {
+fn reads_and_writes_succeed_while_the_first_agent_is_stopped_or_suspended() {
     let network = MockNetwork::new();
     let suspended = network.serve(|_| MockResponse::Hang);
     let leader = network.serve(leader_response);
@@ -103,8 +107,9 @@ fn m24_reads_and_writes_succeed_while_the_first_agent_is_stopped_or_suspended() 
     }
 }
 
+/// Spec: M27
 #[test]
-fn m27_a_request_to_one_agent_returns_its_redirect() {
+fn a_request_to_one_agent_returns_its_redirect() {
     let leader = MockServer::start(leader_response);
     let follower = follower_of(&leader);
     let client = client(&[&leader.url]);
@@ -124,8 +129,9 @@ fn m27_a_request_to_one_agent_returns_its_redirect() {
     assert_eq!(client.send(&request).unwrap().status, 200);
 }
 
+/// Spec: M27
 #[test]
-fn m27_a_request_to_one_agent_is_not_retried() {
+fn a_request_to_one_agent_is_not_retried() {
     let busy = MockServer::start(|_| json(503, NO_LEADER));
     let request = AgencyRequest {
         method: "GET",
@@ -149,8 +155,9 @@ fn m27_a_request_to_one_agent_is_not_retried() {
     }
 }
 
+/// Spec: M28
 #[test]
-fn m28_post_needs_a_body_and_get_has_none() {
+fn post_needs_a_body_and_get_has_none() {
     let server = MockServer::start(leader_response);
     let client = client(&[&server.url]);
     let send = |method, body| {
@@ -240,8 +247,9 @@ impl Counter {
     }
 }
 
+/// Spec: M36
 #[test]
-fn m36_increment_starts_at_0_and_needs_an_integer() {
+fn increment_starts_at_0_and_needs_an_integer() {
     let (counter, server) = Counter::start(None, false);
     assert_eq!(client(&[&server.url]).increment("Test/counter", 5).unwrap(), 5);
     assert_eq!(*counter.value.lock().unwrap(), Some(value!(5)));
@@ -268,8 +276,9 @@ fn m36_increment_starts_at_0_and_needs_an_integer() {
     }
 }
 
+/// Spec: M37
 #[test]
-fn m37_concurrent_additions_are_all_applied_and_return_different_values() {
+fn concurrent_additions_are_all_applied_and_return_different_values() {
     let (counter, server) = Counter::start(Some(value!(1000)), false);
     let seen = Mutex::new(Vec::new());
     std::thread::scope(|scope| {
@@ -289,8 +298,9 @@ fn m37_concurrent_additions_are_all_applied_and_return_different_values() {
     assert_eq!(*counter.value.lock().unwrap(), Some(value!(1100)));
 }
 
+/// Spec: M38
 #[test]
-fn m38_a_write_with_a_lost_response_is_applied_once() {
+fn a_write_with_a_lost_response_is_applied_once() {
     let (counter, server) = Counter::start(Some(value!(3)), true);
     let client = client(&[&server.url]);
     assert_eq!(client.increment("Test/counter", 1).unwrap(), 4);
@@ -304,8 +314,9 @@ fn m38_a_write_with_a_lost_response_is_applied_once() {
     );
 }
 
+/// Spec: MD48
 #[test]
-fn md48_additions_with_permanent_conflicts_fail() {
+fn additions_with_permanent_conflicts_fail() {
     let network = MockNetwork::new();
     let server = network.serve(|request| {
         if request.target.ends_with("/read") {
@@ -329,8 +340,9 @@ fn md48_additions_with_permanent_conflicts_fail() {
     assert!((2..max_writes).contains(&writes), "{writes} writes");
 }
 
+/// Spec: M39
 #[test]
-fn m39_ids_keep_64_bits() {
+fn ids_keep_64_bits() {
     let latest = i64::MAX - 100;
     let server = MockServer::start(move |request| {
         if request.target.ends_with("/read") {

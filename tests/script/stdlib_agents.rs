@@ -29,8 +29,9 @@ fn run(network: &MockNetwork, code: &str) -> (Value, Vec<LogRecord>) {
     (value, records)
 }
 
+/// Spec: MD35
 #[test]
-fn md35_each_redirect_is_logged_at_debug_level() {
+fn each_redirect_is_logged_at_debug_level() {
     let network = MockNetwork::new();
     let leader = network.serve(|_| json(200, r#"[{"arango":{"x":1}}]"#));
     let leader_url = leader.url.clone();
@@ -57,8 +58,9 @@ fn md35_each_redirect_is_logged_at_debug_level() {
     }
 }
 
+/// Spec: MD41
 #[test]
-fn md41_a_write_that_was_not_applied_is_an_error_even_with_status_200() {
+fn a_write_that_was_not_applied_is_an_error_even_with_status_200() {
     let network = MockNetwork::new();
     let agent = network.serve(|_| json(200, r#"{"results":[0]}"#));
 
@@ -76,8 +78,9 @@ fn md41_a_write_that_was_not_applied_is_an_error_even_with_status_200() {
     }
 }
 
+/// Spec: M38
 #[test]
-fn m38_agency_mgr_inquires_after_a_lost_write_and_after_a_transact() {
+fn agency_mgr_inquires_after_a_lost_write_and_after_a_transact() {
     for (operation, expected) in [("write", value!({ "results": [7] })), ("transact", value!([7]))] {
         let network = MockNetwork::new();
         let agent = network.serve(|request| match request.target.as_str() {
@@ -98,8 +101,9 @@ fn m38_agency_mgr_inquires_after_a_lost_write_and_after_a_transact() {
     }
 }
 
+/// Spec: MD85
 #[test]
-fn md85_all_agents_get_a_new_delay_and_rejections_are_reported_together() {
+fn all_agents_get_a_new_delay_and_rejections_are_reported_together() {
     let network = MockNetwork::new();
     let agents = [403, 403, 200].map(|status| {
         network.serve(move |request| match request.method.as_str() {
@@ -122,8 +126,9 @@ fn md85_all_agents_get_a_new_delay_and_rejections_are_reported_together() {
     assert!(agents[2].requests().iter().any(|request| request.method == "PUT"));
 }
 
+/// Spec: MD36
 #[test]
-fn md36_an_unreachable_coordinator_is_skipped() {
+fn an_unreachable_coordinator_is_skipped() {
     let network = MockNetwork::new();
     let server = network.serve(|request| json(200, if request.target == "/_api/version" { "7" } else { "[{}]" }));
 

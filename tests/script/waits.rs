@@ -17,8 +17,9 @@ fn run(code: &str) -> serde_json::Value {
         .unwrap()
 }
 
+/// Spec: M1, MD15
 #[test]
-fn m1_md15_pauses_grow_and_only_the_timeout_ends_a_wait() {
+fn pauses_grow_and_only_the_timeout_ends_a_wait() {
     let value = run("let times = []; let begin = time::monotonic();
          let check = || { times.push(time::monotonic() - begin); false };
          assert::throws(|| wait::poll(check, #{ timeout: 600 }), \"wait.timeout\");
@@ -87,8 +88,9 @@ fn a_timeout_keeps_the_kind_of_its_cause_and_a_deadline_has_one_kind() {
     }
 }
 
+/// Spec: M8
 #[test]
-fn m8_the_earliest_deadline_ends_a_wait() {
+fn the_earliest_deadline_ends_a_wait() {
     let value = run("time::set_deadline(0.7); let begin = time::monotonic();
          try { wait::poll(|| \"not yet\", #{ timeout: 10, label: \"it\" }); }
          catch (e) {
@@ -100,8 +102,9 @@ fn m8_the_earliest_deadline_ends_a_wait() {
     assert!((value["end"].as_f64().unwrap() - 0.7).abs() < 1e-6);
 }
 
+/// Spec: M8
 #[test]
-fn m8_the_deadline_of_the_run_ends_a_wait() {
+fn the_deadline_of_the_run_ends_a_wait() {
     let network = MockNetwork::new();
     let host = network.host().deadline(Duration::from_secs(50)).build().unwrap();
     let code = format!("{IMPORTS} try {{ wait::poll(|| false); }} catch (e) {{ }} 42");
@@ -110,8 +113,9 @@ fn m8_the_deadline_of_the_run_ends_a_wait() {
     assert_eq!(network.elapsed(), Duration::from_secs(50));
 }
 
+/// Spec: M9
 #[test]
-fn m9_an_inner_deadline_ends_with_its_function_and_never_extends_the_outer_one() {
+fn an_inner_deadline_ends_with_its_function_and_never_extends_the_outer_one() {
     let value = run("time::set_deadline(10);
          let inside = time::with_deadline(60, || time::deadline_remaining());
          let after = time::deadline_remaining();
@@ -147,8 +151,9 @@ fn serve_config(network: &MockNetwork, id: &str, leader: &str, acked: bool) -> V
     network.serve(move |_| json(200, &config))
 }
 
+/// Spec: M74
 #[test]
-fn m74_agents_with_different_leaders_or_without_a_response_are_not_ready() {
+fn agents_with_different_leaders_or_without_a_response_are_not_ready() {
     let network = MockNetwork::new();
     let agent = |id, leader, acked| serve_config(&network, id, leader, acked);
 

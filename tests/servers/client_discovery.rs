@@ -48,8 +48,9 @@ fn assert_survives(cluster: &Cluster, given: usize, lost: &[usize], fault: fn(&C
     assert_eq!(seen, [1, 2]);
 }
 
+/// Spec: M29
 #[test]
-fn m29_one_endpoint_is_enough_whichever_minority_is_killed() {
+fn one_endpoint_is_enough_whichever_minority_is_killed() {
     let pairs = (0..5).flat_map(|first| (0..first).map(move |second| vec![first, second]));
     let of_three = (0..3).map(|lost| (3, vec![lost]));
 
@@ -64,8 +65,9 @@ fn m29_one_endpoint_is_enough_whichever_minority_is_killed() {
     }
 }
 
+/// Spec: M29
 #[test]
-fn m29_the_client_leaves_an_agent_that_hangs_or_is_cut_off() {
+fn the_client_leaves_an_agent_that_hangs_or_is_cut_off() {
     let faults: [fn(&Cluster, &str); 2] = [
         |cluster, name| cluster.suspend(name).unwrap(),
         |cluster, name| {
@@ -123,8 +125,9 @@ fn targets(agent: &MockAgent) -> Vec<String> {
     agent.requests().into_iter().map(|request| request.target).collect()
 }
 
+/// Spec: M29
 #[test]
-fn m29_discovery_costs_one_request() {
+fn discovery_costs_one_request() {
     let mocks = Mocks::new();
     let (follower, leader) = (follower(&mocks), leader(&mocks, "b"));
     let client = mocks.client_with(&[&follower.url], ClientOptions::default());
@@ -136,8 +139,9 @@ fn m29_discovery_costs_one_request() {
     assert_eq!(targets(&leader), [CONFIG, READ, READ]);
 }
 
+/// Spec: M29
 #[test]
-fn m29_another_agency_at_a_learnt_address_gets_no_read_and_no_write() {
+fn another_agency_at_a_learnt_address_gets_no_read_and_no_write() {
     for is_redirected in [true, false] {
         let mocks = Mocks::new();
         let (given, is_down) = if is_redirected {
@@ -160,8 +164,9 @@ fn m29_another_agency_at_a_learnt_address_gets_no_read_and_no_write() {
     }
 }
 
+/// Spec: M29
 #[test]
-fn m29_a_learnt_address_is_given_up_when_another_agency_takes_its_port() {
+fn a_learnt_address_is_given_up_when_another_agency_takes_its_port() {
     let mocks = Mocks::new();
     let given = follower(&mocks);
     let is_replaced = Arc::new(AtomicBool::new(false));
@@ -179,8 +184,9 @@ fn m29_a_learnt_address_is_given_up_when_another_agency_takes_its_port() {
     assert!(!targets(&learnt).contains(&"/_api/agency/write".to_owned()));
 }
 
+/// Spec: M29
 #[test]
-fn m29_a_learnt_address_is_used_only_if_the_options_allow_it() {
+fn a_learnt_address_is_used_only_if_the_options_allow_it() {
     type Restriction = fn(&mut ClientOptions);
     let cases: [(&str, Restriction, bool); 4] = [
         ("http:", |_| (), true),
@@ -211,8 +217,9 @@ fn m29_a_learnt_address_is_used_only_if_the_options_allow_it() {
     }
 }
 
+/// Spec: M29
 #[test]
-fn m29_a_silent_address_hardly_delays_a_proxy_that_works() {
+fn a_silent_address_hardly_delays_a_proxy_that_works() {
     let mocks = Mocks::new();
     let proxy = mocks.agent(|request| match &*request.target {
         CONFIG => config("a", "b"),

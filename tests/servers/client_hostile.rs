@@ -137,8 +137,9 @@ fn an_agent_with_a_full_backlog_does_not_delay_the_others() {
 
 // redirects
 
+/// Spec: M22
 #[test]
-fn m22_the_number_of_followed_redirects_is_limited() {
+fn the_number_of_followed_redirects_is_limited() {
     let mocks = Mocks::new();
     let count = AtomicUsize::new(0);
     let own_url = mocks.next_url();
@@ -332,8 +333,9 @@ fn a_partially_applied_write_has_an_unknown_outcome_after_the_timeout() {
     assert_eq!(client_ids.len(), 2);
 }
 
+/// Spec: I3
 #[test]
-fn i3_transactions_with_the_same_id_have_an_unknown_outcome() {
+fn transactions_with_the_same_id_have_an_unknown_outcome() {
     let server = MockServer::start(in_order(vec![
         || json(404, r#"{"results":[0,0],"inquired":true}"#),
         broken,
@@ -490,8 +492,9 @@ fn a_large_response_is_read_completely() {
     );
 }
 
+/// Spec: PC6
 #[test]
-fn pc6_a_swap_of_an_empty_object_requires_an_object() {
+fn a_swap_of_an_empty_object_requires_an_object() {
     let server = MockServer::start(|_| json(200, r#"{"results":[7]}"#));
     assert!(client(&server).cas("x", Some(value!({})), Some(value!(1))).unwrap());
     let sent = body(&server.requests()[0]);
@@ -509,8 +512,9 @@ fn agent_with_latest_id(latest: &'static str) -> MockServer {
     })
 }
 
+/// Spec: M39
 #[test]
-fn m39_unique_ids_start_at_1_and_need_an_integer() {
+fn unique_ids_start_at_1_and_need_an_integer() {
     let server = agent_with_latest_id("0");
     assert_eq!(client(&server).unique_id(5).unwrap(), 1);
     assert_eq!(body(&server.requests()[1])[0][0]["/arango/Sync/LatestID"]["new"], 6);
@@ -597,8 +601,9 @@ fn changes_are_noticed_in_all_forms_of_poll_responses() {
     }
 }
 
+/// Spec: PL4
 #[test]
-fn pl4_an_empty_poll_response_skips_no_entries() {
+fn an_empty_poll_response_skips_no_entries() {
     // An agent may return nothing although the entry exists (agency-protocol.md §8.4).
     let (succeeded, indices) = waits_for(
         TIMEOUT,

@@ -189,8 +189,9 @@ fn an_update_with_permanent_conflicts_fails() {
     );
 }
 
+/// Spec: S2
 #[test]
-fn s2_unique_ids_are_never_returned_twice() {
+fn unique_ids_are_never_returned_twice() {
     let client = start();
     let threads: Vec<_> = (0..3)
         .map(|_| {

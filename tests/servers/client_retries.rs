@@ -65,8 +65,9 @@ fn a_redirected_poll_keeps_its_parameters() {
     assert_eq!(leader.requests()[0].target, "/_api/agency/poll?index=9&timeout=29.999");
 }
 
+/// Spec: M25
 #[test]
-fn m25_a_write_is_retried_until_there_is_a_leader() {
+fn a_write_is_retried_until_there_is_a_leader() {
     let mocks = Mocks::new();
     let request_count = AtomicUsize::new(0);
     let server = mocks.agent(move |request| match request_count.fetch_add(1, Ordering::SeqCst) {
@@ -84,8 +85,9 @@ fn m25_a_write_is_retried_until_there_is_a_leader() {
     );
 }
 
+/// Spec: M25
 #[test]
-fn m25_no_leader_before_the_timeout_is_an_error_with_the_endpoints() {
+fn no_leader_before_the_timeout_is_an_error_with_the_endpoints() {
     let mocks = Mocks::new();
     let server = mocks.agent(|_| json(503, NO_LEADER));
     let error = mocks.read_error_at_timeout(&[&server.url], "agency.no_leader");
@@ -129,8 +131,9 @@ fn an_unreachable_leader_is_reported_as_such() {
     assert!(source.contains("mock.invalid:1"), "{source}");
 }
 
+/// Spec: MD30
 #[test]
-fn md30_an_unreachable_agency_is_reported_after_the_connect_timeout() {
+fn an_unreachable_agency_is_reported_after_the_connect_timeout() {
     let mocks = Mocks::new();
 
     // The first attempt after 5 s is the last one.
@@ -246,8 +249,9 @@ fn an_html_response_is_reported_immediately() {
     assert!(error.to_string().contains("<html>welcome"), "{error}");
 }
 
+/// Spec: MD30
 #[test]
-fn md30_a_hanging_agency_is_reported_after_the_timeout() {
+fn a_hanging_agency_is_reported_after_the_timeout() {
     let mocks = Mocks::new();
     let server = mocks.agent(|_| MockResponse::Hang);
     mocks.read_error_at_timeout(&[&server.url], "agency.timeout");
@@ -266,8 +270,9 @@ fn a_read_with_a_truncated_response_is_retried() {
     assert_eq!(client(&[&server.url]).get("x").unwrap(), Some(value!(1)));
 }
 
+/// Spec: MD30
 #[test]
-fn md30_closed_connections_are_reported_after_the_timeout() {
+fn closed_connections_are_reported_after_the_timeout() {
     let mocks = Mocks::new();
     let server = mocks.agent(|_| MockResponse::RawClose(Vec::new()));
     let error = mocks.read_error_at_timeout(&[&server.url], "agency.reset");
@@ -282,8 +287,9 @@ fn a_hanging_and_an_unreachable_agent_are_a_timeout() {
     mocks.read_error_at_timeout(&[CLOSED_PORT, &silent.url], "agency.timeout");
 }
 
+/// Spec: M39
 #[test]
-fn m39_rejections_are_not_retried() {
+fn rejections_are_not_retried() {
     for (status, kind) in [
         (401, "agency.unauthorized"),
         (404, "agency.not_an_agent"),
@@ -317,8 +323,9 @@ fn an_interrupt_ends_the_wait_for_a_leader() {
     assert_eq!(server.requests().len(), 1);
 }
 
+/// Spec: R3, R4
 #[test]
-fn r3_r4_a_missing_path_is_none_even_if_a_prefix_exists() {
+fn a_missing_path_is_none_even_if_a_prefix_exists() {
     let server = MockServer::start(|_| json(200, r#"[{"arango":{"x":{}}}]"#));
     let client = client(&[&server.url]);
     assert_eq!(client.get("x/y").unwrap(), None);

@@ -33,8 +33,9 @@ fn is_read_timeout(error: &HttpError) -> bool {
     )
 }
 
+/// Spec: H4
 #[test]
-fn h4_a_closed_port_is_unreachable_and_the_request_was_not_sent() {
+fn a_closed_port_is_unreachable_and_the_request_was_not_sent() {
     let error = send(Request::new("GET", closed_port())).unwrap_err();
     let HttpError::Unreachable { source, .. } = &error else {
         panic!("{error:?}")
@@ -44,8 +45,9 @@ fn h4_a_closed_port_is_unreachable_and_the_request_was_not_sent() {
     assert_eq!(error.kind(), "http.unreachable");
 }
 
+/// Spec: H5
 #[test]
-fn h5_a_server_that_never_responds_is_a_timeout() {
+fn a_server_that_never_responds_is_a_timeout() {
     let server = MockServer::start(|_| MockResponse::Hang);
     let attempt = |timeout: Duration| {
         let begin = Instant::now();
@@ -63,8 +65,9 @@ fn h5_a_server_that_never_responds_is_a_timeout() {
     assert!(error.may_have_arrived());
 }
 
+/// Spec: H7
 #[test]
-fn h7_a_partial_response_is_truncated() {
+fn a_partial_response_is_truncated() {
     for bytes in [
         "HTTP/1.1 200 OK\r\nContent-Le",
         "HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nhalf",
@@ -76,8 +79,9 @@ fn h7_a_partial_response_is_truncated() {
     }
 }
 
+/// Spec: H11
 #[test]
-fn h11_redirects_drop_headers_but_not_credentials() {
+fn redirects_drop_headers_but_not_credentials() {
     let server = MockServer::start(|request| match request.target.as_str() {
         "/a" => redirect(307, "/b"),
         _ => json(200, "{}"),
@@ -97,8 +101,9 @@ fn h11_redirects_drop_headers_but_not_credentials() {
     assert_eq!(requests[1].header("authorization"), Some("bearer T"));
 }
 
+/// Spec: H20
 #[test]
-fn h20_other_schemes_and_wildcard_addresses_are_bad_urls() {
+fn other_schemes_and_wildcard_addresses_are_bad_urls() {
     for url in ["ftp://x", "http://0.0.0.0:1/", "http://", "http://h:99999/"] {
         assert!(
             matches!(send(Request::new("GET", url)), Err(HttpError::BadUrl { .. })),
@@ -107,8 +112,9 @@ fn h20_other_schemes_and_wildcard_addresses_are_bad_urls() {
     }
 }
 
+/// Spec: H25
 #[test]
-fn h25_a_body_above_the_limit_is_too_large() {
+fn a_body_above_the_limit_is_too_large() {
     let server = MockServer::start(|_| respond(200, &[], "0123456789"));
     let error = send(Request::new("GET", &server.url).max_body_bytes(5)).unwrap_err();
     assert!(matches!(error, HttpError::TooLarge { limit: 5, .. }), "{error:?}");

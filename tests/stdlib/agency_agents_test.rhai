@@ -52,7 +52,8 @@ fn test_an_election_is_repeated_if_the_old_leader_comes_back() {
     assert(has_come_back);
 }
 
-fn test_m74_a_dead_agent_ends_the_wait() {
+/// Spec: M74
+fn test_a_dead_agent_ends_the_wait() {
     cluster::current().find("agent2").kill();
     assert::equal(assert::throws(|| agents::wait_until_ready(), "agency.agent_died").context.agent, "agent2");
     assert(!agencyMgr::shouldBeCompleted());
@@ -69,14 +70,16 @@ fn test_revived_agents_have_their_data() {
     assert::equal(agency::current().get("Test/kept"), [1, 2]);
 }
 
-fn test_m26_the_last_secret_wins_over_a_key_file() {
+/// Spec: M26
+fn test_the_last_secret_wins_over_a_key_file() {
     let arguments = ["--server.jwt-secret", "old", "--server.jwt-secret=new", "--server.jwt-secret-folder", "/keys"];
     assert::equal(agents::credentials_in(arguments), #{ jwt_secret: "new" });
     assert::equal(agents::credentials_in(arguments.extract(3)), #{ jwt_secret_file: "/keys" });
     assert::equal(agents::credentials_in([]), #{ username: "root", password: "" });
 }
 
-fn test_m67_a_delay_reaches_every_agent_and_can_be_set_back() {
+/// Spec: M67
+fn test_a_delay_reaches_every_agent_and_can_be_set_back() {
     let cluster = cluster::current();
     let delays = || cluster::current().servers("agent").map(|agent| {
         agency::current().config(agent.id).configuration["supervision delay add follower job time"]

@@ -27,7 +27,8 @@ fn writes(index, key) {
     transactions.filter(|operations| `/arango/${key}` in operations)
 }
 
-fn test_m40_m41_a_log_is_created_in_one_transaction() {
+/// Spec: M40, M41
+fn test_a_log_is_created_in_one_transaction() {
     let index = next_index();
     let log = logs::create();
 
@@ -44,7 +45,8 @@ fn test_m40_m41_a_log_is_created_in_one_transaction() {
     log.drop();
 }
 
-fn test_m42_a_log_is_a_handle() {
+/// Spec: M42
+fn test_a_log_is_a_handle() {
     let log = logs::create(#{ replicationFactor: 2 }, #{ leader: "dbserver4" });
     assert::equal([log.leader().name, log.followers().len()], ["dbserver4", 1]);
     assert::equal(log.entry(log.append("text")), "text");
@@ -61,7 +63,8 @@ fn test_m42_a_log_is_a_handle() {
     assert::throws(|| log.wait_until(|state| state.plan.currentTerm.term > 1), "log.not_found");
 }
 
-fn test_m42_a_log_without_a_target_is_edited_in_the_plan() {
+/// Spec: M42
+fn test_a_log_without_a_target_is_edited_in_the_plan() {
     let log = logs::create(#{}, #{ plan_only: true });
     let leader = log.leader();
     log.bump_term();
@@ -79,7 +82,8 @@ fn test_m42_a_log_without_a_target_is_edited_in_the_plan() {
     log.drop();
 }
 
-fn test_m47_md92_changes_have_taken_effect_when_they_return() {
+/// Spec: M47, MD92
+fn test_changes_have_taken_effect_when_they_return() {
     let log = logs::create();
     let leaving = log.followers()[0];
     let joining = spare(log.participants());
@@ -104,7 +108,8 @@ fn test_m47_md92_changes_have_taken_effect_when_they_return() {
     log.drop();
 }
 
-fn test_m52_md76_a_log_that_cannot_work_is_not_written() {
+/// Spec: M52, MD76
+fn test_a_log_that_cannot_work_is_not_written() {
     let before = logs::all();
 
     let suspended = cluster::current().find("dbserver1");
@@ -128,7 +133,8 @@ fn test_m52_md76_a_log_that_cannot_work_is_not_written() {
     assert::equal(logs::all(), before);
 }
 
-fn test_m65_z3_a_job_reconfigures_a_log() {
+/// Spec: M65, Z3
+fn test_a_job_reconfigures_a_log() {
     let log = logs::create();
     let followers = log.followers();
     let joining = spare(log.participants());
@@ -157,7 +163,8 @@ fn test_m65_z3_a_job_reconfigures_a_log() {
     log.drop();
 }
 
-fn test_md94_a_shard_moves_and_its_leader_resigns() {
+/// Spec: MD94
+fn test_a_shard_moves_and_its_leader_resigns() {
     let orders = db::create("moving", #{ replicationFactor: 2 });
     let shard = orders.shards()[0];
     let follower = shard.followers()[0];
@@ -203,7 +210,8 @@ fn test_other_jobs_cannot_be_aborted() {
     log.drop();
 }
 
-fn test_m62_m63_z1_all_logs_of_a_collection_get_a_new_term() {
+/// Spec: M62, M63, Z1
+fn test_all_logs_of_a_collection_get_a_new_term() {
     let orders = db::create("orders", #{ numberOfShards: 3, replicationFactor: 3, writeConcern: 2 });
     let logs = recovery::logs_of("orders");
     let group = agency::current().get(`Plan/Collections/shop/${orders.id}/groupId`);
@@ -222,7 +230,8 @@ fn test_m62_m63_z1_all_logs_of_a_collection_get_a_new_term() {
     orders.drop();
 }
 
-fn test_z2_a_failed_leader_is_replaced_and_stays_removed() {
+/// Spec: Z2
+fn test_a_failed_leader_is_replaced_and_stays_removed() {
     let agency = agency::current();
     let log = logs::create(#{}, #{ leader: cluster::current().add_dbserver() });
     let leader = log.leader();

@@ -4,7 +4,8 @@ fn cluster() { #{ agents: 1, dbservers: 2, coordinators: 1 } }
 
 private fn is_in_maintenance() { agency::current().exists("Supervision/Maintenance") }
 
-fn test_md84_a_server_is_found_by_all_its_names() {
+/// Spec: MD84
+fn test_a_server_is_found_by_all_its_names() {
     let server = cluster::current().find("dbserver1");
     for name in [server.id, server.name, server.short_name, server.url, server.endpoint] {
         assert::equal(cluster::current().find(name).reboot_id(), server.reboot_id(), name);
@@ -13,7 +14,8 @@ fn test_md84_a_server_is_found_by_all_its_names() {
     assert::throws(|| cluster::current().find("agent1").remove(), "usage.role");
 }
 
-fn test_m64_a_removal_waits_for_the_failure_and_can_be_repeated() {
+/// Spec: M64
+fn test_a_removal_waits_for_the_failure_and_can_be_repeated() {
     let server = cluster::current().add_dbserver();
     server.kill();
     server.remove();
@@ -21,7 +23,8 @@ fn test_m64_a_removal_waits_for_the_failure_and_can_be_repeated() {
     server.remove();
 }
 
-fn test_m61_suspended_and_stopped_servers_are_revived() {
+/// Spec: M61
+fn test_suspended_and_stopped_servers_are_revived() {
     let dbserver = cluster::current().find("dbserver1");
     let coordinator = cluster::current().find("coordinator1");
     coordinator.stop();
@@ -32,7 +35,8 @@ fn test_m61_suspended_and_stopped_servers_are_revived() {
     assert::equal([dbserver.health(), coordinator.health()], ["GOOD", "GOOD"]);
 }
 
-fn test_m68_a_rolling_restart_leaves_maintenance_mode_as_it_was() {
+/// Spec: M68
+fn test_a_rolling_restart_leaves_maintenance_mode_as_it_was() {
     for on in [true, false] {
         let reboot_id = cluster::current().find("dbserver2").reboot_id();
         servers::set_maintenance(on);
@@ -43,7 +47,8 @@ fn test_m68_a_rolling_restart_leaves_maintenance_mode_as_it_was() {
     }
 }
 
-fn test_m68_a_restart_that_cannot_work_is_refused() {
+/// Spec: M68
+fn test_a_restart_that_cannot_work_is_refused() {
     // Servers that are known only by their endpoints cannot be restarted.
     let endpoints = |role| cluster::current().servers(role).map(|server| server.endpoint);
     let foreign = cluster::adopt(#{ agents: endpoints.call("agent"), coordinators: endpoints.call("coordinator") });
@@ -60,7 +65,8 @@ fn test_a_job_is_the_same_through_each_handle_of_its_cluster() {
     assert::equal(jobs::get(job.id, #{ cluster: adopted }), job);
 }
 
-fn test_m60_only_an_existing_reboot_id_is_incremented() {
+/// Spec: M60
+fn test_only_an_existing_reboot_id_is_incremented() {
     let before = cluster::current().find("dbserver1").reboot_id();
     assert::equal(cluster::current().find("dbserver1").bump_reboot_id(), before + 1);
 

@@ -7,7 +7,8 @@ fn cluster() { #{ agents: 1 } }
 /// The operations of the log entry at an index.
 private fn logged(index) { agency::current().poll(index, #{ timeout: 1 }).log[0].operations }
 
-fn test_m31_missing_keys_and_null_are_distinguished() {
+/// Spec: M31
+fn test_missing_keys_and_null_are_distinguished() {
     let agency = agency::current();
     agency.set("Test/m31", #{ nothing: (), number: 5, list: [1] });
 
@@ -26,7 +27,8 @@ fn test_update_stores_null_and_keeps_the_key() {
     assert::equal([agency.get("Test/null"), agency.exists("Test/null")], [(), true]);
 }
 
-fn test_m34_exactly_the_failed_preconditions_are_named() {
+/// Spec: M34
+fn test_exactly_the_failed_preconditions_are_named() {
     state::update(#{ a: 1, b: [1], c: 2 });
     let options = #{ preconditions: #{ a: #{ old: 1 }, b: #{ "in": 7 }, c: #{ oldNot: 2 } } };
     let failed = ["/arango/b", "/arango/c"];
@@ -36,13 +38,15 @@ fn test_m34_exactly_the_failed_preconditions_are_named() {
     assert::equal(agency::current().get("a"), 1);
 }
 
-fn test_m35_a_bump_is_part_of_the_transaction() {
+/// Spec: M35
+fn test_a_bump_is_part_of_the_transaction() {
     let entry = logged(state::update(#{ "Test/m35": 7 }, #{ bump: ["Plan/Version"] }));
     assert::equal(entry.keys(), ["/arango/Plan/Version", "/arango/Test/m35"]);
     assert::equal(entry["/arango/Plan/Version"], #{ op: "increment" });
 }
 
-fn test_m39_blocks_of_ids_do_not_overlap_and_numbers_keep_their_bits() {
+/// Spec: M39
+fn test_blocks_of_ids_do_not_overlap_and_numbers_keep_their_bits() {
     let agency = agency::current();
     let first = agency.unique_id(5);
     assert(first > 0);
@@ -53,7 +57,8 @@ fn test_m39_blocks_of_ids_do_not_overlap_and_numbers_keep_their_bits() {
     assert::throws(|| agency.increment("Test/m39", 2), "agency.type_error");
 }
 
-fn test_md40_errors_name_the_request() {
+/// Spec: MD40
+fn test_errors_name_the_request() {
     let error = assert::throws(|| agencyMgr::write([[#{ "/.agency": 1 }]]), "agency.forbidden");
     assert::equal([error.code, error.context.op, error.context.key], [403, "write", "/.agency"]);
 }

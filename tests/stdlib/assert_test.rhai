@@ -10,7 +10,8 @@ fn fails(kind, action) {
     assert::throws(action, kind)
 }
 
-fn test_m85_values_of_different_types_differ() {
+/// Spec: M85
+fn test_values_of_different_types_differ() {
     for pair in [
         [1, "1"], [(), "null"], [[], #{}], [[], ""], [#{}, ""], [true, 1], [true, "true"], [(), false], [(), 0],
         [[1], ["1"]], [[1], 1], [#{ a: () }, #{}], [#{ a: 1 }, #{ a: "1" }], [[[]], [#{}]], [0, ""], ['a', "b"],
@@ -22,13 +23,15 @@ fn test_m85_values_of_different_types_differ() {
     }
 }
 
-fn test_m85_the_order_of_keys_does_not_matter() {
+/// Spec: M85
+fn test_the_order_of_keys_does_not_matter() {
     let ascending = json::parse(`{"a":1,"b":{"c":[1,2],"d":null}}`);
     let descending = json::parse(`{"b":{"d":null,"c":[1,2]},"a":1}`);
     assert::equal(ascending, descending);
 }
 
-fn test_mf1_numbers_are_compared_by_value_at_any_depth() {
+/// Spec: MF1
+fn test_numbers_are_compared_by_value_at_any_depth() {
     assert::equal(1, 1.0);
     assert::equal([1, [2.0]], [1.0, [2]]);
     assert::equal(#{ a: #{ b: 3 } }, #{ a: #{ b: 3.0 } });

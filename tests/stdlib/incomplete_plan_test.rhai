@@ -44,7 +44,8 @@ fn the_log() { logs::get(7, #{ database: "shop" }) }
 
 fn assert_missing(check, reason) { assert::equal(check.call().message, `log shop/7: ${reason}`); }
 
-fn test_m43_m46_md65_the_first_missing_thing_is_reported() {
+/// Spec: M43, M46, MD65
+fn test_the_first_missing_thing_is_reported() {
     let is_ready = agencyMgr::replicatedLogIsReady("shop", 7, 2, ["A"], "A");
     assert_missing(is_ready, "it is not in Current");
 
@@ -64,12 +65,14 @@ fn test_m43_m46_md65_the_first_missing_thing_is_reported() {
     assert::equal(is_ready.call(), true);
 }
 
-fn test_m43_a_timeout_says_what_was_awaited_and_seen() {
+/// Spec: M43
+fn test_a_timeout_says_what_was_awaited_and_seen() {
     let error = assert::throws(|| the_log().wait_until_ready(#{ timeout: 0.2 }), "wait.timeout");
     assert::matches(error.message, "log shop/7 to be ready.*the leader A is not healthy");
 }
 
-fn test_m44_md64_participants_only_connect_during_an_election() {
+/// Spec: M44, MD64
+fn test_participants_only_connect_during_an_election() {
     let is_ready = agencyMgr::replicatedLogIsReady("shop", 7, 2, ["A"]);
     report("localStatus/A", #{ term: 2, state: "Connecting" });
 
@@ -79,7 +82,8 @@ fn test_m44_md64_participants_only_connect_during_an_election() {
     assert_missing(is_ready, "the Plan has no term");
 }
 
-fn test_m45_a_check_follows_the_planned_term() {
+/// Spec: M45
+fn test_a_check_follows_the_planned_term() {
     let is_established = agencyMgr::replicatedLogLeaderEstablished("shop", 7, (), []);
     report("leader", #{ serverId: "A", term: 2, leadershipEstablished: true });
     assert::equal(is_established.call(), true);
@@ -88,7 +92,8 @@ fn test_m45_a_check_follows_the_planned_term() {
     assert_missing(is_established, "no leader is established in term 3");
 }
 
-fn test_m48_md61_an_edit_is_repeated_after_a_concurrent_one() {
+/// Spec: M48, MD61
+fn test_an_edit_is_repeated_after_a_concurrent_one() {
     let plan = the_log().update_plan(|plan| {
         if plan.participantsConfig.generation == 1 {
             agencyMgr::replicatedLogUpdatePlanParticipantsConfigParticipants("shop", 7, #{ C: #{} });
@@ -101,7 +106,8 @@ fn test_m48_md61_an_edit_is_repeated_after_a_concurrent_one() {
     assert::equal(the_log().read().plan.participantsConfig.participants.keys(), ["A", "B", "C"]);
 }
 
-fn test_m49_m50_m51_an_election_begins_with_a_term_without_a_leader() {
+/// Spec: M49, M50, M51
+fn test_an_election_begins_with_a_term_without_a_leader() {
     put("Target/ReplicatedLogs/shop/7", #{ id: 7 });
     put("Plan/Version", 1);
     let log = the_log();
@@ -113,7 +119,8 @@ fn test_m49_m50_m51_an_election_begins_with_a_term_without_a_leader() {
     assert::throws(|| log.leader(), "cluster.no_leader");
 }
 
-fn test_md70_md71_md75_nothing_is_written_that_servers_cannot_read() {
+/// Spec: MD70, MD71, MD75
+fn test_nothing_is_written_that_servers_cannot_read() {
     let log = the_log();
     let before = log.read();
 
@@ -129,14 +136,16 @@ fn test_md70_md71_md75_nothing_is_written_that_servers_cannot_read() {
     assert::equal(log.read(), before);
 }
 
-fn test_m66_a_failed_job_ends_the_wait() {
+/// Spec: M66
+fn test_a_failed_job_ends_the_wait() {
     put("Target/Failed/1", #{ type: "moveShard", reason: "no space" });
     let error = assert::throws(|| jobs::get(1).wait_until_finished(), "jobs.failed");
     assert::equal(error.message, "job 1 (moveShard) failed: no space");
     assert::throws(|| jobs::get(99), "jobs.not_found");
 }
 
-fn test_m66_a_finished_job_is_awaited_until_the_shard_follows_its_log() {
+/// Spec: M66
+fn test_a_finished_job_is_awaited_until_the_shard_follows_its_log() {
     put("Target/Finished/2", #{ type: "resignLeadership", server: "B" });
     plan_collection("orders", ["B", "A"]);
     let error = assert::throws(|| jobs::get(2).wait_until_finished(#{ timeout: 0.2 }), "wait.timeout");
@@ -146,13 +155,15 @@ fn test_m66_a_finished_job_is_awaited_until_the_shard_follows_its_log() {
     jobs::get(2).wait_until_finished();
 }
 
-fn test_md88_a_smart_edge_collection_has_the_logs_of_its_local_part() {
+/// Spec: MD88
+fn test_a_smart_edge_collection_has_the_logs_of_its_local_part() {
     put("Plan/Collections/shop/5", #{ name: "edges", isSmart: true, numberOfShards: 0, shards: #{} });
     plan_collection("_local_edges", ["A", "B"]);
     assert::equal(recovery::logs_of("edges", #{ database: "shop" }), [the_log()]);
 }
 
-fn test_m62_md90_a_collection_of_replication_version_1_has_no_logs() {
+/// Spec: M62, MD90
+fn test_a_collection_of_replication_version_1_has_no_logs() {
     put("Plan/Databases/shop/replicationVersion", "1");
     put("Plan/Collections/shop/20", #{ name: "orders", shards: #{ s21: [], s100: [] } });
 

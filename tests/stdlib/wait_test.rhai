@@ -12,7 +12,8 @@ private fn failing_once(error, result) {
     }
 }
 
-fn test_m4_only_true_ends_a_wait_and_a_timeout_tells_what_was_seen() {
+/// Spec: M4
+fn test_only_true_ends_a_wait_and_a_timeout_tells_what_was_seen() {
     for seen in [false, (), 1, "true", [true], #{ term: 2 }, cluster::current().leader()] {
         let error = assert::throws(|| wait::poll(|| seen, #{ timeout: 0.1, label: "a leader" }), "wait.timeout");
         assert::equal([error.context.reason], [seen]);
@@ -20,7 +21,8 @@ fn test_m4_only_true_ends_a_wait_and_a_timeout_tells_what_was_seen() {
     }
 }
 
-fn test_m6_only_temporary_errors_are_waited_out() {
+/// Spec: M6
+fn test_only_temporary_errors_are_waited_out() {
     let error = |kind, status| errors::of_kind(kind, "no") + #{ code: status };
 
     for temporary in [error.call("agency.no_leader", ()), error.call("arango.error", 503)] {
@@ -33,7 +35,8 @@ fn test_m6_only_temporary_errors_are_waited_out() {
     }
 }
 
-fn test_m8_a_deadline_that_passes_during_a_check_ends_the_wait() {
+/// Spec: M8
+fn test_a_deadline_that_passes_during_a_check_ends_the_wait() {
     let slow_check = || { time::sleep(1); "not yet" };
     assert::throws(|| time::with_deadline(0.05, || wait::poll(slow_check)), "deadline.script");
 }

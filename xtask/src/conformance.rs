@@ -10,11 +10,12 @@ use xshell::Shell;
 
 use crate::workspace;
 
-const CLUSTER_MODEL: &str = "cluster-model.md";
+/// The start of the line in a test's doc comment that cites statements and sections.
+const CITATION_PREFIX: &str = "/// Spec:";
 
 const PAGES: &[&str] = &[
     "agency-protocol.md",
-    CLUSTER_MODEL,
+    "cluster-model.md",
     "documents.md",
     "agency-manager.md",
     "host-natives.md",
@@ -40,6 +41,8 @@ struct Statement {
 struct Test {
     path: String,
     name: String,
+    /// The items after `Spec:`, such as `W41` or `cluster-model.md §4.11`.
+    citations: Vec<String>,
 }
 
 /// Prints all statements with their tests, and fails if statements and tests do not match.
@@ -97,12 +100,6 @@ impl Page {
         }
     }
 
-    fn uses(&self, letters: &str) -> bool {
-        self.statements
-            .iter()
-            .any(|statement| letters_of(&statement.number) == Some(letters))
-    }
-
     fn print(&self, out: &mut impl Write) -> Result<()> {
         let tested = self
             .statements
@@ -146,7 +143,9 @@ impl Statement {
     /// Parses the first line of a statement: `- **W41** text`.
     fn parse(line: &str) -> Option<Self> {
         let (number, text) = line.strip_prefix("- **")?.split_once("** ")?;
-        letters_of(number)?;
+        if !is_statement_number(number) {
+            return None;
+        }
         Some(Self {
             number: number.to_owned(),
             text: text.to_owned(),
@@ -159,12 +158,12 @@ impl Statement {
     }
 }
 
-/// Returns the `W` of `W41`; `None` if the word is not a statement number.
-fn letters_of(number: &str) -> Option<&str> {
+/// Whether a word consists of one or two capital letters and a number, like `W41`.
+fn is_statement_number(number: &str) -> bool {
     let letters = number.trim_end_matches(|c: char| c.is_ascii_digit());
     let has_digits = letters.len() < number.len();
     let has_letters = matches!(letters.len(), 1 | 2) && letters.bytes().all(|byte| byte.is_ascii_uppercase());
-    (has_digits && has_letters).then_some(letters)
+    has_digits && has_letters
 }
 
 /// Reports each number that an earlier statement has too, on the same page or on another.
@@ -181,35 +180,35 @@ fn repeated_numbers(pages: &[Page]) -> Vec<String> {
     problems
 }
 
-/// Adds a test to each statement whose number appears at the start of the test's name.
+/// Adds a test to each statement that it cites, and checks that the cited sections exist.
 fn record_citations(pages: &mut [Page], test: &Test) -> Result<()> {
-    let name = test.name.trim_start_matches("test_").to_uppercase();
-    let mut words = name.split('_').peekable();
+    // In `cluster-model.md §4, §5`, the second section belongs to the page of the first.
+    let mut page_name = "";
 
-    while let Some(number) = words.next() {
-        let Some(letters) = letters_of(number) else { break };
-        let cited = pages
-            .iter_mut()
-            .find(|page| page.uses(letters) || page.name == CLUSTER_MODEL && letters == "C");
-        // No page has these letters, so this is an ordinary word, such as `utf8` or `u64`.
-        let Some(page) = cited else { break };
-
-        // The rules of the cluster model have no numbers of their own: `c4_11_…` cites its §4.11.
-        if page.name == CLUSTER_MODEL && letters == "C" {
-            let mut section = number[1..].to_owned();
-            if let Some(subsection) = words.next_if(|word| word.parse::<u32>().is_ok()) {
-                section = format!("{section}.{subsection}");
+    for citation in &test.citations {
+        if let Some((prefix, section)) = citation.split_once('§') {
+            if !prefix.is_empty() {
+                page_name = prefix.trim();
             }
-            if !page.sections.contains(&section) {
-                bail!("{} has no §{section}", page.name);
-            }
+            check_section(pages, page_name, section)?;
             continue;
         }
 
-        let Some(statement) = page.statements.iter_mut().find(|statement| statement.number == number) else {
-            bail!("{} has no statement {number}", page.name);
+        let mut statements = pages.iter_mut().flat_map(|page| &mut page.statements);
+        let Some(statement) = statements.find(|statement| statement.number == *citation) else {
+            bail!("there is no statement {citation}");
         };
         statement.tests.push(format!("`{}` ({})", test.name, test.path));
+    }
+    Ok(())
+}
+
+fn check_section(pages: &[Page], page_name: &str, section: &str) -> Result<()> {
+    let Some(page) = pages.iter().find(|page| page.name == page_name) else {
+        bail!("§{section} must follow the name of a page in docs/spec");
+    };
+    if !page.sections.iter().any(|number| number == section) {
+        bail!("{page_name} has no §{section}");
     }
     Ok(())
 }
@@ -222,40 +221,95 @@ fn all_tests(sh: &Shell) -> Result<Vec<Test>> {
     let mut tests = Vec::new();
     for file in files {
         let path = file.display().to_string();
-        let names = if file.extension().is_some_and(|extension| extension == "rs") {
-            rust_tests(&sh.read_file(&file)?)
-        } else if path.ends_with("_test.rhai") {
-            rhai_tests(&sh.read_file(&file)?)
-        } else {
-            continue;
-        };
-        tests.extend(names.into_iter().map(|name| Test {
-            path: path.clone(),
-            name,
-        }));
+        if path.ends_with(".rs") || path.ends_with("_test.rhai") {
+            tests.extend(citing_tests(&path, &sh.read_file(&file)?)?);
+        }
     }
     Ok(tests)
 }
 
-/// The names of the functions that follow `#[test]` or `#[tokio::test]`.
-fn rust_tests(source: &str) -> Vec<String> {
-    let mut lines = source.lines().map(str::trim_start);
-    let mut names = Vec::new();
-    while lines.any(|line| line.starts_with("#[test]") || line.starts_with("#[tokio::test")) {
-        names.extend(lines.find_map(function_name));
+/// Finds the tests of a Rust or Rhai file that have a `Spec:` line. Fails if anything else has such a line.
+fn citing_tests(path: &str, source: &str) -> Result<Vec<Test>> {
+    let lines: Vec<&str> = source.lines().map(str::trim_start).collect();
+    let mut tests = Vec::new();
+
+    for (index, line) in lines.iter().enumerate() {
+        let Some(citations) = line.strip_prefix(CITATION_PREFIX) else {
+            continue;
+        };
+        let Some(name) = test_name(path, &lines[index + 1..]) else {
+            bail!("{path}:{}: `Spec:` must be in the doc comment of a test", index + 1);
+        };
+        tests.push(Test {
+            path: path.to_owned(),
+            name,
+            citations: citations
+                .split(',')
+                .map(|citation| citation.trim().to_owned())
+                .collect(),
+        });
     }
-    names
+    Ok(tests)
 }
 
-fn rhai_tests(source: &str) -> Vec<String> {
-    source
-        .lines()
-        .filter_map(function_name)
-        .filter(|name| name.starts_with("test_"))
-        .collect()
+/// Returns the name of the first item in `lines`, if that item is a test.
+fn test_name(path: &str, lines: &[&str]) -> Option<String> {
+    let item_index = lines
+        .iter()
+        .position(|line| !line.starts_with("//") && !line.starts_with("#["))?;
+    let name = function_name(lines[item_index])?;
+
+    let is_test = if path.ends_with(".rhai") {
+        name.starts_with("test_")
+    } else {
+        lines[..item_index]
+            .iter()
+            .any(|line| line.starts_with("#[test]") || line.starts_with("#[tokio::test"))
+    };
+    if is_test { Some(name) } else { None }
 }
 
 fn function_name(line: &str) -> Option<String> {
     let signature = line.trim_start_matches("async ").strip_prefix("fn ")?;
     signature.split_once('(').map(|(name, _)| name.to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns the tests of W1 after a file's citations have been recorded.
+    fn tests_of_statement(path: &str, source: &str) -> Result<Vec<String>> {
+        let mut pages = [Page::parse("a.md", "## 4. Writes\n### 4.1 Leaves\n- **W1** text")];
+        for test in citing_tests(path, source)? {
+            record_citations(&mut pages, &test)?;
+        }
+        Ok(pages[0].statements[0].tests.clone())
+    }
+
+    #[test]
+    fn a_doc_comment_connects_a_test_with_its_statement() {
+        let rust = "/// Spec: W1, a.md §4, §4.1\n#[tokio::test]\n#[ignore]\nasync fn it_works() {}";
+        assert_eq!(tests_of_statement("a.rs", rust).unwrap(), ["`it_works` (a.rs)"]);
+
+        let rhai = "/// Spec: W1\nfn test_it() {}";
+        assert_eq!(
+            tests_of_statement("a_test.rhai", rhai).unwrap(),
+            ["`test_it` (a_test.rhai)"]
+        );
+    }
+
+    #[test]
+    fn a_wrong_or_misplaced_citation_is_an_error() {
+        let cases = [
+            ("/// Spec: W2\n#[test]\nfn a() {}", "no statement W2"),
+            ("/// Spec: a.md §4, §5\n#[test]\nfn a() {}", "a.md has no §5"),
+            ("/// Spec: §4\n#[test]\nfn a() {}", "must follow the name of a page"),
+            ("/// Spec: W1\nfn helper() {}\n#[test]\nfn a() {}", "a.rs:1: "),
+        ];
+        for (source, expected) in cases {
+            let error = tests_of_statement("a.rs", source).unwrap_err().to_string();
+            assert!(error.contains(expected), "{error}");
+        }
+    }
 }

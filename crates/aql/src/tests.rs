@@ -74,8 +74,9 @@ fn assert_values(cases: &[(&str, &str)]) {
     }
 }
 
+/// Spec: DS24
 #[test]
-fn ds24_statistics_count_scanned_filtered_and_limited_rows() {
+fn statistics_count_scanned_filtered_and_limited_rows() {
     let text = "FOR i IN 1..2 FOR d IN c FILTER d.n > 1 LIMIT 3 LIMIT 1 RETURN d";
     let expected = Statistics {
         scanned: 6,
@@ -86,8 +87,9 @@ fn ds24_statistics_count_scanned_filtered_and_limited_rows() {
     assert_eq!(done(start(text, json!({}))).statistics, expected);
 }
 
+/// Spec: DS25
 #[test]
-fn ds25_operations_map_rows_to_rows() {
+fn operations_map_rows_to_rows() {
     for (text, expected) in [
         ("FOR d IN c FILTER d.n > 1 SORT d.n RETURN d._key", json!(["c", "a"])),
         (
@@ -119,8 +121,9 @@ fn ds25_operations_map_rows_to_rows() {
     }
 }
 
+/// Spec: DS25
 #[test]
-fn ds25_misused_operations_have_their_error_numbers() {
+fn misused_operations_have_their_error_numbers() {
     for (text, number) in [
         ("FOR x IN 1 RETURN x", 1563),
         ("FOR d IN c FOR x IN d.missing RETURN x", 1563),
@@ -147,8 +150,9 @@ fn ds25_misused_operations_have_their_error_numbers() {
     }
 }
 
+/// Spec: DS26
 #[test]
-fn ds26_literals() {
+fn literals() {
     assert_values(&[
         (
             "[NULL, True, false, .5, 1.5e1, 2E-1, 0xff, 0b11,]",
@@ -161,8 +165,9 @@ fn ds26_literals() {
     ]);
 }
 
+/// Spec: DS26
 #[test]
-fn ds26_precedence_and_associativity() {
+fn precedence_and_associativity() {
     assert_values(&[
         ("1 + 2 * 3 - 4", "3"),
         ("(1 + 2) * 3", "9"),
@@ -184,8 +189,9 @@ fn ds26_precedence_and_associativity() {
     ]);
 }
 
+/// Spec: DS26
 #[test]
-fn ds26_accessors_and_functions() {
+fn accessors_and_functions() {
     assert_values(&[
         ("{a: {b: [1, 2]}}.a['b'][-1]", "2"),
         (
@@ -207,8 +213,9 @@ fn ds26_accessors_and_functions() {
     ]);
 }
 
+/// Spec: DS27
 #[test]
-fn ds27_values_have_one_order() {
+fn values_have_one_order() {
     let ascending = "null; false; true; -1.5; 0; 9007199254740992.0; 9007199254740993; \
         18446744073709551615; 1e300; ''; '0'; 'B'; 'a'; 'ä'; []; [false]; [1, 2]; [2]; {}; {b: 1}; \
         {a: 0}; {a: 0, b: 1}";
@@ -228,8 +235,9 @@ fn ds27_values_have_one_order() {
     assert_eq!(rows_with("RETURN @zero == 0", json!({"zero": -0.0})), json!([true]));
 }
 
+/// Spec: DS28
 #[test]
-fn ds28_logic_and_arithmetic_convert() {
+fn logic_and_arithmetic_convert() {
     assert_values(&[
         (
             "[!null, !0, !'', !'0', ![], !{}, !0.1]",
@@ -244,8 +252,9 @@ fn ds28_logic_and_arithmetic_convert() {
     ]);
 }
 
+/// Spec: DS28
 #[test]
-fn ds28_division_by_zero_warns_unless_it_is_skipped() {
+fn division_by_zero_warns_unless_it_is_skipped() {
     let result = done(start("RETURN [1 / 0, 1 % 'a', 0 && 1 / 0, 1 ? 2 : 1 / 0]", json!({})));
     assert_eq!(to_json(result.rows), json!([[null, null, 0, 2]]));
     assert_eq!(
@@ -259,8 +268,9 @@ fn ds28_division_by_zero_warns_unless_it_is_skipped() {
     );
 }
 
+/// Spec: DS29
 #[test]
-fn ds29_bind_parameters_are_values_attributes_and_collections() {
+fn bind_parameters_are_values_attributes_and_collections() {
     let text = "FOR d IN @@c FILTER d.@name >= @0 SORT d.@name LIMIT @0, @0 RETURN {@name: d.n}";
     assert_eq!(
         rows_with(text, json!({"@c": "c", "name": "n", "0": 1})),
@@ -285,8 +295,9 @@ fn ds29_bind_parameters_are_values_attributes_and_collections() {
     }
 }
 
+/// Spec: DS30
 #[test]
-fn ds30_a_write_has_an_element_for_each_row() {
+fn a_write_has_an_element_for_each_row() {
     for (text, elements) in [
         (
             "FOR i IN 1..2 INSERT {i, in_: i IN [1]} IN c",
@@ -312,8 +323,9 @@ fn ds30_a_write_has_an_element_for_each_row() {
     }
 }
 
+/// Spec: DS30
 #[test]
-fn ds30_results_of_a_write_become_old_and_new() {
+fn results_of_a_write_become_old_and_new() {
     let write = pending(
         "FOR k IN ['a', 1, 'x', 'b'] UPDATE k WITH {} IN c OPTIONS {ignoreErrors: true, keepNull: false, other: 1} \
          RETURN [k, OLD, NEW]",
@@ -341,8 +353,9 @@ fn ds30_results_of_a_write_become_old_and_new() {
     );
 }
 
+/// Spec: DS31
 #[test]
-fn ds31_a_syntax_error_has_line_and_column() {
+fn a_syntax_error_has_line_and_column() {
     assert_eq!(
         error("FOR d IN c\n  FILTER 'ä' == RETURN d").to_string(),
         "AQL: syntax error, unexpected 'RETURN', expecting an expression at position 2:17"
@@ -358,8 +371,9 @@ fn ds31_a_syntax_error_has_line_and_column() {
     }
 }
 
+/// Spec: DS31
 #[test]
-fn ds31_valid_aql_outside_the_subset_is_named() {
+fn valid_aql_outside_the_subset_is_named() {
     for (text, construct) in [
         ("RETURN sum([1])", "SUM()"),
         ("RETURN LIKE('a', 'a')", "LIKE()"),
@@ -483,8 +497,9 @@ fn nesting_is_limited_and_chains_are_not() {
         .unwrap();
 }
 
+/// Spec: DS21
 #[test]
-fn ds21_a_large_result_is_sorted() {
+fn a_large_result_is_sorted() {
     let text = "FOR i IN 0..99999 LET d = {n: i * 7919 % 100000} SORT d.n RETURN d.n";
     let sorted: Vec<Value> = (0..100_000).map(Value::Int).collect();
     assert!(done(start(text, json!({}))).rows == sorted);

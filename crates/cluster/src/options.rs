@@ -484,16 +484,18 @@ mod tests {
         LaunchOptions::from_map(value.as_object().unwrap())
     }
 
+    /// Spec: M10
     #[test]
-    fn m10_without_options_there_are_three_supervised_agents() {
+    fn without_options_there_are_three_supervised_agents() {
         let options = read(json!({})).unwrap();
         assert_eq!((options.agents, options.dbservers, options.coordinators), (3, 0, 0));
         assert!(options.supervision && !options.wait_for_sync && options.dump_agency_on_error);
         assert_eq!(options.backend, BackendKind::Processes);
     }
 
+    /// Spec: M11
     #[test]
-    fn m11_an_even_number_of_agents_is_rejected() {
+    fn an_even_number_of_agents_is_rejected() {
         for agents in [0, 2, 4, 100] {
             let error = read(json!({ "agents": agents })).unwrap_err();
             assert_eq!(error.kind(), "usage.agency_size", "{agents}");

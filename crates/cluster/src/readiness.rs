@@ -47,8 +47,9 @@ mod tests {
 
     use super::*;
 
+    /// Spec: S1
     #[test]
-    fn s1_a_member_is_ready_when_it_is_registered_and_in_good_health() {
+    fn a_member_is_ready_when_it_is_registered_and_in_good_health() {
         let mut tree = json!({ "arango": {
             "Current": { "DBServers": { "x": "none" }, "ServersRegistered": { "x": {} } },
             "Supervision": { "Health": { "x": { "Status": "GOOD", "SyncStatus": "SERVING" } } },

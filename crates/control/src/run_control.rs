@@ -793,8 +793,9 @@ mod tests {
         assert_eq!(control.clamp(Duration::from_secs(7)), Duration::from_secs(7));
     }
 
+    /// Spec: M9
     #[test]
-    fn m9_a_deadline_within_another_never_extends_it_and_gives_it_back() {
+    fn a_deadline_within_another_never_extends_it_and_gives_it_back() {
         let control = RunControl::in_environment(Environment::virtual_time());
         control.set_script_timeout(Some(Duration::from_secs(10)));
         control.with_script_timeout(Duration::from_secs(60), || {
@@ -823,8 +824,9 @@ mod tests {
         );
     }
 
+    /// Spec: M9
     #[test]
-    fn m9_a_deadline_that_was_ended_below_inner_ones_stays_passed_with_its_reason() {
+    fn a_deadline_that_was_ended_below_inner_ones_stays_passed_with_its_reason() {
         let passed = |reason: &str| {
             Err(Stop::ScriptDeadline {
                 reason: reason.to_owned(),
@@ -872,8 +874,9 @@ mod tests {
         assert_eq!(control.check(), Err(Stop::Deadline));
     }
 
+    /// Spec: D3
     #[test]
-    fn d3_script_deadline_lets_the_pause_end_normally_and_the_next_call_fail() {
+    fn script_deadline_lets_the_pause_end_normally_and_the_next_call_fail() {
         let control = RunControl::in_environment(Environment::virtual_time());
         control.set_script_timeout(Some(Duration::from_millis(30)));
         assert_eq!(control.sleep(Duration::from_secs(60)), Ok(()));
@@ -904,8 +907,9 @@ mod tests {
         let _ = RunControl::default().run_detached(|| panic!("a bug"));
     }
 
+    /// Spec: D12
     #[test]
-    fn d12_an_expired_script_deadline_keeps_its_reason_until_it_is_reset() {
+    fn an_expired_script_deadline_keeps_its_reason_until_it_is_reset() {
         let control = RunControl::default();
         let shared = control.clone();
         let sleeper = std::thread::spawn(move || shared.sleep(Duration::from_secs(60)));

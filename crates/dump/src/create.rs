@@ -298,8 +298,9 @@ impl DumpDeduplicator {
 mod tests {
     use super::*;
 
+    /// Spec: MD102
     #[test]
-    fn md102_there_is_one_dump_for_each_reason_and_a_failure_does_not_count() {
+    fn there_is_one_dump_for_each_reason_and_a_failure_does_not_count() {
         let reasons = DumpDeduplicator::default();
         let once = |reason: &str, test: &str, works: bool| {
             reasons.dump_once(["1", reason, test], || if works { Ok(7) } else { Err("no") })

@@ -308,8 +308,9 @@ mod tests {
         );
     }
 
+    /// Spec: M13
     #[test]
-    fn m13_only_whole_names_are_secret() {
+    fn only_whole_names_are_secret() {
         for name in [
             "JWT",
             "Authorization",
@@ -330,8 +331,9 @@ mod tests {
         }
     }
 
+    /// Spec: M13
     #[test]
-    fn m13_members_and_options_are_masked_by_their_names() {
+    fn members_and_options_are_masked_by_their_names() {
         let text = r#"{"a": ["--server.password", "HIDE", "--b", "c", "--server.jwt-secret=HIDE"], "token": "HIDE"}"#;
         let mut value = json!([serde_json::from_str::<Value>(text).unwrap(), {"jwt": [1], "secret": null}]);
         mask_json("", &mut value, DATA_MASK);

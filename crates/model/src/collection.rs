@@ -223,8 +223,9 @@ mod tests {
         from_value(&Value::from(json)).unwrap()
     }
 
+    /// Spec: cluster-model.md §6.2
     #[test]
-    fn c6_2_a_collection_is_written_as_it_was_read() {
+    fn a_collection_is_written_as_it_was_read() {
         let json = json!({
             "groupId": 1999, "id": "2000", "name": "c", "type": 2, "isSystem": false, "schema": null,
             "indexes": [{"id": "0", "type": "primary", "fields": ["_key"]}], "shardKeys": ["_key"],
@@ -237,8 +238,9 @@ mod tests {
         assert_eq!(serde_json::to_value(collection(target.clone())).unwrap(), target);
     }
 
+    /// Spec: cluster-model.md §6.5
     #[test]
-    fn c6_5_smart_edges_are_virtual_and_their_children_are_not() {
+    fn smart_edges_are_virtual_and_their_children_are_not() {
         let is_virtual = |rest: Json| {
             let mut json = json!({"id": "1", "name": "e", "type": 3});
             json.as_object_mut().unwrap().extend(rest.as_object().unwrap().clone());
@@ -272,8 +274,9 @@ mod group_tests {
         from_value(&Value::from(json))
     }
 
+    /// Spec: cluster-model.md §6.3
     #[test]
-    fn c6_3_a_group_is_written_as_it_was_read() {
+    fn a_group_is_written_as_it_was_read() {
         let json = json!({
             "id": 1999, "leader": "2000", "version": 1, "collections": {"2000": {}, "2001": {}},
             "attributes": {

@@ -290,8 +290,9 @@ impl Transaction {
 mod tests {
     use super::*;
 
+    /// Spec: cluster-model.md §7.1
     #[test]
-    fn c7_1_a_job_has_a_type_and_its_key_as_id() {
+    fn a_job_has_a_type_and_its_key_as_id() {
         const ID_MISMATCH: Result<(), &str> = Err("the jobId is not the key of the job");
         let read = |entry: Json| Job::read(JobState::ToDo, "7", &entry.into()).check();
         assert_eq!(read(json!({"type": "x", "jobId": "7"})), Ok(()));
@@ -313,8 +314,9 @@ mod tests {
         assert_eq!((unknown.kind(), unknown.type_name()), (None, "splitShard"));
     }
 
+    /// Spec: cluster-model.md §7.1
     #[test]
-    fn c7_1_a_job_moves_unchanged_except_for_added_keys() {
+    fn a_job_moves_unchanged_except_for_added_keys() {
         let entry = json!({"type": "x", "jobId": "7", "more": {"a": []}});
         let job = Job::read(JobState::ToDo, "7", &entry.into());
         let started = job.start(SystemTime::UNIX_EPOCH, json!({"expectedVersion": 2}));

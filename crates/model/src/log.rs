@@ -394,8 +394,9 @@ mod tests {
         from_value(&Value::from(json))
     }
 
+    /// Spec: S13
     #[test]
-    fn s13_a_target_with_an_unknown_or_a_missing_attribute_is_unreadable() {
+    fn a_target_with_an_unknown_or_a_missing_attribute_is_unreadable() {
         let good = json!({
             "id": 1, "participants": {"PRMR-a": {}, "PRMR-b": {"forced": true}},
             "config": {"writeConcern": 2, "waitForSync": false},

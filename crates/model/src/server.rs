@@ -349,8 +349,9 @@ mod tests {
 
     use super::*;
 
+    /// Spec: cluster-model.md §7.4
     #[test]
-    fn c7_4_a_replacement_is_good_and_neither_locked_nor_in_maintenance() {
+    fn a_replacement_is_good_and_neither_locked_nor_in_maintenance() {
         let can_take_over = |id: &str, status: &str, lock: Json, maintenance: Json| {
             let tree = Tree::from(json!({"arango": {
                 "Plan": {"DBServers": {"A": "none"}},

@@ -594,8 +594,9 @@ mod tests {
         }}))
     }
 
+    /// Spec: cluster-model.md §6.2
     #[test]
-    fn c6_2_a_collection_has_logs_by_its_database_or_its_group() {
+    fn a_collection_has_logs_by_its_database_or_its_group() {
         let tree = tree(json!({}));
         let has_logs: Vec<_> = tree
             .collections()

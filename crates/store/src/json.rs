@@ -211,8 +211,9 @@ mod tests {
         parse(text.as_bytes()).unwrap()
     }
 
+    /// Spec: W31
     #[test]
-    fn w31_numbers_keep_type_and_value() {
+    fn numbers_keep_type_and_value() {
         for (text, value, written) in [
             ("1", Value::Int(1), "1"),
             ("1.0", Value::Double(1.0), "1"),
@@ -234,8 +235,9 @@ mod tests {
         }
     }
 
+    /// Spec: W31
     #[test]
-    fn w31_integers_beyond_64_bits_become_doubles() {
+    fn integers_beyond_64_bits_become_doubles() {
         assert_eq!(
             parsed("18446744073709551616"),
             Value::Double(18_446_744_073_709_551_616.0)
@@ -267,8 +269,9 @@ mod tests {
         assert_eq!(parsed(r#""\u00e9\ud83d\ude00""#), "é😀".into());
     }
 
+    /// Spec: V4
     #[test]
-    fn v4_a_duplicate_key_is_rejected() {
+    fn a_duplicate_key_is_rejected() {
         for text in [
             r#"{"a":1,"a":2}"#,
             r#"[{"x":{"a":1,"b":0,"a":2}}]"#,

@@ -59,8 +59,9 @@ mod tests {
         assert_eq!(segments("/").count() + segments("").count(), 0);
     }
 
+    /// Spec: W27
     #[test]
-    fn w27_keys_that_share_a_textual_prefix_do_not_overlap() {
+    fn keys_that_share_a_textual_prefix_do_not_overlap() {
         assert!(overlap("/a/b", "/a/b/c") && overlap("/a/b", "a") && overlap("/a", "/"));
         assert!(!overlap("/bu", "/bux"));
     }

@@ -76,8 +76,9 @@ mod tests {
         tags.skip_reason(Path::new(file), named).is_none()
     }
 
+    /// Spec: M89
     #[test]
-    fn m89_markers_leave_files_out_and_files_that_are_named_are_run() {
+    fn markers_leave_files_out_and_files_that_are_named_are_run() {
         let tags = |skipped: &[&str], only: &[&str]| {
             let words = |words: &[&str]| words.iter().map(|word| (*word).to_owned()).collect();
             FileTags {
@@ -105,8 +106,9 @@ mod tests {
         }
     }
 
+    /// Spec: M89
     #[test]
-    fn m89_tags_follow_from_the_deployment() {
+    fn tags_follow_from_the_deployment() {
         let running = |features: Option<Features>| {
             let mut files = vec!["a-cluster", "a-noncluster", "a-fp", "a-r2", "a-sjsapi", "a-fpu"];
             files.retain(|file| unmet_tag(file.as_ref(), || Some(features?.is_single), || features).is_none());

@@ -262,8 +262,9 @@ mod tests {
         snapshot
     }
 
+    /// Spec: M88
     #[test]
-    fn m88_only_new_entries_of_enabled_checks_are_reported() {
+    fn only_new_entries_of_enabled_checks_are_reported() {
         let before = snapshot(&[("agency", "a")]);
         let after = snapshot(&[("agency", "a"), ("agency", "b"), ("servers", "c")]);
         let new = after.added_since(&before);
@@ -278,8 +279,9 @@ mod tests {
         assert!(before.added_since(&after).is_empty());
     }
 
+    /// Spec: M88
     #[test]
-    fn m88_keys_below_testing_are_reported_except_the_markers_of_tests() {
+    fn keys_below_testing_are_reported_except_the_markers_of_tests() {
         let tree = serde_json::json!({"arango": {"Testing": {"suite~test_a": {"Begin": "1"}, "other": 1}}});
         let left = StateSnapshot::of_tree(&tree).added_since(&snapshot(&[]));
         assert_eq!(left, snapshot(&[("marks", "the key Testing/other")]));

@@ -259,8 +259,9 @@ mod tests {
         assert!(!failed.selects("b", "test_y") && !failed.may_select_from("c"));
     }
 
+    /// Spec: M89
     #[test]
-    fn m89_shards_partition_the_sorted_files() {
+    fn shards_partition_the_sorted_files() {
         for (text, files) in [("1/3", [0, 3]), ("2/3", [1, 4]), ("3/3", [2, 5])] {
             let shard = TestShard::parse(text).unwrap();
             assert!((0..6).filter(|file| shard.contains(*file)).eq(files), "{text}");

@@ -26,8 +26,9 @@ fn run(host: &Host, folder: &tempfile::TempDir, url: &str, script: &str) -> Resu
     }
 }
 
+/// Spec: M72
 #[test]
-fn m72_a_dump_is_created_after_the_scripts_deadline_which_stays_in_force() {
+fn a_dump_is_created_after_the_scripts_deadline_which_stays_in_force() {
     let server = mock_agent("{}", "{}", "{}");
     let folder = tempfile::tempdir().unwrap();
     let result = run(
@@ -49,8 +50,9 @@ fn m72_a_dump_is_created_after_the_scripts_deadline_which_stays_in_force() {
     assert_eq!(file_names(folder.path()), ["agencydump_0.zip"]);
 }
 
+/// Spec: M72
 #[test]
-fn m72_a_dump_takes_at_most_a_tenth_of_the_test_timeout() {
+fn a_dump_takes_at_most_a_tenth_of_the_test_timeout() {
     let network = MockNetwork::new();
     let silent = network.serve(|_| MockResponse::Hang);
     let folder = tempfile::tempdir().unwrap();
@@ -65,8 +67,9 @@ fn m72_a_dump_takes_at_most_a_tenth_of_the_test_timeout() {
     assert_eq!(file_names(folder.path()), ["agencydump_0.zip"]);
 }
 
+/// Spec: M72
 #[test]
-fn m72_the_deadline_of_the_run_ends_a_dump() {
+fn the_deadline_of_the_run_ends_a_dump() {
     let silent = MockServer::start(|_| MockResponse::Hang);
     let folder = tempfile::tempdir().unwrap();
     let host = host().deadline(Duration::from_millis(700)).build().unwrap();
@@ -76,8 +79,9 @@ fn m72_the_deadline_of_the_run_ends_a_dump() {
     assert!(file_names(folder.path()).is_empty());
 }
 
+/// Spec: M73
 #[test]
-fn m73_a_disabled_dump_sends_and_writes_nothing() {
+fn a_disabled_dump_sends_and_writes_nothing() {
     let server = mock_agent("{}", "{}", "{}");
     let folder = tempfile::tempdir().unwrap();
     let script = r#"
@@ -95,8 +99,9 @@ fn m73_a_disabled_dump_sends_and_writes_nothing() {
     assert!(file_names(folder.path()).is_empty());
 }
 
+/// Spec: MD102
 #[test]
-fn md102_there_is_one_dump_per_reason_and_failed_test() {
+fn there_is_one_dump_per_reason_and_failed_test() {
     let server = mock_agent("{}", "{}", "{}");
     let folder = tempfile::tempdir().unwrap();
     let script = r#"
@@ -115,8 +120,9 @@ fn md102_there_is_one_dump_per_reason_and_failed_test() {
     assert_eq!(file_names(folder.path()).len(), 4);
 }
 
+/// Spec: M70
 #[test]
-fn m70_dumps_of_two_clusters_have_different_names() {
+fn dumps_of_two_clusters_have_different_names() {
     let folder = tempfile::tempdir().unwrap();
     let host = host().target(LaunchOptions::embedded(1, 0, 0)).build().unwrap();
     let script = r#"
@@ -134,8 +140,9 @@ fn m70_dumps_of_two_clusters_have_different_names() {
     assert_eq!(file_names(folder.path()).len(), 3);
 }
 
+/// Spec: M71
 #[test]
-fn m71_crashed_agents_are_skipped_with_the_reason() {
+fn crashed_agents_are_skipped_with_the_reason() {
     let folder = tempfile::tempdir().unwrap();
     let host = host()
         .target(LaunchOptions::simulated(3, 0, 0))

@@ -29,8 +29,9 @@ fn error_kinds(agent: &Value) -> Vec<&str> {
     errors.iter().map(|error| error["kind"].as_str().unwrap()).collect()
 }
 
+/// Spec: MD101
 #[test]
-fn md101_a_dump_has_the_tree_of_each_agent_and_a_manifest() {
+fn a_dump_has_the_tree_of_each_agent_and_a_manifest() {
     let cluster = Cluster::launch(LaunchOptions::simulated(3, 0, 0).with_seed(1)).unwrap();
     let client = cluster.agency().unwrap();
     client.set("Test/dump", 17.into()).unwrap();
@@ -80,8 +81,9 @@ fn md101_a_dump_has_the_tree_of_each_agent_and_a_manifest() {
     );
 }
 
+/// Spec: M71
 #[test]
-fn m71_failing_agents_do_not_affect_the_files_of_others() {
+fn failing_agents_do_not_affect_the_files_of_others() {
     let good = mock_agent(
         r#"{"leaderId":"A","configuration":{"id":"A"}}"#,
         r#"{"log":[]}"#,
@@ -210,8 +212,9 @@ fn an_agent_that_loses_leadership_is_dumped_from_its_store() {
     assert_eq!(parse(&files["agencyPlan_failing.error.json"])["status"], 307);
 }
 
+/// Spec: MD105
 #[test]
-fn md105_a_suspended_agent_gets_no_request_but_is_in_the_manifest() {
+fn a_suspended_agent_gets_no_request_but_is_in_the_manifest() {
     let silent = MockServer::start(|_| MockResponse::Hang);
     let mut suspended = agent("agent1", Some(7), &silent.url);
     suspended.state = AgentProcessState::Suspended;
@@ -227,8 +230,9 @@ fn md105_a_suspended_agent_gets_no_request_but_is_in_the_manifest() {
     assert!(record.files.is_empty() && record.errors.is_empty());
 }
 
+/// Spec: M70
 #[test]
-fn m70_a_dump_never_replaces_another_one() {
+fn a_dump_never_replaces_another_one() {
     let agent_server = mock_agent("{}", r#"{"log":[]}"#, "{}");
     let client = client(&agent_server.url, ClientAuth::None);
     let agents = [agent("a", None, &agent_server.url)];
@@ -257,8 +261,9 @@ fn m70_a_dump_never_replaces_another_one() {
     }
 }
 
+/// Spec: M70
 #[test]
-fn m70_an_existing_file_is_not_overwritten() {
+fn an_existing_file_is_not_overwritten() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("mine.zip");
     std::fs::write(&path, "mine").unwrap();
@@ -273,8 +278,9 @@ fn m70_an_existing_file_is_not_overwritten() {
     assert_eq!(file_names(folder.path()), ["mine.zip"]);
 }
 
+/// Spec: M13
 #[test]
-fn m13_a_dump_has_no_secrets_of_the_run() {
+fn a_dump_has_no_secrets_of_the_run() {
     let secret = "sesame/open\"now";
     let auth = ClientAuth::secret(JwtSecret::new(secret.as_bytes()).unwrap());
 
@@ -315,8 +321,9 @@ fn m13_a_dump_has_no_secrets_of_the_run() {
     }
 }
 
+/// Spec: M27
 #[test]
-fn m27_a_redirect_is_a_response() {
+fn a_redirect_is_a_response() {
     let other = mock_agent("{}", "{}", "{}");
     let location = format!("{}/_api/agency/state", other.url);
     let redirecting = MockServer::start(move |_| redirect(307, &location));
@@ -339,8 +346,9 @@ fn only_the_last_agent_responded(dump: &CompletedDump) -> bool {
     timed_out && records[2].files.len() == 3
 }
 
+/// Spec: M72
 #[test]
-fn m72_unresponsive_agents_are_limited_by_the_total_timeout() {
+fn unresponsive_agents_are_limited_by_the_total_timeout() {
     let silent = MockServer::start(|_| MockResponse::Hang);
     let trickling =
         MockServer::start(|_| MockResponse::Trickle(b"HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\n".to_vec()));
@@ -423,8 +431,9 @@ fn a_cancelled_dump_leaves_no_files() {
     assert!(file_names(folder.path()).is_empty());
 }
 
+/// Spec: MD104
 #[test]
-fn md104_files_of_agents_with_similar_names_do_not_collide() {
+fn files_of_agents_with_similar_names_do_not_collide() {
     let server = mock_agent("{}", "{}", "{}");
     let agents: Vec<DumpTarget> = ["a/b", "a b", "a_b"].map(|name| agent(name, None, &server.url)).into();
     let folder = tempfile::tempdir().unwrap();

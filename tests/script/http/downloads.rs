@@ -17,8 +17,9 @@ fn download(directory: &Path, name: &str, options: &str) -> String {
     )
 }
 
+/// Spec: H22
 #[test]
-fn h22_a_failed_download_keeps_the_existing_file() {
+fn a_failed_download_keeps_the_existing_file() {
     let responses = [
         &b"HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\npart"[..],
         b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n4\r\npart\r\n",
@@ -45,8 +46,9 @@ fn h22_a_failed_download_keeps_the_existing_file() {
     }
 }
 
+/// Spec: H22
 #[test]
-fn h22_directories_and_links_count_as_existing_files() {
+fn directories_and_links_count_as_existing_files() {
     let server = MockServer::start(|_| respond(200, &[], "content"));
     let directory = tempfile::tempdir().unwrap();
     std::fs::create_dir(directory.path().join("directory")).unwrap();
@@ -66,8 +68,9 @@ fn h22_directories_and_links_count_as_existing_files() {
     assert_eq!(file_names(directory.path()), ["directory", "link"]);
 }
 
+/// Spec: H22
 #[test]
-fn h22_a_file_created_during_the_download_is_not_replaced() {
+fn a_file_created_during_the_download_is_not_replaced() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("file");
     let same_path = path.clone();
@@ -85,8 +88,9 @@ fn h22_a_file_created_during_the_download_is_not_replaced() {
     assert_eq!(file_names(directory.path()), ["file"]);
 }
 
+/// Spec: H22
 #[test]
-fn h22_a_replaced_file_keeps_its_mode_and_a_link_its_target() {
+fn a_replaced_file_keeps_its_mode_and_a_link_its_target() {
     use std::os::unix::fs::PermissionsExt as _;
 
     let server = MockServer::start(|_| respond(200, &[], "new"));
@@ -102,8 +106,9 @@ fn h22_a_replaced_file_keeps_its_mode_and_a_link_its_target() {
     assert_eq!(std::fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o600);
 }
 
+/// Spec: H22
 #[test]
-fn h22_the_body_of_an_error_is_stored_on_request() {
+fn the_body_of_an_error_is_stored_on_request() {
     let server = MockServer::start(|_| respond(503, &[], "why"));
     let directory = tempfile::tempdir().unwrap();
     let response = eval_response(&server.url, &download(directory.path(), "file", "body_on_error: true"));
@@ -111,8 +116,9 @@ fn h22_the_body_of_an_error_is_stored_on_request() {
     assert_eq!(std::fs::read(directory.path().join("file")).unwrap(), b"why");
 }
 
+/// Spec: H22
 #[test]
-fn h22_large_bodies_are_identical_with_every_framing() {
+fn large_bodies_are_identical_with_every_framing() {
     // The bytes come from a multiplicative hash, so that misplaced parts of the body do not look alike.
     let body: Vec<u8> = (0..3_000_000_u32)
         .map(|n| (n.wrapping_mul(2_654_435_761) >> 24) as u8)
@@ -178,8 +184,9 @@ fn resetting_server(headers: &'static [u8]) -> String {
     url.replace("http:", "h2:")
 }
 
+/// Spec: H22
 #[test]
-fn h22_a_part_of_a_body_is_no_download_over_http2() {
+fn a_part_of_a_body_is_no_download_over_http2() {
     for length in [&b"\x0f\x0d\x03100"[..], b""] {
         let directory = tempfile::tempdir().unwrap();
         let kind = super::raised_kind(&resetting_server(length), &download(directory.path(), "file", ""));

@@ -107,8 +107,9 @@ impl Caller {
 
 const CALLS: &[&str] = &["http::get(url)", "http::download(url, path)"];
 
+/// Spec: H24
 #[test]
-fn h24_a_server_that_never_responds() {
+fn a_server_that_never_responds() {
     let calls = [
         "http::get(url)",
         "http::head(url)",
@@ -118,14 +119,16 @@ fn h24_a_server_that_never_responds() {
     Caller::new().assert_all_stop(&silent(), &calls);
 }
 
+/// Spec: H24
 #[test]
-fn h24_slow_headers_do_not_extend_the_timeout() {
+fn slow_headers_do_not_extend_the_timeout() {
     Caller::new().assert_all_stop(&trickle(b"HTTP/1.1 200 OK\r\nX-A: ", b"x", SLOW), CALLS);
     Caller::new().assert_stops(StopCause::RunDeadline, &trickle(b"H", b"T", SLOW), CALLS[0]);
 }
 
+/// Spec: H24
 #[test]
-fn h24_a_slow_body_does_not_extend_the_timeout() {
+fn a_slow_body_does_not_extend_the_timeout() {
     let caller = Caller::new();
     for head in [
         &b"HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nab"[..],
@@ -142,8 +145,9 @@ fn h24_a_slow_body_does_not_extend_the_timeout() {
     caller.assert_all_stop(&trickle(chunked, b"1\r\na\r\n", SLOW), CALLS);
 }
 
+/// Spec: H24
 #[test]
-fn h24_endless_headers_and_bodies() {
+fn endless_headers_and_bodies() {
     let caller = Caller::new();
     let short = Duration::from_millis(2);
     for url in [
@@ -156,14 +160,16 @@ fn h24_endless_headers_and_bodies() {
     }
 }
 
+/// Spec: H24
 #[test]
-fn h24_a_server_that_stops_reading_a_large_body() {
+fn a_server_that_stops_reading_a_large_body() {
     let calls = ["http::post(url, body)", "http::put(url, body)"];
     Caller::new().assert_all_stop(&silent(), &calls);
 }
 
+/// Spec: H24
 #[test]
-fn h24_an_incomplete_tls_handshake() {
+fn an_incomplete_tls_handshake() {
     let caller = Caller::new();
     caller.assert_all_stop(&silent().replace("http://", "https://"), CALLS);
 
@@ -172,15 +178,17 @@ fn h24_an_incomplete_tls_handshake() {
     caller.assert_all_stop(&slow, &["http::get(url)"]);
 }
 
+/// Spec: H24
 #[test]
-fn h24_endless_redirects() {
+fn endless_redirects() {
     let server = MockServer::start(|_| redirect(307, "/again"));
     let calls = ["http::get(url, #{ max_redirects: 1000000 })"];
     Caller::new().assert_all_stop(&server.url, &calls);
 }
 
+/// Spec: H24
 #[test]
-fn h24_a_server_with_a_full_backlog() {
+fn a_server_with_a_full_backlog() {
     let full = FullBacklog::new();
     Caller::new().assert_all_stop(&format!("http://{}", full.address), CALLS);
 }

@@ -76,8 +76,9 @@ fn assert_times_out(url: &str, script: &str, part: &str) {
     assert!(elapsed < limit + Duration::from_secs(8), "{script}: {elapsed:?}");
 }
 
+/// Spec: H1, H2, H3
 #[test]
-fn h1_h2_h3_responses_have_all_members_for_every_status() {
+fn responses_have_all_members_for_every_status() {
     let server = MockServer::start(|request| match request.target.as_str() {
         "/404" => respond(404, &[("X-A", "b")], "gone"),
         "/204" => MockResponse::Raw(b"HTTP/1.1 204 No Content\r\n\r\n".to_vec()),
@@ -111,8 +112,9 @@ fn a_request_without_a_response_throws() {
     );
 }
 
+/// Spec: H4
 #[test]
-fn h4_a_closed_port_is_code_500_with_the_system_error() {
+fn a_closed_port_is_code_500_with_the_system_error() {
     let response = eval_response(&closed_port(), "http::get(url, #{ arangosh_defaults: true })");
     assert_eq!(
         (response["code"].as_int().unwrap(), text(&response, "transport_error")),
@@ -131,8 +133,9 @@ fn h4_a_closed_port_is_code_500_with_the_system_error() {
     assert!(response["body"].is_unit() && response["headers"].as_map_ref().unwrap().is_empty());
 }
 
+/// Spec: H5
 #[test]
-fn h5_a_timeout_is_code_500() {
+fn a_timeout_is_code_500() {
     let server = MockServer::start(|_| MockResponse::Hang);
     assert_times_out(
         &server.url,
@@ -141,8 +144,9 @@ fn h5_a_timeout_is_code_500() {
     );
 }
 
+/// Spec: H6, H7
 #[test]
-fn h6_h7_closed_and_reset_connections_have_different_messages() {
+fn closed_and_reset_connections_have_different_messages() {
     let closing = MockServer::start(|_| MockResponse::RawClose(Vec::new()));
     for script in [
         "http::get(url, #{ arangosh_defaults: true })",
@@ -160,8 +164,9 @@ fn h6_h7_closed_and_reset_connections_have_different_messages() {
     assert_eq!(text(&response, "transport_error"), "read");
 }
 
+/// Spec: H6
 #[test]
-fn h6_a_request_on_a_reused_connection_is_not_retried() {
+fn a_request_on_a_reused_connection_is_not_retried() {
     let server = MockServer::start(|request| match request.target.as_str() {
         "/first" => respond(200, &[], ""),
         _ => MockResponse::RawClose(Vec::new()),
@@ -181,8 +186,9 @@ fn h6_a_request_on_a_reused_connection_is_not_retried() {
     assert_eq!(connections, [0, 0, 1, 1], "each request once, on the reused connection");
 }
 
+/// Spec: H8
 #[test]
-fn h8_a_timeout_of_zero_is_code_504_without_a_connection() {
+fn a_timeout_of_zero_is_code_504_without_a_connection() {
     let server = MockServer::start(|_| respond(200, &[], ""));
     for timeout in ["0", "0.0", "-1", "-0.5"] {
         let response = eval_response(
@@ -197,8 +203,9 @@ fn h8_a_timeout_of_zero_is_code_504_without_a_connection() {
     assert!(server.requests().is_empty());
 }
 
+/// Spec: H10, H12
 #[test]
-fn h10_h12_the_number_of_redirects_is_limited() {
+fn the_number_of_redirects_is_limited() {
     let server = MockServer::start(|_| redirect(307, "/again"));
 
     let script = "http::get(url, #{ follow_redirects: false }).headers.location";
@@ -213,15 +220,17 @@ fn h10_h12_the_number_of_redirects_is_limited() {
     assert_eq!(raised_kind(&server.url, script), "http.too_many_redirects");
 }
 
+/// Spec: H13
 #[test]
-fn h13_a_redirect_without_location_raises_4() {
+fn a_redirect_without_location_raises_4() {
     let server = MockServer::start(|_| respond(302, &[], ""));
     assert_eq!(raised(&server.url, "http::get(url)").0, 4);
     assert_eq!(raised_kind(&server.url, "http::get(url)"), "http.bad_redirect");
 }
 
+/// Spec: H16
 #[test]
-fn h16_a_token_takes_precedence_over_a_user_name() {
+fn a_token_takes_precedence_over_a_user_name() {
     let server = MockServer::start(|_| json(200, "{}"));
     let _ = run(&server.url, "http::get(url, #{ jwt_token: `T`, username: `root` })");
     let _ = run(&server.url, "http::get(url, #{ username: `root`, password: `pw` })");
@@ -230,8 +239,9 @@ fn h16_a_token_takes_precedence_over_a_user_name() {
     assert_eq!(requests[1].header("authorization"), Some("Basic cm9vdDpwdw=="));
 }
 
+/// Spec: H18
 #[test]
-fn h18_blobs_hold_the_exact_bytes() {
+fn blobs_hold_the_exact_bytes() {
     let server =
         MockServer::start(|_| MockResponse::Raw(b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n\xff\x00".to_vec()));
     assert_eq!(
@@ -251,8 +261,9 @@ pub(crate) fn velocypack_response(body: &[u8]) -> MockResponse {
     MockResponse::Raw([head.as_bytes(), body].concat())
 }
 
+/// Spec: H19
 #[test]
-fn h19_velocypack_is_converted_to_json() {
+fn velocypack_is_converted_to_json() {
     let value = serde_json::json!({ "a": [1, 1.0, null], "b": "ü" });
     let expected = value.to_string();
     let server = MockServer::start(move |request| match request.target.as_str() {
@@ -286,8 +297,9 @@ fn h19_velocypack_is_converted_to_json() {
     assert!(!path.exists());
 }
 
+/// Spec: H19
 #[test]
-fn h19_large_velocypack_is_converted_to_json() {
+fn large_velocypack_is_converted_to_json() {
     let value = serde_json::Value::from(vec!["0123456789"; 200_000]);
     let expected = value.to_string();
     let packed = agencysh_store::vpack::encode(&value.into());
@@ -300,8 +312,9 @@ fn h19_large_velocypack_is_converted_to_json() {
     assert!(std::fs::read_to_string(path).unwrap() == expected);
 }
 
+/// Spec: H20, H21
 #[test]
-fn h20_h21_other_urls_are_rejected() {
+fn other_urls_are_rejected() {
     for url in ["ftp://x", "tcp://x", "vst://x", "no url"] {
         assert_eq!(raised(url, "http::get(url)").1, "SyntaxError", "{url}");
     }
@@ -309,8 +322,9 @@ fn h20_h21_other_urls_are_rejected() {
     assert_eq!(raised("/_api/version", "http::get(url)").0, 2001);
 }
 
+/// Spec: H22
 #[test]
-fn h22_downloads_are_written_completely_or_not_at_all() {
+fn downloads_are_written_completely_or_not_at_all() {
     let server = MockServer::start(|request| match request.target.as_str() {
         "/404" => respond(404, &[], "gone"),
         _ => respond(200, &[], "content"),
@@ -332,8 +346,9 @@ fn h22_downloads_are_written_completely_or_not_at_all() {
     assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 1);
 }
 
+/// Spec: H23
 #[test]
-fn h23_a_self_signed_server_needs_the_option_insecure_except_in_arangosh() {
+fn a_self_signed_server_needs_the_option_insecure_except_in_arangosh() {
     let url = start_tls(|_| respond(200, &[], "hi"));
     assert_eq!(run(&url, "http::get(url, #{ insecure: true }).body").to_string(), "hi");
 
@@ -399,8 +414,9 @@ fn a_token_for_https_is_not_sent_after_a_redirect_to_http() {
     assert!(plain.requests().is_empty());
 }
 
+/// Spec: H23
 #[test]
-fn h23_http_to_a_tls_port_and_the_reverse_are_reported() {
+fn http_to_a_tls_port_and_the_reverse_are_reported() {
     let plain = trickle(b"HTTP/1.1 400 Bad Request\r\n\r\n", b"x", Duration::from_millis(3));
     let response = eval_response(
         &plain.replace("http://", "https://"),
@@ -421,8 +437,9 @@ fn h23_http_to_a_tls_port_and_the_reverse_are_reported() {
     assert!(text(&response, "message").contains("requires TLS"), "{response:?}");
 }
 
+/// Spec: H24, D4
 #[test]
-fn h24_d4_the_script_deadline_ends_a_request_and_the_next_one_raises_it() {
+fn the_script_deadline_ends_a_request_and_the_next_one_raises_it() {
     let server = MockServer::start(|_| MockResponse::Hang);
     let control = RunControl::default();
     let attempt = |timeout: Duration| {
@@ -444,8 +461,9 @@ fn h24_d4_the_script_deadline_ends_a_request_and_the_next_one_raises_it() {
     assert_eq!(error["error_num"].as_int().unwrap(), 36);
 }
 
+/// Spec: H25
 #[test]
-fn h25_every_framing_is_read_and_large_bodies_are_rejected() {
+fn every_framing_is_read_and_large_bodies_are_rejected() {
     let server = MockServer::start(|request| {
         let bytes: &[u8] = match request.target.as_str() {
             "/chunked" => b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n2\r\nde\r\n0\r\n\r\n",
@@ -480,8 +498,9 @@ fn h25_every_framing_is_read_and_large_bodies_are_rejected() {
     }
 }
 
+/// Spec: H1
 #[test]
-fn h1_header_names_are_lower_case_and_the_last_duplicate_counts() {
+fn header_names_are_lower_case_and_the_last_duplicate_counts() {
     let server = MockServer::start(|_| respond(200, &[("X-One", "a"), ("x-ONE", "b")], ""));
     let response = eval_response(&server.url, "http::get(url)");
     assert_eq!(text(&response, "message"), "OK");
@@ -489,8 +508,9 @@ fn h1_header_names_are_lower_case_and_the_last_duplicate_counts() {
     assert_eq!(text(&response, "url"), server.url);
 }
 
+/// Spec: H26
 #[test]
-fn h26_method_names_ignore_case() {
+fn method_names_ignore_case() {
     let server = MockServer::start(|_| json(200, "{}"));
     let _ = run(&server.url, "http::request(`oPtIoNs`, url)");
     assert_eq!(server.requests()[0].method, "OPTIONS");
@@ -533,8 +553,9 @@ fn errors_in_callbacks_are_unchanged() {
     assert_eq!(run(&server.url, script).to_string(), "mine 1");
 }
 
+/// Spec: H24
 #[test]
-fn h24_an_endless_response_ends_at_the_timeout() {
+fn an_endless_response_ends_at_the_timeout() {
     let short = Duration::from_millis(3);
     for url in [
         trickle(b"HTTP/1.1 200 OK\r\n\r\n", &[b'x'; 4096], Duration::ZERO),
@@ -546,8 +567,9 @@ fn h24_an_endless_response_ends_at_the_timeout() {
     }
 }
 
+/// Spec: H9
 #[test]
-fn h9_only_301_302_and_307_are_followed_with_method_and_body() {
+fn only_301_302_and_307_are_followed_with_method_and_body() {
     for (status, followed) in [(301, true), (302, true), (303, false), (307, true), (308, false)] {
         let server = MockServer::start(move |request| match request.target.as_str() {
             "/end" => respond(200, &[], "here"),
@@ -567,8 +589,9 @@ fn h9_only_301_302_and_307_are_followed_with_method_and_body() {
     }
 }
 
+/// Spec: H11
 #[test]
-fn h11_after_a_redirect_only_content_type_and_credentials_are_sent() {
+fn after_a_redirect_only_content_type_and_credentials_are_sent() {
     let end = MockServer::start(|_| respond(200, &[], ""));
     let target = format!("{}/end", end.url.replace("127.0.0.1", "localhost"));
     let server = MockServer::start(move |_| redirect(307, &target));
@@ -590,8 +613,9 @@ fn h11_after_a_redirect_only_content_type_and_credentials_are_sent() {
     assert_eq!(server.requests()[0].header("x-a"), Some("1"));
 }
 
+/// Spec: H13
 #[test]
-fn h13_a_relative_location_is_resolved_against_the_last_url() {
+fn a_relative_location_is_resolved_against_the_last_url() {
     let server = MockServer::start(|request| match request.target.as_str() {
         "/a/b/c" => redirect(302, "../d?x=1"),
         _ => respond(200, &[], ""),
@@ -600,8 +624,9 @@ fn h13_a_relative_location_is_resolved_against_the_last_url() {
     assert_eq!(last_url, format!("{}/a/d?x=1", server.url));
 }
 
+/// Spec: H14
 #[test]
-fn h14_a_request_has_one_body_and_get_and_head_have_none() {
+fn a_request_has_one_body_and_get_and_head_have_none() {
     let server = MockServer::start(|_| json(200, "{}"));
     for script in [
         "http::get(url, #{ body: `x` })",
@@ -623,8 +648,9 @@ fn h14_a_request_has_one_body_and_get_and_head_have_none() {
     assert_eq!(server.requests()[0].header("content-type"), Some("application/json"));
 }
 
+/// Spec: H15
 #[test]
-fn h15_content_length_follows_the_method() {
+fn content_length_follows_the_method() {
     let server = MockServer::start(|_| json(200, "{}"));
     let _ = run(
         &server.url,
@@ -637,8 +663,9 @@ fn h15_content_length_follows_the_method() {
     assert_eq!(requests[1].header("transfer-encoding"), None);
 }
 
+/// Spec: H16
 #[test]
-fn h16_a_user_in_the_url_becomes_basic_credentials() {
+fn a_user_in_the_url_becomes_basic_credentials() {
     let server = MockServer::start(|_| json(200, "{}"));
     let url = server.url.replace("http://", "http://r%6Fot:pw@");
     let response = eval_response(&url, "http::get(url)");
@@ -654,8 +681,9 @@ fn h16_a_user_in_the_url_becomes_basic_credentials() {
     assert_eq!(requests[1].header("authorization"), Some("bearer T"));
 }
 
+/// Spec: H17
 #[test]
-fn h17_gzip_and_deflate_are_decoded_in_files_too_and_a_user_agent_is_sent() {
+fn gzip_and_deflate_are_decoded_in_files_too_and_a_user_agent_is_sent() {
     let mut zlib = flate2::write::ZlibEncoder::new(Vec::new(), flate2::Compression::fast());
     zlib.write_all(b"packed").unwrap();
     let mut bare = flate2::write::DeflateEncoder::new(Vec::new(), flate2::Compression::fast());
@@ -716,8 +744,9 @@ fn a_failed_request_has_its_url_and_a_failed_download_no_body() {
     assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 0);
 }
 
+/// Spec: H22
 #[test]
-fn h22_a_downloaded_file_has_the_default_mode() {
+fn a_downloaded_file_has_the_default_mode() {
     use std::os::unix::fs::PermissionsExt as _;
 
     let server = MockServer::start(|_| respond(200, &[], "content"));

@@ -55,8 +55,9 @@ fn int(map: &Map, key: &str) -> i64 {
     map[key].as_int().unwrap()
 }
 
+/// Spec: A1
 #[test]
-fn a1_a_raw_response_has_the_parsed_and_the_original_body() {
+fn a_raw_response_has_the_parsed_and_the_original_body() {
     let value = json!({"a": [1, 2.5, null]});
     let sent = value.clone();
     let server = server(move |request| match request.target.as_str() {
@@ -92,8 +93,9 @@ fn a1_a_raw_response_has_the_parsed_and_the_original_body() {
 
 const CONFLICT: &str = r#"{"error":true,"code":412,"errorNum":1200,"errorMessage":"conflict"}"#;
 
+/// Spec: A2
 #[test]
-fn a2_an_error_body_sets_number_and_message_without_an_exception() {
+fn an_error_body_sets_number_and_message_without_an_exception() {
     let server = server(|request| match request.target.as_str() {
         "/_db/_system/bare" => respond(503, &[], ""),
         _ => respond_json(412, CONFLICT),
@@ -112,8 +114,9 @@ fn a2_an_error_body_sets_number_and_message_without_an_exception() {
     engine.assert_true("arango::head_raw(`/bare`).error_message == `Service Unavailable`");
 }
 
+/// Spec: A3
 #[test]
-fn a3_a_verb_returns_the_error_body_and_check_raises_it() {
+fn a_verb_returns_the_error_body_and_check_raises_it() {
     let body = r#"{"error":true,"code":404,"errorNum":1203,"errorMessage":"not here"}"#;
     let server = server(move |_| respond_json(404, body));
     let engine = connected_engine(&server);
@@ -143,8 +146,9 @@ fn a3_a_verb_returns_the_error_body_and_check_raises_it() {
     assert_eq!(engine.error_num("arango::check(#{ error: true })"), 1);
 }
 
+/// Spec: A4
 #[test]
-fn a4_check_returns_the_result_without_error_and_keeps_its_argument() {
+fn check_returns_the_result_without_error_and_keeps_its_argument() {
     let engine = TestEngine::new();
     engine.assert_true(
         "let r = #{ error: false, code: 200, x: 1 }; let c = arango::check(r);
@@ -176,8 +180,9 @@ fn respond_once(listener: TcpListener) -> JoinHandle<()> {
     })
 }
 
+/// Spec: A5
 #[test]
-fn a5_an_unreachable_server_is_code_0_and_works_again_when_it_is_back() {
+fn an_unreachable_server_is_code_0_and_works_again_when_it_is_back() {
     let address = format!("127.0.0.1:{}", reserve_ports(1));
     let first = respond_once(TcpListener::bind(&address).unwrap());
     let engine = TestEngine::new();
@@ -209,8 +214,9 @@ fn a5_an_unreachable_server_is_code_0_and_works_again_when_it_is_back() {
     second.join().unwrap();
 }
 
+/// Spec: A5
 #[test]
-fn a5_a_request_is_retried_only_before_it_was_sent() {
+fn a_request_is_retried_only_before_it_was_sent() {
     let server = server(|request| match request.target.as_str() {
         // The server closes the connection after its response.
         "/_db/_system/last" => MockResponse::RawClose(b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nab".to_vec()),
@@ -254,8 +260,9 @@ fn a5_a_request_is_retried_only_before_it_was_sent() {
     }
 }
 
+/// Spec: A6
 #[test]
-fn a6_a_reconnect_to_an_unreachable_endpoint_raises_10_and_changes_nothing() {
+fn a_reconnect_to_an_unreachable_endpoint_raises_10_and_changes_nothing() {
     let server = server(|_| respond_json(200, r#"{"here":1}"#));
     let resetting = MockServer::start(|_| MockResponse::Reset);
     let rejecting = MockServer::start(|_| respond_json(503, r#"{"errorMessage":"starting up"}"#));
@@ -289,8 +296,9 @@ fn a6_a_reconnect_to_an_unreachable_endpoint_raises_10_and_changes_nothing() {
     engine.assert_true("arango::get(`/x`).here == 1 && arango::database() == `_system`");
 }
 
+/// Spec: A6
 #[test]
-fn a6_a_failed_reconnect_is_logged_by_default() {
+fn a_failed_reconnect_is_logged_by_default() {
     let lines = Arc::new(Mutex::new(Vec::new()));
     let sink = Arc::clone(&lines);
     let sink = LogSink(Some(Arc::new(move |record: &LogRecord| {
@@ -322,8 +330,9 @@ fn a6_a_failed_reconnect_is_logged_by_default() {
     );
 }
 
+/// Spec: A7
 #[test]
-fn a7_a_handle_restores_server_database_and_user() {
+fn a_handle_restores_server_database_and_user() {
     let first = server(|_| respond_json(200, "1"));
     let second = server(|_| respond_json(200, "2"));
     let engine = TestEngine::new();
@@ -348,8 +357,9 @@ fn a7_a_handle_restores_server_database_and_user() {
     assert_eq!(engine.error_num("arango::get(`/x`)"), 2001);
 }
 
+/// Spec: A7
 #[test]
-fn a7_a_reconnect_to_a_known_server_logs_in_again_and_uses_the_new_database() {
+fn a_reconnect_to_a_known_server_logs_in_again_and_uses_the_new_database() {
     let server = server(|_| respond_json(200, "1"));
     let other = self::server(|_| respond_json(200, "2"));
     let engine = connected_engine(&server);
@@ -370,8 +380,9 @@ fn a7_a_reconnect_to_a_known_server_logs_in_again_and_uses_the_new_database() {
     assert_eq!(logins, 2);
 }
 
+/// Spec: A8
 #[test]
-fn a8_without_a_server_the_first_request_raises_2001() {
+fn without_a_server_the_first_request_raises_2001() {
     let host = Host::builder().build().unwrap();
     let outcome = host.eval(
         "let seen = [];
@@ -390,8 +401,9 @@ fn a8_without_a_server_the_first_request_raises_2001() {
     assert_eq!(outcome.unwrap().to_json().unwrap(), expected);
 }
 
+/// Spec: A9
 #[test]
-fn a9_strings_are_sent_unchanged_and_values_as_velocypack_or_json() {
+fn strings_are_sent_unchanged_and_values_as_velocypack_or_json() {
     let server = server(|_| respond_json(200, "{}"));
     let engine = connected_engine(&server);
 
@@ -433,8 +445,9 @@ fn a9_strings_are_sent_unchanged_and_values_as_velocypack_or_json() {
     assert_eq!(engine.error_num(r#"arango::get("/x", #{ a: "b\r\nc: d" })"#), 10);
 }
 
+/// Spec: A9
 #[test]
-fn a9_files_are_sent_unchanged() {
+fn files_are_sent_unchanged() {
     let server = server(|_| respond_json(200, "{}"));
     let engine = connected_engine(&server);
     std::fs::write(engine.directory.path().join("f"), [0, 159, 13, 10]).unwrap();
@@ -449,8 +462,9 @@ fn a9_files_are_sent_unchanged() {
     assert_eq!(engine.error_num("arango::send_file(`/x`, dir + `/none`)"), 14);
 }
 
+/// Spec: A10
 #[test]
-fn a10_a_path_with_a_database_keeps_it() {
+fn a_path_with_a_database_keeps_it() {
     let server = server(|_| respond_json(200, "{}"));
     let engine = connected_engine(&server);
     engine.exec(
@@ -473,8 +487,9 @@ fn a10_a_path_with_a_database_keeps_it() {
     assert_eq!(engine.error_num("arango::set_database(``)"), 10);
 }
 
+/// Spec: A11
 #[test]
-fn a11_a_slow_request_is_408_after_the_timeout() {
+fn a_slow_request_is_408_after_the_timeout() {
     let server = server(|_| MockResponse::Hang);
     let engine = connected_engine(&server);
 
@@ -537,8 +552,9 @@ fn redirects_are_responses() {
     assert_eq!(api_requests(&server).len(), 1);
 }
 
+/// Spec: H21
 #[test]
-fn h21_a_path_is_sent_to_the_current_server_without_the_credentials_of_reconnect() {
+fn a_path_is_sent_to_the_current_server_without_the_credentials_of_reconnect() {
     let first = server(|_| respond_json(200, "1"));
     let second = server(|_| respond_json(200, "2"));
     let engine = connected_engine(&first);

@@ -8,8 +8,9 @@ use crate::natives::arango::{api_requests, connected_engine, server};
 use crate::server::{MockResponse, MockServer, json as respond_json};
 use crate::stop_cause::StopCause;
 
+/// Spec: D4
 #[test]
-fn d4_arango_functions_raise_36_after_the_deadline_except_for_cleanup() {
+fn arango_functions_raise_36_after_the_deadline_except_for_cleanup() {
     let server = server(|_| respond_json(200, "1"));
     let engine = connected_engine(&server);
     engine.exec("let h = arango::handle(); time::set_deadline(0.01); try { sleep(60); } catch {}");
@@ -72,8 +73,9 @@ fn assert_stops(script: &str, current: &MockServer, cause: StopCause) {
     });
 }
 
+/// Spec: D4
 #[test]
-fn d4_blocked_requests_end_at_a_deadline_or_an_interrupt() {
+fn blocked_requests_end_at_a_deadline_or_an_interrupt() {
     let login = MockServer::start(|_| MockResponse::Hang);
     let version = MockServer::start(|request| match request.target.as_str() {
         "/_open/auth" => respond_json(404, ""),

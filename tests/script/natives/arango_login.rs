@@ -159,8 +159,9 @@ fn a_token_takes_precedence_over_a_secret_and_headers_over_all() {
     assert_eq!(authorizations(&server), ["bearer T", "own"]);
 }
 
+/// Spec: A12
 #[test]
-fn a12_a_missing_password_is_empty() {
+fn a_missing_password_is_empty() {
     let server = login_server(200, json!({"jwt": "a.b.c"}).to_string());
     connected_engine(&server).exec("arango::get(`/x`)");
     assert_eq!(logins(&server)[0].body, r#"{"username":"root","password":""}"#);

@@ -38,8 +38,9 @@ fn one_of_each_role(cluster: &TestCluster) -> [String; 3] {
     [Role::Agent, Role::DbServer, Role::Coordinator].map(|role| cluster.ids(role).remove(0))
 }
 
+/// Spec: DS2, DS4
 #[test]
-fn ds2_ds4_new_shards_avoid_servers_and_are_in_sync() {
+fn new_shards_avoid_servers_and_are_in_sync() {
     let cluster = TestCluster::with_members(4, 1);
     let servers = sorted(&json!(cluster.dbservers()));
     let body = json!({"numberOfShards": 6, "replicationFactor": 2, "avoidServers": servers[2..]});
@@ -56,8 +57,9 @@ fn ds2_ds4_new_shards_avoid_servers_and_are_in_sync() {
     }
 }
 
+/// Spec: DS4
 #[test]
-fn ds4_dropping_does_not_wait_for_a_suspended_server() {
+fn dropping_does_not_wait_for_a_suspended_server() {
     let cluster = TestCluster::with_members(2, 1);
     let created = cluster.send_to_coordinator("POST", "/_api/database", Some(json!({"name": "e"})));
     assert_eq!(created.status, 201, "{created:?}");
@@ -120,8 +122,9 @@ fn wait_job(cluster: &TestCluster, id: &Value, status: &str) {
     });
 }
 
+/// Spec: DS53
 #[test]
-fn ds53_the_former_leader_is_the_surplus_replica() {
+fn the_former_leader_is_the_surplus_replica() {
     let (cluster, shard, [leader, follower, spare]) = cluster_for_moves();
     wait_job(&cluster, &move_shard(&cluster, &shard, &leader, &spare), "Finished");
     wait_until("the former leader is gone", || {
@@ -129,8 +132,9 @@ fn ds53_the_former_leader_is_the_surplus_replica() {
     });
 }
 
+/// Spec: DS49, DS53
 #[test]
-fn ds49_ds53_a_move_waits_for_the_copy_and_is_cancelled_when_the_maintenance_ends() {
+fn a_move_waits_for_the_copy_and_is_cancelled_when_the_maintenance_ends() {
     let (cluster, shard, [leader, follower, spare]) = cluster_for_moves();
     cluster.send_to(&spare, "PUT", &format!("{FAIL_AT}/SynchronizeShard::disable"), None);
     let id = move_shard(&cluster, &shard, &leader, &spare);
@@ -147,8 +151,9 @@ fn ds49_ds53_a_move_waits_for_the_copy_and_is_cancelled_when_the_maintenance_end
     assert_eq!(planned(&cluster, &shard), json!([leader, follower]));
 }
 
+/// Spec: DS38, DS51, DS64
 #[test]
-fn ds38_ds51_ds64_a_shard_moves_back_only_after_its_leader_has_dropped_the_former_follower() {
+fn a_shard_moves_back_only_after_its_leader_has_dropped_the_former_follower() {
     let (cluster, shard, [leader, follower, spare]) = cluster_for_moves();
     let point = format!("{FAIL_AT}/Maintenance::doNotRemoveUnPlannedFollowers");
     cluster.send_to(&leader, "PUT", &point, None);
@@ -162,8 +167,9 @@ fn ds38_ds51_ds64_a_shard_moves_back_only_after_its_leader_has_dropped_the_forme
     wait_job(&cluster, &move_shard(&cluster, &shard, &spare, &follower), "Finished");
 }
 
+/// Spec: DS53
 #[test]
-fn ds53_a_resigned_leadership_returns_after_a_failure_with_delayed_failover() {
+fn a_resigned_leadership_returns_after_a_failure_with_delayed_failover() {
     let (cluster, shard, [leader, follower, _]) = cluster_for_moves();
     let delays = json!({"delayFailedFollower": 120, "delayAddFollower": 120});
     cluster.send_to(&cluster.agency_leader(), "PUT", "/_api/agency/config", Some(delays));
@@ -187,8 +193,9 @@ fn ds53_a_resigned_leadership_returns_after_a_failure_with_delayed_failover() {
     assert_eq!((&target["ToDo"], &target["Pending"]), (&json!({}), &json!({})));
 }
 
+/// Spec: DS3, DS53
 #[test]
-fn ds3_ds53_the_cluster_shrinks_from_the_greatest_id_and_grows_again() {
+fn the_cluster_shrinks_from_the_greatest_id_and_grows_again() {
     let cluster = TestCluster::with_members(4, 1);
     create(
         &cluster,
@@ -211,8 +218,9 @@ fn ds3_ds53_the_cluster_shrinks_from_the_greatest_id_and_grows_again() {
     assert_eq!(create_on_all().status, 200);
 }
 
+/// Spec: DS61
 #[test]
-fn ds61_each_server_has_its_own_failure_points() {
+fn each_server_has_its_own_failure_points() {
     let cluster = TestCluster::with_members(1, 1);
     for server in one_of_each_role(&cluster) {
         let send = |method, rest: &str| cluster.send_to(&server, method, &format!("{FAIL_AT}{rest}"), None).body;
@@ -236,8 +244,9 @@ fn ds61_each_server_has_its_own_failure_points() {
     }
 }
 
+/// Spec: DS61
 #[test]
-fn ds61_a_crash_ends_one_server_and_its_failure_points() {
+fn a_crash_ends_one_server_and_its_failure_points() {
     let cluster = TestCluster::with_members(1, 1);
     for (earlier_crashes, server) in one_of_each_role(&cluster).iter().enumerate() {
         cluster.send_to(server, "PUT", &format!("{FAIL_AT}/point"), None);
@@ -261,8 +270,9 @@ fn ds61_a_crash_ends_one_server_and_its_failure_points() {
     }
 }
 
+/// Spec: cluster-model.md §8
 #[test]
-fn c8_only_coordinators_administer_the_cluster() {
+fn only_coordinators_administer_the_cluster() {
     let cluster = TestCluster::with_members(1, 1);
     for server in &one_of_each_role(&cluster)[..2] {
         for path in ["/_admin/cluster/cleanOutServer", "/_api/cluster/cluster-info/flush"] {

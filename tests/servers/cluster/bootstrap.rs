@@ -8,8 +8,9 @@ use serde_json::{Value, json};
 
 use crate::cluster::support::{TestCluster, wait_until};
 
+/// Spec: S1
 #[test]
-fn s1_every_server_is_registered_and_good() {
+fn every_server_is_registered_and_good() {
     let cluster = TestCluster::with_members(3, 1);
     let tree = cluster.tree();
     assert_eq!(tree["Supervision"]["State"]["Mode"], "Normal");
@@ -43,8 +44,9 @@ fn s1_every_server_is_registered_and_good() {
     }
 }
 
+/// Spec: S2
 #[test]
-fn s2_no_id_is_returned_twice() {
+fn no_id_is_returned_twice() {
     let cluster = TestCluster::with_members(3, 1);
 
     // Coordinators take the ids of new logs from the same counter.
@@ -65,8 +67,9 @@ fn s2_no_id_is_returned_twice() {
     assert_eq!(BTreeSet::from_iter(&ids).len(), ids.len());
 }
 
+/// Spec: S3
 #[test]
-fn s3_a_restarted_server_has_the_next_reboot_id_and_the_same_short_name() {
+fn a_restarted_server_has_the_next_reboot_id_and_the_same_short_name() {
     let cluster = TestCluster::with_members(1, 1);
     for id in [cluster.dbservers()[0].clone(), cluster.coordinator()] {
         let short = format!("Target/MapUniqueToShortID/{id}");
@@ -110,8 +113,9 @@ fn assert_system_collections(tree: &Value, replication_factor: usize) {
     }
 }
 
+/// Spec: DS1
 #[test]
-fn ds1_the_system_collections_exist_when_the_cluster_has_started() {
+fn the_system_collections_exist_when_the_cluster_has_started() {
     for (dbservers, coordinators, replication_factor) in [(1, 1, 1), (2, 3, 2), (3, 1, 2)] {
         let cluster = Cluster::launch(LaunchOptions::simulated(1, dbservers, coordinators).with_seed(1)).unwrap();
 
@@ -120,8 +124,9 @@ fn ds1_the_system_collections_exist_when_the_cluster_has_started() {
     }
 }
 
+/// Spec: DS1
 #[test]
-fn ds1_a_cluster_without_db_servers_gets_the_system_collections_with_its_first_one() {
+fn a_cluster_without_db_servers_gets_the_system_collections_with_its_first_one() {
     let cluster = TestCluster::with_members(0, 2);
     assert_eq!(cluster.tree()["SystemCollectionsCreated"], Value::Null);
     cluster.control.kill("coordinator1").unwrap();

@@ -59,8 +59,9 @@ fn unique(cluster: &TestCluster, name: &str) -> String {
     format!("{name}{}", cluster.unique())
 }
 
+/// Spec: S52
 #[test]
-fn s52_a_collection_has_a_group_logs_and_shards() {
+fn a_collection_has_a_group_logs_and_shards() {
     let cluster = TestCluster::with_members(3, 1);
     let body = json!({
         "name": unique(&cluster, "c"), "numberOfShards": 3, "replicationFactor": 2, "writeConcern": 2,
@@ -102,8 +103,9 @@ fn s52_a_collection_has_a_group_logs_and_shards() {
     }
 }
 
+/// Spec: S53
 #[test]
-fn s53_shards_follow_the_leaders_of_their_logs() {
+fn shards_follow_the_leaders_of_their_logs() {
     let cluster = TestCluster::with_members(3, 1);
     let body = json!({ "name": "c", "numberOfShards": 1, "replicationFactor": 3, "writeConcern": 2 });
     let id = create_collection(&cluster, body);
@@ -132,8 +134,9 @@ fn s53_shards_follow_the_leaders_of_their_logs() {
     });
 }
 
+/// Spec: S54
 #[test]
-fn s54_the_replication_factor_of_a_group_is_changed() {
+fn the_replication_factor_of_a_group_is_changed() {
     let cluster = TestCluster::with_members(4, 1);
     let body = json!({
         "name": unique(&cluster, "c"), "numberOfShards": 2, "replicationFactor": 2, "writeConcern": 1,
@@ -166,8 +169,9 @@ fn s54_the_replication_factor_of_a_group_is_changed() {
     }
 }
 
+/// Spec: S55
 #[test]
-fn s55_collections_of_a_group_share_logs_until_the_last_one_is_dropped() {
+fn collections_of_a_group_share_logs_until_the_last_one_is_dropped() {
     let cluster = TestCluster::with_members(3, 1);
     let (first, second) = (unique(&cluster, "c"), unique(&cluster, "c"));
     let id = create_collection(
@@ -202,8 +206,9 @@ fn s55_collections_of_a_group_share_logs_until_the_last_one_is_dropped() {
     });
 }
 
+/// Spec: S56
 #[test]
-fn s56_the_hidden_collections_of_a_smart_edge_collection_have_the_shards() {
+fn the_hidden_collections_of_a_smart_edge_collection_have_the_shards() {
     let cluster = TestCluster::with_members(3, 1);
     let name = unique(&cluster, "e");
     let body = json!({

@@ -30,8 +30,9 @@ fn has_safe_reboot_ids(log: &ReplicatedLog<'_>) -> bool {
     safe == known
 }
 
+/// Spec: S57
 #[test]
-fn s57_a_new_log_has_one_entry_and_flags_append_configurations() {
+fn a_new_log_has_one_entry_and_flags_append_configurations() {
     let cluster = TestCluster::with_members(3, 1);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let state = log.wait_established();
@@ -63,8 +64,9 @@ fn s57_a_new_log_has_one_entry_and_flags_append_configurations() {
     assert_eq!(safe.len(), 3);
 }
 
+/// Spec: S58
 #[test]
-fn s58_an_insert_returns_the_quorum() {
+fn an_insert_returns_the_quorum() {
     let cluster = TestCluster::with_members(3, 1);
     let log = cluster.create_log(&cluster.dbservers(), |target| {
         target["config"]["softWriteConcern"] = json!(3)
@@ -101,8 +103,9 @@ fn s58_an_insert_returns_the_quorum() {
     assert_eq!(quorum_size(inserted.result()), 3);
 }
 
+/// Spec: S59
 #[test]
-fn s59_committed_entries_survive_a_term_without_leader() {
+fn committed_entries_survive_a_term_without_leader() {
     let cluster = TestCluster::with_members(3, 1);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     log.wait_established();
@@ -139,8 +142,9 @@ fn s59_committed_entries_survive_a_term_without_leader() {
     assert_eq!(missing.status, 404, "{missing:?}");
 }
 
+/// Spec: S60
 #[test]
-fn s60_a_log_is_ready_when_the_create_request_returns() {
+fn a_log_is_ready_when_the_create_request_returns() {
     let cluster = TestCluster::with_members(4, 1);
     let path = format!("/_db/{DATABASE}/_api/log");
     let body = json!({ "config": { "writeConcern": 2, "softWriteConcern": 2, "waitForSync": false } });
@@ -183,8 +187,9 @@ fn s60_a_log_is_ready_when_the_create_request_returns() {
     wait_until("reboot ids of the new participants", || has_safe_reboot_ids(&log));
 }
 
+/// Spec: S61
 #[test]
-fn s61_changes_are_visible_when_the_request_returns() {
+fn changes_are_visible_when_the_request_returns() {
     let cluster = TestCluster::with_members(5, 1);
     let servers = cluster.dbservers();
     let log = cluster.create_log(&servers[..3], |_| {});
@@ -212,8 +217,9 @@ fn s61_changes_are_visible_when_the_request_returns() {
     assert_eq!((unset.status, log.state().target.get("leader")), (200, None));
 }
 
+/// Spec: cluster-model.md §4.12
 #[test]
-fn c4_12_deeply_nested_entries_are_read_as_they_were_written() {
+fn deeply_nested_entries_are_read_as_they_were_written() {
     let cluster = TestCluster::with_members(3, 1);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let nested = |levels| (0..levels).fold(json!(1), |inside, _| json!([inside]));

@@ -111,18 +111,21 @@ fn create_and_drop(version: &str) {
     });
 }
 
+/// Spec: cluster-model.md §6.1
 #[test]
-fn c6_1_a_database_with_replicated_logs_is_created_and_dropped() {
+fn a_database_with_replicated_logs_is_created_and_dropped() {
     create_and_drop("2");
 }
 
+/// Spec: cluster-model.md §6.1
 #[test]
-fn c6_1_a_database_without_replicated_logs_is_created_and_dropped() {
+fn a_database_without_replicated_logs_is_created_and_dropped() {
     create_and_drop("1");
 }
 
+/// Spec: cluster-model.md §6.1
 #[test]
-fn c6_1_a_database_is_completed_after_its_client_has_disconnected() {
+fn a_database_is_completed_after_its_client_has_disconnected() {
     let cluster = TestCluster::with_members(2, 1);
     let server = cluster.dbservers()[0].clone();
     cluster.control.suspend(&server).unwrap();

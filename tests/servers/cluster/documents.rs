@@ -98,8 +98,9 @@ fn error_numbers(response: &JsonResponse) -> Value {
         .collect()
 }
 
+/// Spec: DS5, DS7, DS8, DS11
 #[test]
-fn ds5_ds7_ds8_ds11_a_document_is_inserted_read_replaced_updated_and_removed() {
+fn a_document_is_inserted_read_replaced_updated_and_removed() {
     with_both_versions(&json!({ "numberOfShards": 3, "replicationFactor": 2 }), |c| {
         let content = json!({ "n": 9_007_199_254_740_993_u64, "x": 1.5, "list": [null, {}] });
         let mut body = content.clone();
@@ -145,8 +146,9 @@ fn ds5_ds7_ds8_ds11_a_document_is_inserted_read_replaced_updated_and_removed() {
     });
 }
 
+/// Spec: DS6, DS9
 #[test]
-fn ds6_ds9_invalid_documents_are_refused() {
+fn invalid_documents_are_refused() {
     let cluster = TestCluster::with_members(1, 1);
     let c = Collection::create(&cluster, "_system", json!({}));
     c.send("POST", "", json!({ "_key": "a" }));
@@ -159,8 +161,9 @@ fn ds6_ds9_invalid_documents_are_refused() {
     assert_eq!(c.count(), 1);
 }
 
+/// Spec: DS10
 #[test]
-fn ds10_an_update_merges_objects() {
+fn an_update_merges_objects() {
     let cluster = TestCluster::with_members(1, 1);
     let c = Collection::create(&cluster, "_system", json!({}));
     let patch = json!({ "a": { "x": null, "z": [null] }, "b": null });
@@ -183,8 +186,9 @@ fn ds10_an_update_merges_objects() {
     }
 }
 
+/// Spec: DS12
 #[test]
-fn ds12_the_overwrite_mode_decides_about_an_existing_key() {
+fn the_overwrite_mode_decides_about_an_existing_key() {
     let cluster = TestCluster::with_members(1, 1);
     let c = Collection::create(&cluster, "_system", json!({}));
 
@@ -206,8 +210,9 @@ fn ds12_the_overwrite_mode_decides_about_an_existing_key() {
     }
 }
 
+/// Spec: DS13
 #[test]
-fn ds13_a_revision_is_a_precondition() {
+fn a_revision_is_a_precondition() {
     let cluster = TestCluster::with_members(1, 1);
     let c = Collection::create(&cluster, "_system", json!({}));
     let revision = c.send("POST", "", json!({ "_key": "k" })).body["_rev"].take();
@@ -231,8 +236,9 @@ fn ds13_a_revision_is_a_precondition() {
     assert_eq!(c.send("PUT", "/k", json!({ "_rev": "old" })).status, 202);
 }
 
+/// Spec: DS14, DS15
 #[test]
-fn ds14_ds15_a_list_keeps_its_order_across_shards_and_errors() {
+fn a_list_keeps_its_order_across_shards_and_errors() {
     with_both_versions(&json!({ "numberOfShards": 4, "replicationFactor": 2 }), |c| {
         let keys: Vec<String> = (0..40).rev().map(|number| format!("k{number}")).collect();
         let inserted = c.send("POST", "", keys.iter().map(|key| json!({ "_key": key })).collect());
@@ -271,8 +277,9 @@ fn ds14_ds15_a_list_keeps_its_order_across_shards_and_errors() {
     });
 }
 
+/// Spec: DS16, DS18
 #[test]
-fn ds16_ds18_documents_are_spread_evenly() {
+fn documents_are_spread_evenly() {
     let cluster = TestCluster::with_members(2, 1);
     let c = Collection::create(&cluster, "_system", json!({ "numberOfShards": 4 }));
     c.send("POST", "?silent=true", json!(vec![json!({}); 4000]));
@@ -286,8 +293,9 @@ fn ds16_ds18_documents_are_spread_evenly() {
     );
 }
 
+/// Spec: DS19
 #[test]
-fn ds19_other_shard_keys_choose_the_shard_and_cannot_change() {
+fn other_shard_keys_choose_the_shard_and_cannot_change() {
     let cluster = TestCluster::with_members(2, 1);
     let c = Collection::create(&cluster, "_system", json!({ "numberOfShards": 5, "shardKeys": ["x"] }));
     let inserted = c
@@ -303,15 +311,17 @@ fn ds19_other_shard_keys_choose_the_shard_and_cannot_change() {
     c.send("PATCH", &path, json!({ "x": 2 })).assert_error(400, 1469);
 }
 
+/// Spec: DS19
 #[test]
-fn ds19_a_shard_key_that_is_a_sub_attribute_is_not_implemented() {
+fn a_shard_key_that_is_a_sub_attribute_is_not_implemented() {
     let cluster = TestCluster::with_members(1, 1);
     let c = Collection::create(&cluster, "_system", json!({ "shardKeys": ["a.b"] }));
     c.send("POST", "", json!({ "a": { "b": 1 } })).assert_error(501, 9);
 }
 
+/// Spec: DS22
 #[test]
-fn ds22_a_cursor_that_allows_retries_is_not_implemented() {
+fn a_cursor_that_allows_retries_is_not_implemented() {
     let cluster = TestCluster::with_members(1, 1);
     let query = |allow_retry: bool| {
         let body = json!({ "query": "RETURN 1", "options": { "allowRetry": allow_retry } });

@@ -36,8 +36,9 @@ fn reconfigure(log: &ReplicatedLog<'_>, log_id: Value, operations: &Value) -> St
     id
 }
 
+/// Spec: S41
 #[test]
-fn s41_a_job_sets_a_leader() {
+fn a_job_sets_a_leader() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     log.wait_established();
@@ -63,8 +64,9 @@ fn s41_a_job_sets_a_leader() {
     assert!(done["timeStarted"].is_string() && done["timeFinished"].is_string());
 }
 
+/// Spec: S42
 #[test]
-fn s42_a_job_replaces_the_leader() {
+fn a_job_replaces_the_leader() {
     let cluster = TestCluster::with_members(5, 0);
     let servers = cluster.dbservers();
     let log = cluster.create_log(&servers[..3], |_| {});
@@ -89,8 +91,9 @@ fn s42_a_job_replaces_the_leader() {
     );
 }
 
+/// Spec: S43
 #[test]
-fn s43_jobs_for_unknown_logs_fail_and_two_for_one_log_both_finish() {
+fn jobs_for_unknown_logs_fail_and_two_for_one_log_both_finish() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     log.wait_established();
@@ -110,8 +113,9 @@ fn s43_jobs_for_unknown_logs_fail_and_two_for_one_log_both_finish() {
     assert_eq!(log.state().target["version"], 3);
 }
 
+/// Spec: S44
 #[test]
-fn s44_a_job_stays_pending_until_it_can_finish() {
+fn a_job_stays_pending_until_it_can_finish() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |target| {
         target["config"] = json!({ "writeConcern": 3, "softWriteConcern": 3, "waitForSync": false });
@@ -136,8 +140,9 @@ fn s44_a_job_stays_pending_until_it_can_finish() {
     });
 }
 
+/// Spec: S45
 #[test]
-fn s45_resign_leadership_is_undone_afterwards() {
+fn resign_leadership_is_undone_afterwards() {
     let cluster = TestCluster::with_members(3, 1);
     let servers = cluster.dbservers();
     let logs: Vec<_> = (0..2)
@@ -182,8 +187,9 @@ fn s45_resign_leadership_is_undone_afterwards() {
     });
 }
 
+/// Spec: S46
 #[test]
-fn s46_a_server_is_cleaned_out() {
+fn a_server_is_cleaned_out() {
     let cluster = TestCluster::with_members(4, 1);
     let servers = cluster.dbservers();
     let cleaned = &servers[0];
@@ -230,8 +236,9 @@ fn s46_a_server_is_cleaned_out() {
     wait_job(&cluster, &id, "Failed");
 }
 
+/// Spec: S47
 #[test]
-fn s47_jobs_for_unknown_servers_fail_and_those_for_unhealthy_ones_wait() {
+fn jobs_for_unknown_servers_fail_and_those_for_unhealthy_ones_wait() {
     let cluster = TestCluster::with_members(3, 1);
     let server = cluster.dbservers()[0].clone();
     for job_type in ["cleanOutServer", "resignLeadership"] {

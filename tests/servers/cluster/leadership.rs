@@ -5,8 +5,9 @@ use serde_json::json;
 use crate::cluster::recorder::Recorder;
 use crate::cluster::support::{Baseline, TestCluster, names};
 
+/// Spec: S14
 #[test]
-fn s14_a_new_leader_in_target_takes_over() {
+fn a_new_leader_in_target_takes_over() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     log.wait_established();
@@ -28,8 +29,9 @@ fn s14_a_new_leader_in_target_takes_over() {
     );
 }
 
+/// Spec: S15
 #[test]
-fn s15_an_invalid_leader_in_target_is_reported() {
+fn an_invalid_leader_in_target_is_reported() {
     let cluster = TestCluster::with_members(4, 0);
     let servers = cluster.dbservers();
     let log = cluster.create_log(&servers[..3], |_| {});
@@ -60,8 +62,9 @@ fn s15_an_invalid_leader_in_target_is_reported() {
     log.wait("no status report", |state| state.reports().is_empty());
 }
 
+/// Spec: S16
 #[test]
-fn s16_a_term_without_a_leader_causes_an_election() {
+fn a_term_without_a_leader_causes_an_election() {
     let cluster = TestCluster::with_members(3, 0);
     let servers = cluster.dbservers();
     let log = cluster.create_log(&servers, |_| {});
@@ -99,8 +102,9 @@ fn s16_a_term_without_a_leader_causes_an_election() {
     assert!((2..=4).contains(&terms), "{terms}");
 }
 
+/// Spec: S17
 #[test]
-fn s17_a_term_with_a_chosen_leader_needs_no_election() {
+fn a_term_with_a_chosen_leader_needs_no_election() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     log.wait_established();
@@ -114,8 +118,9 @@ fn s17_a_term_with_a_chosen_leader_needs_no_election() {
     assert_eq!(before.changes_to(&state), (5, 0, names(&[])));
 }
 
+/// Spec: S18
 #[test]
-fn s18_an_excluded_server_is_never_elected() {
+fn an_excluded_server_is_never_elected() {
     let cluster = TestCluster::with_members(3, 0);
     let servers = cluster.dbservers();
     let log = cluster.create_log(&servers, |target| {
@@ -145,8 +150,9 @@ fn s18_an_excluded_server_is_never_elected() {
     );
 }
 
+/// Spec: S19
 #[test]
-fn s19_changes_of_target_wait_for_a_leader() {
+fn changes_of_target_wait_for_a_leader() {
     let cluster = TestCluster::with_members(4, 0);
     let servers = cluster.dbservers();
 
@@ -178,8 +184,9 @@ fn s19_changes_of_target_wait_for_a_leader() {
     assert_eq!(state.plan["participantsConfig"]["config"]["waitForSync"], true);
 }
 
+/// Spec: S20
 #[test]
-fn s20_a_leader_stays_after_losing_allowed_as_leader() {
+fn a_leader_stays_after_losing_allowed_as_leader() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = Baseline::new(&log.wait_established());

@@ -6,8 +6,9 @@ use serde_json::{Value, json};
 use crate::cluster::support::{DATABASE, LogState, ReplicatedLog, TestCluster, names, wait_for};
 use crate::simulated;
 
+/// Spec: S4
 #[test]
-fn s4_a_target_becomes_a_plan_with_an_established_leader() {
+fn a_target_becomes_a_plan_with_an_established_leader() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let state = log.wait_established();
@@ -24,8 +25,9 @@ fn s4_a_target_becomes_a_plan_with_an_established_leader() {
     }
 }
 
+/// Spec: S5
 #[test]
-fn s5_the_leader_in_target_is_the_first_leader() {
+fn the_leader_in_target_is_the_first_leader() {
     let cluster = TestCluster::with_members(3, 0);
     let servers = cluster.dbservers();
     cluster.control.restart(&servers[1]).unwrap();
@@ -40,8 +42,9 @@ fn s5_the_leader_in_target_is_the_first_leader() {
     }
 }
 
+/// Spec: S6
 #[test]
-fn s6_the_target_version_is_reported_when_it_is_reached() {
+fn the_target_version_is_reported_when_it_is_reached() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |target| target["version"] = json!(1));
     let state = log.wait_established();
@@ -58,8 +61,9 @@ fn s6_the_target_version_is_reported_when_it_is_reached() {
     assert_eq!(state.trace(), ["AddLogToPlan"]);
 }
 
+/// Spec: S7
 #[test]
-fn s7_the_effective_write_concern_reaches_the_soft_write_concern() {
+fn the_effective_write_concern_reaches_the_soft_write_concern() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.request_log(&cluster.dbservers(), |target| {
         target["config"]["softWriteConcern"] = json!(3)
@@ -87,8 +91,9 @@ fn s7_the_effective_write_concern_reaches_the_soft_write_concern() {
     log.wait("write concern 3 again", |state| state.term() > 2 && reached(state));
 }
 
+/// Spec: S8
 #[test]
-fn s8_too_few_participants_are_reported_or_establish_no_leader() {
+fn too_few_participants_are_reported_or_establish_no_leader() {
     let cluster = TestCluster::with_members(3, 0);
     let servers = cluster.dbservers();
     let log = cluster.request_log(&servers[..1], |target| target["config"]["writeConcern"] = json!(3));
@@ -119,8 +124,9 @@ fn s8_too_few_participants_are_reported_or_establish_no_leader() {
     log.edit_and_wait(|target| target["participants"][&servers[2]] = json!({}));
 }
 
+/// Spec: S9
 #[test]
-fn s9_an_unknown_leader_in_target_causes_an_election_and_a_report() {
+fn an_unknown_leader_in_target_causes_an_election_and_a_report() {
     let cluster = TestCluster::with_members(3, 0);
     let servers = cluster.dbservers();
     let log = cluster.request_log(&servers, |target| target["leader"] = json!("PRMR-unknown"));
@@ -167,8 +173,9 @@ fn plan_log<'a>(cluster: &'a TestCluster, leader: Option<&str>) -> ReplicatedLog
     log
 }
 
+/// Spec: S10
 #[test]
-fn s10_a_log_without_target_is_executed_and_not_supervised() {
+fn a_log_without_target_is_executed_and_not_supervised() {
     let cluster = TestCluster::with_members(3, 0);
     let servers = cluster.dbservers();
     let log = plan_log(&cluster, Some(&servers[0]));
@@ -209,8 +216,9 @@ fn is_removed(state: &LogState) -> bool {
     state.target.is_null() && state.plan.is_null() && state.current.is_null()
 }
 
+/// Spec: S11
 #[test]
-fn s11_deleting_a_target_removes_the_log_for_good() {
+fn deleting_a_target_removes_the_log_for_good() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     log.wait_established();
@@ -231,8 +239,9 @@ fn s11_deleting_a_target_removes_the_log_for_good() {
     assert!(is_removed(&log.state()));
 }
 
+/// Spec: S12
 #[test]
-fn s12_a_log_is_deleted_immediately_by_a_request() {
+fn a_log_is_deleted_immediately_by_a_request() {
     let cluster = TestCluster::with_members(3, 1);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     for _ in 0..2 {
@@ -246,8 +255,9 @@ fn s12_a_log_is_deleted_immediately_by_a_request() {
     }
 }
 
+/// Spec: S13
 #[test]
-fn s13_an_invalid_target_is_skipped_and_other_logs_are_not_affected() {
+fn an_invalid_target_is_skipped_and_other_logs_are_not_affected() {
     let cluster = TestCluster::with_members(3, 0);
     let invalid = cluster.request_log(&cluster.dbservers(), |target| {
         target["config"]["replicationFactor"] = json!(3)
@@ -264,8 +274,9 @@ fn s13_an_invalid_target_is_skipped_and_other_logs_are_not_affected() {
     assert!(state.plan.is_null() && state.current.is_null(), "{state:?}");
 }
 
+/// Spec: S6
 #[test]
-fn s6_targets_are_reached_despite_leader_changes_of_the_agency() {
+fn targets_are_reached_despite_leader_changes_of_the_agency() {
     let cluster = TestCluster::start(simulated::options(5, 3, 0));
     let servers = cluster.dbservers();
     let logs: Vec<_> = (0..8).map(|_| cluster.request_log(&servers, |_| {})).collect();

@@ -20,8 +20,9 @@ fn has_reached_target(state: &LogState) -> bool {
         && state.current["supervision"]["targetVersion"] == state.target["version"]
 }
 
+/// Spec: S32
 #[test]
-fn s32_a_participant_is_added() {
+fn a_participant_is_added() {
     let cluster = TestCluster::with_members(4, 0);
     let servers = cluster.dbservers();
     let log = cluster.create_log(&servers[..3], |_| {});
@@ -37,8 +38,9 @@ fn s32_a_participant_is_added() {
     log.wait_established();
 }
 
+/// Spec: S33
 #[test]
-fn s33_a_follower_is_removed_with_two_generations() {
+fn a_follower_is_removed_with_two_generations() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = Baseline::new(&log.wait_established());
@@ -54,8 +56,9 @@ fn s33_a_follower_is_removed_with_two_generations() {
     log.wait_established();
 }
 
+/// Spec: S34
 #[test]
-fn s34_a_leader_is_removed() {
+fn a_leader_is_removed() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = Baseline::new(&log.wait_established());
@@ -80,8 +83,9 @@ fn s34_a_leader_is_removed() {
     );
 }
 
+/// Spec: S35
 #[test]
-fn s35_all_participants_are_replaced_with_a_quorum_at_all_times() {
+fn all_participants_are_replaced_with_a_quorum_at_all_times() {
     let cluster = TestCluster::with_members(6, 0);
     let servers = cluster.dbservers();
     let log = cluster.create_log(&servers[..3], |_| {});
@@ -121,8 +125,9 @@ fn s35_all_participants_are_replaced_with_a_quorum_at_all_times() {
     );
 }
 
+/// Spec: S36
 #[test]
-fn s36_flags_of_the_target_are_committed() {
+fn flags_of_the_target_are_committed() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = Baseline::new(&log.wait_established());
@@ -136,8 +141,9 @@ fn s36_flags_of_the_target_are_committed() {
     assert_eq!(committed_flags(&state, &follower), flags);
 }
 
+/// Spec: S37
 #[test]
-fn s37_flags_in_plan_are_reverted_to_target() {
+fn flags_in_plan_are_reverted_to_target() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = Baseline::new(&log.wait_established());
@@ -156,8 +162,9 @@ fn s37_flags_in_plan_are_reverted_to_target() {
     log.wait_established();
 }
 
+/// Spec: S38
 #[test]
-fn s38_the_write_concern_is_increased_and_decreased() {
+fn the_write_concern_is_increased_and_decreased() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = Baseline::new(&log.wait_established());
@@ -206,8 +213,9 @@ fn s38_the_write_concern_is_increased_and_decreased() {
     assert_eq!((state.effective_write_concern(), assumed(&state)), (2, json!(2)));
 }
 
+/// Spec: S39
 #[test]
-fn s39_wait_for_sync_is_enabled_and_disabled() {
+fn wait_for_sync_is_enabled_and_disabled() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = Baseline::new(&log.wait_established());
@@ -230,13 +238,15 @@ fn s39_wait_for_sync_is_enabled_and_disabled() {
     );
 }
 
+/// Spec: S40
 #[test]
-fn s40_a_suspended_forced_participant_blocks_commits() {
+fn a_suspended_forced_participant_blocks_commits() {
     force_a_suspended_participant("GOOD");
 }
 
+/// Spec: S40
 #[test]
-fn s40_a_failed_forced_participant_blocks_commits() {
+fn a_failed_forced_participant_blocks_commits() {
     force_a_suspended_participant("FAILED");
 }
 

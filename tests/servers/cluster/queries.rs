@@ -38,8 +38,9 @@ fn cursor_path(response: &JsonResponse) -> String {
     format!("/_api/cursor/{}", response.body["id"].as_str().unwrap())
 }
 
+/// Spec: DS22, DS23
 #[test]
-fn ds22_ds23_batches_are_numbered_and_a_stream_ends_with_its_statistics() {
+fn batches_are_numbered_and_a_stream_ends_with_its_statistics() {
     let cluster = TestCluster::with_members(1, 1);
     let body = json!({ "query": "FOR i IN 1..4 RETURN i", "batchSize": 2, "options": { "stream": true } });
     let first = create_cursor(&cluster, body);
@@ -62,8 +63,9 @@ fn ds22_ds23_batches_are_numbered_and_a_stream_ends_with_its_statistics() {
     );
 }
 
+/// Spec: DS23
 #[test]
-fn ds23_a_cursor_expires_after_its_last_use_or_is_deleted() {
+fn a_cursor_expires_after_its_last_use_or_is_deleted() {
     let cluster = TestCluster::with_members(1, 1);
     let create = |ttl: Value| {
         let body = json!({ "query": "FOR i IN 1..9 RETURN i", "batchSize": 1, "ttl": ttl });
@@ -89,8 +91,9 @@ fn ds23_a_cursor_expires_after_its_last_use_or_is_deleted() {
         .assert_error(404, 1600);
 }
 
+/// Spec: DS24, DS25
 #[test]
-fn ds24_ds25_a_query_reads_all_shards_and_reports_what_it_did() {
+fn a_query_reads_all_shards_and_reports_what_it_did() {
     let cluster = cluster();
     let documents: Vec<Value> = (0..30).map(|n| json!({ "n": n })).collect();
     let inserted = cluster.send_to_coordinator("POST", "/_api/document/c", Some(json!(documents)));
@@ -121,8 +124,9 @@ fn ds24_ds25_a_query_reads_all_shards_and_reports_what_it_did() {
     assert!(random_picks.len() > 3);
 }
 
+/// Spec: DS30
 #[test]
-fn ds30_queries_write_documents() {
+fn queries_write_documents() {
     let cluster = cluster();
     let inserted = query(
         &cluster,
@@ -163,8 +167,9 @@ fn ds30_queries_write_documents() {
     );
 }
 
+/// Spec: DS30
 #[test]
-fn ds30_an_error_leaves_no_writes_unless_it_is_ignored() {
+fn an_error_leaves_no_writes_unless_it_is_ignored() {
     let cluster = cluster();
     rows(&cluster, "INSERT {_key: 'old'} INTO c");
 
@@ -203,8 +208,9 @@ fn ds30_an_error_leaves_no_writes_unless_it_is_ignored() {
     assert_eq!(rows(&cluster, "RETURN LENGTH(c)"), json!([4]));
 }
 
+/// Spec: DS31
 #[test]
-fn ds31_invalid_requests_have_their_status_and_number() {
+fn invalid_requests_have_their_status_and_number() {
     let cluster = cluster();
     for (body, status, number) in [
         (json!({ "query": "RETURN c" }), 400, 1568),
@@ -215,8 +221,9 @@ fn ds31_invalid_requests_have_their_status_and_number() {
     }
 }
 
+/// Spec: DS47
 #[test]
-fn ds47_a_query_waits_for_a_new_leader() {
+fn a_query_waits_for_a_new_leader() {
     let cluster = cluster();
     rows(&cluster, "FOR i IN 1..30 INSERT {i} INTO c");
     let path = "/_api/collection/c/shards?details=true";

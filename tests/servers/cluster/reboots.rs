@@ -17,8 +17,9 @@ fn bump(cluster: &TestCluster, server: &str) -> u64 {
     cluster.reboot_id(server)
 }
 
+/// Spec: S21
 #[test]
-fn s21_a_leader_with_a_new_reboot_id_loses_its_term() {
+fn a_leader_with_a_new_reboot_id_loses_its_term() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = Baseline::new(&log.wait_established());
@@ -41,8 +42,9 @@ fn s21_a_leader_with_a_new_reboot_id_loses_its_term() {
     assert_eq!(state.current["localStatus"][&leader]["rebootId"], reboot_id);
 }
 
+/// Spec: S22
 #[test]
-fn s22_a_follower_with_a_new_reboot_id_changes_no_term() {
+fn a_follower_with_a_new_reboot_id_changes_no_term() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = Baseline::new(&log.wait_established());
@@ -73,8 +75,9 @@ fn s22_a_follower_with_a_new_reboot_id_changes_no_term() {
     );
 }
 
+/// Spec: S23
 #[test]
-fn s23_the_reboot_ids_of_others_change_nothing() {
+fn the_reboot_ids_of_others_change_nothing() {
     let cluster = TestCluster::with_members(4, 0);
     let servers = cluster.dbservers();
     let log = cluster.create_log(&servers[..3], |_| {});

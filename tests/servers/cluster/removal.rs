@@ -18,8 +18,9 @@ fn stop(cluster: &TestCluster, server: &str) {
     cluster.wait_status(server, "FAILED");
 }
 
+/// Spec: S48
 #[test]
-fn s48_a_running_server_is_not_removed_and_an_unknown_one_is_404() {
+fn a_running_server_is_not_removed_and_an_unknown_one_is_404() {
     let cluster = TestCluster::with_members(3, 1);
     assert_eq!(remove(&cluster, "PRMR-unknown"), 404);
 
@@ -29,8 +30,9 @@ fn s48_a_running_server_is_not_removed_and_an_unknown_one_is_404() {
     assert_eq!(cluster.status(&cluster.dbservers()[0]), "GOOD");
 }
 
+/// Spec: S49
 #[test]
-fn s49_a_failed_server_is_removed_with_all_its_keys() {
+fn a_failed_server_is_removed_with_all_its_keys() {
     let cluster = TestCluster::with_members(4, 1);
     let servers = cluster.dbservers();
     let log = cluster.create_log(&servers[..3], |target| target["leader"] = json!(servers[1]));
@@ -64,8 +66,9 @@ fn s49_a_failed_server_is_removed_with_all_its_keys() {
     );
 }
 
+/// Spec: S50
 #[test]
-fn s50_a_removal_waits_for_failover() {
+fn a_removal_waits_for_failover() {
     let cluster = TestCluster::with_members(3, 1);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     log.wait_established();
@@ -92,8 +95,9 @@ fn s50_a_removal_waits_for_failover() {
     assert!(log.state().leader().is_some_and(|id| id != leader));
 }
 
+/// Spec: S51
 #[test]
-fn s51_a_removed_coordinator_is_not_an_endpoint() {
+fn a_removed_coordinator_is_not_an_endpoint() {
     let cluster = TestCluster::with_members(1, 2);
     let coordinators = cluster.coordinators();
     let endpoints = || {
@@ -118,8 +122,9 @@ fn log_target(tree: &Value) -> Option<&Value> {
     tree["Target"]["ReplicatedLogs"][DATABASE].as_object()?.values().next()
 }
 
+/// Spec: S49
 #[test]
-fn s49_logs_of_a_group_replace_a_removed_server() {
+fn logs_of_a_group_replace_a_removed_server() {
     let cluster = TestCluster::with_members(4, 1);
     let body = json!({ "name": "c", "numberOfShards": 1, "replicationFactor": 3, "writeConcern": 2 });
     let created = cluster.send_to_coordinator("POST", &format!("/_db/{DATABASE}/_api/collection"), Some(body));

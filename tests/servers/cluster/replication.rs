@@ -116,8 +116,9 @@ impl Collection<'_> {
     }
 }
 
+/// Spec: DS17, DS32, DS33
 #[test]
-fn ds17_ds32_ds33_a_write_is_on_all_followers_when_it_is_acknowledged() {
+fn a_write_is_on_all_followers_when_it_is_acknowledged() {
     let cluster = TestCluster::with_members(4, 1);
     let c = replicated(&cluster, 3, 1);
     let servers = c.planned();
@@ -135,8 +136,9 @@ fn ds17_ds32_ds33_a_write_is_on_all_followers_when_it_is_acknowledged() {
     assert_eq!(c.of_copy(&c.spare_server(), "count"), Value::Null);
 }
 
+/// Spec: DS34
 #[test]
-fn ds34_a_short_suspension_delays_a_write_but_no_read_and_drops_nobody() {
+fn a_short_suspension_delays_a_write_but_no_read_and_drops_nobody() {
     let cluster = TestCluster::with_members(2, 1);
     let c = replicated(&cluster, 2, 1);
     let servers = c.planned();
@@ -152,8 +154,9 @@ fn ds34_a_short_suspension_delays_a_write_but_no_read_and_drops_nobody() {
     assert_eq!(c.listed("servers"), servers);
 }
 
+/// Spec: DS34, DS36
 #[test]
-fn ds34_ds36_a_write_waits_until_a_killed_follower_has_failed_which_returns_as_the_last() {
+fn a_write_waits_until_a_killed_follower_has_failed_which_returns_as_the_last() {
     let cluster = TestCluster::with_members(3, 1);
     let c = replicated(&cluster, 3, 1);
     let mut servers = c.planned();
@@ -168,8 +171,9 @@ fn ds34_ds36_a_write_waits_until_a_killed_follower_has_failed_which_returns_as_t
     assert_eq!(c.listed("servers"), servers);
 }
 
+/// Spec: DS34
 #[test]
-fn ds34_a_follower_stays_in_sync_until_it_misses_a_write() {
+fn a_follower_stays_in_sync_until_it_misses_a_write() {
     let cluster = TestCluster::with_members(2, 1);
     let c = replicated(&cluster, 2, 1);
     let servers = c.planned();
@@ -189,8 +193,9 @@ fn ds34_a_follower_stays_in_sync_until_it_misses_a_write() {
     assert_eq!(c.listed("servers"), servers[..1]);
 }
 
+/// Spec: DS34
 #[test]
-fn ds34_a_follower_that_is_killed_in_its_maintenance_blocks_writes() {
+fn a_follower_that_is_killed_in_its_maintenance_blocks_writes() {
     let cluster = TestCluster::with_members(2, 1);
     let c = replicated(&cluster, 2, 1);
     let follower = c.planned().remove(1);
@@ -206,8 +211,9 @@ fn ds34_a_follower_that_is_killed_in_its_maintenance_blocks_writes() {
     assert_eq!(write.join().unwrap().status, 202);
 }
 
+/// Spec: DS20
 #[test]
-fn ds20_a_unique_index_is_refused_for_a_duplicate_that_is_being_written() {
+fn a_unique_index_is_refused_for_a_duplicate_that_is_being_written() {
     with_both_versions(&json!({ "replicationFactor": 2, "writeConcern": 2 }), |c| {
         let follower = c.planned().remove(1);
         c.insert("a");
@@ -226,8 +232,9 @@ fn ds20_a_unique_index_is_refused_for_a_duplicate_that_is_being_written() {
     });
 }
 
+/// Spec: DS35, DS36
 #[test]
-fn ds35_ds36_a_failed_follower_is_dropped_before_the_response_and_catches_up() {
+fn a_failed_follower_is_dropped_before_the_response_and_catches_up() {
     let cluster = TestCluster::with_members(2, 1);
     let c = replicated(&cluster, 2, 1);
     let servers = c.planned();
@@ -247,8 +254,9 @@ fn ds35_ds36_a_failed_follower_is_dropped_before_the_response_and_catches_up() {
     c.assert_replicated(2);
 }
 
+/// Spec: DS35
 #[test]
-fn ds35_without_the_agency_a_write_that_must_drop_a_follower_waits() {
+fn without_the_agency_a_write_that_must_drop_a_follower_waits() {
     let cluster = TestCluster::with_members(2, 1);
     let c = replicated(&cluster, 2, 1);
     let servers = c.planned();
@@ -265,8 +273,9 @@ fn ds35_without_the_agency_a_write_that_must_drop_a_follower_waits() {
     assert_eq!(c.listed("failoverCandidates"), servers[..1]);
 }
 
+/// Spec: DS39, DS56
 #[test]
-fn ds39_ds56_writes_are_refused_below_the_write_concern() {
+fn writes_are_refused_below_the_write_concern() {
     for database in ["_system", crate::cluster::support::DATABASE] {
         let cluster = TestCluster::with_members(2, 1);
         let c = Collection::create(&cluster, database, json!({ "replicationFactor": 2, "writeConcern": 2 }));
@@ -289,8 +298,9 @@ fn ds39_ds56_writes_are_refused_below_the_write_concern() {
     }
 }
 
+/// Spec: DS39
 #[test]
-fn ds39_a_new_leader_does_not_wait_for_ever_for_its_followers() {
+fn a_new_leader_does_not_wait_for_ever_for_its_followers() {
     let cluster = TestCluster::with_members(3, 1);
     let c = replicated(&cluster, 3, 2);
     let servers = c.planned();
@@ -304,8 +314,9 @@ fn ds39_a_new_leader_does_not_wait_for_ever_for_its_followers() {
     c.send("POST", "", json!({})).assert_error(403, 1004);
 }
 
+/// Spec: DS40
 #[test]
-fn ds40_former_candidates_stay_until_the_first_write() {
+fn former_candidates_stay_until_the_first_write() {
     let cluster = TestCluster::with_members(3, 1);
     let c = replicated(&cluster, 3, 1);
     let servers = c.planned();
@@ -326,8 +337,9 @@ fn ds40_former_candidates_stay_until_the_first_write() {
     assert_eq!(c.listed("failoverCandidates"), c.listed("servers"));
 }
 
+/// Spec: DS37, DS42, DS44
 #[test]
-fn ds37_ds42_ds44_a_write_is_held_during_a_failover_and_the_old_leader_cannot_repeat_it() {
+fn a_write_is_held_during_a_failover_and_the_old_leader_cannot_repeat_it() {
     with_both_versions(&json!({ "replicationFactor": 3 }), |c| {
         let leader = c.planned().remove(0);
         c.insert("before");
@@ -344,8 +356,9 @@ fn ds37_ds42_ds44_a_write_is_held_during_a_failover_and_the_old_leader_cannot_re
     });
 }
 
+/// Spec: DS43, DS55
 #[test]
-fn ds43_ds55_killed_servers_keep_their_documents() {
+fn killed_servers_keep_their_documents() {
     with_both_versions(&json!({ "replicationFactor": 2 }), |c| {
         c.insert("a");
         let servers = c.planned();
@@ -373,8 +386,9 @@ fn a_power_failure_loses_only_writes_without_wait_for_sync() {
     assert_eq!(c.count(), 1);
 }
 
+/// Spec: DS44
 #[test]
-fn ds44_requests_for_a_leader_that_has_shut_down_fail_at_once_until_it_is_replaced() {
+fn requests_for_a_leader_that_has_shut_down_fail_at_once_until_it_is_replaced() {
     with_both_versions(&json!({ "replicationFactor": 2 }), |c| {
         c.insert("a");
         c.cluster.control.stop(&c.planned()[0]).unwrap();
@@ -401,8 +415,9 @@ fn ds44_requests_for_a_leader_that_has_shut_down_fail_at_once_until_it_is_replac
     });
 }
 
+/// Spec: DS44
 #[test]
-fn ds44_a_list_that_fails_for_one_shard_is_written_to_the_others() {
+fn a_list_that_fails_for_one_shard_is_written_to_the_others() {
     let cluster = TestCluster::with_members(3, 1);
     let c = Collection::create(
         &cluster,
@@ -420,8 +435,9 @@ fn ds44_a_list_that_fails_for_one_shard_is_written_to_the_others() {
     assert_ne!(c.count(), 60);
 }
 
+/// Spec: DS46
 #[test]
-fn ds46_a_write_whose_response_is_lost_takes_effect_once() {
+fn a_write_whose_response_is_lost_takes_effect_once() {
     with_both_versions(&json!({ "replicationFactor": 2 }), |c| {
         let lossy_leader = Fault::LoseResponses {
             server: c.planned().remove(0),
@@ -438,8 +454,9 @@ fn ds46_a_write_whose_response_is_lost_takes_effect_once() {
     });
 }
 
+/// Spec: DS48
 #[test]
-fn ds48_without_a_leader_a_request_ends_with_an_error() {
+fn without_a_leader_a_request_ends_with_an_error() {
     let cluster = TestCluster::with_members(1, 1);
     let c = replicated(&cluster, 1, 1);
     cluster.control.suspend("dbserver1").unwrap();
@@ -454,8 +471,9 @@ fn ds48_without_a_leader_a_request_ends_with_an_error() {
     }
 }
 
+/// Spec: DS41, DS45, DS54
 #[test]
-fn ds41_ds45_ds54_documents_follow_a_moved_leader_without_an_error() {
+fn documents_follow_a_moved_leader_without_an_error() {
     with_both_versions(&json!({ "replicationFactor": 2, "writeConcern": 2 }), |c| {
         let (from, to) = (c.planned().remove(0), c.spare_server());
         let job = c.start_move(&from, &to);
@@ -475,8 +493,9 @@ fn ds41_ds45_ds54_documents_follow_a_moved_leader_without_an_error() {
     });
 }
 
+/// Spec: DS49, DS50
 #[test]
-fn ds49_ds50_a_move_waits_until_the_new_server_has_the_documents() {
+fn a_move_waits_until_the_new_server_has_the_documents() {
     let cluster = TestCluster::with_members(2, 1);
     let c = replicated(&cluster, 1, 1);
     let (from, to) = (c.planned().remove(0), c.spare_server());
@@ -496,8 +515,9 @@ fn ds49_ds50_a_move_waits_until_the_new_server_has_the_documents() {
     c.assert_replicated(20_000);
 }
 
+/// Spec: DS62, DS63
 #[test]
-fn ds62_ds63_a_failure_point_fails_a_write_on_a_leader_and_drops_a_follower() {
+fn a_failure_point_fails_a_write_on_a_leader_and_drops_a_follower() {
     let cluster = TestCluster::with_members(2, 1);
     let c = replicated(&cluster, 2, 1);
     let servers = c.planned();
@@ -522,8 +542,9 @@ fn ds62_ds63_a_failure_point_fails_a_write_on_a_leader_and_drops_a_follower() {
     c.assert_replicated(1);
 }
 
+/// Spec: DS64
 #[test]
-fn ds64_a_failure_point_keeps_a_follower_that_is_not_planned() {
+fn a_failure_point_keeps_a_follower_that_is_not_planned() {
     let cluster = TestCluster::with_members(3, 1);
     let c = replicated(&cluster, 2, 1);
     let servers = c.planned();
@@ -542,16 +563,18 @@ fn ds64_a_failure_point_keeps_a_follower_that_is_not_planned() {
     assert_eq!(c.of_copy(&servers[1], "count"), Value::Null);
 }
 
+/// Spec: cluster-model.md §6.2
 #[test]
-fn c6_2_both_edge_indexes_are_planned_with_the_name_edge() {
+fn both_edge_indexes_are_planned_with_the_name_edge() {
     with_both_versions(&json!({ "type": 3 }), |c| {
         let indexes = c.read("Plan")["indexes"].take();
         assert_eq!([&indexes[1]["name"], &indexes[2]["name"]], ["edge", "edge"]);
     });
 }
 
+/// Spec: cluster-model.md §7.4
 #[test]
-fn c7_4_a_satellite_collection_leaves_a_failed_server_and_returns_to_it() {
+fn a_satellite_collection_leaves_a_failed_server_and_returns_to_it() {
     let cluster = TestCluster::with_members(3, 1);
     let c = Collection::create(&cluster, "_system", json!({ "replicationFactor": "satellite" }));
 

@@ -32,8 +32,9 @@ fn resume(cluster: &TestCluster, server: &str) {
     cluster.wait_status(server, "GOOD");
 }
 
+/// Spec: S24
 #[test]
-fn s24_a_suspended_server_becomes_bad_and_then_failed() {
+fn a_suspended_server_becomes_bad_and_then_failed() {
     let cluster = TestCluster::with_members(2, 0);
     let server = cluster.dbservers()[0].clone();
     let recorder = Recorder::start(&cluster.client);
@@ -64,8 +65,9 @@ fn s24_a_suspended_server_becomes_bad_and_then_failed() {
     );
 }
 
+/// Spec: S24
 #[test]
-fn s24_requests_to_a_suspended_server_wait_until_it_is_resumed() {
+fn requests_to_a_suspended_server_wait_until_it_is_resumed() {
     let cluster = TestCluster::with_members(0, 1);
     cluster.control.suspend(&cluster.coordinator()).unwrap();
     let clients: Vec<_> = (0..300)
@@ -81,8 +83,9 @@ fn s24_requests_to_a_suspended_server_wait_until_it_is_resumed() {
     }
 }
 
+/// Spec: S25
 #[test]
-fn s25_a_failed_leader_is_replaced() {
+fn a_failed_leader_is_replaced() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = Baseline::new(&log.wait_established());
@@ -114,8 +117,9 @@ fn s25_a_failed_leader_is_replaced() {
     assert_eq!(resumed.current["localStatus"][&leader]["rebootId"], 2);
 }
 
+/// Spec: S26
 #[test]
-fn s26_a_failed_follower_lowers_the_effective_write_concern() {
+fn a_failed_follower_lowers_the_effective_write_concern() {
     let cluster = TestCluster::with_members(3, 0);
     let servers = cluster.dbservers();
     let strict = cluster.create_log(&servers, |_| {});
@@ -141,8 +145,9 @@ fn s26_a_failed_follower_lowers_the_effective_write_concern() {
     soft.wait_established();
 }
 
+/// Spec: S27
 #[test]
-fn s27_a_resumed_server_becomes_a_follower() {
+fn a_resumed_server_becomes_a_follower() {
     let cluster = TestCluster::with_members(3, 0);
     let servers = cluster.dbservers();
     let log = cluster.create_log(&servers, |target| target["config"]["softWriteConcern"] = json!(3));
@@ -187,8 +192,9 @@ fn s27_a_resumed_server_becomes_a_follower() {
     assert_eq!(log.wait_established().term(), third.term() + 1);
 }
 
+/// Spec: S28
 #[test]
-fn s28_an_election_needs_a_quorum_of_clean_participants_or_all_participants() {
+fn an_election_needs_a_quorum_of_clean_participants_or_all_participants() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let state = log.wait_established();
@@ -215,8 +221,9 @@ fn s28_an_election_needs_a_quorum_of_clean_participants_or_all_participants() {
     assert_eq!(state.trace().last().map(String::as_str), Some("LeaderElection"));
 }
 
+/// Spec: S29
 #[test]
-fn s29_a_new_leader_without_a_quorum_is_not_established() {
+fn a_new_leader_without_a_quorum_is_not_established() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |target| {
         target["config"] = json!({ "writeConcern": 3, "softWriteConcern": 3, "waitForSync": false });
@@ -245,8 +252,9 @@ fn s29_a_new_leader_without_a_quorum_is_not_established() {
     );
 }
 
+/// Spec: S30
 #[test]
-fn s30_a_leader_without_a_quorum_stays() {
+fn a_leader_without_a_quorum_stays() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = log.wait_established();
@@ -266,8 +274,9 @@ fn s30_a_leader_without_a_quorum_stays() {
     });
 }
 
+/// Spec: S31
 #[test]
-fn s31_maintenance_mode_postpones_all_actions() {
+fn maintenance_mode_postpones_all_actions() {
     let cluster = TestCluster::with_members(4, 1);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     log.wait_established();

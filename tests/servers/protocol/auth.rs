@@ -32,8 +32,9 @@ fn get(url: &str, authorization: &str) -> Response {
     send("GET", url, &[("authorization", authorization)], b"")
 }
 
+/// Spec: AU1
 #[test]
-fn au1_superuser_tokens_are_accepted() {
+fn superuser_tokens_are_accepted() {
     let agency = authenticated_agency(3);
     let claims = json!({"iss": "arangodb", "server_id": 7, "iat": "whatever", "exp": 4e9});
     let (url, _) = &agency.members()[0];
@@ -54,8 +55,9 @@ fn au1_superuser_tokens_are_accepted() {
     });
 }
 
+/// Spec: AU2
 #[test]
-fn au2_all_other_requests_get_401() {
+fn all_other_requests_get_401() {
     let agency = authenticated_agency(1);
     let (url, _) = &agency.members()[0];
     let read = format!("{url}/_api/agency/read");
@@ -107,8 +109,9 @@ fn au2_all_other_requests_get_401() {
     assert!(silent.headers.get("www-authenticate").is_none());
 }
 
+/// Spec: AU2
 #[test]
-fn au2_authentication_comes_before_all_other_checks() {
+fn authentication_comes_before_all_other_checks() {
     let agency = authenticated_agency(1);
     let (url, _) = &agency.members()[0];
     for (method, path) in [
@@ -135,8 +138,9 @@ fn au2_authentication_comes_before_all_other_checks() {
     assert_eq!(send("HEAD", &format!("{url}/_api/version"), &[], b"").body, b"");
 }
 
+/// Spec: AU3
 #[test]
-fn au3_allowed_paths_are_enforced_and_passive_secrets_accepted() {
+fn allowed_paths_are_enforced_and_passive_secrets_accepted() {
     let agency = authenticated_agency(1);
     let (url, _) = &agency.members()[0];
     let claims = json!({"iss": "arangodb", "server_id": "x", "allowed_paths": ["/_api/version"]});
@@ -146,8 +150,9 @@ fn au3_allowed_paths_are_enforced_and_passive_secrets_accepted() {
     get(&format!("{url}/_api/version/"), &authorization).assert_error(401, 11);
 }
 
+/// Spec: AU4
 #[test]
-fn au4_options_and_public_paths_need_no_token() {
+fn options_and_public_paths_need_no_token() {
     let agency = authenticated_agency(1);
     let (url, _) = &agency.members()[0];
     assert_eq!(

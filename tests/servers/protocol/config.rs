@@ -16,8 +16,9 @@ fn announce(url: &str, endpoints: Value) -> Response {
     send("POST", &url, &[], endpoints.to_string().as_bytes())
 }
 
+/// Spec: CF1
 #[test]
-fn cf1_only_the_leader_returns_last_acked() {
+fn only_the_leader_returns_last_acked() {
     let agency = Agency::simulated(3);
     wait_for("all agents with the same leader", || {
         let leader = agency.leader_id();
@@ -48,8 +49,10 @@ fn cf1_only_the_leader_returns_last_acked() {
 }
 
 /// The recorded exchanges have the other keys and their values.
+///
+/// Spec: CF2
 #[test]
-fn cf2_the_configuration_describes_its_agent() {
+fn the_configuration_describes_its_agent() {
     let agency = Agency::simulated(3);
     let (url, id) = agency.members().remove(0);
     let shown = config(&url);
@@ -64,8 +67,9 @@ fn cf2_the_configuration_describes_its_agent() {
     assert_eq!(configuration["pool"][&id], json!(endpoint));
 }
 
+/// Spec: CF3
 #[test]
-fn cf3_put_changes_this_agent_only() {
+fn put_changes_this_agent_only() {
     let agency = Agency::simulated(3);
     let (changed, other) = (agency.leader(), agency.follower());
     let before = config(&other);
@@ -102,8 +106,9 @@ fn cf3_put_changes_this_agent_only() {
     assert_eq!(config(&other)["configuration"], before["configuration"]);
 }
 
+/// Spec: CF4
 #[test]
-fn cf4_put_and_post_return_the_same_as_get() {
+fn put_and_post_return_the_same_as_get() {
     let agency = Agency::simulated(3);
     let follower = agency.follower();
     let url = format!("{follower}/_api/agency/config");
@@ -130,8 +135,10 @@ fn renamed(url: &str) -> String {
 }
 
 /// On sockets, because a simulation has only one host name.
+///
+/// Spec: CF4
 #[test]
-fn cf4_an_endpoint_announced_to_the_leader_is_replicated() {
+fn an_endpoint_announced_to_the_leader_is_replicated() {
     let agency = Agency::start(3);
     let leader = agency.leader_id();
 
@@ -175,8 +182,9 @@ fn cf4_an_endpoint_announced_to_the_leader_is_replicated() {
     });
 }
 
+/// Spec: CF4
 #[test]
-fn cf4_invalid_announcements_change_nothing() {
+fn invalid_announcements_change_nothing() {
     let agency = Agency::simulated(3);
     let (leader, follower) = (agency.leader(), agency.follower());
     let (_, id) = agency.members().remove(0);

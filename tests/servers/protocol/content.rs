@@ -24,8 +24,9 @@ fn unpacked(response: &Response) -> Value {
     vpack::decode(&response.body).unwrap_or_else(|error| panic!("{error} in {response:?}"))
 }
 
+/// Spec: V1
 #[test]
-fn v1_velocypack_is_read_and_written() {
+fn velocypack_is_read_and_written() {
     let agency = shared();
     let post = |endpoint: &str, body: serde_json::Value| {
         let path = format!("/_api/agency/{endpoint}");
@@ -59,8 +60,9 @@ fn v1_velocypack_is_read_and_written() {
     assert!(post("store", json!(0)).as_object().is_some());
 }
 
+/// Spec: V1
 #[test]
-fn v1_all_responses_with_a_body_support_velocypack() {
+fn all_responses_with_a_body_support_velocypack() {
     let agency = shared();
     for path in [
         "/_api/agency/config",
@@ -78,8 +80,9 @@ fn v1_all_responses_with_a_body_support_velocypack() {
     }
 }
 
+/// Spec: V1
 #[test]
-fn v1_only_the_exact_media_type_is_velocypack() {
+fn only_the_exact_media_type_is_velocypack() {
     let agency = shared();
     let body = packed(json!([["/"]]));
     for near_miss in ["application/x-velocypack; charset=utf-8", "Application/X-VelocyPack"] {
@@ -104,8 +107,9 @@ fn v1_only_the_exact_media_type_is_velocypack() {
     }
 }
 
+/// Spec: V1
 #[test]
-fn v1_unsupported_velocypack_types_are_rejected() {
+fn unsupported_velocypack_types_are_rejected() {
     let agency = shared();
     for (body, text) in [
         (&b"\x13\x04\x31"[..], "is truncated"),
@@ -133,8 +137,9 @@ fn v1_unsupported_velocypack_types_are_rejected() {
     response.assert_message(400, "Expecting array of arrays as body for writes");
 }
 
+/// Spec: CF1, V1
 #[test]
-fn cf1_v1_times_are_doubles_even_if_they_are_integral() {
+fn times_are_doubles_even_if_they_are_integral() {
     let agency = shared();
     let last_acked = wait_for("the configuration of a leader", || {
         let url = format!("{}/_api/agency/config", agency.leader());
@@ -160,8 +165,9 @@ fn cf1_v1_times_are_doubles_even_if_they_are_integral() {
     }
 }
 
+/// Spec: V1
 #[test]
-fn v1_an_async_result_has_the_format_that_its_request_accepts() {
+fn an_async_result_has_the_format_that_its_request_accepts() {
     let url = shared().leader();
     let path = format!("{url}/_api/agency/stores");
     let response = send("GET", &path, &[("x-arango-async", "store"), ACCEPTS_VELOCYPACK], b"");
@@ -173,8 +179,9 @@ fn v1_an_async_result_has_the_format_that_its_request_accepts() {
     unpacked(&result);
 }
 
+/// Spec: V3
 #[test]
-fn v3_error_bodies_follow_accept() {
+fn error_bodies_follow_accept() {
     let agency = shared();
     for (method, path, body, status) in [
         ("GET", "/_api/agency/unknown", &b""[..], 404),
@@ -214,8 +221,9 @@ fn v3_error_bodies_follow_accept() {
     assert!(response.header("location").is_some());
 }
 
+/// Spec: V2
 #[test]
-fn v2_any_other_content_type_is_json() {
+fn any_other_content_type_is_json() {
     let agency = shared();
     let key = unique("v2");
     let body = json!([[{ &key: "ü" }]]).to_string();
@@ -241,8 +249,9 @@ fn v2_any_other_content_type_is_json() {
     assert!(read.body.is_ascii(), "all other characters are escaped");
 }
 
+/// Spec: V4
 #[test]
-fn v4_velocypack_may_repeat_a_precondition() {
+fn velocypack_may_repeat_a_precondition() {
     // [[{"r": 1}, {"p": 1, "q": 1, "p": 1}]]
     let body = b"\x13\x18\x13\x15\x14\x06\x41r\x31\x01\x14\x0c\x41p\x31\x41q\x31\x41p\x31\x03\x02\x01";
     let agency = Agency::simulated(1);

@@ -14,8 +14,9 @@ const LEADER_ENDPOINTS: [(&str, &str); 6] = [
     ("GET", "poll"),
 ];
 
+/// Spec: E1
 #[test]
-fn e1_unknown_missing_or_extra_segment_is_not_found() {
+fn unknown_missing_or_extra_segment_is_not_found() {
     let leader = shared().leader();
     for path in [
         "/_api/agency",
@@ -30,8 +31,9 @@ fn e1_unknown_missing_or_extra_segment_is_not_found() {
     }
 }
 
+/// Spec: E2
 #[test]
-fn e2_the_method_is_checked_before_body_and_leadership() {
+fn the_method_is_checked_before_body_and_leadership() {
     let agency = shared();
     for url in [agency.leader(), agency.follower()] {
         for endpoint in ["read", "write", "transact", "transient", "inquire", "store"] {
@@ -46,8 +48,9 @@ fn e2_the_method_is_checked_before_body_and_leadership() {
     }
 }
 
+/// Spec: E4
 #[test]
-fn e4_followers_redirect_to_the_leader_without_the_query() {
+fn followers_redirect_to_the_leader_without_the_query() {
     let agency = shared();
     wait_for("a redirect to the leader", || {
         let (leader, follower) = (agency.leader(), agency.follower());
@@ -70,8 +73,9 @@ fn e4_followers_redirect_to_the_leader_without_the_query() {
     });
 }
 
+/// Spec: E5
 #[test]
-fn e5_without_a_leader_the_status_is_503() {
+fn without_a_leader_the_status_is_503() {
     let agency = Agency::simulated(3);
     let survivor = agency.follower();
     agency.stop_all_but(&survivor);
@@ -89,8 +93,9 @@ fn e5_without_a_leader_the_status_is_503() {
     send("GET", &state, &[], b"").assert_message(503, "No leader");
 }
 
+/// Spec: E6
 #[test]
-fn e6_local_endpoints_never_redirect() {
+fn local_endpoints_never_redirect() {
     let follower = shared().follower();
     let get = |path: &str| send("GET", &format!("{follower}/_api/agency/{path}"), &[], b"").status;
     assert_eq!(get("config"), 200);
@@ -105,8 +110,9 @@ fn e6_local_endpoints_never_redirect() {
     assert_eq!(send("PUT", &config, &[], b"{}").status, 200);
 }
 
+/// Spec: E7
 #[test]
-fn e7_malformed_body_on_a_follower_is_400() {
+fn malformed_body_on_a_follower_is_400() {
     let follower = shared().follower();
     for endpoint in ["write", "transact", "transient"] {
         let url = format!("{follower}/_api/agency/{endpoint}");
@@ -120,8 +126,9 @@ fn e7_malformed_body_on_a_follower_is_400() {
     assert_eq!(send("POST", &read, &[], b"[[").status, 400);
 }
 
+/// Spec: E8
 #[test]
-fn e8_unknown_path_outside_the_agency_is_not_implemented() {
+fn unknown_path_outside_the_agency_is_not_implemented() {
     let leader = shared().leader();
     for path in ["/", "/_api/agencyfoo", "/_api/collection", "/nothing"] {
         let response = send("GET", &format!("{leader}{path}"), &[], b"");
@@ -131,8 +138,9 @@ fn e8_unknown_path_outside_the_agency_is_not_implemented() {
     }
 }
 
+/// Spec: E9
 #[test]
-fn e9_availability_and_other_general_endpoints_are_supported() {
+fn availability_and_other_general_endpoints_are_supported() {
     let leader = shared().leader();
     let get = |path: &str| send("GET", &format!("{leader}{path}"), &[], b"");
     let available = json!({ "error": false, "code": 200, "mode": "default" });
@@ -151,8 +159,9 @@ fn e9_availability_and_other_general_endpoints_are_supported() {
     }
 }
 
+/// Spec: E10
 #[test]
-fn e10_unparsable_json_is_a_message_object() {
+fn unparsable_json_is_a_message_object() {
     let agency = shared();
     for endpoint in ["write", "transact", "transient", "read"] {
         for body in ["[[", "[[{\"a\":1}", "nope", "[1,]", "[] []", "\u{7}"] {
@@ -165,8 +174,9 @@ fn e10_unparsable_json_is_a_message_object() {
     }
 }
 
+/// Spec: E11
 #[test]
-fn e11_async_requests_store_their_responses() {
+fn async_requests_store_their_responses() {
     let agency = Agency::start(1);
     let leader = agency.leader();
     let next = agency.commit_index() + 1;
@@ -217,8 +227,9 @@ fn start_job(url: &str) -> String {
     response.header("x-arango-async-id").unwrap().to_owned()
 }
 
+/// Spec: E11
 #[test]
-fn e11_jobs_are_listed_expired_and_cancelled() {
+fn jobs_are_listed_expired_and_cancelled() {
     let agency = Agency::start(1);
     let leader = agency.leader();
     let job = |method: &str, rest: &str| send(method, &format!("{leader}/_api/job/{rest}"), &[], b"");
@@ -278,8 +289,9 @@ fn send_async(url: &str, method: &str, path: &str, headers: &[(&str, &str)], bod
     })
 }
 
+/// Spec: E11
 #[test]
-fn e11_errors_and_redirects_are_stored_as_well() {
+fn errors_and_redirects_are_stored_as_well() {
     let agency = shared();
     let follower = agency.follower();
     let leader = agency.leader();

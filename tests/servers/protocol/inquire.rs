@@ -4,8 +4,9 @@ use serde_json::json;
 
 use crate::protocol::support::{Agency, send, unique};
 
+/// Spec: I1, I2
 #[test]
-fn i1_i2_known_unknown_mixed_and_no_ids() {
+fn known_unknown_mixed_and_no_ids() {
     let agency = Agency::simulated(3);
     let (key, id) = (unique("i1"), unique("i1-id"));
     let index = agency.write(json!([[{ &key: 1 }, {}, &id]]))[0];
@@ -25,8 +26,9 @@ fn i1_i2_known_unknown_mixed_and_no_ids() {
         .assert_json(200, json!({ "results": [], "inquired": true }));
 }
 
+/// Spec: I4
 #[test]
-fn i4_id_of_a_failed_transaction_is_unknown() {
+fn id_of_a_failed_transaction_is_unknown() {
     let agency = Agency::simulated(3);
     let (key, id) = (unique("i4"), unique("i4-id"));
     let rejected = agency.post("write", &json!([[{ &key: 1 }, { &key: 7 }, &id]]));
@@ -38,8 +40,9 @@ fn i4_id_of_a_failed_transaction_is_unknown() {
     inquired.assert_json(404, json!({ "results": [0], "inquired": true }));
 }
 
+/// Spec: I5
 #[test]
-fn i5_malformed_inquiries() {
+fn malformed_inquiries() {
     let agency = Agency::simulated(3);
     agency
         .post("inquire", &json!([1]))
@@ -53,8 +56,9 @@ fn i5_malformed_inquiries() {
     agency.post_raw("inquire", "[").assert_error(400, 400);
 }
 
+/// Spec: I6
 #[test]
-fn i6_ids_survive_a_leader_change() {
+fn ids_survive_a_leader_change() {
     let agency = Agency::simulated(3);
     let written = agency.write(json!([[{ "i6": 1 }, {}, "i6-write"]]))[0];
     let transacted = agency
@@ -70,8 +74,9 @@ fn i6_ids_survive_a_leader_change() {
     assert_eq!(inquired.status, 200);
 }
 
+/// Spec: I7
 #[test]
-fn i7_other_modes_include_uncommitted_writes() {
+fn other_modes_include_uncommitted_writes() {
     let agency = Agency::stalled();
     let leader = agency.leader();
     let mode = [("X-ArangoDB-Agency-Mode", "waitForSequenced")];
@@ -92,8 +97,9 @@ fn i7_other_modes_include_uncommitted_writes() {
     inquired.assert_json(200, json!({ "results": [index], "inquired": true }));
 }
 
+/// Spec: I3, I8
 #[test]
-fn i3_i8_results_have_the_order_of_the_request_and_the_highest_index_of_each_id() {
+fn results_have_the_order_of_the_request_and_the_highest_index_of_each_id() {
     let agency = Agency::simulated(3);
     let key = unique("i8");
     let ids: Vec<String> = (0..4).map(|n| unique(&format!("i8-{n}"))).collect();

@@ -14,8 +14,10 @@ fn commit_index(url: &str) -> u64 {
 }
 
 /// With entries, or with a snapshot after a compaction of the log.
+///
+/// Spec: RF2
 #[test]
-fn rf2_a_follower_catches_up_after_a_partition() {
+fn a_follower_catches_up_after_a_partition() {
     for rule in [CompactionRule::default(), CompactionRule { step: 10, keep: 20 }] {
         let agency = Agency::simulated_with(3, move |config| config.compaction = rule);
         let before = agency.write(json!([[{ "before": 1 }]]))[0];
@@ -41,8 +43,10 @@ fn rf2_a_follower_catches_up_after_a_partition() {
 }
 
 /// The pending write gets a 503; its outcome can be inquired later.
+///
+/// Spec: W13
 #[test]
-fn w13_a_leader_without_followers_stops_waiting_for_a_commit() {
+fn a_leader_without_followers_stops_waiting_for_a_commit() {
     let agency = Agency::simulated(3);
     agency.write(json!([[{ "before": 1 }]]));
     let leader = agency.leader();
@@ -65,8 +69,10 @@ fn w13_a_leader_without_followers_stops_waiting_for_a_commit() {
 }
 
 /// A message that takes longer than openraft's timeout, a heartbeat interval, is not restarted while the log grows.
+///
+/// Spec: RF2
 #[test]
-fn rf2_large_values_reach_a_follower_while_the_log_grows() {
+fn large_values_reach_a_follower_while_the_log_grows() {
     let agency = Agency::simulated(3);
     let slow = agency.follower();
     agency.cluster.stop(&slow).unwrap();

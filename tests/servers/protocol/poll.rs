@@ -43,8 +43,9 @@ fn entries(response: &Response, first: u64) -> Vec<u64> {
     indices
 }
 
+/// Spec: PL1
 #[test]
-fn pl1_index_zero_gives_the_snapshot() {
+fn index_zero_gives_the_snapshot() {
     let agency = Agency::simulated(1);
     let index = agency.write(json!([[{ "l1": 1 }]]))[0];
     for parameters in ["", "?index=0", "?index=nonsense", "?index=-3", "?timeout=1"] {
@@ -58,8 +59,9 @@ fn pl1_index_zero_gives_the_snapshot() {
     }
 }
 
+/// Spec: PL2
 #[test]
-fn pl2_entries_are_consecutive() {
+fn entries_are_consecutive() {
     let agency = Agency::simulated(1);
     for n in 0..10 {
         agency.write(json!([[{ "l2": n }, {}, "l2-id"]]));
@@ -77,8 +79,9 @@ fn pl2_entries_are_consecutive() {
     assert_eq!(log[1], json!({ "index": 2, "query": { "l2": 0 } }));
 }
 
+/// Spec: PL4
 #[test]
-fn pl4_an_empty_response_comes_after_the_timeout() {
+fn an_empty_response_comes_after_the_timeout() {
     let agency = Agency::simulated(1);
     let commit = agency.commit_index();
     for (timeout, millis) in [("0", 0), ("0.3", 300), ("-1", 0), ("45", 45_000), ("", 60_000)] {
@@ -90,8 +93,9 @@ fn pl4_an_empty_response_comes_after_the_timeout() {
     }
 }
 
+/// Spec: PL5
 #[test]
-fn pl5_compacted_index_gives_the_snapshot() {
+fn compacted_index_gives_the_snapshot() {
     let agency = Agency::simulated_with(1, |config| {
         config.compaction.step = 10;
         config.compaction.keep = 5;
@@ -110,8 +114,9 @@ fn pl5_compacted_index_gives_the_snapshot() {
     assert_eq!(entries(&poll(&agency, "?index=15"), 15), expected);
 }
 
+/// Spec: PL6
 #[test]
-fn pl6_polled_entries_reproduce_the_tree() {
+fn polled_entries_reproduce_the_tree() {
     let agency = Agency::simulated(3);
     let bodies = [
         json!([[{ "/l6/a": 1, "/l6/b/c": [1, { "x": null }] }]]),
@@ -137,8 +142,9 @@ fn pl6_polled_entries_reproduce_the_tree() {
     assert_eq!(agency.read("/l6")["l6"]["q"], json!([1, "ü"]));
 }
 
+/// Spec: PL7
 #[test]
-fn pl7_a_resignation_ends_pending_polls() {
+fn a_resignation_ends_pending_polls() {
     let agency = Agency::simulated(3);
     let url = agency.leader();
     agency.stop_all_but(&url);
@@ -151,8 +157,10 @@ fn pl7_a_resignation_ends_pending_polls() {
 }
 
 /// On sockets, because this is about the order of threads.
+///
+/// Spec: PL8
 #[test]
-fn pl8_an_async_poll_is_finished_when_the_write_returns() {
+fn an_async_poll_is_finished_when_the_write_returns() {
     let agency = Agency::start(3);
     let leader = agency.leader();
     for round in 0..100 {
@@ -166,8 +174,9 @@ fn pl8_an_async_poll_is_finished_when_the_write_returns() {
     }
 }
 
+/// Spec: PL9
 #[test]
-fn pl9_polling_changes_nothing() {
+fn polling_changes_nothing() {
     let agency = Agency::simulated(1);
     let index = agency.write(json!([[{ "l9": 1 }]]))[0];
     let first = poll(&agency, &format!("?index={index}"));
@@ -178,8 +187,9 @@ fn pl9_polling_changes_nothing() {
     }
 }
 
+/// Spec: PL3
 #[test]
-fn pl3_several_polls_each_get_their_own_entries() {
+fn several_polls_each_get_their_own_entries() {
     let agency = Agency::simulated(3);
     let leader = agency.leader();
     let next = agency.commit_index() + 1;
@@ -205,8 +215,9 @@ fn pl3_several_polls_each_get_their_own_entries() {
     assert_eq!(entries(&send("PUT", beyond, &[], b""), next + 3), [next + 3]);
 }
 
+/// Spec: PL4
 #[test]
-fn pl4_invalid_parameters_count_as_defaults() {
+fn invalid_parameters_count_as_defaults() {
     let agency = Agency::simulated(1);
     let leader = agency.leader();
     for index in ["", "x", "-1", "1.5", "99999999999999999999", "%20", "0x1"] {

@@ -88,8 +88,9 @@ fn votes_and_entries_of_foreign_agents_are_rejected() {
     }
 }
 
+/// Spec: E2
 #[test]
-fn e2_wrong_methods_of_private_endpoints() {
+fn wrong_methods_of_private_endpoints() {
     let agency = Agency::simulated(3);
     let leader = agency.leader();
     for route in [

@@ -6,8 +6,9 @@ use serde_json::json;
 use crate::protocol::support::{Agency, assert_leadership_timeout, committed_tree, config, send, wait_for, wait_until};
 use crate::simulated::timed;
 
+/// Spec: RF1
 #[test]
-fn rf1_the_first_entry_of_each_term_sets_the_agency_key() {
+fn the_first_entry_of_each_term_sets_the_agency_key() {
     let agency = Agency::simulated(3);
     let leader = agency.leader_id();
     let first = agency.read("/.agency")[".agency"].clone();
@@ -35,8 +36,9 @@ fn rf1_the_first_entry_of_each_term_sets_the_agency_key() {
     assert_eq!(second["term"], json!(term));
 }
 
+/// Spec: RF2
 #[test]
-fn rf2_committed_entries_survive_the_loss_of_the_leader() {
+fn committed_entries_survive_the_loss_of_the_leader() {
     let agency = Agency::simulated(3);
     let mut written = Vec::new();
     for n in 0..50 {
@@ -57,8 +59,9 @@ fn rf2_committed_entries_survive_the_loss_of_the_leader() {
     assert_eq!(next, [written[49] + 2], "the new leader has appended one entry");
 }
 
+/// Spec: RF3
 #[test]
-fn rf3_a_leader_without_a_majority_steps_down() {
+fn a_leader_without_a_majority_steps_down() {
     let agency = Agency::simulated(3);
     let url = agency.leader();
     agency.stop_all_but(&url);
@@ -80,8 +83,9 @@ fn rf3_a_leader_without_a_majority_steps_down() {
     wait_until("another term", || config(&url)["term"].as_u64() > Some(1));
 }
 
+/// Spec: RF5
 #[test]
-fn rf5_compaction_keeps_the_tree_and_recent_client_ids() {
+fn compaction_keeps_the_tree_and_recent_client_ids() {
     let agency = Agency::simulated_with(3, |config| {
         config.compaction.step = 10;
         config.compaction.keep = 5;

@@ -4,16 +4,18 @@ use serde_json::{Value, json};
 
 use crate::protocol::support::{Agency, send, unique};
 
+/// Spec: R10
 #[test]
-fn r10_a_single_query_that_is_not_an_array() {
+fn a_single_query_that_is_not_an_array() {
     let agency = Agency::simulated(3);
     for body in [json!(["/a"]), json!([{ "a": 1 }]), json!([1])] {
         agency.post("read", &body).assert_json(418, json!([]));
     }
 }
 
+/// Spec: R11
 #[test]
-fn r11_queries_that_are_not_arrays_have_no_results() {
+fn queries_that_are_not_arrays_have_no_results() {
     let agency = Agency::simulated(3);
     agency.post("read", &json!(["/a", "/b"])).assert_json(200, json!([]));
     let mixed = agency.post("read", &json!([["/nothing-here"], "/b"]));
@@ -26,8 +28,9 @@ fn r11_queries_that_are_not_arrays_have_no_results() {
     }
 }
 
+/// Spec: R14
 #[test]
-fn r14_uncommitted_writes_are_invisible_and_own_committed_ones_visible() {
+fn uncommitted_writes_are_invisible_and_own_committed_ones_visible() {
     let healthy = Agency::simulated(3);
     let key = unique("r14");
     for n in 0..20 {
@@ -48,8 +51,9 @@ fn r14_uncommitted_writes_are_invisible_and_own_committed_ones_visible() {
     visible.assert_json(200, json!([{ &key: 1 }]));
 }
 
+/// Spec: R15
 #[test]
-fn r15_thousands_of_queries_in_order() {
+fn thousands_of_queries_in_order() {
     let agency = Agency::simulated(3);
     let key = unique("r15");
     let tree: Value = (0..100).map(|n| (n.to_string(), n)).collect();

@@ -35,8 +35,9 @@ fn log_indexes(state: &Value) -> Vec<u64> {
         .collect()
 }
 
+/// Spec: RF4, I6
 #[test]
-fn rf4_i6_a_restarted_agency_has_its_former_state() {
+fn a_restarted_agency_has_its_former_state() {
     let directory = directory();
     let agency = Agency::start_in(directory.path(), stable_leader);
     let ids = agency.ids();
@@ -68,8 +69,9 @@ fn rf4_i6_a_restarted_agency_has_its_former_state() {
     assert_eq!(pool[&ids[0]], json!(agency.url_of(&ids[0]).replace("http", "tcp")));
 }
 
+/// Spec: RF4
 #[test]
-fn rf4_entries_before_the_newest_snapshot_are_returned_but_not_persisted() {
+fn entries_before_the_newest_snapshot_are_returned_but_not_persisted() {
     let directory = directory();
     let agency = Agency::start_in(directory.path(), |config| {
         stable_leader(config);
@@ -114,8 +116,9 @@ fn rf4_entries_before_the_newest_snapshot_are_returned_but_not_persisted() {
     assert_eq!(poll(50)["result"]["log"][0]["index"], json!(50));
 }
 
+/// Spec: RF4
 #[test]
-fn rf4_a_restarted_follower_catches_up() {
+fn a_restarted_follower_catches_up() {
     // The follower catches up once with entries, and once with a snapshot.
     for (writes, rule) in [
         (30, CompactionRule::default()),
@@ -152,8 +155,9 @@ fn rf4_a_restarted_follower_catches_up() {
     }
 }
 
+/// Spec: RF4
 #[test]
-fn rf4_agents_without_directories_restart_from_their_emulated_disks() {
+fn agents_without_directories_restart_from_their_emulated_disks() {
     let agency = Agency::simulated(3);
     let index = agency.write(json!([[{ "f4": 1 }, {}, "f4-id"]]));
 
@@ -170,8 +174,9 @@ fn rf4_agents_without_directories_restart_from_their_emulated_disks() {
     assert_eq!(agency.post("inquire", &json!(["f4-id"])).results(), index);
 }
 
+/// Spec: RF4
 #[test]
-fn rf4_another_pool_size_is_rejected() {
+fn another_pool_size_is_rejected() {
     let directory = directory();
     Agency::start_in(directory.path(), |_| {}).cluster.shutdown().unwrap();
     for agents in [1, 5] {
@@ -207,8 +212,9 @@ fn post(agent: &AgentGuard, endpoint: &str, body: &str) -> Response {
     send("POST", &url, &[], body.as_bytes())
 }
 
+/// Spec: RF4
 #[test]
-fn rf4_a_single_agent_elects_itself_after_a_restart() {
+fn a_single_agent_elects_itself_after_a_restart() {
     let directory = directory();
     let runtime = Runtime::new().unwrap();
 
@@ -275,8 +281,10 @@ fn agency_to_be_killed() {
 
 /// Acknowledged writes are applied exactly once. Each of the others is applied once or not at all, and the agency knows
 /// which.
+///
+/// Spec: RF4
 #[test]
-fn rf4_no_acknowledged_write_is_lost_or_duplicated_when_the_agents_are_killed() {
+fn no_acknowledged_write_is_lost_or_duplicated_when_the_agents_are_killed() {
     const WRITERS: usize = 8;
     const ROUNDS: usize = 3;
     let directory = directory();

@@ -4,8 +4,9 @@ use serde_json::{Value, json};
 
 use crate::protocol::support::{Agency, config, send, unique, wait_for, wait_until};
 
+/// Spec: ST1
 #[test]
-fn st1_state_has_the_tree_and_the_log_from_index_0() {
+fn state_has_the_tree_and_the_log_from_index_0() {
     let agency = Agency::simulated(3);
     let index = agency.write(json!([[{ "s1": { "a": 1 } }, {}, "s1-id"]]))[0];
     let follower = agency.follower();
@@ -46,8 +47,9 @@ fn st1_state_has_the_tree_and_the_log_from_index_0() {
     }
 }
 
+/// Spec: ST1
 #[test]
-fn st1_a_follower_serves_the_snapshot_that_it_started_with() {
+fn a_follower_serves_the_snapshot_that_it_started_with() {
     let agency = Agency::simulated_with(3, |config| config.compaction.step = 10);
     let follower = agency.follower();
     for index in 2..=15 {
@@ -62,8 +64,9 @@ fn st1_a_follower_serves_the_snapshot_that_it_started_with() {
     assert_eq!(stores()["read_db"][0]["index"], 10);
 }
 
+/// Spec: ST2
 #[test]
-fn st2_compaction_appears_with_the_first_snapshot() {
+fn compaction_appears_with_the_first_snapshot() {
     let agency = Agency::simulated_with(1, |config| {
         config.compaction.step = 10;
         config.compaction.keep = 5;
@@ -87,8 +90,9 @@ fn st2_compaction_appears_with_the_first_snapshot() {
     assert_eq!(after["log"][0]["_key"], json!(format!("{:020}", 5)));
 }
 
+/// Spec: ST3
 #[test]
-fn st3_stores_and_the_tree_at_an_index() {
+fn stores_and_the_tree_at_an_index() {
     let agency = Agency::simulated(3);
     let key = unique("s3");
     let indexes = agency.write(json!([[{ &key: 1 }], [{ &key: 2 }]]));
@@ -120,8 +124,9 @@ fn st3_stores_and_the_tree_at_an_index() {
     assert_eq!((broken.status, broken.body.len()), (500, 0));
 }
 
+/// Spec: ST2
 #[test]
-fn st2_state_has_the_oldest_snapshot_within_the_log() {
+fn state_has_the_oldest_snapshot_within_the_log() {
     let agency = Agency::simulated_with(1, |config| {
         config.compaction.step = 10;
         config.compaction.keep = 25;

@@ -105,8 +105,9 @@ fn agents_with_and_without_tls_form_one_agency() {
     assert_eq!(secure, 1);
 }
 
+/// Spec: E4
 #[test]
-fn e4_a_follower_redirects_to_https_when_the_leader_uses_tls() {
+fn a_follower_redirects_to_https_when_the_leader_uses_tls() {
     let agency = shared();
     let response = wait_for("a redirect", || {
         let url = format!("{}/_db/_system//_api/agency/read", agency.follower());

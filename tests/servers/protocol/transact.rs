@@ -4,8 +4,9 @@ use serde_json::json;
 
 use crate::protocol::support::{Agency, unique};
 
+/// Spec: TX1, TX2
 #[test]
-fn tx1_tx2_mixed_items_run_in_order_and_reads_see_preceding_writes() {
+fn mixed_items_run_in_order_and_reads_see_preceding_writes() {
     let agency = Agency::simulated(3);
     let key = unique("t1");
     let response = agency.post(
@@ -31,8 +32,9 @@ fn tx1_tx2_mixed_items_run_in_order_and_reads_see_preceding_writes() {
     assert_eq!(agency.read(&key), json!({ &key: 7 }));
 }
 
+/// Spec: TX3
 #[test]
-fn tx3_a_failed_precondition_returns_the_current_values() {
+fn a_failed_precondition_returns_the_current_values() {
     let agency = Agency::simulated(3);
     let (key, other) = (unique("t3-a"), unique("t3-b"));
     agency.write(json!([[{ &key: 6 }]]));
@@ -56,8 +58,9 @@ fn tx3_a_failed_precondition_returns_the_current_values() {
     assert_eq!(agency.read(&other), json!({ &other: 2 }));
 }
 
+/// Spec: TX4
 #[test]
-fn tx4_malformed_items() {
+fn malformed_items() {
     let agency = Agency::simulated(3);
     let key = unique("t4");
     let cases = [

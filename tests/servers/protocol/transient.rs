@@ -4,8 +4,9 @@ use serde_json::json;
 
 use crate::protocol::support::{Agency, unique};
 
+/// Spec: TN1
 #[test]
-fn tn1_booleans_and_objects_always_200() {
+fn booleans_and_objects_always_200() {
     let agency = Agency::simulated(3);
     let key = unique("n1");
     let response = agency.post(
@@ -20,8 +21,9 @@ fn tn1_booleans_and_objects_always_200() {
     response.assert_json(200, json!([true, false, { &key: { "x": 1 } }, false]));
 }
 
+/// Spec: TN2
 #[test]
-fn tn2_transient_writes_are_not_logged_and_invisible_to_read() {
+fn transient_writes_are_not_logged_and_invisible_to_read() {
     let agency = Agency::simulated(1);
     let before = agency.commit_index();
     agency
@@ -35,8 +37,9 @@ fn tn2_transient_writes_are_not_logged_and_invisible_to_read() {
     assert_eq!(stores["transient"], json!([{ "n2": 1 }]));
 }
 
+/// Spec: TN3
 #[test]
-fn tn3_the_transient_store_is_empty_after_a_leader_change() {
+fn the_transient_store_is_empty_after_a_leader_change() {
     let agency = Agency::simulated(3);
     agency
         .post("transient", &json!([[{ "/n3": 1 }]]))

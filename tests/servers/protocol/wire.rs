@@ -100,8 +100,9 @@ impl RawConnection {
 
 const READ: &str = "POST /_api/agency/read";
 
+/// Spec: E2
 #[test]
-fn e2_head_is_rejected_without_a_body() {
+fn head_is_rejected_without_a_body() {
     let mut connection = RawConnection::connect(&shared().leader());
     for path in ["/_api/agency/config", "/_api/agency/read", "/_admin/status", "/nothing"] {
         connection.write(format!("HEAD {path} HTTP/1.1\r\nHost: x\r\n\r\n").as_bytes());
@@ -112,8 +113,9 @@ fn e2_head_is_rejected_without_a_body() {
     }
 }
 
+/// Spec: E2
 #[test]
-fn e2_unknown_methods_are_rejected_with_an_empty_body() {
+fn unknown_methods_are_rejected_with_an_empty_body() {
     let leader = shared().leader();
     for verb in ["PURGE", "get", "TRACE", "LINK", "M-SEARCH"] {
         for path in ["/_api/agency/config", "/nothing"] {
@@ -146,8 +148,9 @@ fn options_is_supported_on_any_path() {
     }
 }
 
+/// Spec: E3
 #[test]
-fn e3_database_prefix_is_stripped_before_anything_else() {
+fn database_prefix_is_stripped_before_anything_else() {
     let mut connection = RawConnection::connect(&shared().leader());
     connection
         .send("GET /_db/_system/_api/version", &[], b"")
@@ -184,8 +187,9 @@ fn e3_database_prefix_is_stripped_before_anything_else() {
     }
 }
 
+/// Spec: E4
 #[test]
-fn e4_a_redirect_has_exactly_these_headers() {
+fn a_redirect_has_exactly_these_headers() {
     let agency = shared();
     wait_until("a redirect to the leader", || {
         let (leader, follower) = (agency.leader(), agency.follower());
@@ -354,8 +358,9 @@ fn all_compressions_are_supported() {
     }
 }
 
+/// Spec: V2
 #[test]
-fn v2_the_dump_content_type_has_no_body_for_an_agent() {
+fn the_dump_content_type_has_no_body_for_an_agent() {
     let mut connection = RawConnection::connect(&shared().leader());
     let dump = ["Content-Type: application/x-arango-dump; charset=utf-8"];
     let response = connection.send("POST /_api/agency/write", &dump, b"[[{\"a\":1}]]");
@@ -363,8 +368,9 @@ fn v2_the_dump_content_type_has_no_body_for_an_agent() {
     assert_eq!(response.assert_status(400).json(), message);
 }
 
+/// Spec: V2
 #[test]
-fn v2_responses_are_ascii_with_sorted_keys() {
+fn responses_are_ascii_with_sorted_keys() {
     let agency = shared();
     let key = unique("v2");
     let tree = json!({ &key: { "ü": "é\u{7f}\u{1f600}\n\u{1}", "b": 1.0, "a": [2.5, 1e300, -0.25] } });

@@ -8,8 +8,9 @@ use serde_json::{Value, json};
 use crate::protocol::support::{Agency, send, shared, unique, wait_until};
 use crate::simulated::responds_after;
 
+/// Spec: W2
 #[test]
-fn w2_results_strictly_increase() {
+fn results_strictly_increase() {
     let agency = Agency::simulated(3);
     let key = unique("w2");
     let mut last = 0;
@@ -22,8 +23,9 @@ fn w2_results_strictly_increase() {
     }
 }
 
+/// Spec: W3
 #[test]
-fn w3_body_must_be_a_non_empty_array() {
+fn body_must_be_a_non_empty_array() {
     let agency = Agency::simulated(3);
     for endpoint in ["write", "transact", "transient"] {
         for body in ["{}", "\"x\"", "7", "null", ""] {
@@ -35,8 +37,9 @@ fn w3_body_must_be_a_non_empty_array() {
     }
 }
 
+/// Spec: W4
 #[test]
-fn w4_transactions_must_be_arrays() {
+fn transactions_must_be_arrays() {
     let agency = Agency::simulated(3);
     let syntax = "Transaction syntax is [{<operations>}, {<preconditions>}, \"clientId\"]";
     let key = unique("w4");
@@ -46,8 +49,9 @@ fn w4_transactions_must_be_arrays() {
     assert_eq!(agency.read(&key), json!({}));
 }
 
+/// Spec: W6
 #[test]
-fn w6_operations_must_not_be_empty() {
+fn operations_must_not_be_empty() {
     let agency = Agency::simulated(3);
     for body in [json!([[{}]]), json!([[{}, {}]])] {
         agency.post("write", &body).assert_message(400, "Index out of bounds");
@@ -58,8 +62,9 @@ fn w6_operations_must_not_be_empty() {
     rejected.assert_json(412, json!({ "results": [0] }));
 }
 
+/// Spec: W7
 #[test]
-fn w7_mixed_success_is_412_and_commits_the_rest() {
+fn mixed_success_is_412_and_commits_the_rest() {
     let agency = Agency::simulated(3);
     let (a, b) = (unique("w7-a"), unique("w7-b"));
     let response = agency.post(
@@ -75,8 +80,9 @@ fn w7_mixed_success_is_412_and_commits_the_rest() {
     assert_eq!(agency.read(&b), json!({}));
 }
 
+/// Spec: W10
 #[test]
-fn w10_structural_error_ends_the_chunk_unless_it_is_last() {
+fn structural_error_ends_the_chunk_unless_it_is_last() {
     let agency = Agency::simulated_with(1, |config| config.wait_for_sync = true);
     let last = agency.post("write", &json!([[{ "a": 1 }], [{ "b": 1 }, null]]));
     assert_eq!(last.status, 200);
@@ -103,8 +109,9 @@ fn w10_structural_error_ends_the_chunk_unless_it_is_last() {
     assert_eq!(kept, 50);
 }
 
+/// Spec: W11
 #[test]
-fn w11_the_agency_key_is_forbidden() {
+fn the_agency_key_is_forbidden() {
     let agency = Agency::simulated(3);
     let key = unique("w11");
     let mixed = agency.post("write", &json!([[{ &key: 1 }], [{ &key: 2, "/.agency": 1 }]]));
@@ -113,8 +120,9 @@ fn w11_the_agency_key_is_forbidden() {
     assert_eq!(agency.read(&key), json!({ &key: 1 }));
 }
 
+/// Spec: W12
 #[test]
-fn w12_wait_modes() {
+fn wait_modes() {
     let agency = Agency::stalled();
     let write = format!("{}/_api/agency/write", agency.leader());
     let key = unique("w12");
@@ -143,8 +151,10 @@ fn w12_wait_modes() {
 }
 
 /// A precondition may fail because of a write that is never committed.
+///
+/// Spec: PC17
 #[test]
-fn pc17_a_failed_precondition_waits_for_the_commit_it_depends_on() {
+fn a_failed_precondition_waits_for_the_commit_it_depends_on() {
     let agency = Agency::stalled();
     let url = agency.leader();
     let post = |endpoint: &str, mode: &str, body: &Value| {
@@ -167,8 +177,9 @@ fn pc17_a_failed_precondition_waits_for_the_commit_it_depends_on() {
     post("write", "waitForSequenced", &rejected).assert_json(412, json!({ "results": [0] }));
 }
 
+/// Spec: W13
 #[test]
-fn w13_a_write_without_a_commit_is_408() {
+fn a_write_without_a_commit_is_408() {
     let agency = Agency::stalled();
     let write = format!("{}/_api/agency/write", agency.leader());
 
@@ -179,8 +190,9 @@ fn w13_a_write_without_a_commit_is_408() {
     assert_eq!(response.json()["errorMessage"], json!("request timeout"));
 }
 
+/// Spec: W14
 #[test]
-fn w14_twenty_thousand_transactions_in_one_request() {
+fn twenty_thousand_transactions_in_one_request() {
     let agency = Agency::simulated(3);
     let key = unique("w14");
     let transactions: Vec<Value> = (0..20_000)
@@ -204,8 +216,9 @@ fn send_and_leave(url: &str, body: &str) {
     stream.write_all((head + body).as_bytes()).unwrap();
 }
 
+/// Spec: W14
 #[test]
-fn w14_a_request_is_completed_after_its_client_has_disconnected() {
+fn a_request_is_completed_after_its_client_has_disconnected() {
     let agency = shared();
 
     let key = unique("w14");

@@ -240,8 +240,9 @@ mod tests {
         jsonwebtoken::encode(&Header::new(Algorithm::HS256), claims, &key).unwrap()
     }
 
+    /// Spec: AU1
     #[test]
-    fn au1_a_signed_token_is_accepted_and_names_its_maker() {
+    fn a_signed_token_is_accepted_and_names_its_maker() {
         let token = sign(&secret("s3cret"), "agencysh", Some(Duration::from_secs(60))).unwrap();
         let claims = verify(&token, &[secret("s3cret")]).unwrap();
         assert_eq!(claims.server_id, "agencysh");
@@ -273,8 +274,9 @@ mod tests {
         }
     }
 
+    /// Spec: AU2
     #[test]
-    fn au2_wrong_secret_issuer_expiry_and_user_tokens_are_rejected() {
+    fn wrong_secret_issuer_expiry_and_user_tokens_are_rejected() {
         let token = sign(&secret("other"), "x", None).unwrap();
         assert_eq!(verify(&token, &[secret("s3cret")]), Err(TokenError::Invalid));
         let known = [secret("s3cret")];
@@ -304,8 +306,9 @@ mod tests {
         assert_eq!(verify("a.b", &known), Err(TokenError::Invalid));
     }
 
+    /// Spec: AU3
     #[test]
-    fn au3_allowed_paths_restrict_and_passive_secrets_are_accepted() {
+    fn allowed_paths_restrict_and_passive_secrets_are_accepted() {
         let token = signed(&json!({"iss": "arangodb", "server_id": "x", "allowed_paths": ["/_api/version"]}));
         let claims = verify(&token, &[secret("newer"), secret("s3cret")]).unwrap();
         assert!(claims.allows("/_api/version"));

@@ -219,8 +219,9 @@ mod tests {
         assert_eq!(all[0], endpoint(999));
     }
 
+    /// Spec: M21
     #[test]
-    fn m21_locations_are_compared_by_scheme_host_and_port() {
+    fn locations_are_compared_by_scheme_host_and_port() {
         let known = |list: &[&str], location: &str| {
             let list = list.iter().map(|text| Endpoint::parse(text).unwrap()).collect();
             Endpoints::new(list)

@@ -357,8 +357,9 @@ mod tests {
 
     use super::*;
 
+    /// Spec: R4
     #[test]
-    fn r4_the_existing_prefix_of_a_missing_path_is_no_value() {
+    fn the_existing_prefix_of_a_missing_path_is_no_value() {
         assert_eq!(value_at(json!({"a": {"b": {}}}), "/a/b/c"), None);
         assert_eq!(value_at(json!({"a": {"b": 1}}), "/a/b"), Some(json!(1)));
         assert_eq!(value_at(json!({"a": {}}), "/a"), Some(json!({})));

@@ -44,8 +44,9 @@ fn response(status: u16, media_type: &str, body: &[u8]) -> Response {
     }
 }
 
+/// Spec: A7
 #[test]
-fn a7_a_handle_identifies_server_and_credentials_in_any_spelling() {
+fn a_handle_identifies_server_and_credentials_in_any_spelling() {
     let connections = Connections::new(SharedConnectionSettings::default());
     let handle = |endpoint, auth| connections.handle_of(&connect(endpoint, auth));
     let mine = handle("tcp://h:1", user("root", "pw"));
@@ -77,8 +78,9 @@ fn a7_a_handle_identifies_server_and_credentials_in_any_spelling() {
     );
 }
 
+/// Spec: A7
 #[test]
-fn a7_the_previous_connection_stays_open_until_it_is_dropped() {
+fn the_previous_connection_stays_open_until_it_is_dropped() {
     let connections = Connections::new(SharedConnectionSettings::default());
     let (older, newer) = (connect("h:1", ClientAuth::None), connect("h:2", ClientAuth::None));
     let (first, second) = (connections.handle_of(&older), connections.handle_of(&newer));
@@ -114,8 +116,9 @@ fn headers_of_the_caller_win_in_any_case() {
     assert_eq!(headers, expected);
 }
 
+/// Spec: A1
 #[test]
-fn a1_bodies_are_parsed_by_content_type() {
+fn bodies_are_parsed_by_content_type() {
     let packed = agencysh_store::vpack::encode(&json!([1]).into());
     let text = |text: &str| ResponseContent::Text(text.to_owned());
     for (media_type, body, value, content) in [

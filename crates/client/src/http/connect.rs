@@ -256,8 +256,10 @@ mod tests {
     }
 
     /// The system's resolver may take minutes.
+    ///
+    /// Spec: H24
     #[test]
-    fn h24_resolving_a_name_ends_at_the_deadline_and_at_an_interrupt() {
+    fn resolving_a_name_ends_at_the_deadline_and_at_an_interrupt() {
         let hour = Duration::from_secs(3600);
         let outcome = |control: &RunControl, timeout: Duration| {
             let _current = begin_request(control, timeout);

@@ -293,8 +293,9 @@ pub(super) fn parse_address(text: &str) -> Option<(String, Option<u16>)> {
 mod tests {
     use super::*;
 
+    /// Spec: SH7
     #[test]
-    fn sh7_every_spelling_of_an_endpoint_is_brought_to_one_url() {
+    fn every_spelling_of_an_endpoint_is_brought_to_one_url() {
         for (text, url) in [
             ("tcp://127.0.0.1:8531", "http://127.0.0.1:8531"),
             ("http+tcp://127.0.0.1:8531/", "http://127.0.0.1:8531"),

@@ -337,8 +337,9 @@ mod tests {
         launch.cluster_options(Path::new("/root-of-it")).unwrap()
     }
 
+    /// Spec: M80
     #[test]
-    fn m80_all_agents_get_the_same_endpoints() {
+    fn all_agents_get_the_same_endpoints() {
         let options = options(LaunchOptions::default());
         let agents: Vec<String> = [1, 2, 3].map(|port| options.endpoint(port)).into();
         let lines: Vec<Vec<OsString>> = agents
@@ -465,8 +466,9 @@ mod command_line_tests {
             .into_owned()
     }
 
+    /// Spec: M80
     #[test]
-    fn m80_an_agent_is_started_with_arangods_options() {
+    fn an_agent_is_started_with_arangods_options() {
         let mut settings = settings(Role::Agent);
         assert_eq!(
             line(&settings),
@@ -519,8 +521,9 @@ mod command_line_tests {
         line.split_whitespace().map(OsString::from).collect()
     }
 
+    /// Spec: ME10
     #[test]
-    fn me10_new_options_replace_old_ones_of_their_names() {
+    fn new_options_replace_old_ones_of_their_names() {
         let old = words("--a 1 --b=2 --log.level agency=info --log.level x=debug --c 3");
         assert_eq!(
             replace_options(&old, &words("--log.level agency=trace --b 5")),

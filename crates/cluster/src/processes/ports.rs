@@ -102,8 +102,9 @@ mod tests {
 
     use super::*;
 
+    /// Spec: ME15
     #[test]
-    fn me15_ports_of_a_range_are_reserved_until_they_are_released() {
+    fn ports_of_a_range_are_reserved_until_they_are_released() {
         // The range is below the ephemeral ports, which others use.
         let range = 21_000..21_400;
         let reserved = reserve_free(Some((range.start, range.end)), 3).unwrap();

@@ -28,8 +28,9 @@ fn is_json(text: &str) -> bool {
     run(text.as_bytes(), &[], None, 5).1.is_json
 }
 
+/// Spec: M13
 #[test]
-fn m13_values_of_secret_members_are_masked_whatever_they_are() {
+fn values_of_secret_members_are_masked_whatever_they_are() {
     for (before, after) in [
         (r#"{"password":"x","a":"y"}"#, r#"{"password":"***","a":"y"}"#),
         (r#"{"JWT": 17, "n": 17}"#, r#"{"JWT": "***", "n": 17}"#),
@@ -48,8 +49,9 @@ fn m13_values_of_secret_members_are_masked_whatever_they_are() {
     }
 }
 
+/// Spec: M13
 #[test]
-fn m13_in_a_log_the_operation_stays_and_its_values_are_masked() {
+fn in_a_log_the_operation_stays_and_its_values_are_masked() {
     let before = r#"{"request":{"/arango/x/password":{"op":"set","new":"hidden"},"/a":{"op":"set","new":"seen"}}}"#;
     let after = r#"{"request":{"/arango/x/password":{"op":"set","new":"***"},"/a":{"op":"set","new":"seen"}}}"#;
     assert_eq!(masked(before, &[]), after);
@@ -77,8 +79,9 @@ fn the_licence_key_and_password_hashes_are_masked_in_trees_and_logs() {
     }
 }
 
+/// Spec: M13
 #[test]
-fn m13_private_keys_are_masked_under_any_name() {
+fn private_keys_are_masked_under_any_name() {
     let before = concat!(
         r#"{"key":"-----BEGIN EC PRIVATE KEY-----\nMIH\n-----END EC PRIVATE KEY-----\n","#,
         r#""cert":"-----BEGIN CERTIFICATE-----"}"#
@@ -88,8 +91,9 @@ fn m13_private_keys_are_masked_under_any_name() {
     assert_eq!(masked(before, &[]), after);
 }
 
+/// Spec: M13
 #[test]
-fn m13_known_secrets_are_masked_wherever_they_occur() {
+fn known_secrets_are_masked_wherever_they_occur() {
     let secrets = ["hunter2!", "12345678", "a\"b\\c123", "zürichsee", "x/yz1234"];
     for (before, after) in [
         (r#"{"say":"is hunter2! it"}"#, r#"{"say":"is *** it"}"#),
@@ -274,8 +278,9 @@ fn has_secret(value: &Value, hidden: bool) -> bool {
 }
 
 proptest! {
+    /// Spec: M13
     #[test]
-    fn m13_json_stays_json_and_keeps_no_secret(value in any_json(), pretty: bool, chunk in 1_usize..40) {
+    fn json_stays_json_and_keeps_no_secret(value in any_json(), pretty: bool, chunk in 1_usize..40) {
         let text = if pretty { format!("{value:#}") } else { value.to_string() };
         let (output, summary) = run(text.as_bytes(), &["opensesame"], None, chunk);
         prop_assert!(summary.is_json);

@@ -202,8 +202,9 @@ mod tests {
     use super::*;
     use crate::coordinator::tests::{TestCluster, parse_request};
 
+    /// Spec: DS23
     #[tokio::test]
-    async fn ds23_a_cursor_belongs_to_its_user() {
+    async fn a_cursor_belongs_to_its_user() {
         let coordinator = TestCluster::bootstrapped().coordinator("CRDN-1");
         let body = json!({ "query": "FOR i IN 1..9 RETURN i", "batchSize": 1 });
         let request = |user: &str, line: &str, body| ApiRequest {

@@ -72,8 +72,9 @@ mod tests {
     use super::*;
     use crate::coordinator::tests::TestCluster;
 
+    /// Spec: S2
     #[tokio::test(start_paused = true)]
-    async fn s2_coordinators_and_scripts_never_get_the_same_number() {
+    async fn coordinators_and_scripts_never_get_the_same_number() {
         let cluster = TestCluster::bootstrapped();
         let (crdn1, crdn2) = (cluster.coordinator("CRDN-1"), cluster.coordinator("CRDN-2"));
         let mut seen = BTreeSet::new();
@@ -91,8 +92,9 @@ mod tests {
         assert!(crdn2.unique_id().await.unwrap() > (1 << 40) + 1);
     }
 
+    /// Spec: S2
     #[tokio::test(start_paused = true)]
-    async fn s2_a_stale_view_reserves_no_id_twice() {
+    async fn a_stale_view_reserves_no_id_twice() {
         let cluster = TestCluster::bootstrapped();
         let coordinator = cluster.coordinator("CRDN-1");
         cluster.freeze();
@@ -105,8 +107,9 @@ mod tests {
         assert_eq!(id.unwrap(), 501);
     }
 
+    /// Spec: cluster-model.md §7.2
     #[tokio::test(start_paused = true)]
-    async fn c7_2_no_number_is_made_up_where_the_count_is_unreadable() {
+    async fn no_number_is_made_up_where_the_count_is_unreadable() {
         for garbage in [
             json!("x"),
             json!(-5),

@@ -161,8 +161,9 @@ mod tests {
         assert_eq!(available, ["PRMR-a"]);
     }
 
+    /// Spec: cluster-model.md §6.1
     #[test]
-    fn c6_1_any_value_except_the_string_2_means_replication_version_1() {
+    fn any_value_except_the_string_2_means_replication_version_1() {
         let tree = tree();
         for (name, logs) in [("one", false), ("two", true), ("bad", false), ("none", false)] {
             assert_eq!(tree.uses_replication2(name), logs, "{name}");

@@ -396,8 +396,9 @@ mod tests {
         })
     }
 
+    /// Spec: DS6, DS20
     #[test]
-    fn ds6_ds20_generated_keys_and_conflicts_survive_a_repetition_and_a_copy() {
+    fn generated_keys_and_conflicts_survive_a_repetition_and_a_copy() {
         let insert = |id| {
             let mut operation = write(id, WriteKind::Insert, &["", ""]);
             if let Operation::Write(write) = &mut operation {
@@ -428,8 +429,9 @@ mod tests {
         }
     }
 
+    /// Spec: DS46
     #[test]
-    fn ds46_a_repeated_list_has_its_first_outcomes_whatever_was_written_since() {
+    fn a_repeated_list_has_its_first_outcomes_whatever_was_written_since() {
         let mut replica = Replica::default();
         let mut execute = |operation: &Operation| {
             let (outcomes, change) = operation.evaluate(&replica);

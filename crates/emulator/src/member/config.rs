@@ -197,8 +197,9 @@ mod tests {
         }
     }
 
+    /// Spec: cluster-model.md §2.1
     #[test]
-    fn c2_1_a_role_is_decided_from_the_prefix_only() {
+    fn a_role_is_decided_from_the_prefix_only() {
         assert_eq!(MemberRole::from_server_id("PRMR-ab12cd34"), Some(MemberRole::DbServer));
         assert_eq!(MemberRole::from_server_id("CRDN-"), Some(MemberRole::Coordinator));
         for text in ["", "PRMR", "PRMRx", "AGNT-1", "prmr-1"] {

@@ -113,8 +113,9 @@ mod tests {
     use super::super::tests::Agency;
     use super::*;
 
+    /// Spec: cluster-model.md §2.4
     #[test]
-    fn c2_4_only_dbservers_report_their_health() {
+    fn only_dbservers_report_their_health() {
         let now = SystemTime::UNIX_EPOCH + Duration::from_secs(1_735_787_045);
         let expected = json!({
             "status": "SERVING", "time": "2025-01-02T03:04:05Z",
@@ -126,8 +127,9 @@ mod tests {
         assert_eq!(heartbeat(MemberRole::Coordinator, STATUS_SHUTDOWN, now), expected);
     }
 
+    /// Spec: cluster-model.md §1.3
     #[test]
-    fn c1_3_one_coordinator_becomes_the_foxxmaster_when_there_is_none() {
+    fn one_coordinator_becomes_the_foxxmaster_when_there_is_none() {
         let mut agency = Agency::default();
         assert_eq!(foxxmaster_claim(&agency.tree(), "CRDN-a"), None);
 

@@ -85,8 +85,9 @@ mod tests {
 
     use super::*;
 
+    /// Spec: cluster-model.md §2.4
     #[test]
-    fn c2_4_an_unreadable_heartbeat_interval_is_5_seconds() {
+    fn an_unreadable_heartbeat_interval_is_5_seconds() {
         for (value, millis) in [
             (json!(1000), 1000),
             (json!(50), 50),

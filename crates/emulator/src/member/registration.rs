@@ -289,16 +289,18 @@ mod tests {
         Registration::new(&config, host, now)
     }
 
+    /// Spec: cluster-model.md §1.1
     #[test]
-    fn c1_1_the_first_member_writes_the_initial_contents() {
+    fn the_first_member_writes_the_initial_contents() {
         let mut agency = bootstrapped();
         agency.set("/arango/Plan/Version", json!(7));
         assert!(!agency.run(&write_initial_tree(&initial_tree())));
         assert_eq!(agency.json("/arango/Plan/Version"), json!(7));
     }
 
+    /// Spec: cluster-model.md §2.2
     #[test]
-    fn c2_2_only_the_first_registration_writes_to_the_plan() {
+    fn only_the_first_registration_writes_to_the_plan() {
         for (role, list) in [(DB, "DBServers"), (CO, "Coordinators")] {
             let mut agency = bootstrapped();
             assert!(agency.run(&add_to_plan(role, "X")));
@@ -314,8 +316,9 @@ mod tests {
         }
     }
 
+    /// Spec: cluster-model.md §2.2
     #[test]
-    fn c2_2_dbservers_keep_their_number_and_coordinators_take_a_new_one() {
+    fn dbservers_keep_their_number_and_coordinators_take_a_new_one() {
         let mut agency = bootstrapped();
         let mut number = |role, id: &str| {
             let step = assign_short_id(&agency.tree(), role, id);
@@ -336,8 +339,9 @@ mod tests {
         assert_eq!(agency.json("/arango/Target/LatestCoordinatorId"), json!(2));
     }
 
+    /// Spec: cluster-model.md §2.2
     #[test]
-    fn c2_2_numbers_are_unique_and_counting_restarts_after_an_invalid_value() {
+    fn numbers_are_unique_and_counting_restarts_after_an_invalid_value() {
         let mut agency = bootstrapped();
         let winner = assign_short_id(&agency.tree(), DB, "a").unwrap();
         let loser = assign_short_id(&agency.tree(), DB, "b").unwrap();
@@ -360,8 +364,9 @@ mod tests {
         }
     }
 
+    /// Spec: cluster-model.md §2.2
     #[test]
-    fn c2_2_a_new_member_must_be_the_first_of_its_id() {
+    fn a_new_member_must_be_the_first_of_its_id() {
         let mut agency = bootstrapped();
         assert!(agency.run(&register("PRMR-x", &registration(0), true)));
         assert!(!agency.run(&register("PRMR-x", &registration(9), true)));
@@ -373,8 +378,9 @@ mod tests {
         );
     }
 
+    /// Spec: S3
     #[test]
-    fn s3_a_restart_grows_the_reboot_id_and_renews_the_stamp() {
+    fn a_restart_grows_the_reboot_id_and_renews_the_stamp() {
         let mut agency = bootstrapped();
         assert!(agency.run(&register("PRMR-x", &registration(0), true)));
         assert!(agency.run(&register("PRMR-x", &registration(1_735_787_045), false)));
@@ -389,8 +395,9 @@ mod tests {
         assert_eq!(agency.json("/arango/Current/ServersRegistered/PRMR-x"), expected);
     }
 
+    /// Spec: cluster-model.md §2.2
     #[test]
-    fn c2_2_a_stopped_member_stays_planned_and_a_removed_one_does_not() {
+    fn a_stopped_member_stays_planned_and_a_removed_one_does_not() {
         let mut agency = bootstrapped();
         let before = agency.json("/arango/Current");
         for step in [
@@ -443,8 +450,9 @@ mod identity_tests {
     use super::*;
     use crate::directory_lock::LockError;
 
+    /// Spec: cluster-model.md §2.1
     #[test]
-    fn c2_1_an_id_is_made_once_and_kept_in_the_data_directory() {
+    fn an_id_is_made_once_and_kept_in_the_data_directory() {
         let directory = tempfile::tempdir().unwrap();
         let data = directory.path().join("a/b");
         let first = Identity::load(&Storage::Disk(data.clone()), MemberRole::DbServer).unwrap();
@@ -458,8 +466,9 @@ mod identity_tests {
         assert_eq!((again.id, again.is_new), (id, false));
     }
 
+    /// Spec: cluster-model.md §2.1
     #[test]
-    fn c2_1_the_prefix_of_an_id_determines_the_role() {
+    fn the_prefix_of_an_id_determines_the_role() {
         let directory = tempfile::tempdir().unwrap();
         fs::write(directory.path().join(ID_FILE), "CRDN-ab12cd34\n").unwrap();
         let identity = Identity::load(&Storage::Disk(directory.path().into()), MemberRole::Coordinator).unwrap();

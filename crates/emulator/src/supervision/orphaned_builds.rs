@@ -188,8 +188,9 @@ mod tests {
         agency.tree().number(paths::PLAN_VERSION).unwrap()
     }
 
+    /// Spec: cluster-model.md §6.1
     #[test]
-    fn c6_1_a_skeleton_is_removed_once_its_coordinator_is_gone() {
+    fn a_skeleton_is_removed_once_its_coordinator_is_gone() {
         let database = |reboot_id| building(json!({"id": "7", "name": "shop"}), reboot_id);
         for (name, reboot_id, status, removed) in [
             ("is running", 3, "GOOD", false),
@@ -250,8 +251,9 @@ mod tests {
         assert_eq!(version(&agency), before);
     }
 
+    /// Spec: cluster-model.md §6.4
     #[test]
-    fn c6_4_indexes_of_collections_in_groups_are_left_to_the_group() {
+    fn indexes_of_collections_in_groups_are_left_to_the_group() {
         let mut agency = agency();
         let path = "/arango/Plan/Collections/shop/9";
         let index = building(json!({"id": "7", "type": "persistent"}), 2);
@@ -358,8 +360,9 @@ mod tests {
         }
     }
 
+    /// Spec: cluster-model.md §6.1
     #[test]
-    fn c6_1_the_creating_coordinator_is_read_from_the_entry_of_a_database() {
+    fn the_creating_coordinator_is_read_from_the_entry_of_a_database() {
         let read = |value: &Value| from_value::<BuildingCoordinator>(value).ok();
         let mut json = json!({
             "id": "1000213", "name": "shop", "isBuilding": true, "coordinator": "CRDN-a",

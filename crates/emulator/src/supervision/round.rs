@@ -202,8 +202,9 @@ mod tests {
         std::iter::from_fn(|| ids.next_id()).collect()
     }
 
+    /// Spec: S2
     #[test]
-    fn s2_ids_are_reserved_in_exclusive_blocks() {
+    fn ids_are_reserved_in_exclusive_blocks() {
         let mut agency = TestAgency::bootstrapped();
         let (mut a, mut b) = (IdPool::default(), IdPool::default());
         assert_eq!(a.next_id(), None);
@@ -222,8 +223,9 @@ mod tests {
         assert_eq!(agency.get(LATEST_ID), Some(json!(45_002)));
     }
 
+    /// Spec: cluster-model.md §7.2
     #[test]
-    fn c7_2_an_invalid_latest_id_gives_no_ids_and_a_missing_one_starts_the_count() {
+    fn an_invalid_latest_id_gives_no_ids_and_a_missing_one_starts_the_count() {
         for invalid in [json!(-5), json!("x"), json!(u64::MAX), json!(i64::MAX), json!({})] {
             let mut agency = TestAgency::bootstrapped();
             agency.set(LATEST_ID, invalid.clone());
@@ -266,8 +268,9 @@ mod health_map_tests {
         json.into()
     }
 
+    /// Spec: cluster-model.md §3.4
     #[test]
-    fn c3_4_planned_servers_with_a_reboot_id_are_in_it_and_bad_is_good_enough() {
+    fn planned_servers_with_a_reboot_id_are_in_it_and_bad_is_good_enough() {
         let map = HealthMap::read(&tree(&[
             ("a", Some("GOOD"), Some(1)),
             ("b", Some("BAD"), Some(2)),

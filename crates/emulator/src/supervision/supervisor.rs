@@ -166,8 +166,9 @@ fn persist_mode(round: &mut Round<'_>, mode: &str) -> RoundResult {
 mod tests {
     use crate::supervision::tests::TestAgency;
 
+    /// Spec: S1
     #[test]
-    fn s1_the_mode_is_normal_once_the_initial_contents_are_there() {
+    fn the_mode_is_normal_once_the_initial_contents_are_there() {
         let mut agency = TestAgency::empty();
         agency.round();
         assert_eq!(agency.string("/arango/Supervision/State/Mode"), None);

@@ -155,8 +155,9 @@ mod tests {
         authenticate(Some(&JwtSecrets::new(secrets)), None, &head)
     }
 
+    /// Spec: AU4
     #[test]
-    fn au4_only_some_paths_and_options_are_open() {
+    fn only_some_paths_and_options_are_open() {
         for path in [
             "/",
             "/foo",
@@ -185,8 +186,9 @@ mod tests {
         }
     }
 
+    /// Spec: AU1
     #[test]
-    fn au1_the_scheme_is_read_in_any_case() {
+    fn the_scheme_is_read_in_any_case() {
         let token = auth::sign(&JwtSecret::new(b"s3cret").unwrap(), "x", None).unwrap();
         for scheme in ["bearer", "Bearer", "BEARER"] {
             let authorization = format!("{scheme} {token}");

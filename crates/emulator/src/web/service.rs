@@ -226,8 +226,9 @@ pub(crate) fn is_agent_endpoint(endpoint: &str) -> bool {
 mod tests {
     use super::*;
 
+    /// Spec: E3
     #[test]
-    fn e3_slashes_collapse_and_one_may_trail() {
+    fn slashes_collapse_and_one_may_trail() {
         for raw in ["/a/b", "//a///b", "/a/b/", "a/b"] {
             assert_eq!(RequestPath::new(raw).segments(), ["a", "b"], "{raw}");
         }

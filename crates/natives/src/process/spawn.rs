@@ -265,9 +265,10 @@ mod tests {
         text
     }
 
+    /// Spec: P8
     #[test]
     #[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
-    fn p8_the_standard_library_starts_a_child_in_its_directory_as_well() {
+    fn the_standard_library_starts_a_child_in_its_directory_as_well() {
         let path = std::env::var_os("PATH").unwrap_or_else(|| DEFAULT_PATH.into());
         let script = "echo $0 $(pwd) $X; test $$ = $(cut -d ' ' -f 5 /proc/$$/stat) && echo own";
         let text = output_of(SpawnRequest {

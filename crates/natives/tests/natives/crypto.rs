@@ -2,8 +2,9 @@
 
 use crate::engine::TestEngine;
 
+/// Spec: RN1
 #[test]
-fn rn1_lengths_are_bounded() {
+fn lengths_are_bounded() {
     let engine = TestEngine::new();
     for name in ["digits", "alphanumeric", "salt"] {
         for length in ["0", "65537", "-1"] {
@@ -20,8 +21,9 @@ fn rn1_lengths_are_bounded() {
     assert!(alphanumeric.bytes().all(|byte| byte.is_ascii_alphanumeric()));
 }
 
+/// Spec: RN2
 #[test]
-fn rn2_range_returns_exactly_its_numbers() {
+fn range_returns_exactly_its_numbers() {
     let engine = TestEngine::new();
     engine.assert_true(
         r#"let s = #{}; for i in 0..500 { s[`${random::range(1, 3)}`] = true; } s.keys() == ["1", "2", "3"]"#,
@@ -41,23 +43,26 @@ fn rn2_range_returns_exactly_its_numbers() {
     assert_eq!(engine.error_num("random::range(3, 1)"), 10);
 }
 
+/// Spec: RN3
 #[test]
-fn rn3_uuids_have_version_4_and_differ() {
+fn uuids_have_version_4_and_differ() {
     let engine = TestEngine::new();
     let uuid = uuid::Uuid::parse_str(&engine.eval_string("random::uuid_v4()")).unwrap();
     assert_eq!(uuid.get_version_num(), 4);
     engine.assert_true("random::uuid_v4() != random::uuid_v4()");
 }
 
+/// Spec: RN4
 #[test]
-fn rn4_a_nonce_is_valid_once() {
+fn a_nonce_is_valid_once() {
     let engine = TestEngine::new();
     engine.assert_true("let n = random::nonce(); n.len == 16 && random::check_nonce(n) && !random::check_nonce(n)");
     assert_eq!(engine.error_num(r#"random::check_nonce("short")"#), 10);
 }
 
+/// Spec: RN5
 #[test]
-fn rn5_a_seed_makes_random_functions_reproducible() {
+fn a_seed_makes_random_functions_reproducible() {
     let engine = TestEngine::new();
     let script = "
             random::seed(7);
@@ -75,8 +80,9 @@ fn rn5_a_seed_makes_random_functions_reproducible() {
     engine.assert_true("random::sample([1, 2], 99).len == 2");
 }
 
+/// Spec: CR1
 #[test]
-fn cr1_published_test_vectors_pass() {
+fn published_test_vectors_pass() {
     let engine = TestEngine::new();
     for (call, expected) in [
         (r#"crypto::md5("")"#, "d41d8cd98f00b204e9800998ecf8427e"),
@@ -98,20 +104,23 @@ fn cr1_published_test_vectors_pass() {
     }
 }
 
+/// Spec: CR2
 #[test]
-fn cr2_algorithm_names_ignore_case() {
+fn algorithm_names_ignore_case() {
     let engine = TestEngine::new();
     engine.assert_true(r#"crypto::hmac("k", "m") == crypto::hmac("k", "m", "sHa256")"#);
     assert_eq!(engine.error_num(r#"crypto::hmac("k", "m", "sha3")"#), 10);
 }
 
+/// Spec: CR3
 #[test]
-fn cr3_strings_and_blobs_have_the_same_hashes() {
+fn strings_and_blobs_have_the_same_hashes() {
     TestEngine::new().assert_true(r#"crypto::sha256("Å") == crypto::sha256("Å".to_blob())"#);
 }
 
+/// Spec: CR4
 #[test]
-fn cr4_encodings_round_trip_all_bytes_and_reject_invalid_text() {
+fn encodings_round_trip_all_bytes_and_reject_invalid_text() {
     let engine = TestEngine::new();
     engine.assert_true(
         "
@@ -147,8 +156,9 @@ fn base64url_has_its_own_alphabet_and_optional_padding() {
     }
 }
 
+/// Spec: CR5
 #[test]
-fn cr5_the_header_has_exactly_typ_and_alg() {
+fn the_header_has_exactly_typ_and_alg() {
     TestEngine::new().assert_true(
         r#"
             let t = jwt::encode("k", #{ a: 1 });
@@ -157,8 +167,9 @@ fn cr5_the_header_has_exactly_typ_and_alg() {
     );
 }
 
+/// Spec: CR6
 #[test]
-fn cr6_own_and_foreign_tokens_are_accepted_and_modified_ones_rejected() {
+fn own_and_foreign_tokens_are_accepted_and_modified_ones_rejected() {
     let engine = TestEngine::new();
     for (algorithm, name) in [
         (jsonwebtoken::Algorithm::HS256, "HS256"),
@@ -185,8 +196,9 @@ fn cr6_own_and_foreign_tokens_are_accepted_and_modified_ones_rejected() {
     }
 }
 
+/// Spec: CR7
 #[test]
-fn cr7_alg_none_is_rejected_by_default() {
+fn alg_none_is_rejected_by_default() {
     let engine = TestEngine::new();
     assert_eq!(
         engine.error(r#"jwt::encode("key", #{}, "none")"#)["kind"].to_string(),
@@ -199,8 +211,9 @@ fn cr7_alg_none_is_rejected_by_default() {
     engine.assert_true(r#"jwt::decode("", jwt::encode("", #{ a: 1 }, "NONE"), "none").a == 1"#);
 }
 
+/// Spec: CR8
 #[test]
-fn cr8_only_the_expected_algorithm_is_accepted() {
+fn only_the_expected_algorithm_is_accepted() {
     let engine = TestEngine::new();
     assert_eq!(
         engine.error(r#"jwt::decode("k", jwt::encode("k", #{}, "HS512"), "HS256")"#)["kind"].to_string(),
@@ -209,8 +222,9 @@ fn cr8_only_the_expected_algorithm_is_accepted() {
     engine.assert_true(r#"jwt::decode_unverified(jwt::encode("k", #{ a: 1 }, "HS512")).claims.a == 1"#);
 }
 
+/// Spec: CR9
 #[test]
-fn cr9_empty_keys_neither_sign_nor_verify() {
+fn empty_keys_neither_sign_nor_verify() {
     let engine = TestEngine::new();
     for script in [
         r#"jwt::encode("", #{ a: 1 })"#,
@@ -223,8 +237,9 @@ fn cr9_empty_keys_neither_sign_nor_verify() {
     }
 }
 
+/// Spec: CR9
 #[test]
-fn cr9_server_tokens_trim_the_secret_and_have_two_claims() {
+fn server_tokens_trim_the_secret_and_have_two_claims() {
     let engine = TestEngine::new();
     engine.assert_true(r#"jwt::server_token("s\n") == jwt::server_token("s")"#);
     engine.assert_true(
@@ -235,8 +250,9 @@ fn cr9_server_tokens_trim_the_secret_and_have_two_claims() {
     );
 }
 
+/// Spec: CR1
 #[test]
-fn cr1_published_test_vectors_pass_for_every_algorithm() {
+fn published_test_vectors_pass_for_every_algorithm() {
     let engine = TestEngine::new();
     for (call, expected) in [
         // RFC 4231, test case 2
@@ -282,8 +298,9 @@ fn cr1_published_test_vectors_pass_for_every_algorithm() {
     }
 }
 
+/// Spec: CR1
 #[test]
-fn cr1_a_long_key_derivation_ends_with_the_run() {
+fn a_long_key_derivation_ends_with_the_run() {
     let limit = std::time::Duration::from_millis(100);
     let control = agencysh_control::RunControl::after(Some(limit));
     let engine = TestEngine::with(|builder| builder.control(control));
@@ -305,8 +322,9 @@ fn cr1_a_long_key_derivation_ends_with_the_run() {
     }
 }
 
+/// Spec: RN1
 #[test]
-fn rn1_bytes_and_salts_have_the_right_length_and_alphabet() {
+fn bytes_and_salts_have_the_right_length_and_alphabet() {
     let engine = TestEngine::new();
     engine.assert_true("random::bytes(0).len == 0 && random::bytes(65536).len == 65536");
     for length in ["-1", "65537", "9223372036854775807"] {
@@ -323,8 +341,9 @@ fn rn1_bytes_and_salts_have_the_right_length_and_alphabet() {
     assert_eq!(seen.len(), 62 + punctuation.len());
 }
 
+/// Spec: RN2
 #[test]
-fn rn2_int32_is_never_zero_and_has_32_bits() {
+fn int32_is_never_zero_and_has_32_bits() {
     TestEngine::new().assert_true(
         "
             for i in 0..2000 {
@@ -336,8 +355,9 @@ fn rn2_int32_is_never_zero_and_has_32_bits() {
     );
 }
 
+/// Spec: RN3
 #[test]
-fn rn3_ten_thousand_uuids_differ() {
+fn ten_thousand_uuids_differ() {
     let seen =
         TestEngine::new().eval("let seen = #{}; for i in 0..10000 { seen[random::uuid_v4()] = (); } seen.keys()");
     let seen: Vec<String> = seen.into_typed_array().unwrap();
@@ -351,8 +371,9 @@ fn rn3_ten_thousand_uuids_differ() {
     }
 }
 
+/// Spec: RN4
 #[test]
-fn rn4_a_nonce_starts_with_the_time() {
+fn a_nonce_starts_with_the_time() {
     let engine = TestEngine::new();
     engine.assert_true(
         r#"
@@ -367,8 +388,9 @@ fn rn4_a_nonce_starts_with_the_time() {
     );
 }
 
+/// Spec: RN5
 #[test]
-fn rn5_a_seed_does_not_affect_secrets_and_arguments_are_not_modified() {
+fn a_seed_does_not_affect_secrets_and_arguments_are_not_modified() {
     let engine = TestEngine::new();
     for secret in ["bytes(16)", "uuid_v4()", "salt(16)", "nonce()"] {
         engine.assert_true(&format!(
@@ -391,8 +413,9 @@ fn rn5_a_seed_does_not_affect_secrets_and_arguments_are_not_modified() {
     }
 }
 
+/// Spec: CR5
 #[test]
-fn cr5_a_token_has_the_given_claims() {
+fn a_token_has_the_given_claims() {
     let engine = TestEngine::new();
     // This token comes from another library with the same order of claims.
     let expected = "eyJ0eXAiOiJKV1QiLCJhbGciOiJIUzI1NiJ9.eyJpc3MiOiJhcmFuZ29kYiIsInNlcnZlcl9pZCI6Im5vbmUifQ";
@@ -408,8 +431,9 @@ fn cr5_a_token_has_the_given_claims() {
     assert_eq!(engine.error_num("jwt::encode(5, #{})"), 10);
 }
 
+/// Spec: CR6
 #[test]
-fn cr6_modified_and_malformed_tokens_are_rejected() {
+fn modified_and_malformed_tokens_are_rejected() {
     let engine = TestEngine::new();
     let token = engine.eval_string(r#"jwt::encode("k", #{ a: 1 })"#);
     for at in 0..token.len() {
@@ -438,16 +462,18 @@ fn cr6_modified_and_malformed_tokens_are_rejected() {
     }
 }
 
+/// Spec: CR9
 #[test]
-fn cr9_agents_accept_server_tokens() {
+fn agents_accept_server_tokens() {
     let token = TestEngine::new().eval_string(r#"jwt::server_token(" s\n")"#);
     let secret = agencysh_client::auth::JwtSecret::new(b"s").unwrap();
     let claims = agencysh_client::auth::verify(&token, &[secret]).unwrap();
     assert_eq!(claims.server_id, "none");
 }
 
+/// Spec: CR1
 #[test]
-fn cr1_rsa_signatures_are_verified_with_their_key_only() {
+fn rsa_signatures_are_verified_with_their_key_only() {
     use base64::Engine as _;
     let engine = TestEngine::new();
     let private = include_str!("../../../client/src/auth/tests/rsa.pem");
@@ -468,8 +494,9 @@ fn cr1_rsa_signatures_are_verified_with_their_key_only() {
     }
 }
 
+/// Spec: CR1
 #[test]
-fn cr1_a_totp_equals_the_hotp_of_its_time_step() {
+fn a_totp_equals_the_hotp_of_its_time_step() {
     let engine = TestEngine::new();
     // With this period, the time since 1970 is a single step.
     engine.assert_true(r#"crypto::totp("key", 1000000000000) == crypto::hotp("key", 0)"#);

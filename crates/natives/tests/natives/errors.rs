@@ -2,8 +2,9 @@
 
 use crate::engine::TestEngine;
 
+/// Spec: ER1
 #[test]
-fn er1_a_caught_error_is_a_map_with_the_function_name() {
+fn a_caught_error_is_a_map_with_the_function_name() {
     let engine = TestEngine::new();
     let error = engine.error(r#"fs::read("/no/such")"#);
     assert_eq!(error["name"].to_string(), "ArangoError");
@@ -15,8 +16,9 @@ fn er1_a_caught_error_is_a_map_with_the_function_name() {
     assert_eq!(context["path"].to_string(), "/no/such");
 }
 
+/// Spec: ER2
 #[test]
-fn er2_normalize_accepts_anything() {
+fn normalize_accepts_anything() {
     let engine = TestEngine::new();
     for thrown in [r#""text""#, "5", "()", "[1][7]", r#"fs::read("/no")"#, "#{ a: 1 }"] {
         let script = format!(
@@ -30,22 +32,25 @@ fn er2_normalize_accepts_anything() {
     }
 }
 
+/// Spec: ER3
 #[test]
-fn er3_an_engine_error_keeps_message_and_line() {
+fn an_engine_error_keeps_message_and_line() {
     let engine = TestEngine::new();
     engine.assert_true("try { [1][7] } catch (e) { return errors::normalize(e).context.engine.line == 1; }");
 }
 
+/// Spec: ER4
 #[test]
-fn er4_rethrowing_does_not_change_an_error() {
+fn rethrowing_does_not_change_an_error() {
     let engine = TestEngine::new();
     let error = engine.error(r#"try { fs::read("/no") } catch (e) { throw e; }"#);
     assert_eq!(error["kind"].to_string(), "fs.not_found");
     assert_eq!(error["error_num"].as_int(), Ok(14));
 }
 
+/// Spec: ER6
 #[test]
-fn er6_a_string_instead_of_a_number_raises_10() {
+fn a_string_instead_of_a_number_raises_10() {
     let engine = TestEngine::new();
     for script in [
         r#"time::sleep("1")"#,
@@ -60,8 +65,9 @@ fn er6_a_string_instead_of_a_number_raises_10() {
     assert!(message.contains("must be a string, not an integer"), "{message}");
 }
 
+/// Spec: ER7
 #[test]
-fn er7_an_unknown_option_suggests_a_similar_one() {
+fn an_unknown_option_suggests_a_similar_one() {
     let engine = TestEngine::new();
     let error = engine.error("fs::list(dir, #{ mising_ok: true })");
     assert_eq!(error["error_num"].as_int(), Ok(10));
@@ -72,8 +78,9 @@ fn er7_an_unknown_option_suggests_a_similar_one() {
     );
 }
 
+/// Spec: ER8
 #[test]
-fn er8_error_names_and_numbers_can_be_looked_up() {
+fn error_names_and_numbers_can_be_looked_up() {
     let engine = TestEngine::new();
     engine.assert_true(r#"errors::number_of("HTTP_PRECONDITION_FAILED") == 412"#);
     engine.assert_true(r#"errors::message_of(36) == "disabled" && errors::message_of(98765) == ()"#);
@@ -95,8 +102,9 @@ fn er8_error_names_and_numbers_can_be_looked_up() {
     }
 }
 
+/// Spec: ER1
 #[test]
-fn er1_all_errors_of_functions_have_all_members_and_a_position() {
+fn all_errors_of_functions_have_all_members_and_a_position() {
     let engine = TestEngine::new();
     for (script, func) in [
         ("fs::read(5)", "fs::read"),
@@ -130,8 +138,9 @@ fn er1_all_errors_of_functions_have_all_members_and_a_position() {
     }
 }
 
+/// Spec: ER6
 #[test]
-fn er6_wrong_types_have_the_same_kind_and_integral_floats_are_integers() {
+fn wrong_types_have_the_same_kind_and_integral_floats_are_integers() {
     let engine = TestEngine::new();
     for script in [
         "time::set_deadline(())",
@@ -167,8 +176,9 @@ fn er6_wrong_types_have_the_same_kind_and_integral_floats_are_integers() {
     engine.assert_true(r#"fs::write(dir + "/m", ""); fs::set_mode(dir + "/m", 384.0); true"#);
 }
 
+/// Spec: ER2, ER3
 #[test]
-fn er2_er3_normalize_always_returns_all_keys_and_keeps_engine_errors() {
+fn normalize_always_returns_all_keys_and_keeps_engine_errors() {
     let engine = TestEngine::new();
     engine.assert_true(
         r#"let e = errors::normalize("oops"); e.name == "Error" && e.message == "oops" && e.error_num == ()"#,

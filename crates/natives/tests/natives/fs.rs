@@ -9,8 +9,9 @@ use agencysh_natives::{Permission, Permissions};
 
 use crate::engine::TestEngine;
 
+/// Spec: F1
 #[test]
-fn f1_reading_a_missing_file_raises_14_and_a_directory_2() {
+fn reading_a_missing_file_raises_14_and_a_directory_2() {
     let engine = TestEngine::new();
     assert_eq!(engine.error_num(r#"fs::read(dir + "/none")"#), 14);
     let error = engine.error("fs::read(dir)");
@@ -22,8 +23,9 @@ fn f1_reading_a_missing_file_raises_14_and_a_directory_2() {
     );
 }
 
+/// Spec: F2
 #[test]
-fn f2_text_round_trips_and_append_adds() {
+fn text_round_trips_and_append_adds() {
     TestEngine::new().assert_true(
         r#"
             let t = "a\x00b\r\nÅ";
@@ -34,8 +36,9 @@ fn f2_text_round_trips_and_append_adds() {
     );
 }
 
+/// Spec: F3
 #[test]
-fn f3_write_replaces_longer_content() {
+fn write_replaces_longer_content() {
     TestEngine::new().assert_true(
         r#"
             for o in [#{}, #{ atomic: true }, #{ "sync": true }] {
@@ -48,8 +51,9 @@ fn f3_write_replaces_longer_content() {
     );
 }
 
+/// Spec: F4
 #[test]
-fn f4_a_dangling_link_does_not_exist_and_a_directory_is_not_a_file() {
+fn a_dangling_link_does_not_exist_and_a_directory_is_not_a_file() {
     TestEngine::new().assert_true(
         r#"
             fs::symlink("nowhere", dir + "/l");
@@ -58,8 +62,9 @@ fn f4_a_dangling_link_does_not_exist_and_a_directory_is_not_a_file() {
     );
 }
 
+/// Spec: F5
 #[test]
-fn f5_list_is_sorted_and_raises_14_when_missing() {
+fn list_is_sorted_and_raises_14_when_missing() {
     let engine = TestEngine::new();
     engine
         .assert_true(r#"for n in ["b", "a", "C"] { fs::write(dir + "/" + n, ""); } fs::list(dir) == ["C", "a", "b"]"#);
@@ -67,8 +72,9 @@ fn f5_list_is_sorted_and_raises_14_when_missing() {
     engine.assert_true(r#"fs::list(dir + "/none", #{ missing_ok: true }) == []"#);
 }
 
+/// Spec: F6
 #[test]
-fn f6_list_tree_returns_relative_paths_and_does_not_follow_links() {
+fn list_tree_returns_relative_paths_and_does_not_follow_links() {
     TestEngine::new().assert_true(
         r#"
             fs::create_dir_all(dir + "/a/b");
@@ -79,8 +85,9 @@ fn f6_list_tree_returns_relative_paths_and_does_not_follow_links() {
     );
 }
 
+/// Spec: F7
 #[test]
-fn f7_create_dir_twice_raises_27_and_without_parent_14() {
+fn create_dir_twice_raises_27_and_without_parent_14() {
     let engine = TestEngine::new();
     assert_eq!(
         engine.error_num(r#"fs::create_dir(dir + "/d"); fs::create_dir(dir + "/d")"#),
@@ -90,8 +97,9 @@ fn f7_create_dir_twice_raises_27_and_without_parent_14() {
     engine.exec(r#"fs::create_dir_all(dir + "/e/f"); fs::create_dir_all(dir + "/e/f")"#);
 }
 
+/// Spec: F11
 #[test]
-fn f11_temp_dir_is_constant_and_removed_when_empty() {
+fn temp_dir_is_constant_and_removed_when_empty() {
     let engine = TestEngine::new();
     let path = engine.eval_string("fs::temp_dir()");
     assert_eq!(path, engine.eval_string("fs::temp_dir()"));
@@ -101,8 +109,9 @@ fn f11_temp_dir_is_constant_and_removed_when_empty() {
     assert!(!std::path::Path::new(&path).exists());
 }
 
+/// Spec: F12
 #[test]
-fn f12_temp_file_names_are_unique_and_directories_are_created() {
+fn temp_file_names_are_unique_and_directories_are_created() {
     let engine = TestEngine::new();
     engine.assert_true(
         r#"
@@ -116,8 +125,9 @@ fn f12_temp_file_names_are_unique_and_directories_are_created() {
     assert_eq!(engine.error_num(r#"fs::temp_file("../out")"#), 10);
 }
 
+/// Spec: F13
 #[test]
-fn f13_join_normalises() {
+fn join_normalises() {
     let engine = TestEngine::new();
     engine.assert_true(
         r#"
@@ -128,14 +138,16 @@ fn f13_join_normalises() {
     assert_eq!(engine.error(r#"fs::join("a", 1)"#)["name"].to_string(), "TypeError");
 }
 
+/// Spec: F14
 #[test]
-fn f14_absolute_prepends_the_working_directory() {
+fn absolute_prepends_the_working_directory() {
     TestEngine::new()
         .assert_true(r#"fs::absolute("") == fs::current_dir() && fs::absolute("a:b") == fs::current_dir() + "/a:b""#);
 }
 
+/// Spec: F19
 #[test]
-fn f19_read_lines_strips_newline_and_carriage_return() {
+fn read_lines_strips_newline_and_carriage_return() {
     TestEngine::new().assert_true(
         r#"
             fs::write(dir + "/a", "x\r\ny");
@@ -145,19 +157,22 @@ fn f19_read_lines_strips_newline_and_carriage_return() {
     );
 }
 
+/// Spec: F20
 #[cfg(target_os = "linux")]
 #[test]
-fn f20_proc_files_can_be_read() {
+fn proc_files_can_be_read() {
     TestEngine::new().assert_true(r#""Name:" in fs::read("/proc/self/status")"#);
 }
 
+/// Spec: F21
 #[test]
-fn f21_the_size_of_a_directory_raises_14() {
+fn the_size_of_a_directory_raises_14() {
     assert_eq!(TestEngine::new().error_num("fs::size(dir)"), 14);
 }
 
+/// Spec: F22
 #[test]
-fn f22_modes_are_octal() {
+fn modes_are_octal() {
     let engine = TestEngine::new();
     engine.exec(r#"fs::write(dir + "/a", ""); fs::set_mode(dir + "/a", "0600")"#);
     for mode in [r#""0800""#, "\"\"", r#""+777""#, r#""123456""#, "-1", "[]"] {
@@ -169,13 +184,15 @@ fn f22_modes_are_octal() {
     }
 }
 
+/// Spec: F23
 #[test]
-fn f23_adler32_of_abc() {
+fn adler32_of_abc() {
     TestEngine::new().assert_true(r#"fs::write(dir + "/a", "abc"); fs::adler32(dir + "/a") == 38600999"#);
 }
 
+/// Spec: F1
 #[test]
-fn f1_invalid_utf8_is_replaced_and_invalid_paths_are_errors() {
+fn invalid_utf8_is_replaced_and_invalid_paths_are_errors() {
     let engine = TestEngine::new();
     engine.assert_true(
         r#"
@@ -210,8 +227,9 @@ fn f1_invalid_utf8_is_replaced_and_invalid_paths_are_errors() {
     assert!(!error["context"].as_map_ref().unwrap().contains_key("errno"));
 }
 
+/// Spec: F2
 #[test]
-fn f2_write_rejects_an_empty_path_and_a_directory() {
+fn write_rejects_an_empty_path_and_a_directory() {
     let engine = TestEngine::new();
     for call in [r#"fs::write("", "")"#, r#"fs::append("", "")"#] {
         assert_eq!(engine.error(call)["name"].to_string(), "TypeError");
@@ -235,8 +253,9 @@ fn f2_write_rejects_an_empty_path_and_a_directory() {
     assert_eq!(engine.error_num(r#"fs::write(dir + "/x", [1])"#), 10);
 }
 
+/// Spec: F3
 #[test]
-fn f3_an_atomic_write_keeps_mode_and_link() {
+fn an_atomic_write_keeps_mode_and_link() {
     let engine = TestEngine::new();
     engine.exec(
         r#"
@@ -260,8 +279,9 @@ pub(crate) fn mode(engine: &TestEngine, name: &str) -> u32 {
     metadata.permissions().mode() & 0o7777
 }
 
+/// Spec: F3
 #[test]
-fn f3_readers_never_see_a_partial_atomic_write() {
+fn readers_never_see_a_partial_atomic_write() {
     let engine = TestEngine::new();
     let path = engine.directory.path().join("x");
     let sizes = [100_000, 200_000];
@@ -288,8 +308,9 @@ fn f3_readers_never_see_a_partial_atomic_write() {
     });
 }
 
+/// Spec: F11
 #[test]
-fn f11_a_non_empty_temp_dir_stays_and_a_removed_one_is_recreated() {
+fn a_non_empty_temp_dir_stays_and_a_removed_one_is_recreated() {
     let engine = TestEngine::new();
     let path = engine.eval_string("let t = fs::temp_dir(); fs::remove_dir(t); fs::temp_file(); t");
     assert_eq!(engine.eval_string("fs::temp_dir()"), path);
@@ -300,8 +321,9 @@ fn f11_a_non_empty_temp_dir_stays_and_a_removed_one_is_recreated() {
     std::fs::remove_dir_all(path).unwrap();
 }
 
+/// Spec: F12
 #[test]
-fn f12_a_thousand_names_differ() {
+fn a_thousand_names_differ() {
     let engine = TestEngine::new();
     engine.assert_true("let seen = #{}; for i in 0..1000 { seen[fs::temp_file()] = (); } seen.len() == 1000");
     let name = engine.eval_string("fs::base_name(fs::temp_file())");
@@ -309,8 +331,9 @@ fn f12_a_thousand_names_differ() {
     assert_eq!(engine.error_num(r#"fs::temp_file("a\x00")"#), 10);
 }
 
+/// Spec: F13
 #[test]
-fn f13_join_accepts_one_to_eight_parts() {
+fn join_accepts_one_to_eight_parts() {
     let engine = TestEngine::new();
     engine.assert_true(r#"fs::join("") == "." && fs::join("a/../b") == "b" && fs::join([]) == ".""#);
     engine.assert_true(r#"fs::join("1", "2", "3", "4", "5", "6", "7", "8/") == "1/2/3/4/5/6/7/8/""#);
@@ -352,8 +375,9 @@ fn paths_are_split_and_joined_below_a_base() {
     }
 }
 
+/// Spec: F3
 #[test]
-fn f3_an_atomic_write_does_not_replace_special_files() {
+fn an_atomic_write_does_not_replace_special_files() {
     let engine = TestEngine::new();
     let socket = std::os::unix::net::UnixListener::bind(engine.directory.path().join("s")).unwrap();
     assert_eq!(engine.error_num(r#"fs::write(dir + "/s", "x", #{ atomic: true })"#), 2);
@@ -361,8 +385,9 @@ fn f3_an_atomic_write_does_not_replace_special_files() {
     engine.assert_true(r#"fs::list(dir) == ["s"] && !fs::is_dir(dir + "/s")"#);
 }
 
+/// Spec: F19
 #[test]
-fn f19_lines_of_empty_and_unusual_files() {
+fn lines_of_empty_and_unusual_files() {
     TestEngine::new().assert_true(
         r#"
             fs::write(dir + "/a", "");
@@ -372,8 +397,9 @@ fn f19_lines_of_empty_and_unusual_files() {
     );
 }
 
+/// Spec: F21
 #[test]
-fn f21_size_is_in_bytes_and_mtime_in_seconds() {
+fn size_is_in_bytes_and_mtime_in_seconds() {
     TestEngine::new().assert_true(
         r#"
             fs::write(dir + "/a", "üx");
@@ -382,8 +408,9 @@ fn f21_size_is_in_bytes_and_mtime_in_seconds() {
     );
 }
 
+/// Spec: F22
 #[test]
-fn f22_modes_are_set() {
+fn modes_are_set() {
     let engine = TestEngine::new();
     engine.exec(r#"fs::write(dir + "/a", ""); fs::set_mode(dir + "/a", "0600")"#);
     assert_eq!(mode(&engine, "a"), 0o600);
@@ -420,8 +447,9 @@ fn a_gzip_file_replaces_a_longer_file() {
     assert_eq!(engine.error_num(r#"fs::write_gzip(dir + "/none/a.gz", "")"#), 14);
 }
 
+/// Spec: D4
 #[test]
-fn d4_reading_an_empty_pipe_ends_at_the_deadline() {
+fn reading_an_empty_pipe_ends_at_the_deadline() {
     let engine = TestEngine::new();
     let pipe = engine.directory.path().join("pipe");
     nix::unistd::mkfifo(&pipe, nix::sys::stat::Mode::S_IRWXU).unwrap();

@@ -51,8 +51,9 @@ fn falsify_sizes(archive: &Path, size: u32) {
     std::fs::write(archive, bytes).unwrap();
 }
 
+/// Spec: F17
 #[test]
-fn f17_nested_names_round_trip() {
+fn nested_names_round_trip() {
     let engine = TestEngine::new();
     engine.exec(TREE);
     engine.assert_true(
@@ -74,8 +75,9 @@ fn f17_nested_names_round_trip() {
         .assert_true(r#"fs::zip(dir + "/n", dir, []); fs::unzip(dir + "/n", dir + "/p"); fs::list(dir + "/p") == []"#);
 }
 
+/// Spec: F17
 #[test]
-fn f17_an_existing_archive_raises_16() {
+fn an_existing_archive_raises_16() {
     let engine = TestEngine::new();
     engine.exec(r#"fs::write(dir + "/x", "1"); fs::symlink("nowhere", dir + "/l")"#);
     for archive in ["x", "l"] {
@@ -86,8 +88,9 @@ fn f17_an_existing_archive_raises_16() {
     assert_eq!(engine.error_num(r#"fs::zip(dir + "/none/z", dir, ["x"])"#), 15);
 }
 
+/// Spec: F17
 #[test]
-fn f17_a_missing_member_creates_no_archive() {
+fn a_missing_member_creates_no_archive() {
     let engine = TestEngine::new();
     engine.exec(r#"fs::write(dir + "/x", "1")"#);
     let error = engine.error(r#"fs::zip(dir + "/z", dir, ["x", "none"])"#);
@@ -96,8 +99,9 @@ fn f17_a_missing_member_creates_no_archive() {
     engine.assert_true(r#"fs::list(dir) == ["x"]"#);
 }
 
+/// Spec: F17
 #[test]
-fn f17_names_must_be_strings_within_the_directory() {
+fn names_must_be_strings_within_the_directory() {
     let engine = TestEngine::new();
     engine.exec(r#"fs::write(dir + "/x", "1"); fs::create_dir(dir + "/d")"#);
     for names in [
@@ -122,16 +126,18 @@ fn f17_names_must_be_strings_within_the_directory() {
     engine.assert_true(r#"fs::list(dir) == ["d", "x"]"#);
 }
 
+/// Spec: F18
 #[test]
-fn f18_an_empty_target_is_not_the_root() {
+fn an_empty_target_is_not_the_root() {
     let engine = TestEngine::new();
     engine.exec(r#"fs::write(dir + "/f18-member", "1"); fs::zip(dir + "/z", dir, ["f18-member"])"#);
     assert_eq!(engine.error_num(r#"fs::unzip(dir + "/z", "")"#), 10);
     assert!(!Path::new("/f18-member").exists());
 }
 
+/// Spec: F17
 #[test]
-fn f17_the_correct_password_is_required() {
+fn the_correct_password_is_required() {
     let engine = TestEngine::new();
     engine.exec(r#"fs::write(dir + "/x", "top secret"); fs::zip(dir + "/z", dir, ["x"], "right")"#);
     for options in ["#{}", r#"#{ password: "wrong" }"#] {
@@ -155,8 +161,9 @@ fn f17_the_correct_password_is_required() {
     );
 }
 
+/// Spec: F17
 #[test]
-fn f17_an_archive_keeps_permissions_but_no_times() {
+fn an_archive_keeps_permissions_but_no_times() {
     let engine = TestEngine::new();
     engine.exec(
         r#"
@@ -181,8 +188,9 @@ fn f17_an_archive_keeps_permissions_but_no_times() {
     );
 }
 
+/// Spec: F18
 #[test]
-fn f18_members_that_leave_the_target_are_rejected_before_anything_is_unpacked() {
+fn members_that_leave_the_target_are_rejected_before_anything_is_unpacked() {
     let engine = TestEngine::new();
     let archive = engine.directory.path().join("z");
     for name in ["../out", "a/../../out", "/tmp/out", "..", "a\0b"] {
@@ -207,8 +215,9 @@ fn f18_members_that_leave_the_target_are_rejected_before_anything_is_unpacked() 
     engine.assert_true(r#"fs::list(dir) == ["z"]"#);
 }
 
+/// Spec: F18
 #[test]
-fn f18_links_in_the_target_are_not_followed() {
+fn links_in_the_target_are_not_followed() {
     let engine = TestEngine::new();
     craft(&engine.directory.path().join("z"), |writer| add(writer, "a/x", b"new"));
     engine.exec(
@@ -236,8 +245,9 @@ fn f18_links_in_the_target_are_not_followed() {
     );
 }
 
+/// Spec: F18
 #[test]
-fn f18_flatten_drops_directories() {
+fn flatten_drops_directories() {
     let engine = TestEngine::new();
     engine.exec(TREE);
     engine.assert_true(
@@ -261,8 +271,9 @@ fn f18_flatten_drops_directories() {
     );
 }
 
+/// Spec: F18
 #[test]
-fn f18_an_existing_file_raises_16_without_overwrite() {
+fn an_existing_file_raises_16_without_overwrite() {
     let engine = TestEngine::new();
     craft(&engine.directory.path().join("z"), |writer| {
         add(writer, "new", b"1");
@@ -289,8 +300,9 @@ fn f18_an_existing_file_raises_16_without_overwrite() {
     engine.assert_true(r#"fs::is_dir(dir + "/q/x")"#);
 }
 
+/// Spec: F18
 #[test]
-fn f18_archives_with_false_sizes_are_rejected_and_leave_no_partial_file() {
+fn archives_with_false_sizes_are_rejected_and_leave_no_partial_file() {
     let engine = TestEngine::new();
     let archive = engine.directory.path().join("z");
 
@@ -314,8 +326,9 @@ fn f18_archives_with_false_sizes_are_rejected_and_leave_no_partial_file() {
     assert_eq!(engine.error_num(r#"fs::unzip(dir, dir + "/o")"#), 10);
 }
 
+/// Spec: F18
 #[test]
-fn f18_overlapping_and_oversized_archives_are_rejected() {
+fn overlapping_and_oversized_archives_are_rejected() {
     let engine = TestEngine::new();
     let archive = engine.directory.path().join("z");
     craft(&archive, |writer| {

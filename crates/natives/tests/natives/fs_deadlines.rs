@@ -48,8 +48,9 @@ fn assert_stopped(engine: &TestEngine, call: &str) {
     assert!(terminated || error.to_string().contains("36"), "{call}: {error}");
 }
 
+/// Spec: D4
 #[test]
-fn d4_blocked_pipes_end_at_deadlines_and_interrupts() {
+fn blocked_pipes_end_at_deadlines_and_interrupts() {
     let control = RunControl::default();
     let engine = engine_with(&control);
     let pipe = engine.directory.path().join("pipe");
@@ -75,8 +76,9 @@ fn d4_blocked_pipes_end_at_deadlines_and_interrupts() {
     drop(writer);
 }
 
+/// Spec: D4
 #[test]
-fn d4_pipes_are_rejected_where_a_regular_file_is_needed() {
+fn pipes_are_rejected_where_a_regular_file_is_needed() {
     let engine = TestEngine::new();
     let pipe = engine.directory.path().join("pipe");
     nix::unistd::mkfifo(&pipe, nix::sys::stat::Mode::S_IRWXU).unwrap();
@@ -94,8 +96,9 @@ fn d4_pipes_are_rejected_where_a_regular_file_is_needed() {
     engine.assert_true(r#"fs::list(dir) == ["pipe"]"#);
 }
 
+/// Spec: D4
 #[test]
-fn d4_long_operations_end_with_the_run_and_leave_no_partial_file() {
+fn long_operations_end_with_the_run_and_leave_no_partial_file() {
     let control = RunControl::default();
     let engine = engine_with(&control);
     for (name, size) in [("big", 1 << 40), ("large", 1 << 30)] {
@@ -116,8 +119,9 @@ fn d4_long_operations_end_with_the_run_and_leave_no_partial_file() {
     }
 }
 
+/// Spec: D4
 #[test]
-fn d4_directory_operations_end_with_the_run() {
+fn directory_operations_end_with_the_run() {
     let control = RunControl::default();
     let engine = engine_with(&control);
     engine.exec(
@@ -144,8 +148,9 @@ fn d4_directory_operations_end_with_the_run() {
     engine.assert_true(r#"fs::list_tree(dir) == ["t", "t/a", "t/a/b", "t/a/b/x", "y"]"#);
 }
 
+/// Spec: D4
 #[test]
-fn d4_functions_that_do_not_block_work_after_the_scripts_deadline() {
+fn functions_that_do_not_block_work_after_the_scripts_deadline() {
     TestEngine::new().assert_true(
         r#"
             time::set_deadline(0.2);

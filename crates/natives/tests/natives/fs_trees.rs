@@ -3,8 +3,9 @@
 use crate::engine::TestEngine;
 use crate::fs::mode;
 
+/// Spec: F8
 #[test]
-fn f8_remove_file_and_remove_dir_reject_other_types() {
+fn remove_file_and_remove_dir_reject_other_types() {
     let engine = TestEngine::new();
     assert_eq!(engine.error_num(r#"fs::remove_file(dir + "/none")"#), 14);
     assert_eq!(
@@ -14,8 +15,9 @@ fn f8_remove_file_and_remove_dir_reject_other_types() {
     assert_eq!(engine.error_num("fs::remove_dir(dir)"), 2);
 }
 
+/// Spec: F9
 #[test]
-fn f9_remove_dir_all_needs_a_path_below_the_temporary_directory() {
+fn remove_dir_all_needs_a_path_below_the_temporary_directory() {
     let engine = TestEngine::new();
     engine.exec(r#"fs::create_dir_all(dir + "/d/e")"#);
     for path in [
@@ -38,8 +40,9 @@ fn f9_remove_dir_all_needs_a_path_below_the_temporary_directory() {
     );
 }
 
+/// Spec: F10
 #[test]
-fn f10_remove_dir_all_removes_links_not_targets() {
+fn remove_dir_all_removes_links_not_targets() {
     TestEngine::new().assert_true(
         r#"
             fs::create_dir_all(dir + "/keep");
@@ -52,8 +55,9 @@ fn f10_remove_dir_all_removes_links_not_targets() {
     );
 }
 
+/// Spec: F15
 #[test]
-fn f15_copy_file_keeps_mode_and_time_and_rejects_an_existing_target() {
+fn copy_file_keeps_mode_and_time_and_rejects_an_existing_target() {
     let engine = TestEngine::new();
     engine.assert_true(
         r#"
@@ -68,8 +72,9 @@ fn f15_copy_file_keeps_mode_and_time_and_rejects_an_existing_target() {
     assert_eq!(engine.error_num(r#"fs::copy_file(dir + "/a", dir + "/b")"#), 10);
 }
 
+/// Spec: F16
 #[test]
-fn f16_rename_does_not_replace_a_directory() {
+fn rename_does_not_replace_a_directory() {
     let engine = TestEngine::new();
     assert_eq!(
         engine
@@ -79,8 +84,9 @@ fn f16_rename_does_not_replace_a_directory() {
     assert_eq!(engine.error_num(r#"fs::rename(dir + "/none", dir + "/x")"#), 14);
 }
 
+/// Spec: F8
 #[test]
-fn f8_errors_of_removals_have_the_type_of_the_path() {
+fn errors_of_removals_have_the_type_of_the_path() {
     let engine = TestEngine::new();
     assert_eq!(
         engine.error_num(r#"fs::create_dir(dir + "/d"); fs::remove_file(dir + "/d")"#),
@@ -92,8 +98,9 @@ fn f8_errors_of_removals_have_the_type_of_the_path() {
         .assert_true(r#"fs::symlink("nowhere", dir + "/l"); fs::remove_file(dir + "/l"); !fs::is_symlink(dir + "/l")"#);
 }
 
+/// Spec: F9
 #[test]
-fn f9_remove_dir_all_removes_nothing_if_the_temporary_directory_is_the_root() {
+fn remove_dir_all_removes_nothing_if_the_temporary_directory_is_the_root() {
     let temp = agencysh_natives::fs::TempDirectory::persistent("/".into());
     let engine = TestEngine::with(|builder| builder.extension(std::sync::Arc::new(temp)));
     assert_eq!(
@@ -103,8 +110,9 @@ fn f9_remove_dir_all_removes_nothing_if_the_temporary_directory_is_the_root() {
     engine.assert_true(r#"fs::is_dir(dir + "/d")"#);
 }
 
+/// Spec: F10
 #[test]
-fn f10_a_link_with_a_trailing_slash_is_still_a_link() {
+fn a_link_with_a_trailing_slash_is_still_a_link() {
     let engine = TestEngine::new();
     engine.exec(r#"fs::create_dir(dir + "/keep"); fs::write(dir + "/keep/x", ""); fs::symlink("keep", dir + "/l")"#);
 
@@ -119,8 +127,9 @@ fn f10_a_link_with_a_trailing_slash_is_still_a_link() {
     engine.assert_true(r#"fs::remove_dir_all(dir + "/keep//", true); !fs::exists(dir + "/keep")"#);
 }
 
+/// Spec: F15
 #[test]
-fn f15_a_copy_keeps_mode_and_time_even_when_read_only() {
+fn a_copy_keeps_mode_and_time_even_when_read_only() {
     let engine = TestEngine::new();
     engine.exec(r#"fs::write(dir + "/a", "1"); fs::set_mode(dir + "/a", "0440")"#);
     let file = std::fs::File::open(engine.directory.path().join("a")).unwrap();
@@ -173,9 +182,10 @@ fn folder_on_another_file_system(path: &std::path::Path) -> tempfile::TempDir {
         .expect("this test needs a second file system, such as /dev/shm")
 }
 
+/// Spec: F16
 #[cfg(target_os = "linux")]
 #[test]
-fn f16_rename_works_across_file_systems() {
+fn rename_works_across_file_systems() {
     let engine = TestEngine::new();
     let folder = folder_on_another_file_system(engine.directory.path());
     let target = folder.path().display();
@@ -196,9 +206,10 @@ fn f16_rename_works_across_file_systems() {
     ));
 }
 
+/// Spec: F16
 #[cfg(target_os = "linux")]
 #[test]
-fn f16_a_failed_move_across_file_systems_changes_nothing() {
+fn a_failed_move_across_file_systems_changes_nothing() {
     let engine = TestEngine::new();
     let folder = folder_on_another_file_system(engine.directory.path());
     let target = folder.path().display();
@@ -225,8 +236,9 @@ fn f16_a_failed_move_across_file_systems_changes_nothing() {
     ));
 }
 
+/// Spec: F10
 #[test]
-fn f10_remove_dir_all_removes_files_without_permissions_and_all_links() {
+fn remove_dir_all_removes_files_without_permissions_and_all_links() {
     let engine = TestEngine::new();
     engine.assert_true(
         r#"
@@ -241,8 +253,9 @@ fn f10_remove_dir_all_removes_files_without_permissions_and_all_links() {
     );
 }
 
+/// Spec: F16
 #[test]
-fn f16_rename_replaces_a_file_but_does_not_move_into_a_directory() {
+fn rename_replaces_a_file_but_does_not_move_into_a_directory() {
     let engine = TestEngine::new();
     engine.assert_true(
         r#"

@@ -18,8 +18,9 @@ fn logged(script: &str) -> Vec<LogRecord> {
     lines.clone()
 }
 
+/// Spec: L1
 #[test]
-fn l1_a_line_has_time_pid_level_topic_and_message_in_this_order() {
+fn a_line_has_time_pid_level_topic_and_message_in_this_order() {
     let line = logged(r#"log::warn("agency", "hello")"#)[0].line();
     let words: Vec<&str> = line.split(' ').collect();
     assert!(words[0].ends_with('Z') && words[0].contains('T'), "{line}");
@@ -27,8 +28,9 @@ fn l1_a_line_has_time_pid_level_topic_and_message_in_this_order() {
     assert_eq!(&words[2..], ["WARNING", "{agency}", "hello"]);
 }
 
+/// Spec: L2
 #[test]
-fn l2_the_default_topic_is_general() {
+fn the_default_topic_is_general() {
     let lines = logged(r#"log::set_level("agency=debug"); log::info("a"); log::at("debug", "agency", "b")"#);
     let seen: Vec<(&str, &str)> = lines
         .iter()
@@ -37,13 +39,15 @@ fn l2_the_default_topic_is_general() {
     assert_eq!(seen, [("general", "a"), ("agency", "b")]);
 }
 
+/// Spec: L3
 #[test]
-fn l3_lines_below_the_level_are_not_written() {
+fn lines_below_the_level_are_not_written() {
     assert!(logged(r#"log::at("debug", "x"); log::info("requests", "y"); log::trace("z")"#).is_empty());
 }
 
+/// Spec: L4
 #[test]
-fn l4_a_level_alone_changes_general_and_all_changes_all_topics() {
+fn a_level_alone_changes_general_and_all_changes_all_topics() {
     let engine = TestEngine::new();
     engine.assert_true(r#"log::set_level("warning"); log::level() == "WARNING" && log::level("agency") == "INFO""#);
     engine.assert_true(
@@ -51,8 +55,9 @@ fn l4_a_level_alone_changes_general_and_all_changes_all_topics() {
     );
 }
 
+/// Spec: L5
 #[test]
-fn l5_initial_levels() {
+fn initial_levels() {
     let engine = TestEngine::new();
     assert_eq!(
         engine.eval_string(r#"log::level("requests") + log::level("agencystore") + log::level("agency")"#),
@@ -60,8 +65,9 @@ fn l5_initial_levels() {
     );
 }
 
+/// Spec: L6
 #[test]
-fn l6_level_names_ignore_case_and_have_short_forms() {
+fn level_names_ignore_case_and_have_short_forms() {
     let engine = TestEngine::new();
     engine.assert_true(
         r#"
@@ -73,8 +79,9 @@ fn l6_level_names_ignore_case_and_have_short_forms() {
     );
 }
 
+/// Spec: L7
 #[test]
-fn l7_unknown_level_or_topic_raises_10_and_changes_nothing() {
+fn unknown_level_or_topic_raises_10_and_changes_nothing() {
     let engine = TestEngine::new();
     for spec in [
         "loud",
@@ -109,26 +116,30 @@ fn a_custom_topic_follows_general_until_it_has_a_level() {
     assert_eq!(seen, [("restart", "a"), ("restart", "TRACE")]);
 }
 
+/// Spec: L8
 #[test]
-fn l8_newlines_are_escaped_and_arrays_log_one_line_each() {
+fn newlines_are_escaped_and_arrays_log_one_line_each() {
     let lines = logged(r#"log::info("a\nb"); log::info(["x", 2, #{ a: 1 }])"#);
     assert!(lines[0].line().ends_with(r"a\nb"));
     let rest: Vec<&str> = lines[1..].iter().map(|line| line.message.as_str()).collect();
     assert_eq!(rest, ["x", "2", r#"{ "a" : 1 }"#]);
 }
 
+/// Spec: L11
 #[test]
-fn l11_fatal_does_not_end_the_run() {
+fn fatal_does_not_end_the_run() {
     assert_eq!(logged(r#"log::fatal("a"); log::info("b")"#).len(), 2);
 }
 
+/// Spec: L12
 #[test]
-fn l12_directives_are_logged_unchanged() {
+fn directives_are_logged_unchanged() {
     assert_eq!(logged(r#"log::info("%d %s")"#)[0].message, "%d %s");
 }
 
+/// Spec: L14
 #[test]
-fn l14_json_lines_have_time_level_topic_message() {
+fn json_lines_have_time_level_topic_message() {
     let line = logged(r#"log::info("a \"b\"")"#)[0].json();
     let value: serde_json::Value = serde_json::from_str(&line).unwrap();
     assert_eq!(value["message"], r#"a "b""#);

@@ -12,8 +12,9 @@ fn engine_without(permission: Permission) -> TestEngine {
     TestEngine::with(|builder| builder.permissions(Permissions::all().deny(permission)))
 }
 
+/// Spec: N1
 #[test]
-fn n1_a_port_is_free_once_its_listener_closes() {
+fn a_port_is_free_once_its_listener_closes() {
     let engine = TestEngine::new();
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = listener.local_addr().unwrap().port();
@@ -33,8 +34,9 @@ fn n1_a_port_is_free_once_its_listener_closes() {
     assert_eq!(engine_without(Permission::Ports).error_num("net::port_free(8529)"), 11);
 }
 
+/// Spec: N1
 #[test]
-fn n1_a_unix_socket_is_checked_without_creating_it() {
+fn a_unix_socket_is_checked_without_creating_it() {
     let engine = TestEngine::new();
     engine.assert_true("net::port_free(`unix://${dir}/s`) && net::port_free(`unix://${dir}/s`) && fs::list(dir) == []");
     let listener = UnixListener::bind(engine.directory.path().join("s")).unwrap();
@@ -49,8 +51,9 @@ fn n1_a_unix_socket_is_checked_without_creating_it() {
     );
 }
 
+/// Spec: N2
 #[test]
-fn n2_a_free_port_is_not_in_the_excluded_ones() {
+fn a_free_port_is_not_in_the_excluded_ones() {
     let engine = TestEngine::new();
     // The range is below the ephemeral ports, which other tests get.
     engine.assert_true(
@@ -60,8 +63,9 @@ fn n2_a_free_port_is_not_in_the_excluded_ones() {
     assert_eq!(engine.error_num("net::find_free_port(5, 1)"), 10);
 }
 
+/// Spec: N3
 #[test]
-fn n3_ip_versions() {
+fn ip_versions() {
     let engine = TestEngine::new();
     for (text, version) in [
         ("1.2.3.4", 4),
@@ -74,8 +78,9 @@ fn n3_ip_versions() {
     }
 }
 
+/// Spec: EN1
 #[test]
-fn en1_a_variable_is_set_for_its_run_only() {
+fn a_variable_is_set_for_its_run_only() {
     let engine = TestEngine::new();
     engine.assert_true(
         r#"
@@ -99,8 +104,9 @@ fn en1_a_variable_is_set_for_its_run_only() {
     );
 }
 
+/// Spec: EN2
 #[test]
-fn en2_arguments_keep_their_dashes() {
+fn arguments_keep_their_dashes() {
     let words = vec!["-x".to_owned(), "--y".to_owned(), "3".to_owned()];
     TestEngine::with(|builder| NativeContextBuilder {
         invocation: Invocation {
@@ -112,8 +118,9 @@ fn en2_arguments_keep_their_dashes() {
     .assert_true(r#"env::args() == ["-x", "--y", "3"]"#);
 }
 
+/// Spec: VP1
 #[test]
-fn vp1_integers_of_64_bits_are_exact() {
+fn integers_of_64_bits_are_exact() {
     let engine = TestEngine::new();
     for number in ["-9223372036854775808", "9223372036854775807", "9007199254740993"] {
         assert_eq!(
@@ -139,8 +146,9 @@ fn vp1_integers_of_64_bits_are_exact() {
     }
 }
 
+/// Spec: VP1
 #[test]
-fn vp1_every_json_value_round_trips_through_velocypack() {
+fn every_json_value_round_trips_through_velocypack() {
     let engine = TestEngine::new();
     let texts = [
         "null",
@@ -177,8 +185,9 @@ fn vp1_every_json_value_round_trips_through_velocypack() {
     engine.assert_true(r#"type_of(vpack::encode(1)) == "blob""#);
 }
 
+/// Spec: VP2
 #[test]
-fn vp2_values_without_a_json_type_are_null_in_velocypack() {
+fn values_without_a_json_type_are_null_in_velocypack() {
     let engine = TestEngine::new();
     engine.assert_true("vpack::encode([0.0/0.0, 1.0/0.0, ()]) == vpack::encode([(), (), ()])");
     engine.assert_true("vpack::decode(vpack::encode(())) == ()");
@@ -187,8 +196,9 @@ fn vp2_values_without_a_json_type_are_null_in_velocypack() {
     }
 }
 
+/// Spec: VP3
 #[test]
-fn vp3_invalid_velocypack_raises_10_with_the_offset() {
+fn invalid_velocypack_raises_10_with_the_offset() {
     let engine = TestEngine::new();
     // Try all prefixes of a value, and all two-byte values that start an array or object.
     engine.assert_true(
@@ -222,8 +232,9 @@ fn vp3_invalid_velocypack_raises_10_with_the_offset() {
     );
 }
 
+/// Spec: VP2
 #[test]
-fn vp2_nan_becomes_null_and_functions_raise_10() {
+fn nan_becomes_null_and_functions_raise_10() {
     let engine = TestEngine::new();
     assert_eq!(
         engine.eval_string("json::stringify([0.0 / 0.0, (), 2.0])"),
@@ -232,8 +243,9 @@ fn vp2_nan_becomes_null_and_functions_raise_10() {
     assert_eq!(engine.error_num("json::stringify(|x| x)"), 10);
 }
 
+/// Spec: VP4
 #[test]
-fn vp4_any_top_level_value_is_parsed_and_invalid_json_raises_37_with_its_location() {
+fn any_top_level_value_is_parsed_and_invalid_json_raises_37_with_its_location() {
     let engine = TestEngine::new();
     engine.assert_true(r#"json::parse("3") == 3 && json::parse("null") == () && json::parse("\"x\"") == "x""#);
 
@@ -246,8 +258,9 @@ fn vp4_any_top_level_value_is_parsed_and_invalid_json_raises_37_with_its_locatio
     assert_eq!(engine.error_num(&format!("json::parse(`{deep}`)")), 37);
 }
 
+/// Spec: VP5
 #[test]
-fn vp5_reserved_words_are_valid_keys() {
+fn reserved_words_are_valid_keys() {
     let engine = TestEngine::new();
     let text = r#"{"default":3,"in":2,"new":1}"#;
     assert_eq!(
@@ -268,8 +281,9 @@ fn values_are_read_and_replaced_by_path() {
     assert_eq!(engine.error_num("json::get(#{}, 5)"), 10);
 }
 
+/// Spec: T1, T2
 #[test]
-fn t1_t2_compact_and_pretty_have_the_same_tokens() {
+fn compact_and_pretty_have_the_same_tokens() {
     let engine = TestEngine::new();
     assert_eq!(
         engine.eval_string(r#"term::compact(#{a: 1, b: [1, "x"]})"#),
@@ -285,15 +299,17 @@ fn t1_t2_compact_and_pretty_have_the_same_tokens() {
     );
 }
 
+/// Spec: T3
 #[test]
-fn t3_print_joins_with_spaces_and_prints_strings_unquoted() {
+fn print_joins_with_spaces_and_prints_strings_unquoted() {
     let engine = TestEngine::new();
     engine.exec(r#"print("a", 1, [2]); print(); print(["x"]); print(1.5)"#);
     assert_eq!(*engine.output.lock().unwrap(), "a 1 [ 2 ]\n\n[ \"x\" ]\n1.5\n");
 }
 
+/// Spec: T4
 #[test]
-fn t4_escape_sequences_need_colors_enabled() {
+fn escape_sequences_need_colors_enabled() {
     let engine = TestEngine::new();
     engine.assert_true(r#"term::color("bold_red") == """#);
     engine.assert_true(
@@ -302,16 +318,18 @@ fn t4_escape_sequences_need_colors_enabled() {
     assert_eq!(engine.error_num(r#"term::color("pink")"#), 10);
 }
 
+/// Spec: T5
 #[test]
-fn t5_capture_restores_the_output_after_an_error() {
+fn capture_restores_the_output_after_an_error() {
     let engine = TestEngine::new();
     engine.assert_true(r#"term::capture(|| { print(1); term::write("x"); }) == "1\nx""#);
     engine.exec(r#"try { term::capture(|| { print("lost"); throw 1; }) } catch { } print("seen")"#);
     assert_eq!(*engine.output.lock().unwrap(), "seen\n");
 }
 
+/// Spec: VP4
 #[test]
-fn vp4_json_accepts_extreme_values_and_rejects_invalid_ones() {
+fn json_accepts_extreme_values_and_rejects_invalid_ones() {
     let engine = TestEngine::new();
     engine.assert_true(r#"json::parse(`{"a":1,"a":2}`).a == 2"#);
     engine.assert_true(r#"json::parse("-0") == 0 && json::parse(" [ ] ") == []"#);
@@ -369,8 +387,9 @@ fn values_with_a_thousand_levels_are_rejected_or_truncated_without_a_crash() {
     engine.assert_true(&format!("{path} json::get(#{{}}, p) == ()"));
 }
 
+/// Spec: N1
 #[test]
-fn n1_addresses_are_distinguished() {
+fn addresses_are_distinguished() {
     let engine = TestEngine::new();
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = listener.local_addr().unwrap().port();
@@ -392,8 +411,9 @@ fn n1_addresses_are_distinguished() {
     );
 }
 
+/// Spec: N2
 #[test]
-fn n2_the_whole_range_is_used_and_exhaustion_is_an_error() {
+fn the_whole_range_is_used_and_exhaustion_is_an_error() {
     let engine = TestEngine::new();
     let listener = TcpListener::bind("0.0.0.0:0").unwrap();
     let port = listener.local_addr().unwrap().port();
@@ -409,8 +429,9 @@ fn n2_the_whole_range_is_used_and_exhaustion_is_an_error() {
     engine.assert_true(&format!(r#"!net::udp_port_free("127.0.0.1:{port}")"#));
 }
 
+/// Spec: T2
 #[test]
-fn t2_empty_values_functions_and_errors_have_a_short_form() {
+fn empty_values_functions_and_errors_have_a_short_form() {
     let engine = TestEngine::new();
     assert_eq!(engine.eval_string("term::pretty([])"), "[ ]");
     assert_eq!(
@@ -424,8 +445,9 @@ fn t2_empty_values_functions_and_errors_have_a_short_form() {
     engine.assert_true(r#"term::compact([|x| x]) == "[ [function] ]""#);
 }
 
+/// Spec: T3
 #[test]
-fn t3_print_truncates_long_strings_inside_values_only() {
+fn print_truncates_long_strings_inside_values_only() {
     let engine = TestEngine::new();
     engine.exec(r#"let long = ""; long.pad(300, 'ü'); print([long]); print(long); term::write(term::compact([long]))"#);
 
@@ -436,8 +458,9 @@ fn t3_print_truncates_long_strings_inside_values_only() {
     assert_eq!(lines[2], format!(r#"[ "{}" ]"#, "ü".repeat(300)));
 }
 
+/// Spec: T3
 #[test]
-fn t3_print_accepts_up_to_eight_values_of_any_type() {
+fn print_accepts_up_to_eight_values_of_any_type() {
     let engine = TestEngine::new();
     engine.exec(r#"print((), true, 'c', 1, 1.0, "s", [1], #{})"#);
     assert_eq!(*engine.output.lock().unwrap(), "null true c 1 1.0 s [ 1 ] { }\n");

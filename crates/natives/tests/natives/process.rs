@@ -38,8 +38,9 @@ fn wait_for_status(engine: &TestEngine, pid: i64, status: &str) {
     wait_until(status, || engine.eval_string(&call) == status);
 }
 
+/// Spec: P1
 #[test]
-fn p1_start_returns_a_pid_and_status_follows_the_child() {
+fn start_returns_a_pid_and_status_follows_the_child() {
     let engine = TestEngine::new();
     engine.assert_true(&format!(
         r#"
@@ -56,15 +57,17 @@ fn p1_start_returns_a_pid_and_status_follows_the_child() {
     );
 }
 
+/// Spec: P2
 #[test]
-fn p2_a_killed_child_is_aborted_and_has_no_exit_code() {
+fn a_killed_child_is_aborted_and_has_no_exit_code() {
     TestEngine::new().assert_true(&format!(
         r#"{RUNNING_CHILD} process::kill(child.pid, 9) == #{{ pid: child.pid, status: "ABORTED", signal: 9 }}"#
     ));
 }
 
+/// Spec: P3
 #[test]
-fn p3_the_final_status_is_stored_and_an_unknown_pid_is_not_found() {
+fn the_final_status_is_stored_and_an_unknown_pid_is_not_found() {
     let engine = TestEngine::new();
     engine.assert_true(
         r#"
@@ -84,16 +87,18 @@ fn p3_the_final_status_is_stored_and_an_unknown_pid_is_not_found() {
     }
 }
 
+/// Spec: P3
 #[test]
-fn p3_a_child_is_reaped_without_a_call() {
+fn a_child_is_reaped_without_a_call() {
     let engine = TestEngine::new();
     let pid = engine.eval(r#"process::start("true", []).pid"#).as_int().unwrap();
     wait_until("removal of the zombie", || is_gone(pid));
     engine.assert_true(&format!("process::status({pid}).exit == 0"));
 }
 
+/// Spec: P4
 #[test]
-fn p4_a_timeout_leaves_the_child_running() {
+fn a_timeout_leaves_the_child_running() {
     let engine = TestEngine::new();
     let begin = Instant::now();
     engine.assert_true(&format!(
@@ -113,8 +118,9 @@ fn p4_a_timeout_leaves_the_child_running() {
     );
 }
 
+/// Spec: P5
 #[test]
-fn p5_run_returns_exit_code_and_exact_output() {
+fn run_returns_exit_code_and_exact_output() {
     let engine = TestEngine::new();
     engine.assert_true(
         r#"
@@ -125,8 +131,9 @@ fn p5_run_returns_exit_code_and_exact_output() {
     engine.assert_true(r#"let r = process::run("true", []); r.exit == 0 && "stdout" in r == false"#);
 }
 
+/// Spec: P5
 #[test]
-fn p5_a_timeout_of_run_leaves_the_child_running() {
+fn a_timeout_of_run_leaves_the_child_running() {
     let engine = TestEngine::new();
     // A longer timeout is tried if it expires before the child has written anything.
     engine.assert_true(
@@ -149,8 +156,9 @@ fn p5_a_timeout_of_run_leaves_the_child_running() {
     );
 }
 
+/// Spec: P5
 #[test]
-fn p5_large_input_and_output_do_not_deadlock() {
+fn large_input_and_output_do_not_deadlock() {
     let engine = TestEngine::new();
     engine.assert_true(
         r#"
@@ -162,8 +170,9 @@ fn p5_large_input_and_output_do_not_deadlock() {
     );
 }
 
+/// Spec: P5
 #[test]
-fn p5_run_does_not_wait_for_unread_input_or_grandchildren() {
+fn run_does_not_wait_for_unread_input_or_grandchildren() {
     let engine = TestEngine::new();
     engine.assert_true(
         r#"
@@ -185,8 +194,9 @@ fn p5_run_does_not_wait_for_unread_input_or_grandchildren() {
     assert!(begin.elapsed() < Duration::from_secs(40));
 }
 
+/// Spec: P5
 #[test]
-fn p5_output_above_the_limit_is_an_error_with_the_pid() {
+fn output_above_the_limit_is_an_error_with_the_pid() {
     let engine = TestEngine::new();
     let error = engine.error(r#"process::run("head", ["-c", 70000000, "/dev/zero"], #{ capture: true })"#);
     assert_eq!(error["kind"].to_string(), "process.too_much_output");
@@ -194,8 +204,9 @@ fn p5_output_above_the_limit_is_an_error_with_the_pid() {
     engine.exec(&format!("process::kill({}, 9)", context["pid"]));
 }
 
+/// Spec: P6
 #[test]
-fn p6_a_failed_start_raises_an_error_and_leaves_no_child() {
+fn a_failed_start_raises_an_error_and_leaves_no_child() {
     let engine = TestEngine::new();
     for missing in ["no-such-program-here", "/no/such/program", "./no-such"] {
         let error = engine.error(&format!(r#"process::start("{missing}", [])"#));
@@ -232,8 +243,9 @@ fn p6_a_failed_start_raises_an_error_and_leaves_no_child() {
     engine.assert_true("process::children() == []");
 }
 
+/// Spec: P7
 #[test]
-fn p7_arguments_are_passed_unchanged() {
+fn arguments_are_passed_unchanged() {
     let engine = TestEngine::new();
     engine.assert_true(
         r#"
@@ -253,8 +265,9 @@ fn p7_arguments_are_passed_unchanged() {
     assert_eq!(engine.error_num(r#"process::run("", [])"#), 10);
 }
 
+/// Spec: P8
 #[test]
-fn p8_env_and_cwd_only_apply_to_the_child() {
+fn env_and_cwd_only_apply_to_the_child() {
     let engine = TestEngine::new();
     engine.assert_true(
         r#"
@@ -295,8 +308,9 @@ fn p8_env_and_cwd_only_apply_to_the_child() {
     }
 }
 
+/// Spec: EN1
 #[test]
-fn en1_a_set_variable_is_visible_to_children() {
+fn a_set_variable_is_visible_to_children() {
     TestEngine::new().assert_true(
         r#"
             env::set("AGENCYSH_Z1", 42);
@@ -306,8 +320,9 @@ fn en1_a_set_variable_is_visible_to_children() {
     );
 }
 
+/// Spec: P8
 #[test]
-fn p8_the_program_is_searched_in_the_path_of_the_child() {
+fn the_program_is_searched_in_the_path_of_the_child() {
     let engine = TestEngine::new();
     let program = engine.directory.path().join("agencysh-p8");
 
@@ -324,9 +339,10 @@ fn p8_the_program_is_searched_in_the_path_of_the_child() {
     );
 }
 
+/// Spec: P9
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
-fn p9_the_child_has_no_stdin_default_signal_handlers_and_an_empty_mask() {
+fn the_child_has_no_stdin_default_signal_handlers_and_an_empty_mask() {
     // This thread blocks some signals, and the test runtime ignores SIGPIPE.
     let mut blocked = SigSet::empty();
     for signal in [Signal::SIGUSR1, Signal::SIGTERM, Signal::SIGINT] {
@@ -349,9 +365,10 @@ fn p9_the_child_has_no_stdin_default_signal_handlers_and_an_empty_mask() {
     }
 }
 
+/// Spec: P9
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
-fn p9_the_child_inherits_no_descriptors() {
+fn the_child_inherits_no_descriptors() {
     let _listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let engine = TestEngine::new();
     engine.exec(r#"process::start("cat", [], #{ stdin: "pipe", stdout: "pipe" })"#);
@@ -393,8 +410,9 @@ fn own_socket_or_pipe(entry: &std::fs::DirEntry) -> Option<String> {
     (is_socket_or_pipe && flags & O_CLOEXEC != 0).then_some(link)
 }
 
+/// Spec: P10
 #[test]
-fn p10_a_child_that_ignores_sigterm_is_killed_after_the_grace_period() {
+fn a_child_that_ignores_sigterm_is_killed_after_the_grace_period() {
     let engine = TestEngine::new();
     let begin = Instant::now();
     engine.assert_true(&format!(
@@ -413,8 +431,9 @@ fn p10_a_child_that_ignores_sigterm_is_killed_after_the_grace_period() {
     );
 }
 
+/// Spec: P10
 #[test]
-fn p10_the_timeout_can_end_before_the_grace_period() {
+fn the_timeout_can_end_before_the_grace_period() {
     TestEngine::new().assert_true(&format!(
         r#"
             {IGNORING_SIGTERM}
@@ -426,8 +445,9 @@ fn p10_the_timeout_can_end_before_the_grace_period() {
     ));
 }
 
+/// Spec: P11
 #[test]
-fn p11_status_never_kills_a_process() {
+fn status_never_kills_a_process() {
     TestEngine::new().assert_true(&format!(
         r#"
             {RUNNING_CHILD}
@@ -437,8 +457,9 @@ fn p11_status_never_kills_a_process() {
     ));
 }
 
+/// Spec: P11
 #[test]
-fn p11_signals_that_do_not_terminate_return_immediately() {
+fn signals_that_do_not_terminate_return_immediately() {
     let engine = TestEngine::new();
     let begin = Instant::now();
     engine.assert_true(
@@ -470,8 +491,9 @@ fn p11_signals_that_do_not_terminate_return_immediately() {
     engine.assert_true(&format!("process::kill({pid}, 9).signal == 9"));
 }
 
+/// Spec: P12
 #[test]
-fn p12_process_groups_are_rejected_and_exited_processes_not_found() {
+fn process_groups_are_rejected_and_exited_processes_not_found() {
     let engine = TestEngine::new();
     for group in ["0", "-1", "-9223372036854775807"] {
         for call in ["kill", "suspend", "resume", "monitor", "unmonitor"] {
@@ -511,8 +533,9 @@ fn p12_process_groups_are_rejected_and_exited_processes_not_found() {
     }
 }
 
+/// Spec: P12
 #[test]
-fn p12_a_foreign_process_is_signalled_but_not_awaited() {
+fn a_foreign_process_is_signalled_but_not_awaited() {
     let engine = TestEngine::new();
     let mut foreign = std::process::Command::new("sleep").arg("60").spawn().unwrap();
     let pid = foreign.id();
@@ -535,8 +558,9 @@ fn p12_a_foreign_process_is_signalled_but_not_awaited() {
     engine.assert_true(&format!(r#"process::kill({pid}).status == "NOT-FOUND""#));
 }
 
+/// Spec: P13
 #[test]
-fn p13_children_returns_running_children() {
+fn children_returns_running_children() {
     let engine = TestEngine::new();
     engine.assert_true(&format!(
         r#"
@@ -553,8 +577,9 @@ fn p13_children_returns_running_children() {
     engine.assert_true(r#"process::run("true", []); process::children() == []"#);
 }
 
+/// Spec: P14
 #[test]
-fn p14_statistics_belong_to_the_process() {
+fn statistics_belong_to_the_process() {
     let engine = TestEngine::new();
     engine.assert_true(&format!(
         "
@@ -607,8 +632,9 @@ fn set_priority_changes_the_nice_value() {
     assert_eq!(engine.error_num("process::set_priority(2147483647, 1)"), 1203);
 }
 
+/// Spec: P17
 #[test]
-fn p17_written_data_is_echoed_and_closing_stdin_ends_the_child() {
+fn written_data_is_echoed_and_closing_stdin_ends_the_child() {
     let engine = TestEngine::new();
     engine.assert_true(
         r#"
@@ -788,8 +814,9 @@ fn new_group_creates_a_process_group() {
     );
 }
 
+/// Spec: P18
 #[test]
-fn p18_without_the_process_permission_functions_for_other_processes_raise_11() {
+fn without_the_process_permission_functions_for_other_processes_raise_11() {
     let engine = TestEngine::with(|builder| builder.permissions(Permissions::all().deny(Permission::Processes)));
     for call in [
         r#"start("true", [])"#,
@@ -824,8 +851,9 @@ fn p18_without_the_process_permission_functions_for_other_processes_raise_11() {
     );
 }
 
+/// Spec: SH8
 #[test]
-fn sh8_two_runs_have_separate_children() {
+fn two_runs_have_separate_children() {
     let owner = TestEngine::new();
     let pid = owner.eval(&format!("{RUNNING_CHILD} child.pid")).as_int().unwrap();
     let stranger = TestEngine::new();

@@ -2,8 +2,9 @@
 
 use crate::engine::TestEngine;
 
+/// Spec: P15
 #[test]
-fn p15_to_argv_returns_arguments() {
+fn to_argv_returns_arguments() {
     let engine = TestEngine::new();
     engine.assert_true(
         r#"
@@ -35,8 +36,9 @@ fn p15_to_argv_returns_arguments() {
     }
 }
 
+/// Spec: P16
 #[test]
-fn p16_parse_argv_returns_a_map() {
+fn parse_argv_returns_a_map() {
     let engine = TestEngine::new();
     engine.assert_true(
         r#"

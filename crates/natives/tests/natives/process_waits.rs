@@ -57,8 +57,9 @@ fn run_until_deadline(engine: &TestEngine, pid: &rhai::Dynamic, call: &str, limi
     context.is_some_and(|context| context.contains_key("pid"))
 }
 
+/// Spec: D8
 #[test]
-fn d8_a_wait_without_timeout_raises_36_at_the_scripts_deadline() {
+fn a_wait_without_timeout_raises_36_at_the_scripts_deadline() {
     let engine = TestEngine::new();
     let pid = engine.eval(&format!("{IDLE_CHILD} child.pid"));
     for hanging in BLOCKING_CALLS {
@@ -129,8 +130,9 @@ fn an_interrupt_ends_every_wait() {
     assert_ends_every_wait(StopCause::Interrupt);
 }
 
+/// Spec: D4
 #[test]
-fn d4_process_functions_check_the_deadline_except_for_cleanup() {
+fn process_functions_check_the_deadline_except_for_cleanup() {
     let engine = TestEngine::new();
     let pid = engine.eval(&format!("{IDLE_CHILD} child.pid"));
     engine.exec("time::set_deadline(0.01); try { sleep(60); } catch { }");
@@ -188,8 +190,9 @@ fn a_deadline_does_not_lose_output() {
     );
 }
 
+/// Spec: D9
 #[test]
-fn d9_the_exit_of_a_monitored_child_ends_a_sleep_with_its_pid() {
+fn the_exit_of_a_monitored_child_ends_a_sleep_with_its_pid() {
     let engine = TestEngine::new();
     let begin = Instant::now();
     engine.assert_true(
@@ -211,8 +214,9 @@ fn d9_the_exit_of_a_monitored_child_ends_a_sleep_with_its_pid() {
     assert!(begin.elapsed() < MAX_DURATION, "{:?}", begin.elapsed());
 }
 
+/// Spec: D9
 #[test]
-fn d9_the_exit_of_a_monitored_child_ends_a_request() {
+fn the_exit_of_a_monitored_child_ends_a_request() {
     let engine = TestEngine::new();
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}/", silent.local_addr().unwrap());
@@ -232,8 +236,9 @@ fn d9_the_exit_of_a_monitored_child_ends_a_request() {
     assert!(begin.elapsed() < MAX_DURATION, "{:?}", begin.elapsed());
 }
 
+/// Spec: D9
 #[test]
-fn d9_monitoring_an_exited_child_triggers_immediately_and_an_unknown_one_raises() {
+fn monitoring_an_exited_child_triggers_immediately_and_an_unknown_one_raises() {
     let engine = TestEngine::new();
     engine.exec(
         r#"
@@ -248,8 +253,9 @@ fn d9_monitoring_an_exited_child_triggers_immediately_and_an_unknown_one_raises(
     engine.exec("process::unmonitor(1)");
 }
 
+/// Spec: D10
 #[test]
-fn d10_after_unmonitor_the_exit_of_the_child_has_no_effect() {
+fn after_unmonitor_the_exit_of_the_child_has_no_effect() {
     let engine = TestEngine::new();
     engine.assert_true(
         r#"
@@ -264,8 +270,9 @@ fn d10_after_unmonitor_the_exit_of_the_child_has_no_effect() {
     );
 }
 
+/// Spec: P19
 #[test]
-fn p19_two_monitored_children_trigger_once_each() {
+fn two_monitored_children_trigger_once_each() {
     let engine = TestEngine::new();
     engine.assert_true(
         r#"

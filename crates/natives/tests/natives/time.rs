@@ -26,15 +26,17 @@ fn system_time() -> f64 {
     SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_secs_f64()
 }
 
+/// Spec: D1
 #[test]
-fn d1_now_is_the_system_clock() {
+fn now_is_the_system_clock() {
     let before = system_time();
     let now = TestEngine::new().eval("time::now()").as_float().unwrap();
     assert!((-1.0..60.0).contains(&(now - before)), "{now}, {before}");
 }
 
+/// Spec: D2
 #[test]
-fn d2_sleep_takes_integers_floats_and_negatives() {
+fn sleep_takes_integers_floats_and_negatives() {
     let (engine, control) = simulated();
     let script = "sleep(2); sleep(0.25); time::sleep(-5); time::sleep(-0.5); sleep(0);";
     assert_eq!(
@@ -43,8 +45,9 @@ fn d2_sleep_takes_integers_floats_and_negatives() {
     );
 }
 
+/// Spec: D2, D3
 #[test]
-fn d2_d3_a_real_sleep_lasts_for_its_duration_or_until_the_deadline() {
+fn a_real_sleep_lasts_for_its_duration_or_until_the_deadline() {
     let engine = TestEngine::new();
     let start = Instant::now();
     assert_eq!(
@@ -54,16 +57,18 @@ fn d2_d3_a_real_sleep_lasts_for_its_duration_or_until_the_deadline() {
     assert!(start.elapsed() >= Duration::from_millis(100));
 }
 
+/// Spec: D3
 #[test]
-fn d3_a_sleep_returns_normally_at_the_deadline_and_the_next_call_raises() {
+fn a_sleep_returns_normally_at_the_deadline_and_the_next_call_raises() {
     let (engine, control) = simulated();
     let slept = duration_of(&control, || engine.exec("time::set_deadline(7); sleep(60);"));
     assert_eq!(slept, Duration::from_secs(7));
     assert_eq!(engine.error_num("sleep(60)"), 36);
 }
 
+/// Spec: D4
 #[test]
-fn d4_functions_raise_after_the_deadline_until_it_is_cleared() {
+fn functions_raise_after_the_deadline_until_it_is_cleared() {
     let engine = TestEngine::new();
     engine.assert_true(
         r#"
@@ -81,15 +86,17 @@ fn d4_functions_raise_after_the_deadline_until_it_is_cleared() {
     );
 }
 
+/// Spec: D5
 #[test]
-fn d5_clear_returns_whether_the_deadline_had_passed() {
+fn clear_returns_whether_the_deadline_had_passed() {
     let engine = TestEngine::new();
     engine.assert_true("time::set_deadline(0.01); try { sleep(60); } catch { } time::clear_deadline()");
     engine.assert_true("time::set_deadline(100); !time::clear_deadline() && !time::clear_deadline()");
 }
 
+/// Spec: D6
 #[test]
-fn d6_zero_and_negative_timeouts_clear_the_deadline() {
+fn zero_and_negative_timeouts_clear_the_deadline() {
     TestEngine::new().assert_true(
         "
             time::set_deadline(100);
@@ -102,8 +109,9 @@ fn d6_zero_and_negative_timeouts_clear_the_deadline() {
     );
 }
 
+/// Spec: D7
 #[test]
-fn d7_an_expired_deadline_can_be_caught() {
+fn an_expired_deadline_can_be_caught() {
     let engine = TestEngine::new();
     let script = "
             let number = 0;
@@ -115,8 +123,9 @@ fn d7_an_expired_deadline_can_be_caught() {
     assert_eq!(engine.eval(script).as_int().unwrap(), 36);
 }
 
+/// Spec: D11
 #[test]
-fn d11_an_interrupt_can_expire_the_script_deadline() {
+fn an_interrupt_can_expire_the_script_deadline() {
     let control = RunControl::default();
     let engine = TestEngine::with(|builder| builder.control(control.clone()));
     engine.exec("time::interrupt_sets_deadline(true)");
@@ -127,8 +136,9 @@ fn d11_an_interrupt_can_expire_the_script_deadline() {
     engine.assert_true(r#"time::clear_deadline() && time::deadline_reason() == "interrupted by a signal""#);
 }
 
+/// Spec: D13
 #[test]
-fn d13_remaining_is_unit_without_a_deadline_and_never_negative() {
+fn remaining_is_unit_without_a_deadline_and_never_negative() {
     let engine = TestEngine::new();
     engine.assert_true("time::deadline_remaining() == ()");
     engine.assert_true(
@@ -140,8 +150,9 @@ fn d13_remaining_is_unit_without_a_deadline_and_never_negative() {
     );
 }
 
+/// Spec: D14
 #[test]
-fn d14_the_run_deadline_cannot_be_caught_or_cleared() {
+fn the_run_deadline_cannot_be_caught_or_cleared() {
     let (engine, control) = simulated();
     control.set_run_timeout(Some(Duration::from_secs(12)));
 
@@ -194,8 +205,9 @@ fn timestamps_round_trip_through_iso8601() {
     assert_eq!(engine.error_num("time::iso8601(1e300)"), 10);
 }
 
+/// Spec: D1
 #[test]
-fn d1_now_has_a_precision_below_one_millisecond() {
+fn now_has_a_precision_below_one_millisecond() {
     let engine = TestEngine::new();
     let has_fraction = (0..20).any(|_| {
         let before = system_time();
@@ -206,8 +218,9 @@ fn d1_now_has_a_precision_below_one_millisecond() {
     assert!(has_fraction);
 }
 
+/// Spec: D2
 #[test]
-fn d2_invalid_durations_return_immediately() {
+fn invalid_durations_return_immediately() {
     let (engine, control) = simulated();
     let script = "sleep(0.0 / 0.0); sleep(-1.0 / 0.0); time::sleep(-9223372036854775807 - 1)";
     assert_eq!(duration_of(&control, || engine.exec(script)), Duration::ZERO);
@@ -219,8 +232,9 @@ fn d2_invalid_durations_return_immediately() {
     }
 }
 
+/// Spec: D4
 #[test]
-fn d4_all_functions_that_check_the_deadline_raise_36() {
+fn all_functions_that_check_the_deadline_raise_36() {
     let engine = TestEngine::new();
     engine.exec("time::set_deadline(0.01); try { sleep(60); } catch { }");
     for checked in [
@@ -257,16 +271,18 @@ fn d4_all_functions_that_check_the_deadline_raise_36() {
     );
 }
 
+/// Spec: D6
 #[test]
-fn d6_nan_and_infinity_are_handled() {
+fn nan_and_infinity_are_handled() {
     let engine = TestEngine::new();
     engine.assert_true("time::set_deadline(0.0 / 0.0); time::deadline_remaining() == ()");
     engine.assert_true("time::set_deadline(1.0 / 0.0); time::deadline_remaining() > 1e9");
     engine.assert_true("time::set_deadline(9223372036854775807); time::deadline_remaining() > 1e9");
 }
 
+/// Spec: D12
 #[test]
-fn d12_setting_and_clearing_reset_the_reason() {
+fn setting_and_clearing_reset_the_reason() {
     let control = RunControl::default();
     let engine = TestEngine::with(|builder| builder.control(control.clone()));
     for (change, reason) in [

@@ -135,8 +135,9 @@ mod tests {
         assert_eq!(both(&json!({"a": 1}), &json!({"a": 1, "b": 2})), (false, false));
     }
 
+    /// Spec: PC15
     #[test]
-    fn pc15_hidden_children_of_nodes_do_not_count() {
+    fn hidden_children_of_nodes_do_not_count() {
         let node = Value::from(json!({"a": {".h": 1, "b": [{".k": 1}]}, ".x": 2}));
         assert!(equal_node(&node, &json!({"a": {"b": [{".k": 1}]}}).into()));
         assert!(!equal_node(&node, &json!({"a": {"b": [{}]}}).into()));

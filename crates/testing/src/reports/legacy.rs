@@ -293,8 +293,9 @@ fn cdata(text: &str) -> String {
 mod tests {
     use super::*;
 
+    /// Spec: MF7
     #[test]
-    fn mf7_characters_that_xml_forbids_are_escaped() {
+    fn characters_that_xml_forbids_are_escaped() {
         assert_eq!(cdata("a]]>b\u{1}"), "a]]]]><![CDATA[>b\u{fffd}");
         assert_eq!(attribute("<a \"b\" & c>\n"), "&lt;a &quot;b&quot; &amp; c&gt;&#10;");
     }

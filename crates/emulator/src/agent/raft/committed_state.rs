@@ -394,8 +394,10 @@ mod tests {
     }
 
     /// A leader that is still preparing answers an inquiry as if it had already applied its log.
+    ///
+    /// Spec: I1
     #[test]
-    fn i1_ids_in_the_log_are_known_before_they_are_committed() {
+    fn ids_in_the_log_are_known_before_they_are_committed() {
         let write = |term, first_index, ids: &[&str]| {
             RaftCommand::Write(Batch {
                 term,

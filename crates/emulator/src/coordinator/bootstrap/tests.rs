@@ -38,8 +38,9 @@ fn report_shards(cluster: &TestCluster) {
     }
 }
 
+/// Spec: DS1
 #[tokio::test(start_paused = true)]
-async fn ds1_of_two_coordinators_one_plans_the_collections() {
+async fn of_two_coordinators_one_plans_the_collections() {
     let cluster = cluster(&["PRMR-a", "PRMR-b"], &["PRMR-a", "PRMR-b"]);
     let tree = cluster.tree();
 
@@ -50,8 +51,9 @@ async fn ds1_of_two_coordinators_one_plans_the_collections() {
     assert_eq!(cluster.json(BOOTSTRAP), "CRDN-1");
 }
 
+/// Spec: DS1
 #[tokio::test(start_paused = true)]
-async fn ds1_any_coordinator_finishes_the_bootstrap_once_the_shards_are_reported() {
+async fn any_coordinator_finishes_the_bootstrap_once_the_shards_are_reported() {
     let cluster = cluster(&["PRMR-a", "PRMR-b"], &["PRMR-a", "PRMR-b"]);
     step(&cluster, "CRDN-1", &cluster.tree()).await;
     let planned = cluster.json(PLANNED);
@@ -75,8 +77,9 @@ async fn ds1_any_coordinator_finishes_the_bootstrap_once_the_shards_are_reported
     assert_eq!(cluster.json(PLANNED), planned);
 }
 
+/// Spec: DS1
 #[tokio::test(start_paused = true)]
-async fn ds1_db_servers_without_heartbeats_get_no_replica() {
+async fn db_servers_without_heartbeats_get_no_replica() {
     let cluster = cluster(&["PRMR-a", "PRMR-b", "PRMR-dumped"], &["PRMR-a"]);
     step(&cluster, "CRDN-1", &cluster.tree()).await;
     assert_eq!(
@@ -92,8 +95,9 @@ async fn ds1_db_servers_without_heartbeats_get_no_replica() {
     assert_eq!(servers, ["PRMR-a", "PRMR-b"].map(ServerId::from));
 }
 
+/// Spec: DS1
 #[test]
-fn ds1_a_single_db_server_suffices_after_a_timeout_unless_the_factor_is_configured() {
+fn a_single_db_server_suffices_after_a_timeout_unless_the_factor_is_configured() {
     let start = Instant::now();
     let late = start + SECOND_DB_SERVER_TIMEOUT;
     for (replication_factor, servers, at_first, at_last) in [
@@ -119,8 +123,9 @@ fn ds1_a_single_db_server_suffices_after_a_timeout_unless_the_factor_is_configur
     }
 }
 
+/// Spec: cluster-model.md §1.1
 #[tokio::test(start_paused = true)]
-async fn c1_1_the_bootstrap_continues_from_any_value_and_keeps_a_newer_version() {
+async fn the_bootstrap_continues_from_any_value_and_keeps_a_newer_version() {
     for leftover in [json!("CRDN-gone"), json!(7), json!({}), json!(null)] {
         let cluster = cluster(&["PRMR-a"], &["PRMR-a"]);
         cluster.set(BOOTSTRAP, leftover.clone());
@@ -136,8 +141,9 @@ async fn c1_1_the_bootstrap_continues_from_any_value_and_keeps_a_newer_version()
     }
 }
 
+/// Spec: cluster-model.md §1.1
 #[tokio::test(start_paused = true)]
-async fn c1_1_an_incomplete_tree_is_bootstrapped_without_system_collections() {
+async fn an_incomplete_tree_is_bootstrapped_without_system_collections() {
     for missing in ["/arango/Plan/Databases", paths::LATEST_ID, paths::PLAN_VERSION] {
         let cluster = cluster(&["PRMR-a"], &["PRMR-a"]);
         cluster.delete(missing);

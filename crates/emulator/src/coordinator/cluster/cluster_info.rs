@@ -247,8 +247,9 @@ mod tests {
         cluster.coordinator("CRDN-1").send(&request, body).await
     }
 
+    /// Spec: DS58
     #[tokio::test(start_paused = true)]
-    async fn ds58_the_planned_collection_has_ids_and_short_names_of_its_servers() {
+    async fn the_planned_collection_has_ids_and_short_names_of_its_servers() {
         let cluster = cluster_with_collection();
         for name in ["c", "7"] {
             let (_, body) = send(&cluster, &format!("GET get_collection_info/d/{name}"), None).await;
@@ -262,8 +263,9 @@ mod tests {
         }
     }
 
+    /// Spec: DS59
     #[tokio::test(start_paused = true)]
-    async fn ds59_a_shard_is_shown_as_current_has_it() {
+    async fn a_shard_is_shown_as_current_has_it() {
         let cluster = cluster_with_collection();
         let request = "GET get_collection_info_current/d/c/s8";
         let mut expected = json!({"id": "7", "name": "c", "type": 2, "currentVersion": 1, "indexes": [],
@@ -278,8 +280,9 @@ mod tests {
         assert_eq!(send(&cluster, request, None).await, (200, expected));
     }
 
+    /// Spec: DS57
     #[tokio::test(start_paused = true)]
-    async fn ds57_the_responsible_shard_is_that_of_the_collection_api() {
+    async fn the_responsible_shard_is_that_of_the_collection_api() {
         let cluster = cluster_with_collection();
         for key in 0..8 {
             let document = Some(json!({"_key": key.to_string()}));
@@ -294,8 +297,9 @@ mod tests {
         }
     }
 
+    /// Spec: DS57
     #[tokio::test(start_paused = true)]
-    async fn ds57_small_questions_and_errors() {
+    async fn small_questions_and_errors() {
         let cluster = cluster_with_collection();
         let servers = "POST get_responsible_servers";
         for (request, body, expected) in [

@@ -167,8 +167,9 @@ mod tests {
         TestCluster::with_servers(&["PRMR-a", "PRMR-b"], &["CRDN-1"])
     }
 
+    /// Spec: S45
     #[tokio::test(start_paused = true)]
-    async fn s45_resign_leadership_creates_a_job() {
+    async fn resign_leadership_creates_a_job() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
         for (undo, name) in [(None, "PRMR-a"), (Some(false), "DBServer0001")] {
@@ -199,8 +200,9 @@ mod tests {
         }
     }
 
+    /// Spec: S41
     #[tokio::test(start_paused = true)]
-    async fn s41_a_job_is_searched_in_all_four_states() {
+    async fn a_job_is_searched_in_all_four_states() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
         let query = "GET /_admin/cluster/queryAgencyJob?id=7";
@@ -228,8 +230,9 @@ mod tests {
         assert_eq!(coordinator.status(inside, None).await, 404);
     }
 
+    /// Spec: cluster-model.md §8.2
     #[tokio::test(start_paused = true)]
-    async fn c8_2_jobs_that_are_under_way_can_be_cancelled() {
+    async fn jobs_that_are_under_way_can_be_cancelled() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
         for (state, kind, status) in [
@@ -262,8 +265,9 @@ mod tests {
         }
     }
 
+    /// Spec: cluster-model.md §8.2
     #[tokio::test(start_paused = true)]
-    async fn c8_2_a_job_that_moved_on_meanwhile_is_not_cancelled() {
+    async fn a_job_that_moved_on_meanwhile_is_not_cancelled() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
         cluster.set("/arango/Target/ToDo/7", json!({"type": "moveShard", "jobId": "7"}));
@@ -275,8 +279,9 @@ mod tests {
         assert!(!cluster.has("/arango/Target/ToDo/7"));
     }
 
+    /// Spec: cluster-model.md §8.2
     #[tokio::test(start_paused = true)]
-    async fn c8_2_orders_need_a_server() {
+    async fn orders_need_a_server() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
         for request in ["cleanOutServer", "resignLeadership"] {
@@ -333,8 +338,9 @@ mod move_shard_tests {
 
     const MOVE: &str = "POST /_admin/cluster/moveShard";
 
+    /// Spec: cluster-model.md §8.2
     #[tokio::test(start_paused = true)]
-    async fn c8_2_move_shard_orders_a_job() {
+    async fn move_shard_orders_a_job() {
         for (change, is_leader, remains, undo) in [
             (json!({}), true, true, false),
             (json!({"fromServer": "PRMR-b", "collection": "7"}), false, false, false),
@@ -360,8 +366,9 @@ mod move_shard_tests {
         }
     }
 
+    /// Spec: cluster-model.md §8.2
     #[tokio::test(start_paused = true)]
-    async fn c8_2_move_shard_needs_what_it_names() {
+    async fn move_shard_needs_what_it_names() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
         for (change, status) in [

@@ -134,8 +134,9 @@ mod tests {
             .then(|| Transaction::new().set(paths::SUPERVISION_MODE, mode))
     }
 
+    /// Spec: S31
     #[tokio::test(start_paused = true)]
-    async fn s31_maintenance_is_on_once_the_supervision_confirms_it() {
+    async fn maintenance_is_on_once_the_supervision_confirms_it() {
         let cluster = TestCluster::bootstrapped();
         let coordinator = cluster.coordinator("CRDN-1");
         let (get, normal) = ("GET /_admin/cluster/maintenance", json!("Normal"));
@@ -168,8 +169,9 @@ mod tests {
         assert_eq!(coordinator.send(get, None).await.1["result"], normal);
     }
 
+    /// Spec: cluster-model.md §8.2
     #[tokio::test(start_paused = true)]
-    async fn c8_2_maintenance_that_the_supervision_ignores_times_out() {
+    async fn maintenance_that_the_supervision_ignores_times_out() {
         let cluster = TestCluster::bootstrapped();
         let coordinator = cluster.impatient_coordinator("CRDN-1");
         assert_eq!(coordinator.status(CLUSTER, Some(json!("on"))).await, 408);
@@ -203,8 +205,9 @@ mod tests {
         }
     }
 
+    /// Spec: cluster-model.md §3.5
     #[tokio::test(start_paused = true)]
-    async fn c3_5_a_server_is_in_maintenance_once_it_is_in_current() {
+    async fn a_server_is_in_maintenance_once_it_is_in_current() {
         let cluster = TestCluster::with_servers(&["PRMR-a"], &["CRDN-1"]);
         let coordinator = cluster.coordinator("CRDN-1");
         let get = "GET /_admin/cluster/maintenance/DBServer0001";
@@ -229,8 +232,9 @@ mod tests {
         assert!(!cluster.has("/arango/Target/MaintenanceDBServers/PRMR-a"));
     }
 
+    /// Spec: cluster-model.md §8.2
     #[tokio::test(start_paused = true)]
-    async fn c8_2_maintenance_of_a_server_needs_one_that_is_good() {
+    async fn maintenance_of_a_server_needs_one_that_is_good() {
         let cluster = TestCluster::with_servers(&["PRMR-a"], &["CRDN-1"]);
         let coordinator = cluster.impatient_coordinator("CRDN-1");
         let put = "PUT /_admin/cluster/maintenance/PRMR-a";

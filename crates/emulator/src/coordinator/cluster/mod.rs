@@ -98,8 +98,9 @@ mod tests {
 
     use crate::coordinator::tests::TestCluster;
 
+    /// Spec: cluster-model.md §8
     #[tokio::test(start_paused = true)]
-    async fn c8_wrong_methods_and_unknown_paths() {
+    async fn wrong_methods_and_unknown_paths() {
         let cluster = TestCluster::bootstrapped();
         let coordinator = cluster.coordinator("CRDN-1");
 

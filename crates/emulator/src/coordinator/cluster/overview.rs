@@ -213,8 +213,9 @@ mod tests {
     use super::*;
     use crate::coordinator::tests::TestCluster;
 
+    /// Spec: cluster-model.md §8.2
     #[tokio::test(start_paused = true)]
-    async fn c8_2_endpoints_are_those_of_the_current_coordinators() {
+    async fn endpoints_are_those_of_the_current_coordinators() {
         let cluster = TestCluster::with_servers(&["PRMR-a"], &["CRDN-1", "CRDN-2", "CRDN-3"]);
         let registered = json!({"endpoint": "tcp://in:1", "advertisedEndpoint": "tcp://out:1"});
         cluster.set("/arango/Current/ServersRegistered/CRDN-2", registered);
@@ -235,8 +236,9 @@ mod tests {
         );
     }
 
+    /// Spec: S2
     #[tokio::test(start_paused = true)]
-    async fn s2_clients_get_unique_numbers() {
+    async fn clients_get_unique_numbers() {
         let cluster = TestCluster::bootstrapped();
         let coordinator = cluster.coordinator("CRDN-1");
         let range = async |query: &str| {
@@ -272,8 +274,9 @@ mod tests {
         }
     }
 
+    /// Spec: cluster-model.md §8.2
     #[tokio::test(start_paused = true)]
-    async fn c8_2_the_number_of_servers_is_shown_and_set() {
+    async fn the_number_of_servers_is_shown_and_set() {
         let cluster = TestCluster::with_servers(&["PRMR-a"], &["CRDN-1"]);
         let coordinator = cluster.coordinator("CRDN-1");
         let path = "PUT /_admin/cluster/numberOfServers";
@@ -328,8 +331,9 @@ mod health_tests {
     use super::*;
     use crate::coordinator::tests::TestCluster;
 
+    /// Spec: cluster-model.md §8.2
     #[tokio::test(start_paused = true)]
-    async fn c8_2_health_contains_members_and_agents() {
+    async fn health_contains_members_and_agents() {
         let cluster = TestCluster::with_servers(&["PRMR-a", "PRMR-b"], &["CRDN-1", "CRDN-2"]);
         let pool = json!({"AGNT-x": "tcp://x:1", "AGNT-y": "tcp://y:1", "AGNT-z": "tcp://z:1"});
         cluster.set_pool(pool);
@@ -380,8 +384,9 @@ mod health_tests {
         );
     }
 
+    /// Spec: cluster-model.md §8.2
     #[tokio::test(start_paused = true)]
-    async fn c8_2_a_failed_leader_cannot_be_deleted_and_invalid_entries_are_omitted() {
+    async fn a_failed_leader_cannot_be_deleted_and_invalid_entries_are_omitted() {
         let cluster = TestCluster::with_servers(&["PRMR-a"], &[]);
         cluster.set("/arango/Supervision/Health/PRMR-a/Status", json!("FAILED"));
         let term = json!({"term": 1, "leader": {"serverId": "PRMR-a", "rebootId": 1}});

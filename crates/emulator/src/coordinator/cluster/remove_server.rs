@@ -136,8 +136,9 @@ mod tests {
         cluster.set(&format!("/arango/Supervision/Health/{id}/Status"), json!("FAILED"));
     }
 
+    /// Spec: S51
     #[tokio::test(start_paused = true)]
-    async fn s51_a_removed_coordinator_is_no_endpoint_any_more() {
+    async fn a_removed_coordinator_is_no_endpoint_any_more() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
         let endpoints = || coordinator.send("GET /_api/cluster/endpoints", None);
@@ -156,8 +157,9 @@ mod tests {
         assert!(!cluster.has("/arango/Current/Coordinators/CRDN-2"));
     }
 
+    /// Spec: cluster-model.md §8.1
     #[tokio::test(start_paused = true)]
-    async fn c8_1_a_locked_server_is_not_removed_and_bodies_must_name_a_server() {
+    async fn a_locked_server_is_not_removed_and_bodies_must_name_a_server() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
         fail(&cluster, "PRMR-a");
@@ -198,8 +200,9 @@ mod tests {
         json!({"currentTerm": term, "participantsConfig": {"participants": participants}})
     }
 
+    /// Spec: cluster-model.md §8.1
     #[test]
-    fn c8_1_a_server_with_a_shard_or_the_leader_of_a_log_is_responsible() {
+    fn a_server_with_a_shard_or_the_leader_of_a_log_is_responsible() {
         let planned = |servers: Json| json!({"7": {"shards": {"s1": servers}}});
         let current = |servers: Json| json!({"7": {"s1": {"servers": servers}}});
 

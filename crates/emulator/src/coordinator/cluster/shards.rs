@@ -122,8 +122,9 @@ mod tests {
     use super::*;
     use crate::coordinator::tests::simulated_servers::cluster;
 
+    /// Spec: cluster-model.md §8.2
     #[tokio::test(start_paused = true)]
-    async fn c8_2_shard_statistics_count_replicas() {
+    async fn shard_statistics_count_replicas() {
         let cluster = cluster("1");
         let shards = json!({"s8": ["PRMR-a", "PRMR-b"], "s9": ["PRMR-c", "PRMR-a"]});
         cluster.set(

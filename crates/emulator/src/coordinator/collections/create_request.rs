@@ -537,8 +537,9 @@ mod tests {
         );
     }
 
+    /// Spec: S56
     #[test]
-    fn s56_smart_edges_have_three_hidden_collections() {
+    fn smart_edges_have_three_hidden_collections() {
         let request = parse(json!({"name": "e", "type": 3, "isSmart": true})).unwrap();
         let collections = request.collections(7);
         let names: Vec<_> = collections.iter().map(|new| (&*new.name, &*new.id)).collect();

@@ -369,8 +369,9 @@ mod show_tests {
     use super::*;
     use crate::coordinator::tests::simulated_servers::cluster;
 
+    /// Spec: cluster-model.md §6.2
     #[tokio::test(start_paused = true)]
-    async fn c6_2_unfinished_and_invalid_collections_are_not_listed() {
+    async fn unfinished_and_invalid_collections_are_not_listed() {
         let cluster = cluster("2");
         let coordinator = cluster.coordinator("CRDN-1");
         let planned = json!({
@@ -389,8 +390,9 @@ mod show_tests {
         assert_eq!(listed[1]["globallyUniqueId"], "c7/");
     }
 
+    /// Spec: cluster-model.md §6
     #[tokio::test(start_paused = true)]
-    async fn c6_missing_operations_are_rejected_with_a_clear_message() {
+    async fn missing_operations_are_rejected_with_a_clear_message() {
         let cluster = cluster("1");
         let coordinator = cluster.coordinator("CRDN-1");
         cluster.set("/arango/Plan/Collections/d/7", json!({"name": "c"}));

@@ -109,8 +109,9 @@ pub(super) fn remove_from_plan<'a>(database: &str, ids: impl Iterator<Item = &'a
 mod tests {
     use super::*;
 
+    /// Spec: cluster-model.md §6.2
     #[test]
-    fn c6_2_shards_are_placed_in_turn() {
+    fn shards_are_placed_in_turn() {
         let servers: Vec<ServerId> = ["a", "b", "c"].map(ServerId::from).to_vec();
         let distribute = |shards, factor| {
             let shards = distribute_shards(shards, factor, &servers);

@@ -250,8 +250,9 @@ mod tests {
         assert_eq!(noted, ["collection option 'internalValidatorType'"]);
     }
 
+    /// Spec: S54
     #[tokio::test(start_paused = true)]
-    async fn s54_properties_are_changed_in_the_group() {
+    async fn properties_are_changed_in_the_group() {
         let cluster = cluster("2");
         let coordinator = cluster.coordinator("CRDN-1");
         let send = async |request: &str, body: Json| {
@@ -298,8 +299,9 @@ mod tests {
         );
     }
 
+    /// Spec: cluster-model.md §6.2
     #[tokio::test(start_paused = true)]
-    async fn c6_2_properties_are_changed_in_the_plan() {
+    async fn properties_are_changed_in_the_plan() {
         let cluster = cluster("1");
         let coordinator = cluster.coordinator("CRDN-1");
         let send = async |request: &str, body: Json| {
@@ -329,8 +331,9 @@ mod tests {
         );
     }
 
+    /// Spec: cluster-model.md §6
     #[tokio::test(start_paused = true)]
-    async fn c6_invalid_changes_have_no_effect() {
+    async fn invalid_changes_have_no_effect() {
         for (version, simulator) in [("1", db_servers as fn(&Tree) -> _), ("2", supervision)] {
             let cluster = cluster(version);
             let coordinator = cluster.coordinator("CRDN-1");
@@ -367,8 +370,9 @@ mod drop_tests {
     use super::*;
     use crate::coordinator::tests::simulated_servers::{cluster, db_servers, supervision};
 
+    /// Spec: S55
     #[tokio::test(start_paused = true)]
-    async fn s55_a_dropped_collection_leaves_its_group() {
+    async fn a_dropped_collection_leaves_its_group() {
         let cluster = cluster("2");
         let coordinator = cluster.coordinator("CRDN-1");
         let send = async |request: &str, body: Option<Json>| {
@@ -400,8 +404,9 @@ mod drop_tests {
         assert_eq!(send("DELETE /_db/d/_api/collection/a", None).await.0, 404);
     }
 
+    /// Spec: DS4
     #[tokio::test(start_paused = true)]
-    async fn ds4_a_collection_is_dropped_without_its_db_servers() {
+    async fn a_collection_is_dropped_without_its_db_servers() {
         let cluster = cluster("1");
         let coordinator = cluster.coordinator("CRDN-1");
         let create = coordinator.send("POST /_db/d/_api/collection", Some(json!({"name": "a"})));

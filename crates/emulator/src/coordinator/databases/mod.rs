@@ -331,8 +331,9 @@ mod tests {
     use super::*;
     use crate::coordinator::tests::TestCluster;
 
+    /// Spec: cluster-model.md §6.1
     #[tokio::test(start_paused = true)]
-    async fn c6_1_unfinished_and_invalid_databases_are_not_listed() {
+    async fn unfinished_and_invalid_databases_are_not_listed() {
         let cluster = TestCluster::bootstrapped();
         let coordinator = cluster.coordinator("CRDN-1");
         cluster.add_database("d", "2");
@@ -376,8 +377,9 @@ mod create_tests {
         supervision(tree)
     }
 
+    /// Spec: cluster-model.md §6.1
     #[tokio::test(start_paused = true)]
-    async fn c6_1_a_database_with_logs_has_its_collections_in_one_group() {
+    async fn a_database_with_logs_has_its_collections_in_one_group() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
         let [_, plan, _] = cluster.versions();
@@ -398,8 +400,9 @@ mod create_tests {
         assert_eq!(group["attributes"]["mutable"]["replicationFactor"], 2);
     }
 
+    /// Spec: cluster-model.md §6.1
     #[tokio::test(start_paused = true)]
-    async fn c6_1_a_database_is_begun_awaited_and_taken_back_if_a_server_fails() {
+    async fn a_database_is_begun_awaited_and_taken_back_if_a_server_fails() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
         let begun = std::sync::Mutex::new(Json::Null);
@@ -444,8 +447,9 @@ mod create_tests {
         assert_eq!(coordinator.status("GET /_api/database", None).await, 200);
     }
 
+    /// Spec: cluster-model.md §6.1
     #[tokio::test(start_paused = true)]
-    async fn c6_1_databases_that_an_earlier_incarnation_was_creating_are_removed() {
+    async fn databases_that_an_earlier_incarnation_was_creating_are_removed() {
         let cluster = cluster();
         let building = |coordinator: &str, reboot_id: u64| {
             json!({"id": "7", "name": "d", "isBuilding": true, "coordinator": coordinator,
@@ -509,8 +513,9 @@ mod create_tests {
         plan_entry(&JsonBody(object(json)), 5, &CreationPolicy::default(), 3)
     }
 
+    /// Spec: cluster-model.md §6.1
     #[test]
-    fn c6_1_a_create_request_becomes_an_entry() {
+    fn a_create_request_becomes_an_entry() {
         let plain = json!({"id": "5", "name": "d", "isSystem": false, "sharding": "",
             "replicationFactor": 1, "writeConcern": 1, "replicationVersion": "1"});
         let entry = |body: Json| Json::Object(parse(body).unwrap());
@@ -532,8 +537,9 @@ mod create_tests {
         assert_eq!(satellite["replicationFactor"], 1);
     }
 
+    /// Spec: cluster-model.md §6.1
     #[test]
-    fn c6_1_invalid_create_requests_are_rejected() {
+    fn invalid_create_requests_are_rejected() {
         for json in [
             json!({"name": "d", "users": [1]}),
             json!({"name": "d", "users": [{"username": ""}]}),
@@ -575,8 +581,9 @@ mod drop_tests {
         "Current/ReplicatedLogs",
     ];
 
+    /// Spec: cluster-model.md §6.1
     #[tokio::test(start_paused = true)]
-    async fn c6_1_a_dropped_database_leaves_nothing() {
+    async fn a_dropped_database_leaves_nothing() {
         let cluster = TestCluster::with_servers(&["PRMR-a", "PRMR-b"], &["CRDN-1"]);
         let coordinator = cluster.coordinator("CRDN-1");
         cluster.add_database("d", "2");

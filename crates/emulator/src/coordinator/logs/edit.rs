@@ -262,8 +262,9 @@ mod tests {
         (status, cluster.json(TARGET), grown)
     }
 
+    /// Spec: S61
     #[tokio::test(start_paused = true)]
-    async fn s61_calls_change_the_target_at_once_or_not_at_all() {
+    async fn calls_change_the_target_at_once_or_not_at_all() {
         let with = |leader: Option<&str>, participants: Json| {
             let mut target = target(leader);
             target["participants"] = participants;
@@ -340,8 +341,9 @@ mod tests {
         }
     }
 
+    /// Spec: S61
     #[tokio::test(start_paused = true)]
-    async fn s61_a_leader_that_changed_meanwhile_is_not_overwritten() {
+    async fn a_leader_that_changed_meanwhile_is_not_overwritten() {
         for (before, meanwhile) in [
             (Some("PRMR-a"), Some("PRMR-b")),
             (None, Some("PRMR-a")),
@@ -358,8 +360,9 @@ mod tests {
         }
     }
 
+    /// Spec: S61
     #[tokio::test(start_paused = true)]
-    async fn s61_what_a_script_has_just_written_counts() {
+    async fn what_a_script_has_just_written_counts() {
         let cluster = cluster();
         cluster.set(TARGET, target(None));
         cluster.freeze();
@@ -376,8 +379,9 @@ mod tests {
         assert_eq!((status, &after["leader"]), (200, &json!("PRMR-c")));
     }
 
+    /// Spec: cluster-model.md §4.11
     #[tokio::test(start_paused = true)]
-    async fn c4_11_a_missing_log_cannot_be_edited() {
+    async fn a_missing_log_cannot_be_edited() {
         let cluster = cluster();
         assert_eq!(edited(&cluster, "POST /_db/d/_api/log/4/leader/PRMR-b").await.0, 412);
         let replace = "POST /_db/d/_api/log/4/participant/PRMR-a/replace-with/PRMR-b";
@@ -385,8 +389,9 @@ mod tests {
         assert!(!cluster.has("/arango/Target/ReplicatedLogs"));
     }
 
+    /// Spec: S12
     #[tokio::test(start_paused = true)]
-    async fn s12_a_log_is_deleted_everywhere_at_once() {
+    async fn a_log_is_deleted_everywhere_at_once() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
         cluster.set(TARGET, target(None));
@@ -430,8 +435,9 @@ mod create_tests {
             .await
     }
 
+    /// Spec: S60
     #[tokio::test(start_paused = true)]
-    async fn s60_creation_returns_when_the_log_is_ready() {
+    async fn creation_returns_when_the_log_is_ready() {
         let cluster = cluster();
         let coordinator = cluster.impatient_coordinator("CRDN-1");
         let [target, plan, current] = cluster.versions();
@@ -462,8 +468,9 @@ mod create_tests {
         );
     }
 
+    /// Spec: cluster-model.md §4.11
     #[tokio::test(start_paused = true)]
-    async fn c4_11_creation_does_not_wait_if_it_need_not() {
+    async fn creation_does_not_wait_if_it_need_not() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
         let body = json!({"id": 7, "waitForReady": false});
@@ -475,8 +482,9 @@ mod create_tests {
         assert_eq!(cluster.json("/arango/Target"), before);
     }
 
+    /// Spec: cluster-model.md §4.11
     #[tokio::test(start_paused = true)]
-    async fn c4_11_all_options_of_creation() {
+    async fn all_options_of_creation() {
         for (body, participants, config, leader) in [
             (json!({"numberOfServers": 1}), None, [1, 1], None),
             (json!({"numberOfServers": 2}), None, [2, 2], None),
@@ -547,8 +555,9 @@ mod create_tests {
         }
     }
 
+    /// Spec: cluster-model.md §4.11
     #[tokio::test(start_paused = true)]
-    async fn c4_11_creation_rejects_invalid_specifications() {
+    async fn creation_rejects_invalid_specifications() {
         let cluster = cluster();
         let before = cluster.json("/arango/Target");
         let coordinator = cluster.coordinator("CRDN-1");

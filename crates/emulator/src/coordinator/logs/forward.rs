@@ -132,8 +132,9 @@ mod tests {
         cluster
     }
 
+    /// Spec: cluster-model.md §4.12
     #[tokio::test(start_paused = true)]
-    async fn c4_12_calls_for_data_go_to_the_planned_leader_and_back() {
+    async fn calls_for_data_go_to_the_planned_leader_and_back() {
         let cluster = cluster_with_log(Some("PRMR-b"));
         cluster.serve("tcp://PRMR-b:1", |request, body| {
             (
@@ -164,8 +165,9 @@ mod tests {
         }
     }
 
+    /// Spec: S59
     #[tokio::test(start_paused = true)]
-    async fn s59_data_requests_fail_without_a_leader() {
+    async fn data_requests_fail_without_a_leader() {
         let head = "GET /_db/d/_api/log/4/head";
         let number = async |cluster: &TestCluster| {
             let (status, body) = cluster.coordinator("CRDN-1").send(head, None).await;
@@ -227,8 +229,9 @@ mod tests {
         }
     }
 
+    /// Spec: S59
     #[tokio::test(start_paused = true)]
-    async fn s59_a_stale_plan_does_not_decide_the_response() {
+    async fn a_stale_plan_does_not_decide_the_response() {
         let (read, insert) = ("GET /_db/d/_api/log/4/head", "POST /_db/d/_api/log/4/insert");
         for request in [read, insert] {
             assert_eq!(send_with_stale_plan(Some("PRMR-a"), None, request).await, 503);
@@ -237,8 +240,9 @@ mod tests {
         }
     }
 
+    /// Spec: S59
     #[tokio::test(start_paused = true)]
-    async fn s59_requests_do_not_wait_for_a_suspended_leader_whose_term_is_over() {
+    async fn requests_do_not_wait_for_a_suspended_leader_whose_term_is_over() {
         let cluster = cluster_with_log(Some("PRMR-a"));
         cluster.suspend("tcp://PRMR-a:1");
         let coordinator = cluster.coordinator("CRDN-1");
@@ -256,8 +260,9 @@ mod tests {
         assert_eq!((status, &body["errorNum"]), (503, &json!(LEADER_RESIGNED)));
     }
 
+    /// Spec: cluster-model.md §4.12
     #[tokio::test(start_paused = true)]
-    async fn c4_12_entries_that_are_too_large_are_not_forwarded() {
+    async fn entries_that_are_too_large_are_not_forwarded() {
         let cluster = cluster_with_log(Some("PRMR-a"));
         cluster.serve("tcp://PRMR-a:1", |_, _| (201, json!({"code": 201})));
         let coordinator = cluster.coordinator("CRDN-1");
@@ -268,8 +273,9 @@ mod tests {
         assert_eq!(cluster.sent().len(), 1);
     }
 
+    /// Spec: cluster-model.md §4.12
     #[tokio::test(start_paused = true)]
-    async fn c4_12_a_leader_may_reject_entries_of_clients() {
+    async fn a_leader_may_reject_entries_of_clients() {
         let cluster = cluster();
         let mut documents = plan(Some("PRMR-a"));
         documents["properties"]["implementation"]["type"] = json!("document");

@@ -172,8 +172,9 @@ mod tests {
 
     use super::testing::{cluster, plan};
 
+    /// Spec: cluster-model.md §4.12
     #[tokio::test(start_paused = true)]
-    async fn c4_12_logs_are_listed_with_their_leaders_first() {
+    async fn logs_are_listed_with_their_leaders_first() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
         let list = "GET /_db/d/_api/log";
@@ -189,8 +190,9 @@ mod tests {
         assert_eq!(body, json!({"error": false, "code": 200, "result": lists}));
     }
 
+    /// Spec: cluster-model.md §4.11
     #[tokio::test(start_paused = true)]
-    async fn c4_11_logs_need_a_database_that_has_them() {
+    async fn logs_need_a_database_that_has_them() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
         cluster.add_database("one", "1");

@@ -155,8 +155,9 @@ mod tests {
 
     use crate::coordinator::logs::testing::{cluster, plan};
 
+    /// Spec: cluster-model.md §4.12
     #[tokio::test(start_paused = true)]
-    async fn c4_12_the_global_status_contains_the_status_of_each_participant() {
+    async fn the_global_status_contains_the_status_of_each_participant() {
         let cluster = cluster();
         cluster.set("/arango/Plan/ReplicatedLogs/d/4", plan(Some("PRMR-a")));
         let supervision = json!({"assumedWriteConcern": 2, "assumedWaitForSync": false});
@@ -194,8 +195,9 @@ mod tests {
         assert!(cluster.sent().iter().any(|request| request == sent));
     }
 
+    /// Spec: cluster-model.md §4.12
     #[tokio::test(start_paused = true)]
-    async fn c4_12_the_status_of_a_log_without_leader_or_sense() {
+    async fn the_status_of_a_log_without_leader_or_sense() {
         let cluster = cluster();
         cluster.set("/arango/Plan/ReplicatedLogs/d/4", plan(None));
         cluster.set("/arango/Plan/ReplicatedLogs/d/5", json!({"id": "x"}));
@@ -212,8 +214,9 @@ mod tests {
         assert_eq!((status, &body["result"]["participants"]), (200, &json!({})));
     }
 
+    /// Spec: cluster-model.md §4.12
     #[tokio::test(start_paused = true)]
-    async fn c4_12_the_logs_of_a_collection_are_those_of_its_group() {
+    async fn the_logs_of_a_collection_are_those_of_its_group() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
         let request = "GET /_db/d/_api/log/collection-status/c";

@@ -55,8 +55,9 @@ fn coordinator_futures_are_send_and_unknown_paths_are_not_handled() {
     });
 }
 
+/// Spec: cluster-model.md §8.2
 #[test]
-fn c8_2_a_real_agency_reports_its_agents_and_its_state() {
+fn a_real_agency_reports_its_agents_and_its_state() {
     simulate(async |environment| {
         let (agent, _client, coordinator) = cluster(&environment).await;
         let is_visible = |tree: &Tree| tree.has("/.agency/pool").then_some(());
@@ -205,8 +206,9 @@ async fn invalid_values_in_the_tree_cause_no_crashes() {
     }
 }
 
+/// Spec: cluster-model.md §8.2
 #[tokio::test(start_paused = true)]
-async fn c8_2_concurrent_requests_read_the_agency_once() {
+async fn concurrent_requests_read_the_agency_once() {
     let cluster = TestCluster::with_servers(&["PRMR-a"], &["CRDN-1"]);
     let coordinator = cluster.coordinator("CRDN-1");
     let mut sending = JoinSet::new();

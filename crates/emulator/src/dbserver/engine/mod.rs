@@ -309,8 +309,9 @@ mod tests {
         (handle, engine, name)
     }
 
+    /// Spec: cluster-model.md §4.12
     #[tokio::test(start_paused = true)]
-    async fn c4_12_nothing_is_acknowledged_before_it_is_stored() {
+    async fn nothing_is_acknowledged_before_it_is_stored() {
         let (handle, mut engine, log) = engine();
         let now = Instant::now();
         let inserting = {

@@ -171,8 +171,9 @@ pub(super) mod tests {
         RunningLog::new(Participant::start(me, plan, state, 0, Instant::now()), true)
     }
 
+    /// Spec: cluster-model.md §4.12
     #[test]
-    fn c4_12_an_abandoned_poll_uses_no_memory() {
+    fn an_abandoned_poll_uses_no_memory() {
         let mut running = leading_log();
         let waiting = running.wait_for_commit(7).unwrap();
         for _ in 0..100 {

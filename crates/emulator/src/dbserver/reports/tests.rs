@@ -58,8 +58,9 @@ impl Agency {
 
 const CURRENT: &str = "/arango/Current";
 
+/// Spec: cluster-model.md §6.1
 #[test]
-fn c6_1_databases_are_reported_and_removed() {
+fn databases_are_reported_and_removed() {
     let shop = json!({"id": "7", "name": "shop", "replicationVersion": "2", "isBuilding": true});
     let mut agency = Agency::new(json!({"Databases": {"shop": shop}}));
     assert_eq!((agency.report("a", &[]), agency.report("a", &[])), (1, 0));
@@ -91,8 +92,9 @@ fn c6_1_databases_are_reported_and_removed() {
     assert_eq!(agency.report("a", &[]) + agency.report("b", &[]), 0);
 }
 
+/// Spec: cluster-model.md §6.1
 #[test]
-fn c6_1_a_late_report_does_not_resurrect_a_database() {
+fn a_late_report_does_not_resurrect_a_database() {
     let mut agency = Agency::new(json!({"Databases": {"shop": {"id": "7"}}}));
     let late = agency.due("a", &[]);
     agency.delete("/arango/Plan/Databases/shop");
@@ -119,8 +121,9 @@ fn replicated() -> Agency {
     }))
 }
 
+/// Spec: cluster-model.md §6.5
 #[test]
-fn c6_5_the_leader_of_a_log_writes_the_shards_that_are_on_it() {
+fn the_leader_of_a_log_writes_the_shards_that_are_on_it() {
     let mut agency = replicated();
     assert_eq!(agency.report("a", &[]), 1, "the database");
     assert_eq!(agency.report("a", &[(21, 3, &["a", "b"])]), 1);
@@ -144,8 +147,9 @@ fn c6_5_the_leader_of_a_log_writes_the_shards_that_are_on_it() {
     assert_eq!(agency.report("a", &[(21, 3, &["a", "b", "c"])]), 1);
 }
 
+/// Spec: cluster-model.md §6.5
 #[test]
-fn c6_5_a_shard_is_written_only_in_the_planned_term_and_with_the_shards_that_were_seen() {
+fn a_shard_is_written_only_in_the_planned_term_and_with_the_shards_that_were_seen() {
     let mut agency = replicated();
     agency.report("a", &[]);
     assert_eq!(agency.report("a", &[(21, 2, &["a", "b"])]), 0);
@@ -158,8 +162,9 @@ fn c6_5_a_shard_is_written_only_in_the_planned_term_and_with_the_shards_that_wer
     }
 }
 
+/// Spec: cluster-model.md §6.3
 #[test]
-fn c6_3_a_shard_of_a_collection_without_a_group_is_on_the_log_of_its_number() {
+fn a_shard_of_a_collection_without_a_group_is_on_the_log_of_its_number() {
     let mut agency = Agency::new(json!({
         "Databases": {"shop": {"id": "7", "replicationVersion": "2"}},
         "Collections": {"shop": {"2000": {"indexes": [], "shards": {"s21": ["a"], "x": []}}}},
@@ -172,8 +177,9 @@ fn c6_3_a_shard_of_a_collection_without_a_group_is_on_the_log_of_its_number() {
     );
 }
 
+/// Spec: cluster-model.md §6.5
 #[test]
-fn c6_5_a_dropped_collection_is_removed_from_current_by_its_servers() {
+fn a_dropped_collection_is_removed_from_current_by_its_servers() {
     let mut agency = replicated();
     agency.report("a", &[(21, 3, &["a", "b"])]);
     agency.report("z", &[]);
@@ -204,8 +210,9 @@ fn a_report_is_not_repeated_before_it_is_visible() {
     assert_eq!(reports.pending_reports(&tree, led).len(), 1);
 }
 
+/// Spec: cluster-model.md §6.5
 #[test]
-fn c6_5_collections_that_are_gone_take_no_room() {
+fn collections_that_are_gone_take_no_room() {
     let mut agency = replicated();
     let mut reports = ReportTracker::new("a".into());
     reports.refresh(&agency.tree());

@@ -22,8 +22,9 @@ async fn with_log(environment: Environment) -> DbServerCluster {
     cluster
 }
 
+/// Spec: cluster-model.md §4.12
 #[test]
-fn c4_12_reads_without_a_range_return_null_payloads_and_pings() {
+fn reads_without_a_range_return_null_payloads_and_pings() {
     simulate(async |environment| {
         let cluster = with_log(environment).await;
         cluster
@@ -42,8 +43,9 @@ fn c4_12_reads_without_a_range_return_null_payloads_and_pings() {
     });
 }
 
+/// Spec: cluster-model.md §4.12
 #[test]
-fn c4_12_a_poll_waits_for_a_commit() {
+fn a_poll_waits_for_a_commit() {
     simulate(async |environment| {
         let cluster = with_log(environment).await;
         let polling = cluster.get("PRMR-a", "/_api/log/1/poll?first=2");
@@ -57,8 +59,9 @@ fn c4_12_a_poll_waits_for_a_commit() {
     });
 }
 
+/// Spec: cluster-model.md §4.12
 #[test]
-fn c4_12_a_poll_returns_the_requested_number_of_entries_from_its_first_index() {
+fn a_poll_returns_the_requested_number_of_entries_from_its_first_index() {
     simulate(async |environment| {
         let cluster = with_log(environment).await;
         cluster
@@ -84,8 +87,9 @@ fn c4_12_a_poll_returns_the_requested_number_of_entries_from_its_first_index() {
     });
 }
 
+/// Spec: cluster-model.md §4.12
 #[test]
-fn c4_12_waiting_for_a_commit_times_out() {
+fn waiting_for_a_commit_times_out() {
     simulate(async |environment| {
         let cluster = with_log(environment).await;
         let timeout = MemberTiming::default().commit_timeout;
@@ -106,8 +110,9 @@ fn c4_12_waiting_for_a_commit_times_out() {
     });
 }
 
+/// Spec: cluster-model.md §4.12
 #[test]
-fn c4_12_released_entries_are_compacted_on_all_servers() {
+fn released_entries_are_compacted_on_all_servers() {
     simulate(async |environment| {
         let mut cluster = with_log(environment).await;
         cluster
@@ -142,8 +147,9 @@ fn c4_12_released_entries_are_compacted_on_all_servers() {
     });
 }
 
+/// Spec: cluster-model.md §5.2
 #[test]
-fn c5_2_a_server_lists_the_local_status_of_its_logs() {
+fn a_server_lists_the_local_status_of_its_logs() {
     simulate(async |environment| {
         let cluster = with_log(environment).await;
         let (_, all) = cluster.get("PRMR-b", "/_api/log").await;
@@ -154,8 +160,9 @@ fn c5_2_a_server_lists_the_local_status_of_its_logs() {
     });
 }
 
+/// Spec: S39
 #[test]
-fn s39_with_wait_for_sync_all_is_on_disk() {
+fn with_wait_for_sync_all_is_on_disk() {
     simulate(async |environment| {
         let cluster = with_log(environment).await;
         let mut synced = plan(1, 1, Some(("PRMR-a", 1)), 2, &ABC);
@@ -174,8 +181,9 @@ fn s39_with_wait_for_sync_all_is_on_disk() {
     });
 }
 
+/// Spec: S59
 #[test]
-fn s59_inserts_fail_without_a_leader() {
+fn inserts_fail_without_a_leader() {
     simulate(async |environment| {
         let cluster = with_log(environment).await;
         cluster.post("PRMR-a", "/_api/log/1/insert", json!("kept")).await;
@@ -212,8 +220,9 @@ fn s59_inserts_fail_without_a_leader() {
     });
 }
 
+/// Spec: cluster-model.md §4.12
 #[test]
-fn c4_12_rejected_requests() {
+fn rejected_requests() {
     simulate(async |environment| {
         let cluster = with_log(environment).await;
         let mut document_log = plan(2, 1, Some(("PRMR-a", 1)), 1, &ABC);

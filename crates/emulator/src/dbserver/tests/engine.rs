@@ -103,8 +103,9 @@ fn invalid_values_in_the_tree_do_not_affect_other_logs() {
     });
 }
 
+/// Spec: cluster-model.md §5.1
 #[test]
-fn c5_1_absurd_numbers_are_numbers_like_others() {
+fn absurd_numbers_are_numbers_like_others() {
     simulate(async |environment| {
         const MAX: u64 = u64::MAX;
 

@@ -306,8 +306,9 @@ mod tests {
     use super::*;
     use crate::supervision::tests::SimulatedCluster;
 
+    /// Spec: cluster-model.md §7.4
     #[test]
-    fn c7_4_the_last_server_is_cleaned_out_when_the_target_is_lower_and_no_job_runs() {
+    fn the_last_server_is_cleaned_out_when_the_target_is_lower_and_no_job_runs() {
         let base = json!({"arango": {
             "Plan": {"DBServers": {"A": "none", "B": "none", "C": "none"},
                 "Databases": {"d": {}}, "Collections": {"d": {"7": {"replicationFactor": 1}}}},
@@ -335,8 +336,9 @@ mod tests {
         assert_eq!(removed_with("/Plan/Collections/d/7", three), None);
     }
 
+    /// Spec: cluster-model.md §7.4
     #[test]
-    fn c7_4_a_server_stays_if_no_other_can_take_its_shards() {
+    fn a_server_stays_if_no_other_can_take_its_shards() {
         let mut cluster = SimulatedCluster::with_servers(3, 1);
         cluster.run(2.0);
         cluster.agency.set(

@@ -284,8 +284,9 @@ fn needed_job(tree: &Tree, shard: &Shard<'_>) -> Option<JobKind> {
 mod tests {
     use super::*;
 
+    /// Spec: cluster-model.md §7.4
     #[test]
-    fn c7_4_followers_that_are_too_many_go_in_the_order_of_their_use() {
+    fn followers_that_are_too_many_go_in_the_order_of_their_use() {
         let run = |replication_factor, failed: &str, behind: &str| {
             let is_alive = |server: &str| !failed.contains(server);
             let is_in_sync = |server: &str| !behind.contains(server);

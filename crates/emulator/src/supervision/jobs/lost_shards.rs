@@ -60,8 +60,9 @@ mod tests {
     use super::*;
     use crate::supervision::tests::SimulatedCluster;
 
+    /// Spec: cluster-model.md §9
     #[test]
-    fn c9_lost_collections_are_removed_when_their_server_fails() {
+    fn lost_collections_are_removed_when_their_server_fails() {
         let mut cluster = SimulatedCluster::with_servers(2, 1);
         for (collection, server) in [("5", "PRMR-a"), ("6", "PRMR-b"), ("7", "PRMR-b")] {
             cluster.agency.set(

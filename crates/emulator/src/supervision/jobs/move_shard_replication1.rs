@@ -191,8 +191,9 @@ mod tests {
         Ok(Some(servers.to_vec()))
     }
 
+    /// Spec: cluster-model.md §7.4
     #[test]
-    fn c7_4_the_leader_of_a_shard_without_a_log_moves_step_by_step() {
+    fn the_leader_of_a_shard_without_a_log_moves_step_by_step() {
         let changed = || Err("the planned servers of the shard have been changed".into());
         for (plan, current, step) in [
             (vec!["A", "B", "D"], vec!["A", "B"], WAIT),
@@ -220,8 +221,9 @@ mod tests {
         assert_eq!(done, FINISH);
     }
 
+    /// Spec: cluster-model.md §7.4
     #[test]
-    fn c7_4_a_follower_without_a_log_moves_once_the_new_one_is_in_sync_everywhere() {
+    fn a_follower_without_a_log_moves_once_the_new_one_is_in_sync_everywhere() {
         let plan = ["B", "A", "D"];
         let (behind, in_sync) = (vec!["B", "A"], vec!["B", "A", "D"]);
         let parameters = parameters(false, false);

@@ -427,8 +427,9 @@ mod tests {
         timestamp(now - Duration::from_secs(seconds_ago))
     }
 
+    /// Spec: cluster-model.md §7.1
     #[test]
-    fn c7_1_the_oldest_ended_jobs_go_when_there_are_too_many() {
+    fn the_oldest_ended_jobs_go_when_there_are_too_many() {
         let now = parse_timestamp("2025-01-02T03:04:05Z").unwrap();
         let run = |state: JobState, count: u64, ended: u64, pending: Json| -> Vec<String> {
             let jobs: Map<String, Json> = (0..count)
@@ -469,8 +470,9 @@ mod tests {
 mod context_tests {
     use super::*;
 
+    /// Spec: cluster-model.md §7.2
     #[test]
-    fn c7_2_subjobs_are_recognised_by_their_ids() {
+    fn subjobs_are_recognised_by_their_ids() {
         for (job, expected) in [
             ("7-0", true),
             ("7-12", true),

@@ -142,8 +142,9 @@ mod tests {
         }}))
     }
 
+    /// Spec: cluster-model.md §3.1
     #[test]
-    fn c3_1_a_health_record_combines_heartbeat_and_registration() {
+    fn a_health_record_combines_heartbeat_and_registration() {
         let tree = tree(
             json!({"PRMR-a": {"endpoint": "tcp://h:1", "advertisedEndpoint": "", "host": "node5",
                 "version": 31206, "versionString": "3.12.6", "engine": "rocksdb"}}),
@@ -171,8 +172,9 @@ mod tests {
         );
     }
 
+    /// Spec: cluster-model.md §3.1
     #[test]
-    fn c3_1_the_persisted_copy_is_rewritten_for_seven_attributes_only() {
+    fn the_persisted_copy_is_rewritten_for_seven_attributes_only() {
         let good = json!({"ShortName": "x", "Endpoint": "e", "Host": "h", "SyncStatus": "UNKNOWN",
             "Status": "FAILED", "Version": "v", "Engine": "r"});
         let matches = |persisted: Json| {
@@ -206,8 +208,9 @@ mod tests {
         }
     }
 
+    /// Spec: cluster-model.md §3.2
     #[test]
-    fn c3_2_the_raw_status_depends_on_the_age() {
+    fn the_raw_status_depends_on_the_age() {
         let settings = SupervisionConfig::default();
         for (age, status) in [
             (0.0, Good),
@@ -230,8 +233,9 @@ mod tests {
         assert_eq!(status_by_age(Some(Duration::from_millis(300)), &scaled), Bad);
     }
 
+    /// Spec: S24
     #[test]
-    fn s24_a_good_db_server_becomes_bad_first() {
+    fn a_good_db_server_becomes_bad_first() {
         let (db, crdn) = (Some(MemberRole::DbServer), Some(MemberRole::Coordinator));
         for (role, before, raw, expected) in [
             (db, Some(Good), Failed, Bad),
@@ -251,8 +255,9 @@ mod tests {
         }
     }
 
+    /// Spec: cluster-model.md §3.3
     #[test]
-    fn c3_3_effects_of_transitions() {
+    fn effects_of_transitions() {
         let (db, crdn) = (Some(MemberRole::DbServer), Some(MemberRole::Coordinator));
         let tree = |listed: bool, in_maintenance: bool| {
             let mut tree = json!({"arango": {"Target": {"FailedServers": {}},

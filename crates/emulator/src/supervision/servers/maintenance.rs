@@ -82,8 +82,9 @@ mod tests {
         parse_timestamp(stamp).unwrap()
     }
 
+    /// Spec: cluster-model.md §3.5
     #[test]
-    fn c3_5_maintenance_ends_at_its_timestamp_and_is_on_for_other_values() {
+    fn maintenance_ends_at_its_timestamp_and_is_on_for_other_values() {
         let now = at("2025-01-02T03:04:05Z") + Duration::from_millis(500);
         for (requested, active) in [
             (json!("on"), true),
@@ -101,8 +102,9 @@ mod tests {
         }
     }
 
+    /// Spec: cluster-model.md §3.5
     #[test]
-    fn c3_5_maintenance_of_a_db_server_is_copied_while_it_lasts() {
+    fn maintenance_of_a_db_server_is_copied_while_it_lasts() {
         let now = at("2025-01-02T03:04:05Z");
         let run = |target: Json, current: Json| -> Option<Json> {
             let tree = Tree::from(json!({"arango": {
@@ -128,8 +130,9 @@ mod tests {
         }
     }
 
+    /// Spec: S31
     #[test]
-    fn s31_in_maintenance_the_round_sets_the_mode_alone_and_all_catches_up_later() {
+    fn in_maintenance_the_round_sets_the_mode_alone_and_all_catches_up_later() {
         let mut cluster = SimulatedCluster::with_servers(2, 1);
         cluster.run(3.0);
         cluster.suspend("PRMR-a");
@@ -147,8 +150,9 @@ mod tests {
         assert_eq!(cluster.status("PRMR-b"), "GOOD");
     }
 
+    /// Spec: cluster-model.md §3.5
     #[test]
-    fn c3_5_on_gets_an_end_time_in_the_first_round_of_a_leader() {
+    fn on_gets_an_end_time_in_the_first_round_of_a_leader() {
         let mut cluster = SimulatedCluster::with_servers(1, 1);
         cluster.agency.set(MAINTENANCE, json!("on"));
         cluster.run(1.0);

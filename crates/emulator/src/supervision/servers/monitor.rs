@@ -313,8 +313,9 @@ mod tests {
         }
     }
 
+    /// Spec: cluster-model.md §3.1
     #[test]
-    fn c3_1_a_rewritten_heartbeat_is_new_even_with_the_same_timestamp() {
+    fn a_rewritten_heartbeat_is_new_even_with_the_same_timestamp() {
         let beat = || Value::from(json!({"status": "SERVING", "time": "2025-01-02T03:04:05Z"}));
         let mut monitor = HealthMonitor::default();
         let mut observe = |beat: Option<&Value>, seconds| {
@@ -338,8 +339,9 @@ mod tests {
         }
     }
 
+    /// Spec: cluster-model.md §3.6
     #[test]
-    fn c3_6_a_server_is_forgotten_after_an_hour_unless_it_holds_shards() {
+    fn a_server_is_forgotten_after_an_hour_unless_it_holds_shards() {
         let mut cluster = SimulatedCluster::with_servers(3, 2);
         cluster
             .agency

@@ -8,8 +8,9 @@ use serde_json::json;
 
 use super::{SimulatedCluster, TestAgency};
 
+/// Spec: cluster-model.md §3.1
 #[test]
-fn c3_1_the_transient_copy_is_rewritten_each_round() {
+fn the_transient_copy_is_rewritten_each_round() {
     let mut cluster = SimulatedCluster::with_servers(1, 1);
     cluster.run(10.5);
     let record = cluster.agency.get_transient(&paths::health("PRMR-a")).unwrap();
@@ -23,8 +24,9 @@ fn c3_1_the_transient_copy_is_rewritten_each_round() {
     assert_ne!(persisted["LastAckedTime"], record["LastAckedTime"]);
 }
 
+/// Spec: cluster-model.md §3.2
 #[test]
-fn c3_2_a_server_without_a_short_name_is_not_looked_at() {
+fn a_server_without_a_short_name_is_not_looked_at() {
     let mut cluster = SimulatedCluster::with_servers(2, 1);
     cluster.agency.delete("/arango/Target/MapUniqueToShortID/PRMR-b");
     cluster.run(20.0);
@@ -32,8 +34,9 @@ fn c3_2_a_server_without_a_short_name_is_not_looked_at() {
     assert!(cluster.agency.get_transient(&paths::health("PRMR-b")).is_none());
 }
 
+/// Spec: cluster-model.md §3.2
 #[test]
-fn c3_2_a_server_that_never_sends_a_heartbeat_is_failed_at_once_and_without_a_job() {
+fn a_server_that_never_sends_a_heartbeat_is_failed_at_once_and_without_a_job() {
     let mut cluster = SimulatedCluster::with_servers(2, 1);
     cluster.run(2.0);
     cluster.register("PRMR-x");
@@ -63,8 +66,9 @@ fn c3_2_a_server_that_never_sends_a_heartbeat_is_failed_at_once_and_without_a_jo
     assert_eq!(cluster.status("PRMR-x"), "GOOD");
 }
 
+/// Spec: S24
 #[test]
-fn s24_a_server_is_bad_before_it_is_failed_even_if_it_has_been_silent_for_long() {
+fn a_server_is_bad_before_it_is_failed_even_if_it_has_been_silent_for_long() {
     let mut cluster = SimulatedCluster::with_servers(2, 1);
     cluster.run(3.0);
     cluster.suspend("PRMR-b");
@@ -78,8 +82,9 @@ fn s24_a_server_is_bad_before_it_is_failed_even_if_it_has_been_silent_for_long()
     assert_eq!(cluster.status("PRMR-b"), "FAILED");
 }
 
+/// Spec: S25
 #[test]
-fn s25_a_leader_loses_its_term_in_the_round_that_detects_its_failure() {
+fn a_leader_loses_its_term_in_the_round_that_detects_its_failure() {
     let servers = ["PRMR-a", "PRMR-b", "PRMR-c"];
     let mut cluster = SimulatedCluster::with_servers(servers.len(), 1);
     let mut db_servers = super::DbServers::register(&mut cluster.agency, &servers);
@@ -96,8 +101,9 @@ fn s25_a_leader_loses_its_term_in_the_round_that_detects_its_failure() {
     assert_eq!(term, Some(json!({"term": 2})));
 }
 
+/// Spec: cluster-model.md §3.2
 #[test]
-fn c3_2_thresholds_below_a_second_work_with_timestamps_in_whole_seconds() {
+fn thresholds_below_a_second_work_with_timestamps_in_whole_seconds() {
     let mut cluster = SimulatedCluster::with_servers(2, 1);
     cluster.agency.settings.ok_threshold = 0.2;
     cluster.agency.settings.grace_period = 0.4;
@@ -116,8 +122,9 @@ fn c3_2_thresholds_below_a_second_work_with_timestamps_in_whole_seconds() {
     );
 }
 
+/// Spec: cluster-model.md §3.3
 #[test]
-fn c3_3_a_failed_coordinator_loses_its_incarnation_and_the_foxxmaster() {
+fn a_failed_coordinator_loses_its_incarnation_and_the_foxxmaster() {
     let mut cluster = SimulatedCluster::with_servers(1, 2);
     cluster.agency.set("/arango/Current/Foxxmaster", json!("CRDN-a"));
     cluster.run(3.0);
@@ -139,8 +146,9 @@ fn c3_3_a_failed_coordinator_loses_its_incarnation_and_the_foxxmaster() {
     );
 }
 
+/// Spec: cluster-model.md §3.5
 #[test]
-fn c3_5_a_server_in_maintenance_fails_without_a_job() {
+fn a_server_in_maintenance_fails_without_a_job() {
     let mut cluster = SimulatedCluster::with_servers(2, 1);
     cluster.run(3.0);
     let until = timestamp(cluster.agency.now + Duration::from_secs(60));
@@ -163,8 +171,9 @@ fn c3_5_a_server_in_maintenance_fails_without_a_job() {
     assert!(cluster.agency.tree().has("/arango/Target/MaintenanceDBServers/PRMR-b"));
 }
 
+/// Spec: cluster-model.md §3.2
 #[test]
-fn c3_2_records_of_servers_that_are_no_more_in_plan_are_deleted() {
+fn records_of_servers_that_are_no_more_in_plan_are_deleted() {
     let mut cluster = SimulatedCluster::with_servers(2, 1);
     cluster.run(3.0);
     cluster.agency.delete("/arango/Plan/DBServers/PRMR-b");
@@ -177,8 +186,9 @@ fn c3_2_records_of_servers_that_are_no_more_in_plan_are_deleted() {
     assert!(cluster.agency.get(&paths::health("PRMR-b")).is_none());
 }
 
+/// Spec: cluster-model.md §9
 #[test]
-fn c9_a_new_leader_waits_for_heartbeats_for_55_seconds() {
+fn a_new_leader_waits_for_heartbeats_for_55_seconds() {
     let mut cluster = SimulatedCluster::with_servers(2, 1);
     cluster.run(3.0);
     cluster.suspend("PRMR-b");
@@ -195,8 +205,9 @@ fn c9_a_new_leader_waits_for_heartbeats_for_55_seconds() {
     assert_eq!(cluster.jobs("failedServer").len(), 1);
 }
 
+/// Spec: cluster-model.md §9
 #[test]
-fn c9_a_new_leader_stops_waiting_after_heartbeats_of_all_servers() {
+fn a_new_leader_stops_waiting_after_heartbeats_of_all_servers() {
     let mut cluster = SimulatedCluster::with_servers(2, 1);
     cluster.run(3.0);
     cluster.agency.new_leader();
@@ -217,8 +228,9 @@ fn c9_a_new_leader_stops_waiting_after_heartbeats_of_all_servers() {
     assert_eq!(cluster.status("PRMR-b"), "GOOD");
 }
 
+/// Spec: cluster-model.md §9
 #[test]
-fn c9_jobs_do_not_wait_for_heartbeats() {
+fn jobs_do_not_wait_for_heartbeats() {
     let mut cluster = SimulatedCluster::with_servers(2, 1);
     cluster.run(3.0);
     cluster.create_log(7, "PRMR-a", &["PRMR-a", "PRMR-b"]);

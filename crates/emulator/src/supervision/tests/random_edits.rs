@@ -411,8 +411,9 @@ impl Walk {
     }
 }
 
+/// Spec: cluster-model.md §4.10
 #[test]
-fn c4_10_rounds_stop_writing_whatever_the_tree_contains() {
+fn rounds_stop_writing_whatever_the_tree_contains() {
     for seed in 0..6 {
         let mut walk = Walk::new(seed);
         for _ in 0..walk.random.random_range(1..25) {

@@ -16,46 +16,52 @@ fn other_nodes() -> [Json; 6] {
     ]
 }
 
+/// Spec: W9
 #[test]
-fn w9_unknown_operators_fail() {
+fn unknown_operators_fail() {
     for op in ["nonsense", "observe", "unobserve", "", "SET"] {
         rejects(None, &json!({"op": op, "url": "http://127.0.0.1", "new": 1}));
         rejects(Some(json!(1)), &json!({"op": op}));
     }
 }
 
+/// Spec: W40
 #[test]
-fn w40_set_without_new_fails_and_with_null_stores_it() {
+fn set_without_new_fails_and_with_null_stores_it() {
     rejects(None, &json!({"op": "set"}));
     rejects(Some(json!(1)), &json!({"op": "set", "value": 2}));
     becomes(Some(json!(1)), &json!({"op": "set", "new": null}), Some(json!(null)));
     becomes(None, &json!({"op": "set", "new": {"a": 1}}), Some(json!({"a": 1})));
 }
 
+/// Spec: W41
 #[test]
-fn w41_delete_of_a_leaf_leaves_the_parent() {
+fn delete_of_a_leaf_leaves_the_parent() {
     let tree = after(&json!({"x": {"y": 12}}), &json!({"x/y": {"op": "delete"}}));
     assert_eq!(tree, json!({"x": {}}));
 }
 
+/// Spec: W42
 #[test]
-fn w42_delete_of_a_missing_path_succeeds() {
+fn delete_of_a_missing_path_succeeds() {
     for path in ["nope", "nope/deeper", "s/deeper"] {
         let tree = after(&json!({"s": 1}), &json!({path: {"op": "delete"}}));
         assert_eq!(tree, json!({"s": 1}));
     }
 }
 
+/// Spec: W43
 #[test]
-fn w43_delete_of_the_root_leaves_an_empty_object() {
+fn delete_of_the_root_leaves_an_empty_object() {
     for path in ["", "/"] {
         let tree = after(&json!({"a": 1, ".agency": {}}), &json!({path: {"op": "delete"}}));
         assert_eq!(tree, json!({}));
     }
 }
 
+/// Spec: W44
 #[test]
-fn w44_every_operator_works_on_the_root() {
+fn every_operator_works_on_the_root() {
     for (before, operation, expected) in [
         (json!({"a": 1}), json!({"op": "set", "new": [1]}), json!([1])),
         (json!([1]), json!({"op": "push", "new": 2}), json!([1, 2])),
@@ -85,8 +91,9 @@ fn w44_every_operator_works_on_the_root() {
     }
 }
 
+/// Spec: W45
 #[test]
-fn w45_increment_and_decrement_on_every_kind_of_node() {
+fn increment_and_decrement_on_every_kind_of_node() {
     for (node, number) in [
         (None, 0),
         (Some(json!(7)), 7),
@@ -106,8 +113,9 @@ fn w45_increment_and_decrement_on_every_kind_of_node() {
     }
 }
 
+/// Spec: W46
 #[test]
-fn w46_step_is_honoured_and_delta_ignored() {
+fn step_is_honoured_and_delta_ignored() {
     for (arguments, step) in [
         (json!({"step": 5}), 5),
         (json!({"step": -5}), -5),
@@ -126,8 +134,9 @@ fn w46_step_is_honoured_and_delta_ignored() {
     }
 }
 
+/// Spec: W47
 #[test]
-fn w47_push_and_prepend_on_every_kind_of_node() {
+fn push_and_prepend_on_every_kind_of_node() {
     for node in [None].into_iter().chain(other_nodes().map(Some)) {
         becomes(node.clone(), &json!({"op": "push", "new": [1]}), Some(json!([[1]])));
         becomes(
@@ -150,8 +159,9 @@ fn w47_push_and_prepend_on_every_kind_of_node() {
     }
 }
 
+/// Spec: W48
 #[test]
-fn w48_pop_and_shift_leave_an_array_everywhere() {
+fn pop_and_shift_leave_an_array_everywhere() {
     for op in ["pop", "shift"] {
         for node in [None].into_iter().chain(other_nodes().map(Some)) {
             becomes(node, &json!({"op": op}), Some(json!([])));
@@ -163,8 +173,9 @@ fn w48_pop_and_shift_leave_an_array_everywhere() {
     becomes(Some(json!([1, 2, 3])), &json!({"op": "shift"}), Some(json!([2, 3])));
 }
 
+/// Spec: W49
 #[test]
-fn w49_erase_by_value_removes_all_occurrences() {
+fn erase_by_value_removes_all_occurrences() {
     let erase = |value: Json| json!({"op": "erase", "val": value});
     becomes(Some(json!([1, 2, 1.0, "1"])), &erase(json!(1)), Some(json!([2, "1"])));
     becomes(Some(json!([[1], [1, null]])), &erase(json!([1])), Some(json!([])));
@@ -179,8 +190,9 @@ fn w49_erase_by_value_removes_all_occurrences() {
     }
 }
 
+/// Spec: W50
 #[test]
-fn w50_erase_by_position() {
+fn erase_by_position() {
     let erase = |position: Json| json!({"op": "erase", "pos": position});
     let array = || Some(json!([10, 11, 12]));
     becomes(array(), &erase(json!(0)), Some(json!([11, 12])));
@@ -192,8 +204,9 @@ fn w50_erase_by_position() {
     }
 }
 
+/// Spec: W51
 #[test]
-fn w51_erase_with_both_or_neither_argument_fails_unless_the_node_is_missing() {
+fn erase_with_both_or_neither_argument_fails_unless_the_node_is_missing() {
     for operation in [json!({"op": "erase"}), json!({"op": "erase", "val": 1, "pos": 0})] {
         rejects(Some(json!([1])), &operation);
         rejects(Some(json!("s")), &operation);
@@ -203,8 +216,9 @@ fn w51_erase_with_both_or_neither_argument_fails_unless_the_node_is_missing() {
     becomes(None, &json!({"op": "replace"}), None);
 }
 
+/// Spec: W52
 #[test]
-fn w52_replace_replaces_all_occurrences() {
+fn replace_replaces_all_occurrences() {
     let replace = |val: Json, new: Json| json!({"op": "replace", "val": val, "new": new});
     becomes(
         Some(json!([1, 2, 1.0])),
@@ -225,8 +239,9 @@ fn w52_replace_replaces_all_occurrences() {
     rejects(Some(json!([1])), &json!({"op": "replace", "new": 1}));
 }
 
+/// Spec: W53
 #[test]
-fn w53_push_queue_keeps_the_last_len() {
+fn push_queue_keeps_the_last_len() {
     let queue = |len: Json| json!({"op": "push-queue", "new": 3, "len": len});
     becomes(None, &queue(json!(2)), Some(json!([3])));
     becomes(Some(json!([1, 2])), &queue(json!(2)), Some(json!([2, 3])));
@@ -249,8 +264,9 @@ fn w53_push_queue_keeps_the_last_len() {
     }
 }
 
+/// Spec: W54
 #[test]
-fn w54_read_locks_have_several_holders() {
+fn read_locks_have_several_holders() {
     let lock = |by: &str| json!({"op": "read-lock", "by": by});
     let unlock = |by: &str| json!({"op": "read-unlock", "by": by});
     becomes(None, &lock("a"), Some(json!(["a"])));
@@ -264,8 +280,9 @@ fn w54_read_locks_have_several_holders() {
     rejects(None, &unlock("a"));
 }
 
+/// Spec: W55
 #[test]
-fn w55_write_locks_are_exclusive() {
+fn write_locks_are_exclusive() {
     let lock = |by: &str| json!({"op": "write-lock", "by": by});
     let unlock = |by: &str| json!({"op": "write-unlock", "by": by});
     becomes(None, &lock("a"), Some(json!("a")));
@@ -277,8 +294,9 @@ fn w55_write_locks_are_exclusive() {
     assert_eq!(after(&json!({}), &json!({"v": unlock("a")})), json!({}));
 }
 
+/// Spec: W56
 #[test]
-fn w56_locks_fail_on_foreign_values_and_without_holder() {
+fn locks_fail_on_foreign_values_and_without_holder() {
     for node in [
         json!(1),
         json!(null),

@@ -24,8 +24,9 @@ fn table(operator: &str, rows: &[(Option<Json>, Json, bool)]) {
     }
 }
 
+/// Spec: PC1
 #[test]
-fn pc1_plain_scalars_and_arrays_are_compared() {
+fn plain_scalars_and_arrays_are_compared() {
     for value in [
         json!(1),
         json!("s"),
@@ -40,8 +41,9 @@ fn pc1_plain_scalars_and_arrays_are_compared() {
     }
 }
 
+/// Spec: PC2
 #[test]
-fn pc2_old_compares_objects_in_any_key_order() {
+fn old_compares_objects_in_any_key_order() {
     table(
         "old",
         &[
@@ -57,8 +59,9 @@ fn pc2_old_compares_objects_in_any_key_order() {
     );
 }
 
+/// Spec: PC3
 #[test]
-fn pc3_array_order_matters_and_key_order_inside_does_not() {
+fn array_order_matters_and_key_order_inside_does_not() {
     table(
         "old",
         &[
@@ -69,8 +72,9 @@ fn pc3_array_order_matters_and_key_order_inside_does_not() {
     );
 }
 
+/// Spec: PC4
 #[test]
-fn pc4_numbers_of_different_types_equal_and_strings_do_not() {
+fn numbers_of_different_types_equal_and_strings_do_not() {
     table(
         "old",
         &[
@@ -92,8 +96,9 @@ fn pc4_numbers_of_different_types_equal_and_strings_do_not() {
     );
 }
 
+/// Spec: PC5
 #[test]
-fn pc5_a_missing_attribute_differs_from_null() {
+fn a_missing_attribute_differs_from_null() {
     table(
         "old",
         &[
@@ -103,8 +108,9 @@ fn pc5_a_missing_attribute_differs_from_null() {
     );
 }
 
+/// Spec: PC6
 #[test]
-fn pc6_a_missing_node_equals_the_empty_object() {
+fn a_missing_node_equals_the_empty_object() {
     let rows = [
         (None, json!({}), true),
         (None, json!(null), false),
@@ -117,8 +123,9 @@ fn pc6_a_missing_node_equals_the_empty_object() {
     table("oldNot", &rows.map(|(node, argument, holds)| (node, argument, !holds)));
 }
 
+/// Spec: PC7
 #[test]
-fn pc7_old_empty_asks_for_presence() {
+fn old_empty_asks_for_presence() {
     table("oldEmpty", &[(None, json!(true), true), (None, json!(false), false)]);
     for node in [json!(null), json!({}), json!([]), json!(1)] {
         table(
@@ -131,8 +138,9 @@ fn pc7_old_empty_asks_for_presence() {
     }
 }
 
+/// Spec: PC8
 #[test]
-fn pc8_is_array() {
+fn is_array() {
     table(
         "isArray",
         &[
@@ -146,8 +154,9 @@ fn pc8_is_array() {
     );
 }
 
+/// Spec: PC9
 #[test]
-fn pc9_in_finds_members_of_arrays() {
+fn in_finds_members_of_arrays() {
     table(
         "in",
         &[
@@ -163,8 +172,9 @@ fn pc9_in_finds_members_of_arrays() {
     );
 }
 
+/// Spec: PC10
 #[test]
-fn pc10_notin_holds_without_member_and_on_missing_nodes() {
+fn notin_holds_without_member_and_on_missing_nodes() {
     table(
         "notin",
         &[
@@ -177,8 +187,9 @@ fn pc10_notin_holds_without_member_and_on_missing_nodes() {
     );
 }
 
+/// Spec: PC11
 #[test]
-fn pc11_intersection_empty() {
+fn intersection_empty() {
     table(
         "intersectionEmpty",
         &[
@@ -194,8 +205,9 @@ fn pc11_intersection_empty() {
     );
 }
 
+/// Spec: PC12
 #[test]
-fn pc12_unknown_condition_keys_fail_and_an_empty_condition_holds() {
+fn unknown_condition_keys_fail_and_an_empty_condition_holds() {
     for node in [None, Some(json!(1)), Some(json!({"rev": 1}))] {
         assert!(holds(node.as_ref(), &json!({})));
         for key in ["rev", "Old", "oldempty", "a"] {
@@ -204,8 +216,9 @@ fn pc12_unknown_condition_keys_fail_and_an_empty_condition_holds() {
     }
 }
 
+/// Spec: PC13
 #[test]
-fn pc13_conditions_are_anded() {
+fn conditions_are_anded() {
     let node = json!([1, 2]);
     assert!(holds(
         Some(&node),
@@ -222,8 +235,9 @@ fn pc13_conditions_are_anded() {
     assert_eq!(failing(json!({"a": 1, "b": 3, "c": {"oldEmpty": false}})), ["b", "c"]);
 }
 
+/// Spec: PC14
 #[test]
-fn pc14_lock_conditions() {
+fn lock_conditions() {
     table(
         "is-write-locked",
         &[
@@ -274,8 +288,9 @@ fn pc14_lock_conditions() {
     );
 }
 
+/// Spec: PC15
 #[test]
-fn pc15_hidden_children_are_ignored() {
+fn hidden_children_are_ignored() {
     let node = json!({".h": 1, "a": {"b": 1, ".i": 2}});
     table(
         "old",
@@ -287,8 +302,9 @@ fn pc15_hidden_children_are_ignored() {
     );
 }
 
+/// Spec: PC16
 #[test]
-fn pc16_a_non_boolean_argument_is_no_condition() {
+fn a_non_boolean_argument_is_no_condition() {
     for operator in ["oldEmpty", "isArray"] {
         for argument in [json!(1), json!("true"), json!(null), json!({})] {
             let preconditions = json!({"v": {operator: argument}});
@@ -303,8 +319,9 @@ fn pc16_a_non_boolean_argument_is_no_condition() {
     }
 }
 
+/// Spec: PC17
 #[test]
-fn pc17_preconditions_come_before_the_operations_of_their_transaction() {
+fn preconditions_come_before_the_operations_of_their_transaction() {
     let transaction = json!([{"a": 2}, {"a": 1}]);
     let (applied, tree) = outcome(&json!({"a": 1}), &transaction);
     assert!(matches!(applied, TransactionOutcome::Applied { .. }));
@@ -319,8 +336,9 @@ fn pc17_preconditions_come_before_the_operations_of_their_transaction() {
     assert_eq!(tree, json!({"a": 2}));
 }
 
+/// Spec: PC18
 #[test]
-fn pc18_no_tolerance_and_case_matters() {
+fn no_tolerance_and_case_matters() {
     table(
         "old",
         &[

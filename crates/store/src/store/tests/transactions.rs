@@ -12,8 +12,9 @@ fn rejected(transaction: &Json) -> TransactionOutcome {
     outcome
 }
 
+/// Spec: W1
 #[test]
-fn w1_transactions_have_one_to_three_elements() {
+fn transactions_have_one_to_three_elements() {
     for (transaction, id) in [
         (json!([{"a": 1}]), None),
         (json!([{"a": 1}, {}]), None),
@@ -33,16 +34,18 @@ fn w1_transactions_have_one_to_three_elements() {
     }
 }
 
+/// Spec: W4
 #[test]
-fn w4_an_element_that_is_no_array_is_a_syntax_error() {
+fn an_element_that_is_no_array_is_a_syntax_error() {
     for transaction in [json!({"a": 1}), json!("x"), json!(null), json!(7)] {
         let message = "Transaction syntax is [{<operations>}, {<preconditions>}, \"clientId\"]".to_owned();
         assert_eq!(rejected(&transaction), TransactionOutcome::Malformed { message });
     }
 }
 
+/// Spec: W5
 #[test]
-fn w5_malformed_transactions() {
+fn malformed_transactions() {
     for transaction in [json!([]), json!(["x"]), json!([7]), json!([{"a": 1}, null])] {
         let outcome = rejected(&transaction);
         assert!(
@@ -63,8 +66,9 @@ fn w5_malformed_transactions() {
     );
 }
 
+/// Spec: W6
 #[test]
-fn w6_no_operations_are_malformed_unless_a_precondition_fails() {
+fn no_operations_are_malformed_unless_a_precondition_fails() {
     for transaction in [json!([{}]), json!([{}, {}]), json!([{}, {"k": 1}])] {
         let message = "Index out of bounds".to_owned();
         assert_eq!(rejected(&transaction), TransactionOutcome::Malformed { message });
@@ -76,16 +80,18 @@ fn w6_no_operations_are_malformed_unless_a_precondition_fails() {
     );
 }
 
+/// Spec: W8
 #[test]
-fn w8_a_failed_operation_changes_nothing() {
+fn a_failed_operation_changes_nothing() {
     assert_eq!(
         rejected(&json!([{"k": {"op": "set"}}, {}])),
         TransactionOutcome::OperationFailed
     );
 }
 
+/// Spec: W10
 #[test]
-fn w10_an_operator_name_that_is_no_string_is_structural() {
+fn an_operator_name_that_is_no_string_is_structural() {
     for op in [json!(1), json!(null), json!({}), json!(["set"])] {
         let outcome = rejected(&json!([{"a": 1, "k": {"op": op, "new": 2}}]));
         assert!(matches!(outcome, TransactionOutcome::Structural { .. }), "{outcome:?}");
@@ -96,8 +102,9 @@ fn w10_an_operator_name_that_is_no_string_is_structural() {
     }
 }
 
+/// Spec: W11
 #[test]
-fn w11_keys_of_the_agents_are_forbidden() {
+fn keys_of_the_agents_are_forbidden() {
     for path in [".agency", "/.agency", "/.agency/x", "x.agency", ".agencyfoo"] {
         assert_eq!(
             rejected(&json!([{"a": 1, path: 1}])),

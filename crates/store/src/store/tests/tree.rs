@@ -8,8 +8,9 @@ use super::super::transaction::TransactionOutcome;
 use super::{after, fails, outcome, store};
 use crate::value::{Object, Value};
 
+/// Spec: W20
 #[test]
-fn w20_a_failing_operation_rolls_back_its_transaction() {
+fn a_failing_operation_rolls_back_its_transaction() {
     fails(&json!({"a": 1}), &json!({"a": 2, "b": {"op": "nonsense"}}));
     fails(
         &json!({"z": 1}),
@@ -31,8 +32,9 @@ fn w20_a_failing_operation_rolls_back_its_transaction() {
     }
 }
 
+/// Spec: W21
 #[test]
-fn w21_operations_are_applied_in_byte_order_of_their_paths() {
+fn operations_are_applied_in_byte_order_of_their_paths() {
     let tree = after(&json!({}), &json!({"/a/b": 1, "/a": {"c": 2}}));
     assert_eq!(tree, json!({"a": {"b": 1, "c": 2}}));
 
@@ -51,8 +53,9 @@ fn w21_operations_are_applied_in_byte_order_of_their_paths() {
     assert_eq!(tree, json!({"a": {"b": 1}, "a-b": 2}));
 }
 
+/// Spec: W22
 #[test]
-fn w22_later_transactions_see_earlier_ones() {
+fn later_transactions_see_earlier_ones() {
     let mut store = store(&json!({}));
     for value in 0..3 {
         let transaction = json!([{"v": value}, if value == 0 { json!({}) } else { json!({"v": value - 1}) }]);
@@ -62,16 +65,18 @@ fn w22_later_transactions_see_earlier_ones() {
     assert_eq!(store.root(), &json!({"v": 2}).into());
 }
 
+/// Spec: W23
 #[test]
-fn w23_a_plain_value_replaces_the_whole_subtree() {
+fn a_plain_value_replaces_the_whole_subtree() {
     let tree = json!({"a": {"b": {"c": 1}, "d": 2}});
     assert_eq!(after(&tree, &json!({"a": {"x": 1}})), json!({"a": {"x": 1}}));
     assert_eq!(after(&tree, &json!({"a/b": 7})), json!({"a": {"b": 7, "d": 2}}));
     assert_eq!(after(&tree, &json!({"a": null})), json!({"a": null}));
 }
 
+/// Spec: W24
 #[test]
-fn w24_nested_op_objects_are_data() {
+fn nested_op_objects_are_data() {
     let data = json!({"x": {"op": "increment"}});
     assert_eq!(after(&json!({}), &json!({"a": data})), json!({"a": data}));
     let data = json!({"op": "set", "new": 1, "ttl": 5});
@@ -81,8 +86,9 @@ fn w24_nested_op_objects_are_data() {
     );
 }
 
+/// Spec: W25
 #[test]
-fn w25_a_slash_in_a_nested_key_is_rejected_but_not_in_arrays() {
+fn a_slash_in_a_nested_key_is_rejected_but_not_in_arrays() {
     for operation in [
         json!({"k": {"a/b": 1}}),
         json!({"op": "set", "new": {"a/b": 1}}),
@@ -100,8 +106,9 @@ fn w25_a_slash_in_a_nested_key_is_rejected_but_not_in_arrays() {
     assert_eq!(pushed, json!({"v": array}));
 }
 
+/// Spec: W26
 #[test]
-fn w26_an_intermediate_scalar_or_array_is_replaced_by_an_object() {
+fn an_intermediate_scalar_or_array_is_replaced_by_an_object() {
     for old in [json!(7), json!([1]), json!("s"), json!(null)] {
         assert_eq!(
             after(&json!({"a": old}), &json!({"a/b/c": 1})),
@@ -111,16 +118,18 @@ fn w26_an_intermediate_scalar_or_array_is_replaced_by_an_object() {
     }
 }
 
+/// Spec: W27
 #[test]
-fn w27_keys_with_a_common_prefix_are_independent() {
+fn keys_with_a_common_prefix_are_independent() {
     let tree = after(&json!({}), &json!({"/bu": 1, "/bux": 2, "/b": 3}));
     assert_eq!(tree, json!({"b": 3, "bu": 1, "bux": 2}));
     let tree = after(&tree, &json!({"/bu": {"op": "delete"}}));
     assert_eq!(tree, json!({"b": 3, "bux": 2}));
 }
 
+/// Spec: W28
 #[test]
-fn w28_keys_may_hold_anything_but_slashes() {
+fn keys_may_hold_anything_but_slashes() {
     for key in [
         "é😀", " ", "a b", "%2F", "\\", "\"", "~0", ".", "..", "\u{1}", "ключ", "0",
     ] {
@@ -129,20 +138,23 @@ fn w28_keys_may_hold_anything_but_slashes() {
     }
 }
 
+/// Spec: W29
 #[test]
-fn w29_arrays_are_stored_verbatim() {
+fn arrays_are_stored_verbatim() {
     let array = json!([[1, [2.5]], {"op": "delete"}, null, {"a": {"b": []}}, "s"]);
     assert_eq!(after(&json!({}), &json!({"v": array})), json!({"v": array}));
 }
 
+/// Spec: W30
 #[test]
-fn w30_ttl_is_accepted_without_effect() {
+fn ttl_is_accepted_without_effect() {
     let tree = after(&json!({}), &json!({"v": {"op": "set", "new": 1, "ttl": 1}}));
     assert_eq!(tree, json!({"v": 1}));
 }
 
+/// Spec: W31
 #[test]
-fn w31_numbers_come_back_unchanged() {
+fn numbers_come_back_unchanged() {
     for number in [json!(i64::MIN), json!(u64::MAX), json!(0.1), json!(1.0), json!(5e-324)] {
         assert_eq!(after(&json!({}), &json!({"v": number})), json!({"v": number}));
     }

@@ -123,8 +123,9 @@ fn indices(recovered: &LogContents) -> Vec<u64> {
     recovered.entries.keys().copied().collect()
 }
 
+/// Spec: RF4
 #[test]
-fn rf4_a_tail_torn_at_any_byte_is_removed_and_the_log_continues() {
+fn a_tail_torn_at_any_byte_is_removed_and_the_log_continues() {
     let mut log = Log::new();
     log.put(vec![RaftLogRecord::Entry(entry(0))]);
     let entries = [1, 2].map(|index| RaftLogRecord::Entry(entry(index)));
@@ -142,8 +143,9 @@ fn rf4_a_tail_torn_at_any_byte_is_removed_and_the_log_continues() {
     }
 }
 
+/// Spec: RF4
 #[test]
-fn rf4_any_flipped_bit_is_rejected() {
+fn any_flipped_bit_is_rejected() {
     let mut log = Log::new();
     log.put(vec![RaftLogRecord::Entry(entry(0))]);
     log.put(vec![RaftLogRecord::Entry(entry(1))]);
@@ -163,8 +165,9 @@ fn rf4_any_flipped_bit_is_rejected() {
     }
 }
 
+/// Spec: RF4
 #[test]
-fn rf4_a_truncated_file_is_rejected() {
+fn a_truncated_file_is_rejected() {
     let mut log = Log::new();
     log.put(vec![RaftLogRecord::Entry(entry(0))]);
     let path = log.segment(1);
@@ -179,8 +182,9 @@ fn rf4_a_truncated_file_is_rejected() {
     }
 }
 
+/// Spec: RF4
 #[test]
-fn rf4_an_unknown_format_is_rejected() {
+fn an_unknown_format_is_rejected() {
     let mut log = Log::new();
     let path = log.segment(1);
     let mut later = fs::read(&path).unwrap();
@@ -203,8 +207,9 @@ fn long_log() -> Log {
     log
 }
 
+/// Spec: RF4
 #[test]
-fn rf4_a_missing_segment_is_rejected() {
+fn a_missing_segment_is_rejected() {
     let mut log = long_log();
     for number in 1..=log.segments.active.number {
         let path = log.segment(number);
@@ -219,8 +224,9 @@ fn rf4_a_missing_segment_is_rejected() {
     assert_eq!(log.reopen().unwrap().entries.len(), 100);
 }
 
+/// Spec: RF4
 #[test]
-fn rf4_an_end_is_torn_only_in_the_last_segment() {
+fn an_end_is_torn_only_in_the_last_segment() {
     let mut log = long_log();
     let path = log.segment(2);
     let mut bad = fs::read(&path).unwrap();
@@ -229,8 +235,9 @@ fn rf4_an_end_is_torn_only_in_the_last_segment() {
     assert_eq!(log.open_error(&path, &bad).kind(), "disk.damaged");
 }
 
+/// Spec: RF4
 #[test]
-fn rf4_a_frame_bigger_than_a_segment_gets_its_own() {
+fn a_frame_bigger_than_a_segment_gets_its_own() {
     let mut log = Log::new();
     log.put((0..100).map(|index| RaftLogRecord::Entry(entry(index))).collect());
     log.put(vec![RaftLogRecord::Entry(entry(100))]);
@@ -238,8 +245,10 @@ fn rf4_a_frame_bigger_than_a_segment_gets_its_own() {
 }
 
 /// After each operation, the log on disk has exactly the written entries.
+///
+/// Spec: RF4
 #[test]
-fn rf4_truncating_and_purging_survive_a_crash_at_any_time() {
+fn truncating_and_purging_survive_a_crash_at_any_time() {
     let mut log = Log::new();
     let mut model: BTreeMap<u64, Entry> = BTreeMap::new();
     let (mut next, mut purged) = (0_u64, None::<u64>);
@@ -326,8 +335,9 @@ fn used_directory() -> TempDir {
     directory
 }
 
+/// Spec: RF4
 #[test]
-fn rf4_log_vote_and_snapshot_are_there_again() {
+fn log_vote_and_snapshot_are_there_again() {
     let directory = used_directory();
     block_on(async {
         let mut stored = start(directory.path()).unwrap();
@@ -358,8 +368,9 @@ fn an_agent_that_led_has_to_be_elected_again() {
     });
 }
 
+/// Spec: RF4
 #[test]
-fn rf4_nothing_is_purged_before_a_snapshot_has_it() {
+fn nothing_is_purged_before_a_snapshot_has_it() {
     let directory = tempfile::tempdir().unwrap();
     block_on(async {
         let mut stored = start(directory.path()).unwrap();
@@ -381,8 +392,10 @@ fn rf4_nothing_is_purged_before_a_snapshot_has_it() {
 }
 
 /// Entries after a snapshot that is being installed are stored after it, or not at all.
+///
+/// Spec: RF4
 #[test]
-fn rf4_entries_behind_a_snapshot_wait_for_it() {
+fn entries_behind_a_snapshot_wait_for_it() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("raft-log");
     block_on(async {
@@ -411,8 +424,9 @@ fn rf4_entries_behind_a_snapshot_wait_for_it() {
     });
 }
 
+/// Spec: RF4
 #[test]
-fn rf4_a_directory_is_used_by_one_agent_at_a_time() {
+fn a_directory_is_used_by_one_agent_at_a_time() {
     let directory = tempfile::tempdir().unwrap();
     let stored = start(directory.path()).unwrap();
     let error = start(directory.path()).unwrap_err();
@@ -422,8 +436,9 @@ fn rf4_a_directory_is_used_by_one_agent_at_a_time() {
     block_on(stop(start(directory.path()).unwrap()));
 }
 
+/// Spec: RF4
 #[test]
-fn rf4_a_directory_keeps_its_agent() {
+fn a_directory_keeps_its_agent() {
     let directory = tempfile::tempdir().unwrap();
     let id = agent_id(&directory.path().join("new")).unwrap();
     assert!(id.starts_with("AGNT-"));
@@ -435,8 +450,10 @@ fn rf4_a_directory_keeps_its_agent() {
 }
 
 /// If any file other than a snapshot is damaged, the agent does not start, and the error names the file.
+///
+/// Spec: RF4
 #[test]
-fn rf4_damage_to_any_file_is_rejected() {
+fn damage_to_any_file_is_rejected() {
     let directory = used_directory();
     let files = [
         (directory.path().join("agent.json"), "disk.missing"),
@@ -536,8 +553,9 @@ fn applied_index(directory: &TempDir) -> u64 {
     })
 }
 
+/// Spec: RF4
 #[test]
-fn rf4_a_damaged_snapshot_is_made_good_by_the_log() {
+fn a_damaged_snapshot_is_made_good_by_the_log() {
     let directory = used_directory();
     let [snapshot] = snapshots(&directory).try_into().unwrap();
     assert_eq!(applied_index(&directory), 4);
@@ -547,8 +565,9 @@ fn rf4_a_damaged_snapshot_is_made_good_by_the_log() {
     });
 }
 
+/// Spec: RF4
 #[test]
-fn rf4_a_damaged_snapshot_is_made_good_by_the_one_before_it() {
+fn a_damaged_snapshot_is_made_good_by_the_one_before_it() {
     let directory = used_directory();
     block_on(apply_more_entries(&directory, &[9, 14], Some(7)));
     let [before, newest] = snapshots(&directory).try_into().unwrap();
@@ -567,8 +586,9 @@ fn rf4_a_damaged_snapshot_is_made_good_by_the_one_before_it() {
     });
 }
 
+/// Spec: RF4
 #[test]
-fn rf4_an_old_snapshot_does_not_replace_a_damaged_one_without_the_log_between() {
+fn an_old_snapshot_does_not_replace_a_damaged_one_without_the_log_between() {
     let directory = used_directory();
     block_on(apply_more_entries(&directory, &[9, 14], Some(12)));
     let [_, newest] = snapshots(&directory).try_into().unwrap();
@@ -578,16 +598,18 @@ fn rf4_an_old_snapshot_does_not_replace_a_damaged_one_without_the_log_between() 
     assert_eq!(applied_index(&directory), 14);
 }
 
+/// Spec: RF4
 #[test]
-fn rf4_later_formats_are_rejected() {
+fn later_formats_are_rejected() {
     let directory = used_directory();
     let path = directory.path().join("agent.json");
     files::write_checksummed(&path, &json!({ "format": 2, "whatever": true })).unwrap();
     assert_eq!(start(directory.path()).unwrap_err().kind(), "disk.format");
 }
 
+/// Spec: RF4
 #[test]
-fn rf4_a_vote_older_than_the_log_is_rejected() {
+fn a_vote_older_than_the_log_is_rejected() {
     let directory = used_directory();
     files::write_checksummed(&directory.path().join("vote.json"), &None::<Vote>).unwrap();
     assert_eq!(start(directory.path()).unwrap_err().kind(), "disk.damaged");

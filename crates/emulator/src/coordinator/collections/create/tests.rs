@@ -40,8 +40,9 @@ fn never_in_sync(tree: &Tree) -> Option<Transaction> {
     Some(Transaction::new().set(shard.current().path(), json!({"servers": servers})))
 }
 
+/// Spec: S56
 #[tokio::test(start_paused = true)]
-async fn s56_the_collections_of_smart_edges_are_in_one_group() {
+async fn the_collections_of_smart_edges_are_in_one_group() {
     let cluster = cluster("2");
     let coordinator = cluster.coordinator("CRDN-1");
     let body = json!({"name": "e", "type": 3, "isSmart": true, "numberOfShards": 2});
@@ -67,8 +68,9 @@ async fn s56_the_collections_of_smart_edges_are_in_one_group() {
     assert_eq!(cluster.json("/arango/Target/Collections/d"), json!({}));
 }
 
+/// Spec: cluster-model.md §6.2
 #[tokio::test(start_paused = true)]
-async fn c6_2_a_collection_with_leaders_is_planned_and_awaited() {
+async fn a_collection_with_leaders_is_planned_and_awaited() {
     let cluster = cluster("1");
     let coordinator = cluster.coordinator("CRDN-1");
     let [_, plan, _] = cluster.versions();
@@ -86,8 +88,9 @@ async fn c6_2_a_collection_with_leaders_is_planned_and_awaited() {
     assert!(!cluster.has("/arango/Target/Collections"));
 }
 
+/// Spec: cluster-model.md §6.2
 #[tokio::test(start_paused = true)]
-async fn c6_2_shards_are_on_the_servers_of_those_that_they_go_with() {
+async fn shards_are_on_the_servers_of_those_that_they_go_with() {
     let cluster = cluster("1");
     let coordinator = cluster.coordinator("CRDN-1");
     let create = async |body| create_collection(&cluster, &coordinator, db_servers, body).await;
@@ -115,8 +118,9 @@ async fn c6_2_shards_are_on_the_servers_of_those_that_they_go_with() {
     assert!(servers("e").is_empty());
 }
 
+/// Spec: cluster-model.md §6.2
 #[tokio::test(start_paused = true)]
-async fn c6_2_a_collection_is_removed_if_a_server_cannot_create_its_shards() {
+async fn a_collection_is_removed_if_a_server_cannot_create_its_shards() {
     let cluster = cluster("1");
     let coordinator = cluster.coordinator("CRDN-1");
 
@@ -130,8 +134,9 @@ async fn c6_2_a_collection_is_removed_if_a_server_cannot_create_its_shards() {
     assert_eq!(cluster.json("/arango/Plan/Collections/d"), json!({}));
 }
 
+/// Spec: cluster-model.md §6
 #[tokio::test(start_paused = true)]
-async fn c6_invalid_and_existing_collections_are_not_created() {
+async fn invalid_and_existing_collections_are_not_created() {
     for (version, simulated) in [("1", db_servers as fn(&Tree) -> _), ("2", supervision)] {
         let cluster = cluster(version);
         let coordinator = cluster.coordinator("CRDN-1");
@@ -159,8 +164,9 @@ async fn c6_invalid_and_existing_collections_are_not_created() {
     }
 }
 
+/// Spec: cluster-model.md §6
 #[tokio::test(start_paused = true)]
-async fn c6_two_coordinators_do_not_make_the_same_name_twice() {
+async fn two_coordinators_do_not_make_the_same_name_twice() {
     for (version, simulated) in [("1", db_servers as fn(&Tree) -> _), ("2", supervision)] {
         let cluster = cluster(version);
         let (first, second) = (cluster.coordinator("CRDN-1"), cluster.coordinator("CRDN-2"));
@@ -172,8 +178,9 @@ async fn c6_two_coordinators_do_not_make_the_same_name_twice() {
     }
 }
 
+/// Spec: DS4
 #[tokio::test(start_paused = true)]
-async fn ds4_a_creation_waits_for_the_followers_unless_they_have_failed() {
+async fn a_creation_waits_for_the_followers_unless_they_have_failed() {
     let cluster = cluster("1");
     let coordinator = cluster.impatient_coordinator("CRDN-1");
     let create = async |name: &str, query: &str| {

@@ -63,8 +63,9 @@ fn commit_rule(write_concern: u64, voters: &[(&str, TestVoter)]) -> CommitRule {
     }
 }
 
+/// Spec: cluster-model.md §5.3
 #[test]
-fn c5_3_commit_rule() {
+fn an_index_is_committed_when_enough_eligible_participants_have_it() {
     use TestVoter::*;
 
     for (write_concern, voters, committable_index) in [
@@ -107,8 +108,9 @@ fn c5_3_commit_rule() {
     }
 }
 
+/// Spec: S58
 #[test]
-fn s58_the_quorum_has_as_many_servers_as_the_write_concern_and_all_of_them_have_the_entry() {
+fn the_quorum_has_as_many_servers_as_the_write_concern_and_all_of_them_have_the_entry() {
     use TestVoter::*;
 
     let voters = [("a", Good(9)), ("b", Good(9)), ("c", Good(5)), ("d", Good(9))];
@@ -137,8 +139,9 @@ fn quorum_not_reached(who: Json) -> Json {
     json!({"reason": "QuorumSizeNotReached", "who": who, "spearhead": at(9)})
 }
 
+/// Spec: cluster-model.md §5.3
 #[test]
-fn c5_3_choice_of_the_commit_status() {
+fn choice_of_the_commit_status() {
     use TestVoter::*;
 
     for (statement, write_concern, voters, status) in [

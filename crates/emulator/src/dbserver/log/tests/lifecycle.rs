@@ -73,8 +73,9 @@ impl Agency {
     }
 }
 
+/// Spec: cluster-model.md §5.3
 #[test]
-fn c5_3_leader_and_followers_become_operational() {
+fn leader_and_followers_become_operational() {
     let mut group = Group::new(2, &["a", "b", "c"]);
     assert_eq!(states(&group), [Unconfigured, Connecting, Connecting]);
 
@@ -90,8 +91,9 @@ fn c5_3_leader_and_followers_become_operational() {
     assert_eq!(states(&group), [ServiceOperational; 3]);
 }
 
+/// Spec: S10
 #[test]
-fn s10_without_a_leader_all_stay_connecting_for_good() {
+fn without_a_leader_all_stay_connecting_for_good() {
     let mut group = Group::new(2, &["a", "b", "c"]);
     group.term = term(2, None);
     group.converge();
@@ -112,8 +114,9 @@ fn s10_without_a_leader_all_stay_connecting_for_good() {
     assert_eq!(group.at("a").insert(content, false, now), None);
 }
 
+/// Spec: cluster-model.md §5.1
 #[test]
-fn c5_1_only_the_planned_incarnation_becomes_leader() {
+fn only_the_planned_incarnation_becomes_leader() {
     let mut group = Group::new(2, &["a", "b", "c"]);
     group.term = term(2, Some(("a", 2)));
     group.converge();
@@ -125,8 +128,9 @@ fn c5_1_only_the_planned_incarnation_becomes_leader() {
     assert_eq!(states(&group), [ServiceOperational; 3]);
 }
 
+/// Spec: cluster-model.md §5.2
 #[test]
-fn c5_2_reports_of_a_leader() {
+fn reports_of_a_leader() {
     let mut group = Group::new(2, &["a", "b", "c"]);
     let mut agency = Agency::new(1);
     assert!(agency.report(&group, "a"));
@@ -171,8 +175,9 @@ fn c5_2_reports_of_a_leader() {
     assert_eq!(agency.at("/safeRebootIds"), json!({"a": 1, "b": 1, "c": 1}));
 }
 
+/// Spec: cluster-model.md §4.10
 #[test]
-fn c4_10_a_late_report_does_not_resurrect_a_log() {
+fn a_late_report_does_not_resurrect_a_log() {
     let group = Group::new(2, &["a", "b", "c"]);
     let mut agency = Agency::new(1);
     agency.set_term(2);
@@ -182,8 +187,9 @@ fn c4_10_a_late_report_does_not_resurrect_a_log() {
     assert!(!agency.report(&group, "a") && agency.current().is_none());
 }
 
+/// Spec: cluster-model.md §5.3
 #[test]
-fn c5_3_a_server_that_failed_becomes_safe_though_it_is_not_back() {
+fn a_server_that_failed_becomes_safe_though_it_is_not_back() {
     let mut group = Group::new(2, &["a", "b", "c"]);
     group.converge();
 
@@ -198,8 +204,9 @@ fn c5_3_a_server_that_failed_becomes_safe_though_it_is_not_back() {
     assert_eq!(group.at("a").status()["safeRebootIds"], json!({"a": 1, "b": 1, "c": 0}));
 }
 
+/// Spec: cluster-model.md §5.3
 #[test]
-fn c5_3_acknowledgements_of_a_failed_follower_keep_counting() {
+fn acknowledgements_of_a_failed_follower_keep_counting() {
     let mut group = Group::new(3, &["a", "b", "c"]);
     group.converge();
 
@@ -225,8 +232,9 @@ fn c5_3_acknowledgements_of_a_failed_follower_keep_counting() {
     assert_eq!(group.at("a").status()["safeRebootIds"], json!({"a": 1, "b": 2, "c": 1}));
 }
 
+/// Spec: cluster-model.md §5.3
 #[test]
-fn c5_3_a_restarted_follower_does_not_count_for_entries_that_it_lost() {
+fn a_restarted_follower_does_not_count_for_entries_that_it_lost() {
     let mut group = Group::new(3, &["a", "b", "c"]);
     group.converge();
     let now = group.now;
@@ -244,8 +252,9 @@ fn c5_3_a_restarted_follower_does_not_count_for_entries_that_it_lost() {
     assert_eq!(group.at("a").status()["follower"]["b"]["spearhead"]["index"], 0);
 }
 
+/// Spec: S29, S30
 #[test]
-fn s29_s30_the_commit_status_comes_when_an_entry_gets_old_and_goes_when_it_is_committed() {
+fn the_commit_status_comes_when_an_entry_gets_old_and_goes_when_it_is_committed() {
     let mut group = Group::new(3, &["a", "b", "c"]);
     group.converge();
     let mut agency = Agency::new(1);
@@ -278,8 +287,9 @@ fn s29_s30_the_commit_status_comes_when_an_entry_gets_old_and_goes_when_it_is_co
     assert_eq!(group.at("a").status()["lastCommitStatus"]["reason"], "NothingToCommit");
 }
 
+/// Spec: cluster-model.md §5.2
 #[test]
-fn c5_2_the_reported_status_is_already_on_disk() {
+fn the_reported_status_is_already_on_disk() {
     let mut group = Group::new(2, &["a", "b", "c"]);
     group.config.generation = 2;
     group.config.config.wait_for_sync = true;

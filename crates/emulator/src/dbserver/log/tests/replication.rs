@@ -46,8 +46,9 @@ fn a_snapshot_that_leaves_no_indices_is_rejected() {
     }
 }
 
+/// Spec: S59
 #[test]
-fn s59_committed_entries_survive_an_election_and_others_are_overwritten() {
+fn committed_entries_survive_an_election_and_others_are_overwritten() {
     let mut group = Group::new(2, &["a", "b", "c"]);
     group.converge();
     insert(&mut group, "a", 5);
@@ -77,8 +78,9 @@ fn s59_committed_entries_survive_an_election_and_others_are_overwritten() {
     assert_eq!(logs[0].last(), TermIndex { term: 2, index: 9 });
 }
 
+/// Spec: cluster-model.md §5.3
 #[test]
-fn c5_3_a_newcomer_gets_a_snapshot_only_if_entries_were_dropped_that_it_needs() {
+fn a_newcomer_gets_a_snapshot_only_if_entries_were_dropped_that_it_needs() {
     for drops in [false, true] {
         let mut group = Group::new(2, &["a", "b"]);
         group.converge();
@@ -146,8 +148,9 @@ fn a_follower_keeps_its_log_until_the_snapshot_replaces_it() {
     assert_eq!(group.at("b").persisted.last(), group.servers["a"].persisted.last());
 }
 
+/// Spec: cluster-model.md §4.12
 #[test]
-fn c4_12_compaction_keeps_unreleased_and_unreplicated_entries() {
+fn compaction_keeps_unreleased_and_unreplicated_entries() {
     let mut group = Group::new(2, &["a", "b", "c"]);
     group.converge();
     group.suspended = vec!["c"];
@@ -263,8 +266,9 @@ fn a_manually_planned_leader_without_compacted_entries_is_followed() {
     assert_eq!(group.servers["a"].persisted, group.servers["b"].persisted);
 }
 
+/// Spec: S22
 #[test]
-fn s22_a_follower_becomes_operational_also_if_the_leader_learns_of_its_incarnation_first() {
+fn a_follower_becomes_operational_also_if_the_leader_learns_of_its_incarnation_first() {
     let mut group = Group::new(2, &["a", "b", "c"]);
     group.converge();
 

@@ -116,8 +116,9 @@ fn an_unreadable_log_is_skipped() {
     }
 }
 
+/// Spec: cluster-model.md §6.4
 #[test]
-fn c6_4_a_log_belongs_to_one_group() {
+fn a_log_belongs_to_one_group() {
     let mut cluster = shop();
     cluster.request_group(11, 2, &["21"], mutable(3));
     cluster.settle();

@@ -10,14 +10,16 @@ use super::cluster::mutable;
 use super::sample::{ABC, GROUP, converged, decided, edit, seeded};
 use crate::supervision::groups::action::GroupAction;
 
+/// Spec: cluster-model.md §6.4
 #[test]
-fn c6_4_a_converged_group_is_not_changed() {
+fn a_converged_group_is_not_changed() {
     assert_eq!(decided(&[], &ABC), None);
     assert_eq!(decided(&[], &["a", "!b", "c", "d"]), None, "a failed participant stays");
 }
 
+/// Spec: cluster-model.md §6.4
 #[test]
-fn c6_4_row_1_a_group_without_collections_is_removed() {
+fn row_1_a_group_without_collections_is_removed() {
     let empty = json!({});
     let requested = ("Target/CollectionGroups/shop/19/collections", empty.clone());
     let planned = ("Plan/CollectionGroups/shop/19/collections", empty);
@@ -37,8 +39,9 @@ fn c6_4_row_1_a_group_without_collections_is_removed() {
     }
 }
 
+/// Spec: cluster-model.md §6.4
 #[test]
-fn c6_4_row_2_a_new_group_gets_logs_and_shards_spread_evenly() {
+fn row_2_a_new_group_gets_logs_and_shards_spread_evenly() {
     for (names, replication_factor, shards, replicas) in [
         (&["a", "b", "c"][..], 2, 6, 2),
         (&["a", "b", "c", "!d"], 2, 3, 2),
@@ -111,15 +114,17 @@ fn c6_4_row_2_a_new_group_gets_logs_and_shards_spread_evenly() {
     }
 }
 
+/// Spec: cluster-model.md §6.4
 #[test]
-fn c6_4_row_2_nothing_is_created_without_a_healthy_server() {
+fn row_2_nothing_is_created_without_a_healthy_server() {
     let unplanned = [("Plan/CollectionGroups/shop/19", Json::Null)];
     assert_eq!(decided(&unplanned, &["!a", "!b"]), None);
     assert_eq!(decided(&unplanned, &[]), None);
 }
 
+/// Spec: cluster-model.md §6.4
 #[test]
-fn c6_4_row_3_attributes_are_copied_before_anything_is_done_about_logs() {
+fn row_3_attributes_are_copied_before_anything_is_done_about_logs() {
     let attributes = "Target/CollectionGroups/shop/19/attributes";
     let edits = [(&*format!("{attributes}/mutable/writeConcern"), json!(2))];
     let Some(GroupAction::SetAttributes(attributes)) = decided(&edits, &ABC) else {
@@ -128,8 +133,9 @@ fn c6_4_row_3_attributes_are_copied_before_anything_is_done_about_logs() {
     assert_eq!((attributes.write_concern, attributes.replication_factor), (2, 2));
 }
 
+/// Spec: cluster-model.md §6.4
 #[test]
-fn c6_4_row_8_collections_are_added_and_dropped() {
+fn row_8_collections_are_added_and_dropped() {
     let new = [
         ("Target/CollectionGroups/shop/19/collections/22", json!({})),
         (
@@ -169,8 +175,9 @@ fn c6_4_row_8_collections_are_added_and_dropped() {
     assert!(matches!(lost, Some(GroupAction::AddCollection { .. })));
 }
 
+/// Spec: cluster-model.md §6.4
 #[test]
-fn c6_4_row_9_properties_that_can_be_changed_are_copied() {
+fn row_9_properties_that_can_be_changed_are_copied() {
     let target = "Target/Collections/shop/20";
     for (property, value, copied) in [
         ("schema", json!({"rule": {}}), true),
@@ -204,8 +211,9 @@ fn changed_attributes([before, after]: &[CollectionEntry; 2]) -> Json {
     json!(Transaction::new().update("", before, after).operations())
 }
 
+/// Spec: cluster-model.md §6.4
 #[test]
-fn c6_4_row_9_a_new_index_is_being_built_until_all_shards_have_it() {
+fn row_9_a_new_index_is_being_built_until_all_shards_have_it() {
     let requested = ("Target/Collections/shop/20/indexes", json!([{"id": "0"}, {"id": "7"}]));
     let building = json!([{"id": "0"}, {"id": "7", "isBuilding": true}]);
     let planned = ("Plan/Collections/shop/20/indexes", building.clone());
@@ -263,8 +271,9 @@ fn led_by(server: &str) -> (&'static str, Json) {
     ("Plan/ReplicatedLogs/shop/1/currentTerm", term)
 }
 
+/// Spec: cluster-model.md §6.4
 #[test]
-fn c6_4_row_10_shards_are_where_their_logs_are_the_leader_first_and_the_others_in_order() {
+fn row_10_shards_are_where_their_logs_are_the_leader_first_and_the_others_in_order() {
     let log = "Plan/ReplicatedLogs/shop/1";
     let all = (
         "Plan/ReplicatedLogs/shop/1/participantsConfig/participants",
@@ -299,8 +308,9 @@ fn c6_4_row_10_shards_are_where_their_logs_are_the_leader_first_and_the_others_i
     );
 }
 
+/// Spec: cluster-model.md §6.4
 #[test]
-fn c6_4_row_11_a_version_is_reached_once_all_logs_and_shards_are_there() {
+fn row_11_a_version_is_reached_once_all_logs_and_shards_are_there() {
     let requested = ("Target/CollectionGroups/shop/19/version", json!(2));
     let converged = Some(GroupAction::Converge { version: 2 });
 

@@ -22,8 +22,9 @@ fn versions(cluster: &Cluster) -> [u64; 3] {
     ["Plan", "Current", "Target"].map(|name| version(cluster, name))
 }
 
+/// Spec: cluster-model.md §1.7
 #[test]
-fn c1_7_making_and_removing_a_group_bumps_no_version() {
+fn making_and_removing_a_group_bumps_no_version() {
     let mut cluster = Cluster::new(&["a", "b"]);
     cluster.request_collection(10, "20", json!({}));
     cluster.request_group(10, 1, &["20"], mutable(2));
@@ -33,8 +34,9 @@ fn c1_7_making_and_removing_a_group_bumps_no_version() {
     assert_eq!((versions(&cluster), cluster.target_version(10)), (before, json!(1)));
 }
 
+/// Spec: cluster-model.md §6.4
 #[test]
-fn c6_4_a_round_takes_one_step_of_a_changing_group_and_none_of_a_converged_one() {
+fn a_round_takes_one_step_of_a_changing_group_and_none_of_a_converged_one() {
     let mut cluster = shop(&["a", "b", "c"], 2);
     assert_eq!(cluster.round(), 0);
 
@@ -66,8 +68,9 @@ fn a_group_is_created_once_there_are_ids_for_it() {
     assert_eq!(cluster.logs(10).len(), 3);
 }
 
+/// Spec: cluster-model.md §6.4
 #[test]
-fn c6_4_a_change_of_the_health_of_servers_is_seen() {
+fn a_change_of_the_health_of_servers_is_seen() {
     let mut cluster = Cluster::new(&["a"]);
     cluster
         .agency
@@ -82,8 +85,9 @@ fn c6_4_a_change_of_the_health_of_servers_is_seen() {
     assert_eq!(cluster.target_version(10), json!(1));
 }
 
+/// Spec: cluster-model.md §6.4
 #[test]
-fn c6_4_a_log_with_too_few_participants_waits_for_a_server_that_is_well() {
+fn a_log_with_too_few_participants_waits_for_a_server_that_is_well() {
     let mut cluster = Cluster::new(&["a", "b", "c"]);
     cluster
         .agency

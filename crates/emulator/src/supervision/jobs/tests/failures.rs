@@ -11,8 +11,9 @@ fn create_job(cluster: &mut SimulatedCluster, id: &str, server: &str) {
     cluster.agency.set(&format!("/arango/Target/ToDo/{id}"), job);
 }
 
+/// Spec: cluster-model.md §7.4
 #[test]
-fn c7_4_a_server_that_has_not_failed_is_not_failed_over() {
+fn a_server_that_has_not_failed_is_not_failed_over() {
     let mut cluster = SimulatedCluster::with_servers(2, 1);
     cluster.run(2.0);
     create_job(&mut cluster, "1", "PRMR-a");
@@ -23,8 +24,9 @@ fn c7_4_a_server_that_has_not_failed_is_not_failed_over() {
     assert!(!cluster.agency.tree().has("/arango/Current/ServersKnown/PRMR-x"));
 }
 
+/// Spec: cluster-model.md §7.4
 #[test]
-fn c7_4_the_failover_of_a_locked_server_waits_for_the_lock() {
+fn the_failover_of_a_locked_server_waits_for_the_lock() {
     let mut cluster = SimulatedCluster::with_servers(2, 1);
     cluster.run(2.0);
     cluster.agency.set("/arango/Supervision/DBServers/PRMR-b", json!("odd"));
@@ -44,8 +46,9 @@ fn c7_4_the_failover_of_a_locked_server_waits_for_the_lock() {
     );
 }
 
+/// Spec: cluster-model.md §7.4
 #[test]
-fn c7_4_other_jobs_wait_for_the_round_after_one_that_failed_something_over() {
+fn other_jobs_wait_for_the_round_after_one_that_failed_something_over() {
     let mut cluster = SimulatedCluster::with_servers(3, 1);
     cluster.create_log(7, "PRMR-a", &["PRMR-a", "PRMR-b"]);
     cluster.run(2.0);
@@ -65,8 +68,9 @@ fn c7_4_other_jobs_wait_for_the_round_after_one_that_failed_something_over() {
     assert_eq!(cluster.job("202").0, "Pending");
 }
 
+/// Spec: S49
 #[test]
-fn s49_the_preconditions_of_a_removal_hold_after_the_failover() {
+fn the_preconditions_of_a_removal_hold_after_the_failover() {
     let mut cluster = SimulatedCluster::with_servers(3, 1);
     cluster.run(2.0);
     cluster.suspend("PRMR-b");
@@ -124,8 +128,9 @@ fn with_shards(replication_factor: Json, servers: &[&str]) -> SimulatedCluster {
     cluster
 }
 
+/// Spec: cluster-model.md §7.4
 #[test]
-fn c7_4_a_follower_in_sync_replaces_a_failed_leader() {
+fn a_follower_in_sync_replaces_a_failed_leader() {
     let mut cluster = with_shards(json!(2), &["PRMR-a", "PRMR-b"]);
     let version = cluster.agency.tree().number(paths::PLAN_VERSION).unwrap();
     cluster.suspend("PRMR-a");
@@ -159,8 +164,9 @@ fn c7_4_a_follower_in_sync_replaces_a_failed_leader() {
     cluster.until(|cluster| planned(cluster, "s6") == json!([servers[0], servers[2]]));
 }
 
+/// Spec: cluster-model.md §7.4
 #[test]
-fn c7_4_without_a_follower_in_sync_the_shard_waits_for_77_minutes() {
+fn without_a_follower_in_sync_the_shard_waits_for_77_minutes() {
     let mut cluster = with_shards(json!(2), &["PRMR-a", "PRMR-b"]);
     cluster
         .agency
@@ -175,8 +181,9 @@ fn c7_4_without_a_follower_in_sync_the_shard_waits_for_77_minutes() {
     assert_eq!(cluster.jobs("failedServer")[0].0, "Finished");
 }
 
+/// Spec: cluster-model.md §7.4
 #[test]
-fn c7_4_another_server_replaces_a_failed_follower() {
+fn another_server_replaces_a_failed_follower() {
     let mut cluster = with_shards(json!(2), &["PRMR-a", "PRMR-b"]);
     cluster.suspend("PRMR-b");
     cluster.until(|cluster| cluster.status("PRMR-b") == "FAILED");
@@ -202,8 +209,9 @@ fn states(cluster: &SimulatedCluster, kind: &str) -> Vec<&'static str> {
     cluster.jobs(kind).iter().map(|(state, _)| *state).collect()
 }
 
+/// Spec: cluster-model.md §7.4
 #[test]
-fn c7_4_without_a_free_server_the_failover_ends_and_add_follower_waits() {
+fn without_a_free_server_the_failover_ends_and_add_follower_waits() {
     for (server, kind, state) in [
         ("PRMR-a", "failedLeader", "Finished"),
         ("PRMR-b", "failedFollower", "Failed"),
@@ -224,8 +232,9 @@ fn c7_4_without_a_free_server_the_failover_ends_and_add_follower_waits() {
     }
 }
 
+/// Spec: cluster-model.md §7.4
 #[test]
-fn c7_4_the_replacement_of_a_follower_can_be_delayed() {
+fn the_replacement_of_a_follower_can_be_delayed() {
     let mut cluster = with_shards(json!(2), &["PRMR-a", "PRMR-b"]);
     cluster.agency.settings.delay_failed_follower = 30;
     cluster.agency.settings.delay_add_follower = 30;
@@ -238,8 +247,9 @@ fn c7_4_the_replacement_of_a_follower_can_be_delayed() {
     assert_ne!(planned(&cluster, "s6"), json!(["PRMR-a", "PRMR-b"]));
 }
 
+/// Spec: cluster-model.md §7.4
 #[test]
-fn c7_4_shards_with_one_copy_are_not_failed_over() {
+fn shards_with_one_copy_are_not_failed_over() {
     let mut cluster = with_shards(json!(1), &["PRMR-b"]);
     cluster.suspend("PRMR-b");
     cluster.until(|cluster| cluster.status("PRMR-b") == "FAILED");

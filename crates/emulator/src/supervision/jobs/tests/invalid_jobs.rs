@@ -4,8 +4,9 @@ use serde_json::{Map, Value as Json, json};
 
 use crate::supervision::tests::SimulatedCluster;
 
+/// Spec: cluster-model.md §7.1
 #[test]
-fn c7_1_invalid_jobs_fail_and_do_not_block_others() {
+fn invalid_jobs_fail_and_do_not_block_others() {
     for state in ["ToDo", "Pending"] {
         let mut cluster = SimulatedCluster::with_servers(3, 1);
         cluster.run(2.0);
@@ -76,8 +77,9 @@ fn count(cluster: &SimulatedCluster, state: &str) -> usize {
     tree.children(&format!("/arango/Target/{state}")).count()
 }
 
+/// Spec: cluster-model.md §7.1
 #[test]
-fn c7_1_a_job_that_lacks_a_key_its_type_requires_fails() {
+fn a_job_that_lacks_a_key_its_type_requires_fails() {
     for job in complete_jobs() {
         for key in job.as_object().unwrap().keys() {
             for state in ["ToDo", "Pending"] {
@@ -98,8 +100,9 @@ fn c7_1_a_job_that_lacks_a_key_its_type_requires_fails() {
     }
 }
 
+/// Spec: cluster-model.md §7.1
 #[test]
-fn c7_1_jobs_of_unknown_type_are_ignored() {
+fn jobs_of_unknown_type_are_ignored() {
     let mut cluster = SimulatedCluster::with_servers(2, 1);
     let job = json!({"type": "brewTea", "jobId": "1"});
     cluster.agency.set("/arango/Target/ToDo/1", job.clone());
@@ -155,8 +158,9 @@ fn invalid_values_in_jobs_and_locks_are_ignored() {
     }
 }
 
+/// Spec: cluster-model.md §7.4
 #[test]
-fn c7_4_of_more_than_1000_jobs_some_are_drawn_until_all_had_their_turn() {
+fn of_more_than_1000_jobs_some_are_drawn_until_all_had_their_turn() {
     let mut cluster = SimulatedCluster::with_servers(2, 1);
     cluster.create_log(7, "PRMR-a", &["PRMR-a", "PRMR-b"]);
     cluster.run(1.0);
@@ -177,8 +181,9 @@ fn c7_4_of_more_than_1000_jobs_some_are_drawn_until_all_had_their_turn() {
     assert_eq!((count(&cluster, "ToDo"), count(&cluster, "Failed")), (0, 1500));
 }
 
+/// Spec: cluster-model.md §7.1
 #[test]
-fn c7_1_old_jobs_are_removed_above_a_maximum_number() {
+fn old_jobs_are_removed_above_a_maximum_number() {
     let mut cluster = SimulatedCluster::with_servers(2, 1);
     cluster.run(1.0);
     let time = agencysh_model::timestamp::timestamp(cluster.agency.now);

@@ -27,8 +27,9 @@ fn create_job(cluster: &mut SimulatedCluster, job: Json) {
     cluster.agency.set(&path, job);
 }
 
+/// Spec: S41
 #[test]
-fn s41_a_target_without_a_version_counts_as_the_first() {
+fn a_target_without_a_version_counts_as_the_first() {
     let mut cluster = cluster();
     cluster
         .agency
@@ -38,8 +39,9 @@ fn s41_a_target_without_a_version_counts_as_the_first() {
     assert_eq!(cluster.job("1").1["expectedVersion"], 2);
 }
 
+/// Spec: S42
 #[test]
-fn s42_operations_are_applied_in_their_order_and_in_one_step() {
+fn operations_are_applied_in_their_order_and_in_one_step() {
     let mut cluster = cluster();
     cluster.logs_converge = false;
     let operations = [
@@ -72,8 +74,9 @@ fn s42_operations_are_applied_in_their_order_and_in_one_step() {
     cluster.until(|cluster| cluster.job("1").0 == "Finished");
 }
 
+/// Spec: cluster-model.md §7.4
 #[test]
-fn c7_4_removing_the_target_leader_leaves_none_and_added_participants_keep_their_flags() {
+fn removing_the_target_leader_leaves_none_and_added_participants_keep_their_flags() {
     let mut cluster = cluster();
     let flags = json!({"forced": true, "allowedInQuorum": true, "allowedAsLeader": true});
     cluster.agency.set(
@@ -89,8 +92,9 @@ fn c7_4_removing_the_target_leader_leaves_none_and_added_participants_keep_their
     assert_eq!(target["participants"]["PRMR-b"], flags);
 }
 
+/// Spec: S13
 #[test]
-fn s13_a_job_for_a_log_that_cannot_be_read_waits() {
+fn a_job_for_a_log_that_cannot_be_read_waits() {
     let mut cluster = cluster();
     cluster.agency.set(
         &format!("{}/config/replicationFactor", paths::target_log("d", "7")),
@@ -106,8 +110,9 @@ fn s13_a_job_for_a_log_that_cannot_be_read_waits() {
     cluster.until(|cluster| cluster.job("1").0 == "Finished");
 }
 
+/// Spec: S45
 #[test]
-fn s45_the_previous_leader_gets_the_leadership_back_if_requested() {
+fn the_previous_leader_gets_the_leadership_back_if_requested() {
     let mut cluster = cluster();
     let mut job = reconfigure("1", &[("set-leader", "PRMR-b")]);
     job["undoSetLeader"] = json!(true);
@@ -146,8 +151,9 @@ fn has_undo_entry(cluster: &SimulatedCluster) -> bool {
     cluster.agency.tree().has("/arango/Target/ReturnLeadership/7")
 }
 
+/// Spec: cluster-model.md §7.4
 #[test]
-fn c7_4_an_undo_entry_goes_when_its_time_is_over_or_there_is_nothing_to_return() {
+fn an_undo_entry_goes_when_its_time_is_over_or_there_is_nothing_to_return() {
     let mut cluster = with_undo_entry();
     cluster.step(10.0, 1190.0);
     assert!(has_undo_entry(&cluster));
@@ -190,8 +196,9 @@ fn move_shard(id: &str, from: &str, to: &str, is_leader: bool) -> Json {
         "isLeader": is_leader, "remainsFollower": false, "tryUndo": false})
 }
 
+/// Spec: cluster-model.md §7.4
 #[test]
-fn c7_4_a_shard_with_a_log_moves_to_a_new_server() {
+fn a_shard_with_a_log_moves_to_a_new_server() {
     let mut cluster = with_collection(cluster());
     cluster.logs_converge = false;
     create_job(&mut cluster, move_shard("1", "PRMR-a", "PRMR-d", true));
@@ -221,8 +228,9 @@ fn c7_4_a_shard_with_a_log_moves_to_a_new_server() {
     assert!(cluster.agency.get("/arango/Target/ReturnLeadership").is_none());
 }
 
+/// Spec: cluster-model.md §7.4
 #[test]
-fn c7_4_leader_and_follower_of_a_log_change_places_and_change_back() {
+fn leader_and_follower_of_a_log_change_places_and_change_back() {
     let mut cluster = with_collection(cluster());
     let mut job = move_shard("1", "PRMR-a", "PRMR-b", true);
     job["tryUndo"] = json!(true);
@@ -245,8 +253,9 @@ fn c7_4_leader_and_follower_of_a_log_change_places_and_change_back() {
     cluster.until(|cluster| !cluster.agency.tree().has("/arango/Target/ReturnLeadership/s22"));
 }
 
+/// Spec: cluster-model.md §7.4
 #[test]
-fn c7_4_a_move_that_makes_no_sense_fails_and_one_that_cannot_begin_waits() {
+fn a_move_that_makes_no_sense_fails_and_one_that_cannot_begin_waits() {
     for (from, to, is_leader, state) in [
         ("PRMR-a", "PRMR-a", true, "ToDo"),
         ("PRMR-a", "PRMR-b", false, "Failed"),
@@ -279,8 +288,9 @@ fn c7_4_a_move_that_makes_no_sense_fails_and_one_that_cannot_begin_waits() {
     assert_eq!(cluster.job("1").0, "Failed");
 }
 
+/// Spec: cluster-model.md §7.1
 #[test]
-fn c7_1_a_move_is_given_up_on_request() {
+fn a_move_is_given_up_on_request() {
     let mut cluster = with_collection(cluster());
     cluster.logs_converge = false;
     create_job(&mut cluster, move_shard("1", "PRMR-a", "PRMR-d", true));

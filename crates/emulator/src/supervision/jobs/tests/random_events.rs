@@ -190,8 +190,9 @@ fn run_rounds(
     }
 }
 
+/// Spec: cluster-model.md §7.1
 #[test]
-fn c7_1_jobs_end_and_release_their_locks_after_random_events() {
+fn jobs_end_and_release_their_locks_after_random_events() {
     let mut ends: BTreeSet<(String, &str)> = BTreeSet::new();
     for seed in 0..3 {
         let mut random = StdRng::seed_from_u64(seed);

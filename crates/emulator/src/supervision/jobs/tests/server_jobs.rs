@@ -29,8 +29,9 @@ fn list(cluster: &SimulatedCluster, name: &str) -> Json {
     cluster.agency.get(&format!("/arango/Target/{name}")).unwrap()
 }
 
+/// Spec: S45
 #[test]
-fn s45_without_undo_nothing_returns_and_leaders_by_plan_resign_too() {
+fn without_undo_nothing_returns_and_leaders_by_plan_resign_too() {
     let mut cluster = cluster();
     cluster.agency.delete("/arango/Target/ReplicatedLogs/d/7/leader");
     cluster.agency.set(
@@ -47,8 +48,9 @@ fn s45_without_undo_nothing_returns_and_leaders_by_plan_resign_too() {
     assert_eq!(cluster.jobs("reconfigureReplicatedLog").len(), 2);
 }
 
+/// Spec: S45
 #[test]
-fn s45_resigning_takes_a_day_at_most() {
+fn resigning_takes_a_day_at_most() {
     let mut cluster = cluster();
     cluster.logs_converge = false;
     create_job(&mut cluster, "1", "resignLeadership", "PRMR-a");
@@ -62,8 +64,9 @@ fn s45_resigning_takes_a_day_at_most() {
     assert_eq!(cluster.agency.get("/arango/Supervision/DBServers"), Some(json!({})));
 }
 
+/// Spec: cluster-model.md §7.4
 #[test]
-fn c7_4_logs_without_another_healthy_participant_are_left_alone() {
+fn logs_without_another_healthy_participant_are_left_alone() {
     let mut cluster = cluster();
     cluster.create_log(11, "PRMR-d", &["PRMR-d"]);
     cluster.suspend("PRMR-b");
@@ -76,8 +79,9 @@ fn c7_4_logs_without_another_healthy_participant_are_left_alone() {
     assert_eq!(list(&cluster, "CleanedServers"), json!(["PRMR-d"]));
 }
 
+/// Spec: cluster-model.md §7.4
 #[test]
-fn c7_4_only_logs_of_databases_with_collections_are_touched() {
+fn only_logs_of_databases_with_collections_are_touched() {
     let mut cluster = cluster();
     cluster.agency.delete("/arango/Plan/Collections/d");
     create_job(&mut cluster, "1", "cleanOutServer", "PRMR-a");
@@ -85,8 +89,9 @@ fn c7_4_only_logs_of_databases_with_collections_are_touched() {
     assert!(participants(&cluster, 7).contains(&"PRMR-a".to_owned()));
 }
 
+/// Spec: cluster-model.md §7.4
 #[test]
-fn c7_4_the_last_server_stays_and_so_does_one_that_a_replication_factor_needs() {
+fn the_last_server_stays_and_so_does_one_that_a_replication_factor_needs() {
     let mut cluster = SimulatedCluster::with_servers(1, 1);
     cluster.run(2.0);
     create_job(&mut cluster, "1", "cleanOutServer", "PRMR-a");
@@ -106,8 +111,9 @@ fn c7_4_the_last_server_stays_and_so_does_one_that_a_replication_factor_needs() 
     assert_eq!((cluster.job("1").0, cluster.job("2").0), ("Failed", "Finished"));
 }
 
+/// Spec: cluster-model.md §7.1
 #[test]
-fn c7_1_a_clean_out_is_given_up_on_request_with_all_its_parts() {
+fn a_clean_out_is_given_up_on_request_with_all_its_parts() {
     let mut cluster = cluster();
     cluster.logs_converge = false;
     create_job(&mut cluster, "1", "cleanOutServer", "PRMR-a");
@@ -127,8 +133,9 @@ fn c7_1_a_clean_out_is_given_up_on_request_with_all_its_parts() {
     assert_eq!(cluster.agency.get("/arango/Supervision/DBServers"), Some(json!({})));
 }
 
+/// Spec: cluster-model.md §7.4
 #[test]
-fn c7_4_a_clean_out_fails_when_a_part_of_it_does() {
+fn a_clean_out_fails_when_a_part_of_it_does() {
     let mut cluster = cluster();
     cluster.logs_converge = false;
     create_job(&mut cluster, "1", "cleanOutServer", "PRMR-a");
@@ -144,8 +151,9 @@ fn c7_4_a_clean_out_fails_when_a_part_of_it_does() {
     assert_eq!(cluster.agency.get("/arango/Supervision/DBServers"), Some(json!({})));
 }
 
+/// Spec: cluster-model.md §7.4
 #[test]
-fn c7_4_a_server_that_fails_while_it_is_cleaned_out_is_failed_over() {
+fn a_server_that_fails_while_it_is_cleaned_out_is_failed_over() {
     let mut cluster = cluster();
     cluster.logs_converge = false;
     create_job(&mut cluster, "1", "cleanOutServer", "PRMR-a");

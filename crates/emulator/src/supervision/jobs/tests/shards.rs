@@ -63,8 +63,9 @@ fn move_shard(cluster: &mut SimulatedCluster, from: &str, to: &str, is_leader: b
     cluster.agency.set("/arango/Target/ToDo/1", job);
 }
 
+/// Spec: cluster-model.md §7.4
 #[test]
-fn c7_4_a_leader_moves_and_followers_of_the_collection_with_it() {
+fn a_leader_moves_and_followers_of_the_collection_with_it() {
     let mut cluster = cluster(2, &["PRMR-a", "PRMR-b"]);
     move_shard(&mut cluster, "PRMR-a", "PRMR-c", true);
     assert_eq!(
@@ -83,8 +84,9 @@ fn c7_4_a_leader_moves_and_followers_of_the_collection_with_it() {
     assert!(cluster.jobs("removeFollower").is_empty() && cluster.jobs("addFollower").is_empty());
 }
 
+/// Spec: cluster-model.md §7.1
 #[test]
-fn c7_1_a_move_that_is_given_up_leaves_the_shard_as_it_was() {
+fn a_move_that_is_given_up_leaves_the_shard_as_it_was() {
     let mut cluster = cluster(2, &["PRMR-a", "PRMR-b"]);
     move_shard(&mut cluster, "PRMR-a", "PRMR-c", true);
     plans(&mut cluster, 1);
@@ -98,8 +100,9 @@ fn c7_1_a_move_that_is_given_up_leaves_the_shard_as_it_was() {
     assert_eq!(planned(&cluster, 7, "s8"), json!(["PRMR-a", "PRMR-b"]));
 }
 
+/// Spec: cluster-model.md §7.4
 #[test]
-fn c7_4_moves_of_shards_that_make_no_sense_fail() {
+fn moves_of_shards_that_make_no_sense_fail() {
     for (from, to, is_leader) in [
         ("PRMR-c", "PRMR-d", false),
         ("PRMR-b", "PRMR-d", true),
@@ -120,8 +123,9 @@ fn c7_4_moves_of_shards_that_make_no_sense_fail() {
     assert_eq!(cluster.job("1").0, "Failed");
 }
 
+/// Spec: cluster-model.md §7.4
 #[test]
-fn c7_4_as_many_followers_are_added_as_are_missing() {
+fn as_many_followers_are_added_as_are_missing() {
     let mut cluster = cluster(3, &["PRMR-a"]);
     plans(&mut cluster, 6);
     assert_eq!(planned(&cluster, 5, "s6").as_array().unwrap().len(), 3);
@@ -137,8 +141,9 @@ fn c7_4_as_many_followers_are_added_as_are_missing() {
     assert_eq!(cluster.jobs("addFollower").len(), 2);
 }
 
+/// Spec: cluster-model.md §7.4
 #[test]
-fn c7_4_as_many_followers_are_removed_as_are_too_many() {
+fn as_many_followers_are_removed_as_are_too_many() {
     let mut cluster = cluster(2, &["PRMR-a", "PRMR-b", "PRMR-c", "PRMR-d"]);
     plans(&mut cluster, 4);
     assert_eq!(planned(&cluster, 5, "s6"), json!(["PRMR-a", "PRMR-b"]));
@@ -146,8 +151,9 @@ fn c7_4_as_many_followers_are_removed_as_are_too_many() {
     assert_eq!((jobs.len(), jobs[0].0), (1, "Finished"));
 }
 
+/// Spec: cluster-model.md §7.4
 #[test]
-fn c7_4_no_more_than_50_such_jobs_wait_and_collections_with_logs_have_none() {
+fn no_more_than_50_such_jobs_wait_and_collections_with_logs_have_none() {
     let mut cluster = SimulatedCluster::with_servers(3, 1);
     let shards: serde_json::Map<String, Json> = (0..80).map(|n| (format!("s{n}"), json!(["PRMR-a"]))).collect();
     cluster.agency.set(
@@ -180,8 +186,9 @@ fn c7_4_no_more_than_50_such_jobs_wait_and_collections_with_logs_have_none() {
     assert!(done >= 50, "{done}");
 }
 
+/// Spec: cluster-model.md §3.5
 #[test]
-fn c3_5_a_server_in_maintenance_counts_for_the_replication_factor() {
+fn a_server_in_maintenance_counts_for_the_replication_factor() {
     let mut cluster = cluster(2, &["PRMR-a", "PRMR-b"]);
     cluster.agency.set(
         "/arango/Target/MaintenanceDBServers/PRMR-b",
@@ -194,8 +201,9 @@ fn c3_5_a_server_in_maintenance_counts_for_the_replication_factor() {
     assert_eq!(planned(&cluster, 5, "s6"), json!(["PRMR-a", "PRMR-b"]));
 }
 
+/// Spec: S46
 #[test]
-fn s46_shards_without_logs_leave_a_server_that_is_cleaned_out() {
+fn shards_without_logs_leave_a_server_that_is_cleaned_out() {
     let mut cluster = cluster(2, &["PRMR-a", "PRMR-b"]);
     let job = json!({"type": "cleanOutServer", "jobId": "9", "creator": "x", "server": "PRMR-a"});
     cluster.agency.set("/arango/Target/ToDo/9", job);
@@ -206,8 +214,9 @@ fn s46_shards_without_logs_leave_a_server_that_is_cleaned_out() {
     assert!(!servers.as_array().unwrap().contains(&json!("PRMR-a")));
 }
 
+/// Spec: S45
 #[test]
-fn s45_a_server_resigns_the_leadership_of_shards_without_logs() {
+fn a_server_resigns_the_leadership_of_shards_without_logs() {
     let mut cluster = cluster(2, &["PRMR-a", "PRMR-b"]);
     let job = json!({"type": "resignLeadership", "jobId": "9", "creator": "x", "server": "PRMR-a"});
     cluster.agency.set("/arango/Target/ToDo/9", job);
@@ -241,8 +250,9 @@ fn leader_after_failover(candidates_of_s6: &[&str], candidates_of_s8: &[&str]) -
     leader(&cluster)
 }
 
+/// Spec: cluster-model.md §7.4
 #[test]
-fn c7_4_a_failover_chooses_among_the_servers_that_hold_every_write_of_the_group() {
+fn a_failover_chooses_among_the_servers_that_hold_every_write_of_the_group() {
     let all = ["PRMR-a", "PRMR-b", "PRMR-c"];
     assert_eq!(leader_after_failover(&all, &["PRMR-a", "PRMR-c"]), "PRMR-c");
     assert_eq!(leader_after_failover(&["PRMR-a", "PRMR-b"], &all), "PRMR-b");
@@ -262,8 +272,9 @@ fn report(cluster: &mut SimulatedCluster, servers: &[&str], candidates: &[&str])
     }
 }
 
+/// Spec: DS51
 #[test]
-fn ds51_a_shard_does_not_move_to_a_candidate_that_is_not_planned() {
+fn a_shard_does_not_move_to_a_candidate_that_is_not_planned() {
     let mut cluster = cluster(2, &["PRMR-a", "PRMR-b"]);
     let candidates = json!(["PRMR-a", "PRMR-b", "PRMR-c"]);
     cluster.agency.set(
@@ -278,8 +289,9 @@ fn ds51_a_shard_does_not_move_to_a_candidate_that_is_not_planned() {
     assert_eq!(planned(&cluster, 5, "s6"), json!(["PRMR-a", "PRMR-b"]));
 }
 
+/// Spec: DS51
 #[test]
-fn ds51_a_candidate_that_is_not_planned_is_not_added_as_a_follower() {
+fn a_candidate_that_is_not_planned_is_not_added_as_a_follower() {
     let mut cluster = cluster(2, &["PRMR-a", "PRMR-b"]);
     report(
         &mut cluster,
@@ -297,8 +309,9 @@ fn ds51_a_candidate_that_is_not_planned_is_not_added_as_a_follower() {
     assert_eq!(planned(&cluster, 5, "s6"), json!(["PRMR-a", "PRMR-b", "PRMR-d"]));
 }
 
+/// Spec: DS53
 #[test]
-fn ds53_a_cancelled_change_of_the_leader_keeps_the_follower() {
+fn a_cancelled_change_of_the_leader_keeps_the_follower() {
     let mut cluster = cluster(2, &["PRMR-a", "PRMR-b"]);
     move_shard(&mut cluster, "PRMR-a", "PRMR-b", true);
     cluster.run(1.0);
@@ -313,8 +326,9 @@ fn ds53_a_cancelled_change_of_the_leader_keeps_the_follower() {
     assert!(cluster.jobs("addFollower").is_empty());
 }
 
+/// Spec: DS49
 #[test]
-fn ds49_a_move_waits_for_its_new_server_but_not_for_a_failed_follower() {
+fn a_move_waits_for_its_new_server_but_not_for_a_failed_follower() {
     let mut cluster = cluster(3, &["PRMR-a", "PRMR-b", "PRMR-c"]);
     move_shard(&mut cluster, "PRMR-b", "PRMR-d", false);
     cluster.suspend("PRMR-c");
@@ -327,8 +341,9 @@ fn ds49_a_move_waits_for_its_new_server_but_not_for_a_failed_follower() {
     assert_eq!(cluster.job("1").0, "Finished");
 }
 
+/// Spec: DS52
 #[test]
-fn ds52_a_new_leader_that_fails_before_it_takes_over_is_replaced() {
+fn a_new_leader_that_fails_before_it_takes_over_is_replaced() {
     let mut cluster = cluster(3, &["PRMR-a", "PRMR-b", "PRMR-c"]);
     cluster.suspend("PRMR-a");
     cluster.until(|cluster| leader(cluster) != "PRMR-a");
@@ -340,8 +355,9 @@ fn ds52_a_new_leader_that_fails_before_it_takes_over_is_replaced() {
     assert_eq!(leader(&cluster), if second == "PRMR-b" { "PRMR-c" } else { "PRMR-b" });
 }
 
+/// Spec: cluster-model.md §7.4
 #[test]
-fn c7_4_a_satellite_collection_leaves_a_server_that_was_cleaned_out() {
+fn a_satellite_collection_leaves_a_server_that_was_cleaned_out() {
     let mut cluster = cluster(0, &["PRMR-a", "PRMR-b", "PRMR-c", "PRMR-d"]);
     cluster.agency.set("/arango/Target/CleanedServers", json!(["PRMR-b"]));
     cluster.until(|cluster| planned(cluster, 7, "s8") == json!(["PRMR-a", "PRMR-c", "PRMR-d"]));

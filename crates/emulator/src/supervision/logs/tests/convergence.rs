@@ -20,8 +20,9 @@ fn converged(version: u64) -> Option<LogAction> {
     Some(LogAction::ConvergedToTarget { version })
 }
 
+/// Spec: S6
 #[test]
-fn s6_a_converged_log_reports_the_version_of_its_target() {
+fn a_converged_log_reports_the_version_of_its_target() {
     let mut case = versioned();
     assert_eq!(case.action(), converged(4));
     assert_eq!(case.supervision_after().target_version, Some(4));
@@ -37,8 +38,9 @@ fn s6_a_converged_log_reports_the_version_of_its_target() {
     case.assert_reports(&[]);
 }
 
+/// Spec: cluster-model.md §4.10
 #[test]
-fn c4_10_a_log_that_is_not_settled_does_not_converge() {
+fn a_log_that_is_not_settled_does_not_converge() {
     let cases: [Change; 5] = [
         ("no leader has reported", |case| case.current().leader = None),
         ("nothing is committed", Case::begin_generation),
@@ -59,8 +61,9 @@ fn c4_10_a_log_that_is_not_settled_does_not_converge() {
     }
 }
 
+/// Spec: cluster-model.md §4.10
 #[test]
-fn c4_10_conditions_that_convergence_ignores() {
+fn conditions_that_convergence_ignores() {
     let cases: [Change; 4] = [
         ("a leader of another term that has established itself", |case| {
             case.current().leader.as_mut().unwrap().term = 2;
@@ -85,8 +88,9 @@ fn c4_10_conditions_that_convergence_ignores() {
     }
 }
 
+/// Spec: cluster-model.md §4.10
 #[test]
-fn c4_10_no_convergence_without_a_planned_leader() {
+fn no_convergence_without_a_planned_leader() {
     let mut case = versioned();
     case.plan().current_term = Some(LogTerm { term: 3, leader: None });
     case.config().config.effective_write_concern = 1;
@@ -98,8 +102,9 @@ fn c4_10_no_convergence_without_a_planned_leader() {
     assert_eq!(case.decide(), Decision::default());
 }
 
+/// Spec: cluster-model.md §4.10
 #[test]
-fn c4_10_earlier_reports_stay_when_the_log_converges() {
+fn earlier_reports_stay_when_the_log_converges() {
     let mut case = versioned();
     case.target.leader = Some("x".into());
     let decision = case.decide();
@@ -107,16 +112,18 @@ fn c4_10_earlier_reports_stay_when_the_log_converges() {
     assert_eq!(decision.reports, [StatusReport::TargetLeaderInvalid]);
 }
 
+/// Spec: cluster-model.md §4.10
 #[test]
-fn c4_10_a_log_has_not_converged_while_it_waits() {
+fn a_log_has_not_converged_while_it_waits() {
     let mut case = versioned();
     case.target.participants.remove("c");
     case.begin_generation();
     case.assert_reports(&[StatusReport::WaitingForConfigCommitted]);
 }
 
+/// Spec: S42
 #[test]
-fn s42_a_log_waits_for_the_status_of_its_target_leader() {
+fn a_log_waits_for_the_status_of_its_target_leader() {
     let mut case = versioned();
     case.target.leader = Some("b".into());
     let status = case.status("b").clone();

@@ -7,8 +7,9 @@ use agencysh_model::LogPlanConfig;
 use super::case::{Case, leader, plain};
 use crate::supervision::logs::action::StatusReport;
 
+/// Spec: S8
 #[test]
-fn s8_no_log_is_planned_with_fewer_participants_than_write_concern_minus_one() {
+fn no_log_is_planned_with_fewer_participants_than_write_concern_minus_one() {
     for (ids, write_concern, planned) in [
         (&["a"][..], 3, false),
         (&["a", "b"], 4, false),
@@ -26,8 +27,9 @@ fn s8_no_log_is_planned_with_fewer_participants_than_write_concern_minus_one() {
     }
 }
 
+/// Spec: cluster-model.md §4.5
 #[test]
-fn c4_5_a_log_without_participants_is_planned_if_one_server_would_do() {
+fn a_log_without_participants_is_planned_if_one_server_would_do() {
     let mut case = Case::unplanned(&["a"]);
     case.target.participants.clear();
     case.target.config.write_concern = 1;
@@ -35,8 +37,9 @@ fn c4_5_a_log_without_participants_is_planned_if_one_server_would_do() {
     assert_eq!((plan.term(), plan.leader()), (Some(1), None));
 }
 
+/// Spec: S4
 #[test]
-fn s4_the_first_plan_has_term_1_generation_1_and_the_owner_target() {
+fn the_first_plan_has_term_1_generation_1_and_the_owner_target() {
     let mut case = Case::unplanned(&["a", "b", "c"]);
     case.target.owner = Some("script".to_owned());
     case.target_flags("b").allowed_in_quorum = false;
@@ -57,8 +60,9 @@ fn s4_the_first_plan_has_term_1_generation_1_and_the_owner_target() {
     );
 }
 
+/// Spec: cluster-model.md §4.4
 #[test]
-fn c4_4_the_first_effective_write_concern_counts_healthy_participants() {
+fn the_first_effective_write_concern_counts_healthy_participants() {
     // The columns are write concern, soft write concern, failed servers and effective write concern.
     for (write_concern, soft, failed, effective) in [
         (2, Some(3), 0, 3),
@@ -86,8 +90,9 @@ fn c4_4_the_first_effective_write_concern_counts_healthy_participants() {
     }
 }
 
+/// Spec: S5
 #[test]
-fn s5_the_target_leader_is_the_first_leader_whatever_its_flags_and_health() {
+fn the_target_leader_is_the_first_leader_whatever_its_flags_and_health() {
     let mut case = Case::unplanned(&["a", "b", "c"]);
     case.target.leader = Some("b".into());
     case.target_flags("b").allowed_as_leader = false;
@@ -99,15 +104,17 @@ fn s5_the_target_leader_is_the_first_leader_whatever_its_flags_and_health() {
     assert_eq!(case.plan_after().leader(), Some(&leader("b", 9)));
 }
 
+/// Spec: S9
 #[test]
-fn s9_an_unknown_target_leader_means_no_leader() {
+fn an_unknown_target_leader_means_no_leader() {
     let mut case = Case::unplanned(&["a", "b", "c"]);
     case.target.leader = Some("x".into());
     assert_eq!(case.plan_after().leader(), None);
 }
 
+/// Spec: cluster-model.md §4.5
 #[test]
-fn c4_5_without_a_target_leader_the_log_id_decides_among_eligible_servers() {
+fn without_a_target_leader_the_log_id_decides_among_eligible_servers() {
     for (id, chosen) in [(0, "a"), (7, "b"), (8, "c"), (u64::MAX, "a")] {
         let mut case = Case::unplanned(&["a", "b", "c"]);
         case.target.id = id;

@@ -33,8 +33,9 @@ fn election(case: &Case) -> Json {
     Json::from(reports[0].entry().detail)["election"].clone()
 }
 
+/// Spec: S16
 #[test]
-fn s16_a_term_without_leader_ends_with_an_election_and_a_new_generation() {
+fn a_term_without_leader_ends_with_an_election_and_a_new_generation() {
     let case = Case::leaderless(&["a", "b", "c"]);
     let plan = case.plan_after();
     assert_eq!((plan.term(), plan.participants_config.generation), (Some(4), 6));
@@ -42,8 +43,9 @@ fn s16_a_term_without_leader_ends_with_an_election_and_a_new_generation() {
     assert_eq!(elected(&case), ["a", "b", "c"]);
 }
 
+/// Spec: cluster-model.md §4.6
 #[test]
-fn c4_6_the_elected_incarnation_is_the_one_that_the_server_reported() {
+fn the_elected_incarnation_is_the_one_that_the_server_reported() {
     let mut case = Case::leaderless(&["a", "b", "c"]);
     for id in ["a", "c"] {
         case.planned_flags(id).allowed_as_leader = false;
@@ -55,8 +57,9 @@ fn c4_6_the_elected_incarnation_is_the_one_that_the_server_reported() {
     assert_eq!(case.plan_after().leader(), Some(&leader("b", 4)));
 }
 
+/// Spec: cluster-model.md §4.6
 #[test]
-fn c4_6_impossible_when_the_assumed_write_concern_exceeds_the_participants() {
+fn impossible_when_the_assumed_write_concern_exceeds_the_participants() {
     for (assumed, impossible) in [(3, false), (4, true), (5, true), (u64::MAX, true)] {
         let mut case = Case::leaderless(&["a", "b", "c"]);
         case.supervision().assumed_write_concern = assumed;
@@ -70,8 +73,9 @@ fn c4_6_impossible_when_the_assumed_write_concern_exceeds_the_participants() {
     }
 }
 
+/// Spec: S18
 #[test]
-fn s18_each_verdict_has_its_code_and_the_first_that_applies_counts() {
+fn each_verdict_has_its_code_and_the_first_that_applies_counts() {
     let mut case = Case::leaderless(&["a", "b", "c", "d", "e", "f"]);
     case.fail("a");
     case.planned_flags("a").allowed_as_leader = false;
@@ -103,8 +107,9 @@ fn s18_each_verdict_has_its_code_and_the_first_that_applies_counts() {
     assert_eq!(election["participantsAttending"], json!(2));
 }
 
+/// Spec: cluster-model.md §4.6
 #[test]
-fn c4_6_quorum_flags_do_not_matter() {
+fn quorum_flags_do_not_matter() {
     let mut case = Case::leaderless(&["a", "b", "c"]);
     for id in ["a", "b", "c"] {
         case.planned_flags(id).allowed_in_quorum = false;
@@ -113,8 +118,9 @@ fn c4_6_quorum_flags_do_not_matter() {
     assert_eq!(elected(&case), ["a", "b", "c"]);
 }
 
+/// Spec: S18
 #[test]
-fn s18_only_servers_with_the_newest_entry_are_electable_and_the_term_counts_first() {
+fn only_servers_with_the_newest_entry_are_electable_and_the_term_counts_first() {
     for (spearheads, expected) in [
         ([(2, 7), (2, 8), (2, 8)], vec!["b", "c"]),
         ([(2, 7), (1, 9), (2, 6)], vec!["a"]),
@@ -136,8 +142,9 @@ fn s18_only_servers_with_the_newest_entry_are_electable_and_the_term_counts_firs
     assert_eq!(election(&case)["bestTermIndex"], json!({"term": 2, "index": 7}));
 }
 
+/// Spec: cluster-model.md §4.6
 #[test]
-fn c4_6_no_participant_has_confirmed_a_new_term() {
+fn no_participant_has_confirmed_a_new_term() {
     let mut case = Case::leaderless(&["a", "b", "c"]);
     for id in ["a", "b", "c"] {
         case.status(id).term = 2;
@@ -145,8 +152,9 @@ fn c4_6_no_participant_has_confirmed_a_new_term() {
     case.assert_reports(&[StatusReport::LeaderElectionOutOfBounds]);
 }
 
+/// Spec: S28
 #[test]
-fn s28_votes_need_a_clean_server_or_all_participants() {
+fn votes_need_a_clean_server_or_all_participants() {
     // Two votes are required: three participants, an assumed write concern of 2.
     for (absent, rebooted, on_disk, success, voting) in [
         (&[][..], &[][..], false, true, 3),
@@ -185,8 +193,9 @@ fn s28_votes_need_a_clean_server_or_all_participants() {
     }
 }
 
+/// Spec: S28
 #[test]
-fn s28_a_log_that_never_committed_needs_all_participants() {
+fn a_log_that_never_committed_needs_all_participants() {
     let mut case = Case::leaderless(&["a", "b", "c"]);
     case.current().safe_reboot_ids = None;
     assert_eq!(elected(&case), ["a", "b", "c"]);
@@ -200,8 +209,9 @@ fn s28_a_log_that_never_committed_needs_all_participants() {
     assert_eq!(election(&case)["participantsVoting"], json!(0));
 }
 
+/// Spec: cluster-model.md §4.6
 #[test]
-fn c4_6_unclean_servers_do_not_vote_and_can_be_elected() {
+fn unclean_servers_do_not_vote_and_can_be_elected() {
     let mut case = Case::leaderless(&["a", "b", "c", "d"]);
     // Two votes are required: those of `b` and `c`.
     case.supervision().assumed_write_concern = 3;
@@ -213,8 +223,9 @@ fn c4_6_unclean_servers_do_not_vote_and_can_be_elected() {
     assert_eq!(election(&case)["participantsVoting"], json!(2));
 }
 
+/// Spec: S29
 #[test]
-fn s29_with_a_write_concern_of_all_one_vote_is_enough() {
+fn with_a_write_concern_of_all_one_vote_is_enough() {
     let mut case = Case::leaderless(&["a", "b", "c"]);
     case.supervision().assumed_write_concern = 3;
     for id in ["a", "b"] {
@@ -225,8 +236,9 @@ fn s29_with_a_write_concern_of_all_one_vote_is_enough() {
     assert_eq!(election(&case)["participantsRequired"], json!(1));
 }
 
+/// Spec: cluster-model.md §4.5
 #[test]
-fn c4_5_an_election_adapts_the_write_concerns() {
+fn an_election_adapts_the_write_concerns() {
     // Each row has soft write concern, failed servers, planned and assumed before, and effective and assumed after.
     for (soft, failed, planned, assumed, effective, supervision) in [
         (2, 0, 2, 2, 2, 2),
@@ -249,8 +261,9 @@ fn c4_5_an_election_adapts_the_write_concerns() {
     }
 }
 
+/// Spec: S19
 #[test]
-fn s19_a_log_without_leader_is_not_changed_otherwise() {
+fn a_log_without_leader_is_not_changed_otherwise() {
     let mut case = Case::leaderless(&["a", "b", "c"]);
     for id in ["a", "b", "c"] {
         case.status(id).term = 2;
@@ -269,16 +282,18 @@ fn s19_a_log_without_leader_is_not_changed_otherwise() {
     );
 }
 
+/// Spec: S10
 #[test]
-fn s10_no_election_without_anything_that_the_supervision_keeps() {
+fn no_election_without_anything_that_the_supervision_keeps() {
     let mut case = Case::leaderless(&["a", "b", "c"]);
     case.current().supervision = None;
     case.begin_generation();
     case.assert_reports(&[]);
 }
 
+/// Spec: cluster-model.md §4.6
 #[test]
-fn c4_6_the_election_is_reported_completely() {
+fn the_election_is_reported_completely() {
     let mut case = Case::leaderless(&["a", "b"]);
     case.fail("a");
     case.status("a").term = 2;

@@ -15,8 +15,9 @@ fn empty_term(cluster: &mut Cluster) {
     cluster.set("Plan", "currentTerm", json!({ "term": term }));
 }
 
+/// Spec: S28
 #[test]
-fn s28_of_two_followers_that_failed_one_after_the_other_the_first_is_clean() {
+fn of_two_followers_that_failed_one_after_the_other_the_first_is_clean() {
     for (resumed, elected) in [("b", true), ("c", false)] {
         let mut cluster = cluster();
         cluster.fail("b");

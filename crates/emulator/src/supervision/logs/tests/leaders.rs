@@ -16,8 +16,9 @@ fn forced(case: &Case) -> Option<String> {
     }
 }
 
+/// Spec: S25
 #[test]
-fn s25_a_leader_that_failed_gets_an_empty_term() {
+fn a_leader_that_failed_gets_an_empty_term() {
     let mut case = Case::settled(&["a", "b", "c"]);
     case.fail("a");
     assert_eq!(case.action(), Some(LogAction::WriteEmptyTerm { min_term: 3 }));
@@ -26,8 +27,9 @@ fn s25_a_leader_that_failed_gets_an_empty_term() {
     assert_eq!(plan.participants_config, *case.config());
 }
 
+/// Spec: S21
 #[test]
-fn s21_a_rebooted_or_unknown_leader_gets_an_empty_term() {
+fn a_rebooted_or_unknown_leader_gets_an_empty_term() {
     let mut case = Case::settled(&["a", "b", "c"]);
     case.server("a").reboot_id = 2;
     assert_eq!(case.action(), Some(LogAction::WriteEmptyTerm { min_term: 3 }));
@@ -43,8 +45,9 @@ fn s21_a_rebooted_or_unknown_leader_gets_an_empty_term() {
     case.assert_reports(&[]);
 }
 
+/// Spec: cluster-model.md §4.6
 #[test]
-fn c4_6_an_elected_incarnation_that_is_outdated_wastes_its_term() {
+fn an_elected_incarnation_that_is_outdated_wastes_its_term() {
     let mut case = Case::leaderless(&["a"]);
     case.supervision().assumed_write_concern = 1;
     case.server("a").reboot_id = 2;
@@ -53,8 +56,9 @@ fn c4_6_an_elected_incarnation_that_is_outdated_wastes_its_term() {
     assert_eq!(case.action(), Some(LogAction::WriteEmptyTerm { min_term: 4 }));
 }
 
+/// Spec: cluster-model.md §4.5
 #[test]
-fn c4_5_an_empty_term_is_newer_than_all_entries() {
+fn an_empty_term_is_newer_than_all_entries() {
     let mut case = Case::settled(&["a", "b", "c"]);
     case.fail("a");
     case.status("b").spearhead = TermIndex { term: 9, index: 1 };
@@ -68,8 +72,9 @@ fn c4_5_an_empty_term_is_newer_than_all_entries() {
     assert_eq!(case.plan_after().term(), Some(u64::MAX));
 }
 
+/// Spec: cluster-model.md §4.5
 #[test]
-fn c4_5_a_failed_leader_stays_while_the_state_of_the_log_is_unknown() {
+fn a_failed_leader_stays_while_the_state_of_the_log_is_unknown() {
     let mut case = Case::settled(&["a", "b", "c"]);
     case.fail("a");
     case.current = None;
@@ -84,8 +89,9 @@ fn requesting_b(change: fn(&mut Case)) -> Case {
     case
 }
 
+/// Spec: S15
 #[test]
-fn s15_the_reason_why_a_target_leader_is_ineligible_is_reported() {
+fn the_reason_why_a_target_leader_is_ineligible_is_reported() {
     requesting_b(|case| case.target.leader = Some("x".into())).assert_reports(&[StatusReport::TargetLeaderInvalid]);
     requesting_b(|case| case.fail("b")).assert_reports(&[StatusReport::TargetLeaderFailed]);
 
@@ -111,8 +117,9 @@ fn s15_the_reason_why_a_target_leader_is_ineligible_is_reported() {
     excluded.assert_reports(&[]);
 }
 
+/// Spec: S14
 #[test]
-fn s14_a_target_leader_is_forced_only_until_it_is_leader() {
+fn a_target_leader_is_forced_only_until_it_is_leader() {
     let mut case = Case::settled(&["a", "b", "c"]);
     case.target.leader = Some("b".into());
     assert_eq!(forced(&case).as_deref(), Some("b"));
@@ -138,8 +145,9 @@ fn s14_a_target_leader_is_forced_only_until_it_is_leader() {
     );
 }
 
+/// Spec: cluster-model.md §4.9
 #[test]
-fn c4_9_the_switch_is_to_the_present_incarnation() {
+fn the_switch_is_to_the_present_incarnation() {
     let mut case = Case::settled(&["a", "b", "c"]);
     case.target.leader = Some("b".into());
     case.planned_flags("b").forced = true;
@@ -152,8 +160,9 @@ fn c4_9_the_switch_is_to_the_present_incarnation() {
     assert_eq!(case.action(), Some(LogAction::SwitchLeader { leader: leader("b", 5) }));
 }
 
+/// Spec: S20
 #[test]
-fn s20_a_leader_that_is_excluded_stays() {
+fn a_leader_that_is_excluded_stays() {
     let mut case = Case::settled(&["a", "b", "c"]);
     case.target_flags("a").allowed_as_leader = false;
     let plan = case.plan_after();
@@ -186,8 +195,9 @@ fn candidates(case: &Case) -> Vec<String> {
     forced.into_iter().collect()
 }
 
+/// Spec: S34
 #[test]
-fn s34_another_participant_is_forced_to_replace_a_removed_leader() {
+fn another_participant_is_forced_to_replace_a_removed_leader() {
     let mut case = dropped();
     assert_eq!(candidates(&case), ["b", "c"]);
 
@@ -199,8 +209,9 @@ fn s34_another_participant_is_forced_to_replace_a_removed_leader() {
     case.assert_reports(&[StatusReport::WaitingForConfigCommitted]);
 }
 
+/// Spec: cluster-model.md §4.8
 #[test]
-fn c4_8_candidates_are_eligible_and_in_sync() {
+fn candidates_are_eligible_and_in_sync() {
     let mut case = dropped();
     case.planned_flags("b").allowed_as_leader = false;
     case.commit();
@@ -218,8 +229,9 @@ fn c4_8_candidates_are_eligible_and_in_sync() {
     assert_eq!(candidates(&case), ["c"]);
 }
 
+/// Spec: cluster-model.md §4.8
 #[test]
-fn c4_8_without_candidate_the_leader_stays_and_this_is_reported() {
+fn without_candidate_the_leader_stays_and_this_is_reported() {
     let mut case = dropped();
     for id in ["b", "c"] {
         case.planned_flags(id).allowed_as_leader = false;
@@ -229,8 +241,9 @@ fn c4_8_without_candidate_the_leader_stays_and_this_is_reported() {
     case.assert_reports(&[StatusReport::SwitchLeaderFailed]);
 }
 
+/// Spec: cluster-model.md §4.8
 #[test]
-fn c4_8_a_participant_that_is_not_in_target_is_no_candidate() {
+fn a_participant_that_is_not_in_target_is_no_candidate() {
     let mut case = Case::settled(&["b", "a", "c"]);
     for id in ["a", "b"] {
         case.target.participants.remove(id);
@@ -239,8 +252,9 @@ fn c4_8_a_participant_that_is_not_in_target_is_no_candidate() {
     assert_eq!(candidates(&case), ["c"]);
 }
 
+/// Spec: cluster-model.md §4.8
 #[test]
-fn c4_8_an_eligible_target_leader_becomes_leader() {
+fn an_eligible_target_leader_becomes_leader() {
     let mut case = dropped();
     case.target.leader = Some("c".into());
     assert_eq!(candidates(&case), ["c"]);
@@ -250,8 +264,9 @@ fn c4_8_an_eligible_target_leader_becomes_leader() {
     assert_eq!(candidates(&case), ["b"]);
 }
 
+/// Spec: cluster-model.md §4.8
 #[test]
-fn c4_8_a_dropped_leader_stays_while_no_leader_has_reported() {
+fn a_dropped_leader_stays_while_no_leader_has_reported() {
     let mut case = dropped();
     case.current().leader = None;
     case.assert_reports(&[]);

@@ -12,8 +12,9 @@ fn with_soft_write_concern(soft_write_concern: u64) -> Json {
     requested
 }
 
+/// Spec: S7
 #[test]
-fn s7_a_soft_write_concern_dips_until_the_servers_have_acknowledged() {
+fn a_soft_write_concern_dips_until_the_servers_have_acknowledged() {
     let mut cluster = Cluster::new(&SERVERS);
     cluster.set_target(with_soft_write_concern(3));
     cluster.round();
@@ -35,8 +36,9 @@ fn s7_a_soft_write_concern_dips_until_the_servers_have_acknowledged() {
     cluster.assert_established(&SERVERS);
 }
 
+/// Spec: S7
 #[test]
-fn s7_the_write_concern_dips_after_a_change_of_the_term_as_well() {
+fn the_write_concern_dips_after_a_change_of_the_term_as_well() {
     let mut cluster = Cluster::with_log(&SERVERS, with_soft_write_concern(3));
     let generation = cluster.generation();
     let term = cluster.term() + 1;
@@ -51,8 +53,9 @@ fn s7_the_write_concern_dips_after_a_change_of_the_term_as_well() {
     assert_eq!(cluster.generation(), generation + 2);
 }
 
+/// Spec: cluster-model.md §4.3
 #[test]
-fn c4_3_the_trace_drops_its_oldest_entries() {
+fn the_trace_drops_its_oldest_entries() {
     let mut cluster = Cluster::with_log(&SERVERS, target(&SERVERS));
     cluster.set("Target", "supervision/maxActionsTraceLength", json!(2));
     for version in 1..=4 {

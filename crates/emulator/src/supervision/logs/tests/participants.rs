@@ -30,8 +30,9 @@ fn removed(participant: &str) -> Option<LogAction> {
     })
 }
 
+/// Spec: S32
 #[test]
-fn s32_a_participant_is_added_with_its_flags_whether_or_not_anything_is_committed() {
+fn a_participant_is_added_with_its_flags_whether_or_not_anything_is_committed() {
     let mut case = Case::settled(&["a", "b", "c"]);
     case.begin_generation();
     let requested = ParticipantFlags {
@@ -50,16 +51,18 @@ fn s32_a_participant_is_added_with_its_flags_whether_or_not_anything_is_committe
     assert_eq!(plan.participants_config.participants, case.target.participants);
 }
 
+/// Spec: S33
 #[test]
-fn s33_a_participant_that_is_wanted_again_returns_to_the_quorum_before_another_leaves_it() {
+fn a_participant_that_is_wanted_again_returns_to_the_quorum_before_another_leaves_it() {
     let mut case = Case::settled(&["a", "b", "c"]);
     case.planned_flags("b").allowed_in_quorum = false;
     case.target.participants.remove("c");
     assert_eq!(case.action(), flags("b", ParticipantFlags::default()));
 }
 
+/// Spec: S33
 #[test]
-fn s33_a_follower_leaves_the_quorum_before_it_leaves() {
+fn a_follower_leaves_the_quorum_before_it_leaves() {
     let mut case = Case::settled(&["a", "b", "c"]);
     case.target.participants.remove("c");
     assert_eq!(case.action(), uncounted("c"));
@@ -76,8 +79,9 @@ fn s33_a_follower_leaves_the_quorum_before_it_leaves() {
     case.assert_reports(&[]);
 }
 
+/// Spec: cluster-model.md §4.7
 #[test]
-fn c4_7_nothing_is_removed_before_a_leader_has_committed_something() {
+fn nothing_is_removed_before_a_leader_has_committed_something() {
     let mut case = Case::settled(&["a", "b", "c"]);
     case.target.participants.remove("c");
     case.current().leader.as_mut().unwrap().committed_participants_config = None;
@@ -86,8 +90,9 @@ fn c4_7_nothing_is_removed_before_a_leader_has_committed_something() {
     case.assert_reports(&[]);
 }
 
+/// Spec: S33
 #[test]
-fn s33_a_participant_that_the_write_concern_needs_stays() {
+fn a_participant_that_the_write_concern_needs_stays() {
     let mut case = Case::settled(&["a", "b", "c"]);
     case.target.participants = plain(&["a"]);
     // `a` and `b` are enough
@@ -102,8 +107,9 @@ fn s33_a_participant_that_the_write_concern_needs_stays() {
     case.assert_reports(&[StatusReport::TargetNotEnoughParticipants]);
 }
 
+/// Spec: cluster-model.md §4.7
 #[test]
-fn c4_7_a_participant_rejoins_the_quorum_when_too_few_remain() {
+fn a_participant_rejoins_the_quorum_when_too_few_remain() {
     let mut case = Case::settled(&["a", "b", "c"]);
     case.target.participants.remove("c");
     let without = ParticipantFlags {
@@ -133,8 +139,9 @@ fn c4_7_a_participant_rejoins_the_quorum_when_too_few_remain() {
     case.assert_reports(&[StatusReport::TargetNotEnoughParticipants]);
 }
 
+/// Spec: cluster-model.md §4.7
 #[test]
-fn c4_7_a_soft_write_concern_keeps_a_leaving_participant_although_the_log_converges() {
+fn a_soft_write_concern_keeps_a_leaving_participant_although_the_log_converges() {
     let mut case = Case::settled(&["a", "b", "c"]);
     case.target.config.soft_write_concern = Some(3);
     case.config().config.effective_write_concern = 3;
@@ -155,8 +162,9 @@ fn c4_7_a_soft_write_concern_keeps_a_leaving_participant_although_the_log_conver
     assert_eq!(case.action(), uncounted("c"));
 }
 
+/// Spec: S35
 #[test]
-fn s35_participants_leave_one_after_another() {
+fn participants_leave_one_after_another() {
     let mut case = Case::settled(&["a", "b", "c", "d", "e"]);
     case.target.participants = plain(&["a", "b"]);
     let mut trace = Vec::new();
@@ -173,8 +181,9 @@ fn s35_participants_leave_one_after_another() {
     assert_eq!(trace, expected.collect::<Vec<_>>());
 }
 
+/// Spec: S35
 #[test]
-fn s35_the_leader_goes_when_another_one_has_reported() {
+fn the_leader_goes_when_another_one_has_reported() {
     let mut case = Case::settled(&["a", "b", "c", "d"]);
     case.target.participants = plain(&["b", "c"]);
     assert_eq!(case.action(), uncounted("d"));
@@ -191,8 +200,9 @@ fn s35_the_leader_goes_when_another_one_has_reported() {
     assert_eq!(case.action(), uncounted("a"));
 }
 
+/// Spec: S36
 #[test]
-fn s36_flags_that_differ_are_planned() {
+fn flags_that_differ_are_planned() {
     for requested in [
         ParticipantFlags {
             forced: true,
@@ -219,8 +229,9 @@ fn s36_flags_that_differ_are_planned() {
     }
 }
 
+/// Spec: S37
 #[test]
-fn s37_flags_that_a_script_planned_are_taken_back() {
+fn flags_that_a_script_planned_are_taken_back() {
     let mut case = Case::settled(&["a", "b", "c"]);
     case.planned_flags("b").allowed_as_leader = false;
     case.begin_generation();

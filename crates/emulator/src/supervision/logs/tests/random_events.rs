@@ -255,8 +255,9 @@ fn usable(cluster: &Cluster, health: &HealthMap) -> Option<Vec<String>> {
     Some(usable.map(|(id, _)| id.to_string()).collect())
 }
 
+/// Spec: S35
 #[test]
-fn s35_terms_increase_and_logs_converge_after_random_events() {
+fn terms_increase_and_logs_converge_after_random_events() {
     let mut seen = BTreeSet::new();
     for seed in 0..20 {
         let mut walk = Walk::new(seed);

@@ -228,8 +228,9 @@ fn errors_after_setting(cluster: &mut Cluster, path: &str, value: Json) -> usize
     })
 }
 
+/// Spec: S13
 #[test]
-fn s13_an_invalid_log_is_reported_once_and_skipped() {
+fn an_invalid_log_is_reported_once_and_skipped() {
     let mut cluster = Cluster::with_log(&["a", "b", "c"], target(&["a", "b", "c"]));
     let other = paths::target_log(DATABASE, "2");
     cluster.set("Target", "config/replicationFactor", json!(3));
@@ -300,8 +301,9 @@ fn a_target_with_the_id_of_another_log_is_skipped() {
     assert_eq!(cluster.get("Plan", ""), json!(null));
 }
 
+/// Spec: S11
 #[test]
-fn s11_only_logs_that_were_made_from_a_target_are_removed_without_one() {
+fn only_logs_that_were_made_from_a_target_are_removed_without_one() {
     let mut cluster = Cluster::with_log(&["a", "b", "c"], target(&["a", "b", "c"]));
     let planned = cluster.get("Plan", "");
     let mut foreign = planned.clone();

@@ -48,8 +48,9 @@ fn some_action() -> LogAction {
     }
 }
 
+/// Spec: cluster-model.md §4.5
 #[test]
-fn c4_5_each_action_writes_what_it_changes_and_bumps_those_versions() {
+fn each_action_writes_what_it_changes_and_bumps_those_versions() {
     let term = ["set P/currentTerm"].as_slice();
     let config = ["set P/participantsConfig"].as_slice();
     let assumed = "set C/supervision/assumedWriteConcern";
@@ -145,8 +146,9 @@ fn c4_5_each_action_writes_what_it_changes_and_bumps_those_versions() {
     }
 }
 
+/// Spec: cluster-model.md §4.5
 #[test]
-fn c4_5_a_new_log_is_written_in_one_transaction_if_there_is_none() {
+fn a_new_log_is_written_in_one_transaction_if_there_is_none() {
     let mut case = Case::unplanned(&["a", "b", "c"]);
     case.target.leader = Some("b".into());
     let transaction = only_transaction(&case, case.action(), vec![]);
@@ -173,16 +175,18 @@ fn c4_5_a_new_log_is_written_in_one_transaction_if_there_is_none() {
     assert_eq!(plan["owner"], json!("target"));
 }
 
+/// Spec: cluster-model.md §4.2
 #[test]
-fn c4_2_an_empty_term_has_no_leader_at_all() {
+fn an_empty_term_has_no_leader_at_all() {
     let case = Case::settled(&["a", "b", "c"]);
     let writes = written(&case, Some(LogAction::WriteEmptyTerm { min_term: 3 }), vec![]);
     let term = &writes[0].operations()[&format!("{PLAN}/currentTerm")]["new"];
     assert_eq!(*term, json!({"term": 4}));
 }
 
+/// Spec: cluster-model.md §4.5
 #[test]
-fn c4_5_the_trace_is_written_before_under_the_same_conditions() {
+fn the_trace_is_written_before_under_the_same_conditions() {
     let mut case = Case::settled(&["a", "b", "c"]);
     for (length, traced) in [(None, false), (Some(0), false), (Some(3), true)] {
         case.target.supervision = length.map(|max_actions_trace_length| TargetSupervision {
@@ -207,8 +211,9 @@ fn c4_5_the_trace_is_written_before_under_the_same_conditions() {
     }
 }
 
+/// Spec: cluster-model.md §4.5
 #[test]
-fn c4_5_descriptions_have_the_fields_of_the_protocol() {
+fn descriptions_have_the_fields_of_the_protocol() {
     let flags = ParticipantFlags {
         forced: true,
         ..ParticipantFlags::default()
@@ -294,8 +299,9 @@ fn c4_5_descriptions_have_the_fields_of_the_protocol() {
     assert_eq!(election["type"], json!("LeaderElectionAction"));
 }
 
+/// Spec: cluster-model.md §4.10
 #[test]
-fn c4_10_reports_are_written_when_they_differ_and_removed_when_there_are_none() {
+fn reports_are_written_when_they_differ_and_removed_when_there_are_none() {
     let mut case = Case::settled(&["a", "b", "c"]);
     let report = format!("{CURRENT}/supervision/StatusReport");
     let transaction = only_transaction(&case, None, vec![StatusReport::TargetLeaderFailed]);
@@ -330,8 +336,9 @@ fn c4_10_reports_are_written_when_they_differ_and_removed_when_there_are_none() 
     assert!(written(&case, None, vec![]).is_empty());
 }
 
+/// Spec: cluster-model.md §4.10
 #[test]
-fn c4_10_the_first_report_on_a_log_has_the_weakest_assumptions() {
+fn the_first_report_on_a_log_has_the_weakest_assumptions() {
     let mut case = Case::settled(&["a", "b", "c"]);
     case.current = None;
     assert!(written(&case, None, vec![]).is_empty());
@@ -361,8 +368,9 @@ fn the_assumed_write_concern_must_not_have_changed() {
     );
 }
 
+/// Spec: S11
 #[test]
-fn s11_a_removal_takes_the_log_out_of_all_three_trees() {
+fn a_removal_takes_the_log_out_of_all_three_trees() {
     let transaction = removal_transaction(&Case::settled(&["a"]).log().name);
     assert_eq!(
         operations(&transaction),

@@ -31,8 +31,9 @@ fn action_after(change: fn(&mut Case)) -> Option<LogAction> {
     case.action()
 }
 
+/// Spec: S38
 #[test]
-fn s38_the_effective_write_concern_depends_on_the_target_and_the_usable_servers() {
+fn the_effective_write_concern_depends_on_the_target_and_the_usable_servers() {
     // The columns are write concern, soft write concern, unusable servers and effective write concern.
     for (write_concern, soft, unusable, effective) in [
         (3, None, 0, 3),
@@ -63,8 +64,9 @@ fn s38_the_effective_write_concern_depends_on_the_target_and_the_usable_servers(
     }
 }
 
+/// Spec: cluster-model.md §4.4
 #[test]
-fn c4_4_usable_servers_are_ok_with_a_snapshot_in_the_term() {
+fn usable_servers_are_ok_with_a_snapshot_in_the_term() {
     assert_eq!(action_after(|_| {}), None);
     assert_eq!(action_after(|case| case.fail("b")), planned(2, 2));
     assert_eq!(action_after(|case| case.status("b").term = 2), planned(2, 2));
@@ -98,8 +100,9 @@ fn c4_4_usable_servers_are_ok_with_a_snapshot_in_the_term() {
     );
 }
 
+/// Spec: S38
 #[test]
-fn s38_what_is_committed_is_assumed() {
+fn what_is_committed_is_assumed() {
     let mut case = Case::settled(&["a", "b", "c"]);
     case.target.config.write_concern = 3;
     case.plan = Some(case.plan_after());
@@ -114,8 +117,9 @@ fn s38_what_is_committed_is_assumed() {
     assert_eq!(case.supervision_after().assumed_write_concern, 3);
 }
 
+/// Spec: S38
 #[test]
-fn s38_lowering_the_write_concern_takes_one_step() {
+fn lowering_the_write_concern_takes_one_step() {
     let mut case = Case::settled(&["a", "b", "c"]);
     case.config().config.effective_write_concern = 3;
     case.supervision().assumed_write_concern = 3;
@@ -123,8 +127,9 @@ fn s38_lowering_the_write_concern_takes_one_step() {
     assert_eq!(case.action(), planned(2, 2));
 }
 
+/// Spec: S39
 #[test]
-fn s39_wait_for_sync_is_assumed_when_committed_and_dropped_at_once() {
+fn wait_for_sync_is_assumed_when_committed_and_dropped_at_once() {
     let mut case = Case::settled(&["a", "b", "c"]);
     case.target.config.wait_for_sync = true;
     assert_eq!(case.action(), wait_for_sync_update(true, false));
@@ -151,8 +156,9 @@ fn s39_wait_for_sync_is_assumed_when_committed_and_dropped_at_once() {
     assert!(!case.supervision_after().assumed_wait_for_sync);
 }
 
+/// Spec: cluster-model.md §4.5
 #[test]
-fn c4_5_a_round_plans_one_change_of_a_log() {
+fn a_round_plans_one_change_of_a_log() {
     let mut case = Case::settled(&["a", "b", "c"]);
     case.target.config.write_concern = 3;
     case.target.config.wait_for_sync = true;
