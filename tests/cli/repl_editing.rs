@@ -156,7 +156,6 @@ fn tab_starts_no_agency_and_sends_no_request_without_a_path() {
     repl.leave();
 }
 
-#[cfg(feature = "emulator")]
 #[test]
 fn tab_connects_to_existing_targets() {
     let agency = embedded(1, 0, 0);

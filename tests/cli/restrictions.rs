@@ -45,7 +45,6 @@ fn permission_errors_name_the_option() {
     }
 }
 
-#[cfg(feature = "emulator")]
 #[test]
 fn every_test_report_names_the_option() {
     let folder = Folder::new();
@@ -63,7 +62,6 @@ fn every_test_report_names_the_option() {
     }
 }
 
-#[cfg(feature = "emulator")]
 #[test]
 fn a_read_only_run_writes_nothing() {
     let write = "agency::current().set(\"Test/x\", 1)";
@@ -153,7 +151,6 @@ fn eval_in(folder: &Folder, args: &[&str], code: &str) -> ProgramOutput {
     )
 }
 
-#[cfg(feature = "emulator")]
 #[test]
 fn the_cluster_of_a_test_file_has_the_restrictions_of_the_run() {
     let (folder, outside) = (Folder::new(), Folder::new());
@@ -197,7 +194,6 @@ fn the_cluster_of_a_test_file_has_the_restrictions_of_the_run() {
     }
 }
 
-#[cfg(feature = "emulator")]
 #[test]
 fn the_runner_does_not_write_through_links_of_a_test() {
     let (folder, outside) = (Folder::new(), Folder::new());
@@ -258,7 +254,6 @@ fn links_in_a_dump_folder_do_not_leave_the_root() {
     assert!(result.stdout.contains("INSIDE"), "{}", result.stderr);
 }
 
-#[cfg(feature = "emulator")]
 #[test]
 fn the_log_of_a_server_cannot_be_replaced_by_a_link() {
     let outside = Folder::new();
@@ -328,7 +323,7 @@ fn the_former_buffers_of_a_growing_array_do_not_count() {
     assert_eq!(result.code, Some(0), "{}", result.stderr);
 }
 
-#[cfg(all(feature = "emulator", target_os = "linux"))]
+#[cfg(target_os = "linux")]
 #[test]
 fn a_test_that_runs_out_of_memory_fails_alone() {
     let folder = Folder::new();

@@ -28,7 +28,6 @@ fn the_error_looks_as_shown() {
     assert_eq!(result.code, Some(3));
 }
 
-#[cfg(feature = "emulator")]
 #[test]
 #[ignore = "run by .ci/run: replays a page"]
 fn the_guide_to_logs_and_jobs_runs() {
