@@ -7,33 +7,33 @@ use crate::host::{HostError, ScriptError, ScriptOutcome};
 
 /// Exit code of the process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct ExitCode(pub(super) u8);
+pub(crate) struct ExitCode(pub(crate) u8);
 
 impl ExitCode {
-    pub(super) const OK: Self = Self(0);
+    pub(crate) const OK: Self = Self(0);
     /// A script or a test failed.
-    pub(super) const FAILED: Self = Self(1);
+    pub(crate) const FAILED: Self = Self(1);
     /// The command line is invalid, or a file it names cannot be used.
-    pub(super) const USAGE: Self = Self(2);
+    pub(crate) const USAGE: Self = Self(2);
     /// No connection, or no leader.
-    pub(super) const UNREACHABLE: Self = Self(3);
+    pub(crate) const UNREACHABLE: Self = Self(3);
     /// Authentication or certificate verification failed.
-    pub(super) const UNAUTHORIZED: Self = Self(4);
+    pub(crate) const UNAUTHORIZED: Self = Self(4);
     /// A comparison has found differences, or a health check has found problems.
-    pub(super) const FINDINGS: Self = Self(5);
+    pub(crate) const FINDINGS: Self = Self(5);
     /// A precondition of a write did not hold.
-    pub(super) const PRECONDITION_FAILED: Self = Self(6);
+    pub(crate) const PRECONDITION_FAILED: Self = Self(6);
     /// There was no test to run.
-    pub(super) const NO_TESTS: Self = Self(7);
+    pub(crate) const NO_TESTS: Self = Self(7);
     /// No test has failed, but some need what the emulator does not support.
-    pub(super) const UNSUPPORTED: Self = Self(8);
+    pub(crate) const UNSUPPORTED: Self = Self(8);
     /// The deadline has passed.
-    pub(super) const DEADLINE: Self = Self(124);
+    pub(crate) const DEADLINE: Self = Self(124);
     /// Interrupted by Ctrl-C.
-    pub(super) const INTERRUPTED: Self = Self(130);
+    pub(crate) const INTERRUPTED: Self = Self(130);
 
     /// The low byte of a number, like POSIX `exit`. Only 0 is success: 256, whose low byte is 0, fails.
-    pub(super) fn low_byte(number: i64) -> Self {
+    pub(crate) fn low_byte(number: i64) -> Self {
         match number.to_le_bytes()[0] {
             0 if number != 0 => Self::FAILED,
             byte => Self(byte),
@@ -41,7 +41,7 @@ impl ExitCode {
     }
 
     /// The code for a script's value: 1 for false, else 0.
-    pub(super) fn of_value(outcome: &ScriptOutcome) -> Self {
+    pub(crate) fn of_value(outcome: &ScriptOutcome) -> Self {
         match outcome.value.as_bool() {
             Ok(false) => Self::FAILED,
             _ => Self::OK,
@@ -49,7 +49,7 @@ impl ExitCode {
     }
 
     /// Like [`Self::of_value`], but an integer is the code.
-    pub(super) fn of_integer(outcome: &ScriptOutcome) -> Self {
+    pub(crate) fn of_integer(outcome: &ScriptOutcome) -> Self {
         match outcome.value.as_int() {
             Ok(number) => Self::low_byte(number),
             Err(_) => Self::of_value(outcome),
@@ -57,7 +57,7 @@ impl ExitCode {
     }
 
     /// The code for a run that has failed.
-    pub(super) fn of_error(error: &HostError) -> Self {
+    pub(crate) fn of_error(error: &HostError) -> Self {
         if let Some(code) = error.exit_code() {
             return Self::low_byte(code);
         }
@@ -65,7 +65,7 @@ impl ExitCode {
     }
 
     /// The code for a run that was ended.
-    pub(super) fn of_stop(stop: &Stop) -> Self {
+    pub(crate) fn of_stop(stop: &Stop) -> Self {
         match stop {
             Stop::Interrupted => Self::INTERRUPTED,
             Stop::TooMuchOutput { .. } | Stop::TooManyOperations { .. } | Stop::TooMuchMemory { .. } => Self::FAILED,
@@ -84,7 +84,7 @@ impl ExitCode {
     }
 
     /// The code for an error that says that a server is unavailable or refuses the client; `None` for other errors.
-    pub(super) fn of_connection_error(error: &ScriptError) -> Option<Self> {
+    pub(crate) fn of_connection_error(error: &ScriptError) -> Option<Self> {
         match error.kind.as_str() {
             "agency.unreachable"
             | "agency.no_leader"

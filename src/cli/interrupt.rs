@@ -45,12 +45,12 @@ static HANDLER: Mutex<Option<SignalHandler>> = Mutex::new(None);
 static DEADLINE: Mutex<Option<Instant>> = Mutex::new(None);
 
 /// Notes that a run begins, which has to end within this time.
-pub(super) fn set_deadline(timeout: Option<Duration>) {
+pub(crate) fn set_deadline(timeout: Option<Duration>) {
     *lock(&DEADLINE) = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
 }
 
 /// Returns the exit code if a signal has come or the deadline has passed. Nothing may wait for a reader then.
-pub(super) fn pending_exit() -> Option<ExitCode> {
+pub(crate) fn pending_exit() -> Option<ExitCode> {
     if lock(&FIRST_SIGNAL).is_some() {
         return Some(ExitCode::INTERRUPTED);
     }
@@ -61,36 +61,36 @@ pub(super) fn pending_exit() -> Option<ExitCode> {
 }
 
 /// Makes the next Ctrl-C exit the process.
-pub(super) fn exit_on_next() {
+pub(crate) fn exit_on_next() {
     EXITS_ON_NEXT.store(true, Ordering::SeqCst);
 }
 
 /// Makes the next Ctrl-C interrupt the script.
-pub(super) fn reset() {
+pub(crate) fn reset() {
     EXITS_ON_NEXT.store(false, Ordering::SeqCst);
     *lock(&FIRST_SIGNAL) = None;
 }
 
 /// Returns whether Ctrl-C has been pressed, provided that neither `reset` nor `exit_on_next` was called since.
-pub(super) fn is_pressed() -> bool {
+pub(crate) fn is_pressed() -> bool {
     EXITS_ON_NEXT.load(Ordering::SeqCst) || output::failure().is_some()
 }
 
 /// Stops the run like a first signal, without counting as one. After a signal, the run is ending anyway.
-pub(super) fn raise() {
+pub(crate) fn raise() {
     if !EXITS_ON_NEXT.load(Ordering::SeqCst) {
         call_handler(SignalKind::pipe());
     }
 }
 
 /// Makes Ctrl-C interrupt the scripts of a host.
-pub(super) fn on_ctrl_c(handle: InterruptHandle) {
+pub(crate) fn on_ctrl_c(handle: InterruptHandle) {
     let second = handle.clone();
     on_ctrl_c_with_cleanups(move || handle.interrupt(), move || second.abort_cleanup());
 }
 
 /// Sets the handlers for the first and the second Ctrl-C. The second exits unless `abort_cleanups` returns true.
-pub(super) fn on_ctrl_c_with_cleanups(
+pub(crate) fn on_ctrl_c_with_cleanups(
     interrupt: impl Fn() + Send + 'static,
     abort_cleanups: impl Fn() -> bool + Send + 'static,
 ) {
@@ -123,7 +123,7 @@ fn is_duplicate() -> bool {
 }
 
 /// Makes Ctrl-C stop the entry that is running in the REPL, but never the REPL itself.
-pub(super) fn on_ctrl_c_in_repl(handle: InterruptHandle) {
+pub(crate) fn on_ctrl_c_in_repl(handle: InterruptHandle) {
     on_signal(move |signal| {
         if is_first(signal) {
             handle.interrupt();
@@ -136,7 +136,7 @@ pub(super) fn on_ctrl_c_in_repl(handle: InterruptHandle) {
 }
 
 /// Runs the REPL of a paused script with [`on_ctrl_c_in_repl`], and then restores the handler of the script.
-pub(super) fn during_pause<T>(handle: InterruptHandle, repl: impl FnOnce() -> T) -> T {
+pub(crate) fn during_pause<T>(handle: InterruptHandle, repl: impl FnOnce() -> T) -> T {
     let outer = lock(&HANDLER).take();
     on_ctrl_c_in_repl(handle);
     IS_PAUSED.store(true, Ordering::SeqCst);
@@ -150,20 +150,20 @@ pub(super) fn during_pause<T>(handle: InterruptHandle, repl: impl FnOnce() -> T)
 }
 
 /// Sets the handler for the first Ctrl-C; the second Ctrl-C exits the process.
-pub(super) fn on_first_ctrl_c(handler: impl Fn() + Send + 'static) {
+pub(crate) fn on_first_ctrl_c(handler: impl Fn() + Send + 'static) {
     on_ctrl_c_with_cleanups(handler, || false);
 }
 
 /// Ends the process without any cleanup. This is only for a watchdog, and for a second signal.
 #[expect(clippy::exit, reason = "the run has not ended when it was told to")]
-pub(super) fn exit_now(code: ExitCode) -> ! {
+pub(crate) fn exit_now(code: ExitCode) -> ! {
     std::process::exit(i32::from(code.0))
 }
 
 type SignalHandler = Box<dyn Fn(SignalKind) + Send>;
 
 /// Sets the handler for SIGINT, SIGTERM and SIGHUP, in place of an earlier one.
-pub(super) fn on_signal(handler: impl Fn(SignalKind) + Send + 'static) {
+pub(crate) fn on_signal(handler: impl Fn(SignalKind) + Send + 'static) {
     static LISTEN: Once = Once::new();
 
     *lock(&HANDLER) = Some(Box::new(handler));
@@ -216,7 +216,7 @@ fn listen() -> std::io::Result<()> {
 
 /// Runs a script until it ends, Ctrl-C is pressed or the deadline passes. Exits the process if a blocked call keeps the
 /// script running after that.
-pub(super) fn run_script<T>(options: &GlobalOptions, host: &Host, run: impl FnOnce() -> T) -> T {
+pub(crate) fn run_script<T>(options: &GlobalOptions, host: &Host, run: impl FnOnce() -> T) -> T {
     let (handle, reporter) = (host.interrupt_handle(), options.reporter());
     on_ctrl_c(handle.clone());
     set_deadline(options.deadline);

@@ -1,71 +1,41 @@
 //! The command line of agencysh: options, commands and their output.
 //!
-//! This file lists the commands and calls them. Each has a file or directory named after it, except for those in
-//! `inspect`, `admin` and `script_commands`; `run` is the one to read first. They share:
+//! This file lists the commands and calls them.
 //!
-//! * `tokens`, `argv`, `options`, `connection`, `restrictions`, `project`: from the command line to a host
-//! * `shared_options`, `option_checks`: the shared options that each command takes
-//! * `output`, `report`, `option_hints`, `exit`: stdout and stderr, errors, the options that help with them, exit codes
-//! * `command_context`: the cluster of `inspect` and `admin`; it also runs their commands, and so knows both
-//! * `interrupt`: Ctrl-C
+//! * `args` reads the arguments and configures the host.
+//! * `scripting`, `operator`, `servers` and `help` contain the commands, and `repl` is the interactive shell.
+//! * `output` prints results and errors, `exit` defines the exit codes, and `interrupt` handles Ctrl-C.
 
-mod admin;
-mod arangod;
-mod argv;
-mod cluster;
-mod command_context;
-mod completions;
-mod config_file;
-mod connection;
-mod doc;
-mod dump;
+mod args;
 mod exit;
-mod fmt;
 mod help;
-mod init;
-mod inspect;
 mod interrupt;
-mod lsp;
-mod option_checks;
-mod option_hints;
-mod options;
+mod operator;
 mod output;
-mod port;
-mod profile;
-mod project;
-mod reference_pages;
 mod repl;
-mod replay;
-mod report;
-mod restrictions;
-mod run;
-mod script_commands;
-mod script_files;
-mod seconds;
-mod secrets;
-mod shared_options;
-mod stream;
-mod test;
-mod tokens;
-mod ui;
-mod usage;
-mod watch;
+mod scripting;
+mod servers;
 
 use std::ffi::OsString;
 use std::io::ErrorKind;
 use std::path::PathBuf;
 
 use crate::host::debugging::PausedFailures;
-use argv::{RewrittenArgs, ScriptAction};
+use args::argv::{RewrittenArgs, ScriptAction};
+use args::options::GlobalOptions;
+use args::seconds::parse_seconds;
+use args::shared_options::SelectedCommand;
+use args::usage::UsageError;
+use args::{argv, option_checks, profile, secrets, shared_options, tokens};
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use exit::ExitCode;
 use help::examples;
-use options::GlobalOptions;
+use help::{completions, doc, reference_pages};
+use operator::{command_context, dump, inspect, replay, script_commands, ui};
 use output::OutputFormat;
-use report::Reporter;
-use seconds::parse_seconds;
-use shared_options::SelectedCommand;
-use usage::UsageError;
+use output::report::Reporter;
+use scripting::{fmt, init, lsp, port, run, test};
+use servers::{arangod, cluster};
 
 /// Result of a command, or the error in its options.
 type CommandResult<T = ExitCode> = Result<T, UsageError>;

@@ -3,6 +3,9 @@
 //! A page is rendered from a copy of the command that has only its usual shared options, and replaces clap's own.
 
 mod catalog;
+pub(super) mod completions;
+pub(super) mod doc;
+pub(super) mod reference_pages;
 #[cfg(test)]
 mod tests;
 
@@ -16,10 +19,10 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, ArgAction, Command};
 
 use super::full_command;
-use super::shared_options::{NONE, SharedOptions};
+use crate::cli::args::shared_options::{NONE, SharedOptions};
 
 /// Width of the help on wide terminals, and in pipes.
-pub(super) const MAX_COLUMNS: usize = 100;
+pub(crate) const MAX_COLUMNS: usize = 100;
 
 const OVERVIEW_USAGE: &str = "agencysh [OPTIONS] COMMAND [ARGUMENTS]...
        agencysh [OPTIONS] [FILE [ARGUMENTS]...]    runs a script; without FILE, starts the REPL";
@@ -33,14 +36,14 @@ const OVERVIEW_EXAMPLES: &[&str] = &[
 const EMBEDDING_NOTE: &str = "To embed agencysh in a harness in Rust, C or Python, see docs/guides/embedding.md.";
 
 /// The section with the examples of a command; each is what follows `agencysh`.
-pub(super) fn examples(lines: &[&str]) -> String {
+pub(crate) fn examples(lines: &[&str]) -> String {
     lines.iter().fold("Examples:".to_owned(), |text, line| {
         format!("{text}\n  agencysh {line}")
     })
 }
 
 /// Adds the help pages of all commands, and the topics. This is slow, so call it only when help will be shown.
-pub(super) fn add_pages(program: Command) -> Command {
+pub(crate) fn add_pages(program: Command) -> Command {
     let options: Vec<Arg> = program.get_arguments().cloned().collect();
     let page = |command: &Command, path: &str, shared| command_page(command, path, shared, &options);
 
@@ -57,7 +60,7 @@ pub(super) fn add_pages(program: Command) -> Command {
 }
 
 /// Adds the help page to a REPL command. Such a command takes no shared options, because the REPL's options apply.
-pub(super) fn add_repl_page(command: Command) -> Command {
+pub(crate) fn add_repl_page(command: Command) -> Command {
     with_page(command, "", NONE, &|command, path, _| {
         let footer = "Shared options such as --endpoint and --format are given when the REPL is started.";
         render(command.clone().bin_name(format!(":{path}")), footer)
@@ -112,7 +115,7 @@ fn overview(program: &Command) -> StyledStr {
 }
 
 /// The headings of the overview, each with the names of its commands.
-pub(super) fn command_groups() -> impl Iterator<Item = (&'static str, &'static [&'static str])> {
+pub(crate) fn command_groups() -> impl Iterator<Item = (&'static str, &'static [&'static str])> {
     COMMAND_GROUPS.iter().map(|group| (group.heading, group.commands))
 }
 
@@ -209,7 +212,7 @@ fn render(command: Command, footer: &str) -> StyledStr {
 }
 
 /// Adds a similar command to the error about `help WORD`, for which clap suggests nothing.
-pub(super) fn with_suggestion(mut error: clap::Error, args: &[OsString]) -> clap::Error {
+pub(crate) fn with_suggestion(mut error: clap::Error, args: &[OsString]) -> clap::Error {
     if let [.., help, word] = args
         && help == "help"
         && error.kind() == ErrorKind::InvalidSubcommand
@@ -221,7 +224,7 @@ pub(super) fn with_suggestion(mut error: clap::Error, args: &[OsString]) -> clap
 }
 
 /// Suggests a command for an unknown word: `status` for `stauts`, `shard rebalance` for `rebalance`.
-pub(super) fn similar_command(word: &str) -> Option<String> {
+pub(crate) fn similar_command(word: &str) -> Option<String> {
     let word = word.to_lowercase();
     let program = full_command();
     let names: Vec<&str> = program.get_subcommands().map(Command::get_name).collect();

@@ -3,8 +3,8 @@
 use std::ffi::OsString;
 
 use super::*;
-use crate::cli::shared_options::SelectedCommand;
-use crate::cli::{argv, tokens};
+use crate::cli::args::shared_options::SelectedCommand;
+use crate::cli::args::{argv, tokens};
 
 const SHELL_OPERATORS: [&str; 6] = ["|", "&", "&&", ">", "<", "<<<"];
 

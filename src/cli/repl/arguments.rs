@@ -4,9 +4,9 @@ use clap::parser::ValueSource;
 use clap::{Arg, Command, Subcommand};
 
 use super::lookup::Subject;
-use crate::cli::command_context::AgencyCommand;
-use crate::cli::inspect::InspectCommand;
-use crate::cli::script_commands;
+use crate::cli::operator::command_context::AgencyCommand;
+use crate::cli::operator::inspect::InspectCommand;
+use crate::cli::operator::script_commands;
 use crate::host::stdlib;
 
 /// The kind of argument that is expected at the cursor.

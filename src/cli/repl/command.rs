@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use agencysh_runtime::nearest;
 
 use super::in_home;
-use crate::cli::command_context::AgencyCommand;
+use crate::cli::operator::command_context::AgencyCommand;
 use crate::host::stdlib;
 
 /// What a command does.

@@ -16,7 +16,7 @@ use rustyline::completion::Pair;
 use super::cursor::{CursorContext, Receiver, unfinished_call};
 use super::lookup::{ClusterNames, Subject};
 use super::tokens::KEYWORDS;
-use crate::cli::doc;
+use crate::cli::help::doc;
 use crate::host::{ReplSession, stdlib};
 
 /// The module of arangosh's `db`, whose members include the collections.

@@ -18,10 +18,10 @@ mod indentation;
 mod language;
 mod lookup;
 mod pager;
-pub(super) mod pause;
+pub(crate) mod pause;
 mod prompt;
 mod runner;
-pub(super) mod show;
+pub(crate) mod show;
 mod tokens;
 mod transcript;
 mod value_help;
@@ -44,13 +44,13 @@ use rustyline::error::ReadlineError;
 use rustyline::history::FileHistory;
 use rustyline::{ColorMode, CompletionType, Config, Editor, EventHandler};
 
-use super::connection::TargetSummary;
 use super::{CommandResult, ExitCode, GlobalOptions, interrupt, output};
+use crate::cli::args::connection::TargetSummary;
 use crate::host::ReplSession;
 
 #[derive(Debug, Args)]
 #[command(next_help_heading = "REPL")]
-pub(super) struct ReplArgs {
+pub(crate) struct ReplArgs {
     /// Do not run ~/.agencyshrc, or ~/.arangosh.rc under the name arangosh
     #[arg(long)]
     no_init: bool,
@@ -71,9 +71,9 @@ enum Ending {
 }
 
 /// Runs the REPL with a host of its own.
-pub(super) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
+pub(crate) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
     let target = options.connection.target_summary()?;
-    let mut session = ReplSession::new(super::options::build(options.announcing_builder()?)?);
+    let mut session = ReplSession::new(crate::cli::args::options::build(options.announcing_builder()?)?);
     session.speaks_javascript = options.profile.is_arangosh();
     interrupt::on_ctrl_c_in_repl(session.host().interrupt_handle());
     output::eprintln(concat!(
@@ -89,7 +89,7 @@ pub(super) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
 }
 
 /// Runs each statement of JavaScript on stdin as soon as it is complete. Fails in the end if any of them has failed.
-pub(super) fn run_piped(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
+pub(crate) fn run_piped(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
     let target = options.connection.target_summary()?;
     let mut session = ReplSession::new(options.script_host()?);
     session.speaks_javascript = true;

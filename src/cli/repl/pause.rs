@@ -22,7 +22,7 @@ struct EarlierPauses {
 }
 
 /// Lets the hosts that are built from `options` pause, provided that there is a terminal.
-pub(in crate::cli) fn enable(mut options: GlobalOptions, failures: PausedFailures) -> Arc<GlobalOptions> {
+pub(crate) fn enable(mut options: GlobalOptions, failures: PausedFailures) -> Arc<GlobalOptions> {
     if !output::is_interactive() {
         if failures != PausedFailures::None {
             output::eprintln("note: --debug opens no REPL, because stdin or stdout is not a terminal");

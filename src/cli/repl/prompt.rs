@@ -10,7 +10,7 @@ use agencysh_os::detached::spawn_detached;
 use agencysh_os::lock;
 
 use super::tokens::RESET;
-use crate::cli::connection::TargetSummary;
+use crate::cli::args::connection::TargetSummary;
 use crate::host::TargetProbe;
 
 /// Timeout of the request for the leader.

@@ -19,11 +19,12 @@ use super::prompt::{self, REQUEST_TIMEOUT};
 use super::show::{self, ShownValue, is_opaque};
 use super::transcript::{Saved, Transcript};
 use super::{arguments, completion, has_typed_ahead, pager, tokens, value_help};
-use crate::cli::connection::TargetSummary;
-use crate::cli::{
-    ExitCode, GlobalOptions, Reporter, UsageError, command_context, doc, interrupt, option_hints, output, run,
-    script_commands,
-};
+use crate::cli::args::connection::TargetSummary;
+use crate::cli::help::doc;
+use crate::cli::operator::{command_context, script_commands};
+use crate::cli::output::{self, option_hints};
+use crate::cli::scripting::run;
+use crate::cli::{ExitCode, GlobalOptions, Reporter, UsageError, interrupt};
 use crate::host::{HostError, ReplSession, RunResult, Target, TargetProbe, stdlib};
 
 const HELP: &str = "\

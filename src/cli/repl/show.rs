@@ -11,7 +11,8 @@ use rhai::{Array, Dynamic};
 use serde::Deserialize;
 
 use super::tokens::{Token, TokenKind, colorize};
-use crate::cli::{command_context, output};
+use crate::cli::operator::command_context;
+use crate::cli::output;
 use crate::host::{HostError, ReplSession, RunResult, ScriptOutcome};
 
 /// Maximum number of rows that a cursor shows, as in mongosh.
@@ -92,7 +93,7 @@ pub(super) fn last_value(session: &mut ReplSession) -> Result<ShownValue, HostEr
 }
 
 /// Prints the value of a script if it is a handle or a list of them. Any other value is returned as plain data.
-pub(in crate::cli) fn print_handles(session: &mut ReplSession, mut outcome: ScriptOutcome) -> RunResult {
+pub(crate) fn print_handles(session: &mut ReplSession, mut outcome: ScriptOutcome) -> RunResult {
     if kind_of(session, &outcome.value).is_some() || kind_of_elements(session, &outcome.value).is_some() {
         session.set_last_value(&outcome);
         let shown = last_value(session)?;

@@ -6,7 +6,7 @@ use agencysh_natives::reference::NativeDoc;
 
 use super::completion::{documented_methods, namespace_of, rhai_methods, value_of};
 use super::cursor::{self, CursorContext};
-use crate::cli::doc;
+use crate::cli::help::doc;
 use crate::host::ReplSession;
 
 /// Returns the help for an expression; `None` if `topic` is a name in the reference, or has no known type.

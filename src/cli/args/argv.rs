@@ -1,0 +1,852 @@
+//! Rewrites argv before clap parses it: options of arangosh, and short forms of commands.
+//!
+//! `FILE` stands for `run FILE` and `-e CODE` for `eval CODE`. Options of arangosh that differ only in name are clap
+//! aliases. This module handles the rest: scripts to run, booleans with a value, and options that only concern V8. As
+//! in arangosh, they may come from a configuration file, and `@NAME@` in their values is an environment variable.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::ffi::OsStr;
+use std::path::{Path, PathBuf};
+
+use super::config_file::ConfigFiles;
+use super::profile::{Profile, VERSION_OPTIONS};
+use super::tokens::{Token, long_names, words};
+use crate::cli::{CommandResult, UsageError};
+
+/// An option of arangosh.
+#[derive(Clone, Copy)]
+enum ArangoshOption {
+    /// A script to run or check.
+    Script(fn(String) -> ScriptAction),
+    /// A boolean option, with the agencysh flags that true and false translate to.
+    Flag(Option<&'static str>, Option<&'static str>),
+    /// An option that takes a value, and the agencysh option that receives this value.
+    Value(Option<&'static str>),
+    /// As `Value`, but every occurrence counts, and not only the last.
+    List(Option<&'static str>),
+    /// A setting that cannot be changed: the values that agree with what agencysh does, and what that is.
+    Fixed(&'static [&'static str], &'static str),
+    /// A boolean option of which only this value is supported, and the remedy for the other.
+    FixedFlag(bool, &'static str),
+    /// An option that is not supported, and the remedy.
+    Refused(&'static str),
+}
+
+use ArangoshOption::{Fixed, FixedFlag, Flag, List, Refused, Script, Value};
+
+// These options have no agencysh spelling. `RewrittenArgs` gives them their effect.
+const CHECK_CONFIGURATION: &str = "check-configuration";
+pub(crate) const AUTHENTICATION: &str = "server.authentication";
+const COMPRESS_THRESHOLD: &str = "compress-request-threshold";
+const COMPRESS_TRANSFER: &str = "compress-transfer";
+pub(crate) const PRETTY_PRINT: &str = "console.pretty-print";
+pub(crate) const STARTUP_DIRECTORY: &str = "javascript.startup-directory";
+const MODULE_DIRECTORY: &str = "javascript.module-directory";
+const TEST_FILTER: &str = "javascript.unit-test-filter";
+
+/// The parts of a startup or module directory that contain modules, in the order of the search.
+const MODULE_SUBFOLDERS: [&str; 4] = ["client/modules", "common/modules", "node", "node/node_modules"];
+
+// Only an option that changes no result and protects nothing may be ignored.
+// `docs/reference/command_line.md` lists them.
+const IGNORED_FLAG: ArangoshOption = Flag(None, None);
+const IGNORED_VALUE: ArangoshOption = Value(None);
+
+/// The options for which 0 means no limit, and the number of seconds that stands for that: ten years.
+const TIMEOUTS: [&str; 2] = ["--server.request-timeout", "--server.connection-timeout"];
+const NO_LIMIT: &str = "315360000";
+
+const ENDPOINT: &str = "--server.endpoint";
+const CONFIG_OPTIONS: [&str; 3] = ["-c", "--config", "--configuration"];
+pub(crate) const DEFINE: &str = "--define";
+
+/// The commands that load scripts. Their errors advise options such as [`STARTUP_DIRECTORY`], so those may follow them.
+const SCRIPT_COMMANDS: [&str; 6] = ["check", "eval", "port", "repl", "run", "test"];
+
+const LEAVE_OUT: &str = "leave it out";
+
+/// Facts from ArangoDB: the option names of arangosh, each with its meaning here.
+const ARANGOSH_OPTIONS: &[(&str, ArangoshOption)] = &[
+    ("javascript.execute", Script(|file| ScriptAction::RunFile(file.into()))),
+    ("javascript.execute-string", Script(ScriptAction::RunCode)),
+    (
+        "javascript.check-syntax",
+        Script(|file| ScriptAction::CheckFile(file.into())),
+    ),
+    ("javascript.unit-tests", Script(ScriptAction::RunTests)),
+    (TEST_FILTER, List(None)),
+    ("javascript.execution-deadline", Value(Some("--deadline="))),
+    (
+        "javascript.allow-external-process-control",
+        Flag(None, Some("--no-local-exec")),
+    ),
+    ("javascript.allow-port-testing", Flag(None, Some("--no-port-test"))),
+    (STARTUP_DIRECTORY, Value(None)),
+    (MODULE_DIRECTORY, List(None)),
+    (CHECK_CONFIGURATION, Flag(None, None)),
+    ("javascript.copy-installation", IGNORED_FLAG),
+    ("temp.path", Value(Some("--temp-dir="))),
+    ("log.file", Value(Some("--log-output=file://"))),
+    ("log.use-json-format", Flag(Some("--log-json"), None)),
+    ("log.foreground-tty", IGNORED_FLAG),
+    ("log.force-direct", IGNORED_FLAG),
+    ("console.colors", Flag(None, Some("--color=never"))),
+    (PRETTY_PRINT, Flag(None, None)),
+    ("console.auto-complete", IGNORED_FLAG),
+    ("console.history", Flag(None, Some("--no-history"))),
+    ("quiet", IGNORED_FLAG),
+    (AUTHENTICATION, Flag(None, None)),
+    ("server.force-json", Flag(Some("--force-json"), None)),
+    (
+        "server.max-packet-size",
+        Fixed(&["1073741824"], "the size limit cannot be changed"),
+    ),
+    (
+        "ssl.protocol",
+        Fixed(&["5", "9"], "connections always accept both TLS 1.2 and 1.3"),
+    ),
+    (COMPRESS_TRANSFER, Flag(None, None)),
+    (COMPRESS_THRESHOLD, Value(None)),
+    ("console.prompt", Value(Some("--prompt="))),
+    ("log", List(Some("--log-level="))),
+    ("console.pager", IGNORED_FLAG),
+    ("console.pager-command", IGNORED_VALUE),
+    ("default-language-check", IGNORED_FLAG),
+    ("honor-nsswitch", IGNORED_FLAG),
+    ("javascript.copy-directory", IGNORED_VALUE),
+    ("javascript.gc-interval", IGNORED_VALUE),
+    ("javascript.v8-max-heap", IGNORED_VALUE),
+    ("javascript.v8-options", IGNORED_VALUE),
+    ("log.color", IGNORED_FLAG),
+    ("log.escape-control-chars", IGNORED_FLAG),
+    ("log.escape-unicode-chars", IGNORED_FLAG),
+    ("log.hostname", IGNORED_VALUE),
+    ("log.ids", IGNORED_FLAG),
+    ("log.line-number", IGNORED_FLAG),
+    ("log.max-entry-length", IGNORED_VALUE),
+    ("log.max-queued-entries", IGNORED_VALUE),
+    ("log.performance", IGNORED_FLAG),
+    ("log.prefix", IGNORED_VALUE),
+    ("log.process", IGNORED_FLAG),
+    ("log.role", IGNORED_FLAG),
+    ("log.shorten-filenames", IGNORED_FLAG),
+    ("log.structured-param", IGNORED_VALUE),
+    ("log.thread", IGNORED_FLAG),
+    ("log.thread-name", IGNORED_FLAG),
+    ("log.time-format", IGNORED_VALUE),
+    ("log.use-local-time", IGNORED_FLAG),
+    ("log.use-microtime", IGNORED_FLAG),
+    ("random.generator", IGNORED_VALUE),
+    ("use-splice-syscall", IGNORED_FLAG),
+    (
+        "javascript.client-module",
+        Fixed(&["client.js"], "the API of the shell is built in"),
+    ),
+    (
+        "server.jwt-renewal-threshold",
+        Fixed(&["300"], "the renewal of tokens cannot be configured"),
+    ),
+    ("javascript.current-module-directory", FixedFlag(true, LEAVE_OUT)),
+    (
+        "javascript.harden",
+        FixedFlag(false, "see `agencysh help restrictions`"),
+    ),
+    ("log.request-parameters", FixedFlag(true, LEAVE_OUT)),
+    ("server.ask-jwt-secret", FixedFlag(false, "use --jwt-secret-file")),
+    ("dump-dependencies", FixedFlag(false, LEAVE_OUT)),
+    ("dump-options", FixedFlag(false, "see `agencysh help options`")),
+    ("version-json", FixedFlag(false, "use --version")),
+    ("javascript.files-allowlist", Refused("use --fs-root")),
+    ("javascript.files-denylist", Refused("use --fs-root")),
+    ("javascript.endpoints-allowlist", Refused("use --net")),
+    ("javascript.endpoints-denylist", Refused("use --net")),
+    ("javascript.environment-variables-allowlist", Refused("use --env")),
+    ("javascript.environment-variables-denylist", Refused("use --env")),
+    ("javascript.startup-options-allowlist", Refused(LEAVE_OUT)),
+    ("javascript.startup-options-denylist", Refused(LEAVE_OUT)),
+    ("console.audit-file", Refused("use `:save` in the REPL")),
+    ("log.file-group", Refused("create the log file beforehand")),
+    ("log.file-mode", Refused("create the log file beforehand")),
+    ("default-language", Refused(LEAVE_OUT)),
+    ("icu-language", Refused(LEAVE_OUT)),
+    ("encryption.keyfile", Refused(LEAVE_OUT)),
+    ("encryption.key-generator", Refused(LEAVE_OUT)),
+];
+
+/// Maps an option in a configuration file to the other agencysh options that override it.
+const OVERRIDES: &[(&str, &[&str])] = &[
+    (
+        "server.endpoint",
+        &["--topology", "--embedded", "--simulated", "--processes"],
+    ),
+    ("server.username", &["--jwt-secret-file", "--jwt-token"]),
+    (
+        "server.password",
+        &["--jwt-secret-file", "--jwt-token", "--password-file"],
+    ),
+    ("server.jwt-secret-keyfile", &["--jwt-token", "--username"]),
+    ("server.jwt-token", &["--jwt-secret-file", "--username"]),
+];
+
+/// A script given by an option of arangosh.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum ScriptAction {
+    RunFile(PathBuf),
+    RunCode(String),
+    CheckFile(PathBuf),
+    RunTests(String),
+}
+
+impl ScriptAction {
+    pub(crate) fn file(&self) -> Option<&Path> {
+        match self {
+            Self::RunFile(file) | Self::CheckFile(file) => Some(file),
+            Self::RunCode(_) | Self::RunTests(_) => None,
+        }
+    }
+}
+
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(crate) struct RewrittenArgs {
+    /// Our own arguments, beginning with the program's name.
+    pub(crate) args: Vec<Token>,
+    /// The arguments of a script file, or else `--` and all after it.
+    pub(crate) tail: Vec<Token>,
+    pub(crate) profile: Profile,
+    /// Scripts to run in order instead of a command.
+    pub(crate) steps: Vec<ScriptAction>,
+    /// Arguments of these scripts.
+    pub(crate) script_args: Vec<String>,
+    /// Whether any option has arangosh's spelling, or the program has its name and no command.
+    pub(crate) has_arangosh_options: bool,
+    /// The values of [`ARANGOSH_OPTIONS`] by name, except for the scripts. Booleans are `true` or `false`.
+    settings: BTreeMap<&'static str, Vec<String>>,
+    /// Those of `args` that come from configuration files.
+    configured: Vec<Token>,
+}
+
+impl RewrittenArgs {
+    fn values(&self, name: &str) -> &[String] {
+        self.settings.get(name).map_or(&[], Vec::as_slice)
+    }
+
+    /// The value of a boolean option of arangosh, if it is given.
+    pub(crate) fn flag(&self, name: &str) -> Option<bool> {
+        self.values(name).last().map(|value| value == "true")
+    }
+
+    /// Returns whether responses are to be compressed, and the size in bytes from which requests are.
+    pub(crate) fn compression(&self) -> (bool, usize) {
+        let threshold = self
+            .values(COMPRESS_THRESHOLD)
+            .last()
+            .and_then(|size| size.parse().ok());
+        (self.flag(COMPRESS_TRANSFER) == Some(true), threshold.unwrap_or(0))
+    }
+
+    /// Returns whether the options are only to be checked.
+    pub(crate) fn checks_configuration(&self) -> bool {
+        self.flag(CHECK_CONFIGURATION) == Some(true)
+    }
+
+    /// The patterns that select among the tests of `--javascript.unit-tests`.
+    pub(crate) fn test_filters(&self) -> &[String] {
+        self.values(TEST_FILTER)
+    }
+
+    /// The existing module directories that options of arangosh lead to, in the order of the search.
+    pub(crate) fn module_folders(&self) -> Vec<PathBuf> {
+        let extra = self.values(MODULE_DIRECTORY);
+        let roots = self.values(STARTUP_DIRECTORY).iter().chain(extra);
+        let folders = roots.flat_map(|root| MODULE_SUBFOLDERS.map(|subfolder| Path::new(root).join(subfolder)));
+
+        // A shared configuration names directories that not every installation has, such as `enterprise/js`.
+        folders
+            .chain(extra.iter().map(PathBuf::from))
+            .filter(|folder| folder.is_dir())
+            .collect()
+    }
+
+    /// The files of `steps` that are JavaScript, which they are unless their names end in `.rhai`.
+    pub(crate) fn javascript_files(&self) -> Vec<PathBuf> {
+        let files = self.steps.iter().filter_map(ScriptAction::file);
+        files
+            .filter(|file| file.extension().is_none_or(|extension| extension != "rhai"))
+            .map(Path::to_owned)
+            .collect()
+    }
+
+    /// The members of `env::options()` that only arangosh's options set.
+    pub(crate) fn settings_json(&self) -> serde_json::Map<String, serde_json::Value> {
+        let members = ARANGOSH_OPTIONS.iter().filter_map(|(name, option)| {
+            let last = self.values(name).last()?;
+            let value = match option {
+                Flag(..) | FixedFlag(..) => (last == "true").into(),
+                List(_) => self.values(name).into(),
+                _ => last.as_str().into(),
+            };
+            Some(((*name).to_owned(), value))
+        });
+        members.collect()
+    }
+
+    /// Records one of [`ARANGOSH_OPTIONS`]. Returns false for other options.
+    fn record(&mut self, name: &str, value: &str) -> CommandResult<bool> {
+        let Some((name, option)) = arangosh_option(name) else {
+            return Ok(false);
+        };
+
+        // An empty value stands for the default.
+        let values = (!value.is_empty()).then(|| value.to_owned());
+        match option {
+            Script(action) => self.steps.push(action(value.to_owned())),
+            Flag(..) | FixedFlag(..) => {
+                let Some(is_set) = parse_bool(value) else {
+                    return Err(UsageError::option(&format!("--{name}"), "expected true or false"));
+                };
+                self.settings.insert(name, vec![is_set.to_string()]);
+            }
+            Value(Some("--deadline=")) if value.is_empty() => {
+                return Err(UsageError::option(
+                    &format!("--{name}"),
+                    "expected seconds, or 0 for no deadline",
+                ));
+            }
+            List(_) | Refused(_) => self.settings.entry(name).or_default().extend(values),
+            Value(_) | Fixed(..) => {
+                self.settings.insert(name, Vec::from_iter(values));
+            }
+        }
+        Ok(true)
+    }
+
+    /// The agencysh options that the recorded settings stand for.
+    fn translated_settings(&self) -> CommandResult<Vec<Token>> {
+        let mut args = Vec::new();
+        for (name, option) in ARANGOSH_OPTIONS {
+            for value in self.values(name) {
+                args.extend(translate_option(name, *option, value)?);
+            }
+        }
+        Ok(args)
+    }
+
+    /// Returns whether an option comes from a configuration file.
+    pub(crate) fn is_configured(&self, option: &clap::Arg) -> bool {
+        self.configured.iter().any(|token| token.names(option))
+    }
+
+    /// Lets the last value of an option count, as in arangosh, if only arangosh's spelling repeats it.
+    pub(crate) fn allow_repetition(&self, option: clap::Arg) -> clap::Arg {
+        let given = self.args.iter().filter(|token| token.names(&option));
+        let (aliases, ours): (Vec<_>, Vec<_>) = given.partition(|token| token.option.contains('.'));
+        if aliases.is_empty() || ours.len() > 1 || matches!(option.get_action(), clap::ArgAction::Append) {
+            return option;
+        }
+
+        let id = option.get_id().clone();
+        option.overrides_with(id)
+    }
+
+    /// arangosh connects to the last of its endpoints, while ours are alternatives.
+    fn keep_last_endpoint(&mut self) {
+        if let Some(last) = self.args.iter().rposition(|token| token.option == ENDPOINT) {
+            let rest = self.args.split_off(last);
+            self.args.retain(|token| token.option != ENDPOINT);
+            self.args.extend(rest);
+        }
+    }
+
+    /// Takes an option that may be one of arangosh. One without its value is left for clap to report.
+    fn add_option(&mut self, token: Token, config: &mut ConfigFiles) -> CommandResult<()> {
+        match (arangosh_option(&token.option), &token.value) {
+            (_, Some(file)) if CONFIG_OPTIONS.contains(&token.option.as_str()) => {
+                config.add(config.expand(file).into())
+            }
+            (_, Some(definition)) if token.option == DEFINE => config.define(definition),
+            (Some((name, _)), Some(value)) => {
+                self.record(name, &config.expand(value))?;
+            }
+            (Some((name, Flag(..) | FixedFlag(..))), None) => {
+                self.record(name, "true")?;
+            }
+            _ if token.words[0].as_encoded_bytes().starts_with(b"----") => {
+                self.args.push(token.replaced(&token.option, token.value.as_deref()));
+                return Ok(());
+            }
+            _ => {
+                self.args.push(token);
+                return Ok(());
+            }
+        }
+        self.has_arangosh_options = true;
+        Ok(())
+    }
+
+    /// Takes the command or its short form, and all that follows.
+    fn add_command(
+        &mut self,
+        mut tokens: Vec<Token>,
+        program: &clap::Command,
+        config: &mut ConfigFiles,
+    ) -> CommandResult<()> {
+        if tokens[0].is("-e") {
+            tokens[0] = Token::new("eval");
+        } else if !is_command(&tokens[0], program) {
+            tokens.insert(0, Token::new("run"));
+        }
+
+        let mut end = tokens.iter().position(|token| token.is("--")).unwrap_or(tokens.len());
+        if tokens[0].is("run")
+            && let Some(script) = (1..end).find(|index| !tokens[*index].is_option())
+        {
+            end = script + 1;
+            // Without `--`, clap would parse script arguments that look like our options.
+            if tokens.get(end).is_some_and(|next| is_option_of_run(next, program)) {
+                tokens.insert(end, Token::new("--"));
+            }
+        }
+        self.tail = tokens.split_off(end);
+
+        // After one of our commands, such a setting must not bring arangosh's default endpoint with it.
+        let had_arangosh_options = self.has_arangosh_options;
+        let loads_scripts = SCRIPT_COMMANDS.iter().any(|name| tokens[0].is(name));
+        for token in tokens {
+            if loads_scripts && is_javascript_setting(&token) {
+                self.add_option(token, config)?;
+            } else {
+                self.args.push(token);
+            }
+        }
+        self.has_arangosh_options = had_arangosh_options;
+        Ok(())
+    }
+}
+
+/// Rewrites the options of arangosh and the short forms of commands. The arguments of a script stay as they are.
+///
+/// # Errors
+/// A configuration file cannot be read or is invalid, or an option of arangosh has a value that we cannot honour.
+pub(crate) fn rewrite(tokens: &[Token], command: &clap::Command) -> CommandResult<RewrittenArgs> {
+    let mut rest = VecDeque::from(tokens.to_vec());
+    let program = rest.pop_front().unwrap_or_else(|| Token::new("agencysh"));
+    let profile = Profile::of(&program.words);
+
+    let mut config = ConfigFiles::default();
+    config.reads_local = profile.is_arangosh();
+    if !rest.iter().any(|token| CONFIG_OPTIONS.contains(&token.option.as_str()))
+        && let Some(file) = profile.default_config_file(program.words[0].as_ref())
+    {
+        config.add(file);
+    }
+
+    let mut result = RewrittenArgs {
+        profile,
+        args: vec![program.clone()],
+        ..RewrittenArgs::default()
+    };
+    while let Some(token) = rest.pop_front() {
+        if token.is("--version") && profile.is_arangosh() {
+            return rewrite(&[&[program], &VERSION_OPTIONS.map(Token::new)[..]].concat(), command);
+        }
+        if token.is_option() && !(token.is("-e") && result.steps.is_empty()) {
+            result.add_option(token, &mut config)?;
+            continue;
+        }
+
+        // In arangosh, the arguments of a script may precede the option that names it, which may also be in a file.
+        let precedes_script = rest.iter().any(is_script_option);
+        let is_argument = if !result.steps.is_empty() {
+            true
+        } else if token.is("-e") {
+            false
+        } else if profile.is_arangosh() {
+            precedes_script || !configured_options(&config, &[], &result, command)?.steps.is_empty()
+        } else {
+            precedes_script && !is_command(&token, command) && !token.is("-") && !Path::new(&token.words[0]).is_file()
+        };
+        if !is_argument {
+            rest.push_front(token);
+            break;
+        }
+
+        let arguments = if token.is("--") {
+            words(&std::mem::take(&mut rest))
+        } else {
+            token.words
+        };
+        result
+            .script_args
+            .extend(arguments.iter().map(|word| word.to_string_lossy().into_owned()));
+    }
+
+    let has_command = !rest.is_empty();
+    let defaults = match rest.front() {
+        Some(first) if is_command(first, command) => &[],
+        _ => profile.settings(),
+    };
+    if has_command {
+        result.add_command(rest.into(), command, &mut config)?;
+    }
+    result.args.splice(1..1, result.translated_settings()?);
+    result.has_arangosh_options |= !has_command && profile.is_arangosh();
+
+    // clap does not tell which alias it has matched; only those of arangosh have dots.
+    let is_alias = |token: &&mut Token| token.option.contains('.') && token.declared_in(command).is_some();
+    for alias in result.args.iter_mut().filter(is_alias) {
+        result.has_arangosh_options = true;
+        // Another encoding would not survive the expansion.
+        if alias.words.iter().all(|word| word.to_str().is_some()) {
+            let value = alias.value.as_deref().map(|value| config.expand(value));
+            *alias = alias.replaced(&alias.option, value.as_deref());
+        }
+    }
+
+    let from_files = configured_options(&config, defaults, &result, command)?;
+    if !has_command && result.steps.is_empty() {
+        result.steps = from_files.steps;
+    }
+
+    if let Profile::Arangosh(name @ ("arangoinspect" | "foxx-manager")) = profile
+        && result.steps.is_empty()
+        && !tokens.iter().any(Token::is_help_option)
+    {
+        return Err(UsageError::Other(format!(
+            "{name} is a link to agencysh, which has found no {name}.conf that names a script to run; \
+             give that file with -c, or use ArangoDB's own program"
+        )));
+    }
+
+    let runs_tests = result
+        .steps
+        .iter()
+        .any(|step| matches!(step, ScriptAction::RunTests(_)));
+    if result.settings.contains_key(TEST_FILTER) && !runs_tests {
+        return Err(UsageError::Needs(
+            "--javascript.unit-test-filter",
+            "--javascript.unit-tests",
+        ));
+    }
+
+    result.configured.clone_from(&from_files.args);
+    result.settings.extend(from_files.settings);
+
+    result.args.splice(1..1, from_files.args);
+    if profile.is_arangosh() {
+        result.keep_last_endpoint();
+    }
+    for token in &mut result.args {
+        let is_zero = token
+            .value
+            .as_ref()
+            .is_some_and(|value| value.trim().parse() == Ok(0.0));
+        if is_zero && TIMEOUTS.contains(&token.option.as_str()) {
+            *token = token.replaced(&token.option, Some(NO_LIMIT));
+        }
+    }
+    Ok(result)
+}
+
+/// Looks up a name, with or without its dashes, in [`ARANGOSH_OPTIONS`].
+fn arangosh_option(name: &str) -> Option<&'static (&'static str, ArangoshOption)> {
+    let name = name.trim_start_matches("--");
+    ARANGOSH_OPTIONS.iter().find(|(known, _)| *known == name)
+}
+
+/// Returns whether `word` is the value of the option of arangosh before it. That of a boolean option is optional.
+pub(crate) fn takes_word(option: &str, word: &OsStr) -> bool {
+    match arangosh_option(option) {
+        Some((_, Flag(..) | FixedFlag(..))) => word.to_str().and_then(parse_bool).is_some(),
+        Some(_) => true,
+        None => option == DEFINE || CONFIG_OPTIONS.contains(&option),
+    }
+}
+
+fn is_script_option(token: &Token) -> bool {
+    matches!(arangosh_option(&token.option), Some((_, Script(_))))
+}
+
+fn is_javascript_setting(token: &Token) -> bool {
+    token.option.starts_with("--javascript.") && !is_script_option(token)
+}
+
+fn is_command(token: &Token, program: &clap::Command) -> bool {
+    token.is("help") || token.is("-e") || program.find_subcommand(&token.words[0]).is_some()
+}
+
+fn is_option_of_run(token: &Token, program: &clap::Command) -> bool {
+    let mut commands = program.find_subcommand("run").into_iter().chain([program]);
+    token.is("--help") || token.is("-h") || commands.any(|command| token.declared_in(command).is_some())
+}
+
+/// Returns the agencysh option, if any, that a setting of arangosh stands for.
+fn translate_option(name: &str, option: ArangoshOption, value: &str) -> CommandResult<Option<Token>> {
+    let refuse = |problem: String| Err(UsageError::option(&format!("--{name}"), problem));
+    match option {
+        Flag(if_true, _) if value == "true" => Ok(if_true.map(Token::new)),
+        Flag(_, if_false) => Ok(if_false.map(Token::new)),
+        Value(None) if name == COMPRESS_THRESHOLD && value.parse::<usize>().is_err() => refuse(format!(
+            "'{value}' is not a size; give a number of bytes, or 0 for no compression"
+        )),
+        // 0 seconds mean no deadline
+        Value(Some("--deadline=")) if value == "0" => Ok(None),
+        Value(ours) | List(ours) => Ok(ours.map(|ours| Token::new(format!("{ours}{value}")))),
+        Fixed(values, reason) if !values.contains(&value) => {
+            let values = values.join(" or ");
+            refuse(format!(
+                "'{value}' is not supported, because {reason}; leave it out, or give {values}"
+            ))
+        }
+        FixedFlag(supported, remedy) if parse_bool(value) != Some(supported) => {
+            refuse(format!("'{value}' is not supported; {remedy}"))
+        }
+        Refused(remedy) => refuse(format!("this option of arangosh is not supported; {remedy}")),
+        Script(_) | Fixed(..) | FixedFlag(..) => Ok(None),
+    }
+}
+
+/// Returns the agencysh flag that an option of arangosh, such as `--console.history`, stands for if it is false.
+pub(crate) fn flag_for_false(option: &str) -> Option<&'static str> {
+    match arangosh_option(option)? {
+        (_, Flag(_, if_false)) => *if_false,
+        _ => None,
+    }
+}
+
+/// Returns the `defaults` and the options from the configuration files, except those that the `typed` ones override.
+fn configured_options(
+    config: &ConfigFiles,
+    defaults: &[(&str, &str)],
+    typed: &RewrittenArgs,
+    command: &clap::Command,
+) -> CommandResult<RewrittenArgs> {
+    let known: Vec<&str> = command
+        .get_arguments()
+        .flat_map(long_names)
+        .filter(|name| name.contains('.'))
+        .chain(ARANGOSH_OPTIONS.iter().map(|(name, _)| *name))
+        .collect();
+
+    let mut result = RewrittenArgs::default();
+    let defaults = defaults
+        .iter()
+        .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
+    for (name, value) in defaults.chain(config.read(&known)?) {
+        let is_replaced = typed.settings.contains_key(name.as_str()) || is_overridden(&name, &typed.args, command);
+        if !is_replaced && !result.record(&name, &value)? {
+            result.args.push(Token::new(format!("--{name}={value}")));
+        }
+    }
+
+    result.args.extend(result.translated_settings()?);
+    result.args.retain(|token| match token.option.as_str() {
+        // This was `log.file`, to which `--log.output` adds further destinations.
+        name @ "--log-output" => typed.args.iter().all(|other| other.option != name),
+        name => !is_given(name, &typed.args, command),
+    });
+    Ok(result)
+}
+
+/// Returns whether `args` contain an agencysh option, under any of its names.
+fn is_given(name: &str, args: &[Token], command: &clap::Command) -> bool {
+    let option = Token::new(name).declared_in(command);
+    option.is_some_and(|option| args.iter().any(|token| token.names(option)))
+}
+
+/// Returns whether `args` contain one of the [`OVERRIDES`] for an option of a configuration file.
+fn is_overridden(name: &str, args: &[Token], command: &clap::Command) -> bool {
+    OVERRIDES
+        .iter()
+        .filter(|(option, _)| *option == name)
+        .any(|(_, ours)| ours.iter().any(|option| is_given(option, args, command)))
+}
+
+fn parse_bool(text: &str) -> Option<bool> {
+    match text.to_ascii_lowercase().as_str() {
+        "true" | "yes" | "on" | "1" => Some(true),
+        "false" | "no" | "off" | "0" => Some(false),
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn rewritten(line: &str) -> RewrittenArgs {
+        rewrite(&crate::cli::args::tokens::of_line(line), &crate::cli::full_command()).unwrap()
+    }
+
+    fn args(line: &str) -> String {
+        let RewrittenArgs { args, tail, .. } = rewritten(line);
+        words(args.iter().chain(&tail)).join(" ".as_ref()).display().to_string()
+    }
+
+    #[test]
+    fn a_script_needs_no_command() {
+        for (short, long) in [
+            ("a x.rhai -x --y 3", "a run x.rhai -x --y 3"),
+            ("a --endpoint tcp://h:1 x.rhai", "a --endpoint tcp://h:1 run x.rhai"),
+            (
+                "a --server.endpoint tcp://h:1 x.rhai",
+                "a --server.endpoint tcp://h:1 run x.rhai",
+            ),
+            ("a --embedded x.rhai", "a --embedded run x.rhai"),
+            ("a --embedded=1 x.rhai", "a --embedded=1 run x.rhai"),
+            ("a ----seed 1 x.rhai ----y", "a --seed 1 run x.rhai ----y"),
+            ("a --insecure -", "a --insecure run -"),
+            ("a -o json x.rhai", "a -o json run x.rhai"),
+            ("a x.rhai --endpoint x", "a run x.rhai -- --endpoint x"),
+            ("a run --watch x.rhai --watch", "a run --watch x.rhai -- --watch"),
+            ("a run --color never x.rhai -o x", "a run --color never x.rhai -- -o x"),
+            ("a run x.rhai --help", "a run x.rhai -- --help"),
+            ("a x.rhai -h", "a run x.rhai -- -h"),
+            ("a -- run", "a run -- run"),
+        ] {
+            assert_eq!(args(short), long);
+        }
+    }
+
+    #[test]
+    fn commands_and_options_alone_stay() {
+        for line in [
+            "a",
+            "a run x",
+            "a --deadline 3 eval 1",
+            "a --help",
+            "a help run",
+            "a doc fs",
+        ] {
+            assert_eq!(args(line), line);
+        }
+        assert_eq!(args("a --deadline 3 -e 1"), "a --deadline 3 eval 1");
+    }
+
+    #[test]
+    fn scripts_keep_their_order_and_their_arguments() {
+        let line = "a --javascript.execute x.js --server.endpoint none --javascript.execute-string=1 w \
+                    --javascript.check-syntax y.js -- --z";
+        let rewritten = rewritten(line);
+        assert_eq!(
+            rewritten.steps,
+            [
+                ScriptAction::RunFile("x.js".into()),
+                ScriptAction::RunCode("1".into()),
+                ScriptAction::CheckFile("y.js".into())
+            ]
+        );
+        assert_eq!(rewritten.script_args, ["w", "--z"]);
+        assert_eq!(args(line), "a --server.endpoint none");
+    }
+
+    #[test]
+    fn booleans_take_the_next_argument_only_when_it_is_one() {
+        for (line, ours) in [
+            ("a --quiet true", "a"),
+            ("a --quiet x.rhai --quiet", "a run x.rhai --quiet"),
+            (
+                "a --javascript.allow-external-process-control false",
+                "a --no-local-exec",
+            ),
+            ("a --javascript.allow-external-process-control=true", "a"),
+            ("a --log.use-json-format", "a --log-json"),
+            ("a --log.use-json-format off", "a"),
+            ("a --log.use-json-format --log.use-json-format No", "a"),
+            ("a --no-port-test --javascript.allow-port-testing", "a --no-port-test"),
+        ] {
+            assert_eq!(args(line), ours, "{line}");
+        }
+    }
+
+    #[test]
+    fn the_documented_list_has_exactly_the_ignored_options() {
+        let page =
+            std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/reference/command_line.md")).unwrap();
+        let (_, section) = page.split_once("### Ignored options of arangosh").unwrap();
+        let rows = section.lines().filter(|line| line.starts_with('|'));
+        let mut documented: Vec<&str> = rows
+            .flat_map(|row| row.split('`'))
+            .filter_map(|part| part.strip_prefix("--"))
+            .collect();
+        let mut ignored: Vec<&str> = ARANGOSH_OPTIONS
+            .iter()
+            .filter(|(_, option)| matches!(option, Flag(None, None) | Value(None) | Fixed(..)))
+            .map(|(name, _)| *name)
+            .filter(|name| {
+                ![
+                    AUTHENTICATION,
+                    CHECK_CONFIGURATION,
+                    COMPRESS_THRESHOLD,
+                    COMPRESS_TRANSFER,
+                    PRETTY_PRINT,
+                    STARTUP_DIRECTORY,
+                ]
+                .contains(name)
+            })
+            .collect();
+
+        documented.sort_unstable();
+        ignored.sort_unstable();
+        assert_eq!(documented, ignored);
+    }
+
+    #[test]
+    fn only_arangosh_drops_all_endpoints_but_the_last() {
+        for (program, expected) in [("arangosh", &["y"][..]), ("agencysh", &["x", "y"])] {
+            let result = rewritten(&format!("{program} -c none --server.endpoint x --server.endpoint=y"));
+            let endpoints = result.args.into_iter().filter(|token| token.option == ENDPOINT);
+            assert_eq!(endpoints.filter_map(|token| token.value).collect::<Vec<_>>(), expected);
+        }
+    }
+
+    #[test]
+    fn values_get_our_names() {
+        for (line, ours) in [
+            ("a --temp.path /tmp/x", "a --temp-dir=/tmp/x"),
+            ("a --log.file /tmp/x", "a --log-output=file:///tmp/x"),
+            ("a --javascript.execution-deadline 0", "a"),
+            ("a --javascript.execution-deadline 7", "a --deadline=7"),
+            ("a -c none --ssl.protocol 5", "a"),
+            ("a --define T=/tmp --temp.path @T@/x", "a --temp-dir=/tmp/x"),
+            (
+                "a --define P=x --server.password @P@ --database @P@",
+                "a --server.password x --database @P@",
+            ),
+            ("a eval --server.password=a@@b @@", "a eval --server.password=a@b @@"),
+        ] {
+            assert_eq!(args(line), ours, "{line}");
+        }
+    }
+
+    #[test]
+    fn options_of_arangosh_are_noticed_except_among_the_arguments_of_a_script() {
+        for (line, expected) in [
+            ("a --quiet", true),
+            ("a -c none x.rhai", true),
+            ("a --javascript.execute x.rhai", true),
+            ("a --server.password=x x.rhai", true),
+            ("a run --server.database d x.rhai", true),
+            ("a eval 1 --ssl.cafile x", true),
+            ("a --database d --ca-file=x.pem x.rhai", false),
+            ("a test x.js --javascript.startup-directory js", false),
+            ("a x.rhai --server.database d", false),
+            ("a x.rhai first --server.database d", false),
+        ] {
+            assert_eq!(rewritten(line).has_arangosh_options, expected, "{line}");
+        }
+    }
+
+    #[test]
+    fn the_arguments_of_a_script_are_left_alone() {
+        for (line, ours) in [
+            (
+                "a run x.rhai --quiet --temp.path y",
+                "a run x.rhai --quiet --temp.path y",
+            ),
+            ("a - --javascript.execute y", "a run - --javascript.execute y"),
+            ("a -- --quiet", "a run -- --quiet"),
+        ] {
+            assert_eq!(args(line), ours);
+        }
+    }
+}

@@ -1,0 +1,211 @@
+//! Configuration files of arangod and arangosh, and the placeholders `@NAME@` in their options.
+
+use std::cell::OnceCell;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+use agencysh_runtime::did_you_mean;
+
+/// Nesting limit of `@include`.
+const MAX_INCLUDES: usize = 10;
+
+const BYTE_ORDER_MARK: char = '\u{feff}';
+
+/// The options `--configuration` and `--define` of a command line.
+#[derive(Debug, Default)]
+pub(crate) struct ConfigFiles {
+    files: Vec<PathBuf>,
+    /// Whether each `FILE` is followed by `FILE.local`, if that exists. An option there replaces the earlier values.
+    pub(crate) reads_local: bool,
+    definitions: BTreeMap<String, String>,
+    edition: OnceCell<&'static str>,
+}
+
+/// A configuration file that cannot be used.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum ConfigFileError {
+    #[error("cannot read the configuration file '{}': {error}", .file.display())]
+    Unreadable { file: PathBuf, error: io::Error },
+    #[error("configuration files include each other too deeply: '{}'", .file.display())]
+    TooManyIncludes { file: PathBuf },
+    // The line is not quoted, because it may be meant to give a password.
+    #[error("{}:{line}: expected [section], NAME = VALUE, @include FILE or a comment", .file.display())]
+    MalformedLine { file: PathBuf, line: usize },
+    #[error("{}:{line}: there is no option '{name}'{hint}", .file.display())]
+    UnknownOption {
+        file: PathBuf,
+        line: usize,
+        name: String,
+        /// Empty, or a comma and a suggestion.
+        hint: String,
+    },
+}
+
+impl ConfigFiles {
+    /// Adds a file, unless it is called `none`.
+    pub(crate) fn add(&mut self, file: PathBuf) {
+        if file != Path::new("none") {
+            self.files.push(file);
+        }
+    }
+
+    /// Adds `KEY=VALUE`, which replaces `@KEY@`.
+    pub(crate) fn define(&mut self, definition: &str) {
+        let (key, value) = definition.split_once('=').unwrap_or((definition, ""));
+        self.definitions.insert(key.to_owned(), value.to_owned());
+    }
+
+    /// Returns the name and value of the options in all files. A name that is not in `known` is an error.
+    pub(crate) fn read(&self, known: &[&str]) -> Result<Vec<(String, String)>, ConfigFileError> {
+        let mut options = Vec::new();
+        for file in &self.files {
+            self.read_file(file, known, 0, &mut options)?;
+
+            let local = file.with_added_extension("local");
+            if self.reads_local && local.is_file() {
+                let mut own = Vec::new();
+                self.read_file(&local, known, 0, &mut own)?;
+                options.retain(|(earlier, _)| own.iter().all(|(name, _)| name != earlier));
+                options.append(&mut own);
+            }
+        }
+        Ok(options)
+    }
+
+    /// Appends the options from a file and from the files that it includes.
+    fn read_file(
+        &self,
+        path: &Path,
+        known: &[&str],
+        depth: usize,
+        options: &mut Vec<(String, String)>,
+    ) -> Result<(), ConfigFileError> {
+        if depth > MAX_INCLUDES {
+            return Err(ConfigFileError::TooManyIncludes { file: path.to_owned() });
+        }
+        let text = fs::read_to_string(path).map_err(|error| ConfigFileError::Unreadable {
+            file: path.to_owned(),
+            error,
+        })?;
+
+        let mut section = "";
+        let mut is_other_edition = false;
+        for (number, line) in (1..).zip(text.trim_start_matches(BYTE_ORDER_MARK).lines()) {
+            let line = line.trim();
+            if line.is_empty() || line.starts_with(['#', ';']) {
+                continue;
+            }
+            if let Some(name) = line.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
+                // A section such as `[audit:enterprise]` applies to one edition.
+                let edition;
+                (section, edition) = name.trim().split_once(':').unwrap_or((name.trim(), ""));
+                is_other_edition = !edition.is_empty() && edition != *self.edition.get_or_init(edition_beside_us);
+                continue;
+            }
+            if let Some(file) = line.strip_prefix("@include") {
+                let file = included_file(self.expand(file.trim()).into(), path);
+                self.read_file(&file, known, depth + 1, options)?;
+                continue;
+            }
+
+            if is_other_edition {
+                continue;
+            }
+
+            let Some((name, value)) = line.split_once('=') else {
+                return Err(ConfigFileError::MalformedLine {
+                    file: path.to_owned(),
+                    line: number,
+                });
+            };
+            let name = match name.trim() {
+                name if section.is_empty() || name.contains('.') => name.to_owned(),
+                name => format!("{section}.{name}"),
+            };
+            if !known.contains(&name.as_str()) {
+                let hint = did_you_mean(&name, known).map(|hint| format!(", {hint}"));
+                return Err(ConfigFileError::UnknownOption {
+                    file: path.to_owned(),
+                    line: number,
+                    name,
+                    hint: hint.unwrap_or_default(),
+                });
+            }
+            options.push((name, self.expand(value.trim())));
+        }
+        Ok(())
+    }
+
+    /// Replaces `@NAME@` by a definition or an environment variable, and `@@` by `@`. Unknown names stay.
+    pub(crate) fn expand(&self, mut text: &str) -> String {
+        let mut expanded = String::new();
+        while let Some((before, after)) = text.split_once('@') {
+            let known = after
+                .split_once('@')
+                .and_then(|(name, rest)| Some((self.value_of(name)?, rest)));
+            let (value, rest) = known.unwrap_or_else(|| ("@".to_owned(), after));
+            expanded.extend([before, &value]);
+            text = rest;
+        }
+        expanded + text
+    }
+
+    /// The replacement for `@NAME@`; the name is empty in `@@`.
+    fn value_of(&self, name: &str) -> Option<String> {
+        if name.is_empty() {
+            return Some("@".to_owned());
+        }
+        self.definitions.get(name).cloned().or_else(|| std::env::var(name).ok())
+    }
+}
+
+/// The edition of the `arangod` in the directory of this program, which stands in for the shell of the same build.
+fn edition_beside_us() -> &'static str {
+    let server = std::env::current_exe().unwrap_or_default().with_file_name("arangod");
+    if agencysh_cluster::processes::is_enterprise(&server) {
+        "enterprise"
+    } else {
+        "community"
+    }
+}
+
+/// Path of the file in an `@include`: in the working directory if it is there, else beside the including file.
+fn included_file(mut file: PathBuf, including: &Path) -> PathBuf {
+    if file.extension().is_none() {
+        file.set_extension("conf");
+    }
+    if file.is_file() {
+        return file;
+    }
+    including.parent().unwrap_or(Path::new("")).join(file)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_sections_of_the_community_edition_apply() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        fs::write(&file, "[a:enterprise]\nx = 1\nunknown = 1\n[a:community]\nx = 2\n").unwrap();
+        let mut config = ConfigFiles::default();
+        config.add(file.path().to_owned());
+
+        assert_eq!(config.read(&["a.x"]).unwrap(), [("a.x".to_owned(), "2".to_owned())]);
+    }
+
+    #[test]
+    fn known_names_and_doubled_at_signs_are_replaced() {
+        let mut config = ConfigFiles::default();
+        config.define("HOST=a@@b");
+        for (text, expected) in [
+            ("tcp://@HOST@:1", "tcp://a@@b:1"),
+            ("p@@ss@@HOST@@", "p@ss@HOST@"),
+            ("me@no such name@HOST@", "me@no such namea@@b"),
+            ("last@", "last@"),
+        ] {
+            assert_eq!(config.expand(text), expected, "{text}");
+        }
+    }
+}

@@ -1,0 +1,19 @@
+//! Reads the command line, the environment and the configuration files.
+//!
+//! `tokens` splits the arguments, and `argv` rewrites those of arangosh before clap parses them. `options`,
+//! `connection`, `restrictions` and `project` then configure the host. `shared_options` says which of these options
+//! each command takes.
+
+pub(super) mod argv;
+pub(super) mod config_file;
+pub(super) mod connection;
+pub(super) mod option_checks;
+pub(super) mod options;
+pub(super) mod profile;
+pub(super) mod project;
+pub(super) mod restrictions;
+pub(super) mod seconds;
+pub(super) mod secrets;
+pub(super) mod shared_options;
+pub(super) mod tokens;
+pub(super) mod usage;

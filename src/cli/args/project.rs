@@ -1,0 +1,279 @@
+//! `agencysh.toml`: sets the module directories and the cluster for the scripts in a directory and below.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{self, ErrorKind};
+use std::ops::Range;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
+
+use agencysh_cluster::LaunchOptions;
+use agencysh_natives::{NativeContext, with_causes};
+use agencysh_os::lock;
+use agencysh_runtime::FinalSymlink;
+use agencysh_runtime::script::paths::shortest_path;
+use nix::unistd::Uid;
+use serde::Deserialize;
+use serde_json::{Map, Value};
+use toml::Spanned;
+
+use super::options;
+use crate::cli::output::{self, option_hints};
+use crate::cli::{CommandResult, UsageError};
+use crate::host::{Host, HostBuilder, read_script};
+
+const FILE_NAME: &str = "agencysh.toml";
+
+/// The hint for an error in the structure of the file.
+const FORMAT: &str = "the file has module-path = [\"DIR\", …], working-dir = \"DIR\", \
+                      allow-unsupported = true and a table [cluster]";
+
+/// Options of a cluster whose values are paths.
+const PATH_OPTIONS: [&str; 3] = ["jwt_secret_file", "output_directory", "root"];
+
+/// Options of a cluster whose values are paths, or names of programs along `PATH`.
+const PROGRAM_OPTIONS: [&str; 2] = ["arangod", "program"];
+
+/// The settings for one script, from all files `agencysh.toml` in its directory and above.
+#[derive(Debug, Default)]
+pub(crate) struct Project {
+    pub(crate) modules: ModuleSettings,
+    /// Options of `cluster::launch`; `None` if no file has `[cluster]`.
+    pub(crate) cluster: Option<Map<String, Value>>,
+    /// As `test --allow-unsupported`.
+    pub(crate) allow_unsupported: bool,
+}
+
+/// The settings that decide which modules a script gets.
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct ModuleSettings {
+    module_path: Vec<PathBuf>,
+    working_dir: Option<PathBuf>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+struct Keys {
+    module_path: Option<Vec<Spanned<PathBuf>>>,
+    working_dir: Option<Spanned<PathBuf>>,
+    allow_unsupported: Option<bool>,
+    cluster: Option<Spanned<BTreeMap<String, Spanned<Value>>>>,
+}
+
+struct ProjectFile<'a> {
+    /// Its canonical directory.
+    folder: &'a Path,
+    name: PathBuf,
+    text: String,
+    restrictions: &'a NativeContext,
+}
+
+impl Project {
+    /// Reads the settings for a script, which need not exist. A nearer file overrides the files above it key by key.
+    ///
+    /// # Errors
+    /// A file is invalid, or leads to a directory that the scripts of `builder` may not read.
+    pub(crate) fn of(script: &Path, builder: &HostBuilder) -> CommandResult<Self> {
+        let mut project = Self::default();
+        let files = Self::possible_files(script);
+        for path in files.iter().rev() {
+            match check_trusted(path) {
+                Ok(()) => ProjectFile::read(path, &builder.restrictions())?.apply(&mut project)?,
+                Err(error) if error.kind() == ErrorKind::NotFound => {}
+                // Only warn. Otherwise another user could block all scripts below a public directory.
+                Err(error) => warn_ignored(path, &error),
+            }
+        }
+        Ok(project)
+    }
+
+    /// The paths at which a script's project files may be, nearest first.
+    pub(crate) fn possible_files(script: &Path) -> Vec<PathBuf> {
+        let folder = script.parent().filter(|folder| *folder != Path::new(""));
+        let Ok(folder) = folder.unwrap_or(Path::new(".")).canonicalize() else {
+            return Vec::new();
+        };
+        folder.ancestors().map(|folder| folder.join(FILE_NAME)).collect()
+    }
+}
+
+impl ModuleSettings {
+    /// Adds these settings to the command-line settings. Directories from the command line are searched first.
+    pub(crate) fn apply(&self, builder: HostBuilder) -> HostBuilder {
+        let builder = self.module_path.iter().fold(builder, HostBuilder::module_folder);
+        self.working_dir
+            .iter()
+            .fold(builder, HostBuilder::javascript_working_dir)
+    }
+}
+
+/// Checks that the file exists and was not planted in a world-writable directory such as `/tmp`.
+fn check_trusted(path: &Path) -> io::Result<()> {
+    const STICKY_AND_WRITABLE_BY_ALL: u32 = 0o1002;
+
+    let entry = path.symlink_metadata()?;
+    let folder = path.parent().unwrap_or(path).metadata()?;
+    let is_public = folder.mode() & STICKY_AND_WRITABLE_BY_ALL == STICKY_AND_WRITABLE_BY_ALL;
+    if is_public && entry.uid() != Uid::effective().as_raw() {
+        return Err(io::Error::other(
+            "it belongs to another user and is in a public directory",
+        ));
+    }
+
+    // Reading a device or a pipe may never end.
+    if !path.is_file() {
+        return Err(io::Error::other("it is not a regular file"));
+    }
+    Ok(())
+}
+
+/// Warns once for each file, although the files are read again for each script.
+fn warn_ignored(path: &Path, reason: &io::Error) {
+    static REPORTED: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
+
+    if lock(&REPORTED).insert(path.to_owned()) {
+        let name = shortest_path(path);
+        output::eprintln(&format!("warning: '{}' is ignored: {reason}", name.display()));
+    }
+}
+
+impl<'a> ProjectFile<'a> {
+    fn read(path: &'a Path, restrictions: &'a NativeContext) -> CommandResult<Self> {
+        let folder = path.parent().unwrap_or(path);
+        let mut file = Self {
+            folder,
+            name: shortest_path(path),
+            text: String::new(),
+            restrictions,
+        };
+
+        let real = file.confined(path, 0..0)?;
+        file.text = read_script(&real).map_err(UsageError::of)?;
+        Ok(file)
+    }
+
+    /// Overrides the settings that this file specifies.
+    fn apply(&self, project: &mut Project) -> CommandResult<()> {
+        let keys: Keys = toml::from_str(&self.text).map_err(|error| {
+            self.error(
+                error.span().unwrap_or_default(),
+                &format!("{}; {FORMAT}", error.message()),
+            )
+        })?;
+
+        if let Some(folders) = &keys.module_path {
+            let folders = folders.iter().map(|folder| self.existing_folder(folder));
+            project.modules.module_path = folders.collect::<CommandResult<_>>()?;
+        }
+        if let Some(folder) = &keys.working_dir {
+            project.modules.working_dir = Some(self.existing_folder(folder)?);
+        }
+        if let Some(is_allowed) = keys.allow_unsupported {
+            project.allow_unsupported = is_allowed;
+        }
+        if let Some(table) = &keys.cluster {
+            self.apply_cluster(table, project.cluster.get_or_insert_default())?;
+        }
+        Ok(())
+    }
+
+    fn existing_folder(&self, folder: &Spanned<PathBuf>) -> CommandResult<PathBuf> {
+        let path = self.folder.join(folder.get_ref());
+        if !path.is_dir() {
+            let name = folder.get_ref().display();
+            let problem = format!("there is no directory '{name}'; paths are relative to this file");
+            return Err(self.error(folder.span(), &problem));
+        }
+
+        let real = self.confined(&path, folder.span())?;
+        Ok(shortest_path(&real))
+    }
+
+    /// Returns the canonical path, or an error at `span`. Scripts may read all module directories, so an untrusted
+    /// project file must not name a directory that is outside its own tree and forbidden by --fs-root.
+    fn confined(&self, path: &Path, span: Range<usize>) -> CommandResult<PathBuf> {
+        let real = path.canonicalize();
+        let real = real.map_err(|error| self.error(span.clone(), &error.to_string()))?;
+        if !real.starts_with(self.folder) {
+            let permitted = self.restrictions.permitted_path(&real, FinalSymlink::Follow);
+            permitted.map_err(|error| self.error(span, &option_hints::append(error.kind(), error.message())))?;
+        }
+        Ok(real)
+    }
+
+    /// Applies `[cluster]`. When the servers start, these options are restricted like those of `fn cluster()`.
+    fn apply_cluster(
+        &self,
+        table: &Spanned<BTreeMap<String, Spanned<Value>>>,
+        cluster: &mut Map<String, Value>,
+    ) -> CommandResult<()> {
+        for (key, value) in table.get_ref() {
+            cluster.insert(key.clone(), self.cluster_value(key, value.get_ref()));
+        }
+
+        let Some(problem) = problem_of(cluster) else {
+            return Ok(());
+        };
+
+        // Find a key that causes the problem on its own. If there is none, a combination of keys causes it.
+        let culprit = table.get_ref().iter().find(|(key, _)| {
+            let alone = Map::from_iter([((*key).clone(), cluster[*key].clone())]);
+            problem_of(&alone).as_ref() == Some(&problem)
+        });
+        let remedy = "`agencysh doc cluster::launch` lists the options";
+        Err(match culprit {
+            Some((key, value)) => self.error(value.span(), &format!("cluster.{key}: {problem}; {remedy}")),
+            None => self.error(table.span(), &format!("[cluster]: {problem}; {remedy}")),
+        })
+    }
+
+    /// Resolves a path-valued option against the directory of this file.
+    fn cluster_value(&self, key: &str, value: &Value) -> Value {
+        match value.as_str() {
+            Some(path) if PATH_OPTIONS.contains(&key) || (PROGRAM_OPTIONS.contains(&key) && path.contains('/')) => {
+                self.folder.join(path).to_string_lossy().into()
+            }
+            _ => value.clone(),
+        }
+    }
+
+    fn error(&self, span: Range<usize>, problem: &str) -> UsageError {
+        let line = self.text.bytes().take(span.start).filter(|byte| *byte == b'\n').count() + 1;
+        let message = format!("{}:{line}: {problem}", self.name.display());
+        UsageError::Other(agencysh_natives::escape_control_characters(&message))
+    }
+}
+
+/// The message with which `cluster::launch` would reject these options.
+fn problem_of(options: &Map<String, Value>) -> Option<String> {
+    LaunchOptions::from_map(options).err().map(|error| with_causes(&error))
+}
+
+/// Hosts for the scripts of several projects. Projects with the same settings share a host.
+pub(crate) struct ProjectHosts {
+    builder: HostBuilder,
+    hosts: Mutex<BTreeMap<ModuleSettings, Arc<Host>>>,
+}
+
+impl ProjectHosts {
+    /// `builder` has the settings of the command line.
+    pub(crate) fn new(builder: HostBuilder) -> Self {
+        Self {
+            builder,
+            hosts: Mutex::default(),
+        }
+    }
+
+    /// Returns the host for a script. The files of its project are read again, as they may have been edited.
+    pub(crate) fn host_for(&self, script: &Path) -> CommandResult<Arc<Host>> {
+        let settings = Project::of(script, &self.builder)?.modules;
+        let mut hosts = lock(&self.hosts);
+        if let Some(host) = hosts.get(&settings) {
+            return Ok(Arc::clone(host));
+        }
+
+        let host = Arc::new(options::build(settings.apply(self.builder.clone()))?);
+        hosts.insert(settings, Arc::clone(&host));
+        Ok(host)
+    }
+}

@@ -1,0 +1,435 @@
+//! The options that commands share, and which of them each command takes.
+//!
+//! A command declares them with `#[command(add = …)]`, so that clap refuses the others. They may also stand before the
+//! command, and are then moved behind it. Environment variables and configuration files serve many commands, so a
+//! command skips the settings that do not concern it.
+
+use std::collections::VecDeque;
+
+use clap::builder::{CommandExt, Resettable};
+use clap::error::{ContextKind, ContextValue, ErrorKind};
+use clap::{Arg, Command};
+
+use super::argv::RewrittenArgs;
+use super::tokens::{Token, takes_next_word};
+
+/// The long names of options that belong together.
+type OptionSet = &'static [&'static str];
+
+/// Every command takes these: each can print an error, and none keeps a history.
+const ALWAYS: OptionSet = &["color", "no-history"];
+
+pub(crate) const RUNNING_SERVERS: OptionSet = &["endpoint", "topology"];
+pub(crate) const OWN_SERVERS: OptionSet = &["embedded", "simulated", "processes"];
+const SECRET: OptionSet = &["jwt-secret-file"];
+const USER: OptionSet = &["username", "password-file"];
+const OTHER_CREDENTIALS: OptionSet = &["jwt-token", "server.password"];
+const TLS: OptionSet = &["ca-file", "client-cert", "client-key", "insecure"];
+const ROUTING: OptionSet = &["proxy", "connect-to"];
+const TIMEOUTS: OptionSet = &["timeout", "connect-timeout"];
+const DEADLINE: OptionSet = &["deadline"];
+const NETWORK: OptionSet = &["no-net", "net"];
+const PERMISSIONS: OptionSet = &[
+    "read-only",
+    "no-exec",
+    "no-local-exec",
+    "no-port-test",
+    "fs-root",
+    "env",
+];
+const LIMITS: OptionSet = &[
+    "max-operations",
+    "max-string",
+    "max-array",
+    "max-map",
+    "max-call-depth",
+    "max-output",
+    "max-memory",
+];
+const MODULES: OptionSet = &["module-path"];
+const LOG_LEVEL: OptionSet = &["log-level"];
+const LOG_OUTPUT: OptionSet = &["log-output", "log-json"];
+const FORMAT: OptionSet = &["format", "json"];
+
+const CLIENT: &[OptionSet] = &[
+    RUNNING_SERVERS,
+    SECRET,
+    USER,
+    OTHER_CREDENTIALS,
+    TLS,
+    ROUTING,
+    TIMEOUTS,
+    &["no-discovery", "inherit-target"],
+    DEADLINE,
+    LOG_LEVEL,
+];
+const HOST: &[OptionSet] = &[OWN_SERVERS, &["arangod", "seed", "temp-dir"]];
+const RESTRICTIONS: &[OptionSet] = &[NETWORK, PERMISSIONS, LIMITS];
+const SCRIPTS: &[OptionSet] = &[MODULES, &["database", "force-json", "no-warnings"]];
+
+/// The options that restrict a run or choose its target. A script must not receive one of them by mistake.
+const PROTECTIVE: &[&[OptionSet]] = &[
+    &[RUNNING_SERVERS, OWN_SERVERS, SECRET, USER, OTHER_CREDENTIALS, TLS],
+    &[ROUTING, DEADLINE, &["arangod", "database", "no-discovery"]],
+    RESTRICTIONS,
+];
+
+/// The shared options of a command. A subcommand without any declaration has those of its parent.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct SharedOptions {
+    /// The options that its help shows.
+    usual: &'static [OptionSet],
+    /// The options that it takes besides. The help topics explain them.
+    rare: &'static [&'static [OptionSet]],
+    /// The restrictions that it would break. They are refused even if they come from the environment or a file.
+    pub(crate) unenforceable: OptionSet,
+}
+
+impl CommandExt for SharedOptions {}
+
+pub(crate) const NONE: SharedOptions = SharedOptions::new(&[], &[]);
+pub(crate) const WRITES_FILES: SharedOptions = NONE.breaking(&["fs-root"]);
+
+pub(crate) const RUN: SharedOptions = SharedOptions::new(
+    &[
+        RUNNING_SERVERS,
+        SECRET,
+        USER,
+        OWN_SERVERS,
+        &["seed"],
+        MODULES,
+        DEADLINE,
+        LOG_LEVEL,
+    ],
+    &[CLIENT, HOST, RESTRICTIONS, SCRIPTS, &[LOG_OUTPUT, FORMAT]],
+);
+pub(crate) const EVAL: SharedOptions = SharedOptions::new(
+    &[
+        RUNNING_SERVERS,
+        SECRET,
+        USER,
+        OWN_SERVERS,
+        &["seed"],
+        MODULES,
+        DEADLINE,
+        LOG_LEVEL,
+        FORMAT,
+    ],
+    RUN.rare,
+);
+pub(crate) const TEST: SharedOptions = SharedOptions::new(
+    &[&["seed"], RUNNING_SERVERS, DEADLINE],
+    &[CLIENT, HOST, RESTRICTIONS, SCRIPTS],
+);
+pub(crate) const CHECK: SharedOptions = SharedOptions::new(&[MODULES, FORMAT], &[RESTRICTIONS, &[DEADLINE]]);
+pub(crate) const PORT: SharedOptions = SharedOptions::new(&[MODULES, FORMAT], &[RESTRICTIONS]);
+pub(crate) const LSP: SharedOptions = SharedOptions::new(&[MODULES], &[RESTRICTIONS]);
+
+/// A command that only reads also works through a coordinator, which has users.
+pub(crate) const READS_AGENCY: SharedOptions = SharedOptions::new(
+    &[RUNNING_SERVERS, SECRET, USER, FORMAT],
+    &[CLIENT, HOST, RESTRICTIONS, &[LOG_OUTPUT]],
+);
+pub(crate) const CHANGES_AGENCY: SharedOptions =
+    SharedOptions::new(&[RUNNING_SERVERS, SECRET, FORMAT], READS_AGENCY.rare);
+pub(crate) const UI: SharedOptions = SharedOptions::new(&[RUNNING_SERVERS, SECRET, USER, DEADLINE], READS_AGENCY.rare);
+
+/// `dump` connects to all agents that the first one names.
+pub(crate) const TAKES_DUMP: SharedOptions =
+    SharedOptions::new(UI.usual, &[CLIENT, &[LOG_OUTPUT, PERMISSIONS]]).breaking(NETWORK);
+pub(crate) const READS_DUMP: SharedOptions = SharedOptions::new(&[FORMAT], &[&[&["read-only"]]]);
+
+pub(crate) const CLUSTER_UP: SharedOptions =
+    SharedOptions::new(&[&["topology"], SECRET, DEADLINE], &[]).breaking(&["no-exec", "fs-root"]);
+pub(crate) const CLUSTER_STATUS: SharedOptions =
+    SharedOptions::new(&[&["topology"], FORMAT], &[&[&["timeout", "read-only"]]]);
+pub(crate) const SIGNALS_SERVERS: SharedOptions =
+    SharedOptions::new(&[&["topology"]], &[&[&["timeout"]]]).breaking(&["no-exec"]);
+
+impl SharedOptions {
+    const fn new(usual: &'static [OptionSet], rare: &'static [&'static [OptionSet]]) -> Self {
+        Self {
+            usual,
+            rare,
+            unenforceable: &[],
+        }
+    }
+
+    const fn breaking(self, unenforceable: OptionSet) -> Self {
+        Self { unenforceable, ..self }
+    }
+
+    /// Returns the declaration of a command whose parent has this one.
+    pub(crate) fn of_subcommand(self, command: &Command) -> Self {
+        command.get::<Self>().copied().unwrap_or(self)
+    }
+
+    /// Returns those of the program's options that the help of a command shows, in its order.
+    pub(crate) fn usual<'a>(self, command: &'a Command, options: &'a [Arg]) -> impl Iterator<Item = Arg> + 'a {
+        let names = self.usual.iter().copied().flatten();
+        let usual = names.filter_map(|name| options.iter().find(|option| option.get_long() == Some(name)));
+        usual
+            .filter(|option| !option.is_hide_set())
+            .map(|option| for_command(option, command))
+    }
+
+    pub(crate) fn takes(self, option: &Arg) -> bool {
+        let mut sets = self.rare.iter().copied().flatten().chain(self.usual).chain([&ALWAYS]);
+        sets.any(|set| option.get_long().is_some_and(|name| set.contains(&name)))
+    }
+
+    /// Adds those of the program's options that a command takes.
+    fn add_to(self, command: Command, options: &[Arg]) -> Command {
+        let taken = options.iter().filter(|option| self.takes(option));
+        let taken: Vec<Arg> = taken.map(|option| for_command(option, &command)).collect();
+        command.args(taken)
+    }
+}
+
+/// Copies a shared option, without its short name if the command has that already, as `dump` has `-o`.
+fn for_command(option: &Arg, command: &Command) -> Arg {
+    if command.get_arguments().any(|own| own.get_short() == option.get_short()) {
+        return option.clone().short(Resettable::Reset);
+    }
+    option.clone()
+}
+
+/// Returns whether an option restricts a run or chooses its target.
+pub(crate) fn is_protective(option: &Arg) -> bool {
+    let mut sets = PROTECTIVE.iter().copied().flatten();
+    sets.any(|set| option.get_long().is_some_and(|name| set.contains(&name)))
+}
+
+/// Adds their shared options to all commands, for completions and the manual page.
+pub(crate) fn add_to_all(program: Command) -> Command {
+    fn add(command: Command, inherited: SharedOptions, options: &[Arg]) -> Command {
+        let shared = inherited.of_subcommand(&command);
+        let command = command.mut_subcommands(|child| add(child, shared, options));
+        if command.is_subcommand_required_set() {
+            command
+        } else {
+            shared.add_to(command, options)
+        }
+    }
+
+    let options: Vec<Arg> = program.get_arguments().cloned().collect();
+    program.mut_subcommands(|command| add(command, NONE, &options))
+}
+
+/// The command that a command line selects.
+pub(crate) struct SelectedCommand {
+    /// Its words, such as `shard` and `move`. There are none for the REPL, and for scripts in the ways of arangosh.
+    pub(crate) path: Vec<String>,
+    pub(crate) shared: SharedOptions,
+    /// Whether it only leads to subcommands, as `shard` does.
+    pub(crate) is_incomplete: bool,
+    /// The command line, with the shared options behind the command.
+    pub(crate) args: Vec<Token>,
+}
+
+impl SelectedCommand {
+    /// Finds the command in a command line.
+    ///
+    /// # Errors
+    /// A repeatable option stands on both sides of the command.
+    pub(crate) fn find(program: &Command, rewritten: &RewrittenArgs) -> Result<Self, String> {
+        let mut rest = VecDeque::from(rewritten.args.clone());
+        let mut args = Vec::from_iter(rest.pop_front());
+        let (mut command, mut shared) = (program, NONE);
+        let mut path = Vec::new();
+        // Each shared option comes with its token, and with the number of commands before it.
+        let mut options: Vec<(&Arg, Token, usize)> = Vec::new();
+
+        while command.has_subcommands()
+            && let Some(mut token) = rest.front().cloned()
+        {
+            if path.is_empty() && token.option == "-o" {
+                // The command may have another `-o`.
+                token = token.replaced("--format", token.value.as_deref());
+            }
+
+            if let Some(inner) = command.find_subcommand(&token.words[0]) {
+                (command, shared) = (inner, shared.of_subcommand(inner));
+                path.push(inner.get_name().to_owned());
+            } else if let Some(option) = token.declared_in(program) {
+                let lacks_value = token.value.is_none() && takes_next_word(option);
+                if lacks_value || !path.is_empty() && token.declared_in(command).is_some() {
+                    break;
+                }
+                options.push((option, token, path.len()));
+            } else if path.is_empty() && token.is_option() {
+                args.push(token);
+            } else {
+                break;
+            }
+            rest.pop_front();
+        }
+
+        // A word such as `-path` may be a value, and must not switch off the checks below.
+        let is_help = rest.iter().any(|token| token.is("--help") || token.is("-h"))
+            || command.has_subcommands() && rest.front().is_some_and(|token| token.is("help"));
+        let is_incomplete = command.is_subcommand_required_set();
+        // `arangod` refuses all options before its name with a message of its own.
+        let has_options = !is_incomplete && !is_help && path != ["arangod"];
+
+        let mut moved = Vec::new();
+        for (option, token, depth) in &options {
+            let is_repeated = *depth < path.len() && rest.iter().any(|other| other.names(option))
+                || options.iter().any(|(other, _, later)| other == option && later > depth);
+            let is_list = matches!(option.get_action(), clap::ArgAction::Append);
+            if is_repeated && is_list && has_options && !rewritten.is_configured(option) {
+                let name = option.get_long().unwrap_or_default();
+                return Err(format!(
+                    "--{name} stands both before and after the command; give all its values in one place"
+                ));
+            }
+
+            // An option before the command is a default for the same one behind it.
+            let stays = if shared.takes(option) {
+                is_repeated
+            } else {
+                rewritten.is_configured(option)
+            };
+            let place = if has_options && !stays { &mut moved } else { &mut args };
+            place.push(token.clone());
+        }
+
+        args.extend(path.iter().map(Token::new).chain(moved).chain(rest));
+        args.extend_from_slice(&rewritten.tail);
+        Ok(Self {
+            path,
+            shared,
+            is_incomplete,
+            args,
+        })
+    }
+
+    /// Adds its shared options to this command of the program.
+    pub(crate) fn add_options(&self, program: Command) -> Command {
+        fn descend(command: Command, path: &[String], change: &dyn Fn(Command) -> Command) -> Command {
+            match path.split_first() {
+                Some((name, inner)) => command.mut_subcommand(name, |child| descend(child, inner, change)),
+                None => change(command),
+            }
+        }
+
+        if self.path.is_empty() {
+            return program;
+        }
+        // clap passes the values of global options up to the program, whose matches have all shared options.
+        let options: Vec<Arg> = program
+            .get_arguments()
+            .map(|option| option.clone().global(true))
+            .collect();
+
+        // A command that takes no endpoint does what `--endpoint none` asks for.
+        let endpoint = options.iter().find(|option| option.get_id() == "endpoint");
+        let no_endpoint = endpoint.filter(|option| !self.shared.takes(option) && self.gives_only(option, "none"));
+        descend(program, &self.path, &|command| {
+            self.shared.add_to(command, &options).args(no_endpoint)
+        })
+    }
+
+    /// Returns whether the command line has an option, and with no other value than this one.
+    fn gives_only(&self, option: &Arg, value: &str) -> bool {
+        let mut given = self.args.iter().filter(|token| token.names(option)).peekable();
+        given.peek().is_some() && given.all(|token| token.value.as_deref() == Some(value))
+    }
+
+    /// Explains an error about a shared option that the command does not take. clap would call it unknown.
+    pub(crate) fn explain(&self, error: clap::Error, program: &Command) -> clap::Error {
+        let Some(ContextValue::String(word)) = error.get(ContextKind::InvalidArg) else {
+            return error;
+        };
+        let option = Token::new(word).declared_in(program);
+        let name = option
+            .filter(|option| !self.shared.takes(option))
+            .and_then(Arg::get_long);
+        let Some(name) = name.filter(|_| error.kind() == ErrorKind::UnknownArgument) else {
+            return error;
+        };
+
+        let path = self.path.join(" ");
+        let remedy = match (path.as_str(), name) {
+            ("test", "format" | "json") => "use --report",
+            ("test", "log-output" | "log-json") => "the log is part of a test's output, so use --show-output",
+            _ => "leave it out",
+        };
+        let message = if self.shared.unenforceable.contains(&name) {
+            self.refusal(&format!("--{name}"))
+        } else {
+            format!("--{name} has no effect on `{path}`; {remedy}, or see `agencysh {path} --help`")
+        };
+        clap::Error::raw(ErrorKind::UnknownArgument, format!("{message}\n"))
+    }
+
+    /// The message about a restriction that the command would break; `source` is an option or a variable.
+    pub(crate) fn refusal(&self, source: &str) -> String {
+        format!(
+            "`{}` cannot obey {source}; run it without this restriction",
+            self.path.join(" ")
+        )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::CommandFactory;
+
+    use super::*;
+    use crate::cli::args::{argv, restrictions, tokens};
+    use crate::cli::{Cli, base_command, full_command};
+
+    #[test]
+    fn options_are_moved_behind_the_command() {
+        for (line, expected) in [
+            (
+                "a --endpoint x shard --insecure move s1",
+                "a shard move --endpoint x --insecure s1",
+            ),
+            ("a --seed 1 eval --seed 2 x", "a --seed 1 eval --seed 2 x"),
+            ("a --seed 1 eval x -- --seed 2", "a eval --seed 1 x -- --seed 2"),
+            ("a shard --endpoint", "a shard --endpoint"),
+            ("a --seed 1 fmt --help", "a --seed 1 fmt --help"),
+            ("a -ojson fmt", "a fmt --format=json"),
+            ("a -o json dump -o x", "a dump --format json -o x"),
+            ("a --endpoint status eval 1", "a eval --endpoint status 1"),
+            ("a --seed 1 x.rhai y --seed 2", "a run --seed 1 x.rhai y --seed 2"),
+        ] {
+            let program = base_command();
+            let rewritten = argv::rewrite(&tokens::of_line(line), &program).unwrap();
+            let args = SelectedCommand::find(&program, &rewritten).unwrap().args;
+            assert_eq!(tokens::words(&args).join(" ".as_ref()), expected);
+        }
+    }
+
+    #[test]
+    fn scripts_take_every_option_but_those_of_the_repl() {
+        let program = Cli::command();
+        let others = program.get_arguments().filter(|option| !EVAL.takes(option));
+        assert_eq!(Vec::from_iter(others.filter_map(Arg::get_long)), ["no-init", "prompt"]);
+    }
+
+    #[test]
+    fn commands_declare_only_options_that_exist() {
+        let program = full_command();
+        let known = Vec::from_iter(program.get_arguments().filter_map(Arg::get_long));
+        let mut commands = vec![&program];
+        while let Some(command) = commands.pop() {
+            commands.extend(command.get_subcommands());
+            let shared = NONE.of_subcommand(command);
+            let sets = shared.rare.iter().copied().flatten().chain(shared.usual);
+            for name in sets.copied().flatten().chain(shared.unenforceable) {
+                assert!(known.contains(name), "`{command}` declares --{name}");
+            }
+        }
+    }
+
+    #[test]
+    fn every_restriction_is_protective() {
+        for option in Cli::command().get_arguments() {
+            let is_restriction = option.get_help_heading() == Some(restrictions::HELP_HEADING);
+            assert!(!is_restriction || is_protective(option), "{option}");
+        }
+    }
+}

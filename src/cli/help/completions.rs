@@ -1,0 +1,129 @@
+//! Files for other programs: completions for shells, the manual page, and definitions for editors.
+
+use std::path::Path;
+
+use agencysh_natives::reference;
+use agencysh_os::atomic_file;
+use clap_complete::{Shell, generate};
+use rhai::Engine;
+
+use crate::cli::args::shared_options;
+use crate::cli::{ExitCode, GlobalOptions, full_command, output};
+
+/// Prints completions for a shell, or else the manual page.
+pub(crate) fn print(shell: Option<Shell>) -> ExitCode {
+    let mut program = shared_options::add_to_all(full_command());
+    let mut text = Vec::new();
+    match shell {
+        Some(shell) => generate(shell, &mut program, "agencysh", &mut text),
+        // Writing to a vector does not fail.
+        None => drop(clap_mangen::Man::new(program).render(&mut text)),
+    }
+    output::write(&String::from_utf8_lossy(&text));
+    ExitCode::OK
+}
+
+/// Writes a `.d.rhai` file for Rhai's own functions, and one for each namespace.
+pub(crate) fn write_definitions(options: &GlobalOptions, folder: &Path) -> ExitCode {
+    match write_files(folder) {
+        Ok(count) => {
+            output::eprintln(&format!("wrote {count} files to '{}'", folder.display()));
+            ExitCode::OK
+        }
+        Err(error) => {
+            let message = format!("cannot write definitions to '{}': {error}", folder.display());
+            options.fail(&message, ExitCode::FAILED)
+        }
+    }
+}
+
+/// Returns the number of files.
+fn write_files(folder: &Path) -> std::io::Result<usize> {
+    let mut engine = Engine::new();
+    reference::register_metadata(&mut engine);
+    std::fs::create_dir_all(folder)?;
+
+    let mut count = 0;
+    for (name, text) in engine.definitions().iter_files() {
+        atomic_file::replace(&folder.join(name), with_script_types(&text))?;
+        count += 1;
+    }
+    Ok(count)
+}
+
+/// Replaces the Rust types in signatures by those that scripts see.
+fn with_script_types(text: &str) -> String {
+    let mut result = String::new();
+    for line in text.lines() {
+        if line.starts_with("fn ") {
+            result.push_str(&signatures(line));
+        } else {
+            result.push_str(line);
+        }
+        result.push('\n');
+    }
+    result
+}
+
+/// Returns a signature for each number of arguments. Optional parameters have the type `Option<T>`, and results have
+/// the type `EngineResult<T>`.
+fn signatures(line: &str) -> String {
+    let (start, rest) = line.split_once('(').unwrap_or((line, ""));
+    let (parameters, result) = rest.rsplit_once(") -> ").unwrap_or((rest, ""));
+    let result = result.strip_prefix("EngineResult<").map_or(result, script_type);
+    let result = result.trim_end_matches(';');
+
+    let parameters: Vec<&str> = parameters
+        .split(", ")
+        .filter(|parameter| !parameter.is_empty())
+        .collect();
+    let required = parameters
+        .iter()
+        .filter(|parameter| !parameter.contains(": Option<"))
+        .count();
+    let typed: Vec<String> = parameters.into_iter().map(without_option).collect();
+
+    let signatures: Vec<String> = (required..=typed.len())
+        .map(|count| format!("{start}({}) -> {result};", typed[..count].join(", ")))
+        .collect();
+    signatures.join("\n\n")
+}
+
+/// Turns `name: Option<T>` into `name: T`, with the script name of the type.
+fn without_option(parameter: &str) -> String {
+    match parameter.split_once(": Option<") {
+        Some((name, inner)) => format!("{name}: {}", script_type(inner)),
+        None => parameter.to_owned(),
+    }
+}
+
+/// Returns the script name of a Rust type. `inner` still ends with the `>` of the enclosing generic type.
+fn script_type(inner: &str) -> &str {
+    match inner.trim_end_matches([' ', '>', ';']) {
+        "Dynamic" => "?",
+        "INT" => "int",
+        "FLOAT" => "float",
+        "String" | "ImmutableString" => "string",
+        "Array" => "array",
+        "Map" => "map",
+        "Blob" => "blob",
+        other => other,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn results_are_those_that_a_script_gets() {
+        let text = "/// EngineResult<x>\nfn read(path: string) -> EngineResult<String >;\n\
+                    fn a() -> EngineResult<Agency >;\nfn b() -> bool;\n";
+        let expected = "/// EngineResult<x>\nfn read(path: string) -> string;\nfn a() -> Agency;\nfn b() -> bool;\n";
+        assert_eq!(with_script_types(text), expected);
+
+        let text = "fn get(url: string, options: Option<Map >) -> EngineResult<Map >;";
+        let expected = "fn get(url: string) -> map;\n\nfn get(url: string, options: map) -> map;\n";
+        assert_eq!(with_script_types(text), expected);
+    }
+}

@@ -1,0 +1,306 @@
+//! `doc`: the reference of built-in functions and standard library.
+
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+use agencysh_doctor::{explain, finding_ids};
+use agencysh_natives::arangosh_names::{self, UnmappedName};
+use agencysh_natives::handle::{self, HandleType};
+use agencysh_natives::language_reference::{LANGUAGE_NAMESPACE, language_reference};
+use agencysh_natives::reference::{self, NativeDoc};
+use agencysh_natives::{NAMESPACES, Permission, required_permissions};
+use agencysh_runtime::nearest;
+
+use crate::cli::ExitCode;
+use crate::cli::output::{self, option_hints};
+use crate::host::stdlib;
+
+/// The namespace for translated scripts.
+pub(crate) const JS: &str = "js";
+
+/// The name prefix of the modules that imitate arangosh's modules.
+pub(crate) const ARANGOSH_PREFIX: &str = "arangosh/";
+
+/// The namespaces that come first in the overview. Each is followed by the modules in the directory of the same name.
+const CORE: [&str; 7] = ["agency", "cluster", "server", "shard", "db", "wait", "assert"];
+
+const OVERVIEW_END: &str = "
+`agencysh doc NAMESPACE` and `agencysh doc NAMESPACE::NAME` show details.
+`agencysh doc array`, `doc map` and `doc string` show the common functions of those types.
+The modules in `agency/` and `db` need no import: `agency/logs` is `logs::` in scripts.
+Translated scripts also use `js` and `arangosh/*`: see `agencysh doc js` and `agencysh doc arangosh`.
+";
+
+/// Prints the reference of a function or namespace, or the overview. `list_command` is the command for the overview.
+pub(crate) fn print(name: Option<&str>, list_command: &str) -> ExitCode {
+    if let Some(text) = text(name) {
+        output::write(&text);
+        return ExitCode::OK;
+    }
+
+    let name = name.unwrap_or_default();
+    let fallback_hint = format!("`{list_command}` lists all names");
+    unknown(
+        &format!("unknown name '{name}'"),
+        nearest_name(name).as_deref(),
+        fallback_hint,
+    )
+}
+
+/// Reports an unknown name, and suggests the closest one or else how to list all names.
+fn unknown(problem: &str, near: Option<&str>, fallback_hint: String) -> ExitCode {
+    let hint = near.map_or(fallback_hint, |near| format!("did you mean '{near}'?"));
+    output::eprintln(&format!("{problem}; {hint}"));
+    ExitCode::FAILED
+}
+
+/// Prints the source of a command or module of the standard library.
+pub(crate) fn print_source(name: &str) -> ExitCode {
+    if let Some(text) = stdlib::command_source(name).or_else(|| stdlib::module_source(name)) {
+        output::write(text);
+        return ExitCode::OK;
+    }
+
+    let known: Vec<String> = stdlib::command_names()
+        .into_iter()
+        .map(str::to_owned)
+        .chain(stdlib::public_module_names())
+        .collect();
+    let problem = format!("the standard library has no script '{name}'");
+    unknown(
+        &problem,
+        nearest(name, &known),
+        format!("expected one of {}", known.join(", ")),
+    )
+}
+
+/// The most similar function, namespace or arangosh name.
+fn nearest_name(name: &str) -> Option<String> {
+    nearest(name.trim(), &names()).map(str::to_owned)
+}
+
+/// The names of the namespaces, functions and findings, and arangosh's names.
+pub(crate) fn names() -> Vec<String> {
+    let docs = functions();
+    let mut known: Vec<String> = reference::namespaces().iter().map(|&name| name.to_owned()).collect();
+    for doc in docs {
+        known.push(doc.signature.callee.clone());
+        known.extend(arangosh_names::replaced_names(doc).into_iter().map(str::to_owned));
+    }
+
+    known.extend(language_reference().iter().map(|doc| doc.name.clone()));
+    known.extend(
+        arangosh_names::UNMAPPED_NAMES
+            .iter()
+            .map(|(name, _)| (*name).to_owned()),
+    );
+    known.extend(finding_ids().into_iter().map(str::to_owned));
+    known
+}
+
+/// Documentation of all built-in functions and of the public modules of the standard library.
+pub(crate) fn functions() -> &'static [NativeDoc] {
+    static DOCS: LazyLock<Vec<NativeDoc>> = LazyLock::new(|| {
+        let mut library = reference::stdlib_reference();
+        library.retain(|doc| !stdlib::is_internal(&doc.namespace));
+        [reference::reference(), &library].concat()
+    });
+    &DOCS
+}
+
+/// The functions for hand-written scripts: all but those that exist for the translations of `port`.
+pub(crate) fn own_functions() -> impl Iterator<Item = &'static NativeDoc> {
+    functions()
+        .iter()
+        .filter(|doc| doc.namespace != JS && !doc.namespace.starts_with(ARANGOSH_PREFIX))
+}
+
+/// The namespaces of the built-in functions.
+pub(crate) fn namespaces() -> &'static [&'static str] {
+    static NAMES: LazyLock<Vec<&str>> = LazyLock::new(|| {
+        let mut names: Vec<&str> = NAMESPACES.iter().map(|(name, _)| *name).collect();
+        names.sort_unstable();
+        names.dedup();
+        names
+    });
+    &NAMES
+}
+
+/// The reference of a name; `None` if it is unknown.
+pub(crate) fn text(name: Option<&str>) -> Option<String> {
+    let docs = functions();
+    let Some(name) = name.map(str::trim).filter(|name| !name.is_empty()) else {
+        return Some(overview(own_functions().chain(language_reference())) + OVERVIEW_END);
+    };
+    if name == "arangosh" {
+        return Some(overview(
+            docs.iter().filter(|doc| doc.namespace.starts_with(ARANGOSH_PREFIX)),
+        ));
+    }
+    if let Some(text) = common_functions(name).or_else(|| finding_text(name)) {
+        return Some(text);
+    }
+
+    let all = docs.iter().chain(language_reference());
+    let members: Vec<&NativeDoc> = all.clone().filter(|doc| is_member(doc, name)).collect();
+    if !members.is_empty() {
+        return Some(summaries(&members) + properties(name).as_str());
+    }
+
+    // The bare name of one of Rhai's functions also finds the built-in functions of the same name.
+    let called = name.trim_end_matches("()");
+    let matching: Vec<&NativeDoc> = if language_reference().iter().any(|doc| doc.name == called) {
+        all.filter(|doc| doc.name == called).collect()
+    } else {
+        language_reference()
+            .iter()
+            .filter(|doc| doc.full_name() == called)
+            .collect()
+    };
+    match matching.as_slice() {
+        [] => {}
+        [doc] => return Some(details(doc)),
+        several => return Some(summaries(several)),
+    }
+
+    match reference::find(docs, name).as_slice() {
+        [] => arangosh_names::find_unmapped_name(name).map(|replacement| match replacement {
+            UnmappedName::Alternative(way) => format!("{name} in arangosh: {way}\n"),
+            UnmappedName::NotProvided(reason) => {
+                format!("{name} in arangosh is not provided: {reason}\n")
+            }
+        }),
+        [doc] => Some(details(doc)),
+        several => Some(summaries(several)),
+    }
+}
+
+/// Returns whether a function belongs to the namespace, the module or the type of handles that is called `name`.
+fn is_member(doc: &NativeDoc, name: &str) -> bool {
+    doc.namespace == name
+        || stdlib::prelude_module(name) == Some(&doc.namespace)
+        || handle::type_named(name).is_some_and(|handle| handle_of(doc) == Some(handle))
+}
+
+/// The type of handles of which a function is a method.
+fn handle_of(doc: &NativeDoc) -> Option<&'static HandleType> {
+    handle::type_named(doc.signature.receiver()?).filter(|_| !doc.namespace.starts_with(ARANGOSH_PREFIX))
+}
+
+/// The paragraph about the properties of the type of handles that is called `name`; empty if there are none.
+fn properties(name: &str) -> String {
+    match handle::type_named(name) {
+        Some(handle) if !handle.properties.is_empty() => {
+            format!(
+                "\nThe properties of {}: {}\n",
+                handle.noun,
+                handle.properties.join(", ")
+            )
+        }
+        _ => String::new(),
+    }
+}
+
+/// Shows the common functions of `array`, `map` or `string`, each as an example with its value.
+pub(crate) fn common_functions(name: &str) -> Option<String> {
+    let mut pages = include_str!("common_functions.txt").trim_end().split("\n\n");
+    let page = pages.find_map(|page| page.strip_prefix(name)?.strip_prefix(": "))?;
+    Some(format!(
+        "{page}\n\n`agencysh doc NAME()` shows details, and `agencysh doc language` all functions.\n"
+    ))
+}
+
+/// Explains one `doctor` finding. The name `findings` returns the first paragraph of every explanation.
+fn finding_text(name: &str) -> Option<String> {
+    if name != "findings" {
+        return explain(name).map(|text| format!("{name}\n\n{text}\n"));
+    }
+    Some(finding_ids().into_iter().filter_map(finding_summary).collect())
+}
+
+fn finding_summary(id: &str) -> Option<String> {
+    let explanation = explain(id)?;
+    let first_paragraph = explanation.split("\n\n").next()?;
+    Some(format!("{id}\n    {}\n", first_paragraph.replace('\n', "\n    ")))
+}
+
+/// The names by namespace: first the core, then the others in alphabetical order, and Rhai's own functions last.
+fn overview<'a>(docs: impl Iterator<Item = &'a NativeDoc>) -> String {
+    let mut namespaces: BTreeMap<(usize, &str), Vec<&str>> = BTreeMap::new();
+    for doc in docs {
+        let key = (rank(&doc.namespace), doc.namespace.as_str());
+        namespaces.entry(key).or_default().push(&doc.name);
+    }
+
+    let mut text = String::new();
+    for ((_, namespace), mut names) in namespaces {
+        names.dedup();
+        text.push_str(&format!("{namespace}\n    {}\n", names.join(" ")));
+    }
+    text
+}
+
+fn rank(namespace: &str) -> usize {
+    if namespace == LANGUAGE_NAMESPACE {
+        return usize::MAX;
+    }
+    let folder = namespace.split('/').next().unwrap_or(namespace);
+    CORE.iter().position(|name| *name == folder).unwrap_or(CORE.len())
+}
+
+fn summaries(docs: &[&NativeDoc]) -> String {
+    docs.iter()
+        .map(|doc| format!("{}\n    {}\n", doc.signature, doc.summary))
+        .collect()
+}
+
+/// The labelled lines in the reference of a function; empty ones are left out.
+fn facts(doc: &NativeDoc) -> String {
+    let mut facts = vec![
+        ("Errors", doc.errors.clone()),
+        ("arangosh equivalent", doc.arangosh_equivalent.clone()),
+    ];
+    if let Some(needs) = required_permissions(&doc.full_name()) {
+        facts.extend([
+            ("Restricted by", restricting_options(needs.always)),
+            ("Restricted for some arguments by", restricting_options(needs.sometimes)),
+            ("Limited by", doc.limit_options().join(", ")),
+        ]);
+    }
+
+    let options = (!doc.options.is_empty()).then(|| format!("Options:{}\n", doc.option_list()));
+    let facts = facts.iter().filter(|(_, text)| !text.is_empty());
+    options
+        .into_iter()
+        .chain(facts.map(|(label, text)| format!("{label}: {text}\n")))
+        .collect()
+}
+
+fn restricting_options(permissions: &[Permission]) -> String {
+    let options: Vec<_> = permissions
+        .iter()
+        .copied()
+        .map(option_hints::restricting_option)
+        .collect();
+    options.join(", ")
+}
+
+pub(crate) fn details(doc: &NativeDoc) -> String {
+    let facts = facts(doc);
+    let example: String = doc.example.lines().map(|line| format!("\n    {line}")).collect();
+    let example = if example.is_empty() {
+        example
+    } else {
+        format!("Example:{example}")
+    };
+
+    let mut paragraphs = vec![
+        doc.signature.as_str(),
+        &doc.summary,
+        &doc.description,
+        facts.trim_end(),
+        &example,
+    ];
+    paragraphs.retain(|text| !text.is_empty());
+    paragraphs.join("\n\n") + "\n"
+}

@@ -1,0 +1,276 @@
+//! A page for each namespace and each module of the standard library, and their index.
+
+use agencysh_natives::reference::{self, NativeDoc};
+use agencysh_natives::{Permission, RequiredPermissions, required_permissions};
+
+use super::page::{Page, escape_html, heading_id};
+use crate::cli::help::doc::{self, ARANGOSH_PREFIX, JS};
+use crate::cli::output::option_hints;
+use crate::host::stdlib;
+
+pub(super) const FOLDER: &str = "functions";
+
+/// What each built-in namespace is for. Standard library modules state this in their own first sentence.
+const NAMESPACE_SUMMARIES: &[(&str, &str)] = &[
+    ("agency", "The agency client: reads, writes, transactions and waits."),
+    ("arango", "Requests to the current server, such as a coordinator."),
+    ("assert", "Assertions for tests, besides `assert(condition, message?)`."),
+    ("cluster", "Starts and controls clusters; the methods of a cluster."),
+    ("crypto", "Hashes, signatures and encodings."),
+    ("doctor", "The findings and events of a cluster, as data."),
+    ("dump", "Creates and reads dumps of an agency."),
+    ("env", "Environment variables, and the arguments of the script."),
+    ("errors", "Error maps and ArangoDB's error numbers."),
+    ("fs", "Files, directories, paths and archives."),
+    ("http", "HTTP requests to any server."),
+    (
+        JS,
+        "JavaScript's values, operators and library, for translated scripts.",
+    ),
+    ("json", "Parses and writes JSON, and finds values by path."),
+    ("jwt", "Signs and verifies JSON Web Tokens."),
+    ("log", "Log messages by topic and level."),
+    ("model", "The typed view of a cluster."),
+    ("net", "Free ports, connection tests and IP addresses."),
+    ("process", "Starts, watches and signals other programs."),
+    ("random", "Random numbers, strings and choices."),
+    ("regex", "Searches and replaces with regular expressions."),
+    ("server", "The methods of one server of a cluster."),
+    ("shard", "The methods of a shard."),
+    ("term", "Formatted output, colours and terminal input."),
+    ("test", "Functions for the running test."),
+    ("time", "Clocks, timestamps, pauses and deadlines."),
+    ("vpack", "Converts values to and from VelocyPack."),
+    ("wait", "Waits for any condition, and retries with backoff."),
+    ("writer", "Writes documents in the background, during a fault."),
+];
+
+const INDEX_INTRODUCTION: &str = "\
+`agencysh doc NAME` shows a function or a namespace in a terminal. `agencysh doc language` lists Rhai's own functions
+for strings, arrays and maps.
+
+In examples, `// => VALUE` is the value of the statement before it, and `base_url` stands for the URL of an HTTP server.
+
+Translated scripts also use [`js`](../js.md) and the [modules of arangosh](../arangosh.md#modules).
+
+## Built-in namespaces
+
+These need no import. A signature with a dot, such as `agency.get(…)`, is that of a method.";
+
+const RESTRICTED_INTRODUCTION: &str = "\
+## Restricted functions
+
+[Restrictions](../../guides/restrictions.md) affect these built-in functions; all others need no permission.
+`agencysh doc NAME` also shows the limits that apply to a function.";
+
+pub(super) fn pages() -> Vec<Page> {
+    let modules = stdlib::public_module_names();
+    let namespaces = doc::namespaces().iter().copied();
+    let all = namespaces.chain(modules.iter().map(String::as_str));
+    all.map(namespace_page).chain([index(&modules)]).collect()
+}
+
+fn index(modules: &[String]) -> Page {
+    let mut page = Page::new(&format!("{FOLDER}/README.md"), "src/cli/help/reference_pages");
+    page.block("# Functions");
+    page.block(INDEX_INTRODUCTION);
+    let mut namespaces = doc::namespaces().to_vec();
+    namespaces.retain(|name| *name != JS);
+    page.list(namespaces.iter().map(|name| index_item(name, "../")));
+
+    page.block("## Standard library");
+    page.block("These modules are part of the program. `db` and those in `agency/` need no import: `logs::create()`.");
+    let own_modules = modules.iter().filter(|name| !name.starts_with(ARANGOSH_PREFIX));
+    page.list(own_modules.map(|name| index_item(name, "../")));
+
+    page.block(RESTRICTED_INTRODUCTION);
+    for permission in Permission::ALL {
+        page.block(&format!("### `{}`", option_hints::restricting_option(permission)));
+        let cases = [
+            ("Always", restricted_functions(permission, |needs| needs.always)),
+            (
+                "For some arguments",
+                restricted_functions(permission, |needs| needs.sometimes),
+            ),
+        ];
+        page.list(labelled(cases));
+    }
+    page
+}
+
+/// Links to the functions that have a permission in the list that `select` picks.
+fn restricted_functions(permission: Permission, select: fn(RequiredPermissions) -> &'static [Permission]) -> String {
+    let functions = doc::functions().iter().filter(|function| {
+        required_permissions(&function.full_name()).is_some_and(|needs| select(needs).contains(&permission))
+    });
+    links(functions, "../")
+}
+
+fn namespace_page(namespace: &str) -> Page {
+    let mut page;
+    if let Some(summary) = built_in_summary(namespace) {
+        page = Page::new(&path(namespace), "the doc comments of the built-in functions");
+        page.block(&format!("# `{namespace}`"));
+        page.paragraph(summary);
+    } else {
+        page = Page::new(&path(namespace), &format!("stdlib/{namespace}.rhai"));
+        page.block(&format!("# `{namespace}`"));
+        add_module_comment(&mut page, namespace);
+    }
+
+    let constants = reference::constants(namespace).unwrap_or_default();
+    if namespace == "errors" {
+        page.block("Constants: one for each of [ArangoDB's error numbers](../errors.md#arangodbs-error-numbers).");
+    } else if !constants.is_empty() {
+        page.paragraph(&format!("Constants: `{}`.", constants.join("`, `")));
+    }
+
+    let contents: Vec<String> = members(namespace)
+        .map(|function| format!("[`{}`](#{})", function.name, anchor(function)))
+        .collect();
+    if !contents.is_empty() {
+        page.paragraph(&format!("Functions: {}.", contents.join(", ")));
+    }
+
+    for function in members(namespace) {
+        add_function(&mut page, function);
+    }
+    page
+}
+
+fn add_function(page: &mut Page, function: &NativeDoc) {
+    // The book's search matches the start of a word, and would not find `read_lines` in `fs::read_lines`.
+    page.block(&format!("## `{}`", function.name));
+    if !function.signature.is_empty() {
+        page.code("text", function.signature.as_str());
+    }
+    page.paragraph(&escape_html(&function.summary));
+
+    let description = escape_html(&function.description);
+    let mut parts = description.split("\n* ");
+    if let Some(text) = parts.next().filter(|text| !text.is_empty()) {
+        page.paragraph(text);
+    }
+    page.list(parts.map(str::to_owned));
+
+    if !function.options.is_empty() {
+        page.paragraph("Options:");
+        page.list(function.options.iter().map(|option| escape_html(&option.to_string())));
+    }
+
+    let mut facts = vec![
+        ("Errors", escape_html(&function.errors)),
+        ("arangosh equivalent", escape_html(&function.arangosh_equivalent)),
+    ];
+    if let Some(needs) = required_permissions(&function.full_name()) {
+        let options =
+            |permissions: &[Permission]| code_list(permissions.iter().copied().map(option_hints::restricting_option));
+        facts.push(("Restricted by", options(needs.always)));
+        facts.push(("Restricted for some arguments by", options(needs.sometimes)));
+    }
+    for fact in labelled(facts) {
+        page.paragraph(&fact);
+    }
+
+    add_example(page, function);
+}
+
+fn add_example(page: &mut Page, function: &NativeDoc) {
+    if !function.example.is_empty() {
+        page.code("rhai", &function.example);
+    }
+}
+
+/// Adds the comment at the start of a module, whose examples are fenced or indented.
+fn add_module_comment(page: &mut Page, module: &str) {
+    for (position, part) in module_comment(module).split("```").enumerate() {
+        let is_fenced = position % 2 == 1;
+        if is_fenced {
+            add_example(page, &NativeDoc::parse(module, "", &format!("```{part}```")));
+            continue;
+        }
+
+        for paragraph in part.split("\n\n").filter(|text| !text.trim().is_empty()) {
+            match paragraph.strip_prefix("    ") {
+                Some(code) => page.code("rhai", &code.replace("\n    ", "\n")),
+                None => page.paragraph(&escape_html(paragraph)),
+            }
+        }
+    }
+}
+
+fn module_comment(module: &str) -> String {
+    let source = stdlib::module_source(module).unwrap_or_default();
+    let lines = source.lines().map_while(|line| line.strip_prefix("//!"));
+    let lines: Vec<&str> = lines.map(|line| line.strip_prefix(' ').unwrap_or(line)).collect();
+    lines.join("\n")
+}
+
+fn built_in_summary(namespace: &str) -> Option<&'static str> {
+    let entry = NAMESPACE_SUMMARIES.iter().find(|(name, _)| *name == namespace);
+    entry.map(|(_, summary)| *summary)
+}
+
+/// A link to a namespace, with its summary. `root` is the path from the linking page to the reference directory.
+pub(super) fn index_item(namespace: &str, root: &str) -> String {
+    let comment = module_comment(namespace).replace('\n', " ");
+    let first_sentence = comment.split_inclusive(". ").next().unwrap_or_default();
+    let summary = built_in_summary(namespace).unwrap_or(first_sentence);
+    format!("[`{namespace}`]({root}{}): {}", path(namespace), escape_html(summary))
+}
+
+/// Links to functions; `root` is as for [`index_item`].
+pub(super) fn links<'a>(functions: impl IntoIterator<Item = &'a NativeDoc>, root: &str) -> String {
+    let links = functions.into_iter().map(|function| {
+        let page = path(&function.namespace);
+        format!("[`{}`]({root}{page}#{})", function.full_name(), anchor(function))
+    });
+    links.collect::<Vec<_>>().join(", ")
+}
+
+fn path(namespace: &str) -> String {
+    if namespace == JS {
+        format!("{JS}.md")
+    } else {
+        format!("{FOLDER}/{}.md", namespace.replace('/', "-"))
+    }
+}
+
+/// The id of a function's heading. It has a number if the title or an earlier heading has the same id.
+fn anchor(function: &NativeDoc) -> String {
+    let id = heading_id(&function.name);
+    let earlier = members(&function.namespace).take_while(|other| other.name != function.name);
+    let headings = earlier.map(|other| &other.name).chain([&function.namespace]);
+    match headings.filter(|heading| heading_id(heading) == id).count() {
+        0 => id,
+        count => format!("{id}-{count}"),
+    }
+}
+
+fn members(namespace: &str) -> impl Iterator<Item = &'static NativeDoc> {
+    let all = doc::functions().iter();
+    all.filter(move |function| function.namespace == namespace)
+}
+
+/// The texts that are not empty, each after its label.
+fn labelled<'a>(texts: impl IntoIterator<Item = (&'a str, String)>) -> impl Iterator<Item = String> {
+    let present = texts.into_iter().filter(|(_, text)| !text.is_empty());
+    present.map(|(label, text)| format!("**{label}:** {text}"))
+}
+
+fn code_list<'a>(names: impl IntoIterator<Item = &'a str>) -> String {
+    let quoted: Vec<String> = names.into_iter().map(|name| format!("`{name}`")).collect();
+    quoted.join(", ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_namespace_has_a_summary() {
+        for namespace in doc::namespaces() {
+            assert!(built_in_summary(namespace).is_some(), "{namespace}");
+        }
+    }
+}

@@ -1,0 +1,82 @@
+//! `doc --markdown`: the reference as Markdown pages, which `docs/reference` holds.
+//!
+//! The pages depend on nothing but the source code, so that a test can compare them with the committed ones.
+
+mod arangosh;
+mod commands;
+mod functions;
+mod names;
+mod page;
+
+use std::io;
+use std::path::Path;
+
+use agencysh_os::atomic_file;
+use agencysh_runtime::ErrorCode;
+use page::{Page, escape_plain};
+
+use crate::cli::{ExitCode, GlobalOptions, output};
+
+const ERROR_MAP: &str = "\
+## The error map
+
+A built-in function that fails throws a map. [`errors::normalize`](functions/errors.md#normalize) turns any other caught
+value into such a map.
+
+| Key | Value |
+|---|---|
+| `kind` | A stable name of what went wrong, such as `fs.not_found` or `agency.no_leader` |
+| `message` | A text for people |
+| `name` | The class that arangosh would throw: `ArangoError`, `TypeError`, `SyntaxError` or `Error` |
+| `error_num` | ArangoDB's error number, or `()` |
+| `code` | The HTTP status if a server has responded, or `()` |
+| `context` | A map with details, such as `func`, `path` or `endpoint` |
+
+Compare `kind` or `error_num`, not the message. Each [function](functions/README.md) lists its kinds under \"Errors\",
+with the error number in parentheses.
+
+## ArangoDB's error numbers
+
+Each name is a constant of the namespace [`errors`](functions/errors.md), such as `errors::ARANGO_CONFLICT`. In
+arangosh, the names begin with `ERROR_`.";
+
+/// Writes all pages into a directory; other files in it stay.
+pub(crate) fn write(options: &GlobalOptions, folder: &Path) -> ExitCode {
+    let mut pages = vec![commands::page(), names::page(), arangosh::page(), errors()];
+    pages.extend(functions::pages());
+
+    match write_files(&pages, folder) {
+        Ok(()) => {
+            output::eprintln(&format!("wrote {} pages to '{}'", pages.len(), folder.display()));
+            ExitCode::OK
+        }
+        Err(error) => {
+            let message = format!("cannot write the reference to '{}': {error}", folder.display());
+            options.fail(&message, ExitCode::FAILED)
+        }
+    }
+}
+
+fn write_files(pages: &[Page], folder: &Path) -> io::Result<()> {
+    std::fs::create_dir_all(folder.join(functions::FOLDER))?;
+    for page in pages {
+        atomic_file::replace(&atomic_file::path_below(folder, page.path.as_ref())?, &page.text)?;
+    }
+    Ok(())
+}
+
+fn errors() -> Page {
+    let mut page = Page::new("errors.md", "crates/store/src/error_code.rs");
+    page.block("# Errors");
+    page.block(ERROR_MAP);
+
+    let rows = ErrorCode::ALL.iter().map(|error| {
+        [
+            error.number().to_string(),
+            format!("`{}`", error.name()),
+            escape_plain(error.message()),
+        ]
+    });
+    page.table(["Number", "Name", "Message"], rows);
+    page
+}

@@ -1,0 +1,347 @@
+//! The steps of every change to a cluster: read once, decide, preview, ask, write the undo file, send one transaction.
+
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
+
+use agencysh_client::{AgencyClient, ClientError, Outcome};
+use agencysh_model::repair::Decision;
+use agencysh_model::words::shown;
+use agencysh_model::{Change, Edit, Snapshot, Step, Transaction, paths};
+use agencysh_natives::{self as natives, NativeError, NativeResult, Permission};
+use agencysh_os::atomic_file;
+use clap::Args;
+use serde_json::json;
+
+use super::progress::{self, JobEnd};
+use super::{CommandContext, ExitCode, refusal_error, usage_error};
+
+/// Number of steps, and of changed paths, that a preview lists.
+const MAX_PREVIEW_LINES: usize = 30;
+
+/// How long a command waits for a leader before it looks for the reason.
+const LEADER_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(3);
+
+/// The exit codes of all commands that change a cluster, for their help.
+const EXIT_CODES: &str = "Exit codes:
+    0  done, or only shown with --dry-run
+    1  refused as unsafe, declined, or a job has failed
+    2  a name is unknown, or the undo file exists
+    6  the cluster has changed since it was read; nothing is written
+  130  interrupted; running jobs continue, and the same command resumes";
+
+/// The closing help section for a command that changes a cluster: examples and exit codes.
+pub(crate) fn after_help(examples: &[&str]) -> String {
+    format!("{}\n\n{EXIT_CODES}", crate::cli::help::examples(examples))
+}
+
+/// Options that mean the same for all changes.
+#[derive(Clone, Debug, Args)]
+pub(crate) struct ChangeOptions {
+    /// Only show what would change
+    #[arg(short = 'n', long, conflicts_with = "yes")]
+    pub(crate) dry_run: bool,
+    /// Apply the change without asking
+    #[arg(short, long)]
+    pub(crate) yes: bool,
+    /// Where to write the undo file, if the change can be undone; apply it with `agencysh txn FILE` [default:
+    /// undo_TIME.json]
+    #[arg(long, value_name = "FILE")]
+    pub(crate) undo: Option<PathBuf>,
+}
+
+impl ChangeOptions {
+    /// A line of the preview, such as `would remove …`. With `--yes`, the decision has been made: `will remove …`.
+    pub(super) fn announce(&self, action: &str) -> String {
+        let verb = if self.yes { "will" } else { "would" };
+        format!("{verb} {action}")
+    }
+}
+
+/// How far a change got.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ChangeOutcome {
+    /// The cluster is already in the requested state.
+    Unneeded,
+    /// It was a dry run.
+    Shown,
+    /// The user did not agree.
+    Declined,
+    /// The data on which the decision was based has changed since it was read.
+    Outdated,
+    /// The agency has applied the change. Any jobs that it creates may still be running.
+    Applied,
+}
+
+impl ChangeOutcome {
+    pub(crate) fn exit_code(self) -> ExitCode {
+        match self {
+            Self::Unneeded | Self::Shown | Self::Applied => ExitCode::OK,
+            Self::Declined => ExitCode::FAILED,
+            Self::Outdated => ExitCode::PRECONDITION_FAILED,
+        }
+    }
+}
+
+impl CommandContext<'_> {
+    /// Returns the client for a change. An election is worth waiting for, but not if too few agents are left for one.
+    pub(crate) fn client_with_quorum(&self) -> NativeResult<AgencyClient> {
+        let client = self.client()?;
+        let impatient = client.clone().with_timeout(client.timeout().min(LEADER_TIMEOUT));
+        let read = impatient.get(paths::PLAN_VERSION);
+        if !matches!(
+            read,
+            Err(ClientError::NoLeader { .. } | ClientError::Timeout { .. } | ClientError::Rejected { status: 503, .. })
+        ) {
+            return Ok(client);
+        }
+
+        if let Ok((members, _)) = impatient.probe_agents() {
+            let size = members.agents.len();
+            let missing = members.agents.iter().filter(|agent| agent.error.is_some()).count();
+            if missing > 0 && 2 * missing >= size {
+                let message =
+                    format!("the agency has no quorum and no leader: {missing} of {size} agents do not respond");
+                return Err(NativeError::arango(
+                    "agency.no_leader",
+                    agencysh_store::ErrorCode::HttpServiceUnavailable,
+                    message,
+                ));
+            }
+        }
+        self.note("no leader responds, so the agency may have no quorum; waiting");
+        Ok(client)
+    }
+
+    /// Makes a single-step change, waits for its job if it has one, and reports the result. `confirm` waits for any
+    /// other effect, and returns whether the step counts as done.
+    pub(crate) fn change(
+        &self,
+        options: &ChangeOptions,
+        decide: impl FnOnce(&Snapshot) -> Decision,
+        confirm: impl FnOnce(&AgencyClient) -> NativeResult<bool>,
+    ) -> NativeResult<ExitCode> {
+        let client = self.client_with_quorum()?;
+        let change = Change::of(&client.snapshot_of_tree()?, decide).map_err(refusal_error)?;
+        let job = change.steps().iter().find_map(|step| step.job.as_deref());
+
+        let outcome = match job {
+            Some(job) if change.transaction().is_none() => {
+                self.say(&format!("job {job} does this already"));
+                self.emit(json!({ "applied": false, "actions": [], "jobs": [job], "changes": [] }))?;
+                if options.dry_run {
+                    ChangeOutcome::Shown
+                } else {
+                    ChangeOutcome::Applied
+                }
+            }
+            _ => self.apply(&client, &change, options)?,
+        };
+        if outcome != ChangeOutcome::Applied {
+            return Ok(outcome.exit_code());
+        }
+
+        let end = job.map_or(Ok(JobEnd::Finished), |job| progress::follow(self, &client, job))?;
+        if let (Some(job), JobEnd::Failed(reason)) = (job, &end) {
+            self.note(&format!("job {job} has failed: {reason}"));
+        }
+        if !matches!(end, JobEnd::Finished) || !confirm(&client)? {
+            return Ok(ExitCode::FAILED);
+        }
+
+        self.report_done(&change);
+        Ok(ExitCode::OK)
+    }
+
+    /// Shows a change, asks, and sends it.
+    pub(crate) fn apply(
+        &self,
+        client: &AgencyClient,
+        change: &Change,
+        options: &ChangeOptions,
+    ) -> NativeResult<ChangeOutcome> {
+        let Some(transaction) = change.transaction() else {
+            self.say("nothing to change");
+            self.emit(json!({ "applied": false, "actions": [], "changes": [] }))?;
+            return Ok(ChangeOutcome::Unneeded);
+        };
+
+        // Nothing can be written through a coordinator. This request detects one before the user is asked.
+        if !options.dry_run {
+            client.config(None)?;
+        }
+
+        let undo = change.undo();
+        let undo_file = undo.is_ok().then(|| self.new_undo_path(options)).transpose()?;
+
+        self.preview(change, options, undo.as_ref().err().copied());
+        let outcome = match self.ask(options)? {
+            Some(outcome) => outcome,
+            None => self.send(client, &transaction, undo.as_ref().ok().zip(undo_file.as_deref()))?,
+        };
+
+        let is_applied = outcome == ChangeOutcome::Applied;
+        self.emit(json!({
+            "applied": is_applied,
+            "actions": change.steps().iter().map(Step::action).collect::<Vec<_>>(),
+            "warnings": change.steps().iter().flat_map(|step| &step.warnings).collect::<Vec<_>>(),
+            "jobs": change.steps().iter().filter_map(|step| step.job.as_ref()).collect::<Vec<_>>(),
+            "changes": change.edits(),
+            "transaction": [transaction.to_value()],
+            "irreversible": undo.as_ref().err(),
+            "undo_file": undo_file.filter(|_| is_applied),
+        }))?;
+        Ok(outcome)
+    }
+
+    pub(crate) fn report_done(&self, change: &Change) {
+        self.say_some(change.steps().iter().map(Step::result), "done");
+    }
+
+    /// Prints the first lines of a list, and how many were left out.
+    pub(crate) fn say_some(&self, lines: impl ExactSizeIterator<Item = String>, rest: &str) {
+        let omitted = lines.len().saturating_sub(MAX_PREVIEW_LINES);
+        for line in lines.take(MAX_PREVIEW_LINES) {
+            self.say_wrapped(&line, 4);
+        }
+        if omitted > 0 {
+            self.say(&format!("… and {omitted} more {rest}; --format json lists all"));
+        }
+    }
+
+    /// Prints steps, changed paths and warnings. `irreversible` is the reason why there is no undo file.
+    fn preview(&self, change: &Change, options: &ChangeOptions, irreversible: Option<&str>) {
+        self.say_some(
+            change.steps().iter().map(|step| options.announce(&step.action())),
+            "steps",
+        );
+        self.say_some(
+            change.edits().iter().map(|edit| options.announce(&describe(edit))),
+            "paths",
+        );
+
+        // Warnings come last, next to the question.
+        let warnings = change
+            .steps()
+            .iter()
+            .flat_map(|step| &step.warnings)
+            .map(|warning| format!("warning: {warning}"));
+        for line in warnings.chain(irreversible.map(|reason| format!("this cannot be undone: {reason}"))) {
+            if self.is_text() {
+                self.say_wrapped(&line, 4);
+            } else {
+                self.note(&line);
+            }
+        }
+    }
+
+    /// Asks for confirmation. Returns the outcome if the change stops here: in a dry run, or if the user declines.
+    pub(crate) fn ask(&self, options: &ChangeOptions) -> NativeResult<Option<ChangeOutcome>> {
+        if options.dry_run {
+            self.note("dry run: nothing is changed");
+            return Ok(Some(ChangeOutcome::Shown));
+        }
+        self.run.require(Permission::AgencyWrites)?;
+        if options.yes {
+            return Ok(None);
+        }
+
+        self.note("Apply this? [y/N]");
+        let answer = natives::next_line(self.run)?.unwrap_or_default();
+        if matches!(&*answer.trim().to_lowercase(), "y" | "yes") {
+            return Ok(None);
+        }
+
+        self.note("nothing is changed; --yes applies the change without asking");
+        Ok(Some(ChangeOutcome::Declined))
+    }
+
+    /// Returns the path for the undo file. It must not exist: an old file may be the only way to undo a change.
+    fn new_undo_path(&self, options: &ChangeOptions) -> NativeResult<PathBuf> {
+        let millis = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_millis();
+        let path = options
+            .undo
+            .clone()
+            .unwrap_or_else(|| format!("undo_{millis}.json").into());
+
+        if !options.dry_run && path.symlink_metadata().is_ok() {
+            return Err(usage_error(
+                "undo",
+                format!(
+                    "nothing is changed: '{}' exists; choose another --undo file",
+                    path.display()
+                ),
+            ));
+        }
+
+        Ok(path)
+    }
+
+    /// Sends a transaction, with the undo file for it if there is one, and reports a failed precondition.
+    fn send(
+        &self,
+        client: &AgencyClient,
+        transaction: &Transaction,
+        undo: Option<(&Transaction, &Path)>,
+    ) -> NativeResult<ChangeOutcome> {
+        // The file is written first, so that it exists whatever happens to this process.
+        if let Some((undo, path)) = undo {
+            let text = format!("{:#}\n", json!([undo.to_value()]));
+            atomic_file::create(path, text, atomic_file::OWNER_ONLY).map_err(|error| {
+                let problem = format!("cannot write '{}': {error}", path.display());
+                usage_error(
+                    "undo",
+                    format!("nothing is changed: {problem}; choose another --undo file"),
+                )
+            })?;
+        }
+
+        let result = send(client, transaction);
+
+        let may_be_applied = matches!(
+            result,
+            Ok(true) | Err(ClientError::UnknownOutcome { .. } | ClientError::Stopped(_))
+        );
+        match undo {
+            Some((_, path)) if may_be_applied => self.note(&format!("to undo: agencysh txn {}", path.display())),
+            // If the file cannot be removed, it does no harm, because its preconditions do not hold.
+            Some((_, path)) => drop(std::fs::remove_file(path)),
+            None => {}
+        }
+
+        if result.map_err(NativeError::from)? {
+            return Ok(ChangeOutcome::Applied);
+        }
+
+        // The path only improves the message, so an error is ignored.
+        let changed = client
+            .preview(std::slice::from_ref(transaction))
+            .map(|preview| preview.failed)
+            .unwrap_or_default();
+        let changed = changed.first().map_or("the cluster", |path| paths::short(path));
+        self.note(&format!("precondition failed: {changed} has changed since it was read"));
+        self.note("nothing is changed; run the command again");
+        Ok(ChangeOutcome::Outdated)
+    }
+}
+
+/// Sends a transaction; returns false if a precondition has failed.
+pub(crate) fn send(client: &AgencyClient, transaction: &Transaction) -> Result<bool, ClientError> {
+    match client.write(std::slice::from_ref(transaction))?.outcome(0) {
+        Outcome::Applied { .. } => Ok(true),
+        Outcome::PreconditionFailed => Ok(false),
+        Outcome::Forbidden | Outcome::OperationFailed => Err(ClientError::BadArgument {
+            reason: "the agency has rejected the transaction".to_owned(),
+        }),
+    }
+}
+
+/// The change of a path as an action, such as `add PATH: VALUE`.
+fn describe(edit: &Edit) -> String {
+    let path = paths::short(&edit.path);
+    let [before, after] = [&edit.before, &edit.after].map(|value| shown(value.as_ref()));
+    match (&edit.before, &edit.after) {
+        (None, _) => format!("add {path}: {after}"),
+        (_, None) => format!("remove {path}: {before}"),
+        _ => format!("change {path}: {before} -> {after}"),
+    }
+}

@@ -1,0 +1,436 @@
+//! `shard move`, `shard rebalance`, `shard resync` and `shard failover`.
+
+use std::collections::VecDeque;
+use std::num::NonZeroUsize;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use agencysh_client::AgencyClient;
+use agencysh_model::repair::rebalance::{self, Move, Rebalancing};
+use agencysh_model::repair::shard;
+use agencysh_model::words::{count, names, server_with_state};
+use agencysh_model::{Change, Comparison, Shard, Snapshot, paths};
+use agencysh_natives::{self as natives, NativeResult, source_error};
+use clap::{Args, Subcommand};
+use serde_json::json;
+
+use super::change::{self, ChangeOptions, after_help};
+use super::progress::{JobEnd, JobWatch, has_supervision, job_end, note_if_stopped};
+use super::{CommandContext, ExitCode, usage_error};
+
+/// Maximum number of attempts to plan moves. The cluster often changes under a rebalancing, which forces a new plan.
+const MAX_ATTEMPTS: usize = 20;
+
+/// Time to wait for the replacement of a diverged follower, and the pause between two checks.
+const REPLACEMENT_TIMEOUT: Duration = Duration::from_secs(120);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+#[derive(Clone, Debug, Subcommand)]
+pub(crate) enum ShardCommand {
+    /// Move a replica of a shard to another DB-server, and wait until that is done
+    ///
+    /// Shards that are distributed like this one move with it. If FROM is the leader and TO is a follower, the two swap
+    /// roles.
+    #[command(after_help = after_help(&["shard move s1234 DBServer0001 DBServer0003", "shard move --abort 7012"]))]
+    Move {
+        /// A shard, such as s1234
+        #[arg(required_unless_present = "abort", requires = "to")]
+        shard: Option<String>,
+        /// The DB-server that has the replica
+        from: Option<String>,
+        /// The DB-server to move it to
+        to: Option<String>,
+        /// Abort this move instead; the shard stays where it was
+        #[arg(long, value_name = "JOB", conflicts_with = "shard")]
+        abort: Option<String>,
+        #[command(flatten)]
+        change: ChangeOptions,
+    },
+    /// Move replicas and leaderships until all DB-servers have about the same number
+    ///
+    /// Skips servers in maintenance, and shards that are being created or changed, are not in sync, or have replicated
+    /// logs. After Ctrl-C, moves that have started still finish; run the same command to resume.
+    #[command(after_help = after_help(&[
+        "shard rebalance --dry-run",
+        "shard rebalance --max 20 --yes",
+    ]))]
+    Rebalance(RebalanceArgs),
+    /// Replace a follower that stays out of sync; without arguments, list such followers
+    ///
+    /// Removes the follower from the shard and from the shards that are distributed like it. The supervision then adds
+    /// a follower, on the same or another server, which copies the shards from scratch.
+    ///
+    /// A follower that counts as in sync is accepted if its documents differ from the leader's, which
+    /// `shards --checksums` shows. THE FOLLOWER MAY HOLD THE BETTER COPY; the preview has both numbers of documents.
+    #[command(after_help = after_help(&["shard resync", "shard resync s1234 DBServer0002"]))]
+    Resync {
+        /// A shard, such as s1234
+        #[arg(requires = "server")]
+        shard: Option<String>,
+        /// The follower
+        server: Option<String>,
+        #[command(flatten)]
+        change: ChangeOptions,
+    },
+    /// Make a follower the leader of a shard whose leader is lost; without arguments, list such shards
+    ///
+    /// Shards that are distributed like this one get the same leader. WRITES THAT THE FOLLOWER LACKS ARE LOST; the
+    /// preview says whether it may lack any. The command refuses a follower if another one has more writes.
+    #[command(after_help = after_help(&[
+        "shard failover",
+        "shard failover s1234 DBServer0002 --dry-run",
+    ]))]
+    Failover {
+        /// A shard, such as s1234
+        shard: Option<String>,
+        /// The new leader [default: a follower that has all writes]
+        server: Option<String>,
+        #[command(flatten)]
+        change: ChangeOptions,
+    },
+}
+
+#[derive(Clone, Debug, Args)]
+pub(crate) struct RebalanceArgs {
+    /// Only show the moves for this dump
+    #[arg(short, long, value_name = "FILE", conflicts_with = "yes")]
+    dump: Option<PathBuf>,
+    /// Maximum number of moves
+    #[arg(long, value_name = "NUMBER", default_value = "100")]
+    max: NonZeroUsize,
+    /// Number of moves at a time
+    #[arg(long, value_name = "NUMBER", default_value = "5")]
+    parallel: NonZeroUsize,
+    #[command(flatten)]
+    change: ChangeOptions,
+}
+
+pub(super) fn run(context: &CommandContext<'_>, command: &ShardCommand) -> NativeResult<ExitCode> {
+    match command {
+        ShardCommand::Move {
+            abort: Some(job),
+            change,
+            ..
+        } => super::server::abort(context, job, change),
+        ShardCommand::Move {
+            shard,
+            from,
+            to,
+            change,
+            ..
+        } => {
+            // Without --abort, all three are required.
+            let [shard, from, to] = [shard, from, to].map(|name| name.as_deref().unwrap_or_default());
+            context.change(
+                change,
+                |snapshot| shard::move_replica(snapshot, shard, from, to),
+                |_| Ok(true),
+            )
+        }
+        ShardCommand::Rebalance(args) => run_rebalance(context, args),
+        ShardCommand::Resync {
+            shard: Some(shard),
+            server: Some(server),
+            change,
+        } => run_resync(context, shard, server, change),
+        ShardCommand::Resync { .. } => list(context, "no follower lacks writes", describe_stale_followers),
+        ShardCommand::Failover {
+            shard: Some(shard),
+            server,
+            change,
+        } => context.change(
+            change,
+            |snapshot| shard::failover(snapshot, shard, server.as_deref()),
+            |_| Ok(true),
+        ),
+        ShardCommand::Failover { .. } => list(context, "no shard has lost its leader", describe_lost_leader),
+    }
+}
+
+fn run_resync(
+    context: &CommandContext<'_>,
+    name: &str,
+    server: &str,
+    options: &ChangeOptions,
+) -> NativeResult<ExitCode> {
+    let client = context.client_with_quorum()?;
+    let tree = client.tree()?;
+    let id = tree.find_server(server).map_or(server, |server| server.id);
+    let in_sync = tree.find_shard(name).map(|shard| shard.in_sync()).unwrap_or_default();
+    let comparison = if in_sync.iter().skip(1).any(|follower| *follower == id) {
+        compare(&client, name)?
+    } else {
+        Comparison::default()
+    };
+
+    context.change(
+        options,
+        |snapshot| shard::resync(snapshot, name, server, &comparison),
+        |client| match comparison.difference(id) {
+            Some(_) => check_replacement(context, client, name, id),
+            None => Ok(true),
+        },
+    )
+}
+
+fn compare(client: &AgencyClient, shard: &str) -> NativeResult<Comparison> {
+    Ok(client.compare_replicas(&[shard])?.remove(shard).unwrap_or_default())
+}
+
+/// Waits until a shard is in sync again, and compares its replicas. Returns false if that is not possible, or if the
+/// `removed` follower is back and still differs.
+fn check_replacement(
+    context: &CommandContext<'_>,
+    client: &AgencyClient,
+    name: &str,
+    removed: &str,
+) -> NativeResult<bool> {
+    let clock = client.control().environment();
+    let began = clock.now();
+    context.note("waiting for a new follower; Ctrl-C ends only the wait");
+    loop {
+        let Snapshot { tree, now, .. } = client.snapshot_of_tree()?;
+        if tree
+            .find_shard(name)
+            .is_none_or(|shard| shard.problem(str::to_owned).is_none())
+        {
+            break;
+        }
+        if tree.maintenance(now).is_active() || clock.since(began) >= REPLACEMENT_TIMEOUT {
+            context.note("no new follower is in sync yet; check later with `agencysh shards --checksums`");
+            return Ok(false);
+        }
+        client.control().sleep(POLL_INTERVAL)?;
+    }
+
+    let comparison = compare(client, name)?;
+    context.note(&match &comparison.obstacle {
+        _ if !comparison.diverged.is_empty() => {
+            format!("a follower of {name} still differs; see `agencysh shards --checksums`")
+        }
+        Some(obstacle) => format!("the replicas of {name} were not compared again: {obstacle}"),
+        None => format!("the replicas of {name} are equal now"),
+    });
+    Ok(comparison.obstacle.is_none() && comparison.diverged.iter().all(|id| id != removed))
+}
+
+fn describe_stale_followers(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<String> {
+    let stale = shard::stale_followers(shard);
+    (!stale.is_empty()).then(|| format!("not in sync: {}", names(snapshot, stale)))
+}
+
+fn describe_lost_leader(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<String> {
+    let leader = shard.leader().filter(|_| shard::needs_failover(shard))?;
+    let followers = names(snapshot, shard.planned().into_iter().skip(1));
+    let complete = names(snapshot, shard.complete_copies().into_iter().filter(|id| *id != leader));
+    Some(format!(
+        "leader {}; followers: {followers}; with all writes: {complete}",
+        server_with_state(snapshot, leader)
+    ))
+}
+
+/// Lists the shards for which `describe` returns a text, or prints `if_empty`.
+fn list(
+    context: &CommandContext<'_>,
+    if_empty: &str,
+    describe: impl Fn(&Snapshot, &Shard<'_>) -> Option<String>,
+) -> NativeResult<ExitCode> {
+    let snapshot = context.client_with_quorum()?.snapshot_of_tree()?;
+    let mut rows = Vec::new();
+    for shard in snapshot.tree.shards() {
+        let Some(state) = describe(&snapshot, &shard) else {
+            continue;
+        };
+        let collection = shard.collection.full_name();
+        context.say(&format!("{} of {collection}: {state}", shard.name));
+        rows.push(json!({
+            "shard": shard.name, "collection": collection, "planned": shard.planned(),
+            "complete_copies": shard.complete_copies(),
+        }));
+    }
+
+    if rows.is_empty() {
+        context.say(if_empty);
+    }
+    context.emit(rows.into())?;
+    Ok(ExitCode::OK)
+}
+
+fn run_rebalance(context: &CommandContext<'_>, args: &RebalanceArgs) -> NativeResult<ExitCode> {
+    let snapshot = match &args.dump {
+        Some(dump) => natives::open_source(context.run, Some(&dump.to_string_lossy()), None)?
+            .snapshot()
+            .map_err(source_error)?,
+        None => context.client_with_quorum()?.snapshot_of_tree()?,
+    };
+    if !snapshot.tree.is_whole() {
+        return Err(usage_error(
+            "dump",
+            "the dump has only a part of the tree; `agencysh doctor` says which",
+        ));
+    }
+
+    let Rebalancing {
+        replicas,
+        running,
+        moves,
+    } = rebalance::plan(&snapshot, args.max.get());
+
+    for (id, number) in &replicas {
+        context.say(&format!(
+            "{} has {}",
+            names(&snapshot, [&**id]),
+            count(*number, "replica")
+        ));
+    }
+    if !running.is_empty() {
+        context.say(&format!(
+            "under way since an earlier run, and counted as done: {}",
+            count(running.len(), "move")
+        ));
+    }
+    for planned in &moves {
+        context.say(&args.change.announce(&planned.action));
+    }
+    context.emit(json!({ "replicas": replicas, "running": running, "moves": moves }))?;
+
+    if moves.is_empty() {
+        context.say("no move that is possible now improves the balance");
+    } else if args.dump.is_none() {
+        context.say("this cannot be undone: the supervision starts each job at once");
+        if let Some(outcome) = context.ask(&args.change)? {
+            return Ok(outcome.exit_code());
+        }
+    }
+    let has_work = !moves.is_empty() || !running.is_empty();
+    if args.dump.is_some() || args.change.dry_run || !has_work {
+        return Ok(ExitCode::OK);
+    }
+
+    let client = context.client_with_quorum()?;
+    let cluster_id = snapshot.tree.string(paths::CLUSTER_ID).map(str::to_owned);
+    let mut queue = MoveQueue {
+        context,
+        client: &client,
+        cluster_id,
+        waiting: moves.into(),
+        running,
+        moved: 0,
+        failed: 0,
+    };
+    let code = note_if_stopped(context, queue.carry_out(args.parallel.get()))?;
+
+    // A new replica can take over a leadership only once its move has ended.
+    if code == ExitCode::OK && !rebalance::plan(&client.snapshot_of_tree()?, 1).moves.is_empty() {
+        context.note("further moves can improve the balance now: run the command again");
+    }
+    Ok(code)
+}
+
+/// The moves of a rebalancing. Each is checked again when its turn comes, as a separate change.
+struct MoveQueue<'a> {
+    context: &'a CommandContext<'a>,
+    client: &'a AgencyClient,
+    /// The cluster that the user has agreed to change.
+    cluster_id: Option<String>,
+    waiting: VecDeque<Move>,
+    /// The ids of the jobs that have not ended.
+    running: Vec<String>,
+    moved: usize,
+    failed: usize,
+}
+
+impl MoveQueue<'_> {
+    fn carry_out(&mut self, parallel: usize) -> NativeResult<ExitCode> {
+        if !has_supervision(self.client)? {
+            self.context
+                .note("nothing is moved: the supervision of this agency is disabled");
+            return Ok(ExitCode::FAILED);
+        }
+
+        let mut watch = JobWatch::new(self.client);
+        while !self.waiting.is_empty() || !self.running.is_empty() {
+            let free = parallel.saturating_sub(self.running.len()).min(self.waiting.len());
+            let batch: Vec<Move> = self.waiting.drain(..free).collect();
+            if !batch.is_empty() {
+                self.start(&batch)?;
+            }
+            if !self.collect_ended(&watch)? && !self.running.is_empty() {
+                watch.wait()?;
+            }
+        }
+
+        let done = count(self.moved, "move");
+        if self.failed == 0 {
+            self.context.say(&format!("{done} done"));
+            Ok(ExitCode::OK)
+        } else {
+            self.context.say(&format!("{done} done, {} not", self.failed));
+            Ok(ExitCode::FAILED)
+        }
+    }
+
+    /// Creates the jobs for a batch in one transaction. Moves that are no longer allowed count as failed.
+    fn start(&mut self, batch: &[Move]) -> NativeResult<()> {
+        for _ in 0..MAX_ATTEMPTS {
+            let snapshot = self.client.snapshot_of_tree()?;
+            if snapshot.tree.string(paths::CLUSTER_ID) != self.cluster_id.as_deref() {
+                break;
+            }
+
+            let mut change = Change::new(&snapshot);
+            let mut refusals = Vec::new();
+            for Move { shard, from, to, .. } in batch {
+                if let Err(refusal) = change.add(|snapshot| shard::move_replica(snapshot, shard, from, to)) {
+                    refusals.push(format!("{shard} is not moved: {refusal}"));
+                }
+            }
+
+            if let Some(transaction) = change.transaction()
+                && !change::send(self.client, &transaction)?
+            {
+                continue;
+            }
+
+            self.running
+                .extend(change.steps().iter().filter_map(|step| step.job.clone()));
+            self.failed += refusals.len();
+            for refusal in &refusals {
+                self.context.note(refusal);
+            }
+            return Ok(());
+        }
+
+        self.context.note(&format!(
+            "{} left out: the cluster keeps changing",
+            count(batch.len(), "move")
+        ));
+        self.failed += batch.len();
+        Ok(())
+    }
+
+    /// Counts the jobs that have ended; returns whether there are any.
+    fn collect_ended(&mut self, watch: &JobWatch<'_>) -> NativeResult<bool> {
+        let jobs = watch.read()?;
+        let before = self.running.len();
+        for id in std::mem::take(&mut self.running) {
+            match job_end(&jobs, &id) {
+                None | Some(JobEnd::NotRun) => self.running.push(id),
+                Some(JobEnd::Finished) => self.moved += 1,
+                Some(JobEnd::Failed(reason)) => {
+                    self.context.note(&format!("job {id} has failed: {reason}"));
+                    self.failed += 1;
+                }
+            }
+        }
+
+        let (running, waiting) = (self.running.len(), self.waiting.len());
+        if running < before {
+            self.context.note(&format!(
+                "{} moved, {} failed, {running} running, {waiting} waiting",
+                self.moved, self.failed
+            ));
+        }
+        Ok(running < before)
+    }
+}

@@ -1,0 +1,265 @@
+//! `dump`: takes dumps and shows their contents.
+
+mod take;
+
+use std::ops::ControlFlow;
+use std::path::{Path, PathBuf};
+
+use agencysh_client::truncated;
+use agencysh_control::Stop;
+use agencysh_dump::{Dump, DumpError, DumpLogEntry, LoggedOperation, dump_log_entries};
+use agencysh_natives::{escape_control_characters, from_json, with_causes};
+use agencysh_store::{TreeChange, Value as Tree, absolute_path, diff_trees, timestamp};
+use clap::{Args, Subcommand, ValueEnum};
+use serde_json::{Value, json};
+
+use crate::cli::args::shared_options::READS_DUMP;
+use crate::cli::help::examples;
+use crate::cli::{CommandResult, ExitCode, GlobalOptions, OutputFormat, output};
+
+#[derive(Debug, Args)]
+#[command(args_conflicts_with_subcommands = true)]
+pub(crate) struct DumpArgs {
+    #[command(subcommand)]
+    read: Option<ReadCommand>,
+    /// Archive to create, the directory to create it in, or `-` for stdout; the archive must not exist
+    /// [default: agencydump_TIME.zip]
+    #[arg(long, short, value_name = "FILE|DIR")]
+    output: Option<PathBuf>,
+    /// Format of the dump
+    #[arg(long, value_enum, value_name = "FORMAT", default_value_t)]
+    pack: ArchiveFormat,
+    /// Reason for taking the dump, which is stored in its manifest
+    #[arg(long, value_name = "TEXT", default_value = "on request")]
+    reason: String,
+    /// Only this agent, by id or name; repeatable
+    #[arg(long, value_name = "AGENT")]
+    agent: Vec<String>,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, ValueEnum)]
+enum ArchiveFormat {
+    /// A zip archive
+    #[default]
+    Zip,
+    /// One JSON file, compressed
+    Gzip,
+    /// A directory of JSON files
+    Folder,
+}
+
+#[derive(Debug, Subcommand)]
+enum ReadCommand {
+    /// Compare the trees of two dumps; exit code 5 if they differ
+    #[command(after_help = examples(&["dump diff before.zip after.zip"]))]
+    #[command(add = READS_DUMP)]
+    Diff {
+        /// The older dump
+        before: PathBuf,
+        /// The newer dump
+        after: PathBuf,
+        #[command(flatten)]
+        source: SourceAgent,
+    },
+    /// Show the log: time, client and operations of each write
+    #[command(after_help = examples(&[
+        "dump log dump.zip",
+        "dump log dump.zip Supervision/Health",
+    ]))]
+    #[command(add = READS_DUMP)]
+    Log {
+        /// The dump
+        file: PathBuf,
+        /// Only operations on this path; relative to /arango unless it starts with `/`
+        path: Option<String>,
+        #[command(flatten)]
+        source: SourceAgent,
+    },
+    /// Show the agents in a dump, with their states and errors
+    #[command(after_help = examples(&["dump agents dump.zip"]))]
+    #[command(add = READS_DUMP)]
+    Agents {
+        /// The dump
+        file: PathBuf,
+    },
+}
+
+#[derive(Debug, Args)]
+struct SourceAgent {
+    /// Agent whose state and log to show, by id, name, process id or URL [default: the leader]
+    #[arg(long, value_name = "AGENT")]
+    agent: Option<String>,
+}
+
+pub(crate) fn run(options: &GlobalOptions, args: &DumpArgs) -> CommandResult {
+    match &args.read {
+        None => {
+            if !take::is_for_stdout(args) {
+                options.check_output_path(args.output.as_deref().unwrap_or(Path::new(".")))?;
+            }
+            take::run(options, args)
+        }
+        Some(command) => Ok(show(options, command).unwrap_or_else(|error| report_error(options, &error))),
+    }
+}
+
+fn report_error(options: &GlobalOptions, error: &DumpError) -> ExitCode {
+    let code = match error {
+        DumpError::Stopped(Stop::Interrupted) => ExitCode::INTERRUPTED,
+        DumpError::Stopped(_) => ExitCode::DEADLINE,
+        DumpError::Client(_) | DumpError::Unwritable { .. } => ExitCode::FAILED,
+        _ => ExitCode::USAGE,
+    };
+    options.fail(&escape_control_characters(&with_causes(error)), code)
+}
+
+/// Longest value in a list, in characters.
+const MAX_VALUE_CHARS: usize = 200;
+
+fn show(options: &GlobalOptions, command: &ReadCommand) -> Result<ExitCode, DumpError> {
+    match command {
+        ReadCommand::Diff { before, after, source } => Ok(diff(options, &tree(before, source)?, &tree(after, source)?)),
+        ReadCommand::Log { file, path, source } => {
+            let log = open(file)?.log(source.agent.as_deref(), &never_stop)?;
+            let path = path.as_ref().map_or_else(|| "/".to_owned(), |path| absolute_path(path));
+            Ok(show_log(options, &dump_log_entries(&log, &path)))
+        }
+        ReadCommand::Agents { file } => Ok(show_agents(options, &open(file)?)),
+    }
+}
+
+/// A cancellation check that never cancels. Ctrl-C exits immediately, as there is nothing to clean up.
+fn never_stop() -> ControlFlow<()> {
+    ControlFlow::Continue(())
+}
+
+fn open(file: &Path) -> Result<Dump, DumpError> {
+    Dump::open(file, &never_stop)
+}
+
+fn tree(file: &Path, source: &SourceAgent) -> Result<Tree, DumpError> {
+    open(file)?.tree(source.agent.as_deref(), &never_stop)
+}
+
+/// Prints `value` in the format that `--format` selects, or prints `lines` if that is readable text.
+pub(crate) fn print(options: &GlobalOptions, value: Value, lines: impl FnOnce() -> Vec<String>) -> ExitCode {
+    if options.format != OutputFormat::Text {
+        return options.print(&from_json(value));
+    }
+    for line in lines() {
+        output::write_line(&line);
+    }
+    ExitCode::OK
+}
+
+fn diff(options: &GlobalOptions, before: &Tree, after: &Tree) -> ExitCode {
+    // An error is impossible, as nothing stops the comparison.
+    let changes = diff_trees(before, after, &never_stop).unwrap_or_default();
+    let rows = serde_json::to_value(&changes).unwrap_or_default();
+    let code = print(options, rows, || changes.iter().map(change_line).collect());
+    if code == ExitCode::OK && !changes.is_empty() {
+        ExitCode::FINDINGS
+    } else {
+        code
+    }
+}
+
+fn change_line(change: &TreeChange) -> String {
+    let path = &change.path;
+    let before = change.before.as_ref().map(short_json);
+    let after = change.after.as_ref().map(short_json);
+    match (before, after) {
+        (Some(before), Some(after)) => format!("changed  {path}: {before} -> {after}"),
+        (Some(before), None) => format!("removed  {path}: {before}"),
+        (None, after) => format!("added    {path}: {}", after.unwrap_or_default()),
+    }
+}
+
+/// A value as JSON, truncated.
+pub(crate) fn short_json(value: &Tree) -> String {
+    // This never fails, because the value is JSON already.
+    truncated(&serde_json::to_string(value).unwrap_or_default(), MAX_VALUE_CHARS)
+}
+
+fn show_log(options: &GlobalOptions, entries: &[DumpLogEntry]) -> ExitCode {
+    let value = match options.format {
+        OutputFormat::Json => entries.iter().map(entry_json).collect(),
+        _ => entries.iter().flat_map(operation_rows).collect(),
+    };
+    print(options, value, || entries.iter().flat_map(entry_lines).collect())
+}
+
+fn entry_json(entry: &DumpLogEntry) -> Value {
+    json!({
+        "index": entry.index, "term": entry.term, "time": time(entry),
+        "client_id": entry.client_id, "operations": entry.operations,
+    })
+}
+
+/// A row for each operation, with short values.
+fn operation_rows(entry: &DumpLogEntry) -> impl Iterator<Item = Value> {
+    entry.operations.iter().map(move |operation| {
+        json!({
+            "index": entry.index,
+            "time": time(entry),
+            "client_id": entry.client_id,
+            "op": operation.name,
+            "path": operation.path,
+            "value": operation.value.as_ref().map(short_json),
+        })
+    })
+}
+
+fn time(entry: &DumpLogEntry) -> Option<String> {
+    timestamp::format_utc_millis(entry.millis?)
+}
+
+fn entry_lines(entry: &DumpLogEntry) -> Vec<String> {
+    let client = if entry.client_id.is_empty() {
+        "-"
+    } else {
+        &entry.client_id
+    };
+    let time = time(entry).unwrap_or_else(|| "-".to_owned());
+
+    let mut lines = vec![format!("{}  {time}  {client}", entry.index)];
+    for LoggedOperation { path, name, value } in &entry.operations {
+        let value = value.as_ref().map(|value| format!(" {}", short_json(value)));
+        lines.push(format!("    {name} {path}{}", value.unwrap_or_default()));
+    }
+    lines
+}
+
+fn show_agents(options: &GlobalOptions, dump: &Dump) -> ExitCode {
+    let value = match dump.manifest() {
+        Some(manifest) => serde_json::to_value(manifest).unwrap_or_default(),
+        None => serde_json::to_value(dump.agents()).unwrap_or_default(),
+    };
+    print(options, value, || agent_lines(dump))
+}
+
+fn agent_lines(dump: &Dump) -> Vec<String> {
+    let mut lines = Vec::new();
+    if let Some(manifest) = dump.manifest() {
+        lines.push(format!("taken {}: {}", manifest.started, manifest.reason));
+    }
+
+    for agent in dump.agents() {
+        let id = agent.id.as_deref().unwrap_or("-");
+        let role = match agent.leader {
+            Some(true) => "leader",
+            Some(false) => "follower",
+            None => "-",
+        };
+        lines.push(format!(
+            "{:<10} {:<9} {role:<8} {id} {}",
+            agent.name, agent.state, agent.url
+        ));
+
+        lines.extend(agent.skipped.iter().map(|reason| format!("    {reason}")));
+        for error in &agent.errors {
+            lines.push(format!("    {}: {}", error.file, error.message));
+        }
+    }
+    lines
+}

@@ -1,0 +1,195 @@
+//! `jobs`: the jobs of the supervision, and why they wait.
+
+use std::collections::HashMap;
+
+use agencysh_doctor::{JobSummary, job_summaries};
+use agencysh_model::Snapshot;
+use agencysh_model::words::count;
+use agencysh_natives::{NativeResult, source_error};
+use clap::Args;
+use serde_json::{Value as Json, json};
+
+use super::layout::{DETAIL_INDENT, date_and_time};
+use super::{CommandContext, ExitCode, SourceOptions};
+
+const AFTER_HELP: &str = "Examples:
+  agencysh jobs --state ToDo --state Pending
+  agencysh jobs --kind moveShard --server DBServer0001
+  agencysh jobs dump.zip 9001
+
+Exit codes:
+    0  done
+    1  job not found
+    2  the dump cannot be read
+    3  no server can be reached, or the leader's tree cannot be read
+    5  the dump lacks the jobs of a state";
+
+const STATES: [&str; 4] = ["ToDo", "Pending", "Failed", "Finished"];
+
+/// Number of jobs of each state in the text, unless `--limit` is given.
+const DEFAULT_LIMIT: usize = 20;
+
+#[derive(Clone, Debug, Args)]
+#[command(after_help = AFTER_HELP)]
+pub(crate) struct JobsArgs {
+    /// Jobs to show in detail; a dump, or `-` for stdin, may precede or follow them
+    #[arg(value_name = "ID")]
+    arguments: Vec<String>,
+    #[command(flatten)]
+    source: SourceOptions,
+    /// Only jobs in this state
+    #[arg(short, long, value_parser = STATES)]
+    state: Vec<String>,
+    /// Only jobs of this type, such as moveShard
+    #[arg(short, long, value_name = "TYPE")]
+    kind: Vec<String>,
+    /// Only jobs that involve this server
+    #[arg(long)]
+    server: Option<String>,
+    /// Maximum number per state, newest first [default: 20 for text output, otherwise all]
+    #[arg(long, value_name = "NUMBER")]
+    limit: Option<usize>,
+}
+
+pub(super) fn run(context: &CommandContext<'_>, args: &JobsArgs) -> NativeResult<ExitCode> {
+    let (source, ids) = args.source.split(&args.arguments);
+    let snapshot = context.source(&source)?.snapshot().map_err(source_error)?;
+    let jobs = job_summaries(&snapshot);
+
+    let code = if ids.is_empty() {
+        list(context, &snapshot, jobs, args)?
+    } else {
+        show_details(context, &snapshot, &jobs, ids)?
+    };
+    Ok(context.report_gaps(&snapshot.gaps, code))
+}
+
+fn list(
+    context: &CommandContext<'_>,
+    snapshot: &Snapshot,
+    mut jobs: Vec<JobSummary>,
+    args: &JobsArgs,
+) -> NativeResult<ExitCode> {
+    if let Some(name) = &args.server {
+        // Old jobs may name a server that has left the cluster.
+        let is_named = jobs.iter().any(|job| job.servers.contains(name));
+        let id = if is_named {
+            name
+        } else {
+            context.named_server(snapshot, name, None)?.id
+        };
+        jobs.retain(|job| job.servers.iter().any(|server| server == id));
+    }
+    jobs.retain(|job| is_wanted(&args.state, &job.state) && is_wanted(&args.kind, &job.kind));
+
+    let matching = jobs.len();
+    let mut counts = HashMap::new();
+    let limit = args.limit.or(context.is_text().then_some(DEFAULT_LIMIT));
+    jobs.retain(|job| {
+        let number = counts.entry(job.state.clone()).or_insert(0);
+        *number += 1;
+        limit.is_none_or(|limit| *number <= limit)
+    });
+
+    if context.is_text() {
+        show_list(context, &jobs, matching)?;
+    } else {
+        context.emit(json!(jobs))?;
+    }
+
+    let states = STATES.iter().filter(|state| is_wanted(&args.state, state));
+    let paths: Vec<String> = states.map(|state| format!("Target/{state}")).collect();
+    let paths: Vec<&str> = paths.iter().map(String::as_str).collect();
+    Ok(if context.note_missing(snapshot, &paths) {
+        ExitCode::FINDINGS
+    } else {
+        ExitCode::OK
+    })
+}
+
+/// Returns whether a value matches a repeatable filter option. Every value matches if the option is absent.
+fn is_wanted(wanted: &[String], value: &str) -> bool {
+    wanted.is_empty() || wanted.iter().any(|choice| choice == value)
+}
+
+/// Open jobs get a paragraph each, the others a row.
+fn show_list(context: &CommandContext<'_>, jobs: &[JobSummary], matching: usize) -> NativeResult<()> {
+    let (open, ended): (Vec<_>, Vec<_>) = jobs.iter().partition(|job| job.waiting.is_some());
+    for (position, job) in open.iter().enumerate() {
+        show_job(context, job);
+        if position + 1 < jobs.len() {
+            context.say("");
+        }
+    }
+
+    if !ended.is_empty() {
+        let columns = ["id", "state", "ended_(utc)", "kind", "subject", "reason"];
+        context.say_table(&columns, ended.into_iter().map(ended_row).collect())?;
+    }
+
+    if matching == 0 {
+        context.say("no jobs");
+    } else if matching > jobs.len() {
+        let older = count(matching - jobs.len(), "older job");
+        context.say(&format!("and {older}; --limit {matching} shows all"));
+    }
+    Ok(())
+}
+
+fn ended_row(job: &JobSummary) -> Json {
+    json!({
+        "id": job.id, "state": job.state, "kind": job.kind, "subject": job.subject,
+        "ended_(utc)": job.finished.map(date_and_time), "reason": job.reason,
+    })
+}
+
+fn show_job(context: &CommandContext<'_>, job: &JobSummary) {
+    let since = job
+        .finished
+        .or(job.started)
+        .or(job.created)
+        .map(|time| format!(" since {} UTC", date_and_time(time)))
+        .unwrap_or_default();
+    let title = format!("job {}: {} {}", job.id, job.kind, job.subject);
+    context.say_wrapped(title.trim_end(), DETAIL_INDENT);
+    context.say(&format!("    state: {}{since}", job.state));
+
+    for (label, text) in [
+        ("waits:", &job.waiting),
+        ("next:", &job.next_step),
+        ("cause:", &job.reason),
+    ] {
+        if let Some(text) = text {
+            context.say_wrapped(&format!("    {label:6} {text}"), DETAIL_INDENT);
+        }
+    }
+}
+
+fn show_details(
+    context: &CommandContext<'_>,
+    snapshot: &Snapshot,
+    jobs: &[JobSummary],
+    ids: &[String],
+) -> NativeResult<ExitCode> {
+    let mut code = ExitCode::OK;
+    for id in ids {
+        let Some(job) = jobs.iter().find(|job| job.id == *id) else {
+            context.note(&format!("job not found: '{id}'"));
+            code = ExitCode::FAILED;
+            continue;
+        };
+        let entry = snapshot.tree.node("Target").child(&job.state).child(id).value();
+        let entry = entry.map(Json::from).unwrap_or_default();
+
+        show_job(context, job);
+        for line in format!("{entry:#}").lines() {
+            context.say(line);
+        }
+
+        let mut record = json!(job);
+        record["job"] = entry;
+        context.emit(record)?;
+    }
+
+    Ok(code)
+}

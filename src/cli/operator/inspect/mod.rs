@@ -1,0 +1,74 @@
+//! The commands that only read a cluster, one per file. `agencysh_doctor` analyses; the commands read and print.
+//!
+//! `source` has the arguments that select what they read: agents, a coordinator, or a dump at some moment.
+
+mod can_restart;
+mod doctor;
+mod events;
+mod jobs;
+mod layout;
+mod servers;
+mod shards;
+mod size;
+mod source;
+mod status;
+
+use agencysh_natives::NativeResult;
+use clap::Subcommand;
+
+pub(crate) use source::{SourceArgs, SourceOptions};
+
+use super::command_context::{CommandContext, usage_error};
+use crate::cli::ExitCode;
+use crate::cli::args::shared_options::READS_AGENCY;
+
+#[derive(Clone, Debug, Subcommand)]
+pub(crate) enum InspectCommand {
+    /// Show whether anything is unavailable, since when, why, and what to do
+    #[command(add = READS_AGENCY)]
+    Status(status::StatusArgs),
+    /// List agents, DB-servers and coordinators with their health
+    #[command(add = READS_AGENCY)]
+    Servers(servers::ServersArgs),
+    /// List collections and shards with their replicas, the worst first
+    #[command(add = READS_AGENCY)]
+    Shards(shards::ShardsArgs),
+    /// List the jobs of the supervision, and why they wait
+    #[command(add = READS_AGENCY)]
+    Jobs(jobs::JobsArgs),
+    /// Show what makes an agency large
+    #[command(add = READS_AGENCY)]
+    Size(size::SizeArgs),
+    /// List all problems with their causes, and fix those that can be fixed safely
+    ///
+    /// Each finding says what does not work, why, and what to do next; `agencysh doc FINDING` explains it. Nothing is
+    /// changed without --fix.
+    #[command(add = READS_AGENCY)]
+    Doctor(doctor::DoctorArgs),
+    /// Show what has happened, based on the agency's log
+    ///
+    /// Covers servers, elections, jobs, leaders, outages, collections, maintenance and locks, with one line per cause.
+    #[command(add = READS_AGENCY)]
+    Events(events::EventsArgs),
+    /// Check whether servers can restart together without an outage
+    ///
+    /// Asks all servers whether they are alive, and lists the shards and logs that would get no new leader or could not
+    /// be written. For agents it tells whether a majority would be left.
+    #[command(add = READS_AGENCY)]
+    CanRestart(can_restart::CanRestartArgs),
+}
+
+impl InspectCommand {
+    pub(crate) fn execute(&self, context: &CommandContext<'_>) -> NativeResult<ExitCode> {
+        match self {
+            Self::Status(args) => status::run(context, args),
+            Self::Servers(args) => servers::run(context, args),
+            Self::Shards(args) => shards::run(context, args),
+            Self::Jobs(args) => jobs::run(context, args),
+            Self::Size(args) => size::run(context, args),
+            Self::Doctor(args) => doctor::run(context, args),
+            Self::Events(args) => events::run(context, args),
+            Self::CanRestart(args) => can_restart::run(context, args),
+        }
+    }
+}

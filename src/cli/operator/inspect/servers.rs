@@ -1,0 +1,138 @@
+//! `servers`: the health of agents, DB-servers and coordinators, and what they hold.
+
+use agencysh_doctor::{ReplicaCounts, ServerHealth, server_health};
+use agencysh_model::{AgentState, Agents};
+use agencysh_natives::{NativeResult, source_error};
+use clap::Args;
+use serde_json::{Value as Json, json};
+
+use super::layout::date_and_time;
+use super::{CommandContext, ExitCode, SourceArgs};
+
+const AFTER_HELP: &str = "SHARDS and LOGS are the numbers of leaders + followers on a server.
+
+Examples:
+  agencysh servers --endpoint http://127.0.0.1:8531
+  agencysh servers --role dbserver --format json
+  agencysh servers dump.zip
+
+Exit codes:
+    0  all listed servers are GOOD
+    2  the dump cannot be read
+    3  no server can be reached, or the leader's tree cannot be read
+    5  a listed server is not GOOD, or the dump has no health records";
+
+const COLUMNS: [&str; 9] = [
+    "name", "role", "status", "shards", "logs", "endpoint", "version", "id", "notes",
+];
+
+#[derive(Clone, Debug, Args)]
+#[command(after_help = AFTER_HELP)]
+pub(crate) struct ServersArgs {
+    #[command(flatten)]
+    source: SourceArgs,
+    /// Only servers of this role
+    #[arg(short, long, value_parser = ["agent", "dbserver", "coordinator", "single"])]
+    role: Vec<String>,
+}
+
+pub(super) fn run(context: &CommandContext<'_>, args: &ServersArgs) -> NativeResult<ExitCode> {
+    let snapshot = context.source(&args.source)?.checked_snapshot().map_err(source_error)?;
+    let is_wanted = |row: &Json| args.role.is_empty() || args.role.iter().any(|role| row["role"] == **role);
+
+    let servers = server_health(&snapshot);
+    let agents = &snapshot.agents;
+    let agent_records: Vec<Json> = agents.agents.iter().map(|agent| agent_record(agents, agent)).collect();
+    let records: Vec<Json> = servers
+        .iter()
+        .map(|server| json!(server))
+        .chain(agent_records.iter().cloned())
+        .filter(is_wanted)
+        .collect();
+    let rows = servers
+        .iter()
+        .map(server_row)
+        .chain(agent_records.into_iter().map(agent_row));
+    let rows: Vec<Json> = rows.filter(is_wanted).collect();
+
+    if rows.is_empty() {
+        context.say("no servers");
+    } else {
+        let counted: Vec<String> = ["shards", "logs"]
+            .into_iter()
+            .filter(|column| rows.iter().any(|row| !row[*column].is_null()))
+            .map(str::to_uppercase)
+            .collect();
+        context.say_table(&COLUMNS, rows)?;
+        if context.is_text() && !counted.is_empty() {
+            context.note(&format!("{}: as leader + as follower", counted.join(", ")));
+        }
+    }
+
+    // An agent that cannot be reached through a forwarded port may still be working.
+    let is_healthy = records
+        .iter()
+        .all(|record| record["status"] == "GOOD" || record["status"] == "UNKNOWN");
+    context.emit(Json::Array(records))?;
+
+    let lacks_agents = snapshot.agents.agents.is_empty() && args.role.iter().any(|role| role == "agent");
+    if lacks_agents {
+        context.note("the state of the agents is not known; only a dump of agents has it, and only without --at");
+    }
+    let mut lacks_health = false;
+    if args.role != ["agent"] {
+        context.note_stale_health(&snapshot);
+        lacks_health = context.note_missing(&snapshot, &["Supervision/Health"]);
+    }
+
+    let is_known = !lacks_agents && !lacks_health;
+    let code = if is_healthy && is_known {
+        ExitCode::OK
+    } else {
+        ExitCode::FINDINGS
+    };
+    Ok(context.report_gaps(&snapshot.gaps, code))
+}
+
+/// Leaders and followers, such as `3 + 5`; `None` if there are neither.
+fn counts(counts: ReplicaCounts) -> Option<String> {
+    (counts.led + counts.followed > 0).then(|| format!("{} + {}", counts.led, counts.followed))
+}
+
+fn server_row(server: &ServerHealth) -> Json {
+    let since = server.since.map(|time| format!("since {} UTC", date_and_time(time)));
+    let notes: Vec<String> = since.into_iter().chain(server.notes.clone()).collect();
+    json!({
+        "name": server.name, "role": server.role, "status": server.status, "shards": counts(server.shards),
+        "logs": counts(server.logs), "endpoint": server.endpoint, "version": server.version, "id": server.id,
+        "notes": (!notes.is_empty()).then(|| notes.join("; ")),
+    })
+}
+
+fn agent_record(agents: &Agents, agent: &AgentState) -> Json {
+    let (status, note) = match (&agent.error, &agent.leader_id) {
+        _ if agent.is_unknown() => ("UNKNOWN", "cannot be asked from here".to_owned()),
+        (Some(error), _) => ("BAD", format!("unreachable: {error}")),
+        _ if agent.leading => ("GOOD", "leader".to_owned()),
+        (None, Some(_)) if agent.leader_id == agents.leader_id => ("GOOD", "follower".to_owned()),
+        (None, Some(leader)) => ("BAD", format!("responds, but follows {leader} without a majority")),
+        (None, None) => ("BAD", "responds, but knows no leader".to_owned()),
+    };
+    json!({
+        "id": agent.id, "name": agent.id, "role": "agent", "status": status, "endpoint": agent.endpoint,
+        "version": agent.config.string("/version"), "leading": agent.leading, "term": agent.term,
+        "commit_index": agent.commit_index, "notes": [note],
+    })
+}
+
+/// Turns the result of [`agent_record`] into a row of the table.
+fn agent_row(mut record: Json) -> Json {
+    let mut notes = record["notes"][0].as_str().unwrap_or_default().to_owned();
+    if let Some((term, index)) = record["term"].as_u64().zip(record["commit_index"].as_u64()) {
+        notes += &format!("; term {term}, commit index {index}");
+    }
+    record["notes"] = json!(notes);
+    // Agents have no short names, and their ids would make the first column wide.
+    record["name"] = json!("-");
+    record
+}

@@ -1,0 +1,167 @@
+//! `fmt`: the formatter.
+
+use std::io::{self, IsTerminal, stdin};
+use std::path::{Path, PathBuf};
+
+use agencysh_natives::js::is_javascript;
+use agencysh_natives::{escape_within_lines, with_causes};
+use agencysh_os::atomic_file;
+use agencysh_runtime::script::read_script_bytes;
+use clap::Args;
+use similar::TextDiff;
+
+use super::script_files::scripts_below;
+use crate::cli::output::ansi;
+use crate::cli::{ExitCode, GlobalOptions, output};
+
+const STDIN: &str = "-";
+
+const NO_INPUT: &str = "no script on stdin; name files or directories, such as `.` for the working directory";
+
+#[derive(Debug, Args)]
+pub(crate) struct FmtArgs {
+    /// Write nothing; the exit code is 1 if a file is not formatted
+    #[arg(long)]
+    check: bool,
+    /// Like --check, and print the changes as a unified diff
+    #[arg(long)]
+    diff: bool,
+    /// Scripts, or directories of scripts
+    files: Vec<PathBuf>,
+}
+
+pub(crate) fn run(options: &GlobalOptions, args: &FmtArgs) -> ExitCode {
+    if args.files.is_empty() && stdin().is_terminal() {
+        return options.fail(NO_INPUT, ExitCode::USAGE);
+    }
+
+    let mut code = ExitCode::OK;
+    let mut files = Vec::new();
+    let stdin_only = [PathBuf::from(STDIN)];
+    let paths = if args.files.is_empty() {
+        &stdin_only
+    } else {
+        args.files.as_slice()
+    };
+    for path in paths {
+        match scripts_below(path) {
+            _ if path == Path::new(STDIN) => files.push(path.clone()),
+            Ok(scripts) => {
+                for script in scripts {
+                    // A link in an untrusted tree may point to any of the user's files.
+                    if script != *path && script.is_symlink() {
+                        output::note(&format!("note: skipped the symbolic link '{}'", script.display()));
+                    } else {
+                        files.push(script);
+                    }
+                }
+            }
+            Err(error) => {
+                let message = format!("cannot read '{}': {error}", path.display());
+                code = options.fail(&message, ExitCode::FAILED);
+            }
+        }
+    }
+
+    for file in &files {
+        if let Err(error) = format_file(options, args, file) {
+            code = options.fail(&error.to_string(), ExitCode::FAILED);
+        }
+    }
+    code
+}
+
+/// Why a file remains unformatted. Each string is the name of the file.
+#[derive(Debug, thiserror::Error)]
+enum FmtError {
+    #[error("{}", with_causes(.0))]
+    Open(crate::host::ScriptFileError),
+    #[error("cannot read '{0}': {1}")]
+    Read(String, io::Error),
+    #[error("{NO_INPUT}")]
+    NoInput,
+    #[error("'{0}' is not a Rhai script (*.rhai), so it is left as it is; `agencysh port` translates JavaScript")]
+    NotRhai(String),
+    #[error("{0}: {1}")]
+    Syntax(String, agencysh_syntax::FormatError),
+    #[error("cannot write '{0}': {1}")]
+    Write(String, io::Error),
+    #[error("'{0}' is not formatted")]
+    NotFormatted(String),
+}
+
+/// Formats or checks a file, or stdin for `-`.
+fn format_file(options: &GlobalOptions, args: &FmtArgs, file: &Path) -> Result<(), FmtError> {
+    let is_stdin = file == Path::new(STDIN);
+    let is_check = args.check || args.diff;
+    let name = if is_stdin {
+        "<stdin>".into()
+    } else {
+        file.to_string_lossy()
+    };
+
+    let text = if is_stdin {
+        io::read_to_string(stdin())
+    } else {
+        let bytes = read_script_bytes(file).map_err(FmtError::Open)?;
+        String::from_utf8(bytes).map_err(io::Error::other)
+    };
+    let text = text.map_err(|error| FmtError::Read(name.to_string(), error))?;
+    // In CI, `fmt --check` without files would pass forever.
+    if is_check && args.files.is_empty() && text.is_empty() {
+        return Err(FmtError::NoInput);
+    }
+
+    // The user has named this file, so a link is followed.
+    let target = file.canonicalize().unwrap_or_else(|_| file.to_owned());
+    if !is_stdin && target.is_file() && !is_rhai(&target, &text) {
+        return Err(FmtError::NotRhai(name.to_string()));
+    }
+
+    let formatted = agencysh_syntax::format(&text).map_err(|error| FmtError::Syntax(name.to_string(), error))?;
+    if is_stdin && !is_check {
+        output::write(&formatted);
+        return Ok(());
+    }
+    if formatted == text {
+        return Ok(());
+    }
+    if !is_check {
+        let written = atomic_file::replace(&target, &formatted);
+        return written.map_err(|error| FmtError::Write(name.to_string(), error));
+    }
+
+    if args.diff {
+        print_diff(&name, &text, &formatted, options.colors_stdout());
+    }
+    Err(FmtError::NotFormatted(name.to_string()))
+}
+
+/// Checks the file name or the shebang line. The formatter reads only tokens, so it would accept most other languages.
+fn is_rhai(file: &Path, text: &str) -> bool {
+    let first_line = text.lines().next().unwrap_or_default();
+    let has_shebang = first_line.starts_with("#!") && first_line.contains("agencysh");
+    file.extension().is_some_and(|extension| extension == "rhai") || (has_shebang && !is_javascript(file))
+}
+
+/// Prints a unified diff, which `patch -p0` applies.
+fn print_diff(name: &str, old: &str, new: &str, is_colored: bool) {
+    let diff = TextDiff::from_lines(old, new)
+        .unified_diff()
+        .header(name, name)
+        .to_string();
+    if !is_colored {
+        output::write_data(&diff);
+        return;
+    }
+
+    for line in escape_within_lines(&diff).lines() {
+        let color = match line.chars().next() {
+            Some('-') => ansi::RED,
+            Some('+') => ansi::GREEN,
+            Some('@') => ansi::CYAN,
+            _ => ansi::PLAIN,
+        };
+        output::write(&format!("{}\n", ansi::paint(color, line)));
+    }
+}

@@ -1,0 +1,44 @@
+//! `lsp`: the language server.
+
+use std::io::{BufReader, stdin, stdout};
+use std::path::Path;
+use std::sync::Arc;
+
+use agencysh_lint::Diagnostic;
+use agencysh_lsp::ScriptHost;
+
+use crate::cli::args::project::ProjectHosts;
+use crate::cli::{CommandResult, ExitCode, GlobalOptions};
+use crate::host::ScriptError;
+
+/// Serves an editor until it exits.
+pub(crate) fn run(options: &GlobalOptions) -> CommandResult {
+    let host = Arc::new(EditorHost(ProjectHosts::new(options.offline_builder()?)));
+    Ok(if agencysh_lsp::serve(host, BufReader::new(stdin()), stdout()) {
+        ExitCode::OK
+    } else {
+        ExitCode::FAILED
+    })
+}
+
+struct EditorHost(ProjectHosts);
+
+impl ScriptHost for EditorHost {
+    fn check(&self, path: &Path, text: &str) -> Vec<Diagnostic> {
+        match self.0.host_for(path) {
+            Ok(host) => host.diagnostics(path, text).unwrap_or_default(),
+            Err(problem) => {
+                let error = ScriptError::new("usage.project", problem.to_string());
+                vec![Diagnostic {
+                    error,
+                    range: 0..0,
+                    fix: None,
+                }]
+            }
+        }
+    }
+
+    fn module(&self, importer: &Path, path: &str) -> Option<(String, String)> {
+        self.0.host_for(importer).ok()?.module_text(importer, path)
+    }
+}

@@ -1,0 +1,10 @@
+//! The commands that run, test, port and format scripts. Start reading with `run`.
+
+pub(super) mod fmt;
+pub(super) mod init;
+pub(super) mod lsp;
+pub(super) mod port;
+pub(super) mod run;
+pub(super) mod script_files;
+pub(super) mod test;
+pub(super) mod watch;

@@ -1,0 +1,575 @@
+//! `run`, `eval`, a script from stdin, and JavaScript on the command line.
+
+use std::collections::HashSet;
+use std::path::{Path, PathBuf};
+
+use agencysh_client::AgencyClient;
+use agencysh_cluster::{Cluster, LaunchOptions};
+use agencysh_model::words;
+use agencysh_natives::agency::AgencyTarget;
+use agencysh_natives::js::is_javascript;
+use agencysh_natives::{from_json, open_source, source_error};
+use agencysh_runtime::script::read_script_bytes;
+use agencysh_syntax::index::ScriptIndex;
+use agencysh_testing::{ClusterRequirements, is_ported_suite};
+
+use super::script_files::scripts_below;
+use super::watch::FileWatch;
+use crate::cli::args::argv::ScriptAction;
+use crate::cli::args::options;
+use crate::cli::args::project::{Project, ProjectHosts};
+use crate::cli::operator::inspect::SourceOptions;
+use crate::cli::output::{self, option_hints};
+use crate::cli::repl::show::print_handles;
+use crate::cli::{CommandResult, ExitCode, GlobalOptions, OutputFormat, UsageError, help, interrupt};
+use crate::host::testing::{LaunchOverrides, find_files};
+use crate::host::{
+    Host, HostBuilder, HostError, ReplSession, RunResult, Script, ScriptError, ScriptKind, ScriptOutcome, Target,
+    read_script_from,
+};
+
+const STDIN: &str = "<stdin>";
+
+/// Runs a script file, or stdin for `-`.
+pub(crate) fn run_file(options: &GlobalOptions, file: &Path, arguments: &[String]) -> CommandResult {
+    if file == Path::new("-") {
+        return run_stdin(options, arguments);
+    }
+    if is_test_file(options, file) {
+        return Ok(reject_test_file(options, file));
+    }
+
+    let host = options::build(file_builder(options, file)?.leak_data())?;
+    let result = read_and_run(
+        options,
+        &host,
+        || read_file(&host, file),
+        |text| host.run(Script::of_kind(ScriptKind::File, file, text).arguments(arguments)),
+    );
+    drop(host);
+
+    if let Err(error) = &result
+        && error.is_missing_script()
+    {
+        return Ok(report_missing_script(options, file, error));
+    }
+    Ok(exit_code(options, &result, |_| ExitCode::OK))
+}
+
+fn report_missing_script(options: &GlobalOptions, file: &Path, error: &HostError) -> ExitCode {
+    let hint = suggest_command(file);
+
+    // A word such as `staus` is an unknown command rather than a script.
+    if !options.is_javascript(file) && file.extension().is_none() && file.components().count() == 1 {
+        let message = format!("there is no command or script '{}'", file.display());
+        options.reporter().message(&message, Some(&hint));
+        return ExitCode::USAGE;
+    }
+
+    options.reporter().without_location(error, Some(&hint));
+    ExitCode::of_error(error)
+}
+
+/// Returns whether a file is meant for `agencysh test`. `run` would succeed without running any of its tests.
+fn is_test_file(options: &GlobalOptions, file: &Path) -> bool {
+    // A pipe can be read only once; ported suites run their tests themselves, as in arangosh.
+    if !file.is_file() || options.is_javascript(file) || is_ported_suite(file) {
+        return false;
+    }
+    let Ok(bytes) = read_script_bytes(file) else {
+        return false;
+    };
+    let index = ScriptIndex::new(String::from_utf8_lossy(&bytes).into_owned());
+
+    // A file with another name is an ordinary script, unless it has no top-level call.
+    has_tests(&index) && (file.to_string_lossy().ends_with("_test.rhai") || !has_top_level_call(&index))
+}
+
+fn has_tests(index: &ScriptIndex) -> bool {
+    // The script may call a function `test_…` itself.
+    let has_test_function = index
+        .functions()
+        .any(|function| function.name.starts_with("test_") && occurrences(index, &function.name) <= 1);
+    has_test_function || index.has_tokens(&["test", "::", "add_suite"])
+}
+
+fn occurrences(index: &ScriptIndex, token: &str) -> usize {
+    (0..index.code.len()).filter(|at| index.token(*at) == token).count()
+}
+
+fn has_top_level_call(index: &ScriptIndex) -> bool {
+    (0..index.code.len()).any(|at| {
+        let offset = index.token_range(at).start;
+        index.token(at) == "(" && !index.functions().any(|function| function.full_range.contains(&offset))
+    })
+}
+
+fn reject_test_file(options: &GlobalOptions, file: &Path) -> ExitCode {
+    let name = file.to_string_lossy();
+    let command = shlex::try_join(["agencysh", "test", &name]).unwrap_or_default();
+
+    let message = format!("'{name}' is a test file, and `run` does not run its tests");
+    options.reporter().message(&message, Some(&format!("use `{command}`")));
+    ExitCode::USAGE
+}
+
+/// The builder of the host for a script file, with the settings of its project.
+fn file_builder(options: &GlobalOptions, file: &Path) -> CommandResult<HostBuilder> {
+    let builder = options.script_builder()?;
+    let project = Project::of(file, &builder)?;
+    let builder = project.modules.apply(builder);
+
+    let is_suite = is_ported_suite(file);
+    let is_for_arangosh = is_suite || options.is_javascript(file);
+    match options.connection.selected_target()? {
+        Some(target) if is_suite => return Ok(builder.target(with_empty_agency(target))),
+        None if is_for_arangosh || project.cluster.is_some() => {}
+        _ => return Ok(builder),
+    }
+
+    // The script gets the cluster that `test` would start.
+    let requirements = ClusterRequirements::by_default(project.cluster, is_for_arangosh);
+    let target = LaunchOverrides::default().target(&requirements, &builder.restrictions(), None);
+    let target = target.map_err(|error| {
+        UsageError::option(
+            "[cluster] of agencysh.toml",
+            option_hints::append(error.kind(), error.message()),
+        )
+    })?;
+    Ok(builder.target(target))
+}
+
+/// If there are no DB-servers or coordinators, leaves the agency empty, as arangosh suites expect.
+fn with_empty_agency(target: Target) -> Target {
+    let options = match target {
+        Target::Launched(options) if options.dbservers + options.coordinators == 0 => *options,
+        other => return other,
+    };
+    Target::Launched(Box::new(LaunchOptions {
+        empty_agency: true,
+        ..options
+    }))
+}
+
+/// Returns the Rhai code of a script file. Untranslatable code only gets a note, as the run may never reach it.
+fn read_file(host: &Host, file: &Path) -> Result<String, HostError> {
+    let text = host.script_text(file)?;
+
+    let count = host.untranslated_places(file);
+    if count > 0 {
+        let places = words::count(count, "place");
+        output::note(&format!(
+            "note: {places} without translation; see `agencysh port --stdout {}`",
+            file.display()
+        ));
+    }
+    Ok(text)
+}
+
+/// Runs a script file, and runs it again whenever it or one of its modules changes, until Ctrl-C. Servers that it has
+/// started are reused as long as all of them are running.
+pub(crate) fn watch_file(options: &GlobalOptions, file: &Path, arguments: &[String]) -> CommandResult {
+    match std::fs::metadata(file) {
+        _ if file == Path::new("-") => return Err(UsageError::option("--watch", "needs a file, not stdin")),
+        Ok(metadata) if !metadata.is_file() => {
+            return Err(UsageError::option(
+                "--watch",
+                format!("'{}' is not a regular file", file.display()),
+            ));
+        }
+        Ok(_) if is_test_file(options, file) => return Ok(reject_test_file(options, file)),
+        Ok(_) => {}
+        // `run_file` reports a missing script, and suggests similar commands.
+        Err(_) => return run_file(options, file, arguments),
+    }
+
+    let scripts = [file.to_owned()];
+    let watch = FileWatch::new(&scripts);
+    let starts_servers = options.connection.existing_target()?.is_none();
+
+    let mut cluster: Option<Cluster> = None;
+    loop {
+        watch.add_project_files(file);
+        let imports = watch.clone();
+        let mut builder =
+            file_builder(options, file)?.on_import(move |importer, file| imports.add_import(importer, file));
+        if let Some(cluster) = cluster {
+            builder = builder.target(Target::Shared(cluster));
+        }
+
+        let host = options::build(builder)?;
+        interrupt::on_ctrl_c(host.interrupt_handle());
+        if interrupt::is_pressed() {
+            return Ok(ExitCode::INTERRUPTED);
+        }
+
+        let script = read_file(&host, file).map(|text| Script::of_kind(ScriptKind::File, file, &text));
+        let result = script.and_then(|script| host.run(script.arguments(arguments)));
+        after_run(options, &host, &result);
+        exit_code(options, &result, |_| ExitCode::OK);
+        cluster = host
+            .cluster()
+            .ok()
+            .map(Cluster::from)
+            .filter(|cluster| starts_servers && cluster.prepare_reuse());
+        drop(host);
+        if watch.wait(|| scripts.to_vec()).is_none() {
+            return Ok(ExitCode::INTERRUPTED);
+        }
+    }
+}
+
+/// Hint for a script that does not exist: the user may have meant a command.
+fn suggest_command(file: &Path) -> String {
+    match help::similar_command(&file.to_string_lossy()) {
+        Some(near) => format!("did you mean the command `{near}`? `agencysh --help` lists all"),
+        None => "a script or a command is needed; `agencysh --help` lists the commands".to_owned(),
+    }
+}
+
+/// Runs a script from stdin.
+pub(crate) fn run_stdin(options: &GlobalOptions, arguments: &[String]) -> CommandResult {
+    let host = options.script_host()?;
+    let result = read_and_run(options, &host, read_stdin, |text| {
+        let kind = if options.is_javascript(Path::new("-")) {
+            ScriptKind::JavaScript
+        } else {
+            ScriptKind::Program
+        };
+        host.run(Script::of_kind(kind, STDIN, text).arguments(arguments))
+    });
+    drop(host);
+
+    Ok(exit_code(options, &result, |_| ExitCode::OK))
+}
+
+/// Runs JavaScript from stdin, and prints the value of its last statement.
+pub(crate) fn run_javascript_from_stdin(options: &GlobalOptions) -> CommandResult {
+    let mut builder = options.script_builder()?.leak_data();
+    builder.keeps_objects = matches!(options.format, OutputFormat::Text);
+    let host = options::build(builder)?;
+
+    let run = |text: &str| {
+        host.run(Script::of_kind(
+            ScriptKind::JavaScript,
+            STDIN,
+            without_exit_command(text),
+        ))
+    };
+    let result = read_and_run(options, &host, read_stdin, run);
+    // The objects in a value are valid only as long as the host.
+    let mut session = ReplSession::new(host);
+    let result = result.and_then(|outcome| print_handles(&mut session, outcome));
+
+    Ok(print_result(options, &result, |_| ExitCode::OK))
+}
+
+/// Removes a last line `exit` or `quit`, which is a command of arangosh and not JavaScript.
+fn without_exit_command(text: &str) -> &str {
+    let (code, last_line) = text.trim_end().rsplit_once('\n').unwrap_or(("", text));
+    match last_line.trim().trim_end_matches(';') {
+        "exit" | "quit" => code,
+        _ => text,
+    }
+}
+
+/// Runs the code of `--javascript.execute-string`, whose value is the exit code.
+pub(crate) fn run_javascript(options: &GlobalOptions, code: &str, arguments: &[String]) -> CommandResult {
+    let host = options.script_host()?;
+    let run = |code: &str| host.run(Script::of_kind(ScriptKind::JavaScript, "<eval>", code).arguments(arguments));
+    let result = read_and_run(options, &host, || Ok(code.to_owned()), run);
+    drop(host);
+
+    Ok(exit_code(options, &result, |outcome| {
+        options.profile.code_of_value(outcome)
+    }))
+}
+
+/// Runs files and texts of JavaScript in one global scope, until one of them fails or exits.
+pub(crate) fn run_together(options: &GlobalOptions, steps: &[ScriptAction], arguments: &[String]) -> CommandResult {
+    let host = match steps.iter().find_map(ScriptAction::file) {
+        Some(file) => crate::cli::args::options::build(file_builder(options, file)?)?,
+        None => options.script_host()?,
+    };
+    for step in steps.iter().take_while(|_| output::failure().is_none()) {
+        let name = step.file().map_or("<eval>".into(), Path::to_string_lossy);
+        let read = || match step {
+            ScriptAction::RunCode(code) => Ok(code.clone()),
+            _ => host.source_text(Path::new(&*name)),
+        };
+        let result = read_and_run(options, &host, read, |text| {
+            let entry = agencysh_port::global_entry(&name, text);
+            host.run(Script::of_kind(ScriptKind::Snippet, "<arangosh>", &entry).arguments(arguments))
+        });
+
+        let code = exit_code(options, &result, |outcome| match step.file() {
+            Some(_) => ExitCode::OK,
+            None => options.profile.code_of_value(outcome),
+        });
+        if code != ExitCode::OK || result.is_ok_and(|outcome| outcome.has_exited) {
+            return Ok(code);
+        }
+    }
+    Ok(ExitCode::OK)
+}
+
+/// Runs the files of `--javascript.unit-tests`, if there are any.
+pub(crate) fn run_unit_tests(
+    options: &GlobalOptions,
+    files: &[&str],
+    filters: &[String],
+    arguments: &[String],
+) -> CommandResult {
+    if files.is_empty() {
+        return Ok(ExitCode::OK);
+    }
+
+    let (files, filters) = (serde_json::json!(files), serde_json::json!(filters));
+    let code = format!("require('@arangodb/unit-tests').run({files}, {filters}).status ? 0 : 1");
+    let host = options.script_host()?;
+    let run = |code: &str| host.run(Script::of_kind(ScriptKind::JavaScript, "<eval>", code).arguments(arguments));
+    let result = read_and_run(options, &host, || Ok(code), run);
+    drop(host);
+
+    let has_exited = match &result {
+        Ok(outcome) => outcome.has_exited,
+        Err(error) => error.exit_code().is_some(),
+    };
+    if has_exited {
+        output::eprintln("error: a test file has called exit; end it with \"return jsunity.done();\" instead");
+        return Ok(ExitCode::FAILED);
+    }
+    Ok(exit_code(options, &result, ExitCode::of_integer))
+}
+
+fn read_stdin() -> Result<String, HostError> {
+    Ok(read_script_from(std::io::stdin().lock(), Path::new(STDIN))?)
+}
+
+/// Reads a script and runs it.
+fn read_and_run(
+    options: &GlobalOptions,
+    host: &Host,
+    read: impl FnOnce() -> Result<String, HostError>,
+    run: impl FnOnce(&str) -> RunResult,
+) -> RunResult {
+    interrupt::on_ctrl_c(host.interrupt_handle());
+    // Reading from a pipe may block forever.
+    interrupt::exit_on_next();
+    let text = read();
+    interrupt::reset();
+
+    let result = text.and_then(|text| interrupt::run_script(options, host, || run(&text)));
+    after_run(options, host, &result);
+    if let Err(error) = &result
+        && !error.is_reported_by_script()
+    {
+        if let Some(text) = options.profile.exception_text(error) {
+            host.log_error(&text);
+        }
+        host.pause_at(error);
+    }
+    result
+}
+
+/// Records the use of the seed. Reports unsupported features, and after a failure the texts of `errors::add_note`.
+fn after_run(options: &GlobalOptions, host: &Host, result: &RunResult) {
+    options.connection.record_seed_use(host, result.as_ref().err());
+    note_unsupported(options, host);
+
+    if result.is_err() {
+        for note in host.take_failure_notes() {
+            output::eprintln(&format!("note: {note}"));
+        }
+    }
+}
+
+/// Reports the unsupported features that the run requested. The script may have caught the error, or never got one.
+pub(crate) fn note_unsupported(options: &GlobalOptions, host: &Host) {
+    let entries = host.take_unsupported();
+    if !entries.is_empty() {
+        output::note(&format!(
+            "note: the emulator does not support {}; {}",
+            entries.join(", "),
+            options.connection.advice_for_unsupported()
+        ));
+    }
+}
+
+/// Runs code and prints its value, which determines the exit code.
+pub(crate) fn eval(
+    options: &GlobalOptions,
+    source: &SourceOptions,
+    code: &str,
+    arguments: &[String],
+    of_outcome: impl Fn(&ScriptOutcome) -> ExitCode,
+) -> CommandResult {
+    let script = Script::snippet(code).arguments(arguments);
+    let result = match source {
+        SourceOptions { dump: None, at: None } => run_code(options, script)?,
+        _ => run_code_on_dump(options, source, script)?,
+    };
+    Ok(print_result(options, &result, of_outcome))
+}
+
+/// As [`exit_code`], after printing the value of a script that has not called `exit`.
+fn print_result(
+    options: &GlobalOptions,
+    result: &RunResult,
+    of_outcome: impl Fn(&ScriptOutcome) -> ExitCode,
+) -> ExitCode {
+    if let Err(error) = result
+        && let Some(value) = error.value_after_failed_suite()
+    {
+        options.print(value);
+    }
+    exit_code(options, result, |outcome| {
+        if outcome.has_exited {
+            return ExitCode::OK;
+        }
+        match options.print(&outcome.value) {
+            ExitCode::OK => of_outcome(outcome),
+            failed => failed,
+        }
+    })
+}
+
+fn run_code(options: &GlobalOptions, script: Script) -> CommandResult<RunResult> {
+    let host = options.script_host()?;
+    let result = interrupt::run_script(options, &host, || host.run(script));
+    after_run(options, &host, &result);
+    Ok(result)
+}
+
+/// Runs code whose `agency` reads the tree of a dump.
+fn run_code_on_dump(options: &GlobalOptions, source: &SourceOptions, script: Script) -> CommandResult<RunResult> {
+    let host = options::build(options.target_builder()?.target(Target::None))?;
+    Ok(interrupt::run_script(options, &host, || {
+        options.exclude_dumps(&host);
+        use_dump_as_agency(&host, source)?;
+        host.run(script)
+    }))
+}
+
+fn use_dump_as_agency(host: &Host, source: &SourceOptions) -> Result<(), HostError> {
+    let dump = source.dump.as_deref().map(Path::to_string_lossy);
+    host.run_native(|run| {
+        let snapshot = open_source(run, dump.as_deref(), source.at)?
+            .snapshot()
+            .map_err(source_error)?;
+        for gap in &snapshot.gaps {
+            output::note(&gap.to_string());
+        }
+
+        let client = AgencyClient::of_snapshot(snapshot, run.control.clone())?;
+        run.extension::<AgencyTarget>().replace(client);
+        Ok(())
+    })
+}
+
+/// Reports an error, if any, and returns the exit code.
+pub(crate) fn exit_code(
+    options: &GlobalOptions,
+    result: &RunResult,
+    of_outcome: impl Fn(&ScriptOutcome) -> ExitCode,
+) -> ExitCode {
+    match result {
+        Ok(outcome) => of_outcome(outcome),
+        Err(error) if error.is_reported_by_script() => ExitCode::of_error(error),
+        Err(error) => {
+            options.reporter().host_error(error);
+            options.profile.exit_code(ExitCode::of_error(error))
+        }
+    }
+}
+
+/// The named files, plus the scripts and JavaScript suites below the named directories or the working directory.
+fn files_to_check(options: &GlobalOptions, paths: &[PathBuf]) -> CommandResult<Vec<PathBuf>> {
+    let working_directory = [PathBuf::from(".")];
+    let paths = if paths.is_empty() { &working_directory } else { paths };
+
+    let mut files = Vec::new();
+    for path in paths {
+        if !path.is_dir() {
+            files.push(path.clone());
+            continue;
+        }
+
+        let name = path.display();
+        let mut scripts =
+            scripts_below(path).map_err(|error| UsageError::Other(format!("cannot read '{name}': {error}")))?;
+        // Definition files for editors are not scripts.
+        scripts.retain(|file| !file.to_string_lossy().ends_with(".d.rhai"));
+        let suites = find_files(std::slice::from_ref(path)).map_err(UsageError::of)?;
+        scripts.extend(suites.into_iter().filter(|suite| is_javascript(suite)));
+        if scripts.is_empty() {
+            return Err(UsageError::Other(format!(
+                "there are no scripts in '{name}'; name files, or a directory with files *.rhai"
+            )));
+        }
+
+        files.extend(
+            scripts
+                .iter()
+                .map(|file| file.strip_prefix(".").unwrap_or(file).to_owned()),
+        );
+    }
+
+    options.permissions()?.pin_found_scripts(paths, &files);
+    Ok(files)
+}
+
+/// Reports the findings in all files and directories. `--format` prints the findings of readable files as data.
+pub(crate) fn check(options: &GlobalOptions, paths: &[PathBuf]) -> CommandResult {
+    let files = files_to_check(options, paths)?;
+    let hosts = ProjectHosts::new(options.target_builder()?);
+    let reporter = options.reporter();
+    let mut code = ExitCode::OK;
+    let mut rows = Vec::new();
+
+    // Files may import the same modules.
+    let mut checked = HashSet::new();
+    let mut reported = HashSet::new();
+    for file in &files {
+        let findings = match hosts.host_for(file)?.check_new_files(file, &mut checked) {
+            Ok(findings) => findings,
+            Err(error) => {
+                reporter.host_error(&error);
+                code = ExitCode::of_error(&error);
+                continue;
+            }
+        };
+
+        for finding in &findings {
+            if !reported.insert(reporter.render(finding)) {
+                continue;
+            }
+            match options.format {
+                OutputFormat::Text => reporter.script_error(finding),
+                _ => rows.push(finding_json(finding)),
+            }
+            let source = finding.location.as_ref().map(|location| Path::new(&location.source));
+            if !(finding.is_warning() && source.is_some_and(|source| options.is_javascript(source))) {
+                code = ExitCode::FAILED;
+            }
+        }
+    }
+
+    if options.format != OutputFormat::Text {
+        options.print(&from_json(rows.into()));
+    }
+    Ok(code)
+}
+
+fn finding_json(finding: &ScriptError) -> serde_json::Value {
+    let location = finding.location.as_ref();
+    serde_json::json!({
+        "severity": if finding.is_warning() { "warning" } else { "error" },
+        "file": location.map(|location| &location.source),
+        "line": location.map(|location| location.line),
+        "column": location.and_then(|location| location.column),
+        "kind": finding.kind,
+        "message": finding.message,
+        "hint": option_hints::full_hint(finding),
+    })
+}

@@ -1,0 +1,358 @@
+//! `cluster`: starts and controls servers as processes.
+
+use std::num::NonZeroU16;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use agencysh_cluster::processes::{
+    ClusterOptions, ControlRequest, ProcessClusterError, ServerRename, ServerStatus, UnexpectedExit, WatchedCluster,
+    rename_servers, send_request,
+};
+use agencysh_cluster::{Action, Cluster, ClusterError, LaunchOptions, Server, ServerOption, State};
+use agencysh_control::{RunControl, Stop};
+use agencysh_dump::replay::read_tree;
+use agencysh_natives::with_causes;
+use clap::builder::RangedU64ValueParser;
+use clap::{Args, Subcommand};
+
+use crate::cli::args::shared_options::{CLUSTER_STATUS, CLUSTER_UP};
+use crate::cli::help::examples;
+use crate::cli::operator::dump;
+use crate::cli::output::{self, option_hints};
+use crate::cli::{ExitCode, Failure, GlobalOptions, parse_seconds};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+/// Timeout for reading the servers' short names. It is short because the agency itself may be under test.
+const SHORT_NAME_TIMEOUT: Duration = Duration::from_secs(5);
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum ClusterCommand {
+    /// Start a cluster, print `ready: TOPOLOGY` and run until Ctrl-C or `cluster down`
+    #[command(after_help = examples(&[
+        "cluster up --dbservers 3 --coordinators 1 --topology t.json",
+        "cluster up --from dump.zip --topology t.json",
+    ]))]
+    #[command(add = CLUSTER_UP)]
+    Up(UpArgs),
+    /// Stop all servers of a cluster
+    #[command(after_help = examples(&["cluster down --topology t.json"]))]
+    Down,
+    /// Show the state of the servers; exit code 5 if one has crashed
+    #[command(after_help = examples(&["cluster status --topology t.json"]))]
+    #[command(add = CLUSTER_STATUS)]
+    Status,
+    /// Kill servers with SIGKILL
+    #[command(after_help = examples(&["cluster kill dbserver1 agent2 --topology t.json"]))]
+    Kill(ServerNames),
+    /// Stop servers gracefully
+    #[command(after_help = examples(&["cluster stop coordinator1 --topology t.json"]))]
+    Stop(ServerNames),
+    /// Suspend servers: they keep their connections, but do not respond
+    #[command(visible_alias = "pause")]
+    #[command(after_help = examples(&["cluster suspend dbserver1 --topology t.json"]))]
+    Suspend(ServerNames),
+    /// Resume suspended servers
+    #[command(after_help = examples(&["cluster resume dbserver1 --topology t.json"]))]
+    Resume(ServerNames),
+    /// Restart servers
+    #[command(after_help = examples(&["cluster restart DBServer0001 --topology t.json"]))]
+    Restart(ServerNames),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct UpArgs {
+    /// Number of agents, must be odd
+    #[arg(long, value_name = "N", default_value_t = 3)]
+    agents: usize,
+    /// Number of DB-servers. If there are neither DB-servers nor coordinators, the supervision is off unless you add
+    /// `--server-option agency.supervision=true`
+    #[arg(long, value_name = "N", default_value_t = 0, value_parser = member_count())]
+    dbservers: usize,
+    /// Number of coordinators
+    #[arg(long, value_name = "N", default_value_t = 0, value_parser = member_count())]
+    coordinators: usize,
+    /// Binary to start instead of the emulator, such as a real arangod
+    #[arg(long, value_name = "PROGRAM")]
+    arangod: Option<PathBuf>,
+    /// Start the --arangod binary as a single server instead of a cluster
+    #[arg(long, requires = "arangod", conflicts_with_all = ["agents", "dbservers", "coordinators", "from"])]
+    single: bool,
+    /// arangod option for all servers; repeatable
+    #[arg(long, value_name = "NAME=VALUE")]
+    server_option: Vec<ServerOption>,
+    /// Directory for data and logs [default: a temporary one]
+    #[arg(long, value_name = "DIR")]
+    data: Option<PathBuf>,
+    /// First port [default: free ports]
+    #[arg(long, value_name = "PORT")]
+    port_base: Option<NonZeroU16>,
+    /// Use TLS, with a generated CA and certificate
+    #[arg(long)]
+    tls: bool,
+    /// Initial content of the agency: a dump, or a tree as JSON
+    #[arg(long, value_name = "DUMP")]
+    from: Option<PathBuf>,
+    /// New id for a server of the dump; repeatable
+    #[arg(long, value_name = "OLD=NEW", requires = "from")]
+    rename: Vec<ServerRename>,
+    /// Time without heartbeat until a server counts as failed
+    #[arg(long, value_name = "SECONDS", default_value = "10", value_parser = parse_seconds)]
+    supervision_grace_period: Duration,
+    /// Time after a heartbeat during which a server counts as good [default: 5, or half the grace period]
+    #[arg(long, value_name = "SECONDS", value_parser = parse_seconds)]
+    supervision_ok_threshold: Option<Duration>,
+    /// Interval of the supervision
+    #[arg(long, value_name = "SECONDS", default_value = "1", value_parser = parse_seconds)]
+    supervision_frequency: Duration,
+}
+
+/// Maximum number of DB-servers, and of coordinators.
+const MAX_MEMBERS: u64 = 100;
+
+fn member_count() -> RangedU64ValueParser<usize> {
+    RangedU64ValueParser::new().range(0..=MAX_MEMBERS)
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ServerNames {
+    /// Servers, by name (dbserver1), short name (DBServer0001), id or endpoint
+    #[arg(required = true)]
+    names: Vec<String>,
+}
+
+fn failure(error: ProcessClusterError) -> Failure {
+    let code = match &error {
+        ProcessClusterError::NotRunning { .. }
+        | ProcessClusterError::NoResponse { .. }
+        | ProcessClusterError::NotReady { .. } => ExitCode::UNREACHABLE,
+        ProcessClusterError::Topology { .. }
+        | ProcessClusterError::NoTopology { .. }
+        | ProcessClusterError::NoFolder { .. }
+        | ProcessClusterError::AgentsMismatch { .. }
+        | ProcessClusterError::TlsMismatch { .. }
+        | ProcessClusterError::JwtSecret(_) => ExitCode::USAGE,
+        ProcessClusterError::Interrupted => ExitCode::INTERRUPTED,
+        _ => ExitCode::FAILED,
+    };
+    (option_hints::append(error.kind(), &with_causes(&error)), code)
+}
+
+pub(crate) fn run(options: &GlobalOptions, command: &ClusterCommand) -> ExitCode {
+    let result = match command {
+        ClusterCommand::Up(up) => start(options, up),
+        ClusterCommand::Down => attach(options).and_then(|(cluster, _)| succeed(cluster.shutdown())),
+        ClusterCommand::Status => status(options),
+        ClusterCommand::Kill(servers) => act(options, servers, &Action::KILL),
+        ClusterCommand::Stop(servers) => act(options, servers, &Action::Stop),
+        ClusterCommand::Suspend(servers) => act(options, servers, &Action::Suspend),
+        ClusterCommand::Resume(servers) => act(options, servers, &Action::Resume),
+        ClusterCommand::Restart(servers) => act(options, servers, &Action::Restart(Vec::new())),
+    };
+    result.unwrap_or_else(|(message, code)| options.fail(&message, code))
+}
+
+fn usage(problem: String) -> Failure {
+    (problem, ExitCode::USAGE)
+}
+
+pub(crate) fn absolute_path(path: &Path) -> PathBuf {
+    std::path::absolute(path).unwrap_or_else(|_| path.to_owned())
+}
+
+/// The checked options of the cluster to start.
+fn launch_options(options: &GlobalOptions, up: &UpArgs) -> Result<LaunchOptions, Failure> {
+    let mut launch = LaunchOptions {
+        agents: up.agents,
+        dbservers: up.dbservers,
+        coordinators: up.coordinators,
+        arangod: up.arangod.clone(),
+        jwt_secret_file: options.connection.jwt_secret_file.as_deref().map(absolute_path),
+        single: up.single,
+        tls: up.tls,
+        root: up.data.clone(),
+        supervision: up.dbservers + up.coordinators > 0,
+        supervision_grace_period: Some(up.supervision_grace_period.as_secs_f64()),
+        supervision_ok_threshold: up.supervision_ok_threshold.as_ref().map(Duration::as_secs_f64),
+        supervision_frequency: Some(up.supervision_frequency.as_secs_f64()),
+        wait_for_sync: true,
+        ..LaunchOptions::default()
+    };
+    launch.add_server_options(&up.server_option);
+    launch.check().map_err(|error| usage(error.to_string()))?;
+    Ok(launch)
+}
+
+/// Starts a cluster and watches it until it is stopped.
+fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, Failure> {
+    let launch = launch_options(options, up)?;
+
+    let servers = if up.single {
+        1
+    } else {
+        up.agents + up.dbservers + up.coordinators
+    };
+    let port_base = up.port_base.map(NonZeroU16::get);
+    if let Some(base) = port_base
+        && usize::from(u16::MAX - base) + 1 < servers
+    {
+        return Err(usage(format!(
+            "--port-base {base} leaves no ports for {servers} servers"
+        )));
+    }
+
+    let contents = up.from.as_deref().map(read_tree).transpose();
+    let contents = contents.map_err(|error| usage(with_causes(&error)))?;
+    let contents = contents.map(|tree| rename_servers(tree, &up.rename)).transpose();
+    let contents = contents.map_err(|error| usage(format!("--rename: {error}")))?;
+
+    let control = RunControl::after(options.deadline);
+    let handle = control.clone();
+    crate::cli::interrupt::on_signal(move |_| handle.interrupt());
+    let is_expired = || control.check() == Err(Stop::Deadline);
+
+    // A temporary directory is removed at the end.
+    let (data, _temporary) = launch.create_root().map_err(failure)?;
+    let topology = options.connection.announced_topology_file();
+    let topology = absolute_path(&topology.unwrap_or_else(|| data.join("topology.json")));
+    let cluster_options = ClusterOptions {
+        port_base,
+        output: None,
+        topology: topology.clone(),
+        contents,
+        ..launch.cluster_options(&data).map_err(failure)?
+    };
+
+    let started = WatchedCluster::start(cluster_options, &|| control.check().is_err(), Box::new(report_exit));
+    let cluster = started.map_err(|error| match error {
+        ProcessClusterError::Interrupted if is_expired() => {
+            let message = "the deadline has passed while the cluster was starting";
+            (message.to_owned(), ExitCode::DEADLINE)
+        }
+        error => failure(error),
+    })?;
+
+    if !up.single {
+        output::note(&format!("supervision: {}", describe_supervision(&topology)));
+    }
+    output::write(&format!("ready: {}\n", topology.display()));
+
+    while !cluster.is_down() && control.sleep(POLL_INTERVAL).is_ok() {}
+    Ok(if is_expired() { ExitCode::DEADLINE } else { ExitCode::OK })
+}
+
+/// Asks the agents whether they supervise the cluster, since `--server-option` may have overridden the default.
+fn describe_supervision(topology: &Path) -> &'static str {
+    let agency = Cluster::adopt(topology).and_then(|cluster| cluster.agency());
+    let config = agency
+        .ok()
+        .and_then(|agency| agency.config(None).ok())
+        .unwrap_or_default();
+
+    match config["configuration"]["supervision"].as_bool() {
+        Some(true) => "on",
+        Some(false) => "off, so no job runs; --server-option agency.supervision=true turns it on",
+        None => "unknown",
+    }
+}
+
+fn report_exit(UnexpectedExit { status, log }: &UnexpectedExit) {
+    let ServerStatus {
+        server, state, exit, ..
+    } = status;
+    let process = format!("{} (process {})", server.name, server.pid);
+    let exit = exit.unwrap_or_default();
+    output::eprintln(&match state {
+        State::Crashed => format!("{process} crashed: {exit}; the end of its log:\n{log}"),
+        _ => format!("{process} was stopped by another process: {exit}"),
+    });
+}
+
+fn cluster_failure(error: ClusterError) -> Failure {
+    match error {
+        ClusterError::Processes(error) => failure(error),
+        ClusterError::UnknownServer { .. } | ClusterError::Secret(_) => (with_causes(&error), ExitCode::USAGE),
+        _ => (with_causes(&error), ExitCode::FAILED),
+    }
+}
+
+fn succeed(result: Result<(), ClusterError>) -> Result<ExitCode, Failure> {
+    result.map(|()| ExitCode::OK).map_err(cluster_failure)
+}
+
+/// The cluster of a `cluster up`, and its topology file.
+fn attach(options: &GlobalOptions) -> Result<(Cluster, PathBuf), Failure> {
+    let Some(topology) = options.connection.announced_topology_file() else {
+        return Err(usage("--topology FILE is needed; `cluster up` prints it".to_owned()));
+    };
+
+    let cluster = Cluster::adopt(&topology).map_err(cluster_failure)?;
+    if !cluster.backend().capabilities().control {
+        let source = std::io::ErrorKind::NotFound.into();
+        return Err(failure(ProcessClusterError::NotRunning { topology, source }));
+    }
+
+    let timeout = options.connection.timeout.unwrap_or(SHORT_NAME_TIMEOUT);
+    Ok((cluster.with_operation_timeout(Some(timeout)), topology))
+}
+
+fn act(options: &GlobalOptions, servers: &ServerNames, action: &Action) -> Result<ExitCode, Failure> {
+    let (cluster, topology) = attach(options)?;
+    // All names are checked before the first action.
+    let servers: Result<Vec<Server>, _> = servers.names.iter().map(|name| cluster.find(name)).collect();
+
+    // Unlike `Cluster::act`, this does not wait for a restarted server, which may need the next one to become ready.
+    for server in servers.map_err(cluster_failure)? {
+        let request = ControlRequest::Act {
+            server: server.name,
+            action: action.clone(),
+        };
+        send_request(&topology, &request, cluster.control()).map_err(cluster_failure)?;
+    }
+    Ok(ExitCode::OK)
+}
+
+fn status(options: &GlobalOptions) -> Result<ExitCode, Failure> {
+    let (cluster, _) = attach(options)?;
+    let servers = cluster.servers().map_err(cluster_failure)?;
+    let labelled: Vec<(&Server, String)> = servers.iter().zip(cluster.labels(&servers)).collect();
+
+    let rows = labelled
+        .iter()
+        .map(|(server, label)| status_row(server, label))
+        .collect();
+    let code = dump::print(options, rows, || {
+        labelled
+            .iter()
+            .map(|(server, label)| status_line(server, label))
+            .collect()
+    });
+
+    let has_crashed = servers.iter().any(|server| server.state == State::Crashed);
+    Ok(if has_crashed { ExitCode::FINDINGS } else { code })
+}
+
+fn status_row(server: &Server, label: &str) -> serde_json::Value {
+    serde_json::json!({
+        "name": server.name,
+        "label": label,
+        "role": server.role,
+        "state": server.state,
+        "pid": server.pid,
+        "url": server.url,
+        "id": server.id,
+        "exit": server.exit,
+    })
+}
+
+fn status_line(server: &Server, label: &str) -> String {
+    let Server { name, state, url, .. } = server;
+    let pid = server.pid.unwrap_or_default();
+    let id = server.id.as_deref().unwrap_or_default();
+
+    let mut notes = server.exit.map_or_else(String::new, |exit| format!("  {exit}"));
+    if label != name {
+        notes += &format!("  ({label})");
+    }
+    format!("{name:<12} {state:<9} {pid:>8}  {url}  {id}{notes}")
+}
