@@ -9,7 +9,7 @@ use agencysh_natives::NativeError;
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::arango::ArangoTarget;
 use agencysh_natives::cluster::Clusters;
-use agencysh_natives::js::globals;
+use agencysh_natives::js::loader::globals;
 use agencysh_natives::target::TargetSettings;
 use agencysh_os::lock;
 use agencysh_runtime::link::{Imports, VisibleNames};

@@ -9,16 +9,16 @@ use agencysh_runtime::difference::{Differences, LONG_VALUE_CHARS, abbreviated, b
 use agencysh_runtime::masked;
 use rhai::{Array, Dynamic, EvalAltResult};
 
-use crate::class::is_instance;
-use crate::coercion::{to_number, to_string, truthy, type_of};
-use crate::collection::own_entries;
-use crate::convert::{is_function, printable, to_js};
-use crate::deep::is_equal;
-use crate::equality::is_strictly_equal;
-use crate::function::call;
-use crate::methods::call_method;
-use crate::null::is_null;
-use crate::object::JsObject;
+use crate::collections::collection::own_entries;
+use crate::functions::function::call;
+use crate::objects::class::is_instance;
+use crate::objects::methods::call_method;
+use crate::objects::object::JsObject;
+use crate::values::coercion::{to_number, to_string, truthy, type_of};
+use crate::values::convert::{is_function, printable, to_js};
+use crate::values::deep::is_equal;
+use crate::values::equality::is_strictly_equal;
+use crate::values::null::is_null;
 use crate::{Call, Optional, Result, error};
 
 /// Maximum depth of the values that are compared.

@@ -4,98 +4,33 @@
 //!
 //! A function's result depends on its arguments only, and Rhai's own types keep their operators and functions.
 //!
-//! * `language`, `rules`, [`loader`]: the rules for syntax trees and the loader that this crate gives the runtime
-//! * `stack`: the frames of `error.stack`
-//! * `builtins`, `prototypes`, `native`: functions and methods, by their JavaScript names and as values
-//! * `null`: `()` is `undefined`, and `null` is a value of its own
-//! * `object`, `ordered_map`, `object_registry`: objects, their properties, and the release of reference cycles
-//! * `convert`, `coercion`, `equality`, `deep`, `number`, `characters`: conversions, comparisons, copies
-//! * `properties`, `methods`: what Rhai calls for `object.name` and `value.name(…)`
-//! * `rhai_collections`: the operators and functions of Rhai's arrays and maps, for lists and objects
-//! * `private_members`: `object.#name`
-//! * `function_object`, `function_members`: the source and properties of functions
-//! * `array_methods`, `string_methods`, `regex_methods`, `entries`, `date`, `locale`: methods of JavaScript's types
-//! * `collection`, `iteratee`, `path`: what array methods and `lodash` have in common
-//! * `regex`, `regex_worker`: compiled patterns, and searches that respect the deadline
-//! * `append`: `+=` that extends a string in place
-//! * `replacement`: changes to built-in objects and modules that translated code would not see
-//! * `gaps`: what arangosh has and we lack
-//! * `iteration`, `generator`: values that produce their elements one at a time
-//! * `inspection`, `printing`: an object as the REPL sees it, and as `print` shows it
-//! * `inheritance`: the prototype of a value
-//! * `array_like`: the methods of arrays for other values with a `length`
-//! * `date_parser`: the forms of text that are dates
-//! * `recursion`: keeps deep values and calls from overflowing the stack
-//! * all other modules: functions of the namespace
+//! * `values`, `objects`, `functions`, `operators` and `error` implement the language.
+//! * `collections`, `text` and `builtins` implement its standard library.
+//! * `lodash`, `assertions` and `output` implement what arangosh adds: lodash, jsunity's assertions and `print`.
+//! * `language` connects the crate to the runtime. It provides `rules` for syntax trees and a [`loader`] for files.
+//! * `recursion` keeps deep values and calls from overflowing the stack.
 //!
-//! Start with `object`. The modules call each other as JavaScript's operations do: a conversion calls `toString`, which
-//! is a property, which may be a getter, which is a function, which converts its arguments.
+//! Start with `objects::object`. The modules call each other as JavaScript's operations do: a conversion calls
+//! `toString`, which is a property, which may be a getter, which is a function, which converts its arguments.
 
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests prepare files"))]
 #![allow(unreachable_pub, reason = "`#[export_module]` exports pub functions only")]
 
-mod append;
-mod array_like;
-mod array_methods;
 pub mod assertions;
-pub mod bitwise;
-pub mod buffer;
 pub mod builtins;
-mod characters;
-pub mod class;
-mod coercion;
-mod collection;
-pub mod console;
-pub mod constructors;
-mod convert;
-pub mod date;
-mod date_parser;
-mod deep;
-mod entries;
-mod equality;
+mod collections;
 pub mod error;
-pub mod function;
-mod function_members;
-mod function_object;
-pub mod gaps;
-pub mod generator;
-pub mod globals;
-mod inheritance;
-pub mod inspection;
-mod iteratee;
-mod iteration;
-pub mod json;
+pub mod functions;
 mod language;
 pub mod loader;
-mod locale;
 pub mod lodash;
-pub mod math;
-pub mod members;
-mod methods;
-pub mod modules;
-mod native;
-pub mod null;
-pub mod number;
-mod object;
-mod object_registry;
+pub mod objects;
 pub mod operators;
-mod ordered_map;
-mod path;
-pub mod predicates;
-mod printing;
-pub mod private_members;
-mod properties;
-mod prototypes;
+pub mod output;
 mod recursion;
-mod regex;
-mod regex_methods;
-mod regex_worker;
-mod replacement;
-mod rhai_collections;
 mod rules;
-mod stack;
-mod string_methods;
-pub mod strings;
+pub mod text;
+pub mod values;
 
 #[cfg(test)]
 mod tests;
@@ -108,17 +43,19 @@ use rhai::plugin::ModuleManifest;
 use rhai::{Dynamic, Engine, FuncRegistration, Module, NativeCallContext as Call};
 
 pub use builtins::{Builtin, builtin, lodash_name};
+pub use collections::iteration::ITERATOR_KEY;
 pub use error::{exact_form, thrown_to_error_map, type_error_message};
-pub use function_object::is_constructor_name;
-pub use iteration::ITERATOR_KEY;
+pub use functions::function_object::is_constructor_name;
+use functions::native::Native;
+pub use functions::native::bind;
 pub use language::is_javascript;
+pub use loader::modules::member_name;
 pub use loader::{read_required, translate_entry, translate_script};
-pub use modules::member_name;
-use native::Native;
-pub use native::bind;
-use object::JsObject;
-pub use object_registry::ObjectRegistry;
-pub use prototypes::is_missing_method;
+use objects::object::JsObject;
+pub use objects::object_registry::ObjectRegistry;
+pub use objects::prototypes::is_missing_method;
+use objects::{methods, properties};
+use values::null;
 
 /// Maximum length of arrays that are created at once.
 const MAX_ARRAY_LENGTH: usize = 1 << 26;

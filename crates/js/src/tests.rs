@@ -6,8 +6,9 @@ use agencysh_control::RunControl;
 use agencysh_runtime::{Limits, NativeContextBuilder, compact, to_plain};
 use rhai::{Dynamic, Engine, EvalAltResult};
 
-use crate::object::JsObject;
-use crate::{builtins, function};
+use crate::builtins;
+use crate::functions::function;
+use crate::objects::object::JsObject;
 
 /// The results are in JSON, in which `()` and NaN are null.
 const EXPRESSIONS: &[(&str, &str)] = &[
@@ -515,7 +516,7 @@ fn engine(context: NativeContextBuilder) -> Engine {
     crate::register(&mut engine, &context, |_, _| None);
     let without_path = [
         &builtins::natives::RHAI_MANIFEST,
-        &crate::generator::natives::RHAI_MANIFEST,
+        &crate::functions::generator::natives::RHAI_MANIFEST,
         &function::natives::RHAI_MANIFEST,
     ];
     let manifests = builtins::MANIFESTS.iter().copied().chain(without_path);
@@ -577,7 +578,7 @@ fn every_listed_method_can_be_called() {
         ("Set", "js::set()"),
         ("String", "`a`"),
     ] {
-        for name in crate::prototypes::Method::all(class).map(|method| method.name) {
+        for name in crate::objects::prototypes::Method::all(class).map(|method| method.name) {
             let call = format!("js::apply_method({value}, `{name}`, [])");
             let message = text(&format!("try {{ {call}; }} catch (e) {{ return e.message; }}"));
             assert_ne!(message, format!("{name} is not a function"), "{class}");

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock, OnceLock};
 
-use agencysh_js::gaps::may_have_more_parameters;
+use agencysh_js::builtins::gaps::may_have_more_parameters;
 use agencysh_js::member_name;
 use agencysh_runtime::source::stdlib;
 use agencysh_syntax::index::{Declaration, DeclarationKind, ScriptIndex};

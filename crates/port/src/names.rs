@@ -11,7 +11,7 @@ pub(crate) const BREAKPOINT: &str = "breakpoint";
 const ALSO_RESERVED: [&str; 5] = ["exit", "extern", "global", "pub", "undefined"];
 
 pub(crate) fn is_reserved(word: &str) -> bool {
-    agencysh_js::modules::is_reserved(word) || ALSO_RESERVED.contains(&word)
+    agencysh_js::loader::modules::is_reserved(word) || ALSO_RESERVED.contains(&word)
 }
 
 /// Returns whether a word can follow a dot.

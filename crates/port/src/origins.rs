@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use agencysh_js::loader::translation::FunctionOrigin;
-use agencysh_js::private_members;
+use agencysh_js::objects::private_members;
 
 use crate::operator::BinaryOp;
 use crate::source::Edit;

@@ -3,8 +3,9 @@
 //! A variable that only stands for such a name is an *alias*, and has no translation of its own: after
 //! `const { time } = require('internal')`, `time` is `internal.time`.
 
+use agencysh_js::loader::globals;
 use agencysh_js::loader::lookup::ShellModule;
-use agencysh_js::{Builtin, builtin, globals, lodash_name};
+use agencysh_js::{Builtin, builtin, lodash_name};
 
 use crate::interface::{Member, Module};
 use crate::requires::Required;

@@ -1,6 +1,6 @@
 //! The syntax tree of a JavaScript file.
 
-use agencysh_js::private_members;
+use agencysh_js::objects::private_members;
 
 use crate::operator::{BinaryOp, UnaryOp};
 

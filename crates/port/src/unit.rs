@@ -2,7 +2,7 @@
 
 use std::path::Path as FilePath;
 
-use agencysh_js::globals;
+use agencysh_js::loader::globals;
 use agencysh_js::loader::lookup::Lookup;
 use agencysh_js::loader::translation::Form;
 use agencysh_runtime::script::paths::is_file_path;

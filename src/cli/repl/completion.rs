@@ -5,7 +5,8 @@ use std::sync::LazyLock;
 
 use agencysh_lsp::Inference;
 use agencysh_natives::handle;
-use agencysh_natives::js::{inspection, member_name};
+use agencysh_natives::js::member_name;
+use agencysh_natives::js::output::inspection;
 use agencysh_natives::language_reference::methods_by_type;
 use agencysh_natives::reference::{self, NativeDoc, Signature};
 use agencysh_natives::{escape_control_characters, open_tree};

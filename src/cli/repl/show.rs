@@ -4,7 +4,7 @@
 //! handle, `stdlib/display.rhai` asks the cluster for its present state.
 
 use agencysh_model::words;
-use agencysh_natives::js::inspection;
+use agencysh_natives::js::output::inspection;
 use agencysh_natives::{self as natives, DataHandle, escape_control_characters};
 use agencysh_runtime::handle::HandleType;
 use rhai::{Array, Dynamic};

@@ -1,6 +1,6 @@
 //! `help leader` and `help leader.suspend`: the reference of a value or of its method, found without running code.
 
-use agencysh_natives::js::inspection;
+use agencysh_natives::js::output::inspection;
 use agencysh_natives::language_reference::language_reference;
 use agencysh_natives::reference::NativeDoc;
 

@@ -2,6 +2,13 @@
 //!
 //! The names are declared in `table`; this file looks them up.
 
+pub mod buffer;
+pub mod date;
+pub(crate) mod date_parser;
+pub mod gaps;
+pub mod json;
+pub mod math;
+pub(crate) mod replacement;
 mod table;
 
 use std::collections::HashMap;
@@ -14,13 +21,13 @@ use agencysh_store::ErrorCode;
 use rhai::Dynamic;
 use rhai::plugin::ModuleManifest;
 
-use crate::coercion::to_string;
-use crate::convert::{from_len, from_number};
-use crate::function::{Function, get_property};
-use crate::native::Native;
-use crate::object::{JsObject, Kind};
-use crate::prototypes::{Method, missing_methods};
-use crate::replacement::Owner;
+use crate::builtins::replacement::Owner;
+use crate::functions::function::{Function, get_property};
+use crate::functions::native::Native;
+use crate::objects::object::{JsObject, Kind};
+use crate::objects::prototypes::{Method, missing_methods};
+use crate::values::coercion::to_string;
+use crate::values::convert::{from_len, from_number};
 use crate::{Call, Result, error, run_of};
 
 /// The kind of a built-in JavaScript name. `js::builtin(path)` returns any of these as a value.
@@ -63,28 +70,28 @@ pub fn lodash_name(name: &str) -> &str {
 /// The modules with functions that have a path.
 pub(crate) static MANIFESTS: &[&ModuleManifest] = &[
     &crate::assertions::natives::RHAI_MANIFEST,
-    &crate::bitwise::natives::RHAI_MANIFEST,
-    &crate::buffer::natives::RHAI_MANIFEST,
-    &crate::class::natives::RHAI_MANIFEST,
-    &crate::console::natives::RHAI_MANIFEST,
-    &crate::constructors::natives::RHAI_MANIFEST,
-    &crate::date::natives::RHAI_MANIFEST,
+    &crate::operators::bitwise::natives::RHAI_MANIFEST,
+    &crate::builtins::buffer::natives::RHAI_MANIFEST,
+    &crate::objects::class::natives::RHAI_MANIFEST,
+    &crate::output::console::natives::RHAI_MANIFEST,
+    &crate::objects::constructors::natives::RHAI_MANIFEST,
+    &crate::builtins::date::natives::RHAI_MANIFEST,
     &crate::error::natives::RHAI_MANIFEST,
-    &crate::globals::natives::RHAI_MANIFEST,
-    &crate::json::natives::RHAI_MANIFEST,
+    &crate::loader::globals::natives::RHAI_MANIFEST,
+    &crate::builtins::json::natives::RHAI_MANIFEST,
     &crate::lodash::aggregation::natives::RHAI_MANIFEST,
     &crate::lodash::arrays::natives::RHAI_MANIFEST,
     &crate::lodash::iteration::natives::RHAI_MANIFEST,
     &crate::lodash::objects::natives::RHAI_MANIFEST,
     &crate::lodash::random::natives::RHAI_MANIFEST,
     &crate::lodash::slices::natives::RHAI_MANIFEST,
-    &crate::math::natives::RHAI_MANIFEST,
-    &crate::members::natives::RHAI_MANIFEST,
-    &crate::null::natives::RHAI_MANIFEST,
-    &crate::number::natives::RHAI_MANIFEST,
+    &crate::builtins::math::natives::RHAI_MANIFEST,
+    &crate::objects::members::natives::RHAI_MANIFEST,
+    &crate::values::null::natives::RHAI_MANIFEST,
+    &crate::values::number::natives::RHAI_MANIFEST,
     &crate::operators::natives::RHAI_MANIFEST,
-    &crate::predicates::natives::RHAI_MANIFEST,
-    &crate::strings::natives::RHAI_MANIFEST,
+    &crate::values::predicates::natives::RHAI_MANIFEST,
+    &crate::text::strings::natives::RHAI_MANIFEST,
 ];
 
 #[derive(Clone, Copy)]

@@ -2,7 +2,7 @@
 
 use std::f64::consts;
 
-use crate::convert::MAX_SAFE_INTEGER;
+use crate::values::convert::MAX_SAFE_INTEGER;
 
 /// Objects that merely group their members. The members of `errors` are ArangoDB's error codes.
 pub(super) const NAMESPACES: &[&str] = &[

@@ -7,7 +7,9 @@
 //! * `replacements`: members of modules that a script has replaced
 
 mod cache;
+pub mod globals;
 pub mod lookup;
+pub mod modules;
 pub(crate) mod replacements;
 mod require;
 pub mod translation;

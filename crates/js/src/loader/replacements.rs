@@ -12,7 +12,7 @@ use agencysh_runtime::link::File;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::source::stdlib::SOURCE_PREFIX;
 
-use crate::equality::same_value_zero;
+use crate::values::equality::same_value_zero;
 use crate::{error, run_of};
 
 /// The original values of the members that are replaced at the moment, by the names of their module and their own.

@@ -7,12 +7,12 @@ use agencysh_runtime::merge_sort;
 use rhai::Dynamic;
 
 use super::arguments::{collection_values, list_elements, list_length};
-use crate::coercion::to_string;
-use crate::collection::{concat, own_keys};
-use crate::convert::{elements_of, from_len, to_object};
-use crate::iteratee::{Iteratee, order, rank};
-use crate::object::{JsObject, Properties, new_array, new_object};
+use crate::collections::collection::{concat, own_keys};
+use crate::lodash::iteratee::{Iteratee, order, rank};
+use crate::objects::object::{JsObject, Properties, new_array, new_object};
 use crate::operators::add;
+use crate::values::coercion::to_string;
+use crate::values::convert::{elements_of, from_len, to_object};
 use crate::{Call, Optional, Rest, Result, error};
 
 /// Converts a list of iteratees, or a single one, to a vector.

@@ -5,14 +5,15 @@
 
 use rhai::Dynamic;
 
-use crate::coercion::as_number;
-use crate::collection::{self, IterateeResult, member, own_keys};
-use crate::convert::{from_len, is_function, to_js};
-use crate::equality::same_value_zero;
-use crate::iteratee::Iteratee;
-use crate::object::JsObject;
-use crate::properties::to_index;
-use crate::{Call, MAX_ARRAY_LENGTH, Result, array_like, error};
+use crate::collections::array_like;
+use crate::collections::collection::{self, IterateeResult, member, own_keys};
+use crate::lodash::iteratee::Iteratee;
+use crate::objects::object::JsObject;
+use crate::objects::properties::to_index;
+use crate::values::coercion::as_number;
+use crate::values::convert::{from_len, is_function, to_js};
+use crate::values::equality::same_value_zero;
+use crate::{Call, MAX_ARRAY_LENGTH, Result, error};
 
 /// The length of a list; `None` for other values.
 pub(super) fn list_length(ctx: &Call, value: &Dynamic) -> Result<Option<usize>> {

@@ -4,17 +4,18 @@ use agencysh_macros::natives;
 use rhai::Dynamic;
 
 use super::arguments::{array_elements, list_elements, list_length};
-use crate::coercion::{relative_index, to_number, truthy};
-use crate::collection;
-use crate::convert::{from_len, from_number, is_function, to_js};
-use crate::entries::Entries;
-use crate::equality::same_value_zero;
-use crate::function::call;
-use crate::iteratee::Iteratee;
-use crate::methods::call_method;
-use crate::null::is_nil;
-use crate::object::{JsObject, new_array};
-use crate::{Call, MAX_ARRAY_LENGTH, Optional, Rest, Result, arg, error, properties};
+use crate::collections::collection;
+use crate::collections::entries::Entries;
+use crate::functions::function::call;
+use crate::lodash::iteratee::Iteratee;
+use crate::objects::methods::call_method;
+use crate::objects::object::{JsObject, new_array};
+use crate::objects::properties;
+use crate::values::coercion::{relative_index, to_number, truthy};
+use crate::values::convert::{from_len, from_number, is_function, to_js};
+use crate::values::equality::same_value_zero;
+use crate::values::null::is_nil;
+use crate::{Call, MAX_ARRAY_LENGTH, Optional, Rest, Result, arg, error};
 
 /// The numbers of `_.range(start, end, step)`, of which only `end` is required.
 pub(super) fn range(ctx: &Call, args: &[Dynamic]) -> Result<Vec<Dynamic>> {

@@ -4,14 +4,14 @@ use agencysh_macros::natives;
 use rhai::{Dynamic, ImmutableString};
 
 use super::arguments::{Traversal, collection_values, list_length};
-use crate::characters::{byte_offset, char_count};
-use crate::coercion::{relative_index, to_integer, to_string, truthy};
-use crate::collection::{self, Accept, IterateeResult};
-use crate::convert::{elements_of, from_index, from_len, to_js, to_object};
-use crate::equality::same_value_zero;
-use crate::function::call;
-use crate::iteratee::Iteratee;
-use crate::object::new_array;
+use crate::collections::collection::{self, Accept, IterateeResult};
+use crate::functions::function::call;
+use crate::lodash::iteratee::Iteratee;
+use crate::objects::object::new_array;
+use crate::text::characters::{byte_offset, char_count};
+use crate::values::coercion::{relative_index, to_integer, to_string, truthy};
+use crate::values::convert::{elements_of, from_index, from_len, to_js, to_object};
+use crate::values::equality::same_value_zero;
 use crate::{Call, Optional, Result, error};
 
 /// The entries whose result is accepted.

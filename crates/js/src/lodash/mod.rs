@@ -5,7 +5,9 @@
 pub mod aggregation;
 pub(crate) mod arguments;
 pub mod arrays;
+pub(crate) mod iteratee;
 pub mod iteration;
 pub mod objects;
+pub(crate) mod path;
 pub mod random;
 pub mod slices;

@@ -4,19 +4,23 @@ use agencysh_macros::natives;
 use rhai::{Dynamic, ImmutableString};
 
 use super::arguments::{Traversal, collection_values, list_elements, list_length};
-use crate::class::class_name;
-use crate::coercion::{to_string, truthy};
-use crate::collection::{self, Accept, concat, member, own_keys, own_pairs, target_object};
-use crate::convert::{elements_of, from_len, to_js};
-use crate::equality::same_value_zero;
-use crate::function::call;
-use crate::iteratee::Iteratee;
-use crate::members::enumerable_keys;
-use crate::methods::call_method;
-use crate::null::is_nil;
-use crate::object::{JsObject, Kind, Properties, new_array, new_object};
-use crate::path::Lookup;
-use crate::{Call, Optional, Rest, Result, deep, error, function_object, path, properties};
+use crate::collections::collection::{self, Accept, concat, member, own_keys, own_pairs, target_object};
+use crate::functions::function::call;
+use crate::functions::function_object;
+use crate::lodash::iteratee::Iteratee;
+use crate::lodash::path;
+use crate::lodash::path::Lookup;
+use crate::objects::class::class_name;
+use crate::objects::members::enumerable_keys;
+use crate::objects::methods::call_method;
+use crate::objects::object::{JsObject, Kind, Properties, new_array, new_object};
+use crate::objects::properties;
+use crate::values::coercion::{to_string, truthy};
+use crate::values::convert::{elements_of, from_len, to_js};
+use crate::values::deep;
+use crate::values::equality::same_value_zero;
+use crate::values::null::is_nil;
+use crate::{Call, Optional, Rest, Result, error};
 
 const MAX_MERGE_DEPTH: usize = 100;
 

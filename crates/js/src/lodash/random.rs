@@ -7,10 +7,10 @@ use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
 use rhai::Dynamic;
 
-use crate::coercion::{clamped_index, to_number, truthy};
-use crate::collection::values_of;
-use crate::convert::from_number;
-use crate::object::{JsObject, Kind, new_array};
+use crate::collections::collection::values_of;
+use crate::objects::object::{JsObject, Kind, new_array};
+use crate::values::coercion::{clamped_index, to_number, truthy};
+use crate::values::convert::from_number;
 use crate::{Call, Optional, Result, run_of};
 
 fn draw<T>(ctx: &Call, choose: impl FnOnce(&mut StdRng) -> T) -> Result<T> {

@@ -5,10 +5,10 @@ use rhai::{Dynamic, INT};
 
 use super::arguments::{Traversal, list_elements};
 use super::iteration::find_entry;
-use crate::coercion::{clamped_index, to_integer};
-use crate::collection::{Accept, member};
-use crate::object::new_array;
-use crate::properties::to_index;
+use crate::collections::collection::{Accept, member};
+use crate::objects::object::new_array;
+use crate::objects::properties::to_index;
+use crate::values::coercion::{clamped_index, to_integer};
 use crate::{Call, Optional, Result};
 
 /// Returns one element without copying the list. A negative index counts from the end.

@@ -16,9 +16,10 @@ use agencysh_runtime::prelude::*;
 use agencysh_runtime::rewrite::{Analysis, Signature};
 use rhai::{Engine, FnNamespace, FuncRegistration, Module, RhaiFunc};
 
-use crate::methods::call_registered;
-use crate::object::JsObject;
-use crate::{properties, rhai_collections};
+use crate::collections::rhai_collections;
+use crate::objects::methods::call_registered;
+use crate::objects::object::JsObject;
+use crate::objects::properties;
 
 /// Makes the functions for the files of one engine.
 #[derive(Default)]
@@ -74,7 +75,7 @@ impl Members {
 pub(super) fn get(ctx: &Call, value: &Dynamic, key: &Dynamic) -> EngineResult<Dynamic> {
     match JsObject::of(value) {
         Some(object) => properties::get(ctx, &object, key),
-        None => crate::members::of_any(ctx, value.flatten_clone(), key),
+        None => crate::objects::members::of_any(ctx, value.flatten_clone(), key),
     }
 }
 

@@ -1,7 +1,7 @@
 //! Expressions: names, members and optional chains.
 
 use agencysh_js::builtin;
-use agencysh_js::globals::may_be_predefined;
+use agencysh_js::loader::globals::may_be_predefined;
 use agencysh_js::loader::translation::Form;
 
 use super::Emitter;

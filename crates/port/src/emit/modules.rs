@@ -4,7 +4,7 @@
 //! do uses the same module as an object, obtained with `js::require(path)`. So does all code that runs together with
 //! JavaScript that the translator has not seen, because that may replace any member.
 
-use agencysh_js::gaps::{may_have_member, may_have_more_parameters};
+use agencysh_js::builtins::gaps::{may_have_member, may_have_more_parameters};
 use agencysh_js::loader::lookup::{comes_with_arangosh, installation_advice, installed_names};
 use agencysh_js::{Builtin, builtin};
 

@@ -1,6 +1,6 @@
 //! The names of variables and members.
 
-use agencysh_js::private_members;
+use agencysh_js::objects::private_members;
 
 use super::expressions::unescape;
 use super::{Node, Reader, named};

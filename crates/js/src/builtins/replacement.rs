@@ -1,0 +1,80 @@
+//! Changes to built-in objects and modules that translated code would not see.
+//!
+//! The translator turns `Math.floor(x)` into `js::floor(x)`, and `port` turns `db._drop(name)` into `db::_drop(name)`.
+//! Neither looks at an object. A script can still get hold of that object and replace the member in ways that no
+//! analysis finds, so the object checks each change when it happens, and ends the run if the change would be ignored.
+
+use rhai::{Dynamic, ImmutableString};
+
+use crate::functions::function::get_property;
+use crate::loader::replacements;
+use crate::loader::{globals, modules};
+use crate::objects::object::JsObject;
+use crate::values::equality::same_value_zero;
+use crate::{Call, Result, error};
+
+/// The owner of an object whose members can also be reached by early binding.
+#[derive(Clone)]
+pub(crate) enum Owner {
+    /// The built-in name with this path.
+    BuiltIn(ImmutableString),
+    /// The file with this name.
+    Module(ImmutableString),
+    Global,
+}
+
+/// Ends the run if the member `name` must not get this `value`, which is `()` for a removal.
+pub(crate) fn check(ctx: &Call, object: &JsObject, name: &ImmutableString, value: &Dynamic) -> Result<()> {
+    let Some(owner) = owner_of(object) else {
+        return Ok(());
+    };
+    let is_own = object.own_property(name).is_some();
+    let is_constant = || globals::constant(name).is_some() || ["require", "ARGUMENTS"].contains(&name.as_str());
+
+    // Rhai writes a member back after a change inside of it, so the same value is no replacement.
+    let former = match &owner {
+        Owner::Global if is_own && !is_constant() => return Ok(()),
+        Owner::Module(_) if !is_own => Dynamic::UNIT,
+        _ => get_property(ctx, object, name)?,
+    };
+    if same_value_zero(&former, value) {
+        return Ok(());
+    }
+
+    let member = match owner {
+        Owner::BuiltIn(path) if is_own || path.ends_with(".prototype") => format!("{path}.{name}"),
+        Owner::BuiltIn(_) => return Ok(()),
+        Owner::Global if is_constant() => format!("the global variable {name}"),
+        Owner::Global if former.is_unit() => return Ok(()),
+        Owner::Global => {
+            let initial = JsObject::of(&modules::require(ctx, globals::MODULE)?);
+            return initial.map_or(Ok(()), |module| check(ctx, &module, name, value));
+        }
+        // The translator takes `internal.db` for `db`, and `internal.print` for `print`.
+        Owner::Module(_) if is_alias(object, &former) => format!("the member {name} of this module"),
+        Owner::Module(file) => {
+            return replacements::replace_member(ctx, &file, name, former, value);
+        }
+    };
+    let message =
+        format!("a new value for {member} has no translation: use a variable or function of your own instead");
+    Err(error::unsupported(ctx, &message))
+}
+
+/// Ends the run if the object must not get another prototype.
+pub(crate) fn check_prototype(ctx: &Call, object: &JsObject) -> Result<()> {
+    let Some(Owner::BuiltIn(path)) = owner_of(object) else {
+        return Ok(());
+    };
+    let message = format!("a new prototype for {path} has no translation: use an object of your own instead");
+    Err(error::unsupported(ctx, &message))
+}
+
+fn owner_of(object: &JsObject) -> Option<Owner> {
+    object.with(|content| content.owner.clone())
+}
+
+/// Returns whether the member of one of arangosh's modules is another module or a built-in name.
+fn is_alias(module: &JsObject, member: &Dynamic) -> bool {
+    module.with(|content| content.module.is_some()) && JsObject::of(member).as_ref().and_then(owner_of).is_some()
+}

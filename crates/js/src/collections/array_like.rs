@@ -1,0 +1,195 @@
+//! Values with a `length` and indexes, and the methods that they borrow from arrays.
+
+use rhai::Dynamic;
+
+use crate::collections::array_methods;
+use crate::collections::collection::{iterate, member};
+use crate::collections::iteration::is_lazy;
+use crate::functions::function::call;
+use crate::objects::class::class_name;
+use crate::objects::constructors::too_long;
+use crate::objects::methods::call_method;
+use crate::objects::object::{JsObject, new_array};
+use crate::values::coercion::{clamped_index, is_primitive, relative_index, truthy};
+use crate::values::convert::{from_index, from_len, is_function, to_object};
+use crate::values::equality::is_strictly_equal;
+use crate::values::null::is_nil;
+use crate::{Call, MAX_ARRAY_LENGTH, Result, arg, error};
+
+/// Reads the element at an index. It returns `None` if there is none, for example because a callback has removed it.
+type Reader<'a> = &'a dyn Fn(usize) -> Result<Option<Dynamic>>;
+
+fn length(ctx: &Call, value: &Dynamic) -> Result<usize> {
+    match clamped_index(ctx, &member(ctx, value, &"length".into())?, usize::MAX, 0)? {
+        length @ ..=MAX_ARRAY_LENGTH => Ok(length),
+        _ => Err(too_long(ctx)),
+    }
+}
+
+/// The elements up to `length`, with `()` for the missing ones.
+fn elements(ctx: &Call, value: &Dynamic) -> Result<Vec<Dynamic>> {
+    (0..length(ctx, value)?)
+        .map(|index| member(ctx, value, &from_len(index)))
+        .collect()
+}
+
+/// The elements of `Array.from(value)`.
+pub(crate) fn collect(ctx: &Call, value: &Dynamic) -> Result<Vec<Dynamic>> {
+    match class_name(value) {
+        // `iterate` throws the `TypeError` for `null` and `undefined`.
+        "Array" | "Buffer" | "Map" | "Set" | "String" | "Null" | "Undefined" => iterate(ctx, value),
+        _ if JsObject::of(value).is_some_and(|object| is_lazy(&object)) => iterate(ctx, value),
+        "Object" if to_object(value).is_none() => {
+            let type_name = ctx.engine().map_type_name(value.type_name());
+            Err(error::unsupported(
+                ctx,
+                &format!("the elements of a {type_name} are not known: pass an array"),
+            ))
+        }
+        _ => elements(ctx, value),
+    }
+}
+
+/// The arguments of `function.apply(this, list)`.
+pub(crate) fn arguments(ctx: &Call, list: &Dynamic) -> Result<Vec<Dynamic>> {
+    if is_primitive(list) && !is_nil(list) {
+        return Err(error::type_error(ctx, "the arguments of apply must be a list"));
+    }
+    to_object(list)
+        .and_then(|array| array.elements())
+        .map_or_else(|| elements(ctx, list), Ok)
+}
+
+/// The element at an index; `None` if it is missing.
+fn element(ctx: &Call, value: &Dynamic, index: usize) -> Result<Option<Dynamic>> {
+    let element = member(ctx, value, &from_len(index))?;
+    let exists =
+        !element.is_unit() || JsObject::of(value).is_some_and(|object| object.property(&index.to_string()).is_some());
+    Ok(exists.then_some(element))
+}
+
+/// `Array.prototype[name].call(this, ...args)` for what is not an array.
+pub(crate) fn call_borrowed(ctx: &Call, this: &Dynamic, name: &str, args: &[Dynamic]) -> Result {
+    match name {
+        "every" | "filter" | "forEach" | "map" | "reduce" | "reduceRight" | "some" => {
+            let length = length(ctx, this)?;
+            callback(ctx, name, args)?;
+            let read = |index| element(ctx, this, index);
+            if name.starts_with("reduce") {
+                reduce(ctx, this, name, args, length, &read)
+            } else {
+                visit(ctx, this, name, args, length, &read)
+            }
+        }
+        "find" | "findIndex" | "findLast" | "findLastIndex" => find(ctx, this, name, args),
+        "indexOf" | "lastIndexOf" => search(ctx, this, name, args),
+        _ if array_methods::is_mutating(name) || matches!(name, "concat" | "toString") => {
+            let message = format!("Array.prototype.{name} has a translation only for arrays: use Array.from first");
+            Err(error::unsupported(ctx, &message))
+        }
+        _ => call_method(ctx, &new_array(elements(ctx, this)?), name, args),
+    }
+}
+
+/// Returns the first argument of a method. JavaScript checks that it is a function even if there are no elements.
+pub(crate) fn callback<'a>(ctx: &Call, method: &str, args: &'a [Dynamic]) -> Result<&'a Dynamic> {
+    let callback = args.first().filter(|callback| is_function(callback));
+    callback.ok_or_else(|| error::type_error(ctx, &format!("the argument of {method} is not a function")))
+}
+
+/// `every`, `filter`, `forEach`, `map` and `some`. The second argument is the `this` of the callback.
+pub(crate) fn visit(ctx: &Call, this: &Dynamic, name: &str, args: &[Dynamic], length: usize, read: Reader) -> Result {
+    let callback = arg(args, 0);
+
+    let mut results = vec![Dynamic::UNIT; if name == "map" { length } else { 0 }];
+    for index in 0..length {
+        let Some(element) = read(index)? else {
+            continue;
+        };
+        let result = call(
+            ctx,
+            callback,
+            args.get(1),
+            vec![element.clone(), from_len(index), this.clone()],
+        )?;
+        match (name, truthy(&result)) {
+            ("every", false) | ("some", true) => return Ok((name == "some").into()),
+            ("filter", true) => results.push(element),
+            ("map", _) => results[index] = result,
+            _ => {}
+        }
+    }
+
+    Ok(match name {
+        "every" | "some" => (name == "every").into(),
+        "forEach" => Dynamic::UNIT,
+        _ => new_array(results),
+    })
+}
+
+/// `find`, `findIndex`, `findLast` and `findLastIndex`. Unlike the other methods, they also visit missing elements.
+pub(crate) fn find(ctx: &Call, this: &Dynamic, name: &str, args: &[Dynamic]) -> Result {
+    let (length, callback) = (length(ctx, this)?, callback(ctx, name, args)?);
+    let returns_element = matches!(name, "find" | "findLast");
+
+    for step in 0..length {
+        let index = from_len(if name.starts_with("findLast") {
+            length - 1 - step
+        } else {
+            step
+        });
+        let element = member(ctx, this, &index)?;
+        if truthy(&call(
+            ctx,
+            callback,
+            args.get(1),
+            vec![element.clone(), index.clone(), this.clone()],
+        )?) {
+            return Ok(if returns_element { element } else { index });
+        }
+    }
+    Ok(if returns_element {
+        Dynamic::UNIT
+    } else {
+        from_index(None)
+    })
+}
+
+/// `reduce` and `reduceRight`. The second argument is the initial value; without it, the first element is used.
+pub(crate) fn reduce(ctx: &Call, this: &Dynamic, name: &str, args: &[Dynamic], length: usize, read: Reader) -> Result {
+    let callback = arg(args, 0);
+
+    let mut result = args.get(1).cloned();
+    for step in 0..length {
+        let index = if name == "reduce" { step } else { length - 1 - step };
+        let Some(element) = read(index)? else {
+            continue;
+        };
+        result = Some(match result {
+            Some(result) => call(
+                ctx,
+                callback,
+                None,
+                vec![result, element, from_len(index), this.clone()],
+            )?,
+            None => element,
+        });
+    }
+    result.ok_or_else(|| error::type_error(ctx, "reduce of an empty array without an initial value"))
+}
+
+fn search(ctx: &Call, this: &Dynamic, name: &str, args: &[Dynamic]) -> Result {
+    let length = length(ctx, this)?;
+    let indexes: Box<dyn Iterator<Item = usize>> = if name == "indexOf" {
+        Box::new(relative_index(ctx, arg(args, 1), length, 0)?..length)
+    } else {
+        Box::new((0..array_methods::search_end(ctx, args.get(1), length)?).rev())
+    };
+
+    for index in indexes {
+        if element(ctx, this, index)?.is_some_and(|element| is_strictly_equal(&element, arg(args, 0))) {
+            return Ok(from_len(index));
+        }
+    }
+    Ok(from_index(None))
+}

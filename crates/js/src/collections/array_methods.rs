@@ -1,0 +1,268 @@
+//! The methods of arrays.
+
+use std::ops::{Range, RangeInclusive};
+
+use agencysh_runtime::merge_sort;
+use rhai::{Dynamic, INT};
+
+use crate::collections::collection::concat;
+use crate::collections::{array_like, rhai_collections};
+use crate::functions::function::call as call_function;
+use crate::objects::object::{JsObject, Kind, new_array};
+use crate::recursion::Level;
+use crate::values::coercion::{clamped_index, join, relative_index, to_integer, to_number, to_string, to_string_or};
+use crate::values::convert::{elements_of, from_index, from_len, to_js};
+use crate::values::equality::{is_strictly_equal, same_value_zero};
+use crate::{Call, MethodResult, Result, arg, error};
+
+pub(crate) fn is_mutating(name: &str) -> bool {
+    matches!(
+        name,
+        "fill" | "pop" | "push" | "reverse" | "shift" | "sort" | "splice" | "unshift"
+    )
+}
+
+/// Converts a position to the index of an element; negative ones count from the end. `None` if it is out of range.
+fn element_index(ctx: &Call, position: &Dynamic, length: usize) -> Result<Option<usize>> {
+    let position = to_integer(ctx, position)?;
+    let origin = if position < 0 { length as INT } else { 0 };
+    Ok(usize::try_from(origin + position).ok().filter(|index| *index < length))
+}
+
+/// The index before which `lastIndexOf` searches.
+pub(crate) fn search_end(ctx: &Call, position: Option<&Dynamic>, length: usize) -> Result<usize> {
+    let Some(position) = position.filter(|_| length > 0) else {
+        return Ok(length);
+    };
+    let position = to_integer(ctx, position)?;
+    let origin = if position < 0 { length as INT } else { 0 };
+    Ok(usize::try_from(origin + position).map_or(0, |last| length.min(last + 1)))
+}
+
+/// A hidden property of an array that stands for an iterator, and so has the method `next`.
+const ITERATOR: &str = "[[Iterator]]";
+
+/// Marks the result of a method if that returns an iterator in JavaScript.
+pub(crate) fn mark_iterator(method: &str, result: &Dynamic) {
+    if matches!(method, "entries" | "keys" | "matchAll" | "values")
+        && let Some(array) = JsObject::of(result)
+    {
+        array.insert_hidden(ITERATOR, true.into());
+    }
+}
+
+/// Calls a method of arrays; `None` if there is none of this name.
+pub(crate) fn call(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -> MethodResult {
+    let (first, second) = (arg(args, 0), arg(args, 1));
+    let length = array.array_len().unwrap_or_default();
+    let this = || -> Dynamic { array.clone().into() };
+    let new_elements = || args.iter().cloned().map(to_js).collect::<Vec<_>>();
+
+    Ok(Some(match name {
+        "push" => {
+            let new = new_elements();
+            from_len(array.with_elements(|elements| {
+                elements.extend(new);
+                elements.len()
+            }))
+        }
+        "unshift" => from_len(array.with_elements(|elements| {
+            elements.splice(0..0, new_elements());
+            elements.len()
+        })),
+        "pop" => array.with_elements(Vec::pop).unwrap_or_default(),
+        "shift" => array
+            .with_elements(|elements| (!elements.is_empty()).then(|| elements.remove(0)))
+            .unwrap_or_default(),
+        "next" if array.own_property(ITERATOR).is_some() => {
+            let step = JsObject::new(Kind::Plain);
+            step.insert("value", call(ctx, array, "shift", &[])?.unwrap_or_default());
+            step.insert("done", (length == 0).into());
+            step.into()
+        }
+        "splice" if first.is::<Range<INT>>() || first.is::<RangeInclusive<INT>>() => {
+            return Err(rhai_collections::needs_plain(ctx, "splice with a range is not defined"));
+        }
+        "splice" => {
+            let start = relative_index(ctx, first, length, 0)?;
+            let count = match args.len() {
+                0 => 0,
+                1 => length,
+                _ => clamped_index(ctx, second, length, 0)?,
+            };
+            new_array(array.with_elements(|elements| {
+                // Converting the arguments may have run script code that shortened the array.
+                let start = start.min(elements.len());
+                let end = elements.len().min(start + count);
+                elements
+                    .splice(start..end, new_elements().into_iter().skip(2))
+                    .collect()
+            }))
+        }
+        "slice" => {
+            let start = relative_index(ctx, first, length, 0)?;
+            let end = relative_index(ctx, second, length, length)?;
+            let part = array.with_elements(|elements| elements.get(start..end).map(<[_]>::to_vec));
+            new_array(part.unwrap_or_default())
+        }
+        "concat" => concat([this()].into_iter().chain(args.iter().cloned())),
+        "join" => join(ctx, array, &to_string_or(ctx, first, ",")?)?.into(),
+        "reverse" => {
+            array.with_elements(|elements| elements.reverse());
+            this()
+        }
+        "sort" => {
+            if !first.is_unit() {
+                array_like::callback(ctx, name, args)?;
+            }
+            let sorted = sort(ctx, array.elements().unwrap_or_default(), first)?;
+            array.with_elements(|elements| *elements = sorted);
+            this()
+        }
+        "indexOf" => {
+            let start = relative_index(ctx, second, length, 0)?;
+            from_index(position(array, first, start, is_strictly_equal))
+        }
+        "includes" => {
+            let start = relative_index(ctx, second, length, 0)?;
+            position(array, first, start, same_value_zero).is_some().into()
+        }
+        "lastIndexOf" => {
+            let end = search_end(ctx, args.get(1), length)?;
+            from_index(array.with_elements(|elements| {
+                let mut searched = elements.iter().take(end);
+                searched.rposition(|element| is_strictly_equal(element, first))
+            }))
+        }
+        "toReversed" | "toSorted" | "toSpliced" => {
+            let copy = JsObject::new(Kind::Array(array.elements().unwrap_or_default()));
+            let in_place = match name {
+                "toReversed" => "reverse",
+                "toSorted" => "sort",
+                _ => "splice",
+            };
+            call(ctx, &copy, in_place, args)?;
+            copy.into()
+        }
+        "with" => {
+            let mut elements = array.elements().unwrap_or_default();
+            let index = element_index(ctx, first, length)?;
+            let Some(element) = index.and_then(|index| elements.get_mut(index)) else {
+                return Err(error::range_error(ctx, "invalid index"));
+            };
+
+            *element = to_js(second.clone());
+            new_array(elements)
+        }
+        "at" => element_index(ctx, first, length)?
+            .and_then(|index| array.element(index))
+            .unwrap_or_default(),
+        "fill" => {
+            let start = relative_index(ctx, second, length, 0)?;
+            let end = relative_index(ctx, arg(args, 2), length, length)?;
+            let value = to_js(first.clone());
+            array.with_elements(|elements| {
+                for element in elements.iter_mut().take(end).skip(start) {
+                    *element = value.clone();
+                }
+            });
+            this()
+        }
+        "flat" => {
+            let depth = if first.is_unit() { 1.0 } else { to_number(ctx, first)? };
+            new_array(flatten(ctx, array, depth)?)
+        }
+        _ => return call_with_callback(ctx, array, name, args),
+    }))
+}
+
+/// The index of the first element from `start` on that is equal to `wanted`.
+fn position(
+    array: &JsObject,
+    wanted: &Dynamic,
+    start: usize,
+    is_equal: fn(&Dynamic, &Dynamic) -> bool,
+) -> Option<usize> {
+    array.with_elements(|elements| {
+        let offset = elements
+            .iter()
+            .skip(start)
+            .position(|element| is_equal(element, wanted))?;
+        Some(start + offset)
+    })
+}
+
+fn flatten(ctx: &Call, array: &JsObject, depth: f64) -> Result<Vec<Dynamic>> {
+    let _level = Level::enter(ctx)?;
+    let mut flat = Vec::new();
+    for element in array.elements().unwrap_or_default() {
+        let inner = JsObject::of(&element);
+        match inner.filter(|inner| depth >= 1.0 && inner.is_array()) {
+            Some(inner) => flat.extend(flatten(ctx, &inner, depth - 1.0)?),
+            None => flat.push(element),
+        }
+    }
+
+    Ok(flat)
+}
+
+/// The methods that call a function for each element.
+fn call_with_callback(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -> MethodResult {
+    if matches!(
+        name,
+        "every" | "filter" | "flatMap" | "forEach" | "map" | "reduce" | "reduceRight" | "some"
+    ) {
+        array_like::callback(ctx, name, args)?;
+    }
+
+    let this: &Dynamic = &array.clone().into();
+    let length = array.array_len().unwrap_or_default();
+    let read = |index| Ok(array.element(index));
+    let visit = |name: &str| array_like::visit(ctx, this, name, args, length, &read);
+
+    Ok(Some(match name {
+        "flatMap" => {
+            let mut results = Vec::new();
+            for index in 0..length {
+                let Some(element) = array.element(index) else { break };
+                let arguments = vec![element, from_len(index), this.clone()];
+                let result = call_function(ctx, arg(args, 0), args.get(1), arguments)?;
+                // Flatten each result immediately, since the next call of the callback may modify it.
+                results.extend(elements_of(&concat([result])));
+            }
+            new_array(results)
+        }
+        "filter" | "map" | "some" => visit(name)?,
+        "forEach" => visit("forEach")?,
+        "every" => visit("every")?,
+        "find" | "findIndex" | "findLast" | "findLastIndex" => array_like::find(ctx, this, name, args)?,
+        "reduce" | "reduceRight" => {
+            let args: Vec<Dynamic> = args.iter().cloned().map(to_js).collect();
+            array_like::reduce(ctx, this, name, &args, length, &read)?
+        }
+        _ => return rhai_collections::call_on_list(ctx, array, name, args),
+    }))
+}
+
+/// Sorts stably by a comparison function, or as strings; `()` comes last.
+fn sort(ctx: &Call, elements: Vec<Dynamic>, order: &Dynamic) -> Result<Vec<Dynamic>> {
+    let (missing, elements): (Vec<_>, Vec<_>) = elements.into_iter().partition(Dynamic::is_unit);
+
+    let mut sorted: Vec<Dynamic> = if order.is_unit() {
+        let keyed = elements
+            .into_iter()
+            .map(|element| Ok((to_string(ctx, &element)?, element)));
+        let mut keyed = keyed.collect::<Result<Vec<_>>>()?;
+        keyed.sort_by(|(a, _), (b, _)| a.as_str().cmp(b.as_str()));
+        keyed.into_iter().map(|(_, element)| element).collect()
+    } else {
+        merge_sort(elements, &mut |a, b| {
+            // V8 passes the elements in this order, which matters if the function returns a boolean.
+            let result = call_function(ctx, order, None, vec![b.clone(), a.clone()])?;
+            Ok(to_number(ctx, &result)? < 0.0)
+        })?
+    };
+
+    sorted.extend(missing);
+    Ok(sorted)
+}

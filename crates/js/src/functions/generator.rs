@@ -1,0 +1,182 @@
+//! Generators. The translator cuts the body of one into closures at each `yield`, and this module calls them in turn.
+//!
+//! A closure returns a *step*, which says what happens next. A suspended generator is a stack of such closures, so it
+//! needs no thread, and is freed like any other object.
+
+use std::sync::{Arc, Mutex};
+
+use agencysh_macros::natives;
+use agencysh_os::lock;
+use rhai::Dynamic;
+
+use crate::collections::iteration::{Iteration, Next};
+use crate::functions::function;
+use crate::objects::object::{JsObject, Kind, Properties, new_object};
+use crate::recursion::Level;
+use crate::values::convert::to_js;
+use crate::{Call, MethodResult, Result, arg, error};
+
+/// The work that remains, with the innermost part last. It is empty at the end, and `None` while the generator runs.
+pub(crate) struct Generator(Mutex<Option<Vec<Frame>>>);
+
+enum Frame {
+    /// Statements that run once. They get the value of the `yield` before them.
+    Rest(Dynamic),
+    /// The body of a loop.
+    Loop(Dynamic),
+    /// The body of a loop over a value.
+    For(Iteration, Dynamic),
+    /// `yield*`
+    Delegate(Iteration),
+    /// The iterator of a built-in value. It keeps its remaining elements when a loop is left.
+    Elements(Iteration),
+}
+
+/// Creates a generator that yields the elements of an iterable value.
+pub(crate) fn over(ctx: &Call, value: &Dynamic) -> Result {
+    Ok(create(Frame::Elements(Iteration::begin(ctx, value)?)))
+}
+
+fn create(start: Frame) -> Dynamic {
+    let generator = Generator(Mutex::new(Some(vec![start])));
+    JsObject::new(Kind::Generator(Arc::new(generator))).into()
+}
+
+/// Calls `next` or `return` on a generator.
+pub(crate) fn call(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) -> MethodResult {
+    let generator = object.with(|content| match &content.kind {
+        Kind::Generator(generator) if matches!(name, "next" | "return") => Some(Arc::clone(generator)),
+        _ => None,
+    });
+    let Some(generator) = generator else { return Ok(None) };
+
+    let _level = Level::enter(ctx)?;
+    let frames = lock(&generator.0).take();
+    let mut frames = frames.ok_or_else(|| error::type_error(ctx, "Generator is already running"))?;
+
+    let argument = to_js(arg(args, 0).clone());
+    let mut next = if name == "next" {
+        resume(ctx, &mut frames, argument)
+    } else {
+        Ok(Next::Done(argument))
+    };
+    if !matches!(next, Ok(Next::Element(_))) {
+        // As in JavaScript, the first error wins.
+        while let Some(frame) = frames.pop_if(|frame| !matches!(frame, Frame::Elements(_))) {
+            let closed = frame.close(ctx);
+            next = next.and_then(|next| closed.map(|()| next));
+        }
+    }
+    *lock(&generator.0) = Some(frames);
+
+    let (value, is_done) = match next? {
+        Next::Element(value) => (value, false),
+        Next::Done(value) => (value, true),
+    };
+    let mut result = Properties::default();
+    result.insert("value".into(), value);
+    result.insert("done".into(), is_done.into());
+    Ok(Some(new_object(result)))
+}
+
+impl Frame {
+    fn close(&self, ctx: &Call) -> Result<()> {
+        match self {
+            Self::For(iteration, _) | Self::Delegate(iteration) => iteration.close(ctx),
+            Self::Rest(_) | Self::Loop(_) | Self::Elements(_) => Ok(()),
+        }
+    }
+
+    fn is_loop(&self) -> bool {
+        matches!(self, Self::Loop(_) | Self::For(..))
+    }
+}
+
+/// Runs up to the next `yield`, or to the end.
+fn resume(ctx: &Call, frames: &mut Vec<Frame>, mut sent: Dynamic) -> Result<Next> {
+    while let Some(mut frame) = frames.pop() {
+        let (body, argument) = match &mut frame {
+            Frame::Rest(body) | Frame::Loop(body) => (body.clone(), sent.take()),
+            Frame::For(iteration, body) => match iteration.next(ctx, &[])? {
+                Next::Element(element) => (body.clone(), element),
+                Next::Done(_) => continue,
+            },
+            Frame::Delegate(iteration) | Frame::Elements(iteration) => match iteration.next(ctx, &[sent.take()])? {
+                Next::Done(result) => {
+                    sent = result;
+                    continue;
+                }
+                element => {
+                    frames.push(frame);
+                    return Ok(element);
+                }
+            },
+        };
+        if frame.is_loop() {
+            frames.push(frame);
+        }
+
+        let step = function::call(ctx, &body, None, vec![argument])?;
+        if let Some(next) = take_step(ctx, frames, &step)? {
+            return Ok(next);
+        }
+    }
+    Ok(Next::Done(Dynamic::UNIT))
+}
+
+/// Carries out a step of `js::generator`. Returns the result of `next()` if the step suspends or ends the generator.
+fn take_step(ctx: &Call, frames: &mut Vec<Frame>, step: &Dynamic) -> Result<Option<Next>> {
+    let Some(parts) = JsObject::of(step).and_then(|step| step.elements()) else {
+        return Ok(None);
+    };
+
+    let operand = arg(&parts, 1).clone();
+    match arg(&parts, 0).to_string().as_str() {
+        "yield" => return Ok(Some(Next::Element(operand))),
+        "return" => return Ok(Some(Next::Done(operand))),
+        "yield*" => frames.push(Frame::Delegate(Iteration::begin(ctx, &operand)?)),
+        "loop" => frames.push(Frame::Loop(operand)),
+        "for" => frames.push(Frame::For(Iteration::begin(ctx, &operand)?, arg(&parts, 2).clone())),
+        "then" => {
+            let _level = Level::enter(ctx)?;
+            frames.extend(parts.iter().skip(2).rev().cloned().map(Frame::Rest));
+            return take_step(ctx, frames, &operand);
+        }
+        jump @ ("break" | "continue") => {
+            frames.truncate(frames.iter().rposition(Frame::is_loop).map_or(0, |at| at + 1));
+            if let Some(ended) = frames.pop_if(|_| jump == "break") {
+                ended.close(ctx)?;
+            }
+        }
+        other => {
+            return Err(error::type_error(
+                ctx,
+                &format!("'{other}' is not a step of a generator"),
+            ));
+        }
+    }
+    Ok(None)
+}
+
+#[natives("js")]
+pub mod natives {
+    /// Creates a generator, which has the methods `next` and `return`, and is iterable.
+    ///
+    /// `js::generator(start: function) -> Object`
+    ///
+    /// The first `next()` calls `start`. It and the functions below return `()` at their end, or one of these steps:
+    /// `["yield", value]`, `["yield*", iterable]`, `["return", value]`, `["loop", body]`, `["for", iterable, body]`,
+    /// `["break"]`, `["continue"]`, and `["then", step, function…]`, whose functions get the value of the `yield`
+    /// before them.
+    /// Errors: `next()` throws what these functions throw, and `TypeError` while the generator runs.
+    /// arangosh equivalent: the call of a `function*`.
+    ///
+    /// ```rhai
+    /// let squares = js::generator(|| ["for", [1, 2, 3], |n| ["yield", n * n]]);
+    /// assert::equal(squares.next().value, 1);
+    /// assert::equal(js::list(squares), [4, 9]);
+    /// ```
+    fn generator(start: Dynamic) -> Dynamic {
+        create(Frame::Rest(start))
+    }
+}

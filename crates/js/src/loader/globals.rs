@@ -1,0 +1,284 @@
+//! The global object, and the texts that run in its scope: `executeScript`, `load` and `eval`.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, OnceLock};
+
+use agencysh_macros::natives;
+use agencysh_runtime::NativeContext;
+use agencysh_runtime::link;
+use agencysh_runtime::script::ExitRequest;
+use agencysh_runtime::source::Sources;
+use rhai::{Dynamic, EvalAltResult};
+
+use crate::builtins::replacement::Owner;
+use crate::builtins::{self, builtin};
+use crate::functions::function::get_property;
+use crate::loader;
+use crate::loader::lookup::ShellModule;
+use crate::loader::modules::{self, ArangoshModule, FileObjects};
+use crate::loader::translation::Form;
+use crate::objects::members;
+use crate::objects::object::{JsObject, Kind};
+use crate::values::coercion::to_string;
+use crate::values::convert::{elements_of, to_js};
+use crate::{Call, Optional, Result, error, run_of};
+
+/// The module whose exports are the initial values of global variables.
+pub const MODULE: &str = "arangosh/globals";
+
+/// The names of the global object itself.
+pub const OWN_NAMES: [&str; 3] = ["GLOBAL", "global", "globalThis"];
+
+/// Globals of JavaScript, arangosh and mocha that look like a script's own variables.
+const LOWER_CASE_NAMES: &str = "after afterEach aqlQuery before beforeEach clear clearInterval clearTimeout describe \
+    escape exit fm help it more quit setInterval setTimeout testOptions tutorial unescape";
+
+/// The global object of a run.
+#[derive(Default)]
+struct Globals(OnceLock<JsObject>);
+
+/// Returns the value of a global name that scripts cannot replace, such as `db` or `Math`.
+pub fn constant(name: &str) -> Option<ShellModule> {
+    match name {
+        "aql" | "arango" | "db" | "fs" | "internal" | "jsunity" | "process" => {
+            Some(ShellModule::Library(format!("arangosh/{name}")))
+        }
+        "_" => Some(ShellModule::Builtin("lodash".to_owned())),
+        // These are not globals: a script has to `require` them.
+        "assertions" | "errors" | "lodash" | "underscore" => None,
+        _ => [name.to_owned(), format!("assertions.{name}")]
+            .into_iter()
+            .find(|path| builtin(path).is_some())
+            .map(ShellModule::Builtin),
+    }
+}
+
+/// Returns the module that a global variable holds until a script assigns to it. Whoever starts servers does that.
+pub fn initial_module(name: &str) -> Option<&'static str> {
+    matches!(name, "instanceManager" | "theInstanceManager").then_some("arangosh/instance_manager")
+}
+
+/// Returns whether arangosh may define this global. If it does, a `catch` must not hide that we lack it.
+pub fn may_be_predefined(name: &str) -> bool {
+    !name.starts_with(char::is_lowercase)
+        || ["assert", "print", "start_", "stop_"]
+            .iter()
+            .any(|start| name.starts_with(start))
+        || LOWER_CASE_NAMES.split_whitespace().any(|listed| listed == name)
+}
+
+/// Returns the global variables that the scripts of a run have created.
+pub fn assigned(run: &NativeContext) -> BTreeMap<String, Dynamic> {
+    let Some(object) = run.extension::<Globals>().0.get().cloned() else {
+        return BTreeMap::new();
+    };
+    let variables = object.own_keys().into_iter();
+    variables
+        .filter_map(|name| Some((name.to_string(), object.own_property(&name)?)))
+        .collect()
+}
+
+/// The global object.
+pub(crate) fn object(ctx: &Call) -> Result<JsObject> {
+    let globals = run_of(ctx)?.extension::<Globals>();
+    let object = globals.0.get_or_init(|| {
+        let object = JsObject::new(Kind::Plain);
+        object.with(|content| {
+            content.module = Some(Arc::new(ArangoshModule::global()));
+            content.owner = Some(Owner::Global);
+        });
+        object
+    });
+    Ok(object.clone())
+}
+
+/// The value of one of arangosh's global names; `()` for other names.
+pub(crate) fn predefined_value(ctx: &Call, name: &str) -> Result {
+    if OWN_NAMES.contains(&name) {
+        return object(ctx).map(Into::into);
+    }
+    if name == "ARGUMENTS" {
+        return members::of_any(ctx, modules::require(ctx, "arangosh/internal")?, &name.into());
+    }
+    if let Some(path) = initial_module(name) {
+        return modules::require(ctx, path);
+    }
+
+    match constant(name) {
+        Some(ShellModule::Builtin(path)) => builtins::value(ctx, &path),
+        Some(ShellModule::Library(path)) => modules::require(ctx, &path),
+        None => match JsObject::of(&modules::require(ctx, MODULE)?) {
+            Some(module) => get_property(ctx, &module, name),
+            None => Ok(Dynamic::UNIT),
+        },
+    }
+}
+
+/// `new Function(...parameters, body)`
+pub(crate) fn new_function(ctx: &Call, args: &[Dynamic]) -> Result {
+    let texts = args.iter().map(|text| to_string(ctx, text).map(String::from));
+    let mut parameters = texts.collect::<Result<Vec<_>>>()?;
+    let body = parameters.pop().unwrap_or_default();
+
+    let text = format!("(function anonymous({}\n) {{\n{body}\n}})", parameters.join(","));
+    loader::execute(ctx, None, &text, &Form::GlobalEval, |_| ())
+}
+
+/// Turns a place without a translation, which no `catch` inside the text could get, into an ordinary error.
+fn as_catchable(ctx: &Call, problem: Box<EvalAltResult>) -> Result {
+    let run = run_of(ctx)?;
+    let (message, place) = match run.extension::<ExitRequest>().recover(error::UNSUPPORTED) {
+        Some(stop) => {
+            let sources = run.extension::<Sources>();
+            (
+                stop.message,
+                stop.location.map(|place| sources.original_location(place)),
+            )
+        }
+        None if error::is_foreign(&problem) => (problem.unwrap_inner().to_string(), None),
+        None => return Err(problem),
+    };
+
+    let place = place.map(|place| format!(" ({}:{})", place.source, place.line));
+    let converted = error::create(ctx, "Error", &format!("{message}{}", place.unwrap_or_default()));
+    converted.insert("kind", error::UNSUPPORTED.into());
+    Err(error::throw(ctx, converted))
+}
+
+#[natives("js")]
+pub mod natives {
+    /// Returns the global object, which all files share.
+    ///
+    /// `js::globals(names?: [string]) -> Object`
+    ///
+    /// Besides the variables that scripts have assigned, it has arangosh's global names, which are not enumerable.
+    /// Those of `names` that it lacks are declared with the value `()`. It lasts as long as the loaded modules do.
+    /// arangosh equivalent: `global`, and `var` at the top level of a script.
+    ///
+    /// ```rhai
+    /// const globals = js::globals();
+    /// globals.retries = 3;
+    /// assert::equal(js::globals().retries, 3);
+    /// ```
+    fn globals(ctx: &Call, names: Optional) -> Result {
+        let globals = object(ctx)?;
+        for name in names.iter().flat_map(elements_of) {
+            let name = to_string(ctx, &name)?;
+            if globals.own_property(&name).is_none() {
+                globals.insert(name.clone(), predefined_value(ctx, &name)?);
+            }
+        }
+        Ok(globals.into())
+    }
+
+    /// Returns a member of `js::globals()`, and fails if it does not exist.
+    ///
+    /// `js::global_variable(name: string) -> any`
+    ///
+    /// Errors: `ReferenceError` if there is none of this name; `port.unsupported` instead if the name looks like one of
+    /// JavaScript or arangosh, as all capitalized names do.
+    /// arangosh equivalent: a name that the file does not declare.
+    ///
+    /// ```rhai
+    /// js::set_member(js::globals(), "retries", 3);
+    /// assert::equal(js::global_variable("retries"), 3);
+    /// ```
+    fn global_variable(ctx: &Call, name: Dynamic) -> Result {
+        let name = to_string(ctx, &name)?;
+        let globals = object(ctx)?;
+        let value = get_property(ctx, &globals, &name)?;
+
+        if !value.is_unit() || globals.own_property(&name).is_some() {
+            Ok(value)
+        } else if may_be_predefined(&name) {
+            Err(error::unsupported(ctx, &format!("the name {name} has no translation")))
+        } else {
+            Err(error::thrown(ctx, "ReferenceError", &format!("{name} is not defined")))
+        }
+    }
+
+    /// Translates JavaScript and runs it in the global scope. Returns the value of its last statement.
+    ///
+    /// `js::execute_script(text: string, name?: string) -> any`
+    ///
+    /// `name` is its file in errors and for relative paths. The permissions and limits of the run apply.
+    /// Errors: `SyntaxError`; what the text throws. A place without a translation ends the text, whatever `catch`
+    /// blocks it has, and the caller can then catch an error of the kind `port.unsupported`.
+    /// arangosh equivalent: `internal.executeScript(text, undefined, name)`.
+    ///
+    /// ```rhai
+    /// assert::equal(js::execute_script("var shards = 3; shards * 2", "plan.js"), 6);
+    /// assert::equal(js::globals().shards, 3);
+    /// ```
+    fn execute_script(ctx: &Call, text: Dynamic, name: Optional) -> Result {
+        if !text.is_string() {
+            return Err(error::type_error(ctx, "the text of a script must be a string"));
+        }
+        let name = name.and_then(|name| name.into_string().ok());
+        let result = loader::execute(ctx, name.as_deref(), &to_string(ctx, &text)?, &Form::Script, |_| ());
+        result.map(to_js).or_else(|problem| as_catchable(ctx, problem))
+    }
+
+    /// Runs a file in the global scope, each time it is called. Returns the value of the file's last statement.
+    ///
+    /// `js::load(path: string) -> any`
+    ///
+    /// The path is relative to the calling file or to the working directory. The file is JavaScript unless its name
+    /// ends in `.rhai`. A caller in Rhai gets the ported version of a file, if there is one.
+    /// Errors: `fs.not_found`; `SyntaxError`; what the file throws.
+    /// arangosh equivalent: `internal.load(path)`.
+    ///
+    /// ```rhai
+    /// let file = fs::join(fs::temp_dir(), "limits.js");
+    /// fs::write(file, "var maxShards = 9;");
+    /// js::load(file);
+    /// assert::equal(js::globals().maxShards, 9);
+    /// ```
+    fn load(ctx: &Call, path: Dynamic) -> Result {
+        loader::load(ctx, &to_string(ctx, &path)?).map(to_js)
+    }
+
+    /// Translates and evaluates JavaScript. Any value other than a string is returned as it is.
+    ///
+    /// `js::evaluate(text: any, variables?: Object) -> any`
+    ///
+    /// The text reads and assigns the members of `variables` as variables. Without them it runs in the global scope.
+    /// Errors: `SyntaxError`; what the text throws.
+    /// arangosh equivalent: `eval(text)`.
+    ///
+    /// ```rhai
+    /// assert::equal(js::evaluate("shards * 2", #{ shards: 3 }), 6);
+    /// ```
+    fn evaluate(ctx: &Call, text: Dynamic, variables: Optional) -> Result {
+        if !text.is_string() && !text.is_char() {
+            return Ok(text);
+        }
+
+        let variables = variables.and_then(|variables| JsObject::of(&to_js(variables)));
+        let form = variables.as_ref().map_or(Form::GlobalEval, |variables| {
+            Form::LocalEval(variables.own_keys().into_iter().map(Into::into).collect())
+        });
+        let result = loader::execute(ctx, None, &to_string(ctx, &text)?, &form, |file| {
+            if let (Some(objects), Some(variables)) = (file.extension::<FileObjects>(), variables) {
+                objects.outer_variables.get_or_init(|| variables);
+            }
+        });
+        result.map(to_js)
+    }
+
+    /// Returns the variables that `js::evaluate` was given for the calling text, or `()` in any other file.
+    ///
+    /// `js::outer_variables() -> Object | ()`
+    ///
+    /// arangosh equivalent: the variables around a call of `eval`.
+    ///
+    /// ```rhai
+    /// let variables = js::outer_variables() ?? js::globals();
+    /// variables.retries = 3;
+    /// ```
+    fn outer_variables(ctx: &Call) -> Result {
+        let file = link::calling_file(ctx);
+        let variables = file.and_then(|file| file.extension::<FileObjects>()?.outer_variables.get().cloned());
+        Ok(variables.map(Into::into).unwrap_or_default())
+    }
+}

@@ -1,0 +1,333 @@
+//! Method calls: methods that the script has defined, and those of JavaScript's types.
+
+use std::any::TypeId;
+use std::cell::Cell;
+use std::sync::LazyLock;
+
+use agencysh_runtime::rewrite::CLOSURE_PREFIX;
+use agencysh_runtime::script::ExitRequest;
+use agencysh_runtime::{DataHandle, link};
+use rhai::{
+    Dynamic, Engine, EvalAltResult, FLOAT, FnPtr, FuncRegistration, INT, ImmutableString, Module, Position, Shared,
+};
+
+use crate::builtins::{buffer, date};
+use crate::collections::iteration::ITERATOR_KEY;
+use crate::collections::{array_like, array_methods, collection, entries, rhai_collections};
+use crate::functions::function::{Function, call, invoke};
+use crate::functions::{function_object, generator};
+use crate::loader::modules::{ArangoshModule, has_own_property};
+use crate::objects::class::class_name;
+use crate::objects::object::{JsObject, Kind, new_array, prototypes_of};
+use crate::objects::properties;
+use crate::objects::prototypes::{Method, lacks_method};
+use crate::recursion::Level;
+use crate::text::{regex_methods, string_methods};
+use crate::values::coercion::{as_number, built_in_string, to_string};
+use crate::values::convert::{from_len, is_function};
+use crate::values::null::is_nil;
+use crate::values::number;
+use crate::{Call, MethodResult, Result, add_function, arg, check_size, error};
+
+/// Entry `n` lists the methods that take at most `n` arguments, separated by spaces.
+type MethodTable = &'static [&'static str];
+
+/// The methods of objects that are also called as functions, or that would be hidden by a function for all values.
+const OBJECT_METHODS: MethodTable = &["is_empty keys len tag values", "exit set_tag sleep"];
+
+/// Methods that Rhai's strings lack.
+const STRING_METHODS: MethodTable = &[
+    "toLocaleLowerCase toLocaleString toLocaleUpperCase toLowerCase toString toUpperCase trimEnd trimLeft trimRight \
+     trimStart valueOf",
+    "at charAt charCodeAt codePointAt hasOwnProperty matchAll normalize repeat search",
+    "endsWith includes indexOf lastIndexOf padEnd padStart replaceAll slice startsWith substr substring",
+    "localeCompare",
+    "",
+    "",
+    "",
+    "",
+    "concat",
+];
+
+/// Methods that Rhai's numbers lack.
+const NUMBER_METHODS: MethodTable = &[
+    "valueOf",
+    "hasOwnProperty toExponential toFixed toPrecision toString",
+    "toLocaleString",
+];
+
+const BOOLEAN_METHODS: MethodTable = &["toString valueOf", "hasOwnProperty"];
+
+const FUNCTION_METHODS: MethodTable = &["toString", "hasOwnProperty", "apply", "", "", "", "bind"];
+
+/// The names in a table, each with its maximum number of arguments.
+fn methods_of(table: MethodTable) -> impl Iterator<Item = (&'static str, usize)> {
+    let rows = table.iter().enumerate();
+    rows.flat_map(|(count, names)| names.split_whitespace().map(move |name| (name, count)))
+}
+
+thread_local! {
+    /// Rhai calls its hook for missing functions also after a registered one has failed, which must not run twice.
+    static HAS_FAILED: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Keeps the hook for missing functions from running a registered method again; see [`HAS_FAILED`].
+pub(crate) fn mark_failure() {
+    HAS_FAILED.set(true);
+}
+
+/// The methods as functions, which all engines share.
+static MODULE: LazyLock<Shared<Module>> = LazyLock::new(|| {
+    let tables = [
+        (TypeId::of::<DataHandle>(), OBJECT_METHODS),
+        (TypeId::of::<ImmutableString>(), STRING_METHODS),
+        (TypeId::of::<char>(), STRING_METHODS),
+        (TypeId::of::<INT>(), NUMBER_METHODS),
+        (TypeId::of::<FLOAT>(), NUMBER_METHODS),
+        (TypeId::of::<bool>(), BOOLEAN_METHODS),
+        (TypeId::of::<FnPtr>(), FUNCTION_METHODS),
+    ];
+
+    let mut module = Module::new();
+    for (receiver, table) in tables {
+        for (name, max) in methods_of(table) {
+            for count in 0..=max {
+                let types = [vec![receiver], vec![TypeId::of::<Dynamic>(); count]].concat();
+                add_function(&mut module, FuncRegistration::new(name), &types, move |ctx, args| {
+                    call_method(&ctx, &args[0], name, &args[1..]).inspect_err(|_| mark_failure())
+                });
+            }
+        }
+    }
+    rhai_collections::register(&mut module);
+    module.into()
+});
+
+/// Runs a method for which the calling file has a function. The receiver is the first argument.
+pub(crate) fn call_registered(ctx: &Call, name: &str, args: &mut [&mut Dynamic]) -> Result {
+    let args: Vec<Dynamic> = args.iter_mut().map(|argument| argument.take().flatten()).collect();
+    let not_found = || {
+        let types = args.iter().map(|value| ctx.engine().map_type_name(value.type_name()));
+        let signature = format!("{name} ({})", types.collect::<Vec<_>>().join(", "));
+        EvalAltResult::ErrorFunctionNotFound(signature, ctx.call_position()).into()
+    };
+
+    let result = find_and_call(ctx, &args[0], name, &args[1..]).and_then(|result| result.ok_or_else(not_found));
+    result.inspect_err(|_| mark_failure())
+}
+
+/// Lets `engine` call the methods of all values.
+pub(crate) fn register(engine: &mut Engine) {
+    engine.register_global_module(Shared::clone(&MODULE));
+
+    #[allow(deprecated, reason = "rhai marks unstable functions as deprecated")]
+    engine.on_missing_function(|name, args, is_method, mut context| {
+        if HAS_FAILED.replace(false) {
+            return Ok(None);
+        }
+        if let Some(result) = link::call_new_gateway(name, args, is_method, &mut context)? {
+            return Ok(Some(result));
+        }
+
+        let Some((receiver, args)) = args.split_first() else {
+            return Ok(None);
+        };
+        // For `null`, the engine's own error is better than ours, which would have no position.
+        if !is_method || JsObject::of(receiver).is_none() && !receiver.is_fnptr() {
+            return Ok(None);
+        }
+        // Rhai's `map` on arrays first tries to call its closure as a method of the element.
+        if name.starts_with(CLOSURE_PREFIX) {
+            return Ok(None);
+        }
+        // These are registered, too, and so have failed.
+        if !receiver.is_fnptr() && properties::is_implicit(name, args.len()) {
+            return Ok(None);
+        }
+
+        let global = context.global_runtime_state();
+        let ctx = Call::new_with_all_fields(context.engine(), name, None, global, Position::NONE);
+        let args: Vec<Dynamic> = args.iter().map(|argument| argument.flatten_clone()).collect();
+        match find_and_call(&ctx, receiver, name, &args) {
+            // The run is ending. Let the engine raise its own error: the host uses its position to report our error.
+            Err(error) if error.position().is_none() && is_ending(&ctx) => Ok(None),
+            result => result,
+        }
+    });
+}
+
+fn is_ending(ctx: &Call) -> bool {
+    crate::run_of(ctx).is_ok_and(|run| run.extension::<ExitRequest>().is_set())
+}
+
+/// `receiver.name(...args)`; a `TypeError` if there is no such method.
+pub(crate) fn call_method(ctx: &Call, receiver: &Dynamic, name: &str, args: &[Dynamic]) -> Result {
+    let result = find_and_call(ctx, receiver, name, args)?;
+    result.ok_or_else(|| error::type_error(ctx, &format!("{name} is not a function")))
+}
+
+/// Calls the method that the script has given to the receiver, else the built-in one.
+fn find_and_call(ctx: &Call, receiver: &Dynamic, name: &str, args: &[Dynamic]) -> MethodResult {
+    if let Some(object) = JsObject::of(receiver)
+        && let Some(result) = invoke(ctx, &object, name, args)?
+    {
+        return Ok(Some(result));
+    }
+    if function_object::existing(ctx, receiver).is_some_and(|object| object.property(name).is_some()) {
+        let method = function_object::property(ctx, receiver, name)?;
+        return call(ctx, &method, Some(&receiver.flatten_clone()), args.to_vec()).map(Some);
+    }
+    match call_built_in(ctx, receiver, name, args)? {
+        None if exists_in_javascript(receiver, name) => Err(error::unsupported(
+            ctx,
+            &format!("the method {name} has no translation"),
+        )),
+        result => Ok(result),
+    }
+}
+
+/// Returns whether JavaScript would find a method that we have not found, such as one inherited from an array.
+fn exists_in_javascript(receiver: &Dynamic, name: &str) -> bool {
+    crate::is_missing_method(name)
+        || lacks_method(class_name(receiver), name)
+        || prototypes_of(receiver).any(|ancestor| Method::find(ancestor.class_name(), name).is_some())
+}
+
+/// Calls a method of JavaScript's types; `None` if there is none of this name.
+pub(crate) fn call_built_in(ctx: &Call, receiver: &Dynamic, name: &str, args: &[Dynamic]) -> MethodResult {
+    if name == ITERATOR_KEY {
+        return match JsObject::of(receiver) {
+            Some(object) if object.class_name() == "Generator" => Ok(Some(object.into())),
+            Some(object) if object.property(name).is_some() => Err(error::unsupported(
+                ctx,
+                "calling an overridden [Symbol.iterator] has no translation",
+            )),
+            _ => generator::over(ctx, receiver).map(Some),
+        };
+    }
+    if let Some(object) = JsObject::of(receiver) {
+        return call_on_object(ctx, &object, name, args);
+    }
+    if is_nil(receiver) {
+        return Err(properties::no_properties(ctx, "read", receiver, name));
+    }
+
+    let result = if receiver.is_string() || receiver.is_char() {
+        string_methods::call(ctx, &to_string(ctx, receiver)?, name, args)?
+    } else if let Some(value) = as_number(receiver) {
+        number::call(ctx, value, name, args)?
+    } else if is_function(receiver) {
+        call_on_function(ctx, receiver, name, args)?
+    } else {
+        None
+    };
+    if let Some(result) = result {
+        array_methods::mark_iterator(name, &result);
+        return Ok(Some(result));
+    }
+
+    // All values have these methods.
+    match name {
+        "hasOwnProperty" if let Some(object) = JsObject::of(&function_object::holder(ctx, receiver)) => {
+            call_on_any_object(ctx, &object, name, args)
+        }
+        // Of the other values, only strings have properties of their own.
+        "hasOwnProperty" => {
+            let property = collection::member(ctx, receiver, arg(args, 0))?;
+            Ok(Some((!property.is_unit()).into()))
+        }
+        "toString" | "toLocaleString" => Ok(Some(to_string(ctx, receiver)?.into())),
+        "isPrototypeOf" => Ok(Some(false.into())),
+        "valueOf" => Ok(Some(receiver.clone())),
+        _ => Ok(None),
+    }
+}
+
+fn call_on_object(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) -> MethodResult {
+    if let Some(module) = ArangoshModule::of(object)
+        && let Some(result) = module.call_undeclared(ctx, object, name, args)?
+    {
+        return Ok(Some(result));
+    }
+
+    // Only select the method here. It locks the object itself, so it must be called after the lock is released.
+    type Methods = fn(&Call, &JsObject, &str, &[Dynamic]) -> MethodResult;
+    let methods = object.with(|content| -> Methods {
+        match &content.kind {
+            Kind::Array(_) => array_methods::call,
+            Kind::Buffer(_) => buffer::call,
+            Kind::Set(_) | Kind::Map(_) => entries::call,
+            Kind::Date(_) => date::call,
+            Kind::Generator(_) => generator::call,
+            Kind::RegExp(_) => regex_methods::call,
+            Kind::Function(_) => {
+                |ctx, function, name, args| call_on_function(ctx, &function.clone().into(), name, args)
+            }
+            Kind::Plain | Kind::Error => |_, _, _, _| Ok(None),
+        }
+    });
+
+    if array_methods::is_mutating(name) {
+        properties::check_not_frozen(ctx, object)?;
+    }
+    let result = match methods(ctx, object, name, args)? {
+        None => call_on_any_object(ctx, object, name, args)?,
+        result => result,
+    };
+    if array_methods::is_mutating(name) {
+        check_size(ctx, object)?;
+    }
+    Ok(result.inspect(|result| array_methods::mark_iterator(name, result)))
+}
+
+/// Methods that all objects have.
+fn call_on_any_object(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) -> MethodResult {
+    let (this, first) = (object.clone().into(), arg(args, 0));
+    Ok(Some(match name {
+        "hasOwnProperty" => has_own_property(ctx, object, &to_string(ctx, first)?)?.into(),
+        "keys" => new_array(collection::keys(&this)),
+        "len" => from_len(size(object)),
+        "is_empty" => (size(object) == 0).into(),
+        "values" => collection::values(ctx, &this)?,
+        "entries" => collection::entries(ctx, &this)?,
+        "remove" if !object.is_array() => rhai_collections::remove_member(ctx, object, first)?,
+        "toString" => built_in_string(ctx, object)?.into(),
+        "toLocaleString" if object.is_array() => {
+            let elements = object.elements().unwrap_or_default().into_iter();
+            let _level = Level::enter(ctx)?;
+            let texts = elements.map(|element| {
+                if is_nil(&element) {
+                    Ok(element)
+                } else {
+                    call_method(ctx, &element, name, args)
+                }
+            });
+            to_string(ctx, &new_array(texts.collect::<Result<_>>()?))?.into()
+        }
+        "toLocaleString" => to_string(ctx, &this)?.into(),
+        "valueOf" => this,
+        "isPrototypeOf" => prototypes_of(first).any(|ancestor| ancestor == *object).into(),
+        _ => return Ok(None),
+    }))
+}
+
+fn size(object: &JsObject) -> usize {
+    object.element_count().unwrap_or_else(|| object.own_keys().len())
+}
+
+fn call_on_function(ctx: &Call, function: &Dynamic, name: &str, args: &[Dynamic]) -> MethodResult {
+    let (this, arguments) = (arg(args, 0), args.get(1..).unwrap_or_default().to_vec());
+    match name {
+        "call" => call(ctx, function, Some(this), arguments).map(Some),
+        "apply" => call(ctx, function, Some(this), array_like::arguments(ctx, arg(args, 1))?).map(Some),
+        "bind" => {
+            let bound = Function::Bound {
+                function: function.clone(),
+                this: this.clone(),
+                arguments,
+            };
+            Ok(Some(bound.into_value()))
+        }
+        _ => Ok(None),
+    }
+}

@@ -1,0 +1,73 @@
+//! The objects that the scripts of a host have created, to free reference cycles.
+
+use std::cell::RefCell;
+use std::sync::Weak;
+
+use crate::objects::object::Inner;
+
+/// The initial value of `ObjectRegistry::limit`.
+const MIN_OBJECTS: usize = 1024;
+
+thread_local! {
+    /// Objects that this thread has created in the current run.
+    static CREATED_OBJECTS: RefCell<ObjectRegistry> = const { RefCell::new(ObjectRegistry::EMPTY) };
+}
+
+/// The objects of a host; dropping it clears them, so that cycles are freed.
+pub struct ObjectRegistry {
+    objects: Vec<Weak<Inner>>,
+    /// When the registry reaches this size, the entries of dropped objects are removed.
+    limit: usize,
+}
+
+impl Default for ObjectRegistry {
+    fn default() -> Self {
+        Self::EMPTY
+    }
+}
+
+impl ObjectRegistry {
+    const EMPTY: Self = Self {
+        objects: Vec::new(),
+        limit: MIN_OBJECTS,
+    };
+
+    /// Registers the objects that `run` creates on this thread. `run` must not panic.
+    pub fn register_during<T>(self, run: impl FnOnce() -> T) -> (Self, T) {
+        let outer = CREATED_OBJECTS.replace(self);
+        let result = run();
+        (CREATED_OBJECTS.replace(outer), result)
+    }
+
+    /// Adds the objects of another run.
+    pub fn merge(&mut self, mut other: Self) {
+        if self.objects.is_empty() {
+            std::mem::swap(self, &mut other);
+        }
+        self.objects.append(&mut other.objects);
+    }
+
+    fn register(&mut self, object: Weak<Inner>) {
+        if self.objects.len() >= self.limit {
+            self.objects.retain(|object| object.strong_count() > 0);
+            // Doubling keeps the cost of these passes constant per object.
+            self.limit = MIN_OBJECTS.max(self.objects.len() * 2);
+        }
+        self.objects.push(object);
+    }
+}
+
+pub(crate) fn register(object: Weak<Inner>) {
+    // This fails only during thread shutdown, when no more cycles are created.
+    CREATED_OBJECTS
+        .try_with(|created| created.borrow_mut().register(object))
+        .ok();
+}
+
+impl Drop for ObjectRegistry {
+    fn drop(&mut self) {
+        for object in self.objects.iter().filter_map(Weak::upgrade) {
+            object.clear();
+        }
+    }
+}

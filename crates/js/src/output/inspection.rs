@@ -1,0 +1,55 @@
+//! Inspects objects without running script code, for printing and for completion in the REPL.
+
+use agencysh_runtime::printing::escape_control_characters;
+use rhai::Dynamic;
+
+use crate::loader::modules::ArangoshModule;
+use crate::objects::object::{Accessor, JsObject};
+use crate::objects::prototypes::Method;
+
+/// The members in which the handles of arangosh keep their names.
+const NAME_MEMBERS: [&str; 3] = ["_name", "name", "_id"];
+
+/// Returns the arangosh module that a value is or belongs to, such as `arangosh/collection` for a collection.
+pub fn arangosh_module(value: &Dynamic) -> Option<String> {
+    Some(ArangoshModule::of(&JsObject::of(value)?)?.path.to_string())
+}
+
+/// Returns the own and inherited properties of an object, except getters. Other values have no properties.
+pub fn properties(value: &Dynamic) -> Vec<(String, Dynamic)> {
+    let objects = std::iter::successors(JsObject::of(value), JsObject::prototype);
+    let entries = objects.flat_map(|object| object.content().properties.into_entries());
+    let stored = entries.filter(|(_, value)| !value.is::<Accessor>());
+    stored.map(|(name, value)| (name.into(), value)).collect()
+}
+
+/// Returns the elements of a list; `None` for other values.
+pub fn elements(value: &Dynamic) -> Option<Vec<Dynamic>> {
+    JsObject::of(value)?.elements()
+}
+
+/// Returns the names of the methods that JavaScript gives to an object, such as `map` to a list.
+pub fn built_in_methods(value: &Dynamic) -> impl Iterator<Item = &'static str> {
+    let methods = JsObject::of(value)
+        .into_iter()
+        .flat_map(|object| Method::all(object.class_name()));
+    methods.map(|method| method.name)
+}
+
+/// Returns the label that is printed for an arangosh module or handle instead of its internal members.
+pub(crate) fn label(object: &JsObject) -> Option<String> {
+    let module = ArangoshModule::of(object)?;
+    if object.prototype().is_none() {
+        return Some(format!("[module {}]", module.path));
+    }
+    // A handle with arbitrary members, such as the environment, holds data and is printed in full.
+    if module.member.is_some() {
+        return None;
+    }
+
+    let mut names = NAME_MEMBERS.iter().filter_map(|member| object.own_property(member));
+    Some(match names.find(|name| name.is_string() || name.is_int()) {
+        Some(name) => format!("[{} {}]", module.name, escape_control_characters(&name.to_string())),
+        None => format!("[{}]", module.name),
+    })
+}

@@ -1,0 +1,164 @@
+//! The methods of strings. Positions and lengths count characters, not UTF-16 code units.
+
+use rhai::{Dynamic, INT, ImmutableString};
+use unicode_normalization::UnicodeNormalization;
+
+use crate::text::characters::{Characters, char_count};
+use crate::text::locale::CollationOptions;
+use crate::text::regex::RegExp;
+use crate::text::regex_methods;
+use crate::values::coercion::{clamped_index, relative_index, to_integer, to_number, to_string, to_string_or};
+use crate::values::convert::from_index;
+use crate::values::number::{is_white_space, number_to_string};
+use crate::{Call, MethodResult, Result, arg, check_limit, error, run_of};
+
+/// Maximum length of strings that `repeat`, `padStart` and `padEnd` create, in bytes.
+const MAX_STRING_BYTES: usize = 1 << 30;
+
+/// Fails before a string of this many bytes is created, if it is too long for JavaScript or for the run.
+fn check_length(ctx: &Call, bytes: usize) -> Result<()> {
+    if bytes > MAX_STRING_BYTES {
+        return Err(error::range_error(ctx, "Invalid string length"));
+    }
+    check_limit(ctx, "a string", bytes, run_of(ctx)?.limits.string_size)
+}
+
+/// The characters that `padStart` and `padEnd` add.
+fn padding(ctx: &Call, text: &str, args: &[Dynamic]) -> Result<String> {
+    let length = clamped_index(ctx, arg(args, 0), usize::MAX, 0)?;
+    check_length(ctx, length)?;
+    let filler = to_string_or(ctx, arg(args, 1), " ")?;
+
+    let missing = length.saturating_sub(char_count(text));
+    Ok(filler.chars().cycle().take(missing).collect())
+}
+
+/// `text.normalize(form)`
+fn normalize(ctx: &Call, text: &str, form: &Dynamic) -> Result<String> {
+    match to_string_or(ctx, form, "NFC")?.as_str() {
+        "NFC" => Ok(text.nfc().collect()),
+        "NFD" => Ok(text.nfd().collect()),
+        "NFKC" => Ok(text.nfkc().collect()),
+        "NFKD" => Ok(text.nfkd().collect()),
+        _ => Err(error::range_error(
+            ctx,
+            "the normalization form must be NFC, NFD, NFKC or NFKD",
+        )),
+    }
+}
+
+/// Calls a method of strings; `None` if there is none of this name.
+pub(crate) fn call(ctx: &Call, text: &ImmutableString, name: &str, args: &[Dynamic]) -> MethodResult {
+    let (first, second) = (arg(args, 0), arg(args, 1));
+    let characters = &Characters::of(ctx, text);
+    let length = characters.count();
+    let clamped = |index: &Dynamic, default: usize| clamped_index(ctx, index, length, default);
+    let relative = |index: &Dynamic, default: usize| relative_index(ctx, index, length, default);
+    let offset = |index: &Dynamic, default: usize| clamped(index, default).map(|index| characters.offset(index));
+
+    let result = match name {
+        "charAt" | "at" => {
+            let index = to_integer(ctx, first)?;
+            // Only `at` counts from the end.
+            let is_inside = index >= 0 || name == "at" && index.unsigned_abs() <= length as u64;
+            let letter = if is_inside {
+                characters.at(relative(first, 0)?)
+            } else {
+                None
+            };
+            match letter {
+                None if name == "at" => Dynamic::UNIT,
+                letter => letter.unwrap_or_default().into(),
+            }
+        }
+        "charCodeAt" | "codePointAt" => {
+            let index = usize::try_from(to_integer(ctx, first)?).unwrap_or(length);
+            let letter = characters.at(index).and_then(|letter| letter.chars().next());
+            let missing = if name == "charCodeAt" {
+                f64::NAN.into()
+            } else {
+                Dynamic::UNIT
+            };
+            letter.map_or(missing, |letter| INT::from(u32::from(letter)).into())
+        }
+        "endsWith" | "includes" | "startsWith" if RegExp::of(first).is_some() => {
+            return Err(error::type_error(
+                ctx,
+                &format!("the argument of {name} must not be a regular expression"),
+            ));
+        }
+        "search" => regex_methods::search(ctx, characters, first)?,
+        "indexOf" | "index_of" => {
+            let start = offset(second, 0)?;
+            let found = text[start..].find(to_string(ctx, first)?.as_str());
+            from_index(found.map(|found| characters.position(start + found)))
+        }
+        "lastIndexOf" => {
+            let (wanted, position) = (to_string(ctx, first)?, to_number(ctx, second)?);
+            let end = if position.is_nan() {
+                text.len()
+            } else {
+                offset(&position.into(), length)?
+            };
+            let mut starts = (0..=end).rev().filter(|start| text.is_char_boundary(*start));
+            let found = starts.find(|&start| text[start..].starts_with(wanted.as_str()));
+            from_index(found.map(|found| characters.position(found)))
+        }
+        "includes" | "contains" => text[offset(second, 0)?..]
+            .contains(to_string(ctx, first)?.as_str())
+            .into(),
+        "startsWith" => text[offset(second, 0)?..]
+            .starts_with(to_string(ctx, first)?.as_str())
+            .into(),
+        "endsWith" => text[..offset(second, length)?]
+            .ends_with(to_string(ctx, first)?.as_str())
+            .into(),
+        "substring" => {
+            let (start, end) = (clamped(first, 0)?, clamped(second, length)?);
+            characters.slice(start.min(end), start.max(end)).into()
+        }
+        "substr" => {
+            let start = relative(first, 0)?;
+            characters.slice(start, start + clamped(second, length)?).into()
+        }
+        "slice" => characters.slice(relative(first, 0)?, relative(second, length)?).into(),
+        "padStart" => format!("{}{text}", padding(ctx, text, args)?).into(),
+        "padEnd" => format!("{text}{}", padding(ctx, text, args)?).into(),
+        "repeat" => {
+            let count = to_number(ctx, first)?;
+            if count <= -1.0 || count.is_infinite() {
+                return Err(error::range_error(
+                    ctx,
+                    &format!("Invalid count value: {}", number_to_string(count)),
+                ));
+            }
+            check_length(ctx, text.len().saturating_mul(count as usize))?;
+            text.repeat(count as usize).into()
+        }
+        "concat" => {
+            let parts = args
+                .iter()
+                .map(|part| to_string(ctx, part))
+                .collect::<Result<Vec<_>>>()?;
+            format!("{text}{}", parts.concat()).into()
+        }
+        "localeCompare" => {
+            let options = CollationOptions::read(ctx, second, arg(args, 2))?;
+            let order = options.key(text).cmp(&options.key(&to_string(ctx, first)?));
+            Dynamic::from_int(order as INT)
+        }
+        "normalize" => normalize(ctx, text, first)?.into(),
+        "toUpperCase" | "toLocaleUpperCase" | "to_upper" => text.to_uppercase().into(),
+        "toLowerCase" | "toLocaleLowerCase" | "to_lower" => text.to_lowercase().into(),
+        "toString" | "valueOf" => text.clone().into(),
+        "trim" => text.trim_matches(is_white_space).into(),
+        "trimStart" | "trimLeft" => text.trim_start_matches(is_white_space).into(),
+        "trimEnd" | "trimRight" => text.trim_end_matches(is_white_space).into(),
+        "split" => regex_methods::split(ctx, characters, first, second)?,
+        "match" => regex_methods::match_pattern(ctx, characters, first)?,
+        "matchAll" => regex_methods::match_all(ctx, characters, first)?,
+        "replace" | "replaceAll" => regex_methods::replace(ctx, characters, first, second, name == "replaceAll")?,
+        _ => return Ok(None),
+    };
+    Ok(Some(result))
+}

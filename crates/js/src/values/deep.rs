@@ -1,0 +1,180 @@
+//! Deep comparison and copies, as in lodash.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::sync::Arc;
+
+use agencysh_runtime::DataHandle;
+use rhai::Dynamic;
+
+use crate::collections::entries::Entries;
+use crate::objects::object::{Accessor, Content, JsObject, Kind, Properties};
+use crate::values::convert::to_js;
+use crate::values::equality::same_value_zero;
+
+type Pending = Vec<(Dynamic, Dynamic)>;
+
+/// `_.isEqual(a, b)`: compares contents at any depth.
+pub(crate) fn is_equal(a: &Dynamic, b: &Dynamic) -> bool {
+    let mut pending = vec![(to_js(a.clone()), to_js(b.clone()))];
+    // Pairs of objects that contain each other are compared once.
+    let mut compared = HashSet::new();
+
+    while let Some((a, b)) = pending.pop() {
+        if same_value_zero(&a, &b) {
+            continue;
+        }
+        let (Some(a), Some(b)) = (JsObject::of(&a), JsObject::of(&b)) else {
+            return false;
+        };
+        if compared.insert((a.id(), b.id())) && !has_equal_shape(&a, &b, &mut pending) {
+            return false;
+        }
+    }
+
+    true
+}
+
+/// Compares two objects shallowly, and adds the pairs of values inside them to `pending`.
+fn has_equal_shape(a: &JsObject, b: &JsObject, pending: &mut Pending) -> bool {
+    let (mut a, mut b) = (a.content(), b.content());
+    if a.prototype != b.prototype {
+        return false;
+    }
+
+    let has_equal_kind = match (a.kind, b.kind) {
+        (Kind::Array(a), Kind::Array(b)) => {
+            let has_equal_length = a.len() == b.len();
+            pending.extend(a.into_iter().zip(b));
+            // Other properties, such as the index of a match, do not count.
+            return has_equal_length;
+        }
+        (Kind::Set(a), Kind::Set(b)) | (Kind::Map(a), Kind::Map(b)) => has_equal_entries(&a, &b, pending),
+        (Kind::Buffer(a), Kind::Buffer(b)) => a == b,
+        (Kind::Date(a), Kind::Date(b)) => a == b || a.is_nan() && b.is_nan(),
+        (Kind::RegExp(a), Kind::RegExp(b)) => a.to_string() == b.to_string(),
+        (Kind::Function(a), Kind::Function(b)) => Arc::ptr_eq(&a, &b),
+        (Kind::Plain, Kind::Plain) => true,
+        (Kind::Error, Kind::Error) => {
+            // Ignore the stack trace when comparing errors.
+            a.properties.remove("stack");
+            b.properties.remove("stack");
+            true
+        }
+        _ => false,
+    };
+    has_equal_kind && has_equal_keys(&a.properties, &b.properties, pending)
+}
+
+fn has_equal_keys(a: &Properties, b: &Properties, pending: &mut Pending) -> bool {
+    if a.len() != b.len() {
+        return false;
+    }
+
+    for (key, value) in a.iter() {
+        let Some(counterpart) = b.get(key) else { return false };
+        pending.push((getter_or_value(value), getter_or_value(counterpart)));
+    }
+    true
+}
+
+/// Accessors are compared by their getters, which are not called.
+pub(crate) fn getter_or_value(property: &Dynamic) -> Dynamic {
+    match property.read_lock::<Accessor>() {
+        Some(accessor) => accessor.getter.clone().unwrap_or_default(),
+        None => property.clone(),
+    }
+}
+
+/// Compares the keys of a `Set` or `Map`. Keys that are different objects are compared in insertion order.
+fn has_equal_entries(a: &Entries, b: &Entries, pending: &mut Pending) -> bool {
+    if a.len() != b.len() {
+        return false;
+    }
+
+    let mut unmatched = b.iter().filter(|(key, _)| key.is::<DataHandle>() && !a.contains(key));
+    for (key, value) in a.iter() {
+        if let Some(counterpart) = b.get(key) {
+            pending.push((value.clone(), counterpart));
+            continue;
+        }
+
+        let Some((other_key, other_value)) = unmatched.next().filter(|_| key.is::<DataHandle>()) else {
+            return false;
+        };
+        pending.push((key.clone(), other_key.clone()));
+        pending.push((value.clone(), other_value.clone()));
+    }
+    true
+}
+
+/// `_.clone(value)`: a copy that refers to the same objects.
+pub(crate) fn clone(value: &Dynamic) -> Dynamic {
+    let value = to_js(value.clone());
+    match JsObject::of(&value).filter(|object| object.function().is_none()) {
+        Some(object) => JsObject::with_content(copied_content(&object)).into(),
+        None => value,
+    }
+}
+
+/// Returns a shallow copy of the content of an object. It is writable, and has no private members.
+fn copied_content(original: &JsObject) -> Content {
+    Content {
+        read_only: BTreeSet::new(),
+        is_frozen: false,
+        private: None,
+        owner: None,
+        ..original.content()
+    }
+}
+
+/// The state of a deep copy: the copies by the id of their original, and the copies that are still to be filled.
+#[derive(Default)]
+struct Copies {
+    by_id: HashMap<usize, Dynamic>,
+    pending: Vec<(JsObject, JsObject)>,
+}
+
+impl Copies {
+    /// Returns the copy of a value. The copy of an object is filled in later.
+    fn copy_of(&mut self, value: &Dynamic) -> Dynamic {
+        let Some(source) = JsObject::of(value).filter(|object| object.function().is_none()) else {
+            return value.clone();
+        };
+        let copy = self.by_id.entry(source.id()).or_insert_with(|| {
+            let copy = JsObject::new(Kind::Plain);
+            self.pending.push((source, copy.clone()));
+            copy.into()
+        });
+        copy.clone()
+    }
+}
+
+/// `_.cloneDeep(value)`: a copy that refers to no object of the original, except functions.
+pub(crate) fn clone_deep(value: &Dynamic) -> Dynamic {
+    let mut copies = Copies::default();
+    let copy = copies.copy_of(&to_js(value.clone()));
+
+    while let Some((source, target)) = copies.pending.pop() {
+        let mut content = copied_content(&source);
+        for value in content.properties.values_mut() {
+            *value = copies.copy_of(value);
+        }
+        match &mut content.kind {
+            Kind::Array(elements) => {
+                for element in elements {
+                    *element = copies.copy_of(element);
+                }
+            }
+            Kind::Set(entries) | Kind::Map(entries) => {
+                *entries = entries
+                    .iter()
+                    .map(|(key, value)| (copies.copy_of(key), copies.copy_of(value)))
+                    .collect();
+            }
+            _ => {}
+        }
+        target.with(|target| *target = content);
+    }
+
+    copy
+}

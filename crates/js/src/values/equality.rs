@@ -1,0 +1,95 @@
+//! Comparisons of two values.
+
+use std::cmp::Ordering;
+
+use agencysh_runtime::{DataHandle, handle};
+use rhai::{Dynamic, FnPtr, ImmutableString};
+
+use crate::values::coercion::{as_number, is_primitive, to_number, to_primitive, type_of};
+use crate::values::null::is_nil;
+use crate::{Call, Result};
+
+/// Strict equality, `a === b`: objects are equal only to themselves.
+pub(crate) fn is_strictly_equal(a: &Dynamic, b: &Dynamic) -> bool {
+    if let (Some(a), Some(b)) = (as_number(a), as_number(b)) {
+        return a == b;
+    }
+    if let (Some(a), Some(b)) = (a.read_lock::<ImmutableString>(), b.read_lock::<ImmutableString>()) {
+        return *a == *b;
+    }
+    if let (Some(a), Some(b)) = (a.read_lock::<DataHandle>(), b.read_lock::<DataHandle>()) {
+        return *a == *b;
+    }
+    if let (Some(a), Some(b)) = (a.read_lock::<FnPtr>(), b.read_lock::<FnPtr>()) {
+        let mut arguments = a.iter_curry().zip(b.iter_curry());
+        return function_key(&a) == function_key(&b)
+            && a.curry().len() == b.curry().len()
+            && (a.is_anonymous() || arguments.all(|(a, b)| is_strictly_equal(a, b)));
+    }
+
+    match (a.as_bool(), b.as_bool()) {
+        (Ok(a), Ok(b)) => a == b,
+        _ if is_text(a) && is_text(b) => a.to_string() == b.to_string(),
+        // A handle, such as a server, stands for its id or name.
+        _ if let Some(key) = handle::key(a) => is_strictly_equal(&key, b),
+        _ if let Some(key) = handle::key(b) => is_strictly_equal(a, &key),
+        _ => a.is_unit() && b.is_unit(),
+    }
+}
+
+fn is_text(value: &Dynamic) -> bool {
+    value.is_string() || value.is_char()
+}
+
+/// SameValueZero, the equality of `includes`, `Set` and `Map`: like strict equality, but NaN is equal to itself.
+pub(crate) fn same_value_zero(a: &Dynamic, b: &Dynamic) -> bool {
+    is_strictly_equal(a, b) || is_nan(a) && is_nan(b)
+}
+
+pub(crate) fn is_nan(value: &Dynamic) -> bool {
+    value.as_float().is_ok_and(f64::is_nan)
+}
+
+/// Returns what tells a function pointer from all others, as long as it exists. Each evaluation of a closure has a
+/// name at an address of its own, while all pointers to a `fn` are the same function.
+pub(crate) fn function_key(function: &FnPtr) -> (&str, usize) {
+    let name = function.fn_name();
+    (
+        name,
+        if function.is_anonymous() {
+            name.as_ptr().addr()
+        } else {
+            0
+        },
+    )
+}
+
+/// Loose equality, `a == b`, which converts values of different types.
+pub(crate) fn is_loosely_equal(ctx: &Call, a: &Dynamic, b: &Dynamic) -> Result<bool> {
+    if is_nil(a) || is_nil(b) {
+        return Ok(is_nil(a) && is_nil(b));
+    }
+    if type_of(a) == type_of(b) {
+        return Ok(is_strictly_equal(a, b));
+    }
+
+    match (is_primitive(a), is_primitive(b)) {
+        (false, false) => Ok(false),
+        (false, true) => is_loosely_equal(ctx, &to_primitive(ctx, a)?, b),
+        (true, false) => is_loosely_equal(ctx, a, &to_primitive(ctx, b)?),
+        (true, true) => Ok(to_number(ctx, a)? == to_number(ctx, b)?),
+    }
+}
+
+/// The order of two values for `<` and `>`; `None` if one is NaN.
+pub(crate) fn compare(ctx: &Call, a: &Dynamic, b: &Dynamic) -> Result<Option<Ordering>> {
+    if let (Some(a), Some(b)) = (as_number(a), as_number(b)) {
+        return Ok(a.partial_cmp(&b));
+    }
+
+    let (a, b) = (to_primitive(ctx, a)?, to_primitive(ctx, b)?);
+    if let (Some(a), Some(b)) = (a.read_lock::<ImmutableString>(), b.read_lock::<ImmutableString>()) {
+        return Ok(Some(a.as_str().cmp(b.as_str())));
+    }
+    Ok(to_number(ctx, &a)?.partial_cmp(&to_number(ctx, &b)?))
+}
