@@ -1,4 +1,4 @@
-//! Tests of the catalog and the examples against the declared commands; `tests/cli/help.rs` has those of the output.
+//! Tests of the catalog and the examples against the declared commands; `tests/cli/docs/help.rs` has those of the output.
 
 use std::ffi::OsString;
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Creates the certificates in this directory, and records in table.tsv whether curl accepts them.
-# Needs curl, and OpenSSL before 3.2, which still writes version 1. tests/cli/trust.rs reads the results.
+# Needs curl, and OpenSSL before 3.2, which still writes version 1. tests/cli/connections/trust.rs reads the results.
 set -euo pipefail
 cd "$(dirname "$0")"
 work=$(mktemp -d)

@@ -37,31 +37,31 @@ fn run(page: &str, steps: &[(&str, &str)], replacements: &[(&str, &str)]) {
 #[test]
 #[ignore = "run by .ci/run: replays a page"]
 fn testing() {
-    run(include_str!("../../docs/guides/testing.md"), &[], &[]);
+    run(include_str!("../../../docs/guides/testing.md"), &[], &[]);
 }
 
 #[test]
 #[ignore = "run by .ci/run: replays a page"]
 fn chaos() {
-    run(include_str!("../../docs/guides/chaos.md"), &[], &[]);
+    run(include_str!("../../../docs/guides/chaos.md"), &[], &[]);
 }
 
 #[test]
 #[ignore = "run by .ci/run: replays a page"]
 fn documents() {
-    run(include_str!("../../docs/guides/documents.md"), &[], &[]);
+    run(include_str!("../../../docs/guides/documents.md"), &[], &[]);
 }
 
 #[test]
 #[ignore = "run by .ci/run: replays a page"]
 fn replace_arangosh() {
-    run(include_str!("../../docs/guides/replace_arangosh.md"), &[], &[]);
+    run(include_str!("../../../docs/guides/replace_arangosh.md"), &[], &[]);
 }
 
 #[test]
 #[ignore = "run by .ci/run: replays a page"]
 fn restrictions() {
-    run(include_str!("../../docs/guides/restrictions.md"), &[], &[]);
+    run(include_str!("../../../docs/guides/restrictions.md"), &[], &[]);
 }
 
 #[test]
@@ -75,7 +75,7 @@ echo 'jsunity.run(Suite); return jsunity.done();' >> suites/one.js
 printf '[cluster]\nagents = 1\n' > suites/agencysh.toml
 "#;
     run(
-        include_str!("../../docs/guides/porting.md"),
+        include_str!("../../../docs/guides/porting.md"),
         &[("# Porting", suite)],
         &[("run FILE.js", "run suites/one.js"), (" DIR ", " suites ")],
     );
@@ -86,7 +86,7 @@ printf '[cluster]\nagents = 1\n' > suites/agencysh.toml
 fn editors() {
     let scripts = "mkdir scripts; echo 'let x=1;' | tee old.rhai > scripts/one.rhai";
     run(
-        include_str!("../../docs/guides/editors.md"),
+        include_str!("../../../docs/guides/editors.md"),
         &[("# Editors", scripts)],
         &[("\ncargo xtask vscode\n", "\n# needs Node.js and Visual Studio Code\n")],
     );
@@ -102,7 +102,7 @@ agencysh run --simulated=1,2,1 --seed 1 lock.rhai
 "#;
     let change = "agencysh set Target/Note changed";
     run(
-        include_str!("../../docs/guides/dumps.md"),
+        include_str!("../../../docs/guides/dumps.md"),
         &[
             ("# Dumps", CLUSTER),
             ("If you cannot reach", "echo secret > password.txt"),
@@ -130,7 +130,7 @@ cp after.zip dump.zip
 ";
 
     // These commands serve until Ctrl-C, so they go to the background once they have printed their address.
-    let page = include_str!("../../docs/guides/inspect.md");
+    let page = include_str!("../../../docs/guides/inspect.md");
     let (_, rest) = page.split_once("```sh\n").unwrap();
     let (block, _) = rest.split_once("```").unwrap();
     let commands = block.lines().map(|line| line.split(" # ").next().unwrap());
@@ -183,7 +183,7 @@ agencysh eval 'cluster::current().wait_until_healthy()'
 "#;
 
     run(
-        include_str!("../../docs/guides/maintenance.md"),
+        include_str!("../../../docs/guides/maintenance.md"),
         &[
             ("# Maintenance", cluster),
             ("## Restart a server", shop),
@@ -224,7 +224,7 @@ agencysh eval --topology tls.json 'cluster::current().servers("agent")[0].url' >
 cp d/ca.pem ca.pem
 "#;
     run(
-        include_str!("../../docs/guides/connecting.md"),
+        include_str!("../../../docs/guides/connecting.md"),
         &[
             ("# Connecting", CLUSTER),
             ("# Connecting", script),
@@ -251,7 +251,7 @@ cp d/ca.pem ca.pem
 fn clusters() {
     let endpoint = r#"$(agencysh eval --topology t.json 'cluster::current().servers("agent")[0].endpoint')"#;
     run(
-        include_str!("../../docs/guides/clusters.md"),
+        include_str!("../../../docs/guides/clusters.md"),
         &[],
         &[
             ("ssl://127.0.0.1:35087", endpoint),
@@ -269,5 +269,5 @@ fn clusters() {
 #[test]
 #[ignore = "run by .ci/run: replays a page"]
 fn compatibility() {
-    run(include_str!("../../docs/reference/compatibility.md"), &[], &[]);
+    run(include_str!("../../../docs/reference/compatibility.md"), &[], &[]);
 }

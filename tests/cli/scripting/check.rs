@@ -195,7 +195,7 @@ fn kinds(stderr: &str) -> Vec<&str> {
     titles.filter_map(|title| title.split(']').next()).collect()
 }
 
-const PAGE: &str = include_str!("../../docs/reference/check.md");
+const PAGE: &str = include_str!("../../../docs/reference/check.md");
 
 #[test]
 fn the_errors_of_the_page_are_reported() {

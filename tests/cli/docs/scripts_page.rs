@@ -2,7 +2,7 @@
 
 use crate::support::{Folder, agencysh, agencysh_in, assert_prints};
 
-const SCRIPTS: &str = include_str!("../../docs/explanation/scripts.md");
+const SCRIPTS: &str = include_str!("../../../docs/explanation/scripts.md");
 
 /// The code blocks of a page in this language.
 fn blocks(page: &'static str, language: &str) -> Vec<&'static str> {
@@ -32,7 +32,7 @@ fn the_error_looks_as_shown() {
 #[ignore = "run by .ci/run: replays a page"]
 fn the_guide_to_logs_and_jobs_runs() {
     let folder = Folder::new();
-    let page = include_str!("../../docs/guides/logs_and_jobs.md");
+    let page = include_str!("../../../docs/guides/logs_and_jobs.md");
     let mut blocks = blocks(page, "rhai");
     let authentication = folder.file("authentication.rhai", blocks.pop().unwrap());
     let script = folder.file("logs.rhai", blocks.concat());

@@ -6,9 +6,9 @@ use std::time::{Duration, Instant};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
-use super::files::file_names;
-use super::support::{AGENT, Folder, assert_contains, is_running, pid_of, test, with_enough_time};
-use super::wait::{wait_for, wait_until};
+use crate::files::file_names;
+use crate::support::{AGENT, Folder, assert_contains, is_running, pid_of, test, with_enough_time};
+use crate::wait::{wait_for, wait_until};
 
 #[test]
 fn tests_stopped_by_the_deadline_are_reported_without_tear_down() {

@@ -5,8 +5,8 @@ use std::process::Command;
 
 use nix::sys::signal::{Signal, kill};
 
-use super::support::{Background, Folder, agencysh, assert_exit, pid_of};
-use super::wait::wait_for;
+use crate::support::{Background, Folder, agencysh, assert_exit, pid_of};
+use crate::wait::wait_for;
 
 /// The program with `--watch`, in a folder with its output in the files `stdout` and `stderr`.
 struct Watch<'a> {

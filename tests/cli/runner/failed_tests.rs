@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::support::{AGENT, Folder, agencysh_in, test};
+use crate::support::{AGENT, Folder, agencysh_in, test};
 
 const CLUSTER: &str = "fn cluster() { #{ agents: 1, dbservers: 3, coordinators: 1 } }\n";
 

@@ -6,20 +6,24 @@ use crate::walkthrough::run_page;
 #[test]
 #[ignore = "run by .ci/run: replays a page"]
 fn first_test_works_as_shown() {
-    run_page(include_str!("../../docs/tutorials/first_test.md"), &Folder::new(), &[]);
+    run_page(
+        include_str!("../../../docs/tutorials/first_test.md"),
+        &Folder::new(),
+        &[],
+    );
 }
 
 #[test]
 #[ignore = "run by .ci/run: replays a page"]
 fn port_a_suite_works_as_shown() {
-    let page = include_str!("../../docs/tutorials/port_a_suite.md");
+    let page = include_str!("../../../docs/tutorials/port_a_suite.md");
     run_page(page, &Folder::new(), &[]);
 }
 
 #[test]
 #[ignore = "run by .ci/run: replays a page"]
 fn find_an_outage_works_as_shown() {
-    let page = include_str!("../../docs/tutorials/find_an_outage.md");
+    let page = include_str!("../../../docs/tutorials/find_an_outage.md");
     run_page(page, &Folder::new(), &[]);
 }
 

@@ -4,7 +4,7 @@ use crate::repl::Repl;
 use crate::support::{Folder, agencysh, assert_contains};
 use crate::walkthrough::run_page;
 
-const README: &str = include_str!("../../README.md");
+const README: &str = include_str!("../../../README.md");
 
 #[test]
 fn commands_work_in_their_order() {

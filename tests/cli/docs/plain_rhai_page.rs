@@ -5,9 +5,9 @@ use std::sync::{Arc, Mutex};
 use rhai::module_resolvers::FileModuleResolver;
 use rhai::{Engine, EvalAltResult};
 
-use super::support::{Folder, agencysh_in};
+use crate::support::{Folder, agencysh_in};
 
-const PAGE: &str = include_str!("../../docs/explanation/plain_rhai.md");
+const PAGE: &str = include_str!("../../../docs/explanation/plain_rhai.md");
 
 /// The lines that a script has printed, and its error.
 struct Outcome {

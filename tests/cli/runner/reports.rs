@@ -5,8 +5,8 @@ use std::process::{Command, Stdio};
 
 use nix::sys::signal::{Signal, kill};
 
-use super::support::{AGENT, Folder, agencysh, assert_contains, embedded, pid_of, test, with_enough_time};
-use super::wait::wait_until;
+use crate::support::{AGENT, Folder, agencysh, assert_contains, embedded, pid_of, test, with_enough_time};
+use crate::wait::wait_until;
 
 fn lines<'a>(text: &'a str, beginning: &str) -> Vec<&'a str> {
     text.lines().filter(|line| line.starts_with(beginning)).collect()

@@ -4,7 +4,7 @@ use agencysh_natives::arangosh_names;
 use agencysh_natives::reference::{find, reference};
 
 use crate::repl::Repl;
-use crate::repl_arangosh::check;
+use crate::repl::arangosh::check;
 use crate::support::{Folder, agencysh, assert_contains, assert_exit, assert_prints};
 
 /// Checks a part of the page of each name. One session shows them all, as each process would build the reference again.

@@ -1,5 +1,10 @@
 //! The REPL in a pseudo-terminal.
 
+pub(crate) mod arangosh;
+mod commands;
+mod debugging;
+mod editing;
+
 use std::process::Command;
 
 use crate::support::Folder;

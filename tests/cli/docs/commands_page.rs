@@ -6,7 +6,7 @@ use crate::walkthrough::run_page;
 
 /// The page in two parts: the first steps, which need a running cluster, and the incidents, which read dumps.
 fn runbooks() -> (&'static str, &'static str) {
-    let page = include_str!("../../docs/guides/runbooks.md");
+    let page = include_str!("../../../docs/guides/runbooks.md");
     page.split_once("## The only copy is lost").unwrap()
 }
 

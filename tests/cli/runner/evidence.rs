@@ -1,6 +1,6 @@
 //! No test passes because a key is missing or a value is of another type, or because an error was caught.
 
-use super::support::{AGENT, Folder, agencysh_in, assert_contains, test};
+use crate::support::{AGENT, Folder, agencysh_in, assert_contains, test};
 
 const VALUES: &str = r#"let health = #{ Status: "FAILED", term: "7" }; let all = [health]; let none = health?.none;"#;
 

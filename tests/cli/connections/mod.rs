@@ -1,0 +1,6 @@
+//! How the program reaches servers, and which ones it trusts.
+
+mod access;
+mod networks;
+mod tls;
+mod trust;

@@ -1,0 +1,10 @@
+//! JavaScript files: running, testing and porting them.
+
+mod files;
+mod limits;
+mod loading;
+mod natives;
+mod port;
+mod port_cases;
+mod suites;
+mod unit_tests;

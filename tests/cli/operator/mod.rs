@@ -1,0 +1,12 @@
+//! The commands that inspect and change a cluster.
+
+mod dump;
+mod events;
+mod foreign_data;
+mod inspect;
+mod maintenance;
+mod observation;
+mod recordings;
+mod replay;
+mod script_commands;
+mod ui;

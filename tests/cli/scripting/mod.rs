@@ -1,0 +1,14 @@
+//! The commands that run, check and format Rhai scripts.
+
+mod check;
+#[cfg(target_os = "linux")]
+mod endings;
+mod errors;
+mod fmt;
+mod init;
+mod lsp;
+mod mistakes;
+mod processes;
+mod run;
+mod simulation;
+mod watch;
