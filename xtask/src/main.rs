@@ -83,7 +83,7 @@ enum Task {
     ///
     /// Needs mdBook 0.5.
     Book,
-    /// Measure the program, and print the table of docs/explanation/performance.md
+    /// Measure the program, and print the figures for docs/explanation/performance.md
     ///
     /// Takes about six minutes after the build. The peers are arangosh, Python, curl and etcd, as far as they are
     /// installed.

@@ -1,4 +1,4 @@
-//! `cargo xtask bench`: compares agencysh with other programs, and prints the table of
+//! `cargo xtask bench`: compares agencysh with other programs, and prints a table with the figures for
 //! `docs/explanation/performance.md`.
 //!
 //! Start with [`BENCHMARKS`]. Each one returns rows of the table; the scripts that they run are in `xtask/benches/`.
