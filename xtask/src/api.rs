@@ -1,9 +1,10 @@
 //! `cargo xtask api`: builds the documentation, and compares the public signatures in it with a snapshot.
 
 use std::fmt::Write;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Result, ensure};
-use xshell::cmd;
+use xshell::{Shell, cmd};
 
 use crate::workspace;
 
@@ -14,6 +15,14 @@ const ITEM_KINDS: [&str; 6] = ["constant", "enum", "fn", "struct", "trait", "typ
 
 pub(crate) fn run() -> Result<()> {
     let sh = workspace::shell()?;
+    let folder = build_documentation(&sh)?;
+    check_no_hidden_items(&sh)?;
+    let api = public_api(&sh, &folder)?;
+    compare_with_snapshot(&sh, &api)
+}
+
+/// Runs rustdoc, and returns the directory with the pages of the library.
+fn build_documentation(sh: &Shell) -> Result<PathBuf> {
     let document = cmd!(sh, "cargo doc --locked --no-deps").env("RUSTDOCFLAGS", "-D warnings");
     document.run()?;
 
@@ -22,8 +31,11 @@ pub(crate) fn run() -> Result<()> {
     let folder = workspace::target_dir().join("doc/agencysh");
     sh.remove_path(&folder)?;
     document.run()?;
+    Ok(folder)
+}
 
-    // The documentation would not show such a member. The macros only hide what they generate.
+/// A hidden item would be public, but missing from the snapshot. The macros only hide what they generate.
+fn check_no_hidden_items(sh: &Shell) -> Result<()> {
     let search = cmd!(
         sh,
         "git grep -l -F '#[doc(hidden)]' -- src/*.rs crates/*.rs :!crates/macros"
@@ -33,7 +45,10 @@ pub(crate) fn run() -> Result<()> {
         hiding.is_empty(),
         "make hidden items private, or move them to `unstable`:\n{hiding}"
     );
+    Ok(())
+}
 
+fn public_api(sh: &Shell, folder: &Path) -> Result<String> {
     let mut pages = sh.read_dir(folder)?;
     pages.sort();
     let mut api = String::new();
@@ -44,7 +59,10 @@ pub(crate) fn run() -> Result<()> {
         }
     }
 
-    let api = format!("{}\n", api.trim_end());
+    Ok(format!("{}\n", api.trim_end()))
+}
+
+fn compare_with_snapshot(sh: &Shell, api: &str) -> Result<()> {
     if std::env::var("SNAPSHOTS").is_ok_and(|mode| mode == "overwrite") {
         return Ok(sh.write_file(SNAPSHOT, api)?);
     }
@@ -62,11 +80,15 @@ fn signatures(page: &str) -> Result<Vec<String>> {
     let own = own.split("id=\"synthetic-implementations\"").next().unwrap_or(own);
     let (members, traits) = own.split_once("id=\"trait-implementations\"").unwrap_or((own, ""));
 
-    let mut lines = Vec::new();
-    let declaration = between(members, "<pre class=\"rust item-decl\">", "</pre>");
+    let mut declarations: Vec<&str> = between(members, "<pre class=\"rust item-decl\">", "</pre>").collect();
+    // The declaration of a trait already lists its methods.
     let is_trait = members.contains("<code>pub trait ");
-    let methods = between(members, "<h4 class=\"code-header\">", "</h4>").filter(|_| !is_trait);
-    for html in declaration.chain(methods) {
+    if !is_trait {
+        declarations.extend(between(members, "<h4 class=\"code-header\">", "</h4>"));
+    }
+
+    let mut lines: Vec<String> = Vec::new();
+    for html in declarations {
         ensure!(
             !names_internal_type(html),
             "a public signature has an internal type: {}",
@@ -81,10 +103,9 @@ fn signatures(page: &str) -> Result<Vec<String>> {
 
     // The order of the members, and this marker of derived comparisons, depend on the version of rustdoc.
     lines.retain(|line| !line.contains("StructuralPartialEq"));
-    lines
-        .get_mut(1..)
-        .unwrap_or_default()
-        .sort_by(|a, b| (a.starts_with("impl"), a).cmp(&(b.starts_with("impl"), b)));
+    if let Some((_declaration, members)) = lines.split_first_mut() {
+        members.sort_by_key(|line| (line.starts_with("impl"), line.clone()));
+    }
     Ok(lines)
 }
 
@@ -101,26 +122,24 @@ fn between<'a>(html: &'a str, start: &'a str, end: &'a str) -> impl Iterator<Ite
 /// Returns the text of some HTML on one line, so that the way in which rustdoc wraps it does not matter.
 fn text_of(html: &str) -> String {
     // A long declaration has a label to unfold it.
-    let labels: Vec<&str> = between(html, "<summary", "</summary>").collect();
-    let html = labels
-        .iter()
-        .fold(html.to_owned(), |html, label| html.replace(label, ">"));
+    let mut without_labels = html.to_owned();
+    for label in between(html, "<summary", "</summary>") {
+        without_labels = without_labels.replace(label, ">");
+    }
 
-    let html = html.replace("<div", " <div");
+    let html = without_labels.replace("<div", " <div");
     let text: String = html
         .split('<')
         .map(|part| part.split_once('>').map_or(part, |(_, text)| text))
         .collect();
-    let line = Vec::from_iter(text.split_whitespace()).join(" ");
-    let replacements = [
-        ("( ", "("),
-        (", )", ")"),
-        ("&lt;", "<"),
-        ("&gt;", ">"),
-        ("&#39;", "'"),
-        ("&amp;", "&"),
-    ];
-    replacements
-        .iter()
-        .fold(line, |line, (from, to)| line.replace(from, to))
+
+    let words: Vec<&str> = text.split_whitespace().collect();
+    words
+        .join(" ")
+        .replace("( ", "(")
+        .replace(", )", ")")
+        .replace("&lt;", "<")
+        .replace("&gt;", ">")
+        .replace("&#39;", "'")
+        .replace("&amp;", "&")
 }

@@ -74,11 +74,12 @@ pub(crate) fn run(options: &Options) -> Result<()> {
     ];
 
     // A failure does not keep the other checks from running.
-    let failures: Vec<String> = checks
-        .iter()
-        .filter_map(|check| check.run().err())
-        .map(|error| error.to_string())
-        .collect();
+    let mut failures = Vec::new();
+    for check in &checks {
+        if let Err(error) = check.run() {
+            failures.push(error.to_string());
+        }
+    }
     ensure!(failures.is_empty(), "{}", failures.join("\n"));
     Ok(())
 }

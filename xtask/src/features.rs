@@ -5,7 +5,8 @@ use xshell::cmd;
 
 use crate::workspace;
 
-/// Each feature is off in one of these, and on without those that include it in another. The default has all.
+/// Each feature is disabled in one combination. In another, it is enabled without the features that imply it.
+/// The default build covers all features together.
 const COMBINATIONS: [&str; 4] = ["", "emulator,doctor,lint", "testing", "emulator,javascript"];
 
 pub(crate) fn run() -> Result<()> {

@@ -67,7 +67,8 @@ fn is_single_link(line: &str) -> bool {
     let target = match line.strip_prefix('[').and_then(|link| link.split_once(']')) {
         // `[text](target)` or `[label]: target`
         Some((_, rest)) => rest.strip_prefix('(').or_else(|| rest.strip_prefix(": ")),
-        None => line.contains("://").then_some(line),
+        None if line.contains("://") => Some(line),
+        None => None,
     };
     target.is_some_and(|target| !target.contains(' '))
 }

@@ -146,7 +146,11 @@ impl Peer {
 
     /// The program, if it is installed.
     fn installed(&self) -> Option<&Path> {
-        self.version.is_some().then_some(&self.program)
+        if self.version.is_some() {
+            Some(self.program.as_path())
+        } else {
+            None
+        }
     }
 }
 

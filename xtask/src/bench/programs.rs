@@ -269,7 +269,8 @@ fn compare_with_python(bench: &Bench, task: &str, name: &str, arguments: &[&str]
 
 fn check_same_output(own: &Cmd, peer: Option<&Cmd>) -> Result<()> {
     let Some(peer) = peer else { return Ok(()) };
-    let (actual, expected) = (own.read()?, peer.read()?);
+    let actual = own.read()?;
+    let expected = peer.read()?;
     ensure!(actual == expected, "`{own}` prints '{actual}' instead of '{expected}'");
     Ok(())
 }

@@ -23,6 +23,12 @@ pub(super) enum Operation<'a> {
     Write { value: &'a str },
 }
 
+pub(super) struct MemberStatus {
+    id: String,
+    /// The leader according to this member.
+    leader_id: String,
+}
+
 /// A replicated key-value store. Its members are identified by their index in `addresses`.
 pub(super) trait Store: Sync {
     fn addresses(&self) -> &[SocketAddr];
@@ -30,8 +36,8 @@ pub(super) trait Store: Sync {
     /// Path and body of the POST request for an operation on a key.
     fn request(&self, operation: Operation, key: &str) -> (&'static str, String);
 
-    /// The id of a member, and the id of the leader that it knows; `None` if it does not respond.
-    fn status(&self, member: usize) -> Option<(String, String)>;
+    /// Returns `None` if the member does not respond.
+    fn status(&self, member: usize) -> Option<MemberStatus>;
 
     /// Sends SIGKILL.
     fn kill(&mut self, member: usize) -> Result<()>;
@@ -57,10 +63,10 @@ pub(super) trait Store: Sync {
     }
 }
 
-fn agreed_leader(statuses: &[(String, String)]) -> Option<usize> {
+fn agreed_leader(statuses: &[MemberStatus]) -> Option<usize> {
     statuses
         .iter()
-        .position(|(id, _)| statuses.iter().all(|(_, leader)| leader == id))
+        .position(|candidate| statuses.iter().all(|status| status.leader_id == candidate.id))
 }
 
 /// The agents of `agencysh cluster up`.
@@ -101,12 +107,12 @@ impl Store for Agency {
         }
     }
 
-    fn status(&self, member: usize) -> Option<(String, String)> {
+    fn status(&self, member: usize) -> Option<MemberStatus> {
         let config = http::json(self.addresses[member], "GET", "/_api/agency/config", "").ok()?;
-        Some((
-            config["configuration"]["id"].as_str()?.to_owned(),
-            config["leaderId"].as_str()?.to_owned(),
-        ))
+        Some(MemberStatus {
+            id: config["configuration"]["id"].as_str()?.to_owned(),
+            leader_id: config["leaderId"].as_str()?.to_owned(),
+        })
     }
 
     fn kill(&mut self, member: usize) -> Result<()> {
@@ -118,7 +124,8 @@ impl Store for Agency {
 
     fn restart(&mut self, member: usize) -> Result<()> {
         let name = &self.cluster.topology()?.agents[member].name;
-        let (program, topology) = (&self.program, &self.cluster.topology_file);
+        let program = &self.program;
+        let topology = &self.cluster.topology_file;
         let sh = Shell::new()?;
         let restart = cmd!(sh, "{program} --topology {topology} cluster restart {name}");
 
@@ -202,12 +209,12 @@ impl Store for Etcd {
         }
     }
 
-    fn status(&self, member: usize) -> Option<(String, String)> {
+    fn status(&self, member: usize) -> Option<MemberStatus> {
         let status = http::json(self.addresses[member], "POST", "/v3/maintenance/status", "{}").ok()?;
-        Some((
-            status["header"]["member_id"].as_str()?.to_owned(),
-            status["leader"].as_str()?.to_owned(),
-        ))
+        Some(MemberStatus {
+            id: status["header"]["member_id"].as_str()?.to_owned(),
+            leader_id: status["leader"].as_str()?.to_owned(),
+        })
     }
 
     fn kill(&mut self, member: usize) -> Result<()> {

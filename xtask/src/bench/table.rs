@@ -6,6 +6,9 @@ use anyhow::Result;
 
 pub(super) const HEADER: &str = "| Task | agencysh | Compared with | Result | agencysh is |\n|---|--:|---|--:|---|";
 
+/// Results that differ by a smaller factor are reported as equal.
+const MIN_SIGNIFICANT_FACTOR: f64 = 1.05;
+
 #[derive(Clone, Copy)]
 pub(super) enum Unit {
     Seconds,
@@ -52,7 +55,8 @@ impl Row {
         peer_name: &str,
         mut peer: Option<impl FnMut() -> Result<f64>>,
     ) -> Result<Self> {
-        let (mut own_values, mut peer_values) = (Vec::new(), Vec::new());
+        let mut own_values = Vec::new();
+        let mut peer_values = Vec::new();
         for _ in 0..rounds {
             own_values.push(own()?);
             if let Some(peer) = &mut peer {
@@ -62,7 +66,11 @@ impl Row {
 
         let peer = PeerResult {
             name: peer_name.to_owned(),
-            value: peer.map(|_| median(peer_values)),
+            value: if peer.is_some() {
+                Some(median(peer_values))
+            } else {
+                None
+            },
         };
         Ok(Self {
             task: task.to_owned(),
@@ -119,12 +127,15 @@ impl Unit {
         } else {
             (1.0 / speedup, "slower")
         };
-        if factor < 1.05 {
+        if factor < MIN_SIGNIFICANT_FACTOR {
             return "as fast".to_owned();
         }
 
-        let decimals = usize::from(factor < 10.0);
-        format!("{factor:.decimals$} × {word}")
+        if factor < 10.0 {
+            format!("{factor:.1} × {word}")
+        } else {
+            format!("{factor:.0} × {word}")
+        }
     }
 }
 

@@ -10,12 +10,15 @@ use super::{Packager, licenses};
 use crate::workspace::{self, VERSION};
 
 pub(super) fn package(packager: &Packager) -> Result<()> {
-    test(packager, &packager.archive(&stage(packager)?)?)
+    let folder = stage(packager)?;
+    let archive = packager.archive(&folder)?;
+    test(packager, &archive)
 }
 
 /// Builds the C library, and returns a directory with the files of its package.
 fn stage(packager: &Packager) -> Result<PathBuf> {
-    let (sh, profile) = (packager.sh, packager.profile);
+    let sh = packager.sh;
+    let profile = packager.profile;
     let built = workspace::profile_dir(profile);
     let root = packager.staging_folder("agencysh-c");
     let lib = root.join("lib");

@@ -64,7 +64,10 @@ impl Part {
 }
 
 pub(crate) fn run(options: &Options) -> Result<()> {
-    let platform = options.target.map_or_else(Platform::host, Ok)?;
+    let platform = match options.target {
+        Some(target) => target,
+        None => Platform::host()?,
+    };
     let parts = select_parts(&options.parts, &platform)?;
 
     let sh = workspace::shell()?;
@@ -118,7 +121,7 @@ fn source_timestamp(sh: &Shell) -> Result<String> {
     timestamp.context("outside a git checkout, set SOURCE_DATE_EPOCH")
 }
 
-/// What the modules of the parts share.
+/// The settings and operations that all parts use.
 struct Packager<'a> {
     sh: &'a Shell,
     platform: Platform,

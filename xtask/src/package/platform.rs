@@ -60,8 +60,10 @@ impl Platform {
 
     /// The emulator that runs programs of a foreign platform. It is static, so it works in an empty root too.
     pub(super) fn qemu(&self) -> Option<PathBuf> {
-        let path = format!("/usr/bin/qemu-{}-static", self.architecture);
-        self.is_foreign().then(|| path.into())
+        if !self.is_foreign() {
+            return None;
+        }
+        Some(PathBuf::from(format!("/usr/bin/qemu-{}-static", self.architecture)))
     }
 }
 

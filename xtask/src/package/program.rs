@@ -34,13 +34,17 @@ const TESTS: [(&str, &str); 2] = [
 
 /// Builds the binary, and returns its path.
 fn build(packager: &Packager) -> Result<PathBuf> {
-    let (sh, platform, profile) = (packager.sh, packager.platform, packager.profile);
+    let sh = packager.sh;
+    let platform = packager.platform;
+    let profile = packager.profile;
     if !platform.is_linux() {
         return workspace::build_program(sh, profile);
     }
 
+    let triple = platform.linux_triple();
+    let compiler = platform.compiler();
+
     // Cargo relinks whenever a flag changes, so this path has to be the same in every run.
-    let (triple, compiler) = (platform.linux_triple(), platform.compiler());
     let objects = sh.create_dir(workspace::target_dir().join("static"))?;
     let object = objects.join(format!("name_services-{triple}.o"));
     cmd!(sh, "{compiler} -O2 -fPIC -c xtask/package/name_services.c -o {object}").run()?;
@@ -88,7 +92,8 @@ fn stage(packager: &Packager, built: &Path, root: &Path) -> Result<()> {
 
 /// The LGPL demands a notice and its own text with each copy of a program that contains the library.
 fn write_glibc_notice(packager: &Packager, documents: &Path) -> Result<()> {
-    let (sh, compiler) = (packager.sh, packager.platform.compiler());
+    let sh = packager.sh;
+    let compiler = packager.platform.compiler();
     let numbers = cmd!(sh, "{compiler} -E -P -include features.h -")
         .stdin("__GLIBC__ __GLIBC_MINOR__")
         .read()?;
@@ -112,7 +117,10 @@ agencysh, on a system that has that version.
 
 /// Packs and tests a binary, which is built first unless one is given.
 pub(super) fn package(packager: &Packager, built: Option<PathBuf>) -> Result<()> {
-    let built = built.map_or_else(|| build(packager), Ok)?;
+    let built = match built {
+        Some(program) => program,
+        None => build(packager)?,
+    };
     let root = packager.staging_folder("agencysh");
     stage(packager, &built, &root)?;
 

@@ -30,8 +30,10 @@ pub(super) fn package(packager: &Packager, python: &Path) -> Result<()> {
 }
 
 fn build(packager: &Packager, tools: &VirtualEnvironment) -> Result<PathBuf> {
-    let (sh, profile) = (packager.sh, packager.profile);
-    let (maturin, folder) = (tools.program("maturin"), packager.work.join("wheels"));
+    let sh = packager.sh;
+    let profile = packager.profile;
+    let maturin = tools.program("maturin");
+    let folder = packager.work.join("wheels");
     let mut build = cmd!(
         sh,
         "{maturin} build --manifest-path bindings/python/Cargo.toml --profile {profile} --out {folder}"
@@ -50,7 +52,8 @@ fn build(packager: &Packager, tools: &VirtualEnvironment) -> Result<PathBuf> {
 
 /// Checks what PyPI demands of a wheel.
 fn check(packager: &Packager, tools: &VirtualEnvironment, wheel: &Path) -> Result<()> {
-    let (sh, python) = (packager.sh, tools.python());
+    let sh = packager.sh;
+    let python = tools.python();
     cmd!(sh, "{python} -m twine check --strict {wheel}").run()?;
     if !packager.platform.is_linux() {
         return Ok(());
@@ -70,7 +73,9 @@ fn check(packager: &Packager, tools: &VirtualEnvironment, wheel: &Path) -> Resul
 fn audited_glibc(report: &str) -> Option<(u32, u32)> {
     let tag = report.split('"').nth(1)?;
     let mut numbers = tag.strip_prefix("manylinux_")?.split('_');
-    Some((numbers.next()?.parse().ok()?, numbers.next()?.parse().ok()?))
+    let major = numbers.next()?.parse().ok()?;
+    let minor = numbers.next()?.parse().ok()?;
+    Some((major, minor))
 }
 
 fn test(packager: &Packager, python: &Path, wheel: &Path) -> Result<()> {

@@ -9,25 +9,60 @@ use xshell::{Shell, cmd};
 
 use super::{Tally, run_logged};
 
-/// The suites that need a real server, each with its options and the number of tests that these select.
-const REAL_SUITES: [(&str, &str, usize); 9] = [
-    ("shell_client", "--test shell-insert-overwrite.js", 41),
-    ("shell_client_aql", "--test aql-operators.js", 58),
-    ("authentication", "--test permission-resolution", 2),
-    ("server_parameters", "--test test-return-queue-time-header-off.js", 1),
-    ("server_permissions", "--test test-hardened-rest-apis.js", 20),
-    ("server_secrets", "", 2),
-    ("replication_aql", "", 12),
-    (
-        "load_balancing",
-        "--cluster true --agencySize 1 --test response-header",
-        5,
-    ),
-    (
-        "restart",
-        "--cluster true --agencySize 1 --test test-restart-coordinator-transactions",
-        1,
-    ),
+/// A suite that needs a real server.
+struct RealSuite {
+    name: &'static str,
+    options: &'static str,
+    /// The number of tests that the options select.
+    tests: usize,
+}
+
+const REAL_SUITES: [RealSuite; 9] = [
+    RealSuite {
+        name: "shell_client",
+        options: "--test shell-insert-overwrite.js",
+        tests: 41,
+    },
+    RealSuite {
+        name: "shell_client_aql",
+        options: "--test aql-operators.js",
+        tests: 58,
+    },
+    RealSuite {
+        name: "authentication",
+        options: "--test permission-resolution",
+        tests: 2,
+    },
+    RealSuite {
+        name: "server_parameters",
+        options: "--test test-return-queue-time-header-off.js",
+        tests: 1,
+    },
+    RealSuite {
+        name: "server_permissions",
+        options: "--test test-hardened-rest-apis.js",
+        tests: 20,
+    },
+    RealSuite {
+        name: "server_secrets",
+        options: "",
+        tests: 2,
+    },
+    RealSuite {
+        name: "replication_aql",
+        options: "",
+        tests: 12,
+    },
+    RealSuite {
+        name: "load_balancing",
+        options: "--cluster true --agencySize 1 --test response-header",
+        tests: 5,
+    },
+    RealSuite {
+        name: "restart",
+        options: "--cluster true --agencySize 1 --test test-restart-coordinator-transactions",
+        tests: 1,
+    },
 ];
 
 /// Shows that a failure reaches the framework's report.
@@ -58,7 +93,7 @@ pub(super) fn run(sh: &Shell, program: &Path, arangod: Option<&Path>, tally: &mu
         );
         return Ok(());
     }
-    for (name, options, tests) in REAL_SUITES {
+    for RealSuite { name, options, tests } in REAL_SUITES {
         tally.check(name, tests, || unittest(sh, name, &format!("{name} {options}"), 0));
     }
     Ok(())
@@ -71,12 +106,9 @@ pub(super) fn install(sh: &Shell, build: &str, program: &Path, arangod: Option<&
     let bin = sh.create_dir(format!("{build}/bin"))?;
     for tool in ["bench", "dump", "export", "import", "restore"] {
         let name = format!("arango{tool}");
-        match arangod
-            .map(|arangod| arangod.with_file_name(&name))
-            .filter(|real| real.is_file())
-        {
-            Some(real) => symlink(real, bin.join(name))?,
-            None => sh.write_file(bin.join(name), "")?,
+        match arangod.map(|arangod| arangod.with_file_name(&name)) {
+            Some(real) if real.is_file() => symlink(real, bin.join(name))?,
+            _ => sh.write_file(bin.join(name), "")?,
         }
     }
 
@@ -108,11 +140,18 @@ fn unittest(sh: &Shell, name: &str, arguments: &str, failures: usize) -> Result<
 
 /// Counts the tests with this status. The report nests them in suites and files, which have a status too.
 fn count_tests(report: &Value, status: bool) -> usize {
-    let members = report.as_object().into_iter().flatten();
-    members
-        .map(|(name, value)| match value["status"].as_bool() {
-            Some(actual) if name.starts_with("test") && !name.contains('/') => usize::from(actual == status),
-            _ => count_tests(value, status),
-        })
-        .sum()
+    let Some(members) = report.as_object() else {
+        return 0;
+    };
+
+    let mut count = 0;
+    for (name, value) in members {
+        let is_test = name.starts_with("test") && !name.contains('/') && value["status"].is_boolean();
+        if !is_test {
+            count += count_tests(value, status);
+        } else if value["status"] == status {
+            count += 1;
+        }
+    }
+    count
 }

@@ -1,5 +1,5 @@
 // Renews the table of ArangoDB's CI jobs: the result with both shells, or else what `agencysh check` finds in the
-// tests. Run it in a checkout. Its argument has the settings of `renew_jobs` in mod.rs.
+// tests. Run it in a checkout. Its argument has the settings of `update_jobs_table` in mod.rs.
 'use strict';
 
 const fs = require('fs');

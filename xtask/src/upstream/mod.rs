@@ -89,7 +89,8 @@ pub(crate) fn run(options: &Options) -> Result<()> {
     enter_copy(&sh, &options.checkout)?;
 
     let filter = options.filter.as_deref();
-    let (mut ported, mut unittest) = (Tally::new(filter), Tally::new(filter));
+    let mut ported = Tally::new(filter);
+    let mut unittest = Tally::new(filter);
     let mut skipped = "";
     for part in parts {
         match part {
@@ -100,15 +101,8 @@ pub(crate) fn run(options: &Options) -> Result<()> {
                 Some(checkout) => maintenance::run(&sh, &program, checkout, &mut ported)?,
                 None => skipped = "; the maintenance tasks were skipped, as they need --maintenance",
             },
-            Part::Members => {
-                let script = workspace::root().join("xtask/src/upstream/members.js");
-                cmd!(
-                    sh,
-                    "{program} --simulated=1,1,1 --javascript.startup-directory js {script}"
-                )
-                .run()?;
-            }
-            Part::Jobs => renew_jobs(&sh, &program, options)?,
+            Part::Members => list_missing_members(&sh, &program)?,
+            Part::Jobs => update_jobs_table(&sh, &program, options)?,
             Part::Framework => framework::run(&sh, &program, options.arangod.as_deref(), &mut unittest)?,
         }
     }
@@ -122,15 +116,26 @@ pub(crate) fn run(options: &Options) -> Result<()> {
         failed.join(", "),
         sh.current_dir().join("logs").display()
     );
+
+    let are_only_reports = parts.iter().all(|part| matches!(part, Part::Members | Part::Jobs));
     ensure!(
-        ported.passed + unittest.passed > 0 || parts.iter().all(|part| matches!(part, Part::Members | Part::Jobs)),
+        ported.passed + unittest.passed > 0 || are_only_reports,
         "no test has passed; check the parts and --filter"
     );
     Ok(())
 }
 
+fn list_missing_members(sh: &Shell, program: &Path) -> Result<()> {
+    let script = workspace::root().join("xtask/src/upstream/members.js");
+    let command = cmd!(
+        sh,
+        "{program} --simulated=1,1,1 --javascript.startup-directory js {script}"
+    );
+    Ok(command.run()?)
+}
+
 /// Runs `jobs.js`, which compares the shells and replaces the last table of the guide.
-fn renew_jobs(sh: &Shell, program: &Path, options: &Options) -> Result<()> {
+fn update_jobs_table(sh: &Shell, program: &Path, options: &Options) -> Result<()> {
     if let Some(arangosh) = &options.arangosh {
         framework::install(sh, "build", program, options.arangod.as_deref())?;
         framework::install(sh, "build-real", arangosh, options.arangod.as_deref())?;
@@ -170,7 +175,10 @@ fn enter_copy(sh: &Shell, checkout: &Path) -> Result<()> {
         workspace::copy_contents(sh, checkout.join(TEST_DATA_SUBMODULE), &copy.join(TEST_DATA_SUBMODULE))?;
     }
     sh.change_dir(&copy);
+    restore_renamed_words(sh)
+}
 
+fn restore_renamed_words(sh: &Shell) -> Result<()> {
     for file in cmd!(sh, "find . -type f ( -name *.js -o -name *.inc )").read()?.lines() {
         // Test data need not be UTF-8.
         let Ok(mut text) = String::from_utf8(sh.read_binary_file(file)?) else {
