@@ -1,4 +1,4 @@
-//! Boundary between C and Rust: handles that may be NULL, panics, and the errors that stand for them.
+//! The boundary between C and Rust, where NULL handles and panics are turned into errors.
 
 use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -38,7 +38,12 @@ pub(crate) unsafe fn deref<'a, T>(handle: *const T, name: &str) -> Result<&'a T,
 
 /// Converts a panic, whose payload is a `&str` for a literal message and a `String` for a formatted one.
 pub(crate) fn panic_error(payload: &(dyn Any + Send)) -> HostError {
-    let text = payload.downcast_ref::<&str>().copied();
-    let text = text.or_else(|| payload.downcast_ref::<String>().map(String::as_str));
-    HostError::new("host.panic", format!("bug in agencysh: {}", text.unwrap_or("a panic")))
+    let message: &str = if let Some(&literal) = payload.downcast_ref::<&str>() {
+        literal
+    } else if let Some(formatted) = payload.downcast_ref::<String>() {
+        formatted.as_str()
+    } else {
+        "a panic"
+    };
+    HostError::new("host.panic", format!("bug in agencysh: {message}"))
 }

@@ -53,11 +53,8 @@ impl Native {
             return Err(invalid(format!("arity is {arity}, the maximum is {MAX_ARGUMENTS}")));
         }
 
-        for (argument, identifier) in [("namespace", namespace), ("name", name)] {
-            if !is_identifier(identifier) {
-                return Err(invalid(format!("{argument} '{identifier}' is not an identifier")));
-            }
-        }
+        check_identifier("namespace", namespace)?;
+        check_identifier("name", name)?;
 
         Ok(Self {
             namespace: namespace.to_owned(),
@@ -70,7 +67,7 @@ impl Native {
 
     /// Returns whether both have the same name and number of arguments.
     pub(crate) fn has_same_signature(&self, other: &Self) -> bool {
-        (&self.namespace, &self.name, self.arity) == (&other.namespace, &other.name, other.arity)
+        self.namespace == other.namespace && self.name == other.name && self.arity == other.arity
     }
 
     /// Modules with these functions, by namespace.
@@ -121,11 +118,7 @@ impl Native {
             Some(context) => NativeContext::of(context)?.control.clone(),
             None => RunControl::default(),
         };
-        let arguments = arguments.iter().enumerate().map(|(index, argument)| {
-            to_json(argument)
-                .map_err(|error| NativeError::wrong_type(format!("argument {}: {}", index + 1, error.message())))
-        });
-        let arguments = Value::Array(arguments.collect::<NativeResult<_>>()?);
+        let arguments = arguments_to_json(arguments)?;
         let call = NativeCall {
             name: self.full_name(),
             arguments: to_c(&arguments.to_string()),
@@ -144,6 +137,23 @@ impl Native {
             .unwrap_or_else(PoisonError::into_inner)
             .map(from_json)
     }
+}
+
+fn arguments_to_json(arguments: &[&mut Dynamic]) -> NativeResult<Value> {
+    let mut values = Vec::new();
+    for (index, argument) in arguments.iter().enumerate() {
+        let value = to_json(argument)
+            .map_err(|error| NativeError::wrong_type(format!("argument {}: {}", index + 1, error.message())))?;
+        values.push(value);
+    }
+    Ok(Value::Array(values))
+}
+
+fn check_identifier(argument: &str, text: &str) -> Result<(), HostError> {
+    if !is_identifier(text) {
+        return Err(invalid(format!("{argument} '{text}' is not an identifier")));
+    }
+    Ok(())
 }
 
 /// Returns whether scripts can use this as a namespace and as the name of a function.

@@ -64,8 +64,12 @@ pub(crate) unsafe fn lossy(pointer: *const c_char) -> Option<String> {
 pub(crate) unsafe fn json(pointer: *const c_char, name: &str) -> Result<Option<Value>, HostError> {
     // SAFETY: guaranteed by the caller
     let text = unsafe { optional(pointer, name) }?;
-    text.map(|text| serde_json::from_str(text).map_err(|error| invalid(format!("{name} is not JSON: {error}"))))
-        .transpose()
+    let Some(text) = text else {
+        return Ok(None);
+    };
+
+    let value: Value = serde_json::from_str(text).map_err(|error| invalid(format!("{name} is not JSON: {error}")))?;
+    Ok(Some(value))
 }
 
 /// Parses a JSON array of strings at `pointer`; empty for NULL.

@@ -27,7 +27,7 @@ pub(crate) struct Agency {
     /// Absolute path that prefixes all others; empty for the whole agency.
     #[pyo3(get, name = "_prefix")]
     prefix: String,
-    /// The same agency in scripts, with the deadline of all operations.
+    /// The handle that scripts get for this agency. Its deadline applies to all operations.
     value: ScriptValue,
 }
 
@@ -42,10 +42,16 @@ impl Agency {
 
     /// Converts a path of the user to an absolute one.
     fn path(&self, path: &str) -> String {
-        match self.prefix.as_str() {
-            "" => absolute_path(path),
-            prefix => segments(path).fold(prefix.to_owned(), |path, step| path + "/" + step),
+        if self.prefix.is_empty() {
+            return absolute_path(path);
         }
+
+        let mut absolute = self.prefix.clone();
+        for segment in segments(path) {
+            absolute.push('/');
+            absolute.push_str(segment);
+        }
+        absolute
     }
 
     /// Takes a client for one operation.
@@ -84,7 +90,7 @@ impl Agency {
         result?.map_err(|error| match error.into() {
             // Closing the pool interrupts its operations.
             Failure::Client(ClientError::Stopped(_)) if self.clients.is_closed() => errors::closed(py, "agency"),
-            Failure::Client(error) => errors::of_client(py, error),
+            Failure::Client(error) => errors::from_client(py, error),
             Failure::Python(error) => error,
         })
     }
@@ -120,7 +126,8 @@ impl Agency {
     ///
     ///     agency.set("Target/Jobs/1", {"type": "moveShard", "shard": "s1"})
     fn set(&self, py: Python<'_>, path: &str, value: &Bound<'_, PyAny>) -> PyResult<u64> {
-        let (path, value) = (self.path(path), argument("value", value)?);
+        let path = self.path(path);
+        let value = argument("value", value)?;
         self.run(py, |client| client.set(&path, value))
     }
 
@@ -141,7 +148,8 @@ impl Agency {
     ///         ...
     fn cas(&self, py: Python<'_>, path: &str, old: &Bound<'_, PyAny>, new: &Bound<'_, PyAny>) -> PyResult<bool> {
         let path = self.path(path);
-        let (old, new) = (optional_argument("old", old)?, optional_argument("new", new)?);
+        let old = optional_argument("old", old)?;
+        let new = optional_argument("new", new)?;
         self.run(py, |client| client.cas(&path, old, new))
     }
 
@@ -178,7 +186,8 @@ impl Agency {
     ///
     ///     agency.push("Target/Todo", "s1")
     fn push(&self, py: Python<'_>, path: &str, value: &Bound<'_, PyAny>) -> PyResult<u64> {
-        let (path, value) = (self.path(path), argument("value", value)?);
+        let path = self.path(path);
+        let value = argument("value", value)?;
         self.run(py, |client| client.push(&path, value))
     }
 
@@ -214,7 +223,7 @@ impl Agency {
     fn transact<'py>(&self, py: Python<'py>, transactions: &Bound<'py, PyAny>) -> PyResult<Vec<Bound<'py, PyAny>>> {
         let items = argument("transactions", transactions)?;
         let items =
-            transactions::items(&items, |path| self.path(path)).map_err(|error| errors::of_client(py, error))?;
+            transactions::items(&items, |path| self.path(path)).map_err(|error| errors::from_client(py, error))?;
 
         let outcome = self.run(py, |client| transactions::run(client, &items))?;
 
@@ -243,7 +252,8 @@ impl Agency {
     #[pyo3(signature = (path, timeout=None))]
     fn watch(&self, py: Python<'_>, path: &str, timeout: Option<f64>) -> PyResult<Changes> {
         let timeout = parse_timeout(timeout)?;
-        let timeout = timeout.min(remaining(self.clients.environment(), self.value.deadline).unwrap_or(MAX_TIMEOUT));
+        let until_deadline = remaining(self.clients.environment(), self.value.deadline).unwrap_or(MAX_TIMEOUT);
+        let timeout = timeout.min(until_deadline);
 
         // The watch outlives this call and the lease, so it needs a deadline of its own.
         let lease = self.lease(py)?;
@@ -267,7 +277,8 @@ impl Agency {
         predicate: Py<PyAny>,
         timeout: Option<f64>,
     ) -> PyResult<Bound<'py, PyAny>> {
-        let (path, timeout) = (self.path(path), parse_timeout(timeout)?);
+        let path = self.path(path);
+        let timeout = parse_timeout(timeout)?;
         let wait = Wait::new(&path, predicate.bind(py));
 
         let result = self.run(py, |client| {
@@ -353,7 +364,10 @@ impl Wait {
         } else if predicate.is_instance_of::<Absent>() {
             Some("no value".to_owned())
         } else {
-            Some(values::json(predicate).map_or_else(|_| predicate.to_string(), |value| json_excerpt(path, &value)))
+            match values::json(predicate) {
+                Ok(value) => Some(json_excerpt(path, &value)),
+                Err(_) => Some(predicate.to_string()),
+            }
         };
 
         Self {
@@ -402,9 +416,10 @@ impl Wait {
             .is_ok_and(|kind| kind.to_string().starts_with("deadline."));
 
         if is_deadline && let (Some(last), Some(expected)) = (&*lock(&self.last_value), &self.expected) {
-            let last = last
-                .as_ref()
-                .map_or_else(|| "absent".to_owned(), |last| json_excerpt(path, last));
+            let last = match last {
+                Some(value) => json_excerpt(path, value),
+                None => "absent".to_owned(),
+            };
             // A failure to add this detail must not hide the exception itself.
             let _ = exception.setattr("causes", [format!("'{path}' is {last}, expected {expected}")]);
         }

@@ -40,8 +40,9 @@ pub(crate) struct Callbacks {
 struct Exceptions {
     next_number: i64,
     /// Exceptions of called functions, by number; scripts may catch them.
-    of_functions: Vec<(i64, PyErr)>,
-    /// Exception that scripts cannot catch: of a callback such as `output`, or one that ends the run.
+    catchable: Vec<(i64, PyErr)>,
+    /// An exception that scripts cannot catch. It comes from a callback such as `output`, or has a class that aborts
+    /// the run.
     uncaught: Option<PyErr>,
 }
 
@@ -108,8 +109,10 @@ impl Callbacks {
         }
     }
 
-    /// Runs a Python function that a script called. An exception becomes an error of the script; those that are no
-    /// subclass of `Exception`, such as `KeyboardInterrupt`, and those of test frameworks end the run.
+    /// Runs a Python function that a script called. An exception becomes an error that the script can catch.
+    ///
+    /// The run is aborted instead if the exception comes from a test framework, or does not derive from `Exception`,
+    /// like `KeyboardInterrupt`.
     pub(crate) fn call_function<T>(
         &self,
         run: &RunControl,
@@ -145,20 +148,20 @@ impl Callbacks {
         let number = exceptions.next_number;
         exceptions.next_number += 1;
 
-        if exceptions.of_functions.len() == MAX_EXCEPTIONS {
-            exceptions.of_functions.remove(0);
+        if exceptions.catchable.len() == MAX_EXCEPTIONS {
+            exceptions.catchable.remove(0);
         }
-        exceptions.of_functions.push((number, error));
+        exceptions.catchable.push((number, error));
         number
     }
 
-    /// The exception for a failed run; if a Python callback caused the error, its own exception.
+    /// Returns the exception for a failed run. If a Python callback caused the error, this is the original exception.
     pub(crate) fn exception_of_run(&self, py: Python<'_>, error: &HostError) -> PyErr {
         if let Some(exception) = self.take_uncaught() {
             return exception;
         }
 
-        let exception = errors::of_host(py, error);
+        let exception = errors::from_host(py, error);
         match agencysh::unstable::script_error(error).and_then(|script| self.take_exception(&script.context)) {
             Some(original) => errors::with_script_error(py, original, &exception),
             None => exception,
@@ -169,8 +172,8 @@ impl Callbacks {
     fn take_exception(&self, context: &serde_json::Map<String, serde_json::Value>) -> Option<PyErr> {
         let number = context.get(EXCEPTION_KEY)?.as_i64()?;
         let mut exceptions = lock(&self.exceptions);
-        let index = exceptions.of_functions.iter().position(|(known, _)| *known == number)?;
-        Some(exceptions.of_functions.remove(index).1)
+        let index = exceptions.catchable.iter().position(|(known, _)| *known == number)?;
+        Some(exceptions.catchable.remove(index).1)
     }
 
     /// Takes the exception that aborted the run.
@@ -180,7 +183,7 @@ impl Callbacks {
 
     /// Drops the exceptions that a finished run has caught.
     pub(crate) fn clear(&self) {
-        let exceptions = std::mem::take(&mut lock(&self.exceptions).of_functions);
+        let exceptions = std::mem::take(&mut lock(&self.exceptions).catchable);
         // They are dropped after unlocking, as this may run Python code.
         drop(exceptions);
     }

@@ -29,7 +29,8 @@ pub(crate) struct Change {
 #[pymethods]
 impl Change {
     fn __repr__(&self, py: Python<'_>) -> PyResult<String> {
-        let (path, value) = (self.path.bind(py).repr()?, self.value.bind(py).repr()?);
+        let path = self.path.bind(py).repr()?;
+        let value = self.value.bind(py).repr()?;
         Ok(format!("Change(path={path}, value={value})"))
     }
 }
@@ -88,8 +89,10 @@ struct JoinOnDrop(Option<JoinHandle<()>>);
 
 impl Drop for JoinOnDrop {
     fn drop(&mut self) {
-        // The panic hook has already reported any panic.
-        let _ = self.0.take().map(JoinHandle::join);
+        if let Some(thread) = self.0.take() {
+            // The panic hook has already reported any panic.
+            let _ = thread.join();
+        }
     }
 }
 
@@ -139,13 +142,16 @@ impl Changes {
         }
 
         let updates = lock(&watcher.updates);
-        match updates.as_ref().map(|updates| updates.recv_timeout(interval)) {
-            // Another thread may have closed the iterator.
-            Some(Err(RecvTimeoutError::Timeout)) if self.watcher().is_some() => None,
-            Some(Ok(Update::Paused)) => None,
-            Some(Ok(Update::Value(value))) => Some(Next::Value(value)),
-            Some(Ok(Update::Failed(error))) => Some(Next::Failed(error)),
-            Some(Err(_)) | None => Some(Next::Ended),
+        let Some(receiver) = updates.as_ref() else {
+            return Some(Next::Ended);
+        };
+        match receiver.recv_timeout(interval) {
+            Ok(Update::Paused) => None,
+            Ok(Update::Value(value)) => Some(Next::Value(value)),
+            Ok(Update::Failed(error)) => Some(Next::Failed(error)),
+            // Keep waiting, unless another thread has closed the iterator.
+            Err(RecvTimeoutError::Timeout) if self.watcher().is_some() => None,
+            Err(_) => Some(Next::Ended),
         }
     }
 }
@@ -200,7 +206,7 @@ impl Changes {
                 if !matches!(error, ClientError::Stopped(_)) {
                     self.close();
                 }
-                Err(errors::of_client(py, error))
+                Err(errors::from_client(py, error))
             }
             Next::AgencyClosed => {
                 self.close();

@@ -27,6 +27,14 @@ struct PoolState {
     interrupts: u64,
 }
 
+impl PoolState {
+    fn interrupt_active(&self) {
+        for (_, control) in &self.active {
+            control.interrupt();
+        }
+    }
+}
+
 impl Drop for ClientPool {
     fn drop(&mut self) {
         drop_detached(self.take_servers());
@@ -34,7 +42,7 @@ impl Drop for ClientPool {
 }
 
 impl ClientPool {
-    /// `servers` are those of the agency, unless others have started them.
+    /// Creates a pool of copies of `base`. If `servers` are given, the pool keeps them running.
     pub(crate) fn new(base: AgencyClient, servers: Option<Cluster>) -> Self {
         Self {
             owner: OwnerProcess::default(),
@@ -88,7 +96,7 @@ impl ClientPool {
     pub(crate) fn interrupt(&self) {
         let mut state = lock(&self.state);
         state.interrupts += 1;
-        state.active.iter().for_each(|(_, control)| control.interrupt());
+        state.interrupt_active();
     }
 
     /// Number of interrupts so far.
@@ -103,7 +111,7 @@ impl ClientPool {
         // This happens under the lock, so that each lease is either interrupted or rejected.
         let mut state = lock(&self.state);
         self.closed.store(true, Ordering::Relaxed);
-        state.active.iter().for_each(|(_, control)| control.interrupt());
+        state.interrupt_active();
         state.idle.clear();
     }
 

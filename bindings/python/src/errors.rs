@@ -23,17 +23,17 @@ pub(crate) enum Failure {
 }
 
 /// Exception for an error outside of scripts.
-pub(crate) fn of_native(py: Python<'_>, error: NativeError) -> PyErr {
-    of_host(py, &HostError::from(error))
+pub(crate) fn from_native(py: Python<'_>, error: NativeError) -> PyErr {
+    from_host(py, &HostError::from(error))
 }
 
 /// Exception for an error of an agency operation.
-pub(crate) fn of_client(py: Python<'_>, error: ClientError) -> PyErr {
-    of_native(py, error.into())
+pub(crate) fn from_client(py: Python<'_>, error: ClientError) -> PyErr {
+    from_native(py, error.into())
 }
 
 /// Exception for an error of a host.
-pub(crate) fn of_host(py: Python<'_>, error: &HostError) -> PyErr {
+pub(crate) fn from_host(py: Python<'_>, error: &HostError) -> PyErr {
     let exception = new_exception(py, error).unwrap_or_else(|error| error);
     let source = std::error::Error::source(error).and_then(|source| source.downcast_ref::<HarnessException>());
     if let Some(source) = source {
@@ -63,7 +63,10 @@ pub(crate) fn with_script_error(py: Python<'_>, original: PyErr, script_error: &
         let add = ADD.import(py, MODULE, "add_script_error")?;
         add.call1((original.value(py), script_error.value(py)))
     });
-    added.err().unwrap_or(original)
+    match added {
+        Ok(_) => original,
+        Err(error) => error,
+    }
 }
 
 /// The error that a script gets when a Python function raises.
@@ -92,7 +95,7 @@ fn string_attribute(object: &Bound<'_, PyAny>, name: &str) -> Option<String> {
     object.getattr(name).ok()?.extract().ok()
 }
 
-/// Returns whether an exception ends the run, whatever the script catches.
+/// Returns whether an exception must abort the run, so that the script cannot catch it.
 pub(crate) fn ends_run(py: Python<'_>, error: &PyErr) -> bool {
     static ENDS_RUN: PyOnceLock<Py<PyAny>> = PyOnceLock::new();
     let ends_run = ENDS_RUN.import(py, MODULE, "ends_run");
@@ -107,7 +110,7 @@ fn base_class<'py>(py: Python<'py>) -> PyResult<&'py Bound<'py, PyAny>> {
 }
 
 /// Creates an exception of this class in `_errors.py` and sets one attribute.
-pub(crate) fn named<'py>(
+pub(crate) fn with_attribute<'py>(
     py: Python<'py>,
     class: &str,
     message: String,
@@ -127,13 +130,13 @@ pub(crate) fn named<'py>(
 
 /// Fails in a forked child, which must not use objects of its parent.
 pub(crate) fn check_owner(py: Python<'_>, owner: OwnerProcess) -> PyResult<()> {
-    owner.check().map_err(|forked| of_host(py, &forked.into()))
+    owner.check().map_err(|forked| from_host(py, &forked.into()))
 }
 
 /// Exception for the use of a closed object.
 pub(crate) fn closed(py: Python<'_>, object: &str) -> PyErr {
     let message = format!("the {object} has been closed");
-    of_native(
+    from_native(
         py,
         NativeError::without_number("host.closed", ErrorName::Error, message),
     )

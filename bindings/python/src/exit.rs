@@ -1,7 +1,8 @@
-//! The exit of the interpreter.
+//! Keeps the interpreter's shutdown from aborting the process.
 //!
-//! It ends daemon threads when they need the GIL, which aborts the process if they run Python code that Rust has
-//! called.
+//! During shutdown, Python terminates a daemon thread as soon as it needs the GIL. If that thread is running Python
+//! code that Rust has called, the whole process aborts. An `atexit` handler therefore waits for such calls to return,
+//! and refuses new ones.
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -11,7 +12,7 @@ use std::time::{Duration, Instant};
 use pyo3::exceptions::PySystemExit;
 use pyo3::prelude::*;
 
-/// Time that such Python code gets to return.
+/// How long the shutdown waits for running calls.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(1);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(1);

@@ -53,7 +53,8 @@ fn members<'py>(mapping: &Bound<'py, PyAny>, name: &str) -> PyResult<Vec<(String
 /// Registers a function once for each number of arguments, as Rhai has no variadic functions.
 fn register(module: &mut Module, name: &str, function: &Arc<Py<PyAny>>, callbacks: &Arc<Callbacks>) {
     for count in 0..=MAX_ARGUMENTS {
-        let (function, callbacks) = (Arc::clone(function), Arc::clone(callbacks));
+        let function = Arc::clone(function);
+        let callbacks = Arc::clone(callbacks);
         let method = RhaiFunc::Method {
             func: Shared::new(
                 move |context: Option<NativeCallContext<'_>>, arguments: &mut [&mut Dynamic]| {

@@ -91,6 +91,7 @@ impl Handles {
             return Ok(Some(given));
         }
 
+        // The handle comes from another shell, so it has to be bound to this shell's host.
         let from = match handle::cluster_of(&given) {
             Some(cluster) => Some(cluster),
             None => value.shell.get().open(py)?.with_host(py, cluster_of_scripts)?.flatten(),
@@ -101,7 +102,7 @@ impl Handles {
                 .open(py)?
                 .with_host(py, |host| rebind_handle(host, &given, &from))?;
             let rebound = rebound.ok_or_else(|| errors::closed(py, "shell"))?;
-            if let Some(rebound) = rebound.map_err(|error| errors::of_host(py, &error))? {
+            if let Some(rebound) = rebound.map_err(|error| errors::from_host(py, &error))? {
                 return Ok(Some(rebound));
             }
         }
@@ -181,11 +182,11 @@ impl ScriptValue {
     pub(crate) fn handle_of(object: &Bound<'_, PyAny>) -> PyResult<Option<Dynamic>> {
         let _guard = ExitGuard::new()?;
         let value = object.getattr_opt("_script_value")?.unwrap_or_else(|| object.clone());
-        value
-            .cast::<Self>()
-            .ok()
-            .map(|value| value.get().handle(object.py()))
-            .transpose()
+        let Ok(script_value) = value.cast::<Self>() else {
+            return Ok(None);
+        };
+        let handle = script_value.get().handle(object.py())?;
+        Ok(Some(handle))
     }
 
     pub(crate) fn with_deadline(&self, py: Python<'_>, deadline: Option<Instant>) -> Self {
@@ -199,7 +200,8 @@ impl ScriptValue {
 
     /// The cluster that the handle names, if it names one.
     pub(crate) fn cluster(&self) -> Option<Cluster> {
-        handle::cluster_of(lock(self.slot.as_deref()?).as_ref()?)
+        let slot = lock(self.slot.as_deref()?);
+        handle::cluster_of(slot.as_ref()?)
     }
 
     fn handle(&self, py: Python<'_>) -> PyResult<Dynamic> {
@@ -207,7 +209,8 @@ impl ScriptValue {
         let handle = match &self.slot {
             Some(slot) => lock(&**slot).clone(),
             None => {
-                Self::handle_of(&open.evaluate(py, None, "agency::current()", rhai::Scope::new(), self.deadline)?)?
+                let agency = open.evaluate(py, None, "agency::current()", rhai::Scope::new(), self.deadline)?;
+                Self::handle_of(&agency)?
             }
         };
         handle.ok_or_else(|| errors::closed(py, "shell"))

@@ -65,7 +65,7 @@ impl SharedServers {
         };
 
         let attached = signals::run_detached(py, move || Cluster::attach(&servers, Actions(actions), start_timeout))?;
-        let attached = attached.ok_or_else(|| errors::of_host(py, &agencysh::Stop::Interrupted.into()))?;
-        attached.map(Self).map_err(|error| errors::of_host(py, &error.into()))
+        let attached = attached.ok_or_else(|| errors::from_host(py, &agencysh::Stop::Interrupted.into()))?;
+        attached.map(Self).map_err(|error| errors::from_host(py, &error.into()))
     }
 }

@@ -4,9 +4,10 @@
 //! * `agency`, `transactions`, `changes`, `clients`: `Agency`
 //! * `handles`, `reference`: the handles of scripts and the agency manager, whose classes are written in Python
 //! * `harness`: servers that an external harness controls
-//! * `async_call`, `cancellation`: asyncio calls and their cancellation
+//! * `cancellation`: `CancelToken`
 //! * `signals`: blocking calls without the GIL that Ctrl-C can interrupt
-//! * `callbacks`, `functions`, `sinks`: Python functions that scripts call; `exit`: their end
+//! * `callbacks`, `functions`, `sinks`: Python functions that scripts call
+//! * `exit`: waits for those functions when the interpreter shuts down
 //! * `values`, `absent`, `timeouts`, `errors`: conversion of values and errors
 //! * `program`: the command line
 

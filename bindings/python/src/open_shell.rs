@@ -19,7 +19,7 @@ use crate::values::from_dynamic;
 /// A run that has ignored its deadline for this long is blocked in a Python function.
 const OVERDUE_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The end of a wait for the run lock.
+/// The outcome of waiting for the run lock.
 enum Acquisition<'a> {
     Locked(RunGuard<'a>),
     /// The run that holds the lock is past its deadline.
@@ -114,19 +114,18 @@ impl OpenShell {
     ) -> PyResult<Option<T>> {
         let interrupts = self.interrupts.clone();
         let was_interrupted = AtomicBool::new(false);
-        run_interruptible(
-            py,
-            move || {
-                interrupts.interrupt();
-                if was_interrupted.swap(true, Ordering::Relaxed) {
-                    interrupts.abort();
-                }
-            },
-            || {
-                let host = self.host.read().unwrap_or_else(PoisonError::into_inner);
-                host.as_ref().map(work)
-            },
-        )
+        // The first Ctrl-C interrupts the run, and a second one aborts it.
+        let on_signal = move || {
+            interrupts.interrupt();
+            if was_interrupted.swap(true, Ordering::Relaxed) {
+                interrupts.abort();
+            }
+        };
+
+        run_interruptible(py, on_signal, || {
+            let host = self.host.read().unwrap_or_else(PoisonError::into_inner);
+            host.as_ref().map(work)
+        })
     }
 
     /// Waits until no other thread runs a script; Ctrl-C interrupts the wait.
@@ -160,20 +159,20 @@ impl OpenShell {
 
         match acquired {
             Some(Acquisition::Locked(guard)) => Ok(guard),
-            Some(Acquisition::TimedOut) => Err(errors::of_native(py, Stop::Deadline.into())),
+            Some(Acquisition::TimedOut) => Err(errors::from_native(py, Stop::Deadline.into())),
             Some(Acquisition::Overdue) => Err(errors::blocked()),
-            Some(Acquisition::Cancelled) | None => Err(errors::of_native(py, Stop::Interrupted.into())),
+            Some(Acquisition::Cancelled) | None => Err(errors::from_native(py, Stop::Interrupted.into())),
         }
     }
 
     /// The time on the clock of the servers.
     fn now(&self) -> Instant {
         let host = self.host.read().unwrap_or_else(PoisonError::into_inner);
-        let cluster = host
-            .as_ref()
-            .and_then(|host| host.cluster().ok())
-            .map(agencysh::unstable::Cluster::from);
-        cluster.map_or_else(Instant::now, |cluster| cluster.control().environment().now())
+        let Some(Ok(cluster)) = host.as_ref().map(Host::cluster) else {
+            return Instant::now();
+        };
+        let cluster = agencysh::unstable::Cluster::from(cluster);
+        cluster.control().environment().now()
     }
 
     fn is_run_overdue(&self) -> bool {

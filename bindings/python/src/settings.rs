@@ -82,12 +82,14 @@ impl<'py> ShellSettings<'py> {
     pub(crate) fn builder(self, py: Python<'_>, callbacks: &Arc<Callbacks>) -> PyResult<HostBuilder> {
         let _guard = ExitGuard::new()?;
 
-        let given = JSON_SETTINGS.iter().filter_map(|&name| Some((name, self.get(name)?)));
-        let settings = given
-            .map(|(name, value)| Ok((name.to_owned(), setting(name, &value)?)))
-            .collect::<PyResult<Map<String, Value>>>()?;
+        let mut settings = Map::new();
+        for &name in JSON_SETTINGS {
+            if let Some(value) = self.get(name) {
+                settings.insert(name.to_owned(), setting(name, &value)?);
+            }
+        }
         let mut builder =
-            HostBuilder::from_json(&Value::Object(settings)).map_err(|error| errors::of_host(py, &error))?;
+            HostBuilder::from_json(&Value::Object(settings)).map_err(|error| errors::from_host(py, &error))?;
 
         if let Some(program) = program::server_program(py)? {
             builder = builder.server_program(program);
@@ -109,10 +111,10 @@ impl<'py> ShellSettings<'py> {
 /// Converts a setting; `endpoints` and `connect_to` may be a single string.
 fn setting(name: &str, value: &Bound<'_, PyAny>) -> PyResult<Value> {
     let value = values::json(value).map_err(|error| error.into_error(name))?;
-    Ok(match value {
-        endpoint @ Value::String(_) if matches!(name, "endpoints" | "connect_to") => Value::Array(vec![endpoint]),
-        value => value,
-    })
+    if value.is_string() && matches!(name, "endpoints" | "connect_to") {
+        return Ok(Value::Array(vec![value]));
+    }
+    Ok(value)
 }
 
 /// Checks the options of a cluster without starting it.
@@ -120,5 +122,7 @@ fn setting(name: &str, value: &Bound<'_, PyAny>) -> PyResult<Value> {
 pub(crate) fn check_launch(options: &Bound<'_, PyDict>) -> PyResult<()> {
     let _guard = ExitGuard::new()?;
     let checked = LaunchOptions::from_json(&setting("launch", options.as_any())?);
-    checked.map(drop).map_err(|error| errors::of_host(options.py(), &error))
+    checked
+        .map(drop)
+        .map_err(|error| errors::from_host(options.py(), &error))
 }

@@ -55,7 +55,7 @@ impl Shell {
         callbacks.handles.set_shell(&spare)?;
         let host = py
             .detach(|| builder.build())
-            .map_err(|error| errors::of_host(py, &error))?;
+            .map_err(|error| errors::from_host(py, &error))?;
         *lock(&spare.get().open) = Some(Arc::new(OpenShell::new(host, callbacks, open.deadline)));
 
         // A shell that was closed in the meantime would never close its spare.
@@ -110,7 +110,7 @@ impl Shell {
         let builder = settings.builder(py, &callbacks)?;
         let host = py
             .detach(|| builder.build())
-            .map_err(|error| errors::of_host(py, &error))?;
+            .map_err(|error| errors::from_host(py, &error))?;
 
         *lock(&slf.get().open) = Some(Arc::new(OpenShell::new(host, callbacks, run_timeout)));
         Ok(())
@@ -319,7 +319,7 @@ impl Shell {
         let run = run.ok_or_else(|| errors::closed(py, "shell"))?;
         let run = run.map_err(|error| open.callbacks.exception_of_run(py, &error))?;
         if let Err(error) = agencysh::unstable::check_test_run(&run) {
-            return Err(errors::named(
+            return Err(errors::with_attribute(
                 py,
                 "TestsFailed",
                 error.message().to_owned(),
@@ -355,9 +355,12 @@ impl Shell {
             let value = dynamic(&value, &open.callbacks).map_err(|error| error.into_error(&name))?;
             scope.push_dynamic(name, value);
         }
+
+        // Rather than wait for another thread, pass the call to the spare shell. That shell runs on this shell's
+        // cluster, so the receiver must belong to the same one.
         let guard = open.run_lock.try_lock_for(Duration::ZERO);
-        if guard.is_none()
-            && !open.run_lock.is_held_by_this_thread()
+        let is_used_by_other_thread = guard.is_none() && !open.run_lock.is_held_by_this_thread();
+        if is_used_by_other_thread
             && let Some(cluster) = receiver.as_ref().and_then(|receiver| receiver.get().cluster())
             && let Some(spare) = self.spare(py, &open)?
             && open.with_host(py, agencysh::unstable::cluster_of_scripts)?.flatten() == Some(cluster)
@@ -468,10 +471,8 @@ impl Shell {
     fn cluster<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyAny>> {
         let open = self.open(py)?;
         let guard = open.run_lock.try_lock_for(Duration::ZERO);
-        if guard.is_none()
-            && !open.run_lock.is_held_by_this_thread()
-            && let Some(spare) = self.spare(py, &open)?
-        {
+        let is_used_by_other_thread = guard.is_none() && !open.run_lock.is_held_by_this_thread();
+        if is_used_by_other_thread && let Some(spare) = self.spare(py, &open)? {
             return spare.cluster(py);
         }
         open.evaluate(py, guard, "cluster::current()", Scope::new(), None)

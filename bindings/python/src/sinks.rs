@@ -11,7 +11,10 @@ use crate::callbacks::Callbacks;
 /// Connects output to `output`, or else to the current `sys.stdout`, and log records to Python's `logging`.
 pub(crate) fn connect(builder: HostBuilder, output: Option<Py<PyAny>>, callbacks: &Arc<Callbacks>) -> HostBuilder {
     let output = output.map(|function| callbacks.share(function));
-    let (prints, notes, logs) = (Arc::clone(callbacks), Arc::clone(callbacks), Arc::clone(callbacks));
+    let prints = Arc::clone(callbacks);
+    let notes = Arc::clone(callbacks);
+    let logs = Arc::clone(callbacks);
+
     builder
         .output(move |text| {
             prints.notify(|py| match &output {

@@ -113,8 +113,11 @@ impl TestRun {
     }
 
     fn __repr__(&self) -> String {
-        let (passed, flaky) = (self.passed(), self.flaky());
-        let (failed, unsupported, skipped) = (self.failed(), self.unsupported(), self.skipped());
+        let passed = self.passed();
+        let flaky = self.flaky();
+        let failed = self.failed();
+        let unsupported = self.unsupported();
+        let skipped = self.skipped();
         format!(
             "<TestRun: {passed} passed, {flaky} flaky, {failed} failed, {unsupported} unsupported, {skipped} skipped>"
         )
@@ -125,7 +128,7 @@ impl TestRun {
 #[pyfunction]
 pub(crate) fn tests_of(py: Python<'_>, path: PathBuf) -> PyResult<Vec<(String, usize)>> {
     let tests = py.detach(|| agencysh::unstable::list_tests(&path));
-    tests.map_err(|error| errors::of_host(py, &HostError::from(*error)))
+    tests.map_err(|error| errors::from_host(py, &HostError::from(*error)))
 }
 
 /// Converts the arguments `timeout` and `jobs` of `Shell.test`.
@@ -157,13 +160,15 @@ impl EventCallback {
     fn send(&self, event: &Value) -> bool {
         let Some(function) = &self.function else { return true };
 
-        let mut admitted = true;
+        let mut should_run = true;
         self.callbacks.notify(|py| {
             let result = function.bind(py).call1((from_json(py, event)?,))?;
-            admitted = result.cast::<PyBool>().map_or(true, |result| result.is_true());
+            if let Ok(flag) = result.cast::<PyBool>() {
+                should_run = flag.is_true();
+            }
             Ok(())
         });
-        admitted
+        should_run
     }
 }
 

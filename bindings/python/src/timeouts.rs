@@ -6,7 +6,7 @@ use agencysh::unstable::Environment;
 use pyo3::exceptions::PyValueError;
 use pyo3::prelude::*;
 
-/// Stands for no timeout.
+/// A hundred years, which is used where the caller wants no timeout.
 pub(crate) const MAX_TIMEOUT: Duration = Duration::from_secs(100 * 365 * 86_400);
 
 /// Converts a number of seconds.
@@ -20,8 +20,12 @@ pub(crate) fn seconds(name: &str, number: f64) -> PyResult<Duration> {
 /// Converts a timeout in seconds; None means no timeout.
 pub(crate) fn parse_timeout(timeout: Option<f64>) -> PyResult<Duration> {
     let Some(timeout) = timeout else { return Ok(MAX_TIMEOUT) };
-    let time = Duration::try_from_secs_f64(timeout).map(|time| time.min(MAX_TIMEOUT));
-    time.map_err(|_| PyValueError::new_err(format!("timeout: {timeout} is not a number of seconds")))
+    match Duration::try_from_secs_f64(timeout) {
+        Ok(duration) => Ok(duration.min(MAX_TIMEOUT)),
+        Err(_) => Err(PyValueError::new_err(format!(
+            "timeout: {timeout} is not a number of seconds"
+        ))),
+    }
 }
 
 /// The earlier of a deadline and the time `seconds` from now, on the clock of the servers.
@@ -33,8 +37,14 @@ pub(crate) fn deadline_within(
     deadline: Option<Instant>,
     seconds: f64,
 ) -> PyResult<Option<Instant>> {
-    let own = environment.now().checked_add(self::seconds("seconds", seconds)?);
-    Ok(own.into_iter().chain(deadline).min())
+    let Some(requested) = environment.now().checked_add(self::seconds("seconds", seconds)?) else {
+        // A time that cannot be represented is never reached.
+        return Ok(deadline);
+    };
+    match deadline {
+        Some(deadline) => Ok(Some(deadline.min(requested))),
+        None => Ok(Some(requested)),
+    }
 }
 
 /// Time until a deadline.

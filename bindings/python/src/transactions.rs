@@ -108,10 +108,10 @@ impl Rejection {
         match self {
             Self::Precondition => {
                 let message = "precondition failed".to_owned();
-                errors::named(py, "PreconditionFailed", message, "outcomes", results)
+                errors::with_attribute(py, "PreconditionFailed", message, "outcomes", results)
             }
             Self::Other(error) => {
-                let error = errors::of_client(py, error);
+                let error = errors::from_client(py, error);
                 match error.value(py).setattr("outcomes", results) {
                     Ok(()) => error,
                     Err(failure) => failure,

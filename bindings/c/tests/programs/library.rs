@@ -13,7 +13,7 @@ pub(crate) enum Link {
 }
 
 /// Linker arguments after the static library, as in `README.md`.
-pub(crate) const SYSTEM_LIBRARIES: &str = "-lgcc_s -lutil -lrt -lpthread -lm -ldl";
+pub(crate) const SYSTEM_LIBRARIES: [&str; 6] = ["-lgcc_s", "-lutil", "-lrt", "-lpthread", "-lm", "-ldl"];
 
 struct Library {
     shared: PathBuf,
@@ -79,16 +79,17 @@ fn is_library_artifact(message: &Value) -> bool {
 
 /// The library files in the JSON messages of cargo.
 fn files(messages: &str) -> Vec<PathBuf> {
-    let messages = messages
-        .lines()
-        .map(|line| serde_json::from_str::<Value>(line).unwrap());
-    let names = messages
-        .filter(is_library_artifact)
-        .flat_map(|mut message| match message["filenames"].take() {
-            Value::Array(names) => names,
-            other => panic!("file names: {other}"),
-        });
-    names.map(|name| PathBuf::from(name.as_str().unwrap())).collect()
+    let mut files = Vec::new();
+    for line in messages.lines() {
+        let message: Value = serde_json::from_str(line).unwrap();
+        if !is_library_artifact(&message) {
+            continue;
+        }
+        for name in message["filenames"].as_array().unwrap() {
+            files.push(PathBuf::from(name.as_str().unwrap()));
+        }
+    }
+    files
 }
 
 /// Options of `cc` for the toolchain's LLD, if it has one: GNU ld needs ten seconds for the unoptimized library.
@@ -140,7 +141,7 @@ impl Program {
                 compiler.arg(format!("-Wl,-rpath,{}", folder.display()));
             }
             Link::Static => {
-                compiler.arg(&library.archive).args(SYSTEM_LIBRARIES.split(' '));
+                compiler.arg(&library.archive).args(SYSTEM_LIBRARIES);
             }
         }
 

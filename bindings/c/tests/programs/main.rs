@@ -79,7 +79,7 @@ fn directory_with_tests(program: &Program) -> [PathBuf; 1] {
 fn the_programs_of_the_readme_run_and_the_first_one_with_both_libraries() {
     let readme = std::fs::read_to_string(programs().join("../../README.md")).unwrap();
     assert!(
-        readme.contains(SYSTEM_LIBRARIES),
+        readme.contains(&SYSTEM_LIBRARIES.join(" ")),
         "what a static program is linked with"
     );
 

@@ -124,20 +124,20 @@ fn convert<T: FromPython>(
         return T::float(number.value());
     }
 
-    let Some(below) = levels.checked_sub(1) else {
+    let Some(inner_levels) = levels.checked_sub(1) else {
         return Err(ConversionError::unsupported(format!(
             "values nest at most {MAX_DEPTH} levels deep"
         )));
     };
 
     if let Ok(members) = object.cast::<PyDict>() {
-        return members_of(members, below, fallback);
+        return convert_dict(members, inner_levels, fallback);
     }
     if let Ok(items) = object.cast::<PyList>() {
-        return elements_of(items.iter(), below, fallback);
+        return convert_sequence(items.iter(), inner_levels, fallback);
     }
     if let Ok(items) = object.cast::<PyTuple>() {
-        return elements_of(items.iter(), below, fallback);
+        return convert_sequence(items.iter(), inner_levels, fallback);
     }
     if let Ok(bytes) = object.cast::<PyBytes>() {
         return T::bytes(bytes.as_bytes());
@@ -155,7 +155,7 @@ fn convert<T: FromPython>(
         .import("agencysh._values")?
         .call_method1("plain", (object,))?;
     if !plain.is(object) {
-        return convert(&plain, below, fallback);
+        return convert(&plain, inner_levels, fallback);
     }
 
     Err(ConversionError::unsupported(format!(
@@ -164,9 +164,9 @@ fn convert<T: FromPython>(
     )))
 }
 
-fn members_of<T: FromPython>(
+fn convert_dict<T: FromPython>(
     dict: &Bound<'_, PyDict>,
-    below: usize,
+    inner_levels: usize,
     fallback: Fallback<'_, T>,
 ) -> Result<T, ConversionError> {
     let mut members = Vec::with_capacity(dict.len());
@@ -177,20 +177,20 @@ fn members_of<T: FromPython>(
         };
 
         let key = key.to_cow()?.into_owned();
-        let value = convert(&value, below, fallback).map_err(|error| error.at(&key))?;
+        let value = convert(&value, inner_levels, fallback).map_err(|error| error.at(&key))?;
         members.push((key, value));
     }
     Ok(T::object(members))
 }
 
-fn elements_of<'py, T: FromPython>(
+fn convert_sequence<'py, T: FromPython>(
     items: impl Iterator<Item = Bound<'py, PyAny>>,
-    below: usize,
+    inner_levels: usize,
     fallback: Fallback<'_, T>,
 ) -> Result<T, ConversionError> {
     let mut elements: Vec<T> = Vec::new();
     for (index, item) in items.enumerate() {
-        elements.push(convert(&item, below, fallback).map_err(|error| error.at(index))?);
+        elements.push(convert(&item, inner_levels, fallback).map_err(|error| error.at(index))?);
     }
     Ok(T::from(elements))
 }

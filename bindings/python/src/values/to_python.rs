@@ -84,7 +84,7 @@ fn convert<'py>(
         return Ok(PyString::new(py, letter.encode_utf8(&mut [0; 4])).into_any());
     }
 
-    let Some(below) = levels.checked_sub(1) else {
+    let Some(inner_levels) = levels.checked_sub(1) else {
         let problem = format!("the script's value nests deeper than {MAX_DEPTH} levels");
         return Err(PyTypeError::new_err(problem));
     };
@@ -92,7 +92,7 @@ fn convert<'py>(
     if let Some(items) = value.read_lock::<Array>() {
         let list = PyList::empty(py);
         for item in items.iter() {
-            list.append(convert(py, item, handles, deadline, below)?)?;
+            list.append(convert(py, item, handles, deadline, inner_levels)?)?;
         }
         return Ok(list.into_any());
     }
@@ -100,7 +100,7 @@ fn convert<'py>(
     if let Some(members) = value.read_lock::<Map>() {
         let dict = PyDict::new(py);
         for (key, value) in members.iter() {
-            dict.set_item(key.as_str(), convert(py, value, handles, deadline, below)?)?;
+            dict.set_item(key.as_str(), convert(py, value, handles, deadline, inner_levels)?)?;
         }
         return Ok(dict.into_any());
     }
@@ -109,7 +109,7 @@ fn convert<'py>(
         return Ok(PyBytes::new(py, &bytes).into_any());
     }
     if value.is::<DataHandle>() || of_tree(value).is_some() {
-        return convert(py, &to_plain(value), handles, deadline, below);
+        return convert(py, &to_plain(value), handles, deadline, inner_levels);
     }
     if let Some(handle_type) = HandleType::of(value) {
         return handles.wrap(py, handle_type, value.flatten_clone(), deadline);
