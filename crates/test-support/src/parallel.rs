@@ -7,8 +7,13 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 pub fn check_all<T: Sync>(threads: usize, cases: &[T], check: impl Fn(&T) -> Result<(), String> + Sync) {
     let next = AtomicUsize::new(0);
     let check_remaining = || -> Vec<String> {
-        let remaining = std::iter::from_fn(|| cases.get(next.fetch_add(1, Ordering::Relaxed)));
-        remaining.filter_map(|case| check(case).err()).collect()
+        let mut failures = Vec::new();
+        while let Some(case) = cases.get(next.fetch_add(1, Ordering::Relaxed)) {
+            if let Err(message) = check(case) {
+                failures.push(message);
+            }
+        }
+        failures
     };
 
     let failures: Vec<String> = std::thread::scope(|scope| {

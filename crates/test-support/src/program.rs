@@ -136,9 +136,9 @@ pub fn assert_contains(text: &str, part: &str) {
 pub fn assert_in_order(report: &str, parts: &[&str]) {
     let mut rest = report;
     for part in parts {
-        rest = rest
-            .split_once(part)
-            .unwrap_or_else(|| panic!("no {part:?} at its place in:\n{report}"))
-            .1;
+        let Some((_, after)) = rest.split_once(part) else {
+            panic!("no {part:?} at its place in:\n{report}");
+        };
+        rest = after;
     }
 }

@@ -6,6 +6,22 @@ use std::sync::{Arc, Mutex};
 
 use crate::server::read_request;
 
+// SOCKS5 is defined in RFC 1928, and its login with a password in RFC 1929.
+const SOCKS_VERSION: u8 = 5;
+const SOCKS_METHOD_PASSWORD: u8 = 2;
+const SOCKS_CONNECT: u8 = 1;
+const SOCKS_IPV4: u8 = 1;
+const SOCKS_DOMAIN_NAME: u8 = 3;
+const SOCKS_LOGIN_ACCEPTED: &[u8] = &[1, 0];
+const SOCKS_LOGIN_REJECTED: &[u8] = &[1, 1];
+
+// A reply consists of the version, a status, a reserved byte, and the bound address, which is 0.0.0.0:0 here.
+const SOCKS_CONNECTED: &[u8] = &[SOCKS_VERSION, 0, 0, SOCKS_IPV4, 0, 0, 0, 0, 0, 0];
+const SOCKS_REFUSED: &[u8] = &[SOCKS_VERSION, 5, 0, SOCKS_IPV4, 0, 0, 0, 0, 0, 0];
+
+const HTTP_CONNECTED: &[u8] = b"HTTP/1.1 200 OK\r\n\r\n";
+const HTTP_REFUSED: &[u8] = b"HTTP/1.1 502 Bad Gateway\r\n\r\n";
+
 /// The `HOST:PORT` of a URL.
 pub fn address_of(url: &str) -> &str {
     url.split_once("://").map_or(url, |(_, address)| address)
@@ -67,7 +83,7 @@ impl Relay {
         }
     }
 
-    /// Closes all connections, and leads new ones to another server.
+    /// Closes all connections, and forwards new ones to another server.
     pub fn switch_to(&self, url: &str) {
         *self.destination.lock().unwrap() = address_of(url).to_owned();
         for client in self.clients.lock().unwrap().drain(..) {
@@ -93,7 +109,7 @@ impl MockProxy {
         let address = listen(move |mut client| {
             let mut first = [0];
             client.peek(&mut first)?;
-            let is_socks = first == [5];
+            let is_socks = first == [SOCKS_VERSION];
             let requested = if is_socks {
                 socks_request(&mut client)?
             } else {
@@ -104,12 +120,13 @@ impl MockProxy {
             let port: u16 = target.rsplit_once(':').unwrap().1.parse().unwrap();
             log.lock().unwrap().push(target);
             let server = TcpStream::connect(("127.0.0.1", port));
-            client.write_all(match (is_socks, server.is_ok()) {
-                (true, true) => &[5, 0, 0, 1, 0, 0, 0, 0, 0, 0],
-                (true, false) => &[5, 5, 0, 1, 0, 0, 0, 0, 0, 0],
-                (false, true) => b"HTTP/1.1 200 OK\r\n\r\n",
-                (false, false) => b"HTTP/1.1 502 Bad Gateway\r\n\r\n",
-            })?;
+            let reply = match &server {
+                Ok(_) if is_socks => SOCKS_CONNECTED,
+                Ok(_) => HTTP_CONNECTED,
+                Err(_) if is_socks => SOCKS_REFUSED,
+                Err(_) => HTTP_REFUSED,
+            };
+            client.write_all(reply)?;
             join(&client, &server?);
             Ok(())
         });
@@ -139,19 +156,19 @@ fn connect_request(client: &mut TcpStream) -> io::Result<Option<String>> {
 fn socks_request(client: &mut TcpStream) -> io::Result<Option<String>> {
     let [_version] = read_bytes(client)?;
     let _methods = read_with_length(client)?;
-    client.write_all(&[5, 2])?;
+    client.write_all(&[SOCKS_VERSION, SOCKS_METHOD_PASSWORD])?;
 
     let [_version] = read_bytes(client)?;
     let login = format!("{}:{}", read_with_length(client)?, read_with_length(client)?);
     if login != MockProxy::LOGIN {
-        client.write_all(&[1, 1])?;
+        client.write_all(SOCKS_LOGIN_REJECTED)?;
         return Ok(None);
     }
-    client.write_all(&[1, 0])?;
+    client.write_all(SOCKS_LOGIN_ACCEPTED)?;
 
     let host = match read_bytes(client)? {
-        [5, 1, 0, 1] => Ipv4Addr::from(read_bytes::<4>(client)?).to_string(),
-        [5, 1, 0, 3] => read_with_length(client)?,
+        [SOCKS_VERSION, SOCKS_CONNECT, 0, SOCKS_IPV4] => Ipv4Addr::from(read_bytes::<4>(client)?).to_string(),
+        [SOCKS_VERSION, SOCKS_CONNECT, 0, SOCKS_DOMAIN_NAME] => read_with_length(client)?,
         other => panic!("unexpected request {other:?}"),
     };
     Ok(Some(format!("{host}:{}", u16::from_be_bytes(read_bytes(client)?))))

@@ -92,14 +92,16 @@ impl MockServer {
         let requests = Arc::new(Mutex::new(Vec::new()));
         let handler = Arc::new(handler);
         let closed = Arc::new(Mutex::new(Vec::new()));
-        let (log, ended) = (Arc::clone(&requests), Arc::clone(&closed));
+        let log = Arc::clone(&requests);
+        let ended = Arc::clone(&closed);
 
         std::thread::spawn(move || {
             // The threads are joined, because detaching a thread while it ends can crash. See `spawn_detached`.
             let mut threads: Vec<JoinHandle<()>> = Vec::new();
             for (number, stream) in listener.incoming().enumerate() {
                 let Ok(stream) = stream else { return };
-                let (log, ended) = (Arc::clone(&log), Arc::clone(&ended));
+                let log = Arc::clone(&log);
+                let ended = Arc::clone(&ended);
                 let handler = Arc::clone(&handler);
                 threads.push(std::thread::spawn(move || {
                     serve(stream, number, &log, &*handler);
@@ -246,7 +248,8 @@ pub fn read_request(reader: &mut impl BufRead, connection: usize) -> Option<Rece
     }
 
     let mut parts = line.split_whitespace();
-    let (method, target) = (parts.next()?.to_owned(), parts.next()?.to_owned());
+    let method = parts.next()?.to_owned();
+    let target = parts.next()?.to_owned();
 
     let mut headers = Vec::new();
     let mut length = 0;
@@ -258,7 +261,8 @@ pub fn read_request(reader: &mut impl BufRead, connection: usize) -> Option<Rece
             break;
         }
         let (name, value) = line.split_once(':')?;
-        let (name, value) = (name.to_ascii_lowercase(), value.trim().to_owned());
+        let name = name.to_ascii_lowercase();
+        let value = value.trim().to_owned();
         if name == "content-length" {
             length = value.parse().ok()?;
         }

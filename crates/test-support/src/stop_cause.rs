@@ -17,10 +17,12 @@ const MAX_PROCESSOR_TIME: Duration = Duration::from_secs(1);
 #[track_caller]
 pub fn assert_ends_soon(name: &str, call: impl FnOnce()) {
     let processor_time = || Duration::from(ClockId::CLOCK_THREAD_CPUTIME_ID.now().unwrap());
-    let (start, used_before) = (Instant::now(), processor_time());
+    let start = Instant::now();
+    let used_before = processor_time();
     call();
 
-    let (lasted, used) = (start.elapsed(), processor_time() - used_before);
+    let lasted = start.elapsed();
+    let used = processor_time() - used_before;
     assert!((STOP_AFTER..MAX_DURATION).contains(&lasted), "{name} took {lasted:?}");
     assert!(used < MAX_PROCESSOR_TIME, "{name} computed for {used:?}");
 }

@@ -1,4 +1,4 @@
-//! Does what a page says, in its order: saves its files, runs its commands, and compares exit codes and output.
+//! Executes a documentation page from top to bottom: saves its files, runs its commands, and checks their results.
 //!
 //! "Pages whose commands are run" in `docs/CONTRIBUTING.md` has the conventions.
 
@@ -26,7 +26,11 @@ pub fn run_page(page: &str, folder: &Folder, variables: &[(&str, &str)]) {
         match (block.language, block.path()) {
             ("diff", Some(path)) => apply_diff(&terminal.folder.join(path), &block.lines),
             (_, Some(path)) if block.is_to_be_saved() => save(&terminal.folder.join(path), &block.lines),
-            ("sh" | "console", _) => block.steps().iter().for_each(|step| terminal.run(step)),
+            ("sh" | "console", _) => {
+                for step in block.steps() {
+                    terminal.run(&step);
+                }
+            }
             _ => {}
         }
     }
@@ -35,14 +39,14 @@ pub fn run_page(page: &str, folder: &Folder, variables: &[(&str, &str)]) {
 }
 
 /// A fenced block.
-struct Block<'a> {
+struct CodeBlock<'a> {
     /// The paragraph before it, as one line.
     introduction: String,
     language: &'a str,
     lines: Vec<&'a str>,
 }
 
-fn blocks(page: &str) -> Vec<Block<'_>> {
+fn blocks(page: &str) -> Vec<CodeBlock<'_>> {
     let mut blocks = Vec::new();
     let mut paragraph = Vec::new();
     let mut paragraph_has_ended = false;
@@ -54,7 +58,7 @@ fn blocks(page: &str) -> Vec<Block<'_>> {
             // A block in a list is indented.
             let indentation = &line[..line.len() - text.len()];
             let body = lines.by_ref().take_while(|line| line.trim() != "```");
-            blocks.push(Block {
+            blocks.push(CodeBlock {
                 introduction: std::mem::take(&mut paragraph).join(" "),
                 language,
                 lines: body
@@ -64,8 +68,9 @@ fn blocks(page: &str) -> Vec<Block<'_>> {
         } else if text.is_empty() {
             paragraph_has_ended = true;
         } else {
-            if std::mem::take(&mut paragraph_has_ended) {
+            if paragraph_has_ended {
                 paragraph.clear();
+                paragraph_has_ended = false;
             }
             paragraph.push(text);
         }
@@ -74,10 +79,11 @@ fn blocks(page: &str) -> Vec<Block<'_>> {
     blocks
 }
 
-impl Block<'_> {
+impl CodeBlock<'_> {
     /// The path at the end of the introduction.
     fn path(&self) -> Option<&str> {
-        Some(self.introduction.strip_suffix("`:")?.rsplit_once('`')?.1)
+        let (_, path) = self.introduction.strip_suffix("`:")?.rsplit_once('`')?;
+        Some(path)
     }
 
     fn is_to_be_saved(&self) -> bool {
@@ -86,9 +92,9 @@ impl Block<'_> {
     }
 
     /// The commands of a `sh` or `console` block that can run.
-    fn steps(&self) -> Vec<Step> {
+    fn steps(&self) -> Vec<ShellStep> {
         let has_output = self.language == "console";
-        let mut steps: Vec<Step> = Vec::new();
+        let mut steps: Vec<ShellStep> = Vec::new();
 
         let mut lines = self.lines.iter().take_while(|line| !line.starts_with("# needs"));
         while let Some(line) = lines.next() {
@@ -104,10 +110,10 @@ impl Block<'_> {
                 }
 
                 let (command, comment) = line.split_once(" # ").unwrap_or((&line, ""));
-                steps.push(Step {
+                steps.push(ShellStep {
                     command: command.trim_end().to_owned(),
                     comment: comment.to_owned(),
-                    output: has_output.then(String::new),
+                    output: if has_output { Some(String::new()) } else { None },
                 });
             }
         }
@@ -117,14 +123,14 @@ impl Block<'_> {
     }
 }
 
-struct Step {
+struct ShellStep {
     command: String,
     comment: String,
     /// `None` in a `sh` block, whose output is not compared.
     output: Option<String>,
 }
 
-impl Step {
+impl ShellStep {
     fn exit_code(&self) -> i32 {
         let Some((_, rest)) = self.comment.split_once("exit code ") else {
             return 0;
@@ -139,24 +145,32 @@ fn save(path: &Path, lines: &[&str]) {
     std::fs::write(path, lines.join("\n") + "\n").unwrap();
 }
 
+/// Returns the old or the new text of a diff: all lines but those with `omitted_sign`, without their first column.
+fn diff_side(lines: &[&str], omitted_sign: char) -> String {
+    let mut text = String::new();
+    for line in lines {
+        if !line.starts_with(omitted_sign) {
+            text.push_str(line.get(1..).unwrap_or_default());
+            text.push('\n');
+        }
+    }
+    text
+}
+
 fn apply_diff(path: &Path, lines: &[&str]) {
-    let without = |sign: char| -> String {
-        let kept = lines.iter().filter(|line| !line.starts_with(sign));
-        kept.flat_map(|line| [line.get(1..).unwrap_or_default(), "\n"])
-            .collect()
-    };
-    let (old, new) = (without('+'), without('-'));
+    let old = diff_side(lines, '+');
+    let new = diff_side(lines, '-');
 
     let text = std::fs::read_to_string(path).unwrap();
     assert_eq!(text.matches(&old).count(), 1, "occurrences of\n{old}in\n{text}");
     std::fs::write(path, text.replace(&old, &new)).unwrap();
 }
 
-/// What the reader's shell keeps from one command to the next.
+/// The state that a shell keeps from one command to the next.
 struct Terminal {
     folder: PathBuf,
     variables: BTreeMap<String, String>,
-    background: Vec<Process>,
+    background: Vec<RunningCommand>,
     commands_run: usize,
 }
 
@@ -172,7 +186,7 @@ impl Terminal {
         }
     }
 
-    fn run(&mut self, step: &Step) {
+    fn run(&mut self, step: &ShellStep) {
         self.commands_run += 1;
 
         match step.command.split_once(' ') {
@@ -189,7 +203,7 @@ impl Terminal {
         }
     }
 
-    fn run_in_foreground(&self, step: &Step) {
+    fn run_in_foreground(&self, step: &ShellStep) {
         let command = &step.command;
         let mut process = self.start(command);
         process.wait_for_exit_or(|_| false);
@@ -198,24 +212,24 @@ impl Terminal {
         let code = process.child.wait().unwrap().code();
         assert_eq!(code, Some(step.exit_code()), "exit code of {command}\n{output}");
         if let Some(shown) = &step.output {
-            assert!(is_shown(&output, shown), "{command}\n{output}\nexpected:\n{shown}");
+            assert!(matches_page(&output, shown), "{command}\n{output}\nexpected:\n{shown}");
         }
     }
 
-    fn run_in_background(&mut self, step: &Step) {
+    fn run_in_background(&mut self, step: &ShellStep) {
         let command = step.command.trim_end_matches('&');
         let shown = step.output.as_deref().unwrap_or("…ready: …");
 
         // With `exec`, the signal at the end of the page reaches the command instead of the shell.
         let mut process = self.start(&format!("exec {command}"));
-        process.wait_for_exit_or(|output| is_shown(output, shown));
+        process.wait_for_exit_or(|output| matches_page(output, shown));
 
         let output = process.output();
-        assert!(is_shown(&output, shown), "{command}\n{output}\nexpected:\n{shown}");
+        assert!(matches_page(&output, shown), "{command}\n{output}\nexpected:\n{shown}");
         self.background.push(process);
     }
 
-    fn start(&self, command: &str) -> Process {
+    fn start(&self, command: &str) -> RunningCommand {
         // Unlike a pipe, a file needs no reader while a command runs in the background.
         let log = NamedTempFile::new().unwrap();
         let child = Command::new("sh")
@@ -230,7 +244,7 @@ impl Terminal {
             .spawn()
             .unwrap();
 
-        Process {
+        RunningCommand {
             command: command.to_owned(),
             child,
             log,
@@ -239,39 +253,40 @@ impl Terminal {
 }
 
 /// Compares an output with the page, apart from spaces at the ends of lines and the note about the environment.
-fn is_shown(output: &str, shown: &str) -> bool {
-    let normalize = |text: &str| -> String {
-        let notes = ["note: using AGENCYSH_", "note: no --endpoint or --topology"];
-        let lines = text
-            .lines()
-            .filter(|line| !notes.iter().any(|note| line.starts_with(note)));
-        lines.flat_map(|line| [line.trim_end(), "\n"]).collect()
-    };
-    fits(&normalize(output), &normalize(shown))
+fn matches_page(output: &str, shown: &str) -> bool {
+    matches_pattern(normalize(output).trim_end(), normalize(shown).trim_end())
 }
 
-/// Returns whether `output` matches `shown`, in which `…` stands for any text.
-fn fits(mut output: &str, shown: &str) -> bool {
-    let mut parts = shown.trim_end().split('…').peekable();
-    let first = parts.next().unwrap_or_default();
-    let Some(rest) = output.trim_end().strip_prefix(first) else {
-        return false;
+fn normalize(text: &str) -> String {
+    const IGNORED_NOTES: [&str; 2] = ["note: using AGENCYSH_", "note: no --endpoint or --topology"];
+
+    let mut normalized = String::new();
+    for line in text.lines() {
+        if !IGNORED_NOTES.iter().any(|note| line.starts_with(note)) {
+            normalized.push_str(line.trim_end());
+            normalized.push('\n');
+        }
+    }
+    normalized
+}
+
+/// Returns whether `output` matches `pattern`, in which `…` matches any text.
+fn matches_pattern(output: &str, pattern: &str) -> bool {
+    let parts: Vec<&str> = pattern.split('…').collect();
+    let [first, middle @ .., last] = parts.as_slice() else {
+        return output == pattern;
     };
 
-    output = rest;
-    if parts.peek().is_none() {
-        return output.is_empty();
+    let Some(mut rest) = output.strip_prefix(*first) else {
+        return false;
+    };
+    for part in middle {
+        let Some((_, after)) = rest.split_once(*part) else {
+            return false;
+        };
+        rest = after;
     }
-
-    while let Some(part) = parts.next() {
-        if parts.peek().is_none() {
-            return output.ends_with(part);
-        }
-        let Some(start) = output.find(part) else { return false };
-        output = &output[start + part.len()..];
-    }
-
-    true
+    rest.ends_with(*last)
 }
 
 /// The `PATH`, preceded by the directory of the binary under test.
@@ -282,13 +297,13 @@ fn search_path() -> OsString {
 }
 
 /// A command that has been started; dropping it stops it.
-struct Process {
+struct RunningCommand {
     command: String,
     child: Child,
     log: NamedTempFile,
 }
 
-impl Process {
+impl RunningCommand {
     /// Stdout and stderr so far.
     fn output(&self) -> String {
         String::from_utf8_lossy(&std::fs::read(self.log.path()).unwrap()).into_owned()
@@ -304,7 +319,7 @@ impl Process {
     }
 }
 
-impl Drop for Process {
+impl Drop for RunningCommand {
     fn drop(&mut self) {
         // SIGTERM lets `cluster up` stop its servers and remove their data
         if matches!(self.child.try_wait(), Ok(None)) {
