@@ -32,7 +32,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         None => SCRIPT.to_owned(),
     };
 
-    // The host has the agency and the permissions of the functions; its servers end with it.
+    // The host provides the agency and the permissions for the functions. Dropping it stops its servers.
     let host = Host::builder()
         .target(LaunchOptions::embedded(1, 0, 0))
         .permissions(Permissions::all())
