@@ -64,7 +64,7 @@ impl Terminal {
         self.input.write_all(&[letter as u8 & 0x1f]).unwrap();
     }
 
-    /// Waits for a text and returns the output before it.
+    /// Waits until `text` appears, and returns the output before it.
     pub(crate) fn expect(&mut self, text: &str) -> String {
         let deadline = Instant::now() + TIMEOUT;
         loop {

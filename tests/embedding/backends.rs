@@ -61,7 +61,10 @@ impl TestCluster {
     }
 
     fn launch(options: LaunchOptions, settings: EmulatorSettings) -> Self {
-        let seed = (options.backend == BackendKind::Simulated).then_some(SEED);
+        let seed = match options.backend {
+            BackendKind::Simulated => Some(SEED),
+            _ => None,
+        };
         let cluster = Cluster::launch_with(LaunchOptions { seed, ..options }, settings).unwrap();
         Self {
             agency: cluster.agency().unwrap(),
@@ -334,7 +337,8 @@ fn a_restarted_member_keeps_its_id_and_has_a_new_reboot_id() {
         let id = test.id(name);
         let short = format!("Target/MapUniqueToShortID/{id}/ShortName");
         let registered = format!("Current/ServersRegistered/{id}");
-        let (short_before, url) = (test.get(&short), test.url(name));
+        let short_before = test.get(&short);
+        let url = test.url(name);
         test.agency
             .set(&format!("{registered}/timestamp"), json!("2000-01-01T00:00:00Z"))
             .unwrap();
@@ -352,7 +356,8 @@ fn a_restarted_member_keeps_its_id_and_has_a_new_reboot_id() {
 #[test]
 fn a_running_member_adopts_a_larger_reboot_id_and_no_smaller_one() {
     let test = TestCluster::simulated(1, 0);
-    let (name, id) = ("dbserver1", test.id("dbserver1"));
+    let name = "dbserver1";
+    let id = test.id("dbserver1");
     let known = || test.fetch(name, "/_admin/status")["serverInfo"]["rebootId"].clone();
     let path = format!("Current/ServersKnown/{id}/rebootId");
     for (written, adopted) in [(5, 5), (3, 5), (6, 6)] {
@@ -373,7 +378,8 @@ on_both_backends!(a_clean_shutdown_logs_off_and_a_kill_does_not);
 /// See cluster-model.md §2.2.
 fn a_clean_shutdown_logs_off_and_a_kill_does_not(backend: BackendKind) {
     let test = TestCluster::start(backend, 1, 2, 0);
-    let (stopped, killed) = (test.id("dbserver1"), test.id("dbserver2"));
+    let stopped = test.id("dbserver1");
+    let killed = test.id("dbserver2");
     let version = test.get("Current/Version");
     test.cluster.stop(&stopped).unwrap();
     test.cluster.kill(&killed).unwrap();
@@ -598,7 +604,8 @@ fn a_server_is_found_by_each_of_its_names(backend: BackendKind) {
     for (server, short_name) in test.cluster.servers().unwrap().into_iter().zip(short_names) {
         assert_eq!(test.cluster.short_name(&server).unwrap().as_deref(), short_name);
 
-        let (id, upper_case) = (server.id.as_deref().unwrap(), server.name.to_uppercase());
+        let id = server.id.as_deref().unwrap();
+        let upper_case = server.name.to_uppercase();
         for name in [&*server.name, &upper_case, id, &server.endpoint, &server.url]
             .into_iter()
             .chain(short_name)
@@ -627,7 +634,8 @@ fn a_suspended_member_sends_nothing_and_responds_when_resumed(backend: BackendKi
         ..LaunchOptions::new(backend, 1, 2, 0)
     };
     let test = TestCluster::launch(options, settings);
-    let (id, other) = (test.id("dbserver1"), test.id("dbserver2"));
+    let id = test.id("dbserver1");
+    let other = test.id("dbserver2");
 
     test.cluster.suspend("dbserver1").unwrap();
     assert_eq!(test.state("dbserver1"), State::Suspended);

@@ -173,7 +173,9 @@ fn hosts_have_separate_functions() {
         module.set_native_fn("number", move || Ok(number));
         Host::builder().module("own", module).build().unwrap()
     };
-    let (first, second, none) = (host(1), host(2), Host::builder().build().unwrap());
+    let first = host(1);
+    let second = host(2);
+    let none = Host::builder().build().unwrap();
     assert_eq!(eval_json(&first, "own::number()"), 1);
     assert_eq!(eval_json(&second, "own::number()"), 2);
     assert!(none.eval("own::number()").is_err());

@@ -28,7 +28,8 @@ struct LoggingHost {
 impl LoggingHost {
     fn new(target: Target, level: &str) -> Self {
         let records = Arc::new(Mutex::new(Vec::new()));
-        let (sink, caller) = (Arc::clone(&records), std::thread::current().id());
+        let sink = Arc::clone(&records);
+        let caller = std::thread::current().id();
         let builder = Host::builder().permissions(Permissions::all()).target(target).seed(43);
         let builder = builder.log_level(level).unwrap().log_sink(move |record| {
             assert_eq!(std::thread::current().id(), caller);
@@ -72,7 +73,8 @@ fn debug_shows_an_election_and_no_entries() {
     ] {
         let test = LoggingHost::new(target, "agency=debug");
         let result = eval_json(&test.host, FAILOVER);
-        let (elected, term) = (result["elected"].as_str().unwrap(), &result["term"]);
+        let elected = result["elected"].as_str().unwrap();
+        let term = &result["term"];
 
         let records = test.take();
         for part in [
@@ -103,7 +105,8 @@ fn trace_follows_an_entry_in_simulated_time_without_its_contents() {
     assert_logged(&records, LogLevel::Trace, "has replicated its log to agent");
     for agent in ["agent1", "agent2", "agent3"] {
         for action in ["appends", "commits"] {
-            let (start, end) = (format!("{agent} {action}"), format!("(agency index {index})"));
+            let start = format!("{agent} {action}");
+            let end = format!("(agency index {index})");
             let is_line = |text: &str| text.starts_with(&start) && text.ends_with(&end);
             assert!(records.iter().any(|record| is_line(&record.message)), "{start} {end}");
         }

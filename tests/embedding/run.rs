@@ -49,7 +49,9 @@ fn a_file_gets_arguments_and_its_functions_can_be_called() {
 #[test]
 fn hosts_with_the_same_seed_have_the_same_random_numbers() {
     let host = |seed| Host::builder().seed(seed).build().unwrap();
-    let (first, second, third) = (host(7), host(7), host(8));
+    let first = host(7);
+    let second = host(7);
+    let third = host(8);
     let numbers = eval_json(&first, NUMBERS);
     assert_eq!(numbers, eval_json(&second, NUMBERS));
     assert_ne!(numbers, eval_json(&third, NUMBERS));
@@ -65,12 +67,12 @@ fn hosts_with_the_same_seed_have_the_same_random_numbers() {
 
 #[test]
 fn output_notes_and_log_lines_go_to_their_sinks() {
-    let (printed, noted, logged) = (
-        CapturedLines::default(),
-        CapturedLines::default(),
-        CapturedLines::default(),
-    );
-    let (print, note, log) = (printed.clone(), noted.clone(), logged.clone());
+    let printed = CapturedLines::default();
+    let noted = CapturedLines::default();
+    let logged = CapturedLines::default();
+    let print = printed.clone();
+    let note = noted.clone();
+    let log = logged.clone();
     let host = Host::builder()
         .output(move |text| print.push(text))
         .notes(move |line| note.push(line))

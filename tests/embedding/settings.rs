@@ -157,8 +157,10 @@ fn arguments_seeds_modules_and_folders_are_applied() {
 
 #[test]
 fn output_and_log_settings_are_applied() {
-    let (printed, logged) = (CapturedLines::default(), CapturedLines::default());
-    let (print, log) = (printed.clone(), logged.clone());
+    let printed = CapturedLines::default();
+    let logged = CapturedLines::default();
+    let print = printed.clone();
+    let log = logged.clone();
     let settings = json!({"pretty": true, "color": true, "log_levels": ["agency=trace"]});
     let builder = HostBuilder::from_json(&settings).unwrap();
     let host = builder

@@ -36,7 +36,8 @@ fn the_program_isolates_the_leader_and_takes_a_dump() {
 #[test]
 fn running_servers_get_their_secret_and_their_authority() {
     let folder = tempfile::tempdir().unwrap();
-    let (root, secret) = (folder.path().join("root"), folder.path().join("secret"));
+    let root = folder.path().join("root");
+    let secret = folder.path().join("secret");
     std::fs::write(&secret, "sesame").unwrap();
     let options = json!({
         "agents": 1, "tls": true, "jwt_secret_file": secret, "root": root, "output_directory": folder.path(),

@@ -11,8 +11,11 @@ use crate::TIMEOUT;
 #[test]
 fn a_hook_can_end_a_waiting_run() {
     let handle: Arc<OnceLock<InterruptHandle>> = Arc::default();
-    let (calls, threads) = (Arc::new(AtomicUsize::new(0)), Arc::<Mutex<Vec<ThreadId>>>::default());
-    let (shared, count, thread_ids) = (Arc::clone(&handle), Arc::clone(&calls), Arc::clone(&threads));
+    let calls = Arc::new(AtomicUsize::new(0));
+    let threads = Arc::<Mutex<Vec<ThreadId>>>::default();
+    let shared = Arc::clone(&handle);
+    let count = Arc::clone(&calls);
+    let thread_ids = Arc::clone(&threads);
     let host = Host::builder()
         .while_waiting(move || {
             thread_ids.lock().unwrap().push(std::thread::current().id());

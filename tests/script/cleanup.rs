@@ -24,7 +24,8 @@ fn run(code: &str) -> Ending {
         ..Limits::default()
     };
 
-    let (printed, handle) = (Arc::clone(&output), Arc::clone(&interrupts));
+    let printed = Arc::clone(&output);
+    let handle = Arc::clone(&interrupts);
     let builder = network.host().deadline(Duration::from_secs(10)).limits(limits);
     let builder = builder.output(move |text| match text.trim() {
         "signal" => handle.get().unwrap().interrupt(),

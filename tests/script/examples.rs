@@ -229,7 +229,9 @@ fn the_options_of_launch_are_those_that_the_launcher_reads() {
 
     for option in &launch.options {
         let default = read.remove(option.name).expect(option.name);
-        if let Some(declared) = option.default.filter(|_| !default.is_null()) {
+        if let Some(declared) = option.default
+            && !default.is_null()
+        {
             assert_eq!(default.to_string().trim_end_matches(".0"), declared, "{}", option.name);
         }
     }

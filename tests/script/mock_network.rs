@@ -134,7 +134,8 @@ impl SimulatedNetwork for MockNetwork {
         control: &RunControl,
     ) -> Result<Response<Vec<u8>>, HttpError> {
         let authority = request.uri().authority().unwrap();
-        let (url, endpoint) = (format!("http://{authority}"), format!("tcp://{authority}"));
+        let url = format!("http://{authority}");
+        let endpoint = format!("tcp://{authority}");
         let server = self
             .servers
             .lock()

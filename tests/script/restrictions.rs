@@ -282,7 +282,8 @@ fn the_environment_cannot_be_read_from_proc() {
 #[test]
 fn adopted_clusters_have_the_restrictions_of_the_run() {
     let folder = tempfile::tempdir().unwrap();
-    let (root, secret) = (folder.path().join("root"), folder.path().join("secret"));
+    let root = folder.path().join("root");
+    let secret = folder.path().join("secret");
     std::fs::create_dir(&root).unwrap();
     std::fs::write(&secret, "hidden").unwrap();
     let adopt = |options: &str| format!("cluster::adopt(#{{ agents: [\"http://127.0.0.1:1\"]{options} }}).agency()");
@@ -300,7 +301,8 @@ fn adopted_clusters_have_the_restrictions_of_the_run() {
 #[test]
 fn launched_servers_get_only_the_permitted_variables() {
     let folder = tempfile::tempdir().unwrap();
-    let (program, seen) = (folder.path().join("arangod"), folder.path().join("seen"));
+    let program = folder.path().join("arangod");
+    let seen = folder.path().join("seen");
     let script = format!("#!/bin/sh\necho server-version: 3.12.0\n/usr/bin/env >> {seen:?}\n");
     std::fs::write(&program, script).unwrap();
     let executable = std::os::unix::fs::PermissionsExt::from_mode(0o700);
@@ -614,7 +616,11 @@ fn mismatches(cluster: &Cluster, permission: Permission) -> Vec<String> {
                 assert_eq!(error.error_num(), Some(11), "{script}: {error}");
                 // The receiver of a method may need a permission itself.
                 let function = error.context().get("func").and_then(|func| func.as_str());
-                (function == Some(&*name)).then(|| error.kind().to_owned())
+                if function == Some(&*name) {
+                    Some(error.kind().to_owned())
+                } else {
+                    None
+                }
             }
             _ => None,
         };

@@ -129,7 +129,8 @@ fn targets(agent: &MockAgent) -> Vec<String> {
 #[test]
 fn discovery_costs_one_request() {
     let mocks = Mocks::new();
-    let (follower, leader) = (follower(&mocks), leader(&mocks, "b"));
+    let follower = follower(&mocks);
+    let leader = leader(&mocks, "b");
     let client = mocks.client_with(&[&follower.url], ClientOptions::default());
 
     for _ in 0..2 {

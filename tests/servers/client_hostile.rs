@@ -73,7 +73,8 @@ fn not_applied() -> MockResponse {
 fn operations_end_at_their_timeout_whatever_the_agent_does() {
     let stalls: [fn() -> MockResponse; 3] = [|| MockResponse::Hang, || json(503, NO_LEADER), broken];
     for stall in stalls {
-        let (mocks, limit) = (Mocks::new(), default_timeout());
+        let mocks = Mocks::new();
+        let limit = default_timeout();
         let client = mocks.client(&[&mocks.agent(move |_| stall()).url]);
 
         mocks.takes(limit, || client.get("x").unwrap_err());
@@ -531,7 +532,8 @@ fn unique_ids_start_at_1_and_need_an_integer() {
 
 /// A leader that returns the number of reads so far for `/arango/x`, and these responses to polls in order.
 fn watched(mocks: &Mocks, polls: Vec<&'static str>) -> MockAgent {
-    let (reads, request_count) = (AtomicUsize::new(0), AtomicUsize::new(0));
+    let reads = AtomicUsize::new(0);
+    let request_count = AtomicUsize::new(0);
     mocks.agent(move |request| match request.target.split('?').next().unwrap() {
         "/_api/agency/config" => json(200, r#"{"leaderId":"AGNT-1","commitIndex":10}"#),
         "/_api/agency/read" => {

@@ -150,10 +150,11 @@ fn an_agent_that_crashes_after_a_slow_response_is_skipped() {
     let clock = mocks.clock.clone();
     let has_crashed = AtomicBool::new(false);
     let crashing = mocks.agent(move |request| {
-        (!has_crashed.swap(true, Ordering::SeqCst)).then(|| {
-            clock.advance(Duration::from_secs(6));
-            leader_response(request)
-        })
+        if has_crashed.swap(true, Ordering::SeqCst) {
+            return None;
+        }
+        clock.advance(Duration::from_secs(6));
+        Some(leader_response(request))
     });
     let healthy = mocks.agent(leader_response);
 

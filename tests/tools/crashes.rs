@@ -91,7 +91,8 @@ const CRASH: &str = r#"
 "#;
 
 fn crash_has_stacks(debugger: &str) {
-    let (project, program) = (Project::new(&[]), find_program(debugger).unwrap());
+    let project = Project::new(&[]);
+    let program = find_program(debugger).unwrap();
     let report = project.fail(CRASH, Some(&program), &[]);
     let stacks = [
         "crashed:",
@@ -137,7 +138,8 @@ fn a_crash_during_the_shutdown_fails_the_file() {
 }
 
 fn hang_has_stacks(debugger: &str, path: &str, state: &str) {
-    let (project, program) = (Project::new(&[]), find_program(debugger).unwrap());
+    let project = Project::new(&[]);
+    let program = find_program(debugger).unwrap();
     let tests = format!(r#"fn test_hang() {{ get("{path}"); }}"#);
     let report = project.fail(&tests, Some(&program), &["--test-timeout", "4"]);
     let stacks = ["mutex_lock", "lock_twice (server.c:", "5 idle threads in wait_for_work"];
@@ -156,7 +158,8 @@ fn a_server_with_one_deadlocked_thread_has_the_stacks_from_lldb() {
 }
 
 fn a_suspended_server_is_not_analysed() {
-    let (project, gdb) = (Project::new(&[]), find_program("gdb").unwrap());
+    let project = Project::new(&[]);
+    let gdb = find_program("gdb").unwrap();
     let tests = r#"fn test_wait() { cluster::current().find("agent1").suspend(); get("/"); }"#;
     let report = project.fail(tests, Some(&gdb), &["--test-timeout", "4"]);
     assert!(report.contains("test_wait") && !report.contains("stacks"), "{report}");

@@ -85,7 +85,8 @@ fn each_view_shows_a_dump_at_any_time_and_names_are_text() {
 /// DBServer0002 fails in entry 3 of 6. It has the only copy of `shop/zebras`, and a follower of `shop/apples`, of a
 /// system collection and of a replicated log. A job that would replace it has no free server.
 fn outage(folder: &Folder) -> String {
-    let (both, only) = (json!(["PRMR-1", "PRMR-2"]), json!(["PRMR-2"]));
+    let both = json!(["PRMR-1", "PRMR-2"]);
+    let only = json!(["PRMR-2"]);
     let mut entries = serde_json::Map::new();
     for (id, name, servers) in [(1, "_graphs", &both), (2, "apples", &both), (3, "zebras", &only)] {
         let shard = format!("s{id}");

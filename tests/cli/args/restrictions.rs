@@ -124,7 +124,8 @@ fn exceeded_limits_exit_with_1() {
 
 #[test]
 fn modules_are_imported_from_the_script_folder_or_permitted_folders() {
-    let (folder, other) = (Folder::new(), Folder::new());
+    let folder = Folder::new();
+    let other = Folder::new();
     folder.file("beside.rhai", "export const X = 1;");
     let outside = other.file("outside.rhai", "export const X = 2;");
     let script = folder.file("main.rhai", "import \"beside\" as b; print(b::X);");
@@ -153,7 +154,8 @@ fn eval_in(folder: &Folder, args: &[&str], code: &str) -> ProgramOutput {
 
 #[test]
 fn the_cluster_of_a_test_file_has_the_restrictions_of_the_run() {
-    let (folder, outside) = (Folder::new(), Folder::new());
+    let folder = Folder::new();
+    let outside = Folder::new();
     let secret = outside.file("secret", "hidden");
     let run = |args: &[&str], options: &str| {
         let text = format!("fn cluster() {{ #{{ agents: 1, {options} }} }} fn test_it() {{}}");
@@ -196,7 +198,8 @@ fn the_cluster_of_a_test_file_has_the_restrictions_of_the_run() {
 
 #[test]
 fn the_runner_does_not_write_through_links_of_a_test() {
-    let (folder, outside) = (Folder::new(), Folder::new());
+    let folder = Folder::new();
+    let outside = Folder::new();
     let file = outside.file("file", "unchanged");
     for links in [
         format!(r#"fs::create_dir("out"); fs::symlink({file:?}, "out/last-failed.json")"#),

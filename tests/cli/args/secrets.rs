@@ -137,7 +137,8 @@ fn only_the_owner_can_read_dumps_and_undo_files() {
 
 #[test]
 fn load_and_save_stay_inside_the_root() {
-    let (root, outside) = (Folder::new(), Folder::new());
+    let root = Folder::new();
+    let outside = Folder::new();
     let mut repl = Repl::start_with(&["--fs-root", &root.path().to_string_lossy()]);
 
     for (folder, is_allowed) in [(&outside, false), (&root, true)] {

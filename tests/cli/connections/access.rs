@@ -29,7 +29,8 @@ fn with_internal_addresses(text: &str) -> String {
 
 /// Forwards a port. The addresses in the responses belong to a network in which nothing responds.
 fn forward(url: &str) -> MockServer {
-    let (url, http) = (url.to_owned(), HttpClient::new(HttpOptions::default()).unwrap());
+    let url = url.to_owned();
+    let http = HttpClient::new(HttpOptions::default()).unwrap();
 
     MockServer::start(move |received| {
         let request = Request::new(&received.method, format!("{url}{}", received.target));

@@ -121,7 +121,8 @@ fn the_topology_of_a_tls_cluster_is_sufficient_for_clients() {
     assert_eq!(topology["ca_file"], cluster.data().join("ca.pem").to_str().unwrap());
 
     for agent in cluster.agents() {
-        let (url, endpoint) = (agent["url"].as_str().unwrap(), agent["endpoint"].as_str().unwrap());
+        let url = agent["url"].as_str().unwrap();
+        let endpoint = agent["endpoint"].as_str().unwrap();
         assert!(url.starts_with("https://127.0.0.1:"), "{url}");
         assert_eq!(endpoint, url.replace("https://", "ssl://"));
     }

@@ -18,7 +18,10 @@ const MAX_RETRIES: usize = 4;
 
 /// Offset of the code in a line with a prompt.
 fn after_prompt(line: &str) -> Option<usize> {
-    line.starts_with("agencysh").then(|| line.find("> ").unwrap() + 2)
+    if !line.starts_with("agencysh") {
+        return None;
+    }
+    Some(line.find("> ").unwrap() + "> ".len())
 }
 
 /// Types an entry and returns the output.
@@ -59,7 +62,8 @@ fn listed(shown: &str, entry: &str) -> String {
         return list;
     }
 
-    let (text, before) = (plain(shown), entry.split("<Tab>").next().unwrap());
+    let text = plain(shown);
+    let before = entry.split("<Tab>").next().unwrap();
     let start = text.rfind(before).unwrap_or_default();
     format!("{}\n", text[start..].lines().next().unwrap_or_default())
 }
@@ -151,7 +155,10 @@ fn with_output(page: &str) -> (String, bool) {
         if line.starts_with("```") {
             in_session = line == "```text";
         }
-        let Some(start) = after_prompt(line).filter(|_| in_session) else {
+        if !in_session {
+            continue;
+        }
+        let Some(start) = after_prompt(line) else {
             continue;
         };
 

@@ -30,7 +30,8 @@ fn output_of(code: &str) -> String {
 /// The expression for a name of the reference, if that is a member of one of the [`OBJECTS`].
 fn expression_of(name: &str) -> Option<String> {
     let mut parts = name.split(['.', ' ']);
-    let (object, member) = (parts.next()?, parts.next()?);
+    let object = parts.next()?;
+    let member = parts.next()?;
     let (_, object) = OBJECTS.iter().find(|(known, _)| *known == object)?;
     Some(format!("{object}.{member}"))
 }
@@ -76,7 +77,8 @@ fn console_assert_throws_for_a_falsy_condition() {
 #[test]
 fn facts_about_the_build_come_from_the_arangod_beside_the_shell() {
     let folder = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
-    let (shell, server) = (folder.path().join("arangosh"), folder.path().join("arangod"));
+    let shell = folder.path().join("arangosh");
+    let server = folder.path().join("arangod");
     fs::hard_link(env!("CARGO_BIN_EXE_agencysh"), &shell).unwrap();
     let facts = || {
         let code = "const { asan, tsan } = ARANGODB_CLIENT_VERSION(true);

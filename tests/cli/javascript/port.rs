@@ -63,7 +63,10 @@ fn tested(folder: &Folder, options: &[&str]) -> Vec<String> {
     let verdicts = output.stdout.lines().filter_map(|line| {
         let (verdict, test) = line.split_once(' ')?;
         let name = test.trim_start().split_once("suite.rhai::")?.1.split(' ').next()?;
-        ["ok", "FAILED"].contains(&verdict).then(|| format!("{verdict} {name}"))
+        match verdict {
+            "ok" | "FAILED" => Some(format!("{verdict} {name}")),
+            _ => None,
+        }
     });
     verdicts.collect()
 }
@@ -214,8 +217,10 @@ fn folders_are_translated_to_another_folder_with_a_report_as_json() {
     let folder = Folder::new();
     folder.file("in/a.js", "exports.f = () => 1;\n");
     folder.file("in/b/c.js", "const a = require('../a');\nprint(a.f());\n");
-    let (from, to) = (folder.path().join("in"), folder.path().join("out"));
-    let (from, to) = (from.display().to_string(), to.display().to_string());
+    let from = folder.path().join("in");
+    let to = folder.path().join("out");
+    let from = from.display().to_string();
+    let to = to.display().to_string();
 
     let output = agencysh(&["port", "--format", "json", "--output", &to, &from]);
     assert_eq!(output.code, Some(0), "{}", output.stderr);

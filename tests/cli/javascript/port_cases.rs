@@ -62,7 +62,8 @@ fn translated_copy() -> (Folder, Vec<String>) {
 
 /// Describes the first line in which two texts differ.
 fn first_difference(expected: &str, actual: &str) -> Option<String> {
-    let (mut expected, mut actual) = (expected.split_inclusive('\n'), actual.split_inclusive('\n'));
+    let mut expected = expected.split_inclusive('\n');
+    let mut actual = actual.split_inclusive('\n');
     let (number, expected, actual) = (1_usize..)
         .map(|number| (number, expected.next(), actual.next()))
         .take_while(|(_, expected, actual)| expected.is_some() || actual.is_some())

@@ -64,7 +64,7 @@ fn a_dump_is_complete_and_contains_no_secrets() {
             let manifest = manifest(&archive);
             let agents = manifest["agents"].as_array().unwrap();
             let leaders = agents.iter().filter(|agent| agent["leader"] == true).count();
-            (leaders == 1).then_some((archive, manifest))
+            if leaders == 1 { Some((archive, manifest)) } else { None }
         });
 
         let name = Path::new(&archive).file_name().unwrap().to_str().unwrap();
@@ -230,7 +230,8 @@ const AFTER: &str = r#"{"agency":{"arango":{"a":1.0,"b":{"d":[1,2]},"e":{}}}}"#;
 #[test]
 fn differences_are_shown_and_exit_5() {
     let folder = Folder::new();
-    let (before, after) = (folder.file("before.json", BEFORE), folder.file("after.json", AFTER));
+    let before = folder.file("before.json", BEFORE);
+    let after = folder.file("after.json", AFTER);
     let result = agencysh(&["dump", "diff", &before, &after]);
     let expected = "\
 removed  /arango/b/c: \"old\"

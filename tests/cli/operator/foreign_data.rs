@@ -42,7 +42,8 @@ fn assert_escaped(output: &str, command: &str) {
 #[test]
 fn data_cannot_forge_a_line_in_any_command() {
     let folder = Folder::new();
-    let (dump, empty) = (dump(&folder), folder.file("empty.json", r#"[{"arango": {}}]"#));
+    let dump = dump(&folder);
+    let empty = folder.file("empty.json", r#"[{"arango": {}}]"#);
 
     for command in [
         "doctor DUMP",

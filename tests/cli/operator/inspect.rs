@@ -17,11 +17,13 @@ fn large_dump(folder: &Folder) -> String {
 
     let planned = tree["Plan"]["Collections"]["_system"].as_object().unwrap();
     let (id, plan) = planned.iter().find(|(_, plan)| plan["name"] == "_users").unwrap();
-    let (name, plan) = (plan["shards"].as_object().unwrap().keys().next().unwrap(), plan.clone());
+    let name = plan["shards"].as_object().unwrap().keys().next().unwrap();
+    let plan = plan.clone();
     let report = tree["Current"]["Collections"]["_system"][id][name].clone();
 
     for number in 0..100 {
-        let (id, shard) = ((200 + number).to_string(), format!("s{}", 400 + number));
+        let id = (200 + number).to_string();
+        let shard = format!("s{}", 400 + number);
         let servers = if number == 99 {
             json!(["PRMR-gone"])
         } else {

@@ -454,7 +454,8 @@ fn commands_and_scripts_make_the_same_decisions() {
         ..LaunchOptions::embedded(1, 0, 0)
     };
     let servers = agencysh_cluster::Cluster::launch(options).unwrap();
-    let (client, folder) = (servers.agency().unwrap(), Folder::new());
+    let client = servers.agency().unwrap();
+    let folder = Folder::new();
     let cluster = Cluster {
         servers,
         client,

@@ -153,7 +153,10 @@ fn healthy_work_raises_no_alarm_at_any_index() {
 fn each_log_replays_to_its_tree() {
     check_each(|dump, _| {
         let result = agencysh(&["replay", "--verify", dump.to_str().unwrap()]);
-        Vec::from_iter((result.code != Some(0)).then(|| [result.stdout, result.stderr].concat()))
+        if result.code == Some(0) {
+            return Vec::new();
+        }
+        vec![[result.stdout, result.stderr].concat()]
     });
 }
 

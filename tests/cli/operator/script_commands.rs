@@ -555,7 +555,11 @@ fn status_shows_leader_and_unreachable_agents() {
         let status = servers.json(&["status"]);
         let leader = agency.leader().ok()?.id;
         let is_healthy = status["healthy"] == true && status["servers"] == good;
-        (is_healthy && status["leader"] == leader.as_str()).then_some(status)
+        if is_healthy && status["leader"] == leader.as_str() {
+            Some(status)
+        } else {
+            None
+        }
     });
     assert_eq!(status["agents"].as_array().unwrap().len(), 3);
 
@@ -563,7 +567,11 @@ fn status_shows_leader_and_unreachable_agents() {
         let text = servers.run(&["status"]);
         let leader = agency.leader().ok()?.id;
         let has_leader = text.stdout.contains(&format!("leader       {leader}, term "));
-        (text.code == Some(0) && has_leader).then_some((leader, text))
+        if text.code == Some(0) && has_leader {
+            Some((leader, text))
+        } else {
+            None
+        }
     });
     assert_contains(&text.stdout, "DB-servers   1 of 1 GOOD\ncoordinators 1 of 1 GOOD");
 

@@ -169,7 +169,8 @@ fn an_entry_with_a_secret_can_be_recalled_but_is_not_stored() {
 
 /// Saves a session in another directory than its own. Returns the messages of `:save`, and what the script prints.
 fn save_and_run(entries: &[&str]) -> (String, String) {
-    let (home, elsewhere) = (Folder::new(), Folder::new());
+    let home = Folder::new();
+    let elsewhere = Folder::new();
     home.file(".agencyshrc", "let initial = 7;");
     home.file("one.rhai", "/// The number.\nfn n() { 1 }");
     home.file("two.rhai", "fn n() { 2 }");

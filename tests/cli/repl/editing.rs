@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use crate::repl::{READY, Repl};
 use crate::support::{Folder, assert_contains, embedded};
-use crate::wait::{wait_for, wait_until};
+use crate::wait::wait_until;
 
 /// Enters a line until its output contains a text: completion gives up on an agency that does not respond at once.
 #[track_caller]
@@ -60,9 +60,9 @@ fn tab_completes_methods_and_live_paths_of_the_agency() {
 
     // A new key appears when the cache has expired.
     repl.run("a.set(\"Plan/Deep/Velvet\", 1); ()");
-    wait_for("the new path", || {
+    wait_until("the new path", || {
         let shown = repl.run("a.get(\"Plan/Deep/Ve\t\") ?? 0");
-        shown.contains("1\r\n").then_some(())
+        shown.contains("1\r\n")
     });
     repl.leave();
 }

@@ -311,7 +311,9 @@ fn neither_a_copy_of_a_signal_nor_a_closed_pipe_makes_it_the_second() {
             fs::write("cleanup", ""); sleep(1); fs::write("cleaned", "");
         })"#;
         let (reader, writer) = std::io::pipe().unwrap();
-        let _reader = (!has_closed_pipe).then_some(reader);
+        if has_closed_pipe {
+            drop(reader);
+        }
         let mut command = Command::new(env!("CARGO_BIN_EXE_agencysh"));
         let mut child = command
             .current_dir(folder.path())

@@ -47,7 +47,8 @@ fn frontend(role: &'static str) -> MockServer {
 
 #[test]
 fn suites_run_at_a_single_server() {
-    let (folder, server) = (Folder::new(), frontend("SINGLE"));
+    let folder = Folder::new();
+    let server = frontend("SINGLE");
     let body = r#"
         assertFalse(IM.options.cluster);
         assertTrue(IM.options.skipServerJS);
@@ -72,7 +73,8 @@ fn suites_run_at_a_single_server() {
 
 #[test]
 fn a_file_that_cannot_have_its_options_is_skipped_in_the_reports() {
-    let (folder, server) = (Folder::new(), frontend("SINGLE"));
+    let folder = Folder::new();
+    let server = frontend("SINGLE");
     folder.file(
         "a.js",
         "const jsunity = require('jsunity');
@@ -116,7 +118,8 @@ fn suites_at_a_coordinator_can_use_its_agency() {
 
 #[test]
 fn a_server_of_a_topology_restarts_with_arguments() {
-    let (folder, cluster) = (Folder::new(), RunningCluster::start(&["--agents", "1"]));
+    let folder = Folder::new();
+    let cluster = RunningCluster::start(&["--agents", "1"]);
     let body = r#"
         IM.arangods[0].shutdownArangod(false);
         IM.arangods[0].pid = null;

@@ -52,7 +52,8 @@ impl Waiting {
 
     /// Remaining stdout, stderr, and the exit code or the negated number of the fatal signal.
     fn end(mut self) -> (String, String, Option<i32>) {
-        let (mut output, mut errors) = (String::new(), String::new());
+        let mut output = String::new();
+        let mut errors = String::new();
         self.output.read_to_string(&mut output).unwrap();
         self.child.stderr.take().unwrap().read_to_string(&mut errors).unwrap();
 

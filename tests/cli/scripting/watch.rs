@@ -40,7 +40,11 @@ impl<'a> Watch<'a> {
     fn wait_for_run(&self, number: usize) -> String {
         wait_for(&format!("end of run {number}"), || {
             let errors = self.folder.read("stderr");
-            (errors.matches("waiting for changes").count() == number).then_some(errors)
+            if errors.matches("waiting for changes").count() == number {
+                Some(errors)
+            } else {
+                None
+            }
         })
     }
 

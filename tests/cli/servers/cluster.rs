@@ -213,7 +213,8 @@ fn an_agent_stopped_by_a_request_has_not_crashed() {
 fn an_agent_persists_the_endpoints_of_the_others() {
     let cluster = RunningCluster::start(&[]);
     let agents = cluster.agents();
-    let (id, url) = (agents[1]["id"].as_str().unwrap(), agents[1]["url"].as_str().unwrap());
+    let id = agents[1]["id"].as_str().unwrap();
+    let url = agents[1]["url"].as_str().unwrap();
     let endpoint = url.replace("http://127.0.0.1", "tcp://localhost");
     let body = serde_json::json!({ id: endpoint }).to_string();
 
@@ -657,7 +658,8 @@ fn an_agent_that_cannot_write_its_log_exits() {
 fn an_agent_that_has_moved_saves_the_new_endpoints() {
     let folder = Folder::new();
     let path = |name: &str| folder.path_of(name);
-    let (data, pid_file) = (path("data"), path("pid"));
+    let data = path("data");
+    let pid_file = path("pid");
     let pool = || std::fs::read_to_string(path("data/pool.json")).unwrap_or_default();
     let agent = [
         "arangod",
@@ -698,10 +700,12 @@ fn an_occupied_port_is_reported_with_a_hint() {
 
 #[test]
 fn no_agent_starts_if_another_agency_has_the_port_of_a_peer() {
-    let (folder, base) = (Folder::new(), reserve_ports(3));
+    let folder = Folder::new();
+    let base = reserve_ports(3);
     let taken = (base + 2).to_string();
     let _other = RunningCluster::start(&["--agents", "1", "--port-base", &taken]);
-    let (data, topology) = (folder.path().join("data"), folder.path().join("topology.json"));
+    let data = folder.path().join("data");
+    let topology = folder.path().join("topology.json");
     let files = [
         "--data",
         data.to_str().unwrap(),

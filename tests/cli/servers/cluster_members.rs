@@ -101,7 +101,8 @@ fn members_use_tls_and_require_the_secret() {
 #[test]
 fn members_are_killed_suspended_and_restarted_by_name_or_id() {
     let cluster = RunningCluster::start(&["--agents", "1", "--dbservers", "1", "--coordinators", "1"]);
-    let (dbserver, coordinator) = (id(&cluster, "dbserver1"), id(&cluster, "coordinator1"));
+    let dbserver = id(&cluster, "dbserver1");
+    let coordinator = id(&cluster, "coordinator1");
     let reboot_id = |id: &str| value(&cluster, &format!("Current/ServersKnown/{id}/rebootId"));
     let short = |id: &str| value(&cluster, &format!("Target/MapUniqueToShortID/{id}/ShortName"));
     assert_eq!(short(&dbserver), "DBServer0001");
@@ -430,7 +431,8 @@ fn an_agent_unknown_to_a_complete_agency_keeps_running_alone() {
 #[test]
 fn a_member_with_another_secret_is_rejected() {
     let folder = Folder::new();
-    let (secret, other) = (folder.file("secret", "s3cret\n"), folder.file("other", "other\n"));
+    let secret = folder.file("secret", "s3cret\n");
+    let other = folder.file("other", "other\n");
     let cluster = RunningCluster::start(&["--agents", "1", "--dbservers", "1", "--jwt-secret-file", &secret]);
     let agent = server(&cluster, "agent1");
     let agent = agent["endpoint"].as_str().unwrap();

@@ -55,7 +55,9 @@ pub(crate) fn take(
 
 /// Starts a mock agent with these response bodies.
 pub(crate) fn mock_agent(config: &str, state: &str, tree: &str) -> MockServer {
-    let (config, state, tree) = (config.to_owned(), state.to_owned(), tree.to_owned());
+    let config = config.to_owned();
+    let state = state.to_owned();
+    let tree = tree.to_owned();
     MockServer::start(move |request| respond_as_agent(request, &config, &state, &tree))
 }
 

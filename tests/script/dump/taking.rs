@@ -190,7 +190,8 @@ fn deposed_leader(stores_status: u16) -> MockServer {
 
 #[test]
 fn an_agent_that_loses_leadership_is_dumped_from_its_store() {
-    let (losing, failing) = (deposed_leader(200), deposed_leader(500));
+    let losing = deposed_leader(200);
+    let failing = deposed_leader(500);
     let client = client(&losing.url, ClientAuth::None);
     let agents = [agent("losing", None, &losing.url), agent("failing", None, &failing.url)];
     let folder = tempfile::tempdir().unwrap();

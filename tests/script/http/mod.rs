@@ -751,7 +751,8 @@ fn a_downloaded_file_has_the_default_mode() {
 
     let server = MockServer::start(|_| respond(200, &[], "content"));
     let directory = tempfile::tempdir().unwrap();
-    let (path, other) = (directory.path().join("file"), directory.path().join("other"));
+    let path = directory.path().join("file");
+    let other = directory.path().join("other");
     let _ = run(&server.url, &format!("http::download(url, `{}`)", path.display()));
     std::fs::write(&other, "").unwrap();
     let mode = |path| std::fs::metadata(path).unwrap().permissions().mode();

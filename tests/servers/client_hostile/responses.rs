@@ -37,7 +37,8 @@ fn packed(encoding: &str) -> MockResponse {
 
 /// A response whose body repeats `chunk` forever.
 fn endless_body(headers: &str, chunk: &[u8]) -> MakeResponse {
-    let (head, chunk) = (head(headers), chunk.to_vec());
+    let head = head(headers);
+    let chunk = chunk.to_vec();
     Box::new(move || MockResponse::Endless(head.clone(), chunk.clone()))
 }
 

@@ -50,7 +50,8 @@ fn no_id_is_returned_twice() {
     let cluster = TestCluster::with_members(3, 1);
 
     // Coordinators take the ids of new logs from the same counter.
-    let (mut ids, mut creations) = (Vec::new(), Vec::new());
+    let mut ids = Vec::new();
+    let mut creations = Vec::new();
     for _ in 0..3 {
         creations.push(cluster.spawn_request("POST", "/_db/d/_api/log", json!({ "waitForReady": false }), None));
         for _ in 0..20 {
@@ -135,7 +136,11 @@ fn a_cluster_without_db_servers_gets_the_system_collections_with_its_first_one()
     cluster.control.add_dbserver().unwrap();
 
     let tree = cluster.wait("the system collections", |tree| {
-        (tree["SystemCollectionsCreated"] == true).then(|| tree.clone())
+        if tree["SystemCollectionsCreated"] == true {
+            Some(tree.clone())
+        } else {
+            None
+        }
     });
     assert_system_collections(&tree, 1);
 }

@@ -173,7 +173,8 @@ fn the_replication_factor_of_a_group_is_changed() {
 #[test]
 fn collections_of_a_group_share_logs_until_the_last_one_is_dropped() {
     let cluster = TestCluster::with_members(3, 1);
-    let (first, second) = (unique(&cluster, "c"), unique(&cluster, "c"));
+    let first = unique(&cluster, "c");
+    let second = unique(&cluster, "c");
     let id = create_collection(
         &cluster,
         json!({ "name": first, "numberOfShards": 2, "replicationFactor": 2 }),
@@ -196,13 +197,12 @@ fn collections_of_a_group_share_logs_until_the_last_one_is_dropped() {
     }
 
     let key = group.to_string();
-    cluster.wait("removal of group and logs", |tree| {
-        let is_gone = ["Target", "Plan", "Current"].into_iter().all(|part| {
+    cluster.wait_until("removal of group and logs", |tree| {
+        ["Target", "Plan", "Current"].into_iter().all(|part| {
             let remaining_logs = &tree[part]["ReplicatedLogs"][DATABASE];
             tree[part]["CollectionGroups"][DATABASE].get(&key).is_none()
                 && logs.iter().all(|id| remaining_logs.get(id.to_string()).is_none())
-        });
-        is_gone.then_some(())
+        })
     });
 }
 

@@ -27,7 +27,7 @@ const DATABASE_PATHS: [&str; 14] = [
 
 /// Sends a request that must succeed; null is no body.
 fn request(cluster: &TestCluster, method: &str, path: &str, body: Value) -> JsonResponse {
-    let body = (!body.is_null()).then_some(body);
+    let body = if body.is_null() { None } else { Some(body) };
     let response = cluster.send_to_coordinator(method, path, body);
     assert!(response.status < 300, "{method} {path}: {response:?}");
     response
@@ -132,15 +132,15 @@ fn a_database_is_completed_after_its_client_has_disconnected() {
 
     let body = json!({ "name": "late" });
     let client = cluster.spawn_request("POST", "/_api/database", body.clone(), Some(Duration::from_secs(2)));
-    cluster.wait("the database in the plan", |tree| {
-        (tree["Plan"]["Databases"]["late"]["isBuilding"] == true).then_some(())
+    cluster.wait_until("the database in the plan", |tree| {
+        tree["Plan"]["Databases"]["late"]["isBuilding"] == true
     });
     assert!(matches!(client.join(), Err(HttpError::Timeout { .. })));
 
     cluster.control.resume(&server).unwrap();
-    cluster.wait("completion of the database", |tree| {
-        let planned = tree["Plan"]["Databases"].get("late")?;
-        planned.get("isBuilding").is_none().then_some(())
+    cluster.wait_until("completion of the database", |tree| {
+        let planned = tree["Plan"]["Databases"].get("late");
+        planned.is_some_and(|database| database.get("isBuilding").is_none())
     });
     cluster
         .send_to_coordinator("POST", "/_api/database", Some(body))

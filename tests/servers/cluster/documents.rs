@@ -107,7 +107,8 @@ fn a_document_is_inserted_read_replaced_updated_and_removed() {
         body["_id"] = json!("other/1");
         body["_rev"] = json!("mine");
         let inserted = c.send("POST", "", body);
-        let (key, first) = (inserted.body["_key"].as_str().unwrap(), &inserted.body["_rev"]);
+        let key = inserted.body["_key"].as_str().unwrap();
+        let first = &inserted.body["_rev"];
         assert_eq!(
             inserted.body,
             json!({ "_id": format!("c/{key}"), "_key": key, "_rev": first })

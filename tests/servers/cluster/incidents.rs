@@ -190,7 +190,8 @@ fn a_server_keeps_restarting() {
 #[test]
 fn a_coordinator_cannot_reach_a_leader() {
     let shop = Shop::open();
-    let (from, to) = ("coordinator1".to_owned(), shop.holder.clone());
+    let from = "coordinator1".to_owned();
+    let to = shop.holder.clone();
     shop.cluster.control.inject(agencysh::Fault::Cut { from, to }).unwrap();
     shop.advance(FAILOVER_SECONDS);
     shop.assert_status("leads cannot be used through Coordinator0001");

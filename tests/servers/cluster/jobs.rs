@@ -71,7 +71,8 @@ fn a_job_replaces_the_leader() {
     let servers = cluster.dbservers();
     let log = cluster.create_log(&servers[..3], |_| {});
     log.wait_established();
-    let (old, new) = (log.leader(), servers[4].clone());
+    let old = log.leader();
+    let new = servers[4].clone();
 
     let operations = json!([
         { "operation": "add-participant", "participant": new },
@@ -97,7 +98,8 @@ fn jobs_for_unknown_logs_fail_and_two_for_one_log_both_finish() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     log.wait_established();
-    let (leader, follower) = (log.leader(), log.follower());
+    let leader = log.leader();
+    let follower = log.follower();
     let lead = |server: &str| json!([{ "operation": "set-leader", "participant": server }]);
 
     for id in [json!(1), json!(log.id.to_string())] {
@@ -182,8 +184,8 @@ fn resign_leadership_is_undone_afterwards() {
             state.leader() == Some(&*servers[0]) && state.is_established()
         });
     }
-    cluster.wait("the removal of the undo entries", |tree| {
-        (tree["Target"]["ReturnLeadership"] == json!({})).then_some(())
+    cluster.wait_until("the removal of the undo entries", |tree| {
+        tree["Target"]["ReturnLeadership"] == json!({})
     });
 }
 

@@ -11,7 +11,8 @@ fn a_new_leader_in_target_takes_over() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     log.wait_established();
-    let (follower, before) = (log.follower(), Baseline::new(&log.state()));
+    let follower = log.follower();
+    let before = Baseline::new(&log.state());
 
     let state = log.edit_and_wait(|target| target["leader"] = json!(follower));
     assert_eq!(state.leader(), Some(&*follower));
@@ -36,7 +37,8 @@ fn an_invalid_leader_in_target_is_reported() {
     let servers = cluster.dbservers();
     let log = cluster.create_log(&servers[..3], |_| {});
     log.wait_established();
-    let (non_participant, follower) = (servers[3].clone(), log.follower());
+    let non_participant = servers[3].clone();
+    let follower = log.follower();
     let before = log.state().plan;
 
     log.edit_target(|target| target["leader"] = json!(non_participant));
@@ -108,7 +110,8 @@ fn a_term_with_a_chosen_leader_needs_no_election() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     log.wait_established();
-    let (chosen, before) = (log.follower(), Baseline::new(&log.state()));
+    let chosen = log.follower();
+    let before = Baseline::new(&log.state());
 
     let leader = json!({ "serverId": chosen, "rebootId": cluster.reboot_id(&chosen) });
     let term = json!({ "term": log.state().term() + 5, "leader": leader });

@@ -197,10 +197,11 @@ fn a_log_without_target_is_executed_and_not_supervised() {
             .increment("/arango/Plan/Version"),
     );
     for server in &servers {
-        wait_for("removal of the log from the server", || {
+        let response = wait_for("removal of the log from the server", || {
             let response = cluster.send_to(server, "GET", &log.url("/local-status"), None);
-            (response.status == 404).then(|| response.assert_error(404, 1418))
+            if response.status == 404 { Some(response) } else { None }
         });
+        response.assert_error(404, 1418);
     }
     assert_ne!(log.state().current["localStatus"], Value::Null);
 

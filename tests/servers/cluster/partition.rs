@@ -104,7 +104,8 @@ fn a_dbserver_partitioned_from_the_agents_fails_and_recovers() {
 #[test]
 fn a_second_partition_replaces_the_first() {
     let cluster = TestCluster::with_members(1, 1);
-    let (server, coordinator) = (cluster.dbservers()[0].clone(), cluster.coordinator());
+    let server = cluster.dbservers()[0].clone();
+    let coordinator = cluster.coordinator();
     partition(&cluster, &[&[&coordinator]]);
     cluster.wait_status(&coordinator, "FAILED");
     cluster.wait_status(&server, "GOOD");

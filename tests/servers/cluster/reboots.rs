@@ -48,7 +48,8 @@ fn a_follower_with_a_new_reboot_id_changes_no_term() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = Baseline::new(&log.wait_established());
-    let (follower, plan) = (log.follower(), log.state().plan);
+    let follower = log.follower();
+    let plan = log.state().plan;
     let recorder = Recorder::start(&cluster.client);
 
     let reboot_id = bump(&cluster, &follower);

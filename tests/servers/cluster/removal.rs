@@ -137,8 +137,10 @@ fn logs_of_a_group_replace_a_removed_server() {
     stop(&cluster, follower);
     assert_eq!(remove(&cluster, follower), 200);
 
-    cluster.wait("replacement of the server", |tree| {
-        let participants = log_target(tree)?["participants"].as_object()?;
-        (participants.len() == 3 && !participants.contains_key(follower)).then_some(())
+    cluster.wait_until("replacement of the server", |tree| {
+        let Some(participants) = log_target(tree).and_then(|target| target["participants"].as_object()) else {
+            return false;
+        };
+        participants.len() == 3 && !participants.contains_key(follower)
     });
 }

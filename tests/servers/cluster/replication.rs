@@ -74,7 +74,8 @@ impl Collection<'_> {
     fn assert_replicated(&self, count: u64) {
         wait_until("all planned servers are in sync", || {
             // The leader comes first; the order of the followers does not matter.
-            let (mut planned, mut in_sync) = (self.planned(), self.listed("servers"));
+            let mut planned = self.planned();
+            let mut in_sync = self.listed("servers");
             planned[1..].sort();
             in_sync[1..].sort();
             planned == in_sync
@@ -475,7 +476,8 @@ fn without_a_leader_a_request_ends_with_an_error() {
 #[test]
 fn documents_follow_a_moved_leader_without_an_error() {
     with_both_versions(&json!({ "replicationFactor": 2, "writeConcern": 2 }), |c| {
-        let (from, to) = (c.planned().remove(0), c.spare_server());
+        let from = c.planned().remove(0);
+        let to = c.spare_server();
         let job = c.start_move(&from, &to);
 
         let mut count = 0;
@@ -498,7 +500,8 @@ fn documents_follow_a_moved_leader_without_an_error() {
 fn a_move_waits_until_the_new_server_has_the_documents() {
     let cluster = TestCluster::with_members(2, 1);
     let c = replicated(&cluster, 1, 1);
-    let (from, to) = (c.planned().remove(0), c.spare_server());
+    let from = c.planned().remove(0);
+    let to = c.spare_server();
     c.failure_point("PUT", &to, "SynchronizeShard::disable");
 
     let job = c.start_move(&from, &to);

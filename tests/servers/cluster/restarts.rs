@@ -141,9 +141,9 @@ fn run(seed: u64) -> Option<usize> {
         }
     }
 
-    cluster.wait(&format!("all leaders without {down:?}, seed {seed}"), |tree| {
+    cluster.wait_until(&format!("all leaders without {down:?}, seed {seed}"), |tree| {
         let after = with_leader(tree, &down);
-        before.iter().all(|name| after.contains(name)).then_some(())
+        before.iter().all(|name| after.contains(name))
     });
     Some(before.len() - with_leader(&tree, &down).len())
 }
@@ -169,7 +169,8 @@ fn servers_that_can_restart_leave_no_shard_or_log_without_a_leader() {
 #[test]
 fn a_death_during_maintenance_is_found_and_a_server_out_of_reach_is_not_taken_for_dead() {
     let cluster = TestCluster::with_members(3, 1);
-    let (client, servers) = (&cluster.client, cluster.dbservers());
+    let client = &cluster.client;
+    let servers = cluster.dbservers();
     let collection = json!({"name": "c", "numberOfShards": 3});
     cluster.send_to_coordinator("POST", "/_api/collection", Some(collection));
     client

@@ -105,6 +105,12 @@ impl TestCluster {
         value
     }
 
+    /// Polls the tree until the condition is true.
+    #[track_caller]
+    pub(crate) fn wait_until(&self, condition: &str, mut is_met: impl FnMut(&Value) -> bool) {
+        self.wait(condition, |tree| is_met(tree).then_some(()));
+    }
+
     /// Checks that the transaction is applied.
     #[track_caller]
     pub(crate) fn write(&self, transaction: Transaction) {
@@ -167,7 +173,7 @@ impl TestCluster {
         self.send_to(&self.coordinator(), method, path, body)
     }
 
-    /// Sends a request to the first coordinator while the test goes on; its client leaves after `timeout`.
+    /// Sends a request to the first coordinator in the background. The client disconnects after `timeout`.
     pub(crate) fn spawn_request(
         &self,
         method: &str,

@@ -19,11 +19,11 @@ fn fail(cluster: &TestCluster, servers: &[&String]) {
     for server in servers {
         cluster.control.suspend(server).unwrap();
     }
-    cluster.wait("failure of the servers", |tree| {
+    cluster.wait_until("failure of the servers", |tree| {
         let failed = |server: &&String| {
             tree["Supervision"]["Health"][server]["Status"] == "FAILED" && finished_failed_server_job(tree, server)
         };
-        servers.iter().all(failed).then_some(())
+        servers.iter().all(failed)
     });
 }
 
@@ -48,9 +48,7 @@ fn a_suspended_server_becomes_bad_and_then_failed() {
         [6.0, 5.0]
     );
 
-    cluster.wait("the end of its job", |tree| {
-        finished_failed_server_job(tree, &server).then_some(())
-    });
+    cluster.wait_until("the end of its job", |tree| finished_failed_server_job(tree, &server));
     let tree = cluster.tree();
     assert_eq!(tree["Target"]["FailedServers"][&server], json!([]));
     assert_eq!(cluster.reboot_id(&server), 2);
@@ -131,7 +129,8 @@ fn a_failed_follower_lowers_the_effective_write_concern() {
         state.effective_write_concern() == 3 && state.is_established()
     });
 
-    let (follower, plan) = (strict.follower(), strict.wait_established().plan);
+    let follower = strict.follower();
+    let plan = strict.wait_established().plan;
     fail(&cluster, &[&follower]);
     let state = soft.wait("write concern 2", |state| state.effective_write_concern() == 2);
     assert_eq!(state.term(), 1);
@@ -160,7 +159,8 @@ fn a_resumed_server_becomes_a_follower() {
     let state = log.wait("another leader", |state| {
         state.leader().is_some_and(|id| id != leader) && state.is_established()
     });
-    let (second, term) = (state.leader().unwrap().to_owned(), state.term());
+    let second = state.leader().unwrap().to_owned();
+    let term = state.term();
 
     resume(&cluster, &leader);
     let state = log.wait("the new follower", |state| {

@@ -11,7 +11,7 @@ use tempfile::TempDir;
 
 use crate::faults::agent::{Agent, home_folder, is_leader};
 use crate::server::reserve_ports;
-use crate::wait::wait_for;
+use crate::wait::{wait_for, wait_until};
 
 #[derive(Clone, Copy)]
 pub struct ClusterOptions<'a> {
@@ -100,18 +100,22 @@ impl Cluster {
                 .iter()
                 .filter(|(_, config)| config["leaderId"] == leader_config["leaderId"])
                 .count();
-            (followers * 2 > self.agents.len()).then_some(*leader)
+            let has_majority = followers * 2 > self.agents.len();
+            if has_majority { Some(*leader) } else { None }
         })
     }
 
     /// Waits until all agents have the same leader, term and commit index.
     pub fn wait_in_sync(&self) {
-        wait_for("all agents in sync", || {
-            let configs: Vec<Value> = self.agents.iter().map(Agent::config).collect::<Option<_>>()?;
+        wait_until("all agents in sync", || {
+            let configs: Option<Vec<Value>> = self.agents.iter().map(Agent::config).collect();
+            let Some(configs) = configs else {
+                return false;
+            };
             let is_in_sync = ["leaderId", "commitIndex", "term"]
                 .into_iter()
                 .all(|key| configs.iter().all(|config| config[key] == configs[0][key]));
-            (is_in_sync && configs.iter().any(is_leader)).then_some(())
+            is_in_sync && configs.iter().any(is_leader)
         });
     }
 }

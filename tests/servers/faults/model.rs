@@ -55,7 +55,8 @@ fn after(operation: &Operation, before: &Content) -> Option<Content> {
             _ => Some(Content::Number(1)),
         },
         Operation::Set(new) => Some(Content::Number(*new)),
-        Operation::Swap { old, new } => (old == before).then_some(Content::Number(*new)),
+        Operation::Swap { old, new } if old == before => Some(Content::Number(*new)),
+        Operation::Swap { .. } => None,
         Operation::Push(element) => {
             let mut list = match before {
                 Content::List(list) => list.clone(),

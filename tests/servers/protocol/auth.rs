@@ -6,7 +6,7 @@ use agencysh_emulator::agent::JwtSecrets;
 use jsonwebtoken::{Algorithm, EncodingKey, Header};
 use serde_json::{Value, json};
 
-use crate::protocol::support::{Agency, Response, send, try_send, wait_for};
+use crate::protocol::support::{Agency, Response, send, try_send, wait_until};
 
 const ACTIVE: &[u8] = b"s3cret";
 const PASSIVE: &[u8] = b"older";
@@ -45,12 +45,12 @@ fn superuser_tokens_are_accepted() {
     );
 
     // Agents need tokens for each other, too, to elect a leader.
-    wait_for("a successful write", || {
+    wait_until("a successful write", || {
         let authorization = format!("bearer {}", sign(&secret(ACTIVE), "test", None).unwrap());
-        agency.members().iter().find_map(|(url, _)| {
+        agency.members().iter().any(|(url, _)| {
             let url = format!("{url}/_api/agency/write");
             let response = send("POST", &url, &[("authorization", &authorization)], br#"[[{"a":1}]]"#);
-            (response.status == 200 && response.results()[0] > 0).then_some(())
+            response.status == 200 && response.results()[0] > 0
         })
     });
 }

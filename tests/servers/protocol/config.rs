@@ -71,7 +71,8 @@ fn the_configuration_describes_its_agent() {
 #[test]
 fn put_changes_this_agent_only() {
     let agency = Agency::simulated(3);
-    let (changed, other) = (agency.leader(), agency.follower());
+    let changed = agency.leader();
+    let other = agency.follower();
     let before = config(&other);
     let url = format!("{changed}/_api/agency/config");
     let put = |body: Value| send("PUT", &url, &[], body.to_string().as_bytes());
@@ -186,7 +187,8 @@ fn an_endpoint_announced_to_the_leader_is_replicated() {
 #[test]
 fn invalid_announcements_change_nothing() {
     let agency = Agency::simulated(3);
-    let (leader, follower) = (agency.leader(), agency.follower());
+    let leader = agency.leader();
+    let follower = agency.follower();
     let (_, id) = agency.members().remove(0);
     let before = (config(&leader)["configuration"].clone(), agency.commit_index());
 

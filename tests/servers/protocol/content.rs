@@ -174,7 +174,7 @@ fn an_async_result_has_the_format_that_its_request_accepts() {
     let job = format!("{url}/_api/job/{}", response.header("x-arango-async-id").unwrap());
     let result = wait_for("the async result", || {
         let response = send("PUT", &job, &[], b"");
-        (response.status != 204).then_some(response)
+        if response.status == 204 { None } else { Some(response) }
     });
     unpacked(&result);
 }

@@ -53,7 +53,8 @@ fn the_method_is_checked_before_body_and_leadership() {
 fn followers_redirect_to_the_leader_without_the_query() {
     let agency = shared();
     wait_for("a redirect to the leader", || {
-        let (leader, follower) = (agency.leader(), agency.follower());
+        let leader = agency.leader();
+        let follower = agency.follower();
         for (method, endpoint) in LEADER_ENDPOINTS {
             let url = format!("{follower}//_api/agency//{endpoint}?index=7&timeout=1");
             let response = send(method, &url, &[], b"[[\"/\"]]");
@@ -285,7 +286,7 @@ fn send_async(url: &str, method: &str, path: &str, headers: &[(&str, &str)], bod
     let job = format!("{url}/_api/job/{}", response.header("x-arango-async-id").unwrap());
     wait_for("the stored response", || {
         let response = send("PUT", &job, &[], b"");
-        (response.status != 204).then_some(response)
+        if response.status == 204 { None } else { Some(response) }
     })
 }
 

@@ -8,7 +8,8 @@ use crate::protocol::support::{Agency, send, unique};
 #[test]
 fn known_unknown_mixed_and_no_ids() {
     let agency = Agency::simulated(3);
-    let (key, id) = (unique("i1"), unique("i1-id"));
+    let key = unique("i1");
+    let id = unique("i1-id");
     let index = agency.write(json!([[{ &key: 1 }, {}, &id]]))[0];
     agency
         .post("inquire", &json!([&id]))
@@ -30,7 +31,8 @@ fn known_unknown_mixed_and_no_ids() {
 #[test]
 fn id_of_a_failed_transaction_is_unknown() {
     let agency = Agency::simulated(3);
-    let (key, id) = (unique("i4"), unique("i4-id"));
+    let key = unique("i4");
+    let id = unique("i4-id");
     let rejected = agency.post("write", &json!([[{ &key: 1 }, { &key: 7 }, &id]]));
     rejected.assert_json(412, json!({ "results": [0] }));
 
@@ -90,7 +92,8 @@ fn other_modes_include_uncommitted_writes() {
         .assert_json(200, json!({ "results": [index], "inquired": true, "ongoing": true }));
 
     let healthy = Agency::simulated(3);
-    let (key, id) = (unique("i7"), unique("i7-id"));
+    let key = unique("i7");
+    let id = unique("i7-id");
     let index = healthy.write(json!([[{ &key: 1 }, {}, &id]]))[0];
     let body = json!([id]).to_string();
     let inquired = healthy.send("POST", "/_api/agency/inquire", &mode, body.as_bytes());

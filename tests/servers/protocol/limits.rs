@@ -257,7 +257,7 @@ fn too_many_polls_are_rejected() {
         }
         let path = "/_api/agency/poll?index=1000000&timeout=0";
         let response = send("GET", &format!("{url}{path}"), &[], b"");
-        (response.status != 200).then_some(response)
+        if response.status == 200 { None } else { Some(response) }
     });
 
     rejected.assert_error(503, 21003);
@@ -308,7 +308,7 @@ fn async_requests_are_limited_by_number_and_age() {
     let job = start_job(&url, LONG_POLL);
     let response = wait_for("the timeout of the job", || {
         let response = send("PUT", &job, &[], b"");
-        (response.status != 204).then_some(response)
+        if response.status == 204 { None } else { Some(response) }
     });
     response.assert_error(408, 408);
     wait_until("room for another job", || {

@@ -24,7 +24,8 @@ fn the_first_entry_of_each_term_sets_the_agency_key() {
     agency.cluster.stop(&leader).unwrap();
     agency.write(json!([[{ "f1": 2 }]]));
     let state = agency.get("/_api/agency/state?redirectToLeader=true").json();
-    let (second, log) = (&state["agency"][".agency"], &state["log"]);
+    let second = &state["agency"][".agency"];
+    let log = &state["log"];
     assert_ne!(second["id"], json!(leader));
 
     let mut term = 0;
@@ -114,7 +115,8 @@ fn compaction_keeps_the_tree_and_recent_client_ids() {
 #[test]
 fn a_lagging_agent_gets_a_snapshot() {
     let agency = Agency::simulated_with(3, |config| config.compaction = CompactionRule { step: 10, keep: 20 });
-    let (url, late) = (agency.leader(), agency.follower());
+    let url = agency.leader();
+    let late = agency.follower();
     agency.cluster.stop(&late).unwrap();
     for n in 0..100 {
         agency.write(json!([[{ format!("late/{n}"): { "n": n, "d": 0.5 } }, {}, format!("late-{n}")]]));

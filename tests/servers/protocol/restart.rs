@@ -48,7 +48,8 @@ fn a_restarted_agency_has_its_former_state() {
 
     let tree = agency.read("/f4");
     let log = state(&agency.leader())["log"].clone();
-    let (index, term) = (agency.commit_index(), config(&agency.leader())["term"].as_u64());
+    let index = agency.commit_index();
+    let term = config(&agency.leader())["term"].as_u64();
     drop(agency);
 
     let agency = Agency::start_in(directory.path(), |_| {});
@@ -293,11 +294,14 @@ fn no_acknowledged_write_is_lost_or_duplicated_when_the_agents_are_killed() {
     let mut unknown = Vec::new();
     for round in 0..ROUNDS {
         let (agents, urls) = AgencyProcess::start(directory.path());
-        let (done, is_stopped) = (AtomicUsize::new(0), AtomicBool::new(false));
+        let done = AtomicUsize::new(0);
+        let is_stopped = AtomicBool::new(false);
         thread::scope(|scope| {
             let writers: Vec<_> = (0..WRITERS)
                 .map(|writer| {
-                    let (urls, done, is_stopped) = (&urls, &done, &is_stopped);
+                    let urls = &urls;
+                    let done = &done;
+                    let is_stopped = &is_stopped;
                     scope.spawn(move || write_until_killed(round, writer, urls, done, is_stopped))
                 })
                 .collect();
@@ -337,7 +341,8 @@ fn write_until_killed(
     done: &AtomicUsize,
     is_stopped: &AtomicBool,
 ) -> (Vec<String>, Vec<String>) {
-    let (mut known, mut unknown) = (Vec::new(), Vec::new());
+    let mut known = Vec::new();
+    let mut unknown = Vec::new();
     let mut turn = 0;
     while !is_stopped.load(Ordering::Relaxed) {
         let key = format!("{round}-{writer}-{}", known.len() + unknown.len());

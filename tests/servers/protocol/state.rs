@@ -13,7 +13,11 @@ fn state_has_the_tree_and_the_log_from_index_0() {
     let follower_state = wait_for("the follower in sync", || {
         let response = send("GET", &format!("{follower}/_api/agency/state"), &[], b"");
         let state = response.json();
-        (state["index"].as_u64() >= Some(index)).then_some(state)
+        if state["index"].as_u64() >= Some(index) {
+            Some(state)
+        } else {
+            None
+        }
     });
 
     let leader_state = agency.get("/_api/agency/state").json();

@@ -301,7 +301,7 @@ impl Agency {
         }
     }
 
-    /// Returns the id of the agent that serves clients; of several, that with the highest term.
+    /// Returns the id of the agent that serves clients. If several do, the one with the highest term wins.
     pub fn current_leader_id(&self) -> Option<String> {
         // A single agent always leads, and may reject requests.
         if self.cluster.servers().unwrap().len() == 1 {
@@ -311,7 +311,11 @@ impl Agency {
         let leaders = self.members().into_iter().filter_map(|(url, id)| {
             let url = format!("{url}/_api/agency/read");
             let read = try_send("POST", &url, &[], br#"[["/.agency/term"]]"#).ok()?;
-            (read.status == 200).then(|| (read.json()[0][".agency"]["term"].as_u64(), id))
+            if read.status != 200 {
+                return None;
+            }
+            let term = read.json()[0][".agency"]["term"].as_u64();
+            Some((term, id))
         });
         leaders.max().map(|(_, id)| id)
     }
@@ -336,11 +340,13 @@ impl Agency {
     pub fn follower(&self) -> String {
         wait_for("a follower", || {
             let leader = self.current_leader_id()?;
-            self.members().into_iter().find_map(|(url, id)| {
+            for (url, id) in self.members() {
                 let config = config(&url);
-                let follows = id != leader && config["leaderId"] == json!(leader);
-                follows.then_some(url)
-            })
+                if id != leader && config["leaderId"] == json!(leader) {
+                    return Some(url);
+                }
+            }
+            None
         })
     }
 
@@ -350,9 +356,11 @@ impl Agency {
         wait_for("a response of the leader", || {
             let response = send(method, &format!("{}{path}", self.leader()), headers, body);
             // A 503 with a `message` comes before the request is handled; one with an error object may come after.
-            let rejected =
-                response.status == 307 || (response.status == 503 && response.json().get("message").is_some());
-            (!rejected).then_some(response)
+            match response.status {
+                307 => None,
+                503 if response.json().get("message").is_some() => None,
+                _ => Some(response),
+            }
         })
     }
 

@@ -112,7 +112,7 @@ fn a_follower_redirects_to_https_when_the_leader_uses_tls() {
     let response = wait_for("a redirect", || {
         let url = format!("{}/_db/_system//_api/agency/read", agency.follower());
         let response = send("POST", &url, &[], b"[[\"/\"]]");
-        (response.status == 307).then_some(response)
+        if response.status == 307 { Some(response) } else { None }
     });
 
     let location = response.header("location").unwrap();

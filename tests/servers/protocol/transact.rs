@@ -25,7 +25,8 @@ fn mixed_items_run_in_order_and_reads_see_preceding_writes() {
     let results = results.as_array().unwrap();
     assert_eq!(results.len(), 4, "an item that is neither has no result");
 
-    let (first, second) = (results[0].as_u64().unwrap(), results[2].as_u64().unwrap());
+    let first = results[0].as_u64().unwrap();
+    let second = results[2].as_u64().unwrap();
     assert!(0 < first && first < second);
     assert_eq!(results[1], json!({ &key: 6 }));
     assert_eq!(results[3], json!({}));
@@ -36,7 +37,8 @@ fn mixed_items_run_in_order_and_reads_see_preceding_writes() {
 #[test]
 fn a_failed_precondition_returns_the_current_values() {
     let agency = Agency::simulated(3);
-    let (key, other) = (unique("t3-a"), unique("t3-b"));
+    let key = unique("t3-a");
+    let other = unique("t3-b");
     agency.write(json!([[{ &key: 6 }]]));
     let response = agency.post(
         "transact",

@@ -192,7 +192,8 @@ fn database_prefix_is_stripped_before_anything_else() {
 fn a_redirect_has_exactly_these_headers() {
     let agency = shared();
     wait_until("a redirect to the leader", || {
-        let (leader, follower) = (agency.leader(), agency.follower());
+        let leader = agency.leader();
+        let follower = agency.follower();
         let mut connection = RawConnection::connect(&follower);
         let response = connection.send("POST /_db/_system//_api/agency/read/?a=b", &[], b"[[]]");
         let location = format!("Location: {leader}/_api/agency/read/");

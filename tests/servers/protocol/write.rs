@@ -66,7 +66,8 @@ fn operations_must_not_be_empty() {
 #[test]
 fn mixed_success_is_412_and_commits_the_rest() {
     let agency = Agency::simulated(3);
-    let (a, b) = (unique("w7-a"), unique("w7-b"));
+    let a = unique("w7-a");
+    let b = unique("w7-b");
     let response = agency.post(
         "write",
         &json!([[{ &a: 1 }], [{ &b: 1 }, { &a: 7 }], [{ &a: { "op": "set" } }], [{ &a: 2 }]]),

@@ -167,7 +167,10 @@ fn loss(cluster: &Cluster, Acknowledged { log, index, payload }: &Acknowledged) 
     let path = format!("/_db/{DATABASE}/_api/log/{}/entry/{index}", log.id);
     let response = cluster.request("coordinator1", "GET", &path, None, REQUEST_TIMEOUT);
     let body: Value = response.map_or(Value::Null, |response| serde_json::from_slice(&response.body).unwrap());
-    (body["result"]["payload"] != *payload).then(|| format!("entry {index} of log {} was {payload}: {body}", log.id))
+    if body["result"]["payload"] == *payload {
+        return None;
+    }
+    Some(format!("entry {index} of log {} was {payload}: {body}", log.id))
 }
 
 /// Returns what is still wrong after the time for a recovery.
@@ -206,10 +209,13 @@ fn remaining_problem(tree: &Value) -> Option<String> {
         }
     }
 
-    LOGS.iter().find_map(|log| {
+    for log in &LOGS {
         let [target, plan, current] = ["Target", "Plan", "Current"].map(|part| at(&log_path(part, log.id)));
-        (!has_converged(target, plan, current)).then(|| format!("target {target}\nplan {plan}\ncurrent {current}"))
-    })
+        if !has_converged(target, plan, current) {
+            return Some(format!("target {target}\nplan {plan}\ncurrent {current}"));
+        }
+    }
+    None
 }
 
 fn server_set(list: &Value) -> BTreeSet<&str> {

@@ -112,7 +112,8 @@ fn nothing_acknowledged_is_lost_and_the_cluster_recovers() {
 #[test]
 fn a_seed_determines_every_entry_of_the_log() {
     for seed in seeds::fixed(1) {
-        let (first, second) = (shared_run(seed).unwrap(), run(seed).unwrap());
+        let first = shared_run(seed).unwrap();
+        let second = run(seed).unwrap();
         let [first_log, second_log] = [&first, &second].map(|state| state["log"].as_array().unwrap());
 
         // The logs are compared entry by entry first, so that a failure shows the first difference.
