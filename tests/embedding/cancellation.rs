@@ -1,4 +1,4 @@
-//! A token cancels one piece of work, whatever that is doing.
+//! A `CancelToken` cancels one call, whatever that call is doing at the time.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};

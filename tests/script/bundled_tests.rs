@@ -84,12 +84,12 @@ fn describe(failure: &Failure) -> String {
 }
 
 #[test]
-fn standard_library() {
+fn the_standard_library_passes_its_tests() {
     run(&["tests/stdlib"], None);
 }
 
 #[test]
-fn scenarios() {
+fn scenarios_pass() {
     run(&["scripts/scenarios"], None);
 }
 
@@ -105,6 +105,6 @@ fn incidents_end_as_on_arangodb() {
 /// Spec: M84
 #[test]
 #[ignore = "run by .ci/run: repeats `scenarios` with processes"]
-fn scenarios_on_processes() {
+fn scenarios_on_processes_pass() {
     run(&["scripts/scenarios", "tests/scenarios"], Some(BackendKind::Processes));
 }

@@ -84,7 +84,7 @@ const NONE: Value = Value::Null;
 /// `transactions/stream-transactions/`
 #[test]
 #[rustfmt::skip]
-fn stream_transactions() {
+fn stream_transactions_send_the_expected_requests() {
     let status = value!({"id": "71", "status": "running"});
     let listed = value!([{"id": "71", "state": "running"}]);
 
@@ -132,7 +132,7 @@ fn operations_in_a_transaction_carry_its_id_until_it_ends() {
 /// `transactions/javascript-transactions/`
 #[test]
 #[rustfmt::skip]
-fn javascript_transactions() {
+fn javascript_transactions_send_the_expected_requests() {
     let body = value!({"collections": {"write": ["orders"]}, "action": "n => n + 1", "params": 2});
 
     check(&value!({"error": false, "result": 3}), &[
@@ -146,7 +146,7 @@ fn javascript_transactions() {
 /// `views/arangosearch-views/`
 #[test]
 #[rustfmt::skip]
-fn views() {
+fn views_send_the_expected_requests() {
     let view = value!({
         "id": "9", "name": "search", "type": "arangosearch", "links": {}, "globallyUniqueId": "h1/9", "code": 200,
     });
@@ -180,7 +180,7 @@ fn views() {
 /// `analyzers/`
 #[test]
 #[rustfmt::skip]
-fn analyzers() {
+fn analyzers_send_the_expected_requests() {
     let words = value!({"name": "words", "type": "delimiter", "properties": {"delimiter": " "}, "features": ["norm"]});
 
     check(&words, &[
@@ -203,7 +203,7 @@ fn analyzers() {
 /// `tasks/`
 #[test]
 #[rustfmt::skip]
-fn tasks() {
+fn tasks_send_the_expected_requests() {
     let task = value!({"id": "tick"});
 
     check(&task, &[
@@ -222,7 +222,7 @@ fn tasks() {
 /// `queries/aql-queries/`
 #[test]
 #[rustfmt::skip]
-fn explaining_and_tracking_queries() {
+fn explaining_and_tracking_queries_send_the_expected_requests() {
     let explained = value!({"plan": {"nodes": []}, "warnings": [], "cacheable": true});
     check(&explained, &[
         (r#"let s = db._createStatement(#{ query: "RETURN @n", options: #{ fullCount: true } }); s.bind("n", 1);
@@ -259,7 +259,7 @@ fn explaining_and_tracking_queries() {
 /// `collections/` and `indexes/`
 #[test]
 #[rustfmt::skip]
-fn collections_and_indexes() {
+fn collections_and_indexes_send_the_expected_requests() {
     let response = value!({
         "name": "orders", "figures": {"size": 1}, "checksum": "5", "revision": "6", "result": true, "indexes": [],
     });
@@ -296,7 +296,7 @@ fn collections_and_indexes() {
 /// `documents/`
 #[test]
 #[rustfmt::skip]
-fn revisions_and_options_of_documents() {
+fn revisions_and_options_of_documents_reach_the_server() {
     let requests = check(&value!({"name": "orders"}), &[
         (r#"db.orders.update(#{ _id: "orders/a:1", _rev: "r" }, #{ n: js::NULL }, #{ keepNull: false });"#,
             "PATCH /_api/document/orders/a%3A1?ignoreRevs=false&keepNull=false", value!({"n": null}), NONE),
@@ -353,7 +353,7 @@ fn a_name_that_is_no_collection_may_be_a_view() {
 /// `graphs/named-graphs/`
 #[test]
 #[rustfmt::skip]
-fn named_graphs() {
+fn named_graphs_send_the_expected_requests() {
     let knows = value!({"collection": "knows", "from": ["people"], "to": ["people", "pets"]});
     let graph = value!({"_key": "social", "edgeDefinitions": [knows], "orphanCollections": ["towns"]});
     let response = value!({"graph": graph, "graphs": [graph], "removed": true});
@@ -400,7 +400,7 @@ fn named_graphs() {
 /// `graphs/edges/`
 #[test]
 #[rustfmt::skip]
-fn edges() {
+fn edge_methods_send_the_expected_requests() {
     check(&value!({"name": "e", "edges": []}), &[
         (r#"db.e.outEdges("v/1")"#, "POST /_api/edges/e?direction=out", value!(["v/1"]), value!([])),
         (r#"db.e.edges([#{ _id: "v/1" }, "v/2"])"#, "POST /_api/edges/e", value!(["v/1", "v/2"]), value!([])),
@@ -412,7 +412,7 @@ fn edges() {
 /// `monitoring/statistics/` and `replication/replication-dump/`
 #[test]
 #[rustfmt::skip]
-fn statistics_and_revision_trees() {
+fn statistics_and_revision_trees_send_the_expected_requests() {
     check(&value!({"name": "c", "id": "7", "equal": true, "server": {"uptime": 1}, "result": 2}), &[
         (r#"js::require("arangosh/internal").serverStatistics().uptime"#, "GET /_admin/statistics", NONE, value!(1)),
         (r#"js::require("arangosh/internal").ttlProperties(#{ active: true })"#,
@@ -434,7 +434,7 @@ fn explain_and_profile_throw_the_error_of_the_server() {
 /// The routes of `cluster-info` that the tests on the emulator leave out, and the helpers on top of `db`.
 #[test]
 #[rustfmt::skip]
-fn helpers_of_tests() {
+fn test_helpers_send_the_expected_requests() {
     check(&value!({"revision": 4, "plan": {"nodes": []}}), &[
         (r#"js::require("arangosh/cluster_info").getAnalyzersRevision("a b").revision"#,
             "GET /_api/cluster/cluster-info/get_analyzers_revision/a%20b", NONE, value!(4)),
@@ -469,7 +469,7 @@ fn a_cursor_with_allow_retry_asks_for_a_lost_batch_again() {
 /// `documents/`
 #[test]
 #[rustfmt::skip]
-fn documents_in_rhai() {
+fn document_methods_in_rhai_send_the_expected_requests() {
     // A document may have an attribute `error`, and a whole number is an integer.
     let requests = check(&value!({"name": "orders", "error": true, "n": 4.0}), &[
         (r#"let d = plain::document("orders/a"); [d.error, type_of(d.n)]"#,

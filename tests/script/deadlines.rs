@@ -48,7 +48,7 @@ fn connect(endpoint: &str) -> String {
 
 /// Spec: H24
 #[test]
-fn an_agent_that_never_responds() {
+fn a_call_to_an_agent_that_never_responds_can_be_stopped() {
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = silent.local_addr().unwrap().to_string();
     for call in ["read(`/`)", "set(`x`, 1)", "health()", "poll(0)"] {
@@ -58,7 +58,7 @@ fn an_agent_that_never_responds() {
 
 /// Spec: H24
 #[test]
-fn a_server_that_sends_a_byte_at_a_time() {
+fn a_call_to_a_server_that_sends_a_byte_at_a_time_can_be_stopped() {
     for head in [
         "HTTP/1.1 200 OK\r\nX: ",
         "HTTP/1.1 200 OK\r\nContent-Length: 99999\r\n\r\n",
@@ -70,7 +70,7 @@ fn a_server_that_sends_a_byte_at_a_time() {
 
 /// Spec: H24
 #[test]
-fn a_server_that_accepts_no_connection() {
+fn a_call_to_a_server_that_accepts_no_connection_can_be_stopped() {
     let full = FullBacklog::new();
     let address = &full.address;
     assert_stops("", &format!("net::can_connect(`{address}`, 20)"));
@@ -79,7 +79,7 @@ fn a_server_that_accepts_no_connection() {
 
 /// Spec: D4
 #[test]
-fn agents_without_a_leader() {
+fn a_call_to_agents_without_a_leader_can_be_stopped() {
     let server = MockServer::start(|_| json(503, r#"{"message":"No leader"}"#));
     for call in [
         "set(\"x\", 1)",
@@ -91,7 +91,7 @@ fn agents_without_a_leader() {
 }
 
 #[test]
-fn infinite_loops() {
+fn infinite_loops_can_be_stopped() {
     for empty in [
         "loop {}",
         "while y {}",
@@ -111,7 +111,7 @@ fn infinite_loops() {
 
 /// The engine checks the deadline only between operations of the script.
 #[test]
-fn slow_calls_in_a_loop() {
+fn slow_calls_in_a_loop_can_be_stopped() {
     for (prepare, call) in [
         ("let b = blob(200000);", "crypto::md5(b)"),
         ("let t = \"\"; t.pad(100000, \"a,\");", "t.split(\",\")"),
@@ -122,7 +122,7 @@ fn slow_calls_in_a_loop() {
 }
 
 #[test]
-fn calls_with_large_values() {
+fn calls_with_large_values_can_be_stopped() {
     let large = "let b = blob(20000000);";
     for call in [
         "crypto::sha512(b)",

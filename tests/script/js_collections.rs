@@ -1,4 +1,4 @@
-//! The functions of Rhai's arrays and maps, with the lists and objects of `js` in their place.
+//! Rhai's functions for arrays and maps, applied to the lists and objects of `js`.
 
 use std::any::TypeId;
 use std::collections::BTreeSet;

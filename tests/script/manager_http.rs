@@ -1,4 +1,4 @@
-//! Statements M20 to M39: how clients find the leader and handle responses (agency-manager.md).
+//! How clients find the leader and handle responses (agency-manager.md, M20 to M39).
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};

@@ -1,4 +1,4 @@
-//! Lexical scope across modules: a name means what it means in the file in which it is written.
+//! Lexical scope across modules: a name is resolved in the file that contains it.
 
 use agencysh::{Host, HostBuilder, HostError};
 

@@ -1,4 +1,4 @@
-//! `Tree`: read like maps and arrays, never changed.
+//! A `Tree` is immutable, and can be read like maps and arrays.
 
 use std::sync::{Arc, Mutex};
 

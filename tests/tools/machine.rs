@@ -1,4 +1,4 @@
-//! What tests can require of the machine, and how to find out whether it is there.
+//! The programs and permissions that tests can require, and the probes that detect them.
 
 use std::path::PathBuf;
 use std::process::Command;

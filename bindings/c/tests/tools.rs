@@ -15,7 +15,7 @@ static CPP: Requirement = Requirement::new("c++", || find_program("c++").is_some
 static VALGRIND: Requirement = Requirement::new("valgrind", || find_program("valgrind").is_some());
 
 const TESTS: &[Test] = tests! {
-    the_header_is_for_cpp_as_well: [CPP];
+    the_header_compiles_as_cpp: [CPP];
     valgrind_finds_nothing: [VALGRIND];
 };
 
@@ -23,7 +23,7 @@ fn main() -> ExitCode {
     requirements::run(&[TESTS])
 }
 
-fn the_header_is_for_cpp_as_well() {
+fn the_header_compiles_as_cpp() {
     let header = programs().join("../../include/agencysh.h");
     let options = [
         "-std=c++11",

@@ -1,4 +1,4 @@
-//! Plants a secret wherever a user can give one, and searches all that the program prints or writes.
+//! Passes a secret in every supported way, and checks that it appears in no output and in no written file.
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! The ways into a cluster: forwarded ports, a coordinator, an agency without a leader, dumps at a moment.
+//! Access to a cluster through forwarded ports, a coordinator, an agency without a leader, or a dump at a given time.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Clusters behind proxies and forwarded ports, and strangers at their addresses.
+//! Clusters behind proxies and forwarded ports, and unrelated servers that listen at a cluster's addresses.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Runs the examples of `runbooks.md`. Those of `keys.md` need jq: see `tests/tools`.
+//! Runs the examples in `runbooks.md`. The examples in `keys.md` need jq, so `tests/tools` runs them.
 
 use crate::support::{Folder, agencysh, assert_exit, embedded, output_of, program};
 use crate::wait::wait_until;

@@ -36,37 +36,37 @@ fn run(page: &str, steps: &[(&str, &str)], replacements: &[(&str, &str)]) {
 
 #[test]
 #[ignore = "run by .ci/run: replays a page"]
-fn testing() {
+fn the_testing_guide_works_as_shown() {
     run(include_str!("../../../docs/guides/testing.md"), &[], &[]);
 }
 
 #[test]
 #[ignore = "run by .ci/run: replays a page"]
-fn chaos() {
+fn the_chaos_guide_works_as_shown() {
     run(include_str!("../../../docs/guides/chaos.md"), &[], &[]);
 }
 
 #[test]
 #[ignore = "run by .ci/run: replays a page"]
-fn documents() {
+fn the_documents_guide_works_as_shown() {
     run(include_str!("../../../docs/guides/documents.md"), &[], &[]);
 }
 
 #[test]
 #[ignore = "run by .ci/run: replays a page"]
-fn replace_arangosh() {
+fn the_replace_arangosh_guide_works_as_shown() {
     run(include_str!("../../../docs/guides/replace_arangosh.md"), &[], &[]);
 }
 
 #[test]
 #[ignore = "run by .ci/run: replays a page"]
-fn restrictions() {
+fn the_restrictions_guide_works_as_shown() {
     run(include_str!("../../../docs/guides/restrictions.md"), &[], &[]);
 }
 
 #[test]
 #[ignore = "run by .ci/run: replays a page"]
-fn porting() {
+fn the_porting_guide_works_as_shown() {
     let suite = r#"
 mkdir suites
 echo 'const jsunity = require("jsunity");' > suites/one.js
@@ -83,7 +83,7 @@ printf '[cluster]\nagents = 1\n' > suites/agencysh.toml
 
 #[test]
 #[ignore = "run by .ci/run: replays a page"]
-fn editors() {
+fn the_editors_guide_works_as_shown() {
     let scripts = "mkdir scripts; echo 'let x=1;' | tee old.rhai > scripts/one.rhai";
     run(
         include_str!("../../../docs/guides/editors.md"),
@@ -94,7 +94,7 @@ fn editors() {
 
 #[test]
 #[ignore = "run by .ci/run: replays a page"]
-fn dumps() {
+fn the_dumps_guide_works_as_shown() {
     let dump = r#"
 echo 'let a = agency::current(); a.get("Plan"); time::sleep(40); a.set("Supervision/Shards/s417", 9001);' > lock.rhai
 echo 'fs::rename(dump::agency(cluster::current()).archive, "dump.zip");' >> lock.rhai
@@ -122,7 +122,7 @@ agencysh run --simulated=1,2,1 --seed 1 lock.rhai
 
 #[test]
 #[ignore = "run by .ci/run: replays a page"]
-fn inspect() {
+fn the_inspect_guide_works_as_shown() {
     let dumps = r"
 agencysh dump --topology t.json --output before.zip
 agencysh dump --topology t.json --output after.zip
@@ -151,7 +151,7 @@ cp after.zip dump.zip
 
 #[test]
 #[ignore = "run by .ci/run: replays a page"]
-fn maintenance() {
+fn the_maintenance_guide_works_as_shown() {
     let cluster = r#"
 agencysh cluster up --agents 1 --dbservers 4 --coordinators 2 --topology t.json &
 export AGENCYSH_TOPOLOGY=t.json
@@ -214,7 +214,7 @@ agencysh eval 'cluster::current().wait_until_healthy()'
 
 #[test]
 #[ignore = "run by .ci/run: replays a page"]
-fn connecting() {
+fn the_connecting_guide_works_as_shown() {
     let script = "echo 'print(agency::current().leader());' > script.rhai";
     let secured = r#"
 agencysh cluster down --topology t.json
@@ -248,7 +248,7 @@ cp d/ca.pem ca.pem
 
 #[test]
 #[ignore = "run by .ci/run: replays a page"]
-fn clusters() {
+fn the_clusters_guide_works_as_shown() {
     let endpoint = r#"$(agencysh eval --topology t.json 'cluster::current().servers("agent")[0].endpoint')"#;
     run(
         include_str!("../../../docs/guides/clusters.md"),
@@ -268,6 +268,6 @@ fn clusters() {
 
 #[test]
 #[ignore = "run by .ci/run: replays a page"]
-fn compatibility() {
+fn the_compatibility_guide_works_as_shown() {
     run(include_str!("../../../docs/reference/compatibility.md"), &[], &[]);
 }

@@ -1,4 +1,5 @@
-//! The limits and gaps of the library `js` end the run: no `catch` gets them, and none overflows the stack.
+//! Exceeded limits and unsupported features of the `js` library abort the script. They cannot be caught, and never
+//! overflow the stack.
 
 use crate::support::agencysh;
 

@@ -1,4 +1,4 @@
-//! JavaScript that becomes known while a script runs: modules, loaded files and texts, and their one global object.
+//! JavaScript that is loaded at run time from modules, files and strings, and the global object that it shares.
 
 use crate::support::{Folder, agencysh_in, assert_contains, assert_prints};
 

@@ -1,4 +1,4 @@
-//! `events`.
+//! The `events` command.
 
 use std::io::{BufRead, BufReader};
 use std::process::Stdio;

@@ -1,4 +1,4 @@
-//! `ui`: the server of the page. `tests/tools/ui.rs` has the page in a browser.
+//! The web server of `agencysh ui`. `tests/tools/ui.rs` tests the page in a browser.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;

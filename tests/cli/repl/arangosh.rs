@@ -1,4 +1,4 @@
-//! The REPL as a user of arangosh meets it: JavaScript, and values that stand for parts of the cluster.
+//! The REPL for users of arangosh: JavaScript, and handles for parts of the cluster.
 
 use crate::repl::{HAS_READ, READY, Repl};
 use crate::support::{Folder, assert_contains};

@@ -1,4 +1,4 @@
-//! `agencysh test`: what a failure tells, what it leaves to the next test, and tests that only seem to pass.
+//! `agencysh test`: reports of failures, their effect on the next test, and tests that only seem to pass.
 
 use serde_json::Value;
 

@@ -1,4 +1,4 @@
-//! Each way in which a run can end, with each thing that it could leave behind.
+//! Checks the cleanup after every way in which a run can end.
 
 use std::process::{Command, Stdio};
 

@@ -1,4 +1,4 @@
-//! Installations of ArangoDB, played by strict stubs: the command lines of arangod, and the client tools.
+//! The command lines for arangod and the client tools, checked by strict stubs of ArangoDB installations.
 
 use std::io::{BufRead, BufReader, Write};
 use std::os::unix::fs::symlink;

@@ -1,4 +1,4 @@
-//! H22: downloads are written completely or not at all (host-natives.md).
+//! Downloads are written completely or not at all (host-natives.md, H22).
 
 use std::io::{Read, Write};
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! H24: requests to servers that hang return soon after a deadline or an interrupt (host-natives.md).
+//! Requests to servers that hang return soon after a deadline or an interrupt (host-natives.md, H24).
 
 use std::io::{Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
@@ -109,7 +109,7 @@ const CALLS: &[&str] = &["http::get(url)", "http::download(url, path)"];
 
 /// Spec: H24
 #[test]
-fn a_server_that_never_responds() {
+fn a_request_to_a_server_that_never_responds_can_be_stopped() {
     let calls = [
         "http::get(url)",
         "http::head(url)",
@@ -147,7 +147,7 @@ fn a_slow_body_does_not_extend_the_timeout() {
 
 /// Spec: H24
 #[test]
-fn endless_headers_and_bodies() {
+fn endless_headers_and_bodies_can_be_stopped() {
     let caller = Caller::new();
     let short = Duration::from_millis(2);
     for url in [
@@ -162,14 +162,14 @@ fn endless_headers_and_bodies() {
 
 /// Spec: H24
 #[test]
-fn a_server_that_stops_reading_a_large_body() {
+fn a_request_to_a_server_that_stops_reading_a_large_body_can_be_stopped() {
     let calls = ["http::post(url, body)", "http::put(url, body)"];
     Caller::new().assert_all_stop(&silent(), &calls);
 }
 
 /// Spec: H24
 #[test]
-fn an_incomplete_tls_handshake() {
+fn an_incomplete_tls_handshake_can_be_stopped() {
     let caller = Caller::new();
     caller.assert_all_stop(&silent().replace("http://", "https://"), CALLS);
 
@@ -180,7 +180,7 @@ fn an_incomplete_tls_handshake() {
 
 /// Spec: H24
 #[test]
-fn endless_redirects() {
+fn endless_redirects_can_be_stopped() {
     let server = MockServer::start(|_| redirect(307, "/again"));
     let calls = ["http::get(url, #{ max_redirects: 1000000 })"];
     Caller::new().assert_all_stop(&server.url, &calls);
@@ -188,7 +188,7 @@ fn endless_redirects() {
 
 /// Spec: H24
 #[test]
-fn a_server_with_a_full_backlog() {
+fn a_request_to_a_server_with_a_full_backlog_can_be_stopped() {
     let full = FullBacklog::new();
     Caller::new().assert_all_stop(&format!("http://{}", full.address), CALLS);
 }

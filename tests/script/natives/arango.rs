@@ -1,4 +1,4 @@
-//! A1 to A12, H21: requests and connections of `arango::` (host-natives.md).
+//! Requests and connections of `arango::` (host-natives.md, A1 to A12, H21).
 
 use std::io::{Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};

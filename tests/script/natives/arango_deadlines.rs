@@ -1,4 +1,4 @@
-//! D4 for `arango`: functions that check the deadline, and the end of blocked requests (host-natives.md).
+//! The `arango` functions check the deadline, and their blocked requests can be stopped (host-natives.md).
 
 use agencysh_control::RunControl;
 use rhai::EvalAltResult;

@@ -1,4 +1,4 @@
-//! Arrays and maps: one kind of value, whatever its size and origin.
+//! Arrays and maps behave the same, whatever their size and origin.
 
 use agencysh::{Host, LaunchOptions};
 

@@ -1,5 +1,5 @@
-//! DS2 to DS4: placement and waits when collections are created and dropped. DS49 to DS53 and DS64: moves of shards.
-//! DS57 to DS61: the routes with which tests inspect and disturb servers. Metrics of members (documents.md).
+//! Creating and dropping collections, moving shards, metrics, and the routes with which tests inspect servers and
+//! inject faults (documents.md).
 
 use std::time::Duration;
 

@@ -1,5 +1,4 @@
-//! S1 to S3: registration of servers, and unique ids. DS1: the system collections of `_system` (cluster-model.md,
-//! documents.md).
+//! Registration of servers, unique ids, and the system collections of `_system` (cluster-model.md, documents.md).
 
 use std::collections::BTreeSet;
 

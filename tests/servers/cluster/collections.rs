@@ -1,4 +1,4 @@
-//! S52 to S56: collections, collection groups and their shards (cluster-model.md).
+//! Collections, collection groups and their shards (cluster-model.md, S52 to S56).
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! S57 to S61: log entries, and the log API of coordinators (cluster-model.md).
+//! Log entries, and the log API of coordinators (cluster-model.md, S57 to S61).
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! S41 to S47: agency jobs (cluster-model.md).
+//! Agency jobs (cluster-model.md, S41 to S47).
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! S14 to S20: leaders and elections (cluster-model.md).
+//! Leaders and elections (cluster-model.md, S14 to S20).
 
 use serde_json::json;
 

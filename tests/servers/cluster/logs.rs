@@ -1,4 +1,4 @@
-//! S4 to S13: creation and removal of replicated logs (cluster-model.md).
+//! Creation and removal of replicated logs (cluster-model.md, S4 to S13).
 
 use agencysh_client::Transaction;
 use serde_json::{Value, json};

@@ -1,4 +1,4 @@
-//! S32 to S40: participants, flags and configuration (cluster-model.md).
+//! Participants, flags and configuration (cluster-model.md, S32 to S40).
 
 use serde_json::{Value, json};
 

@@ -1,4 +1,4 @@
-//! S21 to S23: new reboot ids (cluster-model.md).
+//! New reboot ids (cluster-model.md, S21 to S23).
 
 use std::time::Duration;
 

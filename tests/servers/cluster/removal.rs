@@ -1,4 +1,4 @@
-//! S48 to S51: removal of servers (cluster-model.md).
+//! Removal of servers (cluster-model.md, S48 to S51).
 
 use serde_json::{Value, json};
 

@@ -1,4 +1,4 @@
-//! S24 to S31: suspended and resumed servers (cluster-model.md).
+//! Suspended and resumed servers (cluster-model.md, S24 to S31).
 
 use std::time::Duration;
 

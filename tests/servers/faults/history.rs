@@ -1,4 +1,4 @@
-//! Operations of all clients with their results, in the order of their begins and ends.
+//! The operations of all clients with their results, ordered by when they started and finished.
 
 use std::fmt;
 use std::sync::Mutex;

@@ -1,4 +1,5 @@
-//! Seeds of the random choices of faults and clients: `AGENCYSH_FAULTS_ROUNDS` of them from `AGENCYSH_FAULTS_SEED` on.
+//! The seeds for faults and clients. `AGENCYSH_FAULTS_SEED` is the first one, and `AGENCYSH_FAULTS_ROUNDS` their
+//! number.
 
 use rand::SeedableRng;
 use rand::rngs::StdRng;

@@ -1,4 +1,4 @@
-//! C: configuration.
+//! An agent's configuration (agency-protocol.md).
 
 use serde_json::{Value, json};
 

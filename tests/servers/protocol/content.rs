@@ -1,4 +1,4 @@
-//! V: content types of requests and responses.
+//! Content types of requests and responses (agency-protocol.md).
 
 use agencysh_store::value::Value;
 use agencysh_store::vpack;

@@ -11,7 +11,7 @@ use crate::protocol::support::Agency;
 use crate::wait::wait_closed;
 
 #[test]
-fn starts_with_the_initial_tree() {
+fn the_agency_starts_with_the_initial_tree() {
     let cluster = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
     let agency = cluster.agency().unwrap();
     let tree = agency.get("/arango").unwrap().unwrap();

@@ -1,4 +1,4 @@
-//! E: endpoints and routing.
+//! Endpoints and routing (agency-protocol.md).
 
 use serde_json::json;
 

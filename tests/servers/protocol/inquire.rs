@@ -1,4 +1,4 @@
-//! I: inquire, and client ids.
+//! `/_api/agency/inquire` and client ids (agency-protocol.md).
 
 use serde_json::json;
 
@@ -6,7 +6,7 @@ use crate::protocol::support::{Agency, send, unique};
 
 /// Spec: I1, I2
 #[test]
-fn known_unknown_mixed_and_no_ids() {
+fn known_ids_return_their_index_and_unknown_ids_zero() {
     let agency = Agency::simulated(3);
     let key = unique("i1");
     let id = unique("i1-id");
@@ -44,7 +44,7 @@ fn id_of_a_failed_transaction_is_unknown() {
 
 /// Spec: I5
 #[test]
-fn malformed_inquiries() {
+fn malformed_inquiries_are_rejected() {
     let agency = Agency::simulated(3);
     agency
         .post("inquire", &json!([1]))

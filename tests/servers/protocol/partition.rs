@@ -1,4 +1,4 @@
-//! F: network partitions between agents.
+//! Network partitions between agents (agency-protocol.md).
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! L: poll.
+//! `/_api/agency/poll` (agency-protocol.md).
 
 use std::time::Duration;
 

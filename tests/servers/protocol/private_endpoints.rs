@@ -1,4 +1,4 @@
-//! E: private endpoints, without being another agent of the pool.
+//! Private endpoints, called by a client outside the pool (agency-protocol.md).
 
 use serde_json::{Value, json};
 
@@ -90,7 +90,7 @@ fn votes_and_entries_of_foreign_agents_are_rejected() {
 
 /// Spec: E2
 #[test]
-fn wrong_methods_of_private_endpoints() {
+fn private_endpoints_reject_wrong_methods() {
     let agency = Agency::simulated(3);
     let leader = agency.leader();
     for route in [

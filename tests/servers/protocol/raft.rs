@@ -1,4 +1,4 @@
-//! F: Raft as observed by clients.
+//! Raft as observed by clients (agency-protocol.md).
 
 use agencysh_emulator::agent::CompactionRule;
 use serde_json::json;

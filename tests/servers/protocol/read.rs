@@ -1,4 +1,4 @@
-//! R: read statements that need a running agency.
+//! Tests of `/_api/agency/read` that need a running agency (agency-protocol.md).
 
 use serde_json::{Value, json};
 
@@ -53,7 +53,7 @@ fn uncommitted_writes_are_invisible_and_own_committed_ones_visible() {
 
 /// Spec: R15
 #[test]
-fn thousands_of_queries_in_order() {
+fn thousands_of_queries_are_answered_in_order() {
     let agency = Agency::simulated(3);
     let key = unique("r15");
     let tree: Value = (0..100).map(|n| (n.to_string(), n)).collect();

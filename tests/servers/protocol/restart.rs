@@ -1,4 +1,4 @@
-//! RF4: agents that are stopped or killed, and restarted with their directories (agency-protocol.md).
+//! Agents that are stopped or killed, and restarted with their directories (agency-protocol.md, RF4).
 
 use std::io::{BufRead, BufReader, Read};
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! S: state and stores.
+//! `/_api/agency/state` and `/_api/agency/stores` (agency-protocol.md).
 
 use serde_json::{Value, json};
 
@@ -96,7 +96,7 @@ fn compaction_appears_with_the_first_snapshot() {
 
 /// Spec: ST3
 #[test]
-fn stores_and_the_tree_at_an_index() {
+fn stores_and_the_tree_at_an_index_can_be_read() {
     let agency = Agency::simulated(3);
     let key = unique("s3");
     let indexes = agency.write(json!([[{ &key: 1 }], [{ &key: 2 }]]));

@@ -1,4 +1,4 @@
-//! T: transact.
+//! `/_api/agency/transact` (agency-protocol.md).
 
 use serde_json::json;
 
@@ -62,7 +62,7 @@ fn a_failed_precondition_returns_the_current_values() {
 
 /// Spec: TX4
 #[test]
-fn malformed_items() {
+fn malformed_items_are_rejected() {
     let agency = Agency::simulated(3);
     let key = unique("t4");
     let cases = [

@@ -1,4 +1,4 @@
-//! N: transient.
+//! `/_api/agency/transient` (agency-protocol.md).
 
 use serde_json::json;
 
@@ -6,7 +6,7 @@ use crate::protocol::support::{Agency, unique};
 
 /// Spec: TN1
 #[test]
-fn booleans_and_objects_always_200() {
+fn writes_return_booleans_and_reads_objects_with_status_200() {
     let agency = Agency::simulated(3);
     let key = unique("n1");
     let response = agency.post(

@@ -1,4 +1,4 @@
-//! E, V: the bytes of requests and responses.
+//! The exact bytes of requests and responses (agency-protocol.md).
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;

@@ -1,4 +1,4 @@
-//! W: write statements that need a running agency.
+//! Tests of `/_api/agency/write` that need a running agency (agency-protocol.md).
 
 use std::io::Write;
 use std::time::Duration;
@@ -123,7 +123,7 @@ fn the_agency_key_is_forbidden() {
 
 /// Spec: W12
 #[test]
-fn wait_modes() {
+fn the_mode_header_decides_what_a_write_waits_for() {
     let agency = Agency::stalled();
     let write = format!("{}/_api/agency/write", agency.leader());
     let key = unique("w12");
@@ -193,7 +193,7 @@ fn a_write_without_a_commit_is_408() {
 
 /// Spec: W14
 #[test]
-fn twenty_thousand_transactions_in_one_request() {
+fn twenty_thousand_transactions_in_one_request_are_applied_in_order() {
     let agency = Agency::simulated(3);
     let key = unique("w14");
     let transactions: Vec<Value> = (0..20_000)

@@ -1,4 +1,4 @@
-//! What must hold after each entry of the agency's log, and once all faults have ended.
+//! Invariants that are checked after each entry of the agency's log, and after the last fault.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! Clients that run in the simulation, and record what they are told.
+//! Clients that run in the simulation, and record the responses that they get.
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
