@@ -1,7 +1,7 @@
 //! Servers over HTTP: the agency's protocol and its client, emulated clusters, and agents with faults.
 //!
 //! `protocol` has the statements about the agency, `cluster` those about DB-servers and coordinators, `faults` the
-//! tests with injected faults. The files `client_…` test the agency client.
+//! tests with injected faults. The files `client_…` test the agency client together with other crates.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 #![allow(clippy::disallowed_methods, reason = "tests prepare files and start programs")]
@@ -9,20 +9,14 @@
 
 #[cfg(feature = "emulator")]
 mod client_discovery;
-mod client_hostile;
-mod client_networks;
 mod client_operations;
-mod client_retries;
-mod client_writes;
 #[cfg(feature = "emulator")]
 mod cluster;
 #[cfg(all(feature = "emulator", target_os = "linux"))]
 mod faults;
-mod http;
-mod mocks;
 #[cfg(feature = "emulator")]
 mod protocol;
 #[cfg(feature = "emulator")]
 mod simulated;
 
-use agencysh_test_support::{agents, server, tls, wait};
+use agencysh_test_support::{agents, mocks, server, wait};

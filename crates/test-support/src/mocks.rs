@@ -14,10 +14,10 @@ use ureq::http::{Request, Response};
 use crate::server::{MockResponse, ReceivedRequest};
 
 /// Time that every request takes to arrive. Responses take none.
-pub(crate) const LATENCY: Duration = Duration::from_millis(1);
+pub const LATENCY: Duration = Duration::from_millis(1);
 
 /// URL of a port that refuses connections.
-pub(crate) const CLOSED_PORT: &str = "http://mock.invalid:1";
+pub const CLOSED_PORT: &str = "http://mock.invalid:1";
 
 const FIRST_PORT: usize = 8531;
 
@@ -25,21 +25,21 @@ type Handler = dyn Fn(&ReceivedRequest) -> Option<MockResponse> + Send + Sync;
 
 /// Virtual time since the start. Clones share it.
 #[derive(Clone, Default)]
-pub(crate) struct Clock(Arc<Mutex<Duration>>);
+pub struct Clock(Arc<Mutex<Duration>>);
 
 impl Clock {
-    pub(crate) fn elapsed(&self) -> Duration {
+    pub fn elapsed(&self) -> Duration {
         *self.0.lock().unwrap()
     }
 
-    pub(crate) fn advance(&self, duration: Duration) {
+    pub fn advance(&self, duration: Duration) {
         *self.0.lock().unwrap() += duration;
     }
 }
 
 #[derive(Clone)]
-pub(crate) struct MockAgent {
-    pub(crate) url: String,
+pub struct MockAgent {
+    pub url: String,
     handler: Arc<Handler>,
     /// With the times at which they were sent.
     requests: Arc<Mutex<Vec<(Duration, ReceivedRequest)>>>,
@@ -47,7 +47,7 @@ pub(crate) struct MockAgent {
 
 impl MockAgent {
     /// Returns all requests received so far.
-    pub(crate) fn requests(&self) -> Vec<ReceivedRequest> {
+    pub fn requests(&self) -> Vec<ReceivedRequest> {
         self.requests
             .lock()
             .unwrap()
@@ -57,7 +57,7 @@ impl MockAgent {
     }
 
     /// Returns the milliseconds at which these requests were sent.
-    pub(crate) fn request_times(&self) -> Vec<u128> {
+    pub fn request_times(&self) -> Vec<u128> {
         self.requests
             .lock()
             .unwrap()
@@ -68,15 +68,15 @@ impl MockAgent {
 }
 
 /// A network of mock agents. Its random numbers are so small that delays have no jitter.
-pub(crate) struct Mocks {
-    pub(crate) clock: Clock,
+pub struct Mocks {
+    pub clock: Clock,
     start: Instant,
     random: AtomicU64,
     agents: Mutex<Vec<MockAgent>>,
 }
 
 impl Mocks {
-    pub(crate) fn new() -> Arc<Self> {
+    pub fn new() -> Arc<Self> {
         Arc::new(Self {
             clock: Clock::default(),
             start: Instant::now(),
@@ -86,7 +86,7 @@ impl Mocks {
     }
 
     /// Adds an agent on the next port, whatever the host. Without a response, it refuses the connection.
-    pub(crate) fn agent<R: Into<Option<MockResponse>>>(
+    pub fn agent<R: Into<Option<MockResponse>>>(
         &self,
         handler: impl Fn(&ReceivedRequest) -> R + Send + Sync + 'static,
     ) -> MockAgent {
@@ -102,12 +102,12 @@ impl Mocks {
     }
 
     /// The URL that the next agent gets.
-    pub(crate) fn next_url(&self) -> String {
+    pub fn next_url(&self) -> String {
         format!("http://mock.invalid:{}", FIRST_PORT + self.agents.lock().unwrap().len())
     }
 
     /// A client with the default timeouts.
-    pub(crate) fn client(self: &Arc<Self>, urls: &[&str]) -> AgencyClient {
+    pub fn client(self: &Arc<Self>, urls: &[&str]) -> AgencyClient {
         let options = ClientOptions {
             // Most mock agents know neither terms nor each other.
             fence_writes: false,
@@ -117,7 +117,7 @@ impl Mocks {
         self.client_with(urls, options)
     }
 
-    pub(crate) fn client_with(self: &Arc<Self>, urls: &[&str], options: ClientOptions) -> AgencyClient {
+    pub fn client_with(self: &Arc<Self>, urls: &[&str], options: ClientOptions) -> AgencyClient {
         let endpoints = urls.iter().map(|url| Endpoint::parse(url).unwrap()).collect();
         let control = RunControl::in_environment(agencysh_client::simulation::environment(Arc::<Self>::clone(self)));
         AgencyClient::new(ClientOptions { endpoints, ..options }, control).unwrap()
@@ -125,7 +125,7 @@ impl Mocks {
 
     /// Checks that `operation` takes exactly this time, and returns its result.
     #[track_caller]
-    pub(crate) fn takes<T>(&self, expected: Duration, operation: impl FnOnce() -> T) -> T {
+    pub fn takes<T>(&self, expected: Duration, operation: impl FnOnce() -> T) -> T {
         let begin = self.clock.elapsed();
         let result = operation();
         assert_eq!(self.clock.elapsed() - begin, expected);
@@ -134,7 +134,7 @@ impl Mocks {
 
     /// Checks that a read ends at its timeout with this kind of error, and returns the error.
     #[track_caller]
-    pub(crate) fn read_error_at_timeout(self: &Arc<Self>, urls: &[&str], kind: &str) -> ClientError {
+    pub fn read_error_at_timeout(self: &Arc<Self>, urls: &[&str], kind: &str) -> ClientError {
         let error = self.takes(default_timeout(), || self.client(urls).get("x").unwrap_err());
         assert_eq!(error.kind(), kind, "{error}");
         error
@@ -164,7 +164,7 @@ impl Mocks {
 }
 
 /// The timeout of an operation of [`Mocks::client`].
-pub(crate) fn default_timeout() -> Duration {
+pub fn default_timeout() -> Duration {
     ClientOptions::default().timeout
 }
 

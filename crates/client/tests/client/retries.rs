@@ -4,8 +4,8 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh::Stop;
 use agencysh_client::ClientError;
+use agencysh_control::Stop;
 use serde_json::json as value;
 
 use crate::agents::{NO_LEADER, client, follower_of, leader_response};

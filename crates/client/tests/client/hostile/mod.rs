@@ -6,10 +6,9 @@ mod responses;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
-use agencysh::Stop;
 use agencysh_client::http::Endpoint;
 use agencysh_client::{AgencyClient, ClientError, ClientOptions, Outcome, Transaction};
-use agencysh_control::RunControl;
+use agencysh_control::{RunControl, Stop};
 use serde_json::{Value, json as value};
 
 use crate::agents::{NO_LEADER, client_with};
