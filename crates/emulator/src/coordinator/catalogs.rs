@@ -27,17 +27,18 @@ const LISTS: [(&str, List); 7] = [
 ];
 
 pub(super) fn routes() -> Routes<Coordinator> {
-    let routes = Routes::<Coordinator>::new().any("/_api/view/{name}", async |this, request| view(&this, &request));
-    LISTS.into_iter().fold(routes, |routes, (path, list)| {
+    let mut routes = Routes::<Coordinator>::new().any("/_api/view/{name}", async |this, request| view(&this, &request));
+    for (path, list) in LISTS {
         // Creating such an object is valid but not implemented, so the request must not get status 405.
-        routes.any(path, move |this, request| async move {
+        routes = routes.any(path, move |this, request| async move {
             if request.is_read() {
                 list(&this, &request)
             } else {
                 Err(fallback_error(&request))
             }
-        })
-    })
+        });
+    }
+    routes
 }
 
 fn views(coordinator: &Coordinator, request: &ApiRequest) -> ApiResult {

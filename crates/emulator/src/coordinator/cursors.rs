@@ -49,10 +49,11 @@ impl Coordinator {
         let mut result = self.run_query(&request, &body).await?;
         result.warnings.truncate(body.max_warnings);
 
+        let has_count = body.count && !body.stream;
         let cursor = Cursor {
             batch_size: body.batch_size,
             next_batch_id: 1,
-            count: (body.count && !body.stream).then_some(result.rows.len()),
+            count: if has_count { Some(result.rows.len()) } else { None },
             extra: extra(&result, start.elapsed(), body.full_count),
             is_stream: body.stream,
             remaining: result.rows.into_iter(),

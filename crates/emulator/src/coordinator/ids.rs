@@ -76,7 +76,8 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn coordinators_and_scripts_never_get_the_same_number() {
         let cluster = TestCluster::bootstrapped();
-        let (crdn1, crdn2) = (cluster.coordinator("CRDN-1"), cluster.coordinator("CRDN-2"));
+        let crdn1 = cluster.coordinator("CRDN-1");
+        let crdn2 = cluster.coordinator("CRDN-2");
         let mut seen = BTreeSet::new();
         for _ in 0..3 {
             assert!(seen.insert(crdn1.unique_id().await.unwrap()));

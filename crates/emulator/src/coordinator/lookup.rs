@@ -31,7 +31,7 @@ pub(super) fn combined_result<'a>(reports: impl Iterator<Item = Option<&'a Value
         }
     }
 
-    is_complete.then_some(Ok(()))
+    if is_complete { Some(Ok(())) } else { None }
 }
 
 /// The id of the server with this short name, such as `DBServer0001`; other names are returned

@@ -138,7 +138,9 @@ impl Coordinator {
         self.prepare(&request).await?;
         let location = collections::location(&request);
         let mut response = ROUTES.respond(Arc::clone(self), Segments::Decoded, request).await?;
-        if let Some(location) = location.filter(|_| response.status().is_success()) {
+        if let Some(location) = location
+            && response.status().is_success()
+        {
             response.headers_mut().insert(axum::http::header::LOCATION, location);
         }
         Ok(response)
@@ -242,7 +244,8 @@ impl Coordinator {
     async fn probe_all(&self, servers: Vec<(String, String)>, target: &str) -> Vec<Probe> {
         let mut probes = JoinSet::new();
         for (id, endpoint) in servers {
-            let (backend, target) = (Arc::clone(&self.backend), target.to_owned());
+            let backend = Arc::clone(&self.backend);
+            let target = target.to_owned();
             let timeout = self.timing.probe_timeout;
             environment::spawn_in(&mut probes, async move {
                 let response = backend.send(&endpoint, &Method::GET, &target, None, timeout).await;
@@ -284,6 +287,12 @@ impl Coordinator {
         tokio::time::timeout(timeout, waiting).await.ok().flatten()
     }
 
+    /// Waits until the tree satisfies a condition. Returns false if the timeout expires first.
+    async fn wait_for_condition(&self, timeout: Duration, condition: impl Fn(&Tree) -> bool) -> bool {
+        let find = |tree: &Tree| if condition(tree) { Some(()) } else { None };
+        self.wait_for(timeout, find).await.is_some()
+    }
+
     /// Waits until supervision and DB-servers have done something, or have reported an error. After the
     /// timeout, fails with status 408 and `message`.
     async fn wait_for_result(
@@ -297,8 +306,11 @@ impl Coordinator {
 
     /// As [`Self::wait_for_result`], until a condition holds.
     async fn wait_until(&self, message: impl Into<String>, condition: impl Fn(&Tree) -> bool) -> ApiResult<()> {
-        self.wait_for_result(message, |tree| condition(tree).then_some(Ok(())))
-            .await
+        if self.wait_for_condition(self.timing.completion_timeout, condition).await {
+            Ok(())
+        } else {
+            Err(request_timeout(message))
+        }
     }
 }
 

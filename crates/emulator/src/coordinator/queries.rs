@@ -38,7 +38,8 @@ enum Pass {
 impl Coordinator {
     /// Computes the whole result of a query.
     pub(super) async fn run_query(&self, request: &ApiRequest, body: &QueryRequest) -> ApiResult<QueryResult> {
-        let (text, parameters) = (body.text.clone(), body.parameters.clone());
+        let text = body.text.clone();
+        let parameters = body.parameters.clone();
         let query = compute(move || Query::parse(&text, &parameters)).await?;
         let prepared = self.prepare_query(request, query, &body.shards).await?;
 
@@ -95,7 +96,8 @@ impl Coordinator {
     }
 
     async fn execute_query(&self, prepared: &PreparedQuery, pass: Pass) -> ApiResult<QueryResult> {
-        let (query, documents) = (Arc::clone(&prepared.query), Arc::clone(&prepared.documents));
+        let query = Arc::clone(&prepared.query);
+        let documents = Arc::clone(&prepared.documents);
         // The same seed makes the trial and the real run compute the same values.
         let mut rng = StdRng::seed_from_u64(prepared.random_seed);
         let random = Box::new(move || rng.random());

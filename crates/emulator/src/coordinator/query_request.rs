@@ -93,10 +93,8 @@ fn check_support(body: &Value, options: &Value) -> ApiResult<()> {
     if is_true(options, "allowRetry") {
         return Err(retry_not_emulated());
     }
-    if enabled_members(body)
-        .chain(enabled_members(options))
-        .any(|name| name == "memoryLimit")
-    {
+    let mut enabled = enabled_members(body).chain(enabled_members(options));
+    if enabled.any(|name| name == "memoryLimit") {
         return Err(not_emulated("memory limits of queries (memoryLimit)"));
     }
 

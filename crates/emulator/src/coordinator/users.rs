@@ -30,7 +30,7 @@ const USERS_COLLECTION: &str = "_users";
 /// The members of a user's definition.
 const MEMBERS: &[&str] = &["user", "username", "passwd", "active", "extra"];
 const ROOT_USER: &str = "root";
-/// Stands for all databases and collections without an access level of their own.
+/// Matches all databases and collections without an access level of their own.
 const WILDCARD: &str = "*";
 
 /// Access level of a user.
@@ -155,8 +155,12 @@ impl User {
         let access = self.databases.entry(database.to_owned()).or_default();
         match (collection, level) {
             (None, level) => access.level = level,
-            (Some(name), None) => drop(access.collections.remove(name)),
-            (Some(name), Some(level)) => drop(access.collections.insert(name.to_owned(), level)),
+            (Some(name), None) => {
+                access.collections.remove(name);
+            }
+            (Some(name), Some(level)) => {
+                access.collections.insert(name.to_owned(), level);
+            }
         }
     }
 

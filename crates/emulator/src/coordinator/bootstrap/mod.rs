@@ -150,6 +150,7 @@ fn are_reported(tree: &Tree) -> bool {
 /// Marks the bootstrap as done, and records the version without its patch level.
 fn finish(tree: &Tree, id: &str, version: &str) -> Transaction {
     let done = Transaction::new().set(paths::BOOTSTRAP, format!("{id}{BOOTSTRAP_DONE_SUFFIX}"));
+    // The last two digits are the patch level: 3.12.6 is 31206.
     let number = version_number(version) / 100 * 100;
     match tree.number(paths::UPGRADE_VERSION) {
         Some(newer) if newer >= number => done,

@@ -8,7 +8,7 @@ use agencysh_store::{ErrorCode, Value};
 use serde_json::{Map, Value as Json, json};
 
 use crate::coordinator::Coordinator;
-use crate::coordinator::collections::{find_collection, properties};
+use crate::coordinator::collections::{DOCUMENT_COLLECTION, find_collection, properties};
 use crate::coordinator::documents::Sharding;
 use crate::coordinator::http_json::{bad_request, object, read_json, request_timeout};
 use crate::coordinator::lookup::{child_at, complete_database, short_names};
@@ -110,12 +110,14 @@ impl Coordinator {
 }
 
 fn planned_collection(tree: &Tree, request: &ApiRequest) -> ApiResult {
-    let (database, name) = (request.path_parameter("database"), request.path_parameter("name"));
+    let database = request.path_parameter("database");
+    let name = request.path_parameter("name");
     let collection = find_collection(tree, database, name)?;
     let mut body = properties(tree, &collection);
     body.retain(|name, _| !OMITTED_PROPERTIES.contains(&name.as_str()));
 
-    let (mut shards, mut shard_short_names) = (Map::new(), Map::new());
+    let mut shards = Map::new();
+    let mut shard_short_names = Map::new();
     for shard in collection.shards() {
         // Report the servers as the Plan has them, including the `_` of a leader that should resign.
         let planned = collection
@@ -141,7 +143,9 @@ fn is_shard_name(name: &str) -> bool {
 }
 
 fn current_shard(tree: &Tree, request: &ApiRequest) -> ApiResult {
-    let [database, name, shard] = ["database", "name", "shard"].map(|name| request.path_parameter(name));
+    let database = request.path_parameter("database");
+    let name = request.path_parameter("name");
+    let shard = request.path_parameter("shard");
     if !is_shard_name(shard) {
         return Err(bad_request(format!("'{shard}' is not the name of a shard")));
     }
@@ -158,7 +162,7 @@ fn current_shard(tree: &Tree, request: &ApiRequest) -> ApiResult {
     let mut body = json!({
         "id": collection.id,
         "name": collection.name,
-        "type": collection.entry.get("type").map_or(json!(2), Json::from),
+        "type": collection.entry.get("type").map_or(json!(DOCUMENT_COLLECTION), Json::from),
         "currentVersion": tree.number(paths::CURRENT_VERSION),
         "indexes": indexes,
         "error": has_error,
@@ -199,8 +203,10 @@ fn responsible_servers(tree: &Tree, body: &Json) -> ApiResult {
 
 /// In a complete document, a missing shard key counts as null; in a partial one, its value is unknown.
 fn responsible_shard(tree: &Tree, request: &ApiRequest, document: &Value) -> ApiResult {
-    let [database, name, is_complete] = ["database", "name", "complete"].map(|name| request.path_parameter(name));
-    let is_complete: bool = is_complete
+    let database = request.path_parameter("database");
+    let name = request.path_parameter("name");
+    let is_complete: bool = request
+        .path_parameter("complete")
         .parse()
         .map_err(|_| bad_request("the path must end with true or false"))?;
     if document.as_object().is_none() {

@@ -18,7 +18,7 @@ const DEFAULT_MAINTENANCE_SECONDS: u64 = 3600;
 /// Ten years.
 const MAX_MAINTENANCE_SECONDS: u64 = 10 * 365 * 24 * 3600;
 
-/// Reads `"on"`, `"off"` or a duration in seconds; 0 stands for `"off"`.
+/// Reads `"on"`, `"off"` or a duration in seconds; returns 0 for `"off"`.
 fn maintenance_seconds(body: &Json) -> Option<u64> {
     let seconds = match body.as_str() {
         Some("on") => DEFAULT_MAINTENANCE_SECONDS,
@@ -26,7 +26,10 @@ fn maintenance_seconds(body: &Json) -> Option<u64> {
         Some(number) => number.parse().ok()?,
         None => as_unsigned(body)?,
     };
-    (1..=MAX_MAINTENANCE_SECONDS).contains(&seconds).then_some(seconds)
+    if !(1..=MAX_MAINTENANCE_SECONDS).contains(&seconds) {
+        return None;
+    }
+    Some(seconds)
 }
 
 fn timestamp_in(seconds: u64) -> String {
@@ -82,7 +85,7 @@ impl Coordinator {
     pub(super) async fn set_server_maintenance(self: Arc<Self>, request: ApiRequest) -> ApiResult {
         let name = request.path_parameter("server");
         let body = JsonBody::read(&request).await?;
-        let begins = match body.required_string("mode")? {
+        let is_enabled = match body.required_string("mode")? {
             "maintenance" => true,
             "normal" => false,
             mode => return Err(bad_request(format!("invalid mode '{mode}'"))),
@@ -95,7 +98,7 @@ impl Coordinator {
 
         let server = db_server_id(&self.view().tree(), name).map_err(|error| precondition_failed(error.to_string()))?;
         let path = paths::target_server_maintenance(&server);
-        let transaction = if begins {
+        let transaction = if is_enabled {
             let entry = json!({ "Mode": "maintenance", "Until": timestamp_in(seconds) });
             Transaction::new().set(path, entry)
         } else {
@@ -108,8 +111,10 @@ impl Coordinator {
         }
 
         let message = "timeout: the supervision has not changed the server's mode";
-        self.wait_until(message, |tree| current_maintenance(tree, &server).is_some() == begins)
-            .await?;
+        self.wait_until(message, |tree| {
+            current_maintenance(tree, &server).is_some() == is_enabled
+        })
+        .await?;
         ok(json!({}))
     }
 }
@@ -130,8 +135,10 @@ mod tests {
     /// Changes the mode of the supervision.
     fn supervision(tree: &Tree) -> Option<Transaction> {
         let mode = if tree.has(MAINTENANCE) { "Maintenance" } else { "Normal" };
-        (tree.string(paths::SUPERVISION_MODE) != Some(mode))
-            .then(|| Transaction::new().set(paths::SUPERVISION_MODE, mode))
+        if tree.string(paths::SUPERVISION_MODE) == Some(mode) {
+            return None;
+        }
+        Some(Transaction::new().set(paths::SUPERVISION_MODE, mode))
     }
 
     /// Spec: S31
@@ -139,7 +146,8 @@ mod tests {
     async fn maintenance_is_on_once_the_supervision_confirms_it() {
         let cluster = TestCluster::bootstrapped();
         let coordinator = cluster.coordinator("CRDN-1");
-        let (get, normal) = ("GET /_admin/cluster/maintenance", json!("Normal"));
+        let get = "GET /_admin/cluster/maintenance";
+        let normal = json!("Normal");
         assert_eq!(coordinator.send(get, None).await.1["result"], normal);
 
         for (body, seconds) in [

@@ -65,8 +65,11 @@ impl Coordinator {
     /// `PUT uniqId`.
     pub(super) async fn allocate_ids(self: Arc<Self>, request: ApiRequest) -> ApiResult {
         let minimum = request.number("minimum")?;
-        let count = request.number("number")?.or(minimum.map(|_| 1));
-        let count = count.ok_or_else(|| bad_request("'number' or 'minimum' is required"))?;
+        let count = match request.number("number")? {
+            Some(count) => count,
+            None if minimum.is_some() => 1,
+            None => return Err(bad_request("'number' or 'minimum' is required")),
+        };
         if !(1..=ID_BLOCK_SIZE).contains(&count) {
             return Err(bad_request(format!("'number' must be from 1 to {ID_BLOCK_SIZE}")));
         }
@@ -163,17 +166,19 @@ fn endpoint_entry(tree: &Tree, id: &str) -> Option<Json> {
 
 /// The entries of DB-servers and coordinators, from the supervision's health records.
 fn member_health(tree: &Tree) -> Map<String, Json> {
-    let records = tree.children(paths::HEALTH);
-    let entries = records.filter_map(|(id, record)| {
+    let mut entries = Map::new();
+    for (id, record) in tree.children(paths::HEALTH) {
         let Json::Object(mut entry) = Json::from(record) else {
-            return None;
+            continue;
         };
-        let role = MemberRole::from_server_id(id)?;
+        let Some(role) = MemberRole::from_server_id(id) else {
+            continue;
+        };
         entry.insert("Role".to_owned(), json!(role.short_name()));
         entry.insert("CanBeDeleted".to_owned(), json!(can_be_deleted(tree, id, role, record)));
-        Some((id.to_owned(), Json::Object(entry)))
-    });
-    entries.collect()
+        entries.insert(id.to_owned(), Json::Object(entry));
+    }
+    entries
 }
 
 fn can_be_deleted(tree: &Tree, id: &str, role: MemberRole, record: &Value) -> bool {

@@ -322,7 +322,8 @@ impl Distribution {
 
     /// The allowed move that improves the balance most; the first of several equally good ones.
     fn best_move(&self, options: &RebalanceOptions) -> Option<Candidate> {
-        let (leaders, replicas) = (self.leader_load(), self.replica_load());
+        let leaders = self.leader_load();
+        let replicas = self.replica_load();
         let leader_counts = self.leader_counts();
         let shards = self.shards.iter().enumerate();
 

@@ -18,7 +18,8 @@ fn leader_and_followers(tree: &Tree, servers: &[ServerId]) -> Json {
 }
 
 fn distribution(tree: &Tree, collection: &PlannedCollection) -> Json {
-    let (mut plan, mut current) = (Map::new(), Map::new());
+    let mut plan = Map::new();
+    let mut current = Map::new();
     for shard in collection.shards() {
         let in_sync = collection.in_sync_servers(tree, &shard.name);
         plan.insert(shard.name.clone(), leader_and_followers(tree, &shard.servers));
@@ -56,14 +57,13 @@ impl Coordinator {
         }
 
         let server = requested_server(&tree, &request)?;
-        let count = |database| statistics(&tree, database, server.as_deref());
-        http_json::result(if request.flag("details", false) {
-            keys(paths::PLAN_DATABASES)
-                .map(|name| (name, count(Some(name))))
-                .collect()
-        } else {
-            count(None)
-        })
+        let server = server.as_deref();
+        if request.flag("details", false) {
+            let by_database = keys(paths::PLAN_DATABASES).map(|name| (name, statistics(&tree, Some(name), server)));
+            return http_json::result(by_database.collect::<Json>());
+        }
+
+        http_json::result(statistics(&tree, None, server))
     }
 
     /// `GET /_api/database/shardStatistics`: the same numbers for the database of the request.
@@ -81,13 +81,15 @@ fn requested_server(tree: &Tree, request: &ApiRequest) -> ApiResult<Option<Serve
     server.map_err(|error| bad_request(error.to_string()))
 }
 
-/// Counts the replicas of shards: all, or those of one database or server.
+/// Counts the replicas of shards, optionally restricted to one database or server.
 pub(super) fn statistics(tree: &Tree, database: Option<&str>, server: Option<&str>) -> Json {
     let is_counted = |id: &ServerId| server.is_none_or(|server| *server == **id);
     let mut databases = BTreeSet::new();
     let mut collections = BTreeSet::new();
     let mut servers = BTreeSet::new();
-    let (mut leaders, mut real_leaders, mut followers) = (0, 0, 0);
+    let mut leaders = 0;
+    let mut real_leaders = 0;
+    let mut followers = 0;
 
     let names = tree.children(paths::PLAN_DATABASES).map(|(name, _)| name);
     for database in names.filter(|name| database.is_none_or(|database| database == *name)) {
@@ -105,7 +107,9 @@ pub(super) fn statistics(tree: &Tree, database: Option<&str>, server: Option<&st
                 followers += shard.servers.iter().skip(1).filter(|id| is_counted(id)).count();
                 if shard.servers.first().is_some_and(is_counted) {
                     leaders += 1;
-                    real_leaders += u64::from(is_independent);
+                    if is_independent {
+                        real_leaders += 1;
+                    }
                 }
             }
         }

@@ -14,7 +14,7 @@ const MAX_SATELLITE_WRITE_CONCERN: u64 = 10;
 const MAX_NAME_BYTES: usize = 256;
 const MAX_SHARD_KEYS: usize = 8;
 /// `type` of document collections.
-const DOCUMENT_COLLECTION: u64 = 2;
+pub(crate) const DOCUMENT_COLLECTION: u64 = 2;
 
 /// The emulated members of a collection definition, followed by the members that ArangoDB ignores.
 #[rustfmt::skip]
@@ -62,9 +62,10 @@ impl ReplicationFactor {
             return Ok(());
         }
 
-        let limit = match policy.min_replication_factor {
-            min if self.0 < min => format!("at least {min}"),
-            _ => format!("at most {}", policy.max_replication_factor),
+        let limit = if self.0 < policy.min_replication_factor {
+            format!("at least {}", policy.min_replication_factor)
+        } else {
+            format!("at most {}", policy.max_replication_factor)
         };
         Err(bad_request(format!("'replicationFactor' must be {limit}")))
     }
@@ -313,8 +314,9 @@ pub(super) fn inherit(body: &mut JsonBody, prototype: &JsonBody, one_shard: bool
     }
 
     for name in inherited {
-        body.0
-            .extend(prototype.get(name).map(|value| (name.to_owned(), value.clone())));
+        if let Some(value) = prototype.get(name) {
+            body.0.insert(name.to_owned(), value.clone());
+        }
     }
     Ok(())
 }
@@ -337,35 +339,46 @@ fn shard_keys(body: &JsonBody) -> ApiResult<Vec<&str>> {
 fn number_of_shards(body: &JsonBody, policy: &CreationPolicy) -> ApiResult<u64> {
     let limit = policy.shard_limit();
     // ArangoDB truncates a fractional number.
-    let requested = body.get("numberOfShards").map_or(Some(1.0), Json::as_f64);
-    match requested.unwrap_or(0.0) as u64 {
-        0 => Err(bad_request("'numberOfShards' must be a number of at least 1")),
-        _ if policy.force_one_shard => Ok(1),
-        number if number <= limit => Ok(number),
-        _ => {
-            let detail = format!("'numberOfShards' must be at most {limit}");
-            Err(ApiError::with_detail(ErrorCode::ClusterTooManyShards, &detail))
-        }
+    let requested = match body.get("numberOfShards") {
+        Some(number) => number.as_f64().unwrap_or(0.0) as u64,
+        None => 1,
+    };
+
+    if requested == 0 {
+        return Err(bad_request("'numberOfShards' must be a number of at least 1"));
     }
+    if policy.force_one_shard {
+        return Ok(1);
+    }
+    if requested > limit {
+        let detail = format!("'numberOfShards' must be at most {limit}");
+        return Err(ApiError::with_detail(ErrorCode::ClusterTooManyShards, &detail));
+    }
+    Ok(requested)
 }
 
 /// `writeConcern`, or its old name.
 pub(super) fn write_concern(body: &JsonBody) -> ApiResult<Option<u64>> {
-    let given = ["writeConcern", "minReplicationFactor"]
-        .into_iter()
-        .find(|name| body.has_field(name));
-    given
-        .map(|name| {
-            body.number(name)?
-                .ok_or_else(|| bad_request(format!("'{name}' must be a number")))
-        })
-        .transpose()
+    let name = if body.has_field("writeConcern") {
+        "writeConcern"
+    } else if body.has_field("minReplicationFactor") {
+        "minReplicationFactor"
+    } else {
+        return Ok(None);
+    };
+
+    match body.number(name)? {
+        Some(number) => Ok(Some(number)),
+        None => Err(bad_request(format!("'{name}' must be a number"))),
+    }
 }
 
 /// Extracts the mutable properties that belong to the collection rather than its group, and fills in their defaults.
 pub(super) fn mutable_properties(body: &JsonBody) -> ApiResult<Vec<(&'static str, Json)>> {
     let mut properties = Vec::new();
-    properties.extend(lenient_bool(body, "cacheEnabled").map(|enabled| ("cacheEnabled", json!(enabled))));
+    if let Some(enabled) = lenient_bool(body, "cacheEnabled") {
+        properties.push(("cacheEnabled", json!(enabled)));
+    }
 
     if let Some(schema) = body.0.get("schema") {
         let schema = match schema {
@@ -484,7 +497,9 @@ fn properties(body: &JsonBody, collection_type: u64) -> ApiResult<Map<String, Js
         flags.extend(["isSmart", "isDisjoint"]);
     }
     for name in flags {
-        properties.extend(lenient_bool(body, name).map(|value| (name.to_owned(), json!(value))));
+        if let Some(value) = lenient_bool(body, name) {
+            properties.insert(name.to_owned(), json!(value));
+        }
     }
 
     for (name, value) in mutable_properties(body)? {

@@ -7,6 +7,7 @@ use agencysh_model::{ServerId, Shard, Tree, child_str, paths};
 use agencysh_store::{ErrorCode, Object, Value, from_value};
 use serde_json::{Map, Value as Json, json};
 
+use super::create_request::DOCUMENT_COLLECTION;
 use super::replication2::Group;
 use crate::coordinator::Coordinator;
 use crate::coordinator::http_json::{self, object, ok};
@@ -46,7 +47,10 @@ impl PlannedCollection {
     /// Its collection group; `None` with replication version 1.
     pub(super) fn group<'a>(&'a self, tree: &'a Tree) -> Option<Group<'a>> {
         let database = &*self.database;
-        let id = self.group_id().filter(|_| tree.uses_replication2(database))?;
+        let id = self.group_id()?;
+        if !tree.uses_replication2(database) {
+            return None;
+        }
         Some(Group {
             database,
             id,
@@ -95,7 +99,7 @@ impl PlannedCollection {
             None => self.entry.get("distributeShardsLike")?.as_str()?,
         };
         let is_own = like.is_empty() || like == self.id || self.shadow_collections().contains(&like);
-        (!is_own).then(|| like.to_owned())
+        if is_own { None } else { Some(like.to_owned()) }
     }
 }
 
@@ -246,10 +250,29 @@ fn summary(collection: &PlannedCollection) -> Json {
         "id": collection.id,
         "name": collection.name,
         "status": STATUS_LOADED,
-        "type": collection.entry.get("type").map_or(json!(2), Json::from),
+        "type": collection.entry.get("type").map_or(json!(DOCUMENT_COLLECTION), Json::from),
         "isSystem": collection.is_system(),
         "globallyUniqueId": format!("c{}/", collection.id),
     })
+}
+
+/// Adds the properties that describe the shards. With replication version 2, they come from the collection group.
+fn add_shard_properties(properties: &mut Map<String, Json>, tree: &Tree, collection: &PlannedCollection) {
+    let group = collection.group(tree);
+    let group_attributes = |kind: &str| group?.target.get("attributes")?.get(kind);
+
+    let source = group_attributes("mutable").unwrap_or(&collection.entry);
+    for name in ["writeConcern", "replicationFactor", "waitForSync"] {
+        if let Some(value) = source.get(name) {
+            properties.insert(name.to_owned(), value.into());
+        }
+    }
+
+    // A collection with hidden collections has `numberOfShards: 0` in its own entry.
+    let own_number = collection.entry.get("numberOfShards");
+    if let Some(number) = own_number.or_else(|| group_attributes("immutable")?.get("numberOfShards")) {
+        properties.insert("numberOfShards".to_owned(), number.into());
+    }
 }
 
 /// The body of `GET /_api/collection/<name>/properties`.
@@ -257,25 +280,12 @@ pub(crate) fn properties(tree: &Tree, collection: &PlannedCollection) -> Map<Str
     let mut properties = object(summary(collection));
     properties.insert("statusString".to_owned(), json!("loaded"));
 
-    let mut insert = |name: &str, value: Option<&Value>| {
-        properties.extend(value.map(|value| (name.to_owned(), Json::from(value))));
-    };
-    let own = |name: &str| collection.entry.get(name);
     for name in PLAN_PROPERTIES {
-        insert(name, own(name));
+        if let Some(value) = collection.entry.get(name) {
+            properties.insert(name.to_owned(), value.into());
+        }
     }
-
-    // With replication version 2, the group has these properties.
-    let group = collection.group(tree);
-    let attributes = |kind: &str| group?.target.get("attributes")?.get(kind);
-    for name in ["writeConcern", "replicationFactor", "waitForSync"] {
-        let value = attributes("mutable").map_or_else(|| own(name), |mutable| mutable.get(name));
-        insert(name, value);
-    }
-
-    // A collection with hidden collections has `numberOfShards: 0` in its own entry.
-    let number_of_shards = own("numberOfShards").or_else(|| attributes("immutable")?.get("numberOfShards"));
-    insert("numberOfShards", number_of_shards);
+    add_shard_properties(&mut properties, tree, collection);
 
     properties.entry("schema").or_insert(Json::Null);
     if let Some(Json::Object(options)) = properties.get_mut("keyOptions")

@@ -123,14 +123,19 @@ fn expire_after(body: &JsonBody) -> ApiResult<&Json> {
 
 /// Reads a member that lists distinct attribute paths.
 fn attribute_paths<'a>(body: &'a JsonBody, member: &str) -> ApiResult<Vec<&'a str>> {
+    let invalid = || bad_request(format!("'{member}' must be an array of different attribute names"));
+    let elements = body.get(member).and_then(Json::as_array).ok_or_else(invalid)?;
+
     let mut seen = BTreeSet::new();
-    let paths = body.get(member).and_then(Json::as_array).and_then(|paths| {
-        let paths = paths.iter().map(Json::as_str);
-        paths
-            .map(|path| path.filter(|path| !path.is_empty() && seen.insert(*path)))
-            .collect()
-    });
-    paths.ok_or_else(|| bad_request(format!("'{member}' must be an array of different attribute names")))
+    let mut paths = Vec::new();
+    for element in elements {
+        let path = element.as_str().ok_or_else(invalid)?;
+        if path.is_empty() || !seen.insert(path) {
+            return Err(invalid());
+        }
+        paths.push(path);
+    }
+    Ok(paths)
 }
 
 /// The indexed attributes. Each may contain `[*]` at most `max_expansions` times.
@@ -163,7 +168,8 @@ fn fields(body: &JsonBody, max_count: usize, max_expansions: usize) -> ApiResult
 }
 
 fn stored_values(body: &JsonBody) -> ApiResult<Vec<&str>> {
-    let (stored, fields) = (attribute_paths(body, "storedValues")?, attribute_paths(body, "fields")?);
+    let stored = attribute_paths(body, "storedValues")?;
+    let fields = attribute_paths(body, "fields")?;
     if stored.len() > MAX_STORED_VALUES {
         return Err(bad_request(format!(
             "'storedValues' takes at most {MAX_STORED_VALUES} attributes"
@@ -183,14 +189,11 @@ pub(super) fn check_shard_keys(collection: &PlannedCollection, index: &Json) -> 
         return Ok(());
     }
 
+    let fields = index["fields"].as_array();
     let keys = collection.entry.get("shardKeys").and_then(Value::as_array);
     for key in keys.unwrap_or_default().iter().filter_map(Value::as_str) {
-        if !index["fields"]
-            .as_array()
-            .into_iter()
-            .flatten()
-            .any(|field| field == key)
-        {
+        let is_indexed = fields.is_some_and(|fields| fields.iter().any(|field| field == key));
+        if !is_indexed {
             let message = format!("shard key '{key}' must be present in unique index");
             return Err(refusal(ErrorCode::ClusterUnsupported, message));
         }
@@ -200,10 +203,7 @@ pub(super) fn check_shard_keys(collection: &PlannedCollection, index: &Json) -> 
 
 /// Adds an index to a collection's list, unless an identical one exists. Returns the one that is in the list.
 pub(super) fn ensure(indexes: &mut Vec<Json>, new: &Json) -> ApiResult<Json> {
-    if let Some(known) = indexes
-        .iter()
-        .find(|index| IDENTITY.iter().all(|name| index[name] == new[name]))
-    {
+    if let Some(known) = indexes.iter().find(|index| is_same_index(index, new)) {
         return Ok(known.clone());
     }
     if new["type"] == "ttl" && indexes.iter().any(|index| index["type"] == "ttl") {
@@ -216,6 +216,10 @@ pub(super) fn ensure(indexes: &mut Vec<Json>, new: &Json) -> ApiResult<Json> {
 
     indexes.push(new.clone());
     Ok(new.clone())
+}
+
+fn is_same_index(a: &Json, b: &Json) -> bool {
+    IDENTITY.iter().all(|name| a[name] == b[name])
 }
 
 /// An index that cannot be created gets status 400, whatever status the error has elsewhere.

@@ -126,7 +126,10 @@ impl Coordinator {
         let id = self.unique_id().await?;
         let new = index_definition::parse(&JsonBody::read(&request).await?, id)?;
         index_definition::check_shard_keys(&collection, &new)?;
-        if index_definition::ensure(&mut indexes(&collection), &new).is_ok_and(|index| index == new) {
+
+        // Try the change on a copy of the list, so that the documents are scanned only for an index that is new.
+        let would_be_added = index_definition::ensure(&mut indexes(&collection), &new).is_ok_and(|index| index == new);
+        if would_be_added {
             self.check_duplicates(&collection, &new).await?;
         }
 
@@ -275,7 +278,8 @@ mod tests {
         let cluster = TestCluster::with_servers(&["PRMR-a"], &["CRDN-1"]);
         let coordinator = cluster.coordinator("CRDN-1");
         cluster.add_database("d", "2");
-        let (plan, target) = (paths::plan_collection("d", "7"), paths::target_collection("d", "7"));
+        let plan = paths::plan_collection("d", "7");
+        let target = paths::target_collection("d", "7");
         cluster.set(&paths::target_group("d", 5), json!({"version": 1}));
         cluster.set(&plan, json!({"name": "c", "groupId": 5, "indexes": []}));
         cluster.set(&target, json!({"indexes": [{"id": "1", "name": "by_x"}]}));

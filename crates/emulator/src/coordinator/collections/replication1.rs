@@ -99,10 +99,11 @@ pub(super) fn finish_creation(database: &str, entries: &[PlanEntry]) -> Transact
 
 /// Removes collections from the Plan.
 pub(super) fn remove_from_plan<'a>(database: &str, ids: impl Iterator<Item = &'a String>) -> Transaction {
-    let deletions = ids.fold(Transaction::new(), |transaction, id| {
-        transaction.delete(paths::plan_collection(database, id))
-    });
-    deletions.increment(paths::PLAN_VERSION)
+    let mut transaction = Transaction::new();
+    for id in ids {
+        transaction = transaction.delete(paths::plan_collection(database, id));
+    }
+    transaction.increment(paths::PLAN_VERSION)
 }
 
 #[cfg(test)]

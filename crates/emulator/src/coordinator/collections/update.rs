@@ -74,15 +74,16 @@ impl UpdateProperties {
 
     /// The changed attributes of the collection group, with replication version 2.
     fn group_attributes(&self) -> Vec<(&'static str, Json)> {
-        let mut attributes = vec![
-            (
-                "replicationFactor",
-                json!(self.replication_factor.map(|factor| factor.0)),
-            ),
-            ("writeConcern", json!(self.write_concern)),
-            ("waitForSync", json!(self.wait_for_sync)),
-        ];
-        attributes.retain(|(_, value)| !value.is_null());
+        let mut attributes = Vec::new();
+        if let Some(factor) = self.replication_factor {
+            attributes.push(("replicationFactor", json!(factor.0)));
+        }
+        if let Some(write_concern) = self.write_concern {
+            attributes.push(("writeConcern", json!(write_concern)));
+        }
+        if let Some(wait_for_sync) = self.wait_for_sync {
+            attributes.push(("waitForSync", json!(wait_for_sync)));
+        }
         attributes
     }
 
@@ -90,13 +91,15 @@ impl UpdateProperties {
     /// unchanged.
     fn update_plan(&self, database: &str, ids: &[&str]) -> Transaction {
         let mut changes = self.own_properties.clone();
-        changes.extend(self.wait_for_sync.map(|wait| ("waitForSync", json!(wait))));
-        changes.extend(
-            self.replication_factor
-                .map(|factor| ("replicationFactor", factor.to_json())),
-        );
-        for name in ["writeConcern", "minReplicationFactor"] {
-            changes.extend(self.write_concern.map(|number| (name, json!(number))));
+        if let Some(wait_for_sync) = self.wait_for_sync {
+            changes.push(("waitForSync", json!(wait_for_sync)));
+        }
+        if let Some(factor) = self.replication_factor {
+            changes.push(("replicationFactor", factor.to_json()));
+        }
+        if let Some(write_concern) = self.write_concern {
+            changes.push(("writeConcern", json!(write_concern)));
+            changes.push(("minReplicationFactor", json!(write_concern)));
         }
 
         let mut transaction = Transaction::new();
@@ -184,11 +187,8 @@ impl Coordinator {
             .map(|collection| paths::current_collection(database, &collection.id))
             .collect();
 
-        let removed_by_servers = self.wait_for(DROP_REPORT_TIMEOUT, |tree| {
-            let are_gone = reports.iter().all(|path| tree.children(path).next().is_none());
-            are_gone.then_some(())
-        });
-        if removed_by_servers.await.is_some() {
+        let are_gone = |tree: &Tree| reports.iter().all(|path| tree.children(path).next().is_none());
+        if self.wait_for_condition(DROP_REPORT_TIMEOUT, are_gone).await {
             return Ok(());
         }
 
@@ -223,9 +223,8 @@ fn check_unused(tree: &Tree, database: &str, dropped: &[PlannedCollection]) -> A
 
     for collection in all_collections(tree, database) {
         if !is_dropped(&collection.id)
-            && collection
-                .distribute_shards_like(tree)
-                .is_some_and(|id| is_dropped(&id))
+            && let Some(prototype) = collection.distribute_shards_like(tree)
+            && is_dropped(&prototype)
         {
             let code = ErrorCode::ClusterMustNotDropCollOtherDistributeshardslike;
             return Err(ApiError::with_detail(code, &collection.name));

@@ -104,13 +104,14 @@ impl Coordinator {
         }
 
         // A timeout is no error: the remaining reports are removed below.
-        self.wait_for(DROP_REPORT_TIMEOUT, |tree| is_gone(tree, name).then_some(()))
+        self.wait_for_condition(DROP_REPORT_TIMEOUT, |tree| is_gone(tree, name))
             .await;
 
         // Remove the reports of servers that are not running, unless a new database has taken this name.
-        let removal = CURRENT_KEYS.iter().fold(Transaction::new(), |removal, key| {
-            removal.delete(format!("{}/{key}/{name}", paths::CURRENT))
-        });
+        let mut removal = Transaction::new();
+        for key in CURRENT_KEYS {
+            removal = removal.delete(format!("{}/{key}/{name}", paths::CURRENT));
+        }
         self.write(removal.increment(paths::CURRENT_VERSION).when_missing(plan))
             .await?;
         result(true)
@@ -211,7 +212,8 @@ impl Coordinator {
     pub(crate) async fn remove_unfinished_databases(&self) {
         // The reboot id is needed to tell earlier incarnations from this one.
         let tree = self.wait_for(std::time::Duration::MAX, |tree| {
-            (self.backend.reboot_id() > 0 && tree.has(paths::PLAN)).then(|| tree.clone())
+            let is_ready = self.backend.reboot_id() > 0 && tree.has(paths::PLAN);
+            if is_ready { Some(tree.clone()) } else { None }
         });
         let Some(tree) = tree.await else { return };
 
@@ -244,12 +246,12 @@ fn malformed(error: impl std::fmt::Display) -> ApiError {
 
 /// The replication factor and the write concern of a new database.
 fn replication(options: &JsonBody, policy: &CreationPolicy, db_servers: usize) -> ApiResult<(ReplicationFactor, u64)> {
-    let factor = options.get("replicationFactor").map(ReplicationFactor::from_json);
-    // The Community Edition ignores "satellite".
-    let factor = factor
-        .transpose()?
-        .filter(|factor| *factor != ReplicationFactor::SATELLITE);
-    let factor = factor.unwrap_or(ReplicationFactor(policy.default_replication_factor));
+    let requested = options.get("replicationFactor").map(ReplicationFactor::from_json);
+    let factor = match requested.transpose()? {
+        // The Community Edition ignores "satellite".
+        None | Some(ReplicationFactor::SATELLITE) => ReplicationFactor(policy.default_replication_factor),
+        Some(factor) => factor,
+    };
     factor.check_limits(policy)?;
 
     let write_concern = match (options.number("writeConcern")?, options.number("minReplicationFactor")?) {
@@ -411,7 +413,10 @@ mod create_tests {
             *begun.lock().unwrap() = Json::from(entry);
             let path = "/arango/Current/Databases/d/PRMR-b";
             let report = json!({"error": true, "errorMessage": "disk full"});
-            (!tree.has(path)).then(|| Transaction::new().set(path, report))
+            if tree.has(path) {
+                return None;
+            }
+            Some(Transaction::new().set(path, report))
         };
 
         let creating = coordinator.send(CREATE, Some(json!({"name": "d"})));
@@ -601,8 +606,10 @@ mod drop_tests {
         let [_, plan, current] = cluster.versions();
         let servers = |tree: &Tree| {
             let path = "/arango/Current/Databases/d/PRMR-a";
-            let dropped = !tree.has("/arango/Plan/Databases/d") && tree.has(path);
-            dropped.then(|| Transaction::new().delete(path))
+            if tree.has("/arango/Plan/Databases/d") || !tree.has(path) {
+                return None;
+            }
+            Some(Transaction::new().delete(path))
         };
         assert_eq!(coordinator.status("DELETE /_api/database/_system", None).await, 403);
         assert_eq!(coordinator.status("DELETE /_api/database/nope", None).await, 404);

@@ -170,10 +170,12 @@ impl Coordinator {
     }
 
     fn write_status(&self, collection: &PlannedCollection, kind: WriteKind, options: WriteOptions) -> StatusCode {
-        match kind {
-            _ if !options.wait_for_sync && !self.always_syncs(collection) => StatusCode::ACCEPTED,
-            WriteKind::Remove => StatusCode::OK,
-            _ => StatusCode::CREATED,
+        if !options.wait_for_sync && !self.always_syncs(collection) {
+            StatusCode::ACCEPTED
+        } else if kind == WriteKind::Remove {
+            StatusCode::OK
+        } else {
+            StatusCode::CREATED
         }
     }
 
@@ -256,7 +258,8 @@ fn check_shard_keys(collection: &PlannedCollection, kind: WriteKind, elements: &
 
 /// The parsed body; null if it is empty.
 async fn body(request: &ApiRequest) -> ApiResult<Value> {
-    let (body, text) = (request.value().await?.unwrap_or_default(), request.body()?);
+    let body = request.value().await?.unwrap_or_default();
+    let text = request.body()?;
 
     // The parser would hide a duplicate member. A VelocyPack object or array never starts like JSON.
     if matches!(text.first(), Some(b'{' | b'[')) && members_in_json(&text) > members(&body) {
@@ -279,7 +282,9 @@ fn members(value: &Value) -> usize {
 
 /// Counts the members of all objects in valid JSON, which is the number of colons outside strings.
 fn members_in_json(text: &[u8]) -> usize {
-    let (mut count, mut is_in_string, mut is_escaped) = (0, false, false);
+    let mut count = 0;
+    let mut is_in_string = false;
+    let mut is_escaped = false;
     for byte in text {
         match byte {
             _ if is_escaped => is_escaped = false,
@@ -293,17 +298,13 @@ fn members_in_json(text: &[u8]) -> usize {
 }
 
 fn write_options(request: &ApiRequest) -> ApiResult<WriteOptions> {
-    if request
-        .parameter("versionAttribute")
-        .is_some_and(|name| !name.is_empty())
-    {
+    let version_attribute = request.parameter("versionAttribute");
+    if version_attribute.is_some_and(|name| !name.is_empty()) {
         return Err(not_emulated("external versioning (versionAttribute)"));
     }
 
-    let overwrite_mode = match request
-        .parameter("overwriteMode")
-        .and_then(|name| OverwriteMode::named(&name))
-    {
+    let mode_name = request.parameter("overwriteMode");
+    let overwrite_mode = match mode_name.and_then(|name| OverwriteMode::named(&name)) {
         Some(mode) => mode,
         None if request.flag("overwrite", false) => OverwriteMode::Replace,
         None => OverwriteMode::Conflict,

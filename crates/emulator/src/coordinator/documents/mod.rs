@@ -58,6 +58,14 @@ enum ShardKeys {
     Partial,
 }
 
+/// The items of a request that go to one shard.
+#[derive(Clone, Default)]
+struct ShardBatch {
+    items: Vec<Item>,
+    /// The position of each item in the request.
+    positions: Vec<usize>,
+}
+
 impl Coordinator {
     /// Finds a collection. The agency is asked only about unknown ones, so documents stay available while it is down.
     pub(super) async fn known_collection(&self, database: &str, name: &str) -> ApiResult<PlannedCollection> {
@@ -85,8 +93,11 @@ impl Coordinator {
         }
 
         let has = |property| is_enabled(&collection, property);
+        if has("isSmart") || has("smartJoinAttribute") {
+            return Err(not_emulated("documents in smart collections"));
+        }
+
         match access {
-            _ if has("isSmart") || has("smartJoinAttribute") => Err(not_emulated("documents in smart collections")),
             Access::Read => Ok(collection),
             Access::Write if self.view().tree().is_read_only() => Err(ErrorCode::ArangoReadOnly.into()),
             Access::Write if has("schema") => Err(not_emulated("schema validation")),
@@ -173,7 +184,10 @@ impl Coordinator {
                 has_edges: collection.entry.get("type") == Some(&Value::Int(EDGE_COLLECTION as i64)),
                 shard_keys: sharding.keys.clone(),
                 unique_indexes: UniqueIndex::all_of(&collection.entry),
-                key_sequence: key_sequence(collection, &sharding).filter(|_| kind == WriteKind::Insert),
+                key_sequence: match kind {
+                    WriteKind::Insert => key_sequence(collection, &sharding),
+                    _ => None,
+                },
                 kind,
                 options,
                 items,
@@ -197,7 +211,7 @@ impl Coordinator {
     ) -> ApiResult<Vec<Outcome>> {
         let sharding = Sharding::of(collection)?;
         let mut outcomes = vec![Err(DocumentError::NotFound); items.len()];
-        let mut parts = vec![(Vec::new(), Vec::new()); sharding.shards.len()];
+        let mut batches = vec![ShardBatch::default(); sharding.shards.len()];
 
         for (position, item) in items.into_iter().enumerate() {
             let item = match item {
@@ -213,20 +227,20 @@ impl Coordinator {
                 let shard = sharding.position(Some(&item.key), &item.body);
                 shard..shard + 1
             } else {
-                0..parts.len()
+                0..batches.len()
             };
-            for (positions, items) in &mut parts[shards] {
-                positions.push(position);
-                items.push(item.clone());
+            for batch in &mut batches[shards] {
+                batch.positions.push(position);
+                batch.items.push(item.clone());
             }
         }
 
         let mut positions = Vec::new();
         let mut requests = Vec::new();
-        for (shard, (item_positions, items)) in sharding.shards.into_iter().zip(parts) {
-            if !items.is_empty() {
-                positions.extend(item_positions);
-                requests.push((shard, operation(items)));
+        for (shard, batch) in sharding.shards.into_iter().zip(batches) {
+            if !batch.items.is_empty() {
+                positions.extend(batch.positions);
+                requests.push((shard, operation(batch.items)));
             }
         }
         let responses = self.ask_shards(requests).await?;
@@ -271,9 +285,12 @@ fn key_option<'a>(collection: &'a PlannedCollection, name: &str) -> Option<&'a V
 
 /// The sequence from which the only shard of a collection takes new keys; `None` if coordinators generate them.
 fn key_sequence(collection: &PlannedCollection, sharding: &Sharding) -> Option<KeySequence> {
+    if sharding.shards.len() > 1 {
+        return None;
+    }
+
     let number = |name| from_value::<u64>(key_option(collection, name)?).ok();
     match key_option(collection, "type")?.as_str()? {
-        _ if sharding.shards.len() > 1 => None,
         "padded" => Some(KeySequence::Padded),
         "autoincrement" => Some(KeySequence::Autoincrement {
             offset: number("offset").unwrap_or(0),
@@ -307,7 +324,11 @@ fn selected_item(
         None => name,
     };
 
-    let revision = selector.get("_rev").and_then(Value::as_str).filter(|_| check_revision);
+    let revision = if check_revision {
+        selector.get("_rev").and_then(Value::as_str)
+    } else {
+        None
+    };
     Ok(Item {
         key: key.into(),
         revision: revision.map(Arc::from),
@@ -324,6 +345,7 @@ fn inserted_item(
 ) -> Result<Item, DocumentError> {
     let allows_keys = key_option(collection, "allowUserKeys");
     let key = match document.get("_key") {
+        // An empty key makes the shard's leader generate one.
         None if key_sequence(collection, sharding).is_some() => "".into(),
         None => match key_option(collection, "type").and_then(Value::as_str) {
             Some("uuid") => environment::uuid().to_string().into(),

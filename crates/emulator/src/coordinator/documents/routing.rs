@@ -33,7 +33,8 @@ impl Coordinator {
         let mut responses = Vec::new();
         let mut tasks = JoinSet::new();
         for (position, (shard, operation)) in requests.into_iter().enumerate() {
-            let (backend, timeout) = (Arc::clone(&self.backend), self.timing.forward_timeout);
+            let backend = Arc::clone(&self.backend);
+            let timeout = self.timing.forward_timeout;
             environment::spawn_in(&mut tasks, async move {
                 let request = ShardRequest { shard, operation };
                 let response = tokio::time::timeout(timeout, ask_leader(&*backend, &request, timeout)).await;
@@ -113,7 +114,8 @@ async fn ask_leader(
     let mut delay = FIRST_RETRY_DELAY;
 
     loop {
-        let (index, tree) = (view.index(), view.tree());
+        let index = view.index();
+        let tree = view.tree();
         if !tree.has(&shard.planned_collection()) {
             return Err(ErrorCode::ArangoDataSourceNotFound.into());
         }

@@ -9,6 +9,9 @@ use crate::coordinator::collections::PlannedCollection;
 use crate::documents::{ShardName, shard_key};
 use crate::web::{ApiError, ApiResult, unsupported};
 
+/// 2^64 divided by the golden ratio, as used in Fibonacci hashing.
+const HASH_MULTIPLIER: u64 = 0x9e37_79b9_7f4a_7c15;
+
 /// Records that a response reveals how documents are spread over shards, since our hash differs from arangod's.
 pub(super) fn note_other_hash() {
     unsupported::note("ArangoDB's distribution of documents over shards");
@@ -44,10 +47,8 @@ impl Sharding {
             keys.push("_key".into());
         }
 
-        if keys
-            .iter()
-            .any(|key| key.contains('.') || key.starts_with(':') || key.ends_with(':'))
-        {
+        let is_partial = |key: &str| key.contains('.') || key.starts_with(':') || key.ends_with(':');
+        if keys.iter().any(|key| is_partial(key)) {
             return Err(not_emulated("shard keys that are sub-attributes or parts of a value"));
         }
         Ok(Self { shards, keys })
@@ -80,7 +81,7 @@ impl Sharding {
         }
 
         // A checksum is linear in its input; the multiplication spreads similar keys evenly.
-        let hash = u64::from(crc32fast::hash(&text)).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32;
+        let hash = u64::from(crc32fast::hash(&text)).wrapping_mul(HASH_MULTIPLIER) >> 32;
         hash as usize % self.shards.len()
     }
 

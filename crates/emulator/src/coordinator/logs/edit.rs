@@ -115,7 +115,8 @@ impl Coordinator {
         let old = request.path_parameter("old");
         let new = request.path_parameter("new");
         let tree = self.view().tree();
-        let (old, new) = (server_key(&tree, old)?, server_key(&tree, new)?);
+        let old = server_key(&tree, old)?;
+        let new = server_key(&tree, new)?;
         let target = log.target();
 
         let mut rejected = None;
@@ -172,8 +173,11 @@ fn read_servers(body: &JsonBody, tree: &Tree) -> ApiResult<(Vec<ServerId>, Optio
         }
     }
 
-    let given = (!servers.is_empty()).then_some(servers.len() as u64);
-    let requested = body.number("numberOfServers")?.or(given);
+    let mut requested = body.number("numberOfServers")?;
+    if requested.is_none() && !servers.is_empty() {
+        requested = Some(servers.len() as u64);
+    }
+
     let leader = body.string("leader")?.map(|name| server_key(tree, name)).transpose()?;
     if let Some(leader) = &leader
         && !servers.contains(leader)
@@ -270,7 +274,8 @@ mod tests {
             target["participants"] = participants;
             target
         };
-        let (a, b) = (Some("PRMR-a"), json!({"forced": true}));
+        let a = Some("PRMR-a");
+        let b = json!({"forced": true});
 
         for (request, before, status, after) in [
             (

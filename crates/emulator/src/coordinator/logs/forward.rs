@@ -105,11 +105,11 @@ impl Coordinator {
     /// Waits until the Plan no longer shows `term`. Then waits another `probe_timeout`, to give the old leader time to
     /// respond. A suspended leader never responds.
     async fn term_ended(&self, log: &LogName, term: Option<u64>) {
-        let ended = self.wait_for(Duration::MAX, |tree| {
+        let ended = self.wait_for_condition(Duration::MAX, |tree| {
             let plan = planned_log(tree, log).ok().and_then(|plan| from_value(plan).ok());
-            (plan.as_ref().and_then(LogPlan::term) != term).then_some(())
+            plan.as_ref().and_then(LogPlan::term) != term
         });
-        if ended.await.is_some() {
+        if ended.await {
             tokio::time::sleep(self.timing.probe_timeout).await;
         }
     }
@@ -232,7 +232,8 @@ mod tests {
     /// Spec: S59
     #[tokio::test(start_paused = true)]
     async fn a_stale_plan_does_not_decide_the_response() {
-        let (read, insert) = ("GET /_db/d/_api/log/4/head", "POST /_db/d/_api/log/4/insert");
+        let read = "GET /_db/d/_api/log/4/head";
+        let insert = "POST /_db/d/_api/log/4/insert";
         for request in [read, insert] {
             assert_eq!(send_with_stale_plan(Some("PRMR-a"), None, request).await, 503);
             assert_eq!(send_with_stale_plan(None, Some("PRMR-b"), request).await, 201);

@@ -97,11 +97,13 @@ fn participant_ids(plan: &LogPlan) -> Json {
     let leader = plan.leader().map(|leader| &leader.server_id);
     let participants = plan.participants_config.participants.keys();
     let followers = participants.filter(|id| Some(*id) != leader);
-    leader
-        .into_iter()
-        .chain(followers)
-        .map(|id| Json::from(&**id))
-        .collect()
+
+    let mut ids = Vec::new();
+    if let Some(leader) = leader {
+        ids.push(Json::from(&**leader));
+    }
+    ids.extend(followers.map(|id| Json::from(&**id)));
+    Json::Array(ids)
 }
 
 /// Resolves a short name. Fails if the result cannot be a key of the tree.

@@ -39,12 +39,19 @@ impl Coordinator {
             status["leaderId"] = json!(&*leader.server_id);
         }
 
+        let participants = match &plan {
+            Some(plan) => self.participant_statuses(&tree, log, plan).await,
+            None => Map::new(),
+        };
+        status["participants"] = participants.into();
+        Ok(status)
+    }
+
+    /// Requests the local status of each participant, and returns the results by server id.
+    async fn participant_statuses(&self, tree: &Tree, log: &LogName, plan: &LogPlan) -> Map<String, Json> {
         let mut participants = Map::new();
         let mut servers = Vec::new();
-        for id in plan
-            .iter()
-            .flat_map(|plan| plan.participants_config.participants.keys())
-        {
+        for id in plan.participants_config.participants.keys() {
             match tree.endpoint(id) {
                 Some(endpoint) => servers.push((id.to_string(), endpoint.to_owned())),
                 None => {
@@ -59,8 +66,7 @@ impl Coordinator {
             participants.insert(id, participant_status(response));
         }
 
-        status["participants"] = Json::Object(participants);
-        Ok(status)
+        participants
     }
 
     /// `GET /_api/log/collection-status/<collection>`.

@@ -60,8 +60,12 @@ fn coordinator_futures_are_send_and_unknown_paths_are_not_handled() {
 fn a_real_agency_reports_its_agents_and_its_state() {
     simulate(async |environment| {
         let (agent, _client, coordinator) = cluster(&environment).await;
-        let is_visible = |tree: &Tree| tree.has("/.agency/pool").then_some(());
-        coordinator.wait_for(Duration::from_secs(10), is_visible).await.unwrap();
+        let is_visible = |tree: &Tree| tree.has("/.agency/pool");
+        assert!(
+            coordinator
+                .wait_for_condition(Duration::from_secs(10), is_visible)
+                .await
+        );
 
         let (status, body) = coordinator.send("GET /_admin/cluster/health", None).await;
         let health = &body["Health"][agent.id()];

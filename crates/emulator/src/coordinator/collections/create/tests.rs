@@ -169,7 +169,8 @@ async fn invalid_and_existing_collections_are_not_created() {
 async fn two_coordinators_do_not_make_the_same_name_twice() {
     for (version, simulated) in [("1", db_servers as fn(&Tree) -> _), ("2", supervision)] {
         let cluster = cluster(version);
-        let (first, second) = (cluster.coordinator("CRDN-1"), cluster.coordinator("CRDN-2"));
+        let first = cluster.coordinator("CRDN-1");
+        let second = cluster.coordinator("CRDN-2");
         let body = Some(json!({"name": "c"}));
 
         let both = async { tokio::join!(first.status(CREATE, body.clone()), second.status(CREATE, body.clone())) };
