@@ -57,11 +57,8 @@ async fn selected_entries(
     let (entries, is_writable) = selected.await?;
 
     // Payloads that no client inserted are writes to shards, in a format that is specific to the emulator.
-    if !is_writable
-        && entries
-            .iter()
-            .any(|entry| matches!(entry.content, EntryContent::Payload(_)))
-    {
+    let has_payload = |entry: &Arc<ReplicatedLogEntry>| matches!(entry.content, EntryContent::Payload(_));
+    if !is_writable && entries.iter().any(has_payload) {
         unsupported::note("ArangoDB's format of the log entries of shards");
     }
     Ok(entries)

@@ -52,9 +52,8 @@ pub(super) async fn execute(server: Arc<DbServer>, request: ApiRequest) -> ApiRe
 /// Executes a request with replication version 2. After every failure, the coordinator looks for the leader again.
 async fn execute_in_log(server: &DbServer, log: LogName, request: ShardRequest) -> ShardResponse {
     let ShardRequest { shard, mut operation } = request;
-    if operation
-        .failure_point()
-        .is_some_and(|name| server.member.failure_points.is_set(name))
+    if let Some(name) = operation.failure_point()
+        && server.member.failure_points.is_set(name)
     {
         return Ok(operation.failed());
     }

@@ -146,15 +146,18 @@ pub(super) async fn compact(server: Arc<DbServer>, request: ApiRequest) -> ApiRe
         environment::spawn_in(&mut requests, async move { (follower, request.await) });
     }
 
-    let own = (server.member.id.clone(), Ok(()));
-    let results = requests.join_all().await.into_iter().chain([own]).map(|(id, outcome)| {
+    let mut outcomes = requests.join_all().await;
+    outcomes.push((server.member.id.clone(), Ok(())));
+
+    let mut results = Map::new();
+    for (id, outcome) in outcomes {
         let outcome = match outcome {
             Ok(()) => json!({ "result": "ok" }),
             Err(error) => json!({ "result": "error", "errorMessage": error.to_string() }),
         };
-        (id.to_string(), outcome)
-    });
-    result(StatusCode::ACCEPTED, Json::Object(results.collect::<Map<_, _>>()))
+        results.insert(id.to_string(), outcome);
+    }
+    result(StatusCode::ACCEPTED, Json::Object(results))
 }
 
 /// Why a follower has not compacted its log.

@@ -37,10 +37,8 @@ impl LogShards {
             *self = Self::default();
         }
 
-        for entry in log
-            .entries_from(self.applied.index + 1)
-            .take_while(|entry| entry.index <= index)
-        {
+        let unapplied = log.entries_from(self.applied.index + 1);
+        for entry in unapplied.take_while(|entry| entry.index <= index) {
             if let EntryContent::Payload(payload) = &entry.content
                 && let Ok(ShardEntry { shard, change }) = from_value(payload)
             {

@@ -315,7 +315,8 @@ mod tests {
         let (handle, mut engine, log) = engine();
         let now = Instant::now();
         let inserting = {
-            let (handle, log) = (handle.clone(), log.clone());
+            let handle = handle.clone();
+            let log = log.clone();
             let ping = MetaPayload::Ping {
                 message: None,
                 time: String::new(),
@@ -329,7 +330,8 @@ mod tests {
 
         let last = |running: &RunningLog| running.participant.persisted.last().index;
         let reading = {
-            let (handle, log) = (handle.clone(), log.clone());
+            let handle = handle.clone();
+            let log = log.clone();
             environment::spawn(async move { handle.with_log(log, move |running| Ok(last(running))).await.unwrap() })
         };
         let all = environment::spawn(async move { handle.with_all_logs("d".to_owned(), last).await.unwrap() });

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use agencysh_model::paths::PLAN_LOGS;
 use agencysh_model::tree::{changed_database_entries, changed_keys, reboot_ids};
 use agencysh_model::{LogName, LogPlan, ServerId, ServerInstance, Tree, paths};
-use agencysh_store::{DeserializeError, Value, from_value};
+use agencysh_store::{DeserializeError, from_value};
 use tokio::time::Instant;
 
 use super::{LogEngine, ReplicatedLogError, RunningLog};
@@ -66,7 +66,9 @@ impl LogEngine {
         let mut changed = BTreeSet::new();
         for (database, id) in changed_database_entries(before, &self.tree, PLAN_LOGS) {
             match LogName::parse(&database, &id) {
-                Some(log) => drop(changed.insert(log)),
+                Some(log) => {
+                    changed.insert(log);
+                }
                 None => tracing::error!(%database, %id, "invalid log id in the Plan"),
             }
         }
@@ -98,10 +100,7 @@ impl LogEngine {
 
     /// Starts, restarts, configures or drops one log. An invalid Plan leaves the log unchanged.
     fn apply_plan(&mut self, name: &LogName, now: Instant) {
-        let planned = name.plan();
-        let planned = self.tree.get(&planned);
-        let planned = planned.filter(|_| self.tree.uses_replication2(&name.database));
-        let plan = match planned.map(|planned| parse_plan(name, planned)).transpose() {
+        let plan = match read_plan(&self.tree, name) {
             Ok(plan) => plan,
             Err(error) => {
                 if self.invalid_plans.insert(name.clone()) {
@@ -152,8 +151,7 @@ impl LogEngine {
             }
             Some(running) if running.participant.must_restart(&me, planned) => {
                 let old = &running.participant;
-                let (persisted, commit_index) = (old.persisted.clone(), old.commit_index);
-                let new = Participant::start(me, planned, persisted, commit_index, now);
+                let new = Participant::start(me, planned, old.persisted.clone(), old.commit_index, now);
                 running.replace_participant(new);
             }
             Some(running) => running.participant.configure(planned, now),
@@ -175,10 +173,18 @@ impl LogEngine {
     }
 }
 
-fn parse_plan(name: &LogName, planned: &Value) -> Result<LogPlan, DeserializeError> {
+/// Reads the Plan of a log; `None` if it is not planned, or if its database does not use replicated logs.
+fn read_plan(tree: &Tree, name: &LogName) -> Result<Option<LogPlan>, DeserializeError> {
+    let Some(planned) = tree.get(&name.plan()) else {
+        return Ok(None);
+    };
+    if !tree.uses_replication2(&name.database) {
+        return Ok(None);
+    }
+
     let plan: LogPlan = from_value(planned)?;
     if plan.id != name.log {
         return Err(serde::de::Error::custom(format!("its id is {}", plan.id)));
     }
-    Ok(plan)
+    Ok(Some(plan))
 }

@@ -110,11 +110,16 @@ impl CommitRule {
 
     /// The last entry that may be committed.
     pub(crate) fn committable_index(&self) -> Option<u64> {
+        let mut index = self.quorum_index()?;
+
         // An entry that a quorum has still waits for all forced servers.
-        self.forced().try_fold(self.quorum_index()?, |index, (_, voter)| {
-            let acknowledged = voter.acknowledged;
-            (acknowledged.term == self.term).then(|| index.min(acknowledged.index))
-        })
+        for (_, voter) in self.forced() {
+            if voter.acknowledged.term != self.term {
+                return None;
+            }
+            index = index.min(voter.acknowledged.index);
+        }
+        Some(index)
     }
 
     /// A quorum for an entry, of minimum size. Prefers forced servers, then the leader.

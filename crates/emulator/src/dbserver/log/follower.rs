@@ -74,7 +74,8 @@ impl Participant {
 
     fn append_entries(&mut self, message: &AppendEntries) -> AppendResult {
         let previous = message.previous;
-        let (base, last) = (self.persisted.last_compacted(), self.persisted.last());
+        let base = self.persisted.last_compacted();
+        let last = self.persisted.last();
         if previous.index > last.index {
             return AppendResult::Conflict(last.index);
         }

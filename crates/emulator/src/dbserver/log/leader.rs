@@ -18,6 +18,8 @@ use super::progress::{FollowerProgress, InFlight, PublishedIndices};
 const MAX_MESSAGE_ENTRIES: usize = 1000;
 /// Approximate; a larger entry is sent alone.
 const MAX_MESSAGE_BYTES: usize = 1 << 20;
+/// A new leader numbers its requests starting at its last log index times this factor.
+const SEQUENCE_NUMBERS_PER_ENTRY: u64 = 1 << 20;
 
 /// A configuration in the log, with the reboot ids of its servers.
 #[derive(Clone, Debug)]
@@ -169,7 +171,7 @@ impl Participant {
             quorum: Quorum::default(),
             recovered: false,
             // Start at a number that no earlier leader on this server has used in this term.
-            sequence: self.persisted.last().index.wrapping_mul(1 << 20),
+            sequence: self.persisted.last().index.wrapping_mul(SEQUENCE_NUMBERS_PER_ENTRY),
         }));
 
         let first = MetaPayload::FirstEntryOfTerm {
@@ -266,10 +268,12 @@ impl Participant {
     }
 
     fn has_updates_for(&self, progress: &FollowerProgress) -> bool {
-        progress.in_flight.is_none()
-            && (!progress.has_acknowledged
-                || progress.next <= self.persisted.last().index
-                || progress.known_indices != self.published_indices())
+        if progress.in_flight.is_some() {
+            return false;
+        }
+
+        let lacks_entries = progress.next <= self.persisted.last().index;
+        !progress.has_acknowledged || lacks_entries || progress.known_indices != self.published_indices()
     }
 
     fn published_indices(&self) -> PublishedIndices {
@@ -292,25 +296,23 @@ impl Participant {
         let indices = self.published_indices();
         let base = self.persisted.last_compacted();
         let next = progress.next;
-        let snapshot = (next <= base.index).then_some(LogSnapshot {
-            last: base,
-            complete: !progress.snapshot_available,
-        });
-        let previous = match snapshot {
-            Some(_) => TermIndex::default(),
-            None => {
-                let index = next.saturating_sub(1);
-                TermIndex {
-                    term: self.persisted.term_at(index)?,
-                    index,
-                }
-            }
-        };
 
-        let entries = match snapshot {
-            Some(_) => Vec::new(),
-            None => self.entries_for_message(next),
-        };
+        let mut snapshot = None;
+        let mut previous = TermIndex::default();
+        let mut entries = Vec::new();
+        if next <= base.index {
+            // The follower needs entries that have been compacted, so it gets a snapshot instead. The first
+            // request only announces it; the snapshot itself follows once the follower counts as having none.
+            snapshot = Some(LogSnapshot {
+                last: base,
+                complete: !progress.snapshot_available,
+            });
+        } else {
+            let index = next.saturating_sub(1);
+            let term = self.persisted.term_at(index)?;
+            previous = TermIndex { term, index };
+            entries = self.entries_for_message(next);
+        }
 
         let ParticipantRole::Leader(leader) = &mut self.role else {
             return None;
@@ -354,7 +356,8 @@ impl Participant {
     /// Handles the response of a follower. Ignores responses to earlier requests: they may be from
     /// before a restart.
     pub(crate) fn handle_response(&mut self, from: &str, response: AppendResponse, now: Instant) {
-        let (base, last) = (self.persisted.last_compacted().index, self.persisted.last().index);
+        let base = self.persisted.last_compacted().index;
+        let last = self.persisted.last().index;
         let ParticipantRole::Leader(leader) = &mut self.role else {
             return;
         };

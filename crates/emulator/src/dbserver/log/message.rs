@@ -38,7 +38,7 @@ pub(crate) struct AppendEntries {
     pub(crate) snapshot: Option<LogSnapshot>,
 }
 
-/// Stands for compacted entries. It has no content: logs with documents are never compacted.
+/// A placeholder for compacted entries. It has no content: logs with documents are never compacted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct LogSnapshot {
@@ -117,7 +117,7 @@ impl ReplicatedLogEntry {
     }
 }
 
-/// Approximate size as JSON; the small numbers stand for quotes, brackets and separators.
+/// Approximate size as JSON; the small numbers account for quotes, brackets and separators.
 fn approximate_bytes(value: &Value) -> usize {
     match value {
         Value::String(text) => text.len() + 2,

@@ -134,13 +134,8 @@ impl Participant {
 
     /// Removes released entries that no participant needs.
     pub(crate) fn compact(&mut self) {
-        let needed = self.lowest_index_to_keep();
-        let up_to = self
-            .persisted
-            .released_index()
-            .saturating_sub(1)
-            .min(self.commit_index)
-            .min(needed.saturating_sub(1));
+        let first_kept = self.lowest_index_to_keep().min(self.persisted.released_index());
+        let up_to = first_kept.saturating_sub(1).min(self.commit_index);
         if up_to > self.persisted.last_compacted().index {
             self.apply(LogChange::Compact(up_to));
         }
@@ -179,10 +174,10 @@ impl Participant {
 
     /// The followers of this leader.
     pub(crate) fn followers(&self) -> Vec<ServerId> {
-        self.leader()
-            .into_iter()
-            .flat_map(|leader| leader.followers.keys().cloned())
-            .collect()
+        match self.leader() {
+            Some(leader) => leader.followers.keys().cloned().collect(),
+            None => Vec::new(),
+        }
     }
 
     /// Commit index and quorum; `None` until this leader has committed an entry.

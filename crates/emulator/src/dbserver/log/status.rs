@@ -139,14 +139,18 @@ impl Participant {
         let overdue = leader
             .uncommitted_since()
             .is_some_and(|since| since + warning_delay <= now);
-        let commit_status = overdue.then(|| serde_json::to_value(self.commit_status()));
+        let commit_status = if overdue {
+            Some(serde_json::to_value(self.commit_status()).unwrap_or_default().into())
+        } else {
+            None
+        };
 
         Some(CurrentLeader {
             server_id: self.me.server_id.clone(),
             term: self.term,
             leadership_established: leader.is_established(),
             committed_participants_config: leader.committed.as_ref().map(|committed| committed.config.clone()),
-            commit_status: commit_status.map(|status| status.unwrap_or_default().into()),
+            commit_status,
         })
     }
 }

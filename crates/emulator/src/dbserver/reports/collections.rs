@@ -108,11 +108,14 @@ fn removal(tree: &Tree, database: &str, id: &str, me: &str) -> Option<(String, T
         let mut servers = servers.and_then(Value::as_array).unwrap_or_default().iter();
         servers.any(|server| server.as_str().is_some_and(|name| server_id(name) == me))
     });
+    if !has_own_shard {
+        return None;
+    }
 
     let report = Transaction::new()
         .delete(&*path)
         .increment(CURRENT_VERSION)
         .when_missing(paths::plan_collection(database, id))
         .when_exists(&*path);
-    has_own_shard.then_some((path, report))
+    Some((path, report))
 }

@@ -26,7 +26,8 @@ pub(super) fn reports(tree: &Tree, me: &str) -> Vec<(String, Transaction)> {
 
     // The entries that dropped databases have left in Current are deleted.
     for key in DATABASE_KEYS {
-        let [plan, current] = ["Plan", "Current"].map(|section| paths::in_section(section, key));
+        let plan = paths::in_section("Plan", key);
+        let current = paths::in_section("Current", key);
         for (name, _) in tree.children(&current) {
             if !tree.has(&paths::plan_database(name)) && !tree.has(&format!("{plan}/{name}")) {
                 reports.push(delete(format!("{current}/{name}"), name));
@@ -59,13 +60,14 @@ fn removal(tree: &Tree, name: &str, me: &str) -> Option<(String, Transaction)> {
 
     let current = paths::current_database(name);
     let servers = tree.get(&current)?.as_object().cloned().unwrap_or_else(Object::new);
-    let others = servers.keys().filter(|server| ***server != *me).count();
-    let path = match (servers.get(me), others) {
-        (_, 0) => current,
-        (Some(_), _) => format!("{current}/{me}"),
-        (None, _) => return None,
-    };
-    Some(delete(path, name))
+    let has_other_reports = servers.keys().any(|server| **server != *me);
+    if !has_other_reports {
+        Some(delete(current, name))
+    } else if servers.get(me).is_some() {
+        Some(delete(format!("{current}/{me}"), name))
+    } else {
+        None
+    }
 }
 
 /// Deletes an entry of a dropped database.

@@ -186,7 +186,8 @@ fn a_dropped_collection_is_removed_from_current_by_its_servers() {
     agency.delete("/arango/Plan/Collections/shop/2000");
     assert_eq!(agency.report("z", &[]), 0, "z had no shard");
 
-    let (first, second) = (agency.due("a", &[]), agency.due("a", &[]));
+    let first = agency.due("a", &[]);
+    let second = agency.due("a", &[]);
     assert_eq!(agency.report("b", &[]), 2, "the database and the collection");
     assert_eq!(agency.json("/arango/Current/Collections/shop"), json!({}));
     assert!(first.iter().chain(&second).all(|late| !agency.run(late)));

@@ -1,4 +1,4 @@
-//! The messages of a leader, and what a follower does with them.
+//! The follower of a shard, and the messages that it receives from the leader.
 
 use std::sync::Arc;
 

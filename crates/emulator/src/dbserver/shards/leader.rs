@@ -79,7 +79,11 @@ impl Follower {
     /// started. No failover starts for a server that dies during maintenance.
     fn is_lost(self, tree: &Tree, id: &str) -> bool {
         let server = tree.server(id);
-        tree.endpoint(id).is_none() || self.is_outdated(tree, id) || server.is_failed() && server.is_listed_as_failed()
+        let has_shut_down = tree.endpoint(id).is_none();
+        if has_shut_down || self.is_outdated(tree, id) {
+            return true;
+        }
+        server.is_failed() && server.is_listed_as_failed()
     }
 }
 
@@ -121,9 +125,8 @@ impl Shard {
         if !self.placement(&self.tree()).is_served_by(self.me()) {
             return Err(Refusal::NotLeader);
         }
-        if operation
-            .failure_point()
-            .is_some_and(|name| self.context.member.failure_points.is_set(name))
+        if let Some(name) = operation.failure_point()
+            && self.context.member.failure_points.is_set(name)
         {
             return Ok((operation.failed(), None));
         }
@@ -132,7 +135,8 @@ impl Shard {
 
     /// Returns this server's leadership of the shard, after starting or ending it if necessary.
     fn leadership<'a>(&self, role: &'a mut Role) -> Option<&'a mut Leadership> {
-        let (index, tree) = (self.context.member.view.index(), self.tree());
+        let index = self.context.member.view.index();
+        let tree = self.tree();
         if !self.placement(&tree).is_led_by(self.me()) {
             if matches!(role, Role::Leader(_)) {
                 *role = Role::default();
@@ -143,6 +147,7 @@ impl Shard {
         // Current is authoritative: another server may have led unnoticed, or a repair may have removed a follower.
         let in_sync = self.listed(&tree, "servers");
         match role {
+            // The local tree may not include this leader's last report yet, so its lists prove nothing.
             Role::Leader(leadership) if leadership.reported_at.is_none_or(|reported| reported > index) => {}
             Role::Leader(leadership) if in_sync.first() == Some(self.me()) => {
                 leadership.followers.retain(|id, _| in_sync.contains(id));
@@ -244,7 +249,8 @@ impl Shard {
                 failure_point: operation.failure_point().map(Arc::from),
                 wait_for_sync: operation.waits_for_sync(),
             };
-            let (shard, id) = (Arc::clone(self), id.clone());
+            let shard = Arc::clone(self);
+            let id = id.clone();
             environment::spawn_in(&mut confirmations, async move {
                 (shard.send(&id, follower, step).await, id)
             });
@@ -267,7 +273,8 @@ impl Shard {
     /// or no longer planned, or until this server is no longer the leader.
     async fn send(&self, id: &ServerId, follower: Follower, step: Step) -> Option<()> {
         let member = &self.context.member;
-        let (index, tree) = (member.view.index(), self.tree());
+        let index = member.view.index();
+        let tree = self.tree();
         let message = LeaderMessage {
             to: id.clone(),
             shard: self.name.clone(),
@@ -280,14 +287,18 @@ impl Shard {
         let response = tokio::time::timeout(FOLLOWER_TIMEOUT, self.deliver(tree.endpoint(id)?, &message));
         let abandoned = member.view.wait_until(|tree| {
             let placement = self.placement(tree);
-            let is_lost = follower.is_lost(tree, id) || message.is_catch_up() && tree.server(id).is_failed();
+            let has_failed_during_catch_up = message.is_catch_up() && tree.server(id).is_failed();
+            let is_lost = follower.is_lost(tree, id) || has_failed_during_catch_up;
             is_lost || !placement.has(id) || !placement.is_led_by(self.me())
         });
 
         tokio::select! {
             biased;
             () = abandoned => None,
-            response = response => (response == Ok(true)).then_some(()),
+            response = response => match response {
+                Ok(true) => Some(()),
+                Ok(false) | Err(_) => None,
+            },
         }
     }
 
@@ -309,7 +320,8 @@ impl Shard {
     async fn report(&self, leadership: &mut Leadership) -> Option<()> {
         let member = &self.context.member;
         loop {
-            let (index, tree) = (member.view.index(), self.tree());
+            let index = member.view.index();
+            let tree = self.tree();
             let placement = self.placement(&tree);
             if !placement.is_led_by(self.me()) {
                 return None;
@@ -368,11 +380,8 @@ impl Shard {
         let tree = self.tree();
         let placement = self.placement(&tree);
 
-        let keeps_unplanned = self
-            .context
-            .member
-            .failure_points
-            .is_set("Maintenance::doNotRemoveUnPlannedFollowers");
+        let failure_points = &self.context.member.failure_points;
+        let keeps_unplanned = failure_points.is_set("Maintenance::doNotRemoveUnPlannedFollowers");
         leadership
             .followers
             .retain(|id, _| placement.has(id) || keeps_unplanned);

@@ -4,7 +4,7 @@
 //! write. So a leader acknowledges a write only when each listed server has confirmed it or has been removed from the
 //! lists, and it can change the lists only while the Plan names it.
 //!
-//! * `follower`: the messages of a leader, and what a follower does with them
+//! * `follower`: handles the messages from the leader
 //! * `leader`: writes, dropping followers, and copying the shard to them
 //! * `shard`: one shard on this server, and its task
 //!
@@ -128,36 +128,13 @@ impl Shards {
             before.has(&paths::plan_database(database))
                 && before.uses_replication2(database) != tree.uses_replication2(database)
         };
-        if changed_keys(&before, &tree, paths::PLAN_DATABASES)
-            .iter()
-            .any(has_new_version)
-        {
+        let changed_databases = changed_keys(&before, &tree, paths::PLAN_DATABASES);
+        if changed_databases.iter().any(has_new_version) {
             // Compared with an empty tree, everything counts as changed.
             before = Tree::default();
         }
 
-        for (database, collection) in changed_database_entries(&before, &tree, paths::PLAN_COLLECTIONS) {
-            let name = |shard| shard_name(&database, &collection, shard);
-            let planned = paths::plan_collection(&database, &collection);
-            for name in changed_keys(&before, &tree, &format!("{planned}/shards"))
-                .into_iter()
-                .map(name)
-            {
-                if known.shards.contains_key(&name) || self.is_planned(&tree, &name) {
-                    self.wake_or_start(known, name);
-                }
-            }
-
-            if changed_keys(&before, &tree, &planned)
-                .iter()
-                .any(|key| &**key != "shards")
-            {
-                // The shards of a collection are adjacent in the map, and the empty name sorts before all of them.
-                let own = known.shards.range(name("".into())..);
-                let own = own.take_while(|(name, _)| name.database == database && name.collection == collection);
-                own.for_each(|(_, (shard, _))| shard.wake());
-            }
-        }
+        self.apply_plan_changes(known, &before, &tree);
 
         for (database, collection) in changed_database_entries(&before, &tree, paths::CURRENT_COLLECTIONS) {
             for shard in changed_keys(&before, &tree, &paths::current_collection(&database, &collection)) {
@@ -168,7 +145,35 @@ impl Shards {
         }
 
         if !tree.is_same_at(&before, &SERVER_PATHS) {
-            known.shards.values().for_each(|(shard, _)| shard.wake());
+            for (shard, _) in known.shards.values() {
+                shard.wake();
+            }
+        }
+    }
+
+    /// Starts or wakes the shards whose planned servers have changed. Any other change to a collection wakes all its
+    /// shards.
+    fn apply_plan_changes(&self, known: &mut KnownShards, before: &Tree, tree: &Tree) {
+        for (database, collection) in changed_database_entries(before, tree, paths::PLAN_COLLECTIONS) {
+            let planned = paths::plan_collection(&database, &collection);
+            for shard in changed_keys(before, tree, &format!("{planned}/shards")) {
+                let name = shard_name(&database, &collection, shard);
+                if known.shards.contains_key(&name) || self.is_planned(tree, &name) {
+                    self.wake_or_start(known, name);
+                }
+            }
+
+            let changed_properties = changed_keys(before, tree, &planned);
+            if changed_properties.iter().any(|key| &**key != "shards") {
+                // The shards of a collection are adjacent in the map, and the empty name sorts before all of them.
+                let start = shard_name(&database, &collection, "".into());
+                for (name, (shard, _)) in known.shards.range(start..) {
+                    if name.database != database || name.collection != collection {
+                        break;
+                    }
+                    shard.wake();
+                }
+            }
         }
     }
 
@@ -181,11 +186,13 @@ impl Shards {
         let known = &mut *lock(&self.known);
         self.update(known);
 
-        let ended = known
-            .shards
-            .iter_mut()
-            .filter_map(|(name, (_, task))| task.try_join_next().map(|_| name.clone()));
-        for name in ended.collect::<Vec<_>>() {
+        let mut ended = Vec::new();
+        for (name, (_, task)) in &mut known.shards {
+            if task.try_join_next().is_some() {
+                ended.push(name.clone());
+            }
+        }
+        for name in ended {
             known.shards.remove(&name);
             // Its collection may have been restored.
             if self.is_planned(&known.tree, &name) || self.context.store.get(&name).is_some() {
@@ -196,23 +203,23 @@ impl Shards {
         if known.next_to_refresh >= known.shards.len() {
             known.next_to_refresh = 0;
         }
-        let due = known
-            .shards
-            .values()
-            .skip(known.next_to_refresh)
-            .take(SHARDS_PER_REFRESH);
-        due.for_each(|(shard, _)| shard.wake());
+        let due = known.shards.values().skip(known.next_to_refresh);
+        for (shard, _) in due.take(SHARDS_PER_REFRESH) {
+            shard.wake();
+        }
         known.next_to_refresh += SHARDS_PER_REFRESH;
     }
 
     fn wake_or_start(&self, known: &mut KnownShards, name: ShardName) {
-        let entry = known.shards.entry(name.clone());
-        entry.and_modify(|(shard, _)| shard.wake()).or_insert_with(|| {
-            let shard = Arc::new(Shard::new(name, Arc::clone(&self.context)));
-            let mut task = JoinSet::new();
-            environment::spawn_in(&mut task, Arc::clone(&shard).run());
-            (shard, task)
-        });
+        if let Some((shard, _)) = known.shards.get(&name) {
+            shard.wake();
+            return;
+        }
+
+        let shard = Arc::new(Shard::new(name.clone(), Arc::clone(&self.context)));
+        let mut task = JoinSet::new();
+        environment::spawn_in(&mut task, Arc::clone(&shard).run());
+        known.shards.insert(name, (shard, task));
     }
 }
 

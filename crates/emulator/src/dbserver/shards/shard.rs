@@ -19,14 +19,14 @@ use crate::web::statistics::Counter;
 /// Delay after a follower has failed to catch up.
 const CATCH_UP_RETRY_DELAY: Duration = Duration::from_millis(500);
 
-/// What all shards of a server share.
+/// State that is shared by all shards of a server.
 pub(super) struct Context {
     pub(super) member: Arc<Member>,
     pub(super) store: ShardStore,
     pub(super) timing: MemberTiming,
     /// Followers that have not confirmed a write.
     pub(super) dropped_followers: Counter,
-    /// An error of the store ends the server.
+    /// Receives storage errors, which shut the server down.
     pub(super) failures: mpsc::UnboundedSender<StoreError>,
 }
 
@@ -40,9 +40,11 @@ pub(super) struct Placement {
 
 impl Placement {
     pub(super) fn read(tree: &Tree, name: &ShardName) -> Self {
-        let planned = tree.strings(&name.planned_servers());
-        let has_log = tree.uses_replication2(&name.database);
-        let planned: Vec<&str> = planned.filter(|_| !has_log).collect();
+        let planned: Vec<&str> = if tree.uses_replication2(&name.database) {
+            Vec::new()
+        } else {
+            tree.strings(&name.planned_servers()).collect()
+        };
         Self {
             is_resigning: planned.first().is_some_and(|leader| leader.starts_with('_')),
             servers: planned.into_iter().map(|server| server_id(server).into()).collect(),
@@ -118,10 +120,11 @@ impl Shard {
 
     /// Returns this server's copy of the shard; `None` if it neither has one nor should have one.
     pub(in crate::dbserver) fn copy(&self) -> Option<Replica> {
-        self.context.store.get(&self.name).or_else(|| {
-            let is_planned = self.placement(&self.tree()).has(self.me());
-            is_planned.then(Replica::default)
-        })
+        let stored = self.context.store.get(&self.name);
+        if stored.is_none() && self.placement(&self.tree()).has(self.me()) {
+            return Some(Replica::default());
+        }
+        stored
     }
 
     /// Changes the copy. The caller must hold the lock on `role`.
@@ -181,16 +184,19 @@ impl Shard {
     async fn delete_unneeded_copy(&self) {
         let mut role = self.role.lock().await;
         let tree = self.tree();
+        if self.placement(&tree).has(self.me()) {
+            return;
+        }
+
         let is_listed = |list| self.listed(&tree, list).contains(self.me());
-        let is_promised =
-            || tree.has(&self.name.planned_collection()) && (is_listed("servers") || is_listed("failoverCandidates"));
-        if self.placement(&tree).has(self.me()) || is_promised() {
+        let collection_exists = tree.has(&self.name.planned_collection());
+        if collection_exists && (is_listed("servers") || is_listed("failoverCandidates")) {
             return;
         }
 
         *role = Role::default();
         if self.context.store.get(&self.name).is_some() {
-            // `store` has passed an error on, which ends the server
+            // `store` has already reported any error, which shuts the server down.
             let _ = self.store(ReplicaChange::Delete, false).await;
         }
     }

@@ -1,4 +1,4 @@
-//! What a DB-server stores: its replicated logs, and its copies of shards.
+//! The persistent data of a DB-server: its replicated logs, and its copies of shards.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -82,11 +82,15 @@ impl Stored for Replica {
     const FILE_STEM: &str = "shards";
 
     fn apply(shards: &mut Contents<Self>, ShardRecord { shard, change }: ShardRecord) -> bool {
-        if !matches!(change, ReplicaChange::Apply(_)) {
-            shards.remove(&shard);
-        }
-        if let ReplicaChange::Apply(change) | ReplicaChange::Replace(change) = change {
-            shards.entry(shard).or_default().apply(&change);
+        match change {
+            ReplicaChange::Apply(change) => shards.entry(shard).or_default().apply(&change),
+            ReplicaChange::Replace(change) => {
+                shards.remove(&shard);
+                shards.entry(shard).or_default().apply(&change);
+            }
+            ReplicaChange::Delete => {
+                shards.remove(&shard);
+            }
         }
         true
     }

@@ -53,7 +53,8 @@ impl<T: Stored> Disk<T> {
     }
 
     pub(super) fn write(&self, records: &[T::Record], sync: bool) {
-        let (mut disk, now) = (lock(&self.0), Instant::now());
+        let mut disk = lock(&self.0);
+        let now = Instant::now();
         disk.cached.extend(records.iter().map(|record| (now, record.clone())));
         disk.sync(if sync { Duration::ZERO } else { WRITE_BACK_DELAY });
     }

@@ -108,7 +108,8 @@ impl<T: Stored> Store<T> {
                 disk.write(&records, sync);
             }
             Medium::Journal(journal) => {
-                let (store, journal) = (self.clone(), Arc::clone(journal));
+                let store = self.clone();
+                let journal = Arc::clone(journal);
                 let writing = run_blocking(move || store.write_journal(&mut lock(&journal), records, sync));
                 return writing.await.unwrap_or(Err(StoreError::WriterStopped));
             }

@@ -84,7 +84,8 @@ impl DbServerCluster {
 
         let node = Node::new(self.environment.clone(), address.port());
         let store = self.stores.entry(id.to_owned()).or_default().clone();
-        let (own_id, client) = (id.to_owned(), self.client.clone());
+        let own_id = id.to_owned();
+        let client = self.client.clone();
         node.spawn(async move {
             let member = Arc::new(Member::without_view(&own_id, client.clone()));
             member.adopt_reboot_id(reboot_id);

@@ -268,7 +268,8 @@ impl Simulation {
 
     /// Lets a server follow the Plan and report.
     fn follow_plan(&mut self, id: &ServerId) {
-        let (tree, now) = (self.tree(), self.now());
+        let tree = self.tree();
+        let now = self.now();
         let reboot_ids = reboot_ids(&tree);
         let Some(plan) = self.plan() else { return };
         let server = self.server(id);
@@ -306,7 +307,8 @@ impl Simulation {
     }
 
     fn report(&mut self, id: &ServerId, tree: &Tree) {
-        let (now, number) = (self.now(), self.packet_count);
+        let now = self.now();
+        let number = self.packet_count;
         let server = self.server(id);
         let participant = server.participant.as_ref().unwrap();
         let current = tree.get(&paths::current_log(DATABASE, LOG));
@@ -346,7 +348,8 @@ impl Simulation {
         assert!(copies(&server.disk) >= before, "{id} removes committed entries");
         assert_eq!(server.disk.written, participant.persisted);
 
-        let (written, synced) = (server.disk.written.last(), server.disk.synced.last());
+        let written = server.disk.written.last();
+        let synced = server.disk.synced.last();
         let stored = server.stored.entry(written.term).or_default();
         stored.written = stored.written.max(written.index);
         let stored = server.stored.entry(synced.term).or_default();
@@ -362,7 +365,8 @@ impl Simulation {
         self.check(id);
 
         for (to, message) in messages {
-            let (term, sequence) = (message.term, message.sequence);
+            let term = message.term;
+            let sequence = message.sequence;
             let timeout = Packet::Timeout {
                 at: id.clone(),
                 to: to.clone(),
@@ -492,7 +496,8 @@ impl Simulation {
     /// Ends the process and starts another one.
     fn restart(&mut self, id: &ServerId) {
         let server = self.server(id);
-        let (disk, stored) = (std::mem::take(&mut server.disk), std::mem::take(&mut server.stored));
+        let disk = std::mem::take(&mut server.disk);
+        let stored = std::mem::take(&mut server.stored);
         *server = Server {
             disk,
             stored,
@@ -562,7 +567,7 @@ impl Simulation {
             0 => target.config.write_concern = self.random.random_range(2..=3),
             1 => target.config.soft_write_concern = Some(self.random.random_range(2..=3)),
             2 => target.config.wait_for_sync = self.always_syncs || self.random.random(),
-            3 => target.leader = Some(id).filter(|_| self.random.random()),
+            3 => target.leader = if self.random.random() { Some(id) } else { None },
             4 => {
                 let forced = self.random.random();
                 let allowed_as_leader = !self.always_syncs || self.random.random();
@@ -581,9 +586,11 @@ impl Simulation {
     }
 
     fn insert(&mut self, id: &ServerId) {
-        let (now, payload) = (self.now(), EntryContent::Payload(self.packet_count.into()));
+        let now = self.now();
+        let payload = EntryContent::Payload(self.packet_count.into());
         let server = self.server(id);
-        if let Some(participant) = server.participant.as_mut().filter(|_| !server.suspended)
+        if let Some(participant) = &mut server.participant
+            && !server.suspended
             && participant.insert(vec![payload], false, now).is_some()
         {
             self.store_and_send(id);
@@ -592,7 +599,9 @@ impl Simulation {
 
     fn compact(&mut self, id: &ServerId) {
         let server = self.server(id);
-        if let Some(participant) = server.participant.as_mut().filter(|_| !server.suspended) {
+        if let Some(participant) = &mut server.participant
+            && !server.suspended
+        {
             // Fails on followers, which get the released index from the leader.
             let _ = participant.release(participant.commit_index.saturating_sub(3));
             participant.compact();
@@ -737,7 +746,9 @@ fn setting(name: &str, default: u64) -> u64 {
 fn committed_entries_are_never_lost_and_commits_continue() {
     let first = setting("AGENCYSH_SIMULATION_SEED", 0);
     let runs = setting("AGENCYSH_SIMULATION_RUNS", 30);
-    let (mut entries, mut terms, mut losses) = (0, 0, 0);
+    let mut entries = 0;
+    let mut terms = 0;
+    let mut losses = 0;
 
     for seed in first..first + runs {
         let mut simulation = Simulation::new(seed);
