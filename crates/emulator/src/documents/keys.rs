@@ -25,8 +25,12 @@ impl KeySequence {
 
     /// The number of a key that has the form of this sequence.
     pub(super) fn number(self, key: &str) -> Option<u64> {
+        // Rust's integer parsers would accept a leading plus sign.
+        if key.starts_with('+') {
+            return None;
+        }
+
         match self {
-            _ if key.starts_with('+') => None,
             Self::Padded => u64::from_str_radix(key, 16)
                 .ok()
                 .filter(|number| padded_key(*number) == key),

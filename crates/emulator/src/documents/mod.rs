@@ -1,4 +1,4 @@
-//! Documents in a shard, and what coordinators ask the leader of a shard; without I/O.
+//! Documents in a shard, and the requests that coordinators send to its leader. This module does no I/O.
 //!
 //! The emulator has documents so that a failover has something to lose. Both replication versions share this model: the
 //! leader evaluates an [`Operation`] on its [`Replica`], and the resulting [`Change`] is what gets replicated.

@@ -167,11 +167,17 @@ impl Operation {
                 change.documents.extend(documents.keys().map(|key| (key.clone(), None)));
                 vec![Ok(Value::Null)]
             }
-            Self::Write(write) => write.evaluate(replica.before(write.id).as_ref().unwrap_or(replica), &mut change),
+            Self::Write(write) => {
+                // A retried write is evaluated on the documents that its first attempt found.
+                let original = replica.before(write.id);
+                write.evaluate(original.as_ref().unwrap_or(replica), &mut change)
+            }
         };
 
-        let is_new = !change.documents.is_empty() && !change.write_id.is_some_and(|id| replica.has_applied(id));
-        (outcomes, is_new.then_some(change))
+        if change.documents.is_empty() || change.write_id.is_some_and(|id| replica.has_applied(id)) {
+            return (outcomes, None);
+        }
+        (outcomes, Some(change))
     }
 }
 
@@ -198,7 +204,8 @@ impl Write {
     /// Returns the outcomes, and puts the effect into `change`.
     fn evaluate(&self, replica: &Replica, change: &mut Change) -> Vec<Outcome> {
         let ignores_existing = self.kind == WriteKind::Insert && self.options.overwrite_mode == OverwriteMode::Ignore;
-        let (mut documents, mut last_key) = (replica.documents.clone(), replica.last_key);
+        let mut documents = replica.documents.clone();
+        let mut last_key = replica.last_key;
         let mut unique_entries = lock(&replica.unique_entries);
         // Include the keys that make an item fail: a retried write must find them as the first attempt did.
         let mut keys = Vec::new();
@@ -279,14 +286,10 @@ impl Write {
 
         let id = format!("{}/{}", self.collection, item.key);
         let revision = format!("_{:x}-{position:x}", self.id);
-        let meta = [
-            id.as_str().into(),
-            Value::String(item.key.clone()),
-            revision.as_str().into(),
-        ];
-        for (name, value) in META.into_iter().zip(meta) {
-            new.ensure_object().insert(name.into(), value);
-        }
+        let attributes = new.ensure_object();
+        attributes.insert("_id".into(), id.as_str().into());
+        attributes.insert("_key".into(), Value::String(item.key.clone()));
+        attributes.insert("_rev".into(), revision.as_str().into());
 
         self.check(old, &new)?;
         Ok(Versions {
@@ -306,8 +309,11 @@ impl Write {
             if *value == Value::Null && !self.options.keep_null {
                 merged.remove(name);
             } else {
-                let stored = merged.get(name).filter(|_| self.options.merge_objects);
-                merged.insert(name.clone(), self.merged(stored.unwrap_or(&Value::Null), value));
+                let base = match merged.get(name) {
+                    Some(stored) if self.options.merge_objects => stored,
+                    _ => &Value::Null,
+                };
+                merged.insert(name.clone(), self.merged(base, value));
             }
         }
         Value::Object(merged)
@@ -332,14 +338,22 @@ impl Write {
     /// The result of the HTTP API for a written document.
     fn response(&self, Versions { old, new }: Versions) -> Value {
         let mut response = new.as_ref().or(old.as_ref()).map(meta).unwrap_or_default();
-        let old_revision = new.as_ref().and(old.as_ref()).and_then(|old| old.get("_rev")).cloned();
 
-        let old = old.filter(|_| self.options.return_old);
-        let new = new.filter(|_| self.options.return_new);
-        for (name, value) in [("_oldRev", old_revision), ("old", old), ("new", new)] {
-            if let Some(value) = value {
-                response.ensure_object().insert(name.into(), value);
-            }
+        if new.is_some()
+            && let Some(old) = &old
+            && let Some(revision) = old.get("_rev")
+        {
+            response.ensure_object().insert("_oldRev".into(), revision.clone());
+        }
+        if self.options.return_old
+            && let Some(old) = old
+        {
+            response.ensure_object().insert("old".into(), old);
+        }
+        if self.options.return_new
+            && let Some(new) = new
+        {
+            response.ensure_object().insert("new".into(), new);
         }
         response
     }

@@ -24,8 +24,11 @@ pub(crate) struct UniqueIndex {
 impl UniqueIndex {
     /// Reads a definition; `None` for the primary index and for one that is not unique.
     pub(crate) fn read(definition: &Value) -> Option<Self> {
-        let is_secondary = definition.get("type").and_then(Value::as_str) != Some("primary");
-        (is_secondary && is_true(definition, "unique")).then(|| from_value(definition).ok())?
+        let is_primary = definition.get("type").and_then(Value::as_str) == Some("primary");
+        if is_primary || !is_true(definition, "unique") {
+            return None;
+        }
+        from_value(definition).ok()
     }
 
     /// The unique indexes in a collection's Plan entry.
@@ -50,7 +53,9 @@ impl UniqueIndex {
         let expanded = self.fields.iter().find_map(|field| field.split_once("[*]"));
         let elements = match expanded.map(|(array, _)| attribute(document, array).as_array()) {
             Some(Some(elements)) => elements,
+            // The first field expands an attribute that is not an array: the document is not indexed.
             Some(None) if self.fields[0].contains("[*]") => &[],
+            // There is nothing to expand, so a placeholder element yields the document's only entry.
             _ => &[Value::Null],
         };
 
@@ -93,8 +98,24 @@ pub(super) struct UniqueEntries {
     indexes: Vec<UniqueIndex>,
     /// The documents that the entries belong to.
     documents: Object,
-    /// Position of the index, indexed values, and key of the document.
-    entries: BTreeSet<(usize, String, Arc<str>)>,
+    entries: BTreeSet<IndexEntry>,
+}
+
+/// The order of the fields makes entries that conflict adjacent in a sorted set.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct IndexEntry {
+    /// Position in [`UniqueEntries::indexes`].
+    index: usize,
+    /// The indexed values as JSON.
+    values: String,
+    /// The key of the document.
+    key: Arc<str>,
+}
+
+impl IndexEntry {
+    fn new(index: usize, values: String, key: Arc<str>) -> Self {
+        Self { index, values, key }
+    }
 }
 
 impl UniqueEntries {
@@ -121,10 +142,8 @@ impl UniqueEntries {
             if entries.windows(2).any(|pair| pair[0] == pair[1]) {
                 return Err(index.violation(key));
             }
-            for entry in entries {
-                let following = self.entries.range((position, entry.clone(), Arc::from(""))..);
-                let mut equal = following.take_while(|(other, values, _)| *other == position && *values == entry);
-                if let Some((.., owner)) = equal.find(|(.., owner)| **owner != *key) {
+            for values in entries {
+                if let Some(owner) = self.documents_with(position, &values).find(|owner| *owner != key) {
                     return Err(index.violation(owner));
                 }
             }
@@ -132,15 +151,29 @@ impl UniqueEntries {
         Ok(())
     }
 
+    /// The keys of the documents that have these values in an index.
+    fn documents_with(&self, index: usize, values: &str) -> impl Iterator<Item = &str> {
+        // The empty key sorts before all others.
+        let start = IndexEntry::new(index, values.to_owned(), "".into());
+        self.entries
+            .range(start..)
+            .take_while(move |entry| entry.index == index && entry.values == values)
+            .map(|entry| &*entry.key)
+    }
+
     /// Updates the entries. Fast if the documents are a modified clone of the previous ones.
     fn update(&mut self, documents: &Object) {
         for (key, old, new) in self.documents.diff(documents) {
             for (position, index) in self.indexes.iter().enumerate() {
-                for entry in old.into_iter().flat_map(|old| index.entries(old)) {
-                    self.entries.remove(&(position, entry, key.clone()));
+                if let Some(old) = old {
+                    for values in index.entries(old) {
+                        self.entries.remove(&IndexEntry::new(position, values, key.clone()));
+                    }
                 }
-                for entry in new.into_iter().flat_map(|new| index.entries(new)) {
-                    self.entries.insert((position, entry, key.clone()));
+                if let Some(new) = new {
+                    for values in index.entries(new) {
+                        self.entries.insert(IndexEntry::new(position, values, key.clone()));
+                    }
                 }
             }
         }
