@@ -65,7 +65,10 @@ fn lost_coordinator(tree: &Tree, object: &Value) -> Option<BuildingCoordinator> 
         return None;
     }
     let coordinator: BuildingCoordinator = from_value(object).ok()?;
-    coordinator.is_gone(tree).then_some(coordinator)
+    if !coordinator.is_gone(tree) {
+        return None;
+    }
+    Some(coordinator)
 }
 
 impl BuildingCoordinator {
@@ -113,10 +116,8 @@ fn clean_up_collection(tree: &Tree, database: &str, id: &str, plan: &Value) -> O
         is_true(index, "isBuilding")
             && index_id(index).is_some_and(|index| all_shards_have_index(tree, database, id, index))
     };
-    if old
-        .iter()
-        .all(|index| !is_built(index) && lost_coordinator(tree, index).is_none())
-    {
+    let needs_change = |index: &Value| is_built(index) || lost_coordinator(tree, index).is_some();
+    if !old.iter().any(needs_change) {
         return None;
     }
 
@@ -303,7 +304,8 @@ mod tests {
     #[test]
     fn the_index_of_a_running_coordinator_is_completed_once_all_shards_have_it() {
         let mut agency = agency();
-        let (path, index) = ("/arango/Plan/Collections/_system/9", json!({"id": "7"}));
+        let path = "/arango/Plan/Collections/_system/9";
+        let index = json!({"id": "7"});
         agency.set(
             path,
             json!({"shards": {"s1": ["PRMR-a"]}, "indexes": [building(index.clone(), 3)]}),

@@ -119,7 +119,8 @@ impl IdPool {
             .and_then(|latest| latest.checked_add(step))
             .filter(|end| *end < ID_LIMIT);
         let Some(end) = end else {
-            if !std::mem::replace(&mut self.error_logged, true) {
+            if !self.error_logged {
+                self.error_logged = true;
                 tracing::error!("cannot reserve ids: {LATEST_ID} is not a valid number");
             }
             return Ok(false);
@@ -132,7 +133,8 @@ impl IdPool {
                 .when_unchanged(LATEST_ID, tree.get(LATEST_ID)),
         )?;
         if reserved {
-            (self.next, self.end) = (end - step + 1, end);
+            self.next = end - step + 1;
+            self.end = end;
         }
         Ok(reserved)
     }
@@ -206,14 +208,16 @@ mod tests {
     #[test]
     fn ids_are_reserved_in_exclusive_blocks() {
         let mut agency = TestAgency::bootstrapped();
-        let (mut a, mut b) = (IdPool::default(), IdPool::default());
+        let mut a = IdPool::default();
+        let mut b = IdPool::default();
         assert_eq!(a.next_id(), None);
         assert!(agency.stage(|round| a.reserve(round, 1)).unwrap());
         assert!(agency.stage(|round| b.reserve(round, 1)).unwrap());
         assert!(agency.stage(|round| a.reserve(round, 9_999)).unwrap());
         assert_eq!(agency.get(LATEST_ID), Some(json!(20_001)));
 
-        let (first, second) = (drawn(&mut a), drawn(&mut b));
+        let first = drawn(&mut a);
+        let second = drawn(&mut b);
         assert_eq!((first.first(), first.last()), (Some(&2), Some(&10_000)));
         assert_eq!((second.first(), second.last()), (Some(&10_002), Some(&20_000)));
         assert!(agency.stage(|round| a.reserve(round, 25_000)).unwrap());

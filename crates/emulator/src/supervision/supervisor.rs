@@ -52,7 +52,8 @@ async fn run_rounds(leadership: Leadership) -> RoundResult {
 
         if settings.enabled {
             // A round over many logs would block other tasks for too long.
-            let (mut agency, settings) = (leadership.clone(), settings.clone());
+            let mut agency = leadership.clone();
+            let settings = settings.clone();
             let task = run_blocking(move || {
                 let result = supervisor.round(&mut Round {
                     leadership_age: agency.age(),

@@ -67,7 +67,8 @@ mod tests {
 
     #[test]
     fn only_changed_and_unfinished_collections_are_checked() {
-        let (mut tree, mut worklist) = (Tree::from(json!({})), Worklist::default());
+        let mut tree = Tree::from(json!({}));
+        let mut worklist = Worklist::default();
         for (path, value, unfinished, expected) in [
             (
                 "Plan/Collections",

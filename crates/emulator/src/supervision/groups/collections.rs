@@ -48,7 +48,8 @@ pub(super) fn add_or_drop(group: &Group, plan: &GroupPlan, ids: &mut IdPool) -> 
 /// Copies changed properties and indexes of a collection.
 pub(super) fn update_properties(group: &Group) -> Option<GroupAction> {
     group.collections.iter().find_map(|(id, collection)| {
-        let (target, plan) = (collection.target.as_ref()?, collection.plan.as_ref()?);
+        let target = collection.target.as_ref()?;
+        let plan = collection.plan.as_ref()?;
         let mut changed = CollectionEntry {
             indexes: next_indexes(target, plan, collection),
             ..plan.clone()
@@ -71,11 +72,10 @@ pub(super) fn update_properties(group: &Group) -> Option<GroupAction> {
 /// Returns the indexes to be planned. A new index has `isBuilding` until all shards have it.
 fn next_indexes(target: &CollectionEntry, plan: &CollectionEntry, collection: &GroupCollection) -> Vec<Value> {
     let mut indexes = Vec::new();
-    for index in plan
-        .indexes
-        .iter()
-        .filter(|index| contains_index(&target.indexes, index))
-    {
+    for index in &plan.indexes {
+        if !contains_index(&target.indexes, index) {
+            continue;
+        }
         let mut kept = index.clone();
         if is_true(index, "isBuilding") && is_on_all_shards(collection, index) {
             kept.ensure_object().remove("isBuilding");
@@ -112,8 +112,9 @@ pub(super) fn update_shards(group: &Group) -> Option<GroupAction> {
         .map(|log| log.plan.as_ref().map(servers_in_plan))
         .collect();
 
-    let changed = group.collections.iter().filter_map(|(id, collection)| {
-        let plan = collection.plan.as_ref()?;
+    let mut changes = BTreeMap::new();
+    for (id, collection) in &group.collections {
+        let Some(plan) = &collection.plan else { continue };
         let shards = collection.shards().iter().zip(&servers).filter_map(|(shard, servers)| {
             // The servers of a log that is not in the Plan stay the same.
             let servers = servers.as_ref().or_else(|| plan.shards.as_ref()?.get(shard));
@@ -123,11 +124,15 @@ pub(super) fn update_shards(group: &Group) -> Option<GroupAction> {
             shards: Some(shards.collect()),
             ..plan.clone()
         };
-        (changed != *plan).then(|| (id.clone(), [plan.clone(), changed]))
-    });
+        if changed != *plan {
+            changes.insert(id.clone(), [plan.clone(), changed]);
+        }
+    }
 
-    let changed: BTreeMap<_, _> = changed.collect();
-    (!changed.is_empty()).then_some(GroupAction::ChangeCollections(changed))
+    if changes.is_empty() {
+        return None;
+    }
+    Some(GroupAction::ChangeCollections(changes))
 }
 
 /// The servers of a log in the Plan, or in its Target while it is not planned.

@@ -39,23 +39,28 @@ pub(super) fn decide(
 /// Takes one step for each log that differs from the attributes of its group.
 fn change_logs(group: &Group, servers: &ClusterServers, random: &mut StdRng) -> Option<GroupAction> {
     let attributes = &group.target.attributes.mutable;
-    let changes = group.logs.iter().filter_map(|log| {
-        let target = log.target.as_ref()?;
+    let mut changes = Vec::new();
+    for log in &group.logs {
+        let Some(target) = &log.target else { continue };
         let leader = log.plan.as_ref().and_then(|plan| plan.leader());
         let leader = leader.map(|leader| &leader.server_id);
-        let changed = next_target(target, leader, attributes, servers, random)?;
-        Some([target.clone(), changed])
-    });
-    let changes: Vec<_> = changes.collect();
-    (!changes.is_empty()).then_some(GroupAction::ChangeLogs(changes))
+        if let Some(changed) = next_target(target, leader, attributes, servers, random) {
+            changes.push([target.clone(), changed]);
+        }
+    }
+
+    if changes.is_empty() {
+        return None;
+    }
+    Some(GroupAction::ChangeLogs(changes))
 }
 
 /// Reports the version of the Target once all logs have converged and all shards are in Current.
 fn converge(group: &Group, plan: &GroupPlan) -> Option<GroupAction> {
-    let version = group
-        .target
-        .version
-        .filter(|version| group.target_version != Some(*version))?;
+    let version = group.target.version?;
+    if group.target_version == Some(version) {
+        return None;
+    }
 
     let are_planned = group.target.collections.keys().all(|id| group.is_planned(id));
     let are_reported = group.collections.values().all(|collection| {
@@ -69,7 +74,20 @@ fn converge(group: &Group, plan: &GroupPlan) -> Option<GroupAction> {
                 .is_some_and(|target| target.version == log.target_version)
         });
 
-    (are_planned && are_reported && logs_have_converged).then_some(GroupAction::Converge { version })
+    if are_planned && are_reported && logs_have_converged {
+        Some(GroupAction::Converge { version })
+    } else {
+        None
+    }
+}
+
+/// The order in which participants are removed from a log that has too many.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum RemovalOrder {
+    Failed,
+    Follower,
+    PlannedLeader,
+    RequestedLeader,
 }
 
 /// Returns the Target of a log after its next step; `None` if it complies with the attributes of its group.
@@ -98,12 +116,16 @@ fn next_target(
         next.participants
             .insert(new_participant(log, servers, random)?, Default::default());
     } else if log.participants.len() > replicas {
-        // Prefer to remove a failed server, then a follower, then the planned leader, and last the requested leader.
-        let rank = |server: &ServerId| match server {
-            _ if !servers.health.is_ok(server) => 0,
-            _ if log.leader.as_ref() == Some(server) => 3,
-            _ if planned_leader == Some(server) => 2,
-            _ => 1,
+        let rank = |server: &ServerId| {
+            if !servers.health.is_ok(server) {
+                RemovalOrder::Failed
+            } else if log.leader.as_ref() == Some(server) {
+                RemovalOrder::RequestedLeader
+            } else if planned_leader == Some(server) {
+                RemovalOrder::PlannedLeader
+            } else {
+                RemovalOrder::Follower
+            }
         };
         let lowest = participants().map(rank).min()?;
         next.remove_participant(participants().filter(|server| rank(server) == lowest).choose(random)?);

@@ -60,7 +60,8 @@ impl Group {
         let ids: BTreeSet<_> = target.collections.keys().chain(planned).collect();
         let mut collections = BTreeMap::new();
         for id in ids.into_iter().filter(|id| !id.is_empty()) {
-            let group = target.collections.contains_key(id).then_some(target.id);
+            let is_in_target = target.collections.contains_key(id);
+            let group = if is_in_target { Some(target.id) } else { None };
             if let Some(collection) = valid(GroupCollection::read(tree, database, id, group), errors) {
                 collections.insert(id.clone(), collection);
             }
@@ -200,5 +201,11 @@ fn group_of(log: &LogTarget) -> Option<u64> {
 
 /// Returns a valid entry, or else adds its error to `errors`.
 fn valid<T>(entry: Result<T, impl Into<InvalidEntry>>, errors: &mut Vec<InvalidEntry>) -> Option<T> {
-    entry.map_err(|error| errors.push(error.into())).ok()
+    match entry {
+        Ok(entry) => Some(entry),
+        Err(error) => {
+            errors.push(error.into());
+            None
+        }
+    }
 }

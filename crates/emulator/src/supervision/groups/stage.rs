@@ -110,16 +110,21 @@ pub(super) fn changed_groups(old: &Tree, new: &Tree) -> BTreeSet<GroupName> {
 
                 // A member may have moved to another group, so both trees count.
                 let path = format!("{kind}/{database}/{id}/{attribute}");
-                let numbers = [old, new]
-                    .into_iter()
-                    .flat_map(|tree| ["Target", "Plan"].map(|part| tree.number(&paths::in_section(part, &path))));
-                let names = numbers.flatten().map(|id| (database.clone(), id.to_string().into()));
-                groups.extend(names);
+                for group in group_ids(old, &path).chain(group_ids(new, &path)) {
+                    groups.insert((database.clone(), group.to_string().into()));
+                }
             }
         }
     }
 
     groups
+}
+
+/// The group ids that Target and Plan have at a relative path.
+fn group_ids(tree: &Tree, path: &str) -> impl Iterator<Item = u64> {
+    ["Target", "Plan"]
+        .into_iter()
+        .filter_map(move |part| tree.number(&paths::in_section(part, path)))
 }
 
 #[cfg(test)]

@@ -19,7 +19,7 @@ struct ServerParameters {
     undo_moves: Option<bool>,
 }
 
-/// What a job moves away from its server.
+/// The responsibilities that a job takes away from its server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Goal {
     /// All replicas.
@@ -170,7 +170,11 @@ fn replacements<'a>(tree: &'a Tree, shard: &Shard<'a>, server: &str, goal: Goal)
     let index = shard.servers.iter().position(|id| server_id(id) == server)?;
     // Each server has a replica of a satellite collection, so only the leadership moves.
     if goal != Goal::CleanOut || shard.collection.is_satellite() {
-        return (index == 0).then(|| shard.group().successors());
+        let is_leader = index == 0;
+        if !is_leader {
+            return None;
+        }
+        return Some(shard.group().successors());
     }
     Some(eligible_servers(tree, |id| shard.servers.contains(&id) || id == server).collect())
 }

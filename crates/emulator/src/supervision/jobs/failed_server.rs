@@ -10,6 +10,7 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::eligibility::{choose_random, prototype_shards};
+use super::followers::SATELLITE;
 use super::runner::JobStart;
 use super::{EarlyExit, JobContext, Lock, ShardParameters, StepResult};
 
@@ -59,19 +60,28 @@ fn start(context: &JobContext<'_>, parameters: &FailedServer) -> StepResult {
     let not_before = parameters.not_before.as_ref().unwrap_or(&no_delay);
     let mut start = JobStart::new(context);
     for shard in prototype_shards(tree) {
-        let index = shard.servers.iter().position(|id| server_id(id) == server);
-        // A factor of 0 stands for a satellite collection; with a factor of 1 no other server has the data.
-        let (kind, key, value) = match (index, shard.collection.replication_factor()) {
-            (Some(0), Some(0 | 2..)) => (
-                JobKind::FailedLeader,
-                "addsFollower",
-                json!(parameters.failed_leader_adds_follower),
-            ),
-            (Some(1..), Some(2..)) => (JobKind::FailedFollower, "notBefore", json!(not_before)),
-            _ => continue,
+        let Some(index) = shard.servers.iter().position(|id| server_id(id) == server) else {
+            continue;
+        };
+        let Some(factor) = shard.collection.replication_factor() else {
+            continue;
+        };
+
+        // With a factor of 1, no other server has the data. A satellite collection is on all servers already, so only
+        // its leader is replaced.
+        let is_leader = index == 0;
+        let mut subjob = json!({ "fromServer": server });
+        let kind = if is_leader && (factor > 1 || factor == SATELLITE) {
+            subjob["addsFollower"] = json!(parameters.failed_leader_adds_follower);
+            JobKind::FailedLeader
+        } else if !is_leader && factor > 1 {
+            subjob["notBefore"] = json!(not_before);
+            JobKind::FailedFollower
+        } else {
+            continue;
         };
         tracing::info!(shard = shard.name, job = job.id, "created a {kind} job");
-        start.add_shard_subjob(kind, &shard, json!({ "fromServer": server, key: value }));
+        start.add_shard_subjob(kind, &shard, subjob);
     }
 
     let mut started = start
@@ -138,7 +148,8 @@ fn start_replacement(
     random: &mut StdRng,
 ) -> StepResult {
     let JobContext { job, tree, now } = *context;
-    let (from, servers) = (&*parameters.from_server, &shard.servers);
+    let from = &*parameters.from_server;
+    let servers = &shard.servers;
     if servers.first().is_none_or(|leader| server_id(leader) != from) {
         return Err(EarlyExit::Finish("another server is the leader"));
     }
@@ -191,7 +202,7 @@ struct FailedFollower {
 
 /// Executes a step of `failedFollower`.
 pub(super) fn replace_follower(context: &JobContext<'_>, random: &mut StdRng) -> StepResult {
-    let (job, tree) = (context.job, context.tree);
+    let JobContext { job, tree, .. } = *context;
     let parameters: FailedFollower = job.parameters()?;
     let from = &*parameters.from_server;
     let mut shard = parameters.shard.find(tree)?;

@@ -13,7 +13,7 @@ use super::{EarlyExit, JobContext, Lock, ShardParameters, StepResult};
 use crate::supervision::{IdPool, Round, RoundResult, Worklist};
 
 /// The replication factor of satellite collections.
-const SATELLITE: u64 = 0;
+pub(super) const SATELLITE: u64 = 0;
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -112,7 +112,10 @@ fn remaining<'a>(
         // A failed follower may have data that its replacement still lacks.
         let are_in_sync = servers.iter().all(|server| !is_alive(server) || is_in_sync(server));
         remaining.retain(|server| *server == servers[0] || is_alive(server));
-        return (are_in_sync || remaining == servers).then_some(remaining);
+        if !are_in_sync && remaining != servers {
+            return None;
+        }
+        return Some(remaining);
     }
 
     while remaining.len() as u64 > replication_factor.max(1) {
@@ -134,11 +137,9 @@ fn replan_shard<'a>(
     decide: impl FnOnce(&Shard<'a>, u64) -> Result<Vec<&'a str>, EarlyExit>,
 ) -> StepResult {
     let shard = parameters.find(context.tree)?;
-    let (Some(replication_factor), None) = (
-        shard.collection.replication_factor(),
-        shard.collection.distribute_shards_like(),
-    ) else {
-        return Err(EarlyExit::Finish("the collection has no replication factor of its own"));
+    let replication_factor = match shard.collection.replication_factor() {
+        Some(factor) if shard.collection.distribute_shards_like().is_none() => factor,
+        _ => return Err(EarlyExit::Finish("the collection has no replication factor of its own")),
     };
 
     context.wait_for_shard(&shard)?;
@@ -179,9 +180,11 @@ impl ReplicationFactorCheck {
         }
         self.worklist.update(&tree, &[paths::PLAN_COLLECTIONS], &SERVER_PATHS);
 
-        let needed = needed_jobs(round, &tree, &mut self.worklist);
-        let create = |job| Some(Transaction::new().create_job(JobState::ToDo, ids.next_id()?, round.now, job));
-        let jobs: Vec<_> = needed.into_iter().map_while(create).collect();
+        let mut jobs = Vec::new();
+        for job in needed_jobs(round, &tree, &mut self.worklist) {
+            let Some(id) = ids.next_id() else { break };
+            jobs.push(Transaction::new().create_job(JobState::ToDo, id, round.now, job));
+        }
         round.apply_all(&jobs)
     }
 }
@@ -262,22 +265,29 @@ fn needed_job(tree: &Tree, shard: &Shard<'_>) -> Option<JobKind> {
         if remaining_for_satellite(tree, shard) != *servers {
             return Some(JobKind::RemoveFollower);
         }
-        return has_free_server(tree, shard).then_some(JobKind::AddFollower);
+        if has_free_server(tree, shard) {
+            return Some(JobKind::AddFollower);
+        }
+        return None;
     }
-
-    let alive = servers.iter().filter(|server| is_alive(tree, server)).count() as u64;
-    // `failedLeader` and `failedFollower` keep the failed server as a follower.
-    let has_failed_follower = failed_followers(tree, shard) > 0;
 
     if lacks_follower(tree, shard, replication_factor) {
         // A server without a health record is not alive either, but it may just be starting.
         let is_failover = servers.iter().any(|id| tree.server(id).is_failed());
-        (is_failover || has_free_server(tree, shard)).then_some(JobKind::AddFollower)
-    } else if alive > replication_factor || (alive == replication_factor && has_failed_follower) {
-        (servers.len() > 1).then_some(JobKind::RemoveFollower)
-    } else {
-        None
+        if is_failover || has_free_server(tree, shard) {
+            return Some(JobKind::AddFollower);
+        }
+        return None;
     }
+
+    let alive = servers.iter().filter(|server| is_alive(tree, server)).count() as u64;
+    // `failedLeader` and `failedFollower` keep the failed server as a follower.
+    let has_replaced_follower = alive == replication_factor && failed_followers(tree, shard) > 0;
+    let has_surplus = alive > replication_factor || has_replaced_follower;
+    if has_surplus && servers.len() > 1 {
+        return Some(JobKind::RemoveFollower);
+    }
+    None
 }
 
 #[cfg(test)]

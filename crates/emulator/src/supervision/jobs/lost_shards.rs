@@ -11,33 +11,33 @@ pub(crate) fn remove_lost_shards(round: &mut Round<'_>, ids: &mut IdPool, workli
     let sections = [CURRENT_COLLECTIONS, paths::PLAN_COLLECTIONS];
     worklist.update(&tree, &sections, &[paths::PLAN_DB_SERVERS, paths::HEALTH]);
 
-    let mut lost = Vec::new();
+    let mut removals = Vec::new();
     worklist.retain(|database, collection| {
         let shards = lost_shards(&tree, database, collection);
-        lost.extend(
-            shards
-                .iter()
-                .map(|shard| [database, collection, shard].map(str::to_owned)),
-        );
+        for shard in &shards {
+            let Some(job_id) = ids.next_id() else { break };
+            removals.push(removal(round, job_id, database, collection, shard));
+        }
         !shards.is_empty()
     });
+    round.apply_all(&removals)
+}
 
+/// Removes a shard from Current, and records that as a finished job.
+fn removal(round: &Round<'_>, job_id: u64, database: &str, collection: &str, shard: &str) -> Transaction {
+    let path = format!("{CURRENT_COLLECTIONS}/{database}/{collection}/{shard}");
     let now = round.timestamp();
-    let removals = lost.iter().map_while(|[database, collection, shard]| {
-        let path = format!("{CURRENT_COLLECTIONS}/{database}/{collection}/{shard}");
-        let job = json!({
-            "type": "cleanUpLostCollection", "server": shard,
-            "timeStarted": now, "timeFinished": now,
-        });
-        let removal = Transaction::new()
-            .create_job(JobState::Finished, ids.next_id()?, round.now, job)
-            .when_exists(path.as_str())
-            .when_missing(paths::plan_collection(database, collection));
-        Some(removal.delete(path).increment(paths::CURRENT_VERSION))
+    let job = json!({
+        "type": "cleanUpLostCollection", "server": shard,
+        "timeStarted": now, "timeFinished": now,
     });
 
-    let removals: Vec<_> = removals.collect();
-    round.apply_all(&removals)
+    Transaction::new()
+        .create_job(JobState::Finished, job_id, round.now, job)
+        .when_exists(path.as_str())
+        .when_missing(paths::plan_collection(database, collection))
+        .delete(path)
+        .increment(paths::CURRENT_VERSION)
 }
 
 /// Returns the names of the lost shards of a collection.

@@ -78,7 +78,8 @@ pub(super) fn finish_move(
         return context.finish();
     }
 
-    let (shard, from) = (&parameters.shard.shard, &parameters.from_server);
+    let shard = &parameters.shard.shard;
+    let from = &parameters.from_server;
     finish_and_return_leadership(context, shard, from, JobKind::MoveShard, context.entry())
 }
 
@@ -118,20 +119,21 @@ fn check_start(tree: &Tree, parameters: &MoveShard) -> Result<(), EarlyExit> {
 
 /// Replaces one server by another in a Target.
 fn target_after_move(target: &LogTarget, parameters: &MoveShard) -> Result<LogTarget, EarlyExit> {
-    let (from, to) = (&*parameters.from_server, &*parameters.to_server);
+    let from = &*parameters.from_server;
+    let to = &*parameters.to_server;
     let mut changed = target.with_next_version();
-    match (
-        target.participants.contains_key(from),
-        target.participants.contains_key(to),
-    ) {
-        // Only the leadership moves.
-        (true, true) if parameters.is_leader => {}
-        (_, true) => return Err("the new server already has a replica".into()),
-        (false, false) => return Err("the old server has no replica".into()),
-        (true, false) => {
-            changed.participants.remove(from);
-            changed.participants.insert(to.into(), ParticipantFlags::default());
+
+    let old_has_replica = target.participants.contains_key(from);
+    if target.participants.contains_key(to) {
+        // Between two participants, only the leadership can move.
+        if !old_has_replica || !parameters.is_leader {
+            return Err("the new server already has a replica".into());
         }
+    } else if old_has_replica {
+        changed.participants.remove(from);
+        changed.participants.insert(to.into(), ParticipantFlags::default());
+    } else {
+        return Err("the old server has no replica".into());
     }
 
     if parameters.is_leader || target.leader.as_deref() == Some(from) {

@@ -11,7 +11,8 @@ use super::{EarlyExit, JobContext, MoveShard, StepResult, finish_move};
 
 pub(super) fn start(context: &JobContext<'_>, parameters: &MoveShard) -> StepResult {
     let JobContext { job, tree, now } = *context;
-    let (from, to) = (&*parameters.from_server, &*parameters.to_server);
+    let from = &*parameters.from_server;
+    let to = &*parameters.to_server;
     let shard = parameters.shard.find(tree);
     let mut shard = shard.or(Err("the shard does not exist"))?;
     if shard.collection.distribute_shards_like().is_some() {
@@ -80,7 +81,8 @@ fn next_servers<'a>(
     parameters: &'a MoveShard,
     resigned: &'a str,
 ) -> Result<Option<Vec<&'a str>>, EarlyExit> {
-    let (from, to) = (&*parameters.from_server, &*parameters.to_server);
+    let from = &*parameters.from_server;
+    let to = &*parameters.to_server;
     let is_planned = |server: &str| servers.contains(&server);
     let is_in_sync = |server: &str| current.iter().all(|current| current.contains(&server));
     let is_leader = |server: &str| current.iter().all(|current| current.first() == Some(&server));
@@ -91,35 +93,44 @@ fn next_servers<'a>(
     let plan_is_executed = all_in_sync && current.iter().flatten().all(|server| is_planned(server));
     let leader = servers.first().copied().unwrap_or_default();
 
-    if !is_planned(to) || (parameters.is_leader && ![from, resigned, to].contains(&leader)) {
+    let has_unexpected_leader = parameters.is_leader && ![from, resigned, to].contains(&leader);
+    if !is_planned(to) || has_unexpected_leader {
         return Err("the planned servers of the shard have been changed".into());
     }
 
     let removes_old = is_planned(from) && !parameters.remains_follower;
     if !parameters.is_leader {
-        return if is_planned(from) && is_in_sync(to) {
-            Ok(removes_old.then(|| without(from).collect()))
-        } else if !is_planned(from) && all_in_sync {
-            // The leader decides when the old follower leaves Current.
-            Ok(None)
-        } else {
-            Err(EarlyExit::Wait)
-        };
+        // The job does not wait for the old follower to leave Current: the leader decides when that happens.
+        let is_ready = if is_planned(from) { is_in_sync(to) } else { all_in_sync };
+        if !is_ready {
+            return Err(EarlyExit::Wait);
+        }
+        if removes_old {
+            return Ok(Some(without(from).collect()));
+        }
+        return Ok(None);
     }
 
-    if leader == from && is_leader(from) && is_in_sync(to) {
+    // Each step waits until Current confirms the planned leader.
+    if !is_leader(leader) {
+        return Err(EarlyExit::Wait);
+    }
+
+    if leader == from && is_in_sync(to) {
         // The new server has caught up: the old leader has to resign.
         Ok(Some(once(resigned).chain(without(from)).collect()))
-    } else if leader == resigned && is_leader(resigned) && !is_in_sync(to) {
+    } else if leader == resigned && !is_in_sync(to) {
         // One of the last writes dropped the new server. It needs a leader to catch up, so the old one resumes.
         Ok(Some(once(from).chain(without(resigned)).collect()))
-    } else if leader == resigned && is_leader(resigned) {
+    } else if leader == resigned {
         // The old leader has resigned, so the new server takes over.
         let others = without(to).filter(|server| *server != resigned);
         Ok(Some(once(to).chain(others).chain([from]).collect()))
-    } else if leader == to && is_leader(to) && all_in_sync && (removes_old || plan_is_executed) {
-        // The move is complete, except that the old replica may have to go.
-        Ok(removes_old.then(|| without(from).collect()))
+    } else if leader == to && all_in_sync && removes_old {
+        // The new server has taken over, so the old replica can be removed.
+        Ok(Some(without(from).collect()))
+    } else if leader == to && plan_is_executed {
+        Ok(None)
     } else {
         Err(EarlyExit::Wait)
     }
@@ -127,7 +138,8 @@ fn next_servers<'a>(
 
 /// Restores the planned servers from before the job, unless the new server is the leader already.
 pub(super) fn revert(transaction: Transaction, context: &JobContext<'_>, parameters: &MoveShard) -> Transaction {
-    let (from, to) = (&*parameters.from_server, &*parameters.to_server);
+    let from = &*parameters.from_server;
+    let to = &*parameters.to_server;
     let Ok(shard) = parameters.shard.find(context.tree) else {
         return transaction;
     };
@@ -136,11 +148,13 @@ pub(super) fn revert(transaction: Transaction, context: &JobContext<'_>, paramet
     let group = shard.group();
 
     // The job appends its server to the list. That server stays if the leader's failover may need it.
-    let is_added = servers.len() > 1
-        && servers.last() == Some(&to)
-        && (!parameters.is_leader || is_surplus(context.tree, &shard, to));
+    let is_last_follower = servers.len() > 1 && servers.last() == Some(&to);
+    let is_added = is_last_follower && (!parameters.is_leader || is_surplus(context.tree, &shard, to));
     let has_failed_leader = shard.leader().is_some_and(|id| context.tree.server(id).is_failed());
-    let is_removed = is_added && !(has_failed_leader && group.complete_copies().contains(&to));
+    let is_needed_for_failover = has_failed_leader && group.complete_copies().contains(&to);
+    let is_removed = is_added && !is_needed_for_failover;
+
+    // An old leader that was asked to resign loses its `_` prefix again.
     let before: Vec<&str> = servers
         .iter()
         .map(|server| if server_id(server) == from { from } else { *server })
@@ -225,7 +239,8 @@ mod tests {
     #[test]
     fn a_follower_without_a_log_moves_once_the_new_one_is_in_sync_everywhere() {
         let plan = ["B", "A", "D"];
-        let (behind, in_sync) = (vec!["B", "A"], vec!["B", "A", "D"]);
+        let behind = vec!["B", "A"];
+        let in_sync = vec!["B", "A", "D"];
         let parameters = parameters(false, false);
 
         for (plan, current, step) in [

@@ -43,7 +43,8 @@ enum OperationKind {
 
 pub(super) fn step(context: &JobContext<'_>) -> StepResult {
     let parameters: ReconfigureLog = context.job.parameters()?;
-    let (tree, database) = (context.tree, &*parameters.database);
+    let tree = context.tree;
+    let database = &*parameters.database;
     let id = parameters.log_id.to_string();
     let target = read_target(tree, database, &id)?;
 

@@ -54,8 +54,10 @@ pub(super) fn finish_and_return_leadership(
     parameters: Json,
 ) -> Transaction {
     let finished = context.finish();
-    let reboot_id = context.tree.number(&paths::reboot_id(server));
-    let Some(reboot_id) = reboot_id.filter(|_| is_valid_key(server)) else {
+    if !is_valid_key(server) {
+        return finished;
+    }
+    let Some(reboot_id) = context.tree.number(&paths::reboot_id(server)) else {
         return finished;
     };
 
@@ -161,9 +163,8 @@ impl ShardReturn {
             return None;
         }
 
-        if let Some(collection) = tree
-            .collection(database, collection)
-            .filter(|collection| !collection.has_logs())
+        if let Some(collection) = tree.collection(database, collection)
+            && !collection.has_logs()
         {
             let servers = collection.shard(shard)?.servers;
             let is_follower = servers.iter().skip(1).any(|server| *server == self.from_server);

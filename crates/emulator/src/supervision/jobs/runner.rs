@@ -178,14 +178,12 @@ fn validate(job: &Job) -> Result<(), EarlyExit> {
     }
 
     // These values become parts of paths.
-    let keys = ["database", "collection", "shard", "server", "fromServer", "toServer"];
-    match keys
-        .into_iter()
-        .find(|key| job.string(key).is_some_and(|value| !is_valid_key(value)))
-    {
-        Some(key) => Err(EarlyExit::Fail(format!("`{key}` is empty or has a slash"))),
-        None => Ok(()),
+    for key in ["database", "collection", "shard", "server", "fromServer", "toServer"] {
+        if job.string(key).is_some_and(|value| !is_valid_key(value)) {
+            return Err(EarlyExit::Fail(format!("`{key}` is empty or has a slash")));
+        }
     }
+    Ok(())
 }
 
 pub(super) fn abort(context: &JobContext<'_>, reason: &str) -> Vec<Transaction> {
@@ -219,10 +217,11 @@ fn remove_old(tree: &Tree, state: JobState, now: SystemTime) -> Option<Transacti
     old.sort();
     old.truncate(old.len().saturating_sub(MAX_OLD_JOBS));
 
-    let removal = old.into_iter().fold(Transaction::new(), |transaction, (_, id)| {
-        transaction.delete(paths::job(state, id))
-    });
-    (!removal.is_empty()).then_some(removal)
+    let mut removal = Transaction::new();
+    for (_, id) in old {
+        removal = removal.delete(paths::job(state, id));
+    }
+    if removal.is_empty() { None } else { Some(removal) }
 }
 
 /// A job without `timeFinished` counts as old.
@@ -303,7 +302,8 @@ impl JobContext<'_> {
     pub(super) fn end(&self, state: JobState, reason: Option<&str>) -> Transaction {
         let Self { job, tree, now } = *self;
         let ended = job.end(state, now, reason);
-        if job.state != JobState::Pending || (state == JobState::Finished && reason.is_none()) {
+        let has_succeeded = state == JobState::Finished && reason.is_none();
+        if job.state != JobState::Pending || has_succeeded {
             return ended.release_locks(tree, &job.id, job.string("shard"));
         }
 

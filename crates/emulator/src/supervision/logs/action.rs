@@ -267,8 +267,10 @@ pub(super) fn transactions(log: &ReplicatedLog, decision: &Decision, now: &str) 
         return Vec::new();
     }
 
-    let trace = action.and_then(|action| trace(log, action, now));
-    trace.into_iter().chain([change]).collect()
+    match action.and_then(|action| trace(log, action, now)) {
+        Some(trace) => vec![trace, change],
+        None => vec![change],
+    }
 }
 
 /// Removes a log whose Target was deleted.
@@ -320,7 +322,7 @@ fn write_supervision(change: Transaction, log: &ReplicatedLog, decision: &Decisi
     }
 
     let reports: Vec<_> = decision.reports.iter().map(StatusReport::entry).collect();
-    after.status_report = (!reports.is_empty()).then_some(reports);
+    after.status_report = if reports.is_empty() { None } else { Some(reports) };
     if decision.action.is_none() && before == Some(&after) {
         return change;
     }

@@ -53,10 +53,10 @@ impl<'a> LogContext<'a> {
     /// The report of a participant, if it belongs to the planned term or if no term is planned.
     pub(super) fn status_in_term(&self, server: &str) -> Option<&'a LocalStatus> {
         let status = self.current?.local_status.get(server)?;
-        self.plan
-            .term()
-            .is_none_or(|term| status.term == term)
-            .then_some(status)
+        match self.plan.term() {
+            Some(term) if status.term != term => None,
+            _ => Some(status),
+        }
     }
 
     /// Returns whether a participant has reported in the planned term that its snapshot is available.
@@ -212,7 +212,10 @@ fn update_flags(log: &LogContext<'_>) -> Option<LogAction> {
 fn converge(log: &LogContext<'_>) -> Option<LogAction> {
     let version = log.target.version?;
     let reported = log.supervision().and_then(|supervision| supervision.target_version);
-    (reported != Some(version) && is_settled(log)).then_some(LogAction::ConvergedToTarget { version })
+    if reported == Some(version) || !is_settled(log) {
+        return None;
+    }
+    Some(LogAction::ConvergedToTarget { version })
 }
 
 /// Returns whether the configuration is committed and all participants are operational. Participants without a report
@@ -223,15 +226,18 @@ fn is_settled(log: &LogContext<'_>) -> bool {
     };
 
     let has_leader = Some(reported.term) == log.plan.term() || reported.leadership_established;
+    if !has_leader || !log.is_committed() {
+        return false;
+    }
+
     let requested = log.target.leader.as_ref().filter(|id| log.health.is_ok(id));
-    has_leader
-        && log.is_committed()
-        && log.participants().all(|(id, _)| {
-            let status = log.current.and_then(|current| current.local_status.get(id));
-            status.map_or(requested != Some(id), |status| {
-                log.status_in_term(id).is_some() && status.state == ParticipantState::ServiceOperational
-            })
-        })
+    log.participants().all(|(id, _)| {
+        let status = log.current.and_then(|current| current.local_status.get(id));
+        match status {
+            Some(status) => log.status_in_term(id).is_some() && status.state == ParticipantState::ServiceOperational,
+            None => requested != Some(id),
+        }
+    })
 }
 
 /// Takes the next step to remove a participant that is no longer in the Target: first it is excluded from the quorum,
@@ -250,7 +256,9 @@ fn remove_participant(log: &mut LogContext<'_>) -> Option<LogAction> {
     // Participants that the write concern still needs do not leave yet.
     leaving.retain(|(id, flags)| {
         let is_needed = usable < needed && log.is_usable(id) && flags.allowed_in_quorum;
-        usable += u64::from(is_needed);
+        if is_needed {
+            usable += 1;
+        }
         !is_needed
     });
 
@@ -327,7 +335,10 @@ fn update_planned_config(log: &LogContext<'_>) -> Option<LogAction> {
     }
 
     let wait_for_sync = log.target.config.wait_for_sync;
-    (wait_for_sync != planned.wait_for_sync).then_some(LogAction::UpdateWaitForSync {
+    if wait_for_sync == planned.wait_for_sync {
+        return None;
+    }
+    Some(LogAction::UpdateWaitForSync {
         new_wait_for_sync: wait_for_sync,
         new_assumed_wait_for_sync: wait_for_sync && log.assumed_wait_for_sync(),
     })
@@ -347,7 +358,10 @@ fn update_assumed_config(log: &LogContext<'_>) -> Option<LogAction> {
     }
 
     let wait_for_sync = planned.wait_for_sync;
-    (wait_for_sync != log.assumed_wait_for_sync()).then_some(LogAction::SetAssumedWaitForSync {
+    if wait_for_sync == log.assumed_wait_for_sync() {
+        return None;
+    }
+    Some(LogAction::SetAssumedWaitForSync {
         new_assumed_wait_for_sync: wait_for_sync,
     })
 }

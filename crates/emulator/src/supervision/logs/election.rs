@@ -86,25 +86,25 @@ pub(super) fn elect_leader(log: &mut LogContext<'_>) -> Option<LogAction> {
 }
 
 fn hold_election(log: &LogContext<'_>, term: u64, participants_required: u64) -> Election {
-    let candidates: Vec<(&ServerId, Option<&LocalStatus>, ElectionVerdict)> = log
-        .participants()
-        .map(|(id, flags)| {
-            let status = log.status_in_term(id);
-            (id, status, ElectionVerdict::new(log.health.is_ok(id), flags, status))
-        })
-        .collect();
+    let mut details = BTreeMap::new();
+    let mut eligible = Vec::new();
+    let mut attending = 0;
+    for (id, flags) in log.participants() {
+        let status = log.status_in_term(id);
+        let verdict = ElectionVerdict::new(log.health.is_ok(id), flags, status);
+        if let Some(status) = status {
+            // Participants that cannot be elected attend, too (cluster-model.md §4.6, step 3). With waitForSync=false,
+            // unclean servers may thus outvote the only one that has a committed entry, if that one is FAILED or
+            // excluded from leadership.
+            attending += 1;
+            if verdict.code == ELECTABLE {
+                eligible.push((id, status));
+            }
+        }
+        details.insert(id.clone(), verdict);
+    }
 
-    // Participants that cannot be elected attend, too (cluster-model.md §4.6, step 3). With waitForSync=false, unclean
-    // servers may thus outvote the only one that has a committed entry, if that one is FAILED or excluded from
-    // leadership.
-    let attending = candidates.iter().filter(|(_, status, _)| status.is_some()).count();
-    let all_participants_attending = attending == candidates.len();
-
-    let eligible: Vec<(&ServerId, &LocalStatus)> = candidates
-        .iter()
-        .filter(|(_, _, verdict)| verdict.code == ELECTABLE)
-        .filter_map(|(id, status, _)| Some((*id, (*status)?)))
-        .collect();
+    let all_participants_attending = attending == details.len();
     let voting = eligible
         .iter()
         .filter(|(id, status)| all_participants_attending || log.has_acknowledged_entries(id, status.reboot_id))
@@ -126,16 +126,15 @@ fn hold_election(log: &LogContext<'_>, term: u64, participants_required: u64) ->
                 reboot_id: status.reboot_id,
             })
             .collect(),
-        details: candidates
-            .into_iter()
-            .map(|(id, _, verdict)| (id.clone(), verdict))
-            .collect(),
+        details,
     }
 }
 
 /// Begins a term without a leader if the planned one has failed or restarted.
 pub(super) fn end_term_of_failed_leader(log: &LogContext<'_>) -> Option<LogAction> {
-    let (current, term, leader) = (log.current?, log.plan.term()?, log.plan.leader()?);
+    let current = log.current?;
+    let term = log.plan.term()?;
+    let leader = log.plan.leader()?;
     if log.health.is_ok(&leader.server_id) && log.health.reboot_id(&leader.server_id) == Some(leader.reboot_id) {
         return None;
     }
@@ -155,9 +154,9 @@ pub(super) fn replace_removed_leader(log: &mut LogContext<'_>) -> Option<LogActi
         return None;
     }
 
-    let committed = log.reported_leader()?.committed_participants_config.as_ref();
-    let Some(committed) = committed.filter(|_| log.is_committed()) else {
-        return log.wait(StatusReport::WaitingForConfigCommitted);
+    let committed = match &log.reported_leader()?.committed_participants_config {
+        Some(committed) if log.is_committed() => committed,
+        _ => return log.wait(StatusReport::WaitingForConfigCommitted),
     };
 
     let has_usable_request = log.target.leader.as_ref().is_some_and(|requested| {
@@ -171,24 +170,29 @@ pub(super) fn replace_removed_leader(log: &mut LogContext<'_>) -> Option<LogActi
         return None;
     }
 
-    let candidates: Vec<(&ServerId, ParticipantFlags, u64)> = committed
-        .participants
-        .iter()
-        .filter(|(id, flags)| *id != leader && flags.allowed_as_leader && log.has_snapshot(id))
+    let mut candidates = Vec::new();
+    for (id, flags) in &committed.participants {
+        let can_lead = id != leader && flags.allowed_as_leader && log.has_snapshot(id);
         // Skip participants that are not in the Target either, since they would have to be replaced too.
-        .filter(|(id, _)| target.contains_key(*id))
-        .filter_map(|(id, flags)| Some((id, *flags, log.health.reboot_id(id)?)))
-        .collect();
-    if let Some((id, _, reboot_id)) = candidates.iter().find(|(_, flags, _)| flags.forced) {
-        return switch(log, id, *reboot_id);
+        if !can_lead || !target.contains_key(id) {
+            continue;
+        }
+        let Some(reboot_id) = log.health.reboot_id(id) else {
+            continue;
+        };
+        if flags.forced {
+            return switch(log, id, reboot_id);
+        }
+        candidates.push((id, *flags));
     }
 
-    let healthy: Vec<_> = candidates.iter().filter(|(id, _, _)| log.health.is_ok(id)).collect();
+    // No candidate is forced yet. Force one, preferably a healthy one, so that a later round can switch to it.
+    let healthy: Vec<_> = candidates.iter().filter(|(id, _)| log.health.is_ok(id)).collect();
     let chosen = healthy
         .choose(log.random)
         .copied()
         .or_else(|| candidates.choose(log.random));
-    let Some((id, flags, _)) = chosen else {
+    let Some((id, flags)) = chosen else {
         log.reports.push(StatusReport::SwitchLeaderFailed);
         return None;
     };

@@ -29,7 +29,8 @@ impl LogSupervisor {
         let health = HealthMap::read(&tree);
 
         // `names[i]` is the log that `writes[i]` belongs to.
-        let (mut names, mut writes) = (Vec::new(), Vec::new());
+        let mut names = Vec::new();
+        let mut writes = Vec::new();
         for name in self.logs_to_check(&tree, &health) {
             writes.extend(self.check(&tree, &name, &health, round));
             names.resize(writes.len(), name);
@@ -88,7 +89,8 @@ impl LogSupervisor {
 
 /// Returns whether a server is a participant or the leader of a log, in Target or Plan.
 fn uses_server(tree: &Tree, log: &LogName, server: &str) -> bool {
-    let (target, plan) = (log.target(), log.plan());
+    let target = log.target();
+    let plan = log.plan();
     tree.has(&format!("{target}/participants/{server}"))
         || tree.has(&format!("{plan}/participantsConfig/participants/{server}"))
         || tree.string(&format!("{target}/leader")) == Some(server)

@@ -236,7 +236,8 @@ mod tests {
     /// Spec: S24
     #[test]
     fn a_good_db_server_becomes_bad_first() {
-        let (db, crdn) = (Some(MemberRole::DbServer), Some(MemberRole::Coordinator));
+        let db = Some(MemberRole::DbServer);
+        let crdn = Some(MemberRole::Coordinator);
         for (role, before, raw, expected) in [
             (db, Some(Good), Failed, Bad),
             (db, Some(Good), Bad, Bad),
@@ -258,7 +259,8 @@ mod tests {
     /// Spec: cluster-model.md §3.3
     #[test]
     fn effects_of_transitions() {
-        let (db, crdn) = (Some(MemberRole::DbServer), Some(MemberRole::Coordinator));
+        let db = Some(MemberRole::DbServer);
+        let crdn = Some(MemberRole::Coordinator);
         let tree = |listed: bool, in_maintenance: bool| {
             let mut tree = json!({"arango": {"Target": {"FailedServers": {}},
                 "Current": {"MaintenanceDBServers": {}}}});

@@ -23,7 +23,10 @@ impl ClusterMaintenance {
     /// Returns whether the cluster is in maintenance.
     pub(crate) fn is_on(&mut self, round: &mut Round<'_>) -> RoundResult<bool> {
         let tree = round.tree()?;
-        if !std::mem::replace(&mut self.is_converted, true) && tree.string(MAINTENANCE) == Some("on") {
+        let is_first_round = !self.is_converted;
+        self.is_converted = true;
+
+        if is_first_round && tree.string(MAINTENANCE) == Some("on") {
             let end = timestamp(round.now + DEFAULT_DURATION);
             round.apply(Transaction::new().set(MAINTENANCE, end).when_equal(MAINTENANCE, "on"))?;
         }
@@ -46,7 +49,7 @@ pub(crate) fn copy_maintenance_to_current(round: &mut Round<'_>) -> RoundResult 
 /// The requested end of a server's maintenance, unless it has passed.
 fn maintenance_end<'a>(tree: &'a Tree, id: &str, now: SystemTime) -> Option<&'a str> {
     let until = tree.string(&format!("{TARGET_SERVER_MAINTENANCE}/{id}/Until"))?;
-    is_future(until, now).then_some(until)
+    if is_future(until, now) { Some(until) } else { None }
 }
 
 /// `None` if Current is up to date.
@@ -68,7 +71,10 @@ fn copy_transaction(tree: &Tree, now: SystemTime) -> Option<Transaction> {
         }
     }
 
-    (!transaction.is_empty()).then_some(transaction)
+    if transaction.is_empty() {
+        return None;
+    }
+    Some(transaction)
 }
 
 #[cfg(test)]
@@ -114,7 +120,8 @@ mod tests {
         };
 
         let entry = |until: &str| json!({"X": {"Mode": "maintenance", "Until": until}});
-        let (past, soon) = ("2025-01-02T03:04:03Z", "2025-01-02T03:04:09Z");
+        let past = "2025-01-02T03:04:03Z";
+        let soon = "2025-01-02T03:04:09Z";
         let path = "/arango/Current/MaintenanceDBServers/X";
         assert_eq!(
             run(entry(soon), json!({})),

@@ -60,7 +60,8 @@ fn planned_role(tree: &Tree, id: &str) -> Option<MemberRole> {
 impl HealthMonitor {
     /// Updates the health records of all servers.
     pub(crate) fn check(&mut self, round: &mut Round<'_>, ids: &mut IdPool) -> RoundResult {
-        let (tree, transient) = (round.tree()?, round.agency.transient());
+        let tree = round.tree()?;
+        let transient = round.agency.transient();
         if !self.update_ready(round, &tree, &transient) {
             return Ok(());
         }
@@ -126,7 +127,8 @@ impl HealthMonitor {
 
         self.is_ready = round.leadership_age > agencysh_model::pause_after_election(round.settings.grace_period)
             || planned_servers(tree).all(|id| heartbeat(transient, id).is_some());
-        if !self.is_ready && !std::mem::replace(&mut self.waiting_logged, true) {
+        if !self.is_ready && !self.waiting_logged {
+            self.waiting_logged = true;
             tracing::info!("waiting for heartbeats after a leadership change");
         }
         self.is_ready
@@ -161,7 +163,7 @@ impl HealthMonitor {
     }
 
     /// Notes the heartbeat of a server. Returns whether this is the first call for the server, and when its heartbeat
-    /// was last renewed. Every write counts as a renewal, because two heartbeats in the same second have equal values.
+    /// last arrived. Every write counts as a new one, because two heartbeats in the same second have equal values.
     fn observe(
         &mut self,
         id: &str,
@@ -265,7 +267,10 @@ fn failed_server_job(round: &Round<'_>, server: &str) -> Json {
 /// Returns the heartbeat of a server; `None` without a valid one.
 fn heartbeat<'a>(transient: &'a Tree, id: &str) -> Option<&'a Value> {
     let heartbeat = transient.get(&paths::heartbeat(id))?;
-    heartbeat.get("time")?.as_str().map(|_| heartbeat)
+    match heartbeat.get("time") {
+        Some(Value::String(_)) => Some(heartbeat),
+        _ => None,
+    }
 }
 
 /// Returns whether the persisted health record is older than the grace period. A server without one is new.

@@ -31,7 +31,7 @@ impl LogChange {
 
         let server = participant_only_in(&before, &after).expect("something changes");
         let is_leader = before.leader.as_ref() == Some(&server);
-        assert_eq!(after.leader, before.leader.filter(|_| !is_leader));
+        assert_eq!(after.leader, if is_leader { None } else { before.leader });
         Self::RemoveParticipant { server, is_leader }
     }
 }

@@ -72,7 +72,8 @@ fn row_2_a_new_group_gets_logs_and_shards_spread_evenly() {
 
         let shards = usize::try_from(shards).unwrap();
         assert_eq!((logs.len(), plan.shard_sheaves.len()), (shards, shards));
-        let (mut leader_counts, mut participant_counts) = (BTreeMap::new(), BTreeMap::new());
+        let mut leader_counts = BTreeMap::new();
+        let mut participant_counts = BTreeMap::new();
 
         for log in &logs {
             assert_eq!((log.version, log.participants.len()), (Some(1), replicas), "{names:?}");

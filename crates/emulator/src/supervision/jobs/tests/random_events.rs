@@ -197,7 +197,8 @@ fn jobs_end_and_release_their_locks_after_random_events() {
     for seed in 0..3 {
         let mut random = StdRng::seed_from_u64(seed);
         let mut cluster = random_cluster(&mut random);
-        let (mut suspended, mut last_job) = (BTreeSet::new(), 1_000_000);
+        let mut suspended = BTreeSet::new();
+        let mut last_job = 1_000_000;
         let mut reboot_ids = BTreeMap::new();
 
         for _ in 0..60 {

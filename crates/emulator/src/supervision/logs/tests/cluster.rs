@@ -169,7 +169,8 @@ impl Cluster {
     /// term.
     #[track_caller]
     pub(super) fn assert_established(&self, servers: &[&str]) {
-        let (plan, current) = (self.get("Plan", ""), self.get("Current", ""));
+        let plan = self.get("Plan", "");
+        let current = self.get("Current", "");
         let reported = &current["leader"];
         assert_eq!(reported["serverId"], plan["currentTerm"]["leader"]["serverId"]);
         assert_eq!(reported["term"], plan["currentTerm"]["term"]);
