@@ -110,7 +110,7 @@ mod tests {
 
     /// Spec: cluster-model.md §7.2
     #[tokio::test(start_paused = true)]
-    async fn no_number_is_made_up_where_the_count_is_unreadable() {
+    async fn an_invalid_counter_yields_no_id() {
         for garbage in [
             json!("x"),
             json!(-5),

@@ -191,7 +191,7 @@ mod tests {
 
     /// Spec: cluster-model.md §6.1
     #[test]
-    fn a_skeleton_is_removed_once_its_coordinator_is_gone() {
+    fn an_unfinished_database_is_removed_once_its_coordinator_is_gone() {
         let database = |reboot_id| building(json!({"id": "7", "name": "shop"}), reboot_id);
         for (name, reboot_id, status, removed) in [
             ("is running", 3, "GOOD", false),

@@ -305,7 +305,7 @@ mod tests {
 
     /// Spec: DS57
     #[tokio::test(start_paused = true)]
-    async fn small_questions_and_errors() {
+    async fn simple_lookups_succeed_and_invalid_requests_fail() {
         let cluster = cluster_with_collection();
         let servers = "POST get_responsible_servers";
         for (request, body, expected) in [

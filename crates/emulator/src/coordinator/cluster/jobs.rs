@@ -281,7 +281,7 @@ mod tests {
 
     /// Spec: cluster-model.md §8.2
     #[tokio::test(start_paused = true)]
-    async fn orders_need_a_server() {
+    async fn clean_out_and_resign_requests_must_name_a_server() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
         for request in ["cleanOutServer", "resignLeadership"] {
@@ -340,7 +340,7 @@ mod move_shard_tests {
 
     /// Spec: cluster-model.md §8.2
     #[tokio::test(start_paused = true)]
-    async fn move_shard_orders_a_job() {
+    async fn move_shard_creates_a_job() {
         for (change, is_leader, remains, undo) in [
             (json!({}), true, true, false),
             (json!({"fromServer": "PRMR-b", "collection": "7"}), false, false, false),
@@ -368,7 +368,7 @@ mod move_shard_tests {
 
     /// Spec: cluster-model.md §8.2
     #[tokio::test(start_paused = true)]
-    async fn move_shard_needs_what_it_names() {
+    async fn move_shard_rejects_unknown_names_and_invalid_parameters() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
         for (change, status) in [

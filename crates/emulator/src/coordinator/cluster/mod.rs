@@ -100,7 +100,7 @@ mod tests {
 
     /// Spec: cluster-model.md §8
     #[tokio::test(start_paused = true)]
-    async fn wrong_methods_and_unknown_paths() {
+    async fn wrong_methods_and_unknown_paths_are_rejected() {
         let cluster = TestCluster::bootstrapped();
         let coordinator = cluster.coordinator("CRDN-1");
 

@@ -404,7 +404,7 @@ mod create_tests {
 
     /// Spec: cluster-model.md §6.1
     #[tokio::test(start_paused = true)]
-    async fn a_database_is_begun_awaited_and_taken_back_if_a_server_fails() {
+    async fn the_creation_of_a_database_is_rolled_back_if_a_server_fails() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
         let begun = std::sync::Mutex::new(Json::Null);

@@ -367,7 +367,7 @@ mod tests {
 
     /// Spec: S61
     #[tokio::test(start_paused = true)]
-    async fn what_a_script_has_just_written_counts() {
+    async fn replacing_a_participant_sees_a_leader_that_was_just_requested() {
         let cluster = cluster();
         cluster.set(TARGET, target(None));
         cluster.freeze();
@@ -489,7 +489,7 @@ mod create_tests {
 
     /// Spec: cluster-model.md §4.11
     #[tokio::test(start_paused = true)]
-    async fn all_options_of_creation() {
+    async fn the_options_of_a_new_log_determine_its_target() {
         for (body, participants, config, leader) in [
             (json!({"numberOfServers": 1}), None, [1, 1], None),
             (json!({"numberOfServers": 2}), None, [2, 2], None),

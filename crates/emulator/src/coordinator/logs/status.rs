@@ -203,7 +203,7 @@ mod tests {
 
     /// Spec: cluster-model.md §4.12
     #[tokio::test(start_paused = true)]
-    async fn the_status_of_a_log_without_leader_or_sense() {
+    async fn a_log_without_a_leader_or_a_valid_plan_still_has_a_status() {
         let cluster = cluster();
         cluster.set("/arango/Plan/ReplicatedLogs/d/4", plan(None));
         cluster.set("/arango/Plan/ReplicatedLogs/d/5", json!({"id": "x"}));

@@ -222,7 +222,7 @@ fn inserts_fail_without_a_leader() {
 
 /// Spec: cluster-model.md §4.12
 #[test]
-fn rejected_requests() {
+fn invalid_requests_are_rejected() {
     simulate(async |environment| {
         let cluster = with_log(environment).await;
         let mut document_log = plan(2, 1, Some(("PRMR-a", 1)), 1, &ABC);

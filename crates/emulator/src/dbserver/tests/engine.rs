@@ -105,7 +105,7 @@ fn invalid_values_in_the_tree_do_not_affect_other_logs() {
 
 /// Spec: cluster-model.md §5.1
 #[test]
-fn absurd_numbers_are_numbers_like_others() {
+fn extreme_ids_terms_and_write_concerns_are_handled_normally() {
     simulate(async |environment| {
         const MAX: u64 = u64::MAX;
 

@@ -296,7 +296,7 @@ mod tests {
 
     /// Spec: cluster-model.md §7.4
     #[test]
-    fn followers_that_are_too_many_go_in_the_order_of_their_use() {
+    fn surplus_followers_that_have_failed_or_lag_are_removed_first() {
         let run = |replication_factor, failed: &str, behind: &str| {
             let is_alive = |server: &str| !failed.contains(server);
             let is_in_sync = |server: &str| !behind.contains(server);

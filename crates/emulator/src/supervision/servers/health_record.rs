@@ -258,7 +258,7 @@ mod tests {
 
     /// Spec: cluster-model.md §3.3
     #[test]
-    fn effects_of_transitions() {
+    fn the_effect_of_a_status_change_depends_on_the_role_and_the_previous_status() {
         let db = Some(MemberRole::DbServer);
         let crdn = Some(MemberRole::Coordinator);
         let tree = |listed: bool, in_maintenance: bool| {

@@ -141,7 +141,7 @@ fn quorum_not_reached(who: Json) -> Json {
 
 /// Spec: cluster-model.md §5.3
 #[test]
-fn choice_of_the_commit_status() {
+fn the_commit_status_explains_why_an_entry_is_not_committed() {
     use TestVoter::*;
 
     for (statement, write_concern, voters, status) in [

@@ -130,7 +130,7 @@ fn only_the_planned_incarnation_becomes_leader() {
 
 /// Spec: cluster-model.md §5.2
 #[test]
-fn reports_of_a_leader() {
+fn a_leader_reports_its_state_to_current() {
     let mut group = Group::new(2, &["a", "b", "c"]);
     let mut agency = Agency::new(1);
     assert!(agency.report(&group, "a"));

@@ -93,9 +93,11 @@ fn removal(server: &str, is_leader: bool) -> LogChange {
     }
 }
 
+/// Row 4 of the decision table.
+///
 /// Spec: cluster-model.md §6.4
 #[test]
-fn row_4_logs_get_the_configuration_of_the_group() {
+fn logs_get_the_configuration_of_the_group() {
     for (mutable, names, expected) in [
         (attributes(2, 2, false), &ABC[..], Some(config(2, 2, false))),
         (attributes(1, 2, true), &ABC, Some(config(1, 2, true))),
@@ -118,18 +120,22 @@ fn row_4_logs_get_the_configuration_of_the_group() {
     }
 }
 
+/// Row 5 of the decision table.
+///
 /// Spec: cluster-model.md §6.4
 #[test]
-fn row_5_a_server_that_is_not_known_leaves_the_log() {
+fn a_server_that_is_not_known_leaves_the_log() {
     let removed = |names: &[&str]| change(&mutable(2), &[], names, 1);
     assert_eq!(removed(&["a", "c", "d"]), Some(removal("b", false)));
     assert_eq!(removed(&["b", "c", "d"]), Some(removal("a", true)));
     assert_eq!(removed(&["a", "!b", "c", "d"]), None, "it failed, but is known");
 }
 
+/// Row 6 of the decision table.
+///
 /// Spec: cluster-model.md §6.4
 #[test]
-fn row_6_a_log_with_too_few_participants_gets_one_more() {
+fn a_log_with_too_few_participants_gets_one_more() {
     let logs_want_3 = [(&*format!("{LOG}/config"), config(1, 3, false))];
     let added = |names: &[&str], seed| change(&mutable(3), &logs_want_3, names, seed);
 
@@ -153,9 +159,11 @@ fn row_6_a_log_with_too_few_participants_gets_one_more() {
     assert_eq!(change(&mutable(0), &satellite, &ABC, 1), Some(addition("c")));
 }
 
+/// Row 7 of the decision table.
+///
 /// Spec: cluster-model.md §6.4
 #[test]
-fn row_7_a_log_with_too_many_participants_loses_the_one_that_is_missed_least() {
+fn a_log_with_too_many_participants_loses_the_one_that_is_missed_least() {
     let planned_leader = "Plan/ReplicatedLogs/shop/1/currentTerm/leader/serverId";
     for (names, planned, requested, expected) in [
         (&["!a", "b", "c"][..], "b", "b", &[("a", false)][..]),

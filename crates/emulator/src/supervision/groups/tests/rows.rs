@@ -17,9 +17,11 @@ fn a_converged_group_is_not_changed() {
     assert_eq!(decided(&[], &["a", "!b", "c", "d"]), None, "a failed participant stays");
 }
 
+/// Row 1 of the decision table.
+///
 /// Spec: cluster-model.md §6.4
 #[test]
-fn row_1_a_group_without_collections_is_removed() {
+fn a_group_without_collections_is_removed() {
     let empty = json!({});
     let requested = ("Target/CollectionGroups/shop/19/collections", empty.clone());
     let planned = ("Plan/CollectionGroups/shop/19/collections", empty);
@@ -39,9 +41,11 @@ fn row_1_a_group_without_collections_is_removed() {
     }
 }
 
+/// Row 2 of the decision table.
+///
 /// Spec: cluster-model.md §6.4
 #[test]
-fn row_2_a_new_group_gets_logs_and_shards_spread_evenly() {
+fn a_new_group_gets_logs_and_shards_spread_evenly() {
     for (names, replication_factor, shards, replicas) in [
         (&["a", "b", "c"][..], 2, 6, 2),
         (&["a", "b", "c", "!d"], 2, 3, 2),
@@ -115,17 +119,21 @@ fn row_2_a_new_group_gets_logs_and_shards_spread_evenly() {
     }
 }
 
+/// Row 2 of the decision table.
+///
 /// Spec: cluster-model.md §6.4
 #[test]
-fn row_2_nothing_is_created_without_a_healthy_server() {
+fn nothing_is_created_without_a_healthy_server() {
     let unplanned = [("Plan/CollectionGroups/shop/19", Json::Null)];
     assert_eq!(decided(&unplanned, &["!a", "!b"]), None);
     assert_eq!(decided(&unplanned, &[]), None);
 }
 
+/// Row 3 of the decision table.
+///
 /// Spec: cluster-model.md §6.4
 #[test]
-fn row_3_attributes_are_copied_before_anything_is_done_about_logs() {
+fn attributes_are_copied_before_anything_is_done_about_logs() {
     let attributes = "Target/CollectionGroups/shop/19/attributes";
     let edits = [(&*format!("{attributes}/mutable/writeConcern"), json!(2))];
     let Some(GroupAction::SetAttributes(attributes)) = decided(&edits, &ABC) else {
@@ -134,9 +142,11 @@ fn row_3_attributes_are_copied_before_anything_is_done_about_logs() {
     assert_eq!((attributes.write_concern, attributes.replication_factor), (2, 2));
 }
 
+/// Row 8 of the decision table.
+///
 /// Spec: cluster-model.md §6.4
 #[test]
-fn row_8_collections_are_added_and_dropped() {
+fn collections_are_added_and_dropped() {
     let new = [
         ("Target/CollectionGroups/shop/19/collections/22", json!({})),
         (
@@ -176,9 +186,11 @@ fn row_8_collections_are_added_and_dropped() {
     assert!(matches!(lost, Some(GroupAction::AddCollection { .. })));
 }
 
+/// Row 9 of the decision table.
+///
 /// Spec: cluster-model.md §6.4
 #[test]
-fn row_9_properties_that_can_be_changed_are_copied() {
+fn properties_that_can_be_changed_are_copied() {
     let target = "Target/Collections/shop/20";
     for (property, value, copied) in [
         ("schema", json!({"rule": {}}), true),
@@ -212,9 +224,11 @@ fn changed_attributes([before, after]: &[CollectionEntry; 2]) -> Json {
     json!(Transaction::new().update("", before, after).operations())
 }
 
+/// Row 9 of the decision table.
+///
 /// Spec: cluster-model.md §6.4
 #[test]
-fn row_9_a_new_index_is_being_built_until_all_shards_have_it() {
+fn a_new_index_is_being_built_until_all_shards_have_it() {
     let requested = ("Target/Collections/shop/20/indexes", json!([{"id": "0"}, {"id": "7"}]));
     let building = json!([{"id": "0"}, {"id": "7", "isBuilding": true}]);
     let planned = ("Plan/Collections/shop/20/indexes", building.clone());
@@ -272,9 +286,11 @@ fn led_by(server: &str) -> (&'static str, Json) {
     ("Plan/ReplicatedLogs/shop/1/currentTerm", term)
 }
 
+/// Row 10 of the decision table.
+///
 /// Spec: cluster-model.md §6.4
 #[test]
-fn row_10_shards_are_where_their_logs_are_the_leader_first_and_the_others_in_order() {
+fn shards_are_where_their_logs_are_the_leader_first_and_the_others_in_order() {
     let log = "Plan/ReplicatedLogs/shop/1";
     let all = (
         "Plan/ReplicatedLogs/shop/1/participantsConfig/participants",
@@ -309,9 +325,11 @@ fn row_10_shards_are_where_their_logs_are_the_leader_first_and_the_others_in_ord
     );
 }
 
+/// Row 11 of the decision table.
+///
 /// Spec: cluster-model.md §6.4
 #[test]
-fn row_11_a_version_is_reached_once_all_logs_and_shards_are_there() {
+fn a_version_is_reached_once_all_logs_and_shards_are_there() {
     let requested = ("Target/CollectionGroups/shop/19/version", json!(2));
     let converged = Some(GroupAction::Converge { version: 2 });
 

@@ -63,7 +63,7 @@ fn a_log_that_is_not_settled_does_not_converge() {
 
 /// Spec: cluster-model.md §4.10
 #[test]
-fn conditions_that_convergence_ignores() {
+fn irrelevant_or_missing_reports_do_not_prevent_convergence() {
     let cases: [Change; 4] = [
         ("a leader of another term that has established itself", |case| {
             case.current().leader.as_mut().unwrap().term = 2;
@@ -90,7 +90,7 @@ fn conditions_that_convergence_ignores() {
 
 /// Spec: cluster-model.md §4.10
 #[test]
-fn no_convergence_without_a_planned_leader() {
+fn a_log_without_a_planned_leader_does_not_converge() {
     let mut case = versioned();
     case.plan().current_term = Some(LogTerm { term: 3, leader: None });
     case.config().config.effective_write_concern = 1;

@@ -59,7 +59,7 @@ fn the_elected_incarnation_is_the_one_that_the_server_reported() {
 
 /// Spec: cluster-model.md §4.6
 #[test]
-fn impossible_when_the_assumed_write_concern_exceeds_the_participants() {
+fn an_election_is_impossible_when_the_assumed_write_concern_exceeds_the_participants() {
     for (assumed, impossible) in [(3, false), (4, true), (5, true), (u64::MAX, true)] {
         let mut case = Case::leaderless(&["a", "b", "c"]);
         case.supervision().assumed_write_concern = assumed;
@@ -284,7 +284,7 @@ fn a_log_without_leader_is_not_changed_otherwise() {
 
 /// Spec: S10
 #[test]
-fn no_election_without_anything_that_the_supervision_keeps() {
+fn no_election_is_held_without_supervision_state_in_current() {
     let mut case = Case::leaderless(&["a", "b", "c"]);
     case.current().supervision = None;
     case.begin_generation();
