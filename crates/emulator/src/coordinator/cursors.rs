@@ -50,7 +50,7 @@ impl Coordinator {
         result.warnings.truncate(body.max_warnings);
 
         let has_count = body.count && !body.stream;
-        let cursor = Cursor {
+        let cursor = QueryCursor {
             batch_size: body.batch_size,
             next_batch_id: 1,
             count: if has_count { Some(result.rows.len()) } else { None },
@@ -116,7 +116,7 @@ impl CursorKey {
     }
 }
 
-struct Cursor {
+struct QueryCursor {
     remaining: std::vec::IntoIter<Value>,
     batch_size: usize,
     next_batch_id: u64,
@@ -131,7 +131,7 @@ struct Cursor {
 
 /// The cursors of a coordinator that have more rows.
 #[derive(Default)]
-pub(super) struct Cursors(Mutex<BTreeMap<CursorKey, Cursor>>);
+pub(super) struct Cursors(Mutex<BTreeMap<CursorKey, QueryCursor>>);
 
 impl Cursors {
     fn next_batch(&self, request: &ApiRequest) -> ApiResult {
@@ -150,7 +150,7 @@ impl Cursors {
     }
 
     /// Removes the cursor that the path names.
-    fn take(&self, request: &ApiRequest) -> ApiResult<(CursorKey, Cursor)> {
+    fn take(&self, request: &ApiRequest) -> ApiResult<(CursorKey, QueryCursor)> {
         reject_transaction(request)?;
         let key = CursorKey::new(request, request.path_parameter("id"));
         let entry = self.unexpired().remove_entry(&key);
@@ -158,7 +158,7 @@ impl Cursors {
     }
 
     /// Takes a batch from the cursor, and stores the cursor if it has more.
-    fn respond_with_batch(&self, key: CursorKey, mut cursor: Cursor, status: StatusCode) -> Response {
+    fn respond_with_batch(&self, key: CursorKey, mut cursor: QueryCursor, status: StatusCode) -> Response {
         let batch: Vec<Value> = cursor.remaining.by_ref().take(cursor.batch_size).collect();
         let has_more = cursor.remaining.len() > 0;
 
@@ -189,7 +189,7 @@ impl Cursors {
     }
 
     /// Drops the expired cursors, and returns the others. Every request does this, so no timer is needed.
-    fn unexpired(&self) -> MutexGuard<'_, BTreeMap<CursorKey, Cursor>> {
+    fn unexpired(&self) -> MutexGuard<'_, BTreeMap<CursorKey, QueryCursor>> {
         let mut cursors = lock(&self.0);
         cursors.retain(|_, cursor| cursor.last_use.elapsed() < cursor.ttl);
         cursors

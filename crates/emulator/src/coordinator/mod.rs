@@ -106,7 +106,7 @@ pub(crate) struct Coordinator {
 }
 
 /// One server's response to a request that was sent to several.
-struct Probe {
+struct ProbeResult {
     id: String,
     endpoint: String,
     response: PeerResponse,
@@ -241,7 +241,7 @@ impl Coordinator {
     }
 
     /// Sends `GET target` to servers, given by id and endpoint, at the same time.
-    async fn probe_all(&self, servers: Vec<(String, String)>, target: &str) -> Vec<Probe> {
+    async fn probe_all(&self, servers: Vec<(String, String)>, target: &str) -> Vec<ProbeResult> {
         let mut probes = JoinSet::new();
         for (id, endpoint) in servers {
             let backend = Arc::clone(&self.backend);
@@ -249,7 +249,7 @@ impl Coordinator {
             let timeout = self.timing.probe_timeout;
             environment::spawn_in(&mut probes, async move {
                 let response = backend.send(&endpoint, &Method::GET, &target, None, timeout).await;
-                Probe { id, endpoint, response }
+                ProbeResult { id, endpoint, response }
             });
         }
         probes.join_all().await

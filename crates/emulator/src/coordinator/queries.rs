@@ -11,10 +11,10 @@ use rand::{RngExt, SeedableRng};
 
 use super::Coordinator;
 use super::collections::PlannedCollection;
-use super::documents::{Access, not_emulated};
+use super::documents::{CollectionAccess, not_emulated};
 use super::query_request::QueryRequest;
 use super::users::is_users_collection;
-use crate::documents::{DocumentError, WriteOptions};
+use crate::documents::{DocumentError, DocumentWriteOptions};
 use crate::web::{ApiError, ApiRequest, ApiResult, unsupported};
 use crate::{environment, tasks};
 
@@ -67,7 +67,9 @@ impl Coordinator {
 
         let mut targets = BTreeMap::new();
         for name in query.written_collections() {
-            let collection = self.collection_for_documents(request, name, Access::Write).await?;
+            let collection = self
+                .collection_for_documents(request, name, CollectionAccess::Write)
+                .await?;
             targets.insert(name.clone(), collection);
         }
 
@@ -78,7 +80,11 @@ impl Coordinator {
             if is_users_collection(&request.database, name) && shards.is_empty() {
                 documents.insert(name.clone(), self.user_documents(request).await?);
             } else {
-                sources.push((name, self.collection_for_documents(request, name, Access::Read).await?));
+                sources.push((
+                    name,
+                    self.collection_for_documents(request, name, CollectionAccess::Read)
+                        .await?,
+                ));
             }
         }
 
@@ -121,7 +127,7 @@ impl Coordinator {
         write: &PendingWrite,
         pass: Pass,
     ) -> ApiResult<Vec<Option<Value>>> {
-        let options = WriteOptions {
+        let options = DocumentWriteOptions {
             overwrite_mode: write.options.overwrite_mode,
             keep_null: write.options.keep_null,
             merge_objects: write.options.merge_objects,

@@ -18,7 +18,7 @@ use sha2::{Digest, Sha256};
 
 use super::Coordinator;
 use super::collections::{all_collections, find_collection};
-use super::documents::{Access, not_emulated};
+use super::documents::{CollectionAccess, not_emulated};
 use super::http_json::{self, JsonBody, bad_request, object, success};
 use super::lookup::SYSTEM_DATABASE;
 use crate::environment;
@@ -415,13 +415,18 @@ impl Coordinator {
     }
 
     /// Checks whether the user of a request may read or write the documents of a collection.
-    pub(super) fn authorize_documents(&self, request: &ApiRequest, collection: &str, access: Access) -> ApiResult<()> {
+    pub(super) fn authorize_documents(
+        &self,
+        request: &ApiRequest,
+        collection: &str,
+        access: CollectionAccess,
+    ) -> ApiResult<()> {
         let Some(name) = &request.user else { return Ok(()) };
         let user = find_user(&self.view().tree(), name).map_err(|_| ApiError::Unauthorized { silent: false })?;
 
         match (user.collection_level(&request.database, collection), access) {
             (AccessLevel::None, _) => Err(ErrorCode::Forbidden.into()),
-            (AccessLevel::Ro, Access::Write) => Err(ErrorCode::ArangoReadOnly.into()),
+            (AccessLevel::Ro, CollectionAccess::Write) => Err(ErrorCode::ArangoReadOnly.into()),
             _ => Ok(()),
         }
     }
@@ -491,7 +496,7 @@ impl Coordinator {
 
     /// The documents of `_users` for a query.
     pub(super) async fn user_documents(&self, request: &ApiRequest) -> ApiResult<Vec<Value>> {
-        self.authorize_documents(request, USERS_COLLECTION, Access::Read)?;
+        self.authorize_documents(request, USERS_COLLECTION, CollectionAccess::Read)?;
         self.catch_up().await;
         Ok(users(&self.view().tree()).iter().map(User::document).collect())
     }

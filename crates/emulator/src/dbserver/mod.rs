@@ -22,7 +22,7 @@ use std::sync::{Arc, Mutex};
 use agencysh_model::paths;
 
 use self::engine::{LogEngine, LogEngineHandle};
-use self::shards::Shards;
+use self::shards::LocalShards;
 use crate::lock;
 use crate::member::{Member, MemberTiming};
 use crate::web::routes::Segments;
@@ -35,7 +35,7 @@ pub(crate) use store::{LogDisk, LogStore, ShardDisk, ShardStore, StoreError};
 pub(crate) struct DbServer {
     member: Arc<Member>,
     engine: LogEngineHandle,
-    shards: Shards,
+    shards: LocalShards,
     timing: MemberTiming,
     /// Taken by [`Self::run`].
     idle_engine: Mutex<Option<LogEngine>>,
@@ -44,7 +44,7 @@ pub(crate) struct DbServer {
 impl DbServer {
     pub(crate) fn new(member: Arc<Member>, logs: LogStore, shards: ShardStore, timing: MemberTiming) -> Arc<Self> {
         let (handle, engine) = LogEngine::new(Arc::clone(&member), logs, timing);
-        let shards = Shards::new(Arc::clone(&member), shards, timing);
+        let shards = LocalShards::new(Arc::clone(&member), shards, timing);
         Arc::new(Self {
             member,
             engine: handle,

@@ -1,7 +1,7 @@
 //! Documents in a shard, and the requests that coordinators send to its leader. This module does no I/O.
 //!
 //! The emulator has documents so that a failover has something to lose. Both replication versions share this model: the
-//! leader evaluates an [`Operation`] on its [`Replica`], and the resulting [`Change`] is what gets replicated.
+//! leader evaluates a [`ShardOperation`] on its [`Replica`], and the resulting [`ShardChange`] is replicated.
 //!
 //! The coordinator chooses the keys and an id for a write beforehand, and revisions are derived from that id, so the
 //! evaluation is a pure function. A replica remembers how to undo its latest writes. If a write is sent again, it is
@@ -27,8 +27,8 @@ use serde::{Deserialize, Serialize};
 
 pub(crate) use error::DocumentError;
 pub(crate) use keys::{KeySequence, padded_key};
-pub(crate) use operation::{Item, Operation, Write, WriteOptions, shard_key};
-pub(crate) use replica::{Change, Replica};
+pub(crate) use operation::{DocumentItem, DocumentWrite, DocumentWriteOptions, ShardOperation, shard_key};
+pub(crate) use replica::{Replica, ShardChange};
 pub(crate) use unique::UniqueIndex;
 
 /// The path at which a DB-server accepts a [`ShardRequest`]. The parameter `to` names the server, as another one may
@@ -41,21 +41,21 @@ pub(crate) const MAX_DEPTH: usize = 180;
 const MAX_KEY_BYTES: usize = 254;
 
 /// The result for one document.
-pub(crate) type Outcome = Result<Value, DocumentError>;
+pub(crate) type DocumentResult = Result<Value, DocumentError>;
 
 /// The response to a [`ShardRequest`].
-pub(crate) type ShardResponse = Result<Vec<Outcome>, Refusal>;
+pub(crate) type ShardResponse = Result<Vec<DocumentResult>, ShardRefusal>;
 
 /// Request from a coordinator to the leader of a shard.
 #[derive(Debug, Deserialize, Serialize)]
 pub(crate) struct ShardRequest {
     pub(crate) shard: ShardName,
-    pub(crate) operation: Operation,
+    pub(crate) operation: ShardOperation,
 }
 
 /// Why a server does not execute a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
-pub(crate) enum Refusal {
+pub(crate) enum ShardRefusal {
     /// The server is not currently the leader. A write may have taken effect, but sending it again is safe.
     NotLeader,
     /// Fewer servers are in sync than the write concern.

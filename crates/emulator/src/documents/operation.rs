@@ -6,7 +6,7 @@ use agencysh_aql::{OverwriteMode, WriteKind};
 use agencysh_store::{Object, Value};
 use serde::{Deserialize, Serialize};
 
-use super::{Change, DocumentError, KeySequence, Outcome, Replica, UniqueIndex, is_valid_key};
+use super::{DocumentError, DocumentResult, KeySequence, Replica, ShardChange, UniqueIndex, is_valid_key};
 use crate::lock;
 
 /// The attributes that the server sets.
@@ -14,15 +14,15 @@ const META: [&str; 3] = ["_id", "_key", "_rev"];
 
 /// An operation that a coordinator requests of a shard.
 #[derive(Debug, Deserialize, Serialize)]
-pub(crate) enum Operation {
+pub(crate) enum ShardOperation {
     /// Gives one outcome, the number of documents.
     Count,
     /// Gives each document.
     All,
     /// Gives an outcome for each item.
-    Read(Vec<Item>),
+    Read(Vec<DocumentItem>),
     /// Gives an outcome for each item.
-    Write(Write),
+    Write(DocumentWrite),
     /// Gives one outcome, which has no content.
     Truncate { write_id: u64, wait_for_sync: bool },
     /// Gives no outcome. After it, each write is either visible to reads, or will be checked against the unique indexes
@@ -32,8 +32,8 @@ pub(crate) enum Operation {
 
 /// One document of a request.
 #[derive(Clone, Debug, Deserialize, Serialize)]
-pub(crate) struct Item {
-    /// Empty for a new document that gets its key from [`Write::key_sequence`].
+pub(crate) struct DocumentItem {
+    /// Empty for a new document that gets its key from [`DocumentWrite::key_sequence`].
     pub(crate) key: Arc<str>,
     /// The revision that the stored document must have.
     pub(crate) revision: Option<Arc<str>>,
@@ -43,7 +43,7 @@ pub(crate) struct Item {
 
 /// A write of some documents. Its result depends only on itself and on the stored documents.
 #[derive(Debug, Deserialize, Serialize)]
-pub(crate) struct Write {
+pub(crate) struct DocumentWrite {
     /// Unique in the cluster, and the same for each attempt. The new revisions are derived from it.
     pub(crate) id: u64,
     /// Name of the collection.
@@ -54,13 +54,13 @@ pub(crate) struct Write {
     /// Only for an insert.
     pub(crate) key_sequence: Option<KeySequence>,
     pub(crate) kind: WriteKind,
-    pub(crate) options: WriteOptions,
-    pub(crate) items: Vec<Item>,
+    pub(crate) options: DocumentWriteOptions,
+    pub(crate) items: Vec<DocumentItem>,
 }
 
 /// The options of the HTTP API, with its defaults.
 #[derive(Clone, Copy, Debug, Deserialize, Serialize)]
-pub(crate) struct WriteOptions {
+pub(crate) struct DocumentWriteOptions {
     pub(crate) overwrite_mode: OverwriteMode,
     pub(crate) keep_null: bool,
     pub(crate) merge_objects: bool,
@@ -73,7 +73,7 @@ pub(crate) struct WriteOptions {
     pub(crate) dry_run: bool,
 }
 
-impl Default for WriteOptions {
+impl Default for DocumentWriteOptions {
     fn default() -> Self {
         Self {
             overwrite_mode: OverwriteMode::Conflict,
@@ -88,7 +88,7 @@ impl Default for WriteOptions {
     }
 }
 
-impl Operation {
+impl ShardOperation {
     /// Returns whether the operation is a read, which need not wait for writes in progress.
     pub(crate) fn is_read(&self) -> bool {
         matches!(self, Self::Count | Self::All | Self::Read(_))
@@ -135,9 +135,9 @@ impl Operation {
     }
 
     /// The outcomes if its failure point is set.
-    pub(crate) fn failed(&self) -> Vec<Outcome> {
+    pub(crate) fn failed(&self) -> Vec<DocumentResult> {
         let count = match self {
-            Self::Read(items) | Self::Write(Write { items, .. }) => items.len(),
+            Self::Read(items) | Self::Write(DocumentWrite { items, .. }) => items.len(),
             Self::Count | Self::All | Self::Truncate { .. } => 1,
             Self::Barrier => 0,
         };
@@ -146,9 +146,9 @@ impl Operation {
 
     /// Returns the outcomes, and the change to replicate if there is one. A write that the replica has applied gets the
     /// same outcomes as before.
-    pub(crate) fn evaluate(&self, replica: &Replica) -> (Vec<Outcome>, Option<Change>) {
+    pub(crate) fn evaluate(&self, replica: &Replica) -> (Vec<DocumentResult>, Option<ShardChange>) {
         let documents = &replica.documents;
-        let mut change = Change {
+        let mut change = ShardChange {
             write_id: self.write_id(),
             documents: Vec::new(),
             last_key: replica.last_key,
@@ -181,7 +181,7 @@ impl Operation {
     }
 }
 
-impl Item {
+impl DocumentItem {
     /// The stored document, if it has the expected revision.
     fn find<'a>(&self, documents: &'a Object) -> Result<&'a Value, DocumentError> {
         let stored = documents.get(&self.key).ok_or(DocumentError::NotFound)?;
@@ -200,9 +200,9 @@ struct Versions {
     new: Option<Value>,
 }
 
-impl Write {
+impl DocumentWrite {
     /// Returns the outcomes, and puts the effect into `change`.
-    fn evaluate(&self, replica: &Replica, change: &mut Change) -> Vec<Outcome> {
+    fn evaluate(&self, replica: &Replica, change: &mut ShardChange) -> Vec<DocumentResult> {
         let ignores_existing = self.kind == WriteKind::Insert && self.options.overwrite_mode == OverwriteMode::Ignore;
         let mut documents = replica.documents.clone();
         let mut last_key = replica.last_key;
@@ -245,7 +245,7 @@ impl Write {
     }
 
     /// Gives the sequence's next key to a new document without one. An explicit key advances the sequence too.
-    fn with_key(&self, mut item: Item, last_key: &mut Option<u64>) -> Result<Item, DocumentError> {
+    fn with_key(&self, mut item: DocumentItem, last_key: &mut Option<u64>) -> Result<DocumentItem, DocumentError> {
         if let Some(sequence) = self.key_sequence {
             if item.key.is_empty() {
                 let next = sequence.after(last_key.unwrap_or(0));
@@ -257,7 +257,7 @@ impl Write {
     }
 
     /// Evaluates the item at `position` of the request.
-    fn versions(&self, item: &Item, position: usize, documents: &Object) -> Result<Versions, DocumentError> {
+    fn versions(&self, item: &DocumentItem, position: usize, documents: &Object) -> Result<Versions, DocumentError> {
         // An insert that may overwrite a stored document becomes a replacement or an update.
         let (kind, old) = match (self.kind, documents.get(&item.key), self.options.overwrite_mode) {
             (WriteKind::Insert, None, _) => (WriteKind::Insert, None),
@@ -391,13 +391,13 @@ fn meta(document: &Value) -> Value {
 mod tests {
     use super::*;
 
-    fn write(id: u64, kind: WriteKind, keys: &[&str]) -> Operation {
-        let item = |key: &&str| Item {
+    fn write(id: u64, kind: WriteKind, keys: &[&str]) -> ShardOperation {
+        let item = |key: &&str| DocumentItem {
             key: (*key).into(),
             revision: None,
             body: Value::Object(Object::new()),
         };
-        Operation::Write(Write {
+        ShardOperation::Write(DocumentWrite {
             id,
             collection: "c".into(),
             has_edges: false,
@@ -405,7 +405,7 @@ mod tests {
             unique_indexes: Vec::new(),
             key_sequence: None,
             kind,
-            options: WriteOptions::default(),
+            options: DocumentWriteOptions::default(),
             items: keys.iter().map(item).collect(),
         })
     }
@@ -415,7 +415,7 @@ mod tests {
     fn generated_keys_and_conflicts_survive_a_repetition_and_a_copy() {
         let insert = |id| {
             let mut operation = write(id, WriteKind::Insert, &["", ""]);
-            if let Operation::Write(write) = &mut operation {
+            if let ShardOperation::Write(write) = &mut operation {
                 let index = serde_json::json!({"fields": ["a"], "unique": true});
                 write.unique_indexes.extend(UniqueIndex::read(&index.into()));
                 write.key_sequence = Some(KeySequence::Autoincrement {
@@ -436,7 +436,7 @@ mod tests {
         assert_eq!(insert(2).evaluate(&replica), (first, None));
 
         let mut copy = Replica::default();
-        copy.apply(&Change::between(&Object::new(), &replica));
+        copy.apply(&ShardChange::between(&Object::new(), &replica));
         for replica in [replica, copy] {
             let (outcomes, _) = insert(4).evaluate(&replica);
             assert_eq!(outcomes[1].as_ref().unwrap().get("_key"), Some(&"35".into()));
@@ -447,7 +447,7 @@ mod tests {
     #[test]
     fn a_repeated_list_has_its_first_outcomes_whatever_was_written_since() {
         let mut replica = Replica::default();
-        let mut execute = |operation: &Operation| {
+        let mut execute = |operation: &ShardOperation| {
             let (outcomes, change) = operation.evaluate(&replica);
             change.inspect(|change| replica.apply(change));
             outcomes

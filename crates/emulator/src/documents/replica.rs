@@ -17,7 +17,7 @@ pub(crate) type NewVersions = Vec<(Arc<str>, Option<Value>)>;
 /// New versions of documents. Applying it to equal replicas gives equal replicas.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct Change {
+pub(crate) struct ShardChange {
     /// Id of the write that has caused it; `None` for a part of a copy.
     pub(crate) write_id: Option<u64>,
     pub(crate) documents: NewVersions,
@@ -29,7 +29,7 @@ pub(crate) struct Change {
     pub(crate) revision: u64,
 }
 
-impl Change {
+impl ShardChange {
     /// The change that turns a set of documents into a replica. Fast if one is a modified clone of the other.
     pub(crate) fn between(before: &Object, after: &Replica) -> Self {
         let documents = before
@@ -75,11 +75,11 @@ pub(crate) struct Replica {
     pub(super) unique_entries: Arc<Mutex<UniqueEntries>>,
     /// The changes that undo the latest writes. A coordinator that got no response sends a write again, perhaps to
     /// another leader; these changes let it get the same result without a second effect.
-    recent: VecDeque<Arc<Change>>,
+    recent: VecDeque<Arc<ShardChange>>,
 }
 
 impl Replica {
-    pub(crate) fn apply(&mut self, change: &Change) {
+    pub(crate) fn apply(&mut self, change: &ShardChange) {
         let undo = change.apply_to(self);
         if change.write_id.is_some() {
             self.recent.push_front(Arc::new(undo));
@@ -87,7 +87,7 @@ impl Replica {
         }
     }
 
-    fn undo_of(&self, write_id: u64) -> Option<&Arc<Change>> {
+    fn undo_of(&self, write_id: u64) -> Option<&Arc<ShardChange>> {
         self.recent.iter().find(|undo| undo.write_id == Some(write_id))
     }
 

@@ -152,7 +152,7 @@ impl IdPool {
 
 /// Health of one DB-server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct ServerHealth {
+pub(super) struct DbServerHealth {
     pub(super) reboot_id: u64,
     /// True if its status is `GOOD` or `BAD`.
     pub(super) ok: bool,
@@ -160,14 +160,14 @@ pub(super) struct ServerHealth {
 
 /// All DB-servers in the Plan that have a reboot id. All others count as failed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct HealthMap(pub(super) BTreeMap<ServerId, ServerHealth>);
+pub(super) struct HealthMap(pub(super) BTreeMap<ServerId, DbServerHealth>);
 
 impl HealthMap {
     /// Reads the persisted health.
     pub(super) fn read(tree: &Tree) -> Self {
         let servers = tree.children(paths::PLAN_DB_SERVERS).filter_map(|(id, _)| {
             let server = tree.server(id);
-            let health = ServerHealth {
+            let health = DbServerHealth {
                 reboot_id: server.reboot_id()?,
                 ok: server.is_alive(),
             };

@@ -49,7 +49,7 @@ impl Coordinator {
     /// Returns when this coordinator or another one has bootstrapped the cluster. The bootstrap needs as many
     /// DB-servers as `replication_factor`. `version` is this server's version.
     pub(crate) async fn bootstrap(&self, replication_factor: Option<usize>, version: &str) {
-        let mut placement = Placement {
+        let mut placement = SystemPlacement {
             replication_factor,
             first_server_seen: None,
         };
@@ -69,7 +69,7 @@ impl Coordinator {
     }
 
     /// Writes the next transaction, if it is due. A failed precondition only means that the local tree is outdated.
-    async fn advance_bootstrap(&self, tree: &Tree, placement: &mut Placement, version: &str) -> ApiResult<()> {
+    async fn advance_bootstrap(&self, tree: &Tree, placement: &mut SystemPlacement, version: &str) -> ApiResult<()> {
         let transaction = if !can_create_collections(tree) {
             finish(tree, &self.id, version)
         } else if !is_name_taken(tree, SYSTEM_DATABASE, GRAPHS_COLLECTION) {
@@ -105,12 +105,12 @@ impl Coordinator {
 }
 
 /// Chooses the DB-servers of the system collections while servers are still starting.
-struct Placement {
+struct SystemPlacement {
     replication_factor: Option<usize>,
     first_server_seen: Option<Instant>,
 }
 
-impl Placement {
+impl SystemPlacement {
     /// Returns the servers, the leader first; `None` while there are too few.
     fn choose(&mut self, mut serving: Vec<ServerId>, now: Instant) -> Option<Vec<ServerId>> {
         if serving.is_empty() {

@@ -21,7 +21,7 @@ fn cluster(registered: &[&str], serving: &[&str]) -> TestCluster {
 
 /// Lets a coordinator that has just started take one step, for a replication factor of 2.
 async fn step(cluster: &TestCluster, id: &str, tree: &Tree) {
-    let mut placement = Placement {
+    let mut placement = SystemPlacement {
         replication_factor: Some(2),
         first_server_seen: None,
     };
@@ -108,7 +108,7 @@ fn a_single_db_server_suffices_after_a_timeout_unless_the_factor_is_configured()
         (Some(2), 1, None, None),
         (Some(3), 3, Some(3), Some(3)),
     ] {
-        let mut placement = Placement {
+        let mut placement = SystemPlacement {
             replication_factor,
             first_server_seen: None,
         };

@@ -12,7 +12,7 @@ use super::shards;
 use crate::coordinator::http_json::{JsonBody, bad_request, ok};
 use crate::coordinator::ids::ID_BLOCK_SIZE;
 use crate::coordinator::lookup::{child_at, server_id};
-use crate::coordinator::{Coordinator, Probe};
+use crate::coordinator::{Coordinator, ProbeResult};
 use crate::environment;
 use crate::member::MemberRole;
 use crate::web::{ApiRequest, ApiResult, response};
@@ -136,7 +136,7 @@ impl Coordinator {
         let responses = self.probe_all(pool.collect(), "/_api/agency/config").await;
 
         let mut agents = Vec::new();
-        for Probe { id, endpoint, response } in responses {
+        for ProbeResult { id, endpoint, response } in responses {
             let config = match response {
                 Ok((status, body)) if status.is_success() => Json::from(body),
                 _ => Json::Null,

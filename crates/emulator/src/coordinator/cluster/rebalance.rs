@@ -82,7 +82,7 @@ impl BalancedShard {
         }
     }
 
-    fn apply(&mut self, step: &Move) {
+    fn apply(&mut self, step: &ProposedMove) {
         self.is_moved = true;
 
         // A move to a server that already has the shard can only be a change of leader.
@@ -102,7 +102,7 @@ impl BalancedShard {
 /// An element of `moves`, in requests and responses.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Move {
+struct ProposedMove {
     from: ServerId,
     to: ServerId,
     shard: String,
@@ -111,7 +111,7 @@ struct Move {
     is_leader: bool,
 }
 
-impl Move {
+impl ProposedMove {
     fn parse(step: &Json) -> ApiResult<Self> {
         let is_leader = match step["isLeader"] {
             Json::Bool(is_leader) => is_leader,
@@ -154,8 +154,8 @@ fn move_attribute(step: &Json, name: &str) -> ApiResult<String> {
 
 /// A move that improves the balance.
 #[derive(Clone, Debug)]
-struct Candidate {
-    step: Move,
+struct ScoredMove {
+    step: ProposedMove,
     /// Position in [`Distribution::shards`].
     shard_index: usize,
     gain: u64,
@@ -163,14 +163,14 @@ struct Candidate {
 
 /// The shards that are counted for one server.
 #[derive(Clone, Copy, Debug, Default)]
-struct ServerLoad {
+struct WeightedLoad {
     weight: u64,
     shards: u64,
 }
 
 /// The load of each available server.
 #[derive(Clone, Debug)]
-struct Load<'a>(BTreeMap<&'a str, ServerLoad>);
+struct Load<'a>(BTreeMap<&'a str, WeightedLoad>);
 
 impl Load<'_> {
     /// `None` for a server that is not available.
@@ -259,7 +259,7 @@ impl Distribution {
 
     /// Counts each shard for the servers that `counted` returns for it.
     fn load(&self, counted: impl Fn(&BalancedShard) -> &[ServerId]) -> Load<'_> {
-        let mut loads: BTreeMap<_, _> = self.servers.iter().map(|id| (&**id, ServerLoad::default())).collect();
+        let mut loads: BTreeMap<_, _> = self.servers.iter().map(|id| (&**id, WeightedLoad::default())).collect();
         for shard in &self.shards {
             for server in counted(shard) {
                 if let Some(load) = loads.get_mut(&**server) {
@@ -321,13 +321,13 @@ impl Distribution {
     }
 
     /// The allowed move that improves the balance most; the first of several equally good ones.
-    fn best_move(&self, options: &RebalanceOptions) -> Option<Candidate> {
+    fn best_move(&self, options: &RebalanceOptions) -> Option<ScoredMove> {
         let leaders = self.leader_load();
         let replicas = self.replica_load();
         let leader_counts = self.leader_counts();
         let shards = self.shards.iter().enumerate();
 
-        let mut best: Option<Candidate> = None;
+        let mut best: Option<ScoredMove> = None;
         for (shard_index, shard) in shards.filter(|(_, shard)| shard.is_movable(options)) {
             for (index, from) in shard.servers.iter().enumerate() {
                 let is_leader = index == 0;
@@ -351,7 +351,7 @@ impl Distribution {
                         continue;
                     }
 
-                    let step = Move {
+                    let step = ProposedMove {
                         from: from.clone(),
                         to: to.clone(),
                         shard: shard.name.clone(),
@@ -359,7 +359,7 @@ impl Distribution {
                         database: shard.database.clone(),
                         is_leader,
                     };
-                    best = Some(Candidate {
+                    best = Some(ScoredMove {
                         step,
                         shard_index,
                         gain,
@@ -372,7 +372,7 @@ impl Distribution {
     }
 
     /// Computes moves and applies them to this distribution.
-    fn balance(&mut self, options: &RebalanceOptions) -> Vec<Move> {
+    fn balance(&mut self, options: &RebalanceOptions) -> Vec<ProposedMove> {
         let mut moves = Vec::new();
         while (moves.len() as u64) < options.max_moves
             && let Some(best) = self.best_move(options)
@@ -419,7 +419,7 @@ impl Coordinator {
         check_version(&body)?;
         let moves = body.get("moves").and_then(Json::as_array);
         let moves = moves.ok_or_else(|| bad_request("'moves' must be an array"))?;
-        let moves = moves.iter().map(Move::parse).collect::<ApiResult<Vec<_>>>()?;
+        let moves = moves.iter().map(ProposedMove::parse).collect::<ApiResult<Vec<_>>>()?;
 
         self.create_move_jobs(&moves).await?;
 
@@ -431,8 +431,8 @@ impl Coordinator {
         Ok(success(status, json!({})))
     }
 
-    async fn create_move_jobs(&self, moves: &[Move]) -> ApiResult<()> {
-        let jobs = moves.iter().map(Move::to_job).collect();
+    async fn create_move_jobs(&self, moves: &[ProposedMove]) -> ApiResult<()> {
+        let jobs = moves.iter().map(ProposedMove::to_job).collect();
         self.create_jobs(jobs).await.map(drop)
     }
 }
@@ -451,10 +451,10 @@ mod tests {
     #[test]
     fn is_leader_of_a_move_is_an_optional_boolean() {
         let mut step = json!({"database": "d", "collection": "7", "shard": "s1", "from": "PRMR-a", "to": "PRMR-b"});
-        assert!(Move::parse(&step).is_ok_and(|step| !step.is_leader));
+        assert!(ProposedMove::parse(&step).is_ok_and(|step| !step.is_leader));
 
         step["isLeader"] = json!("true");
-        assert!(Move::parse(&step).is_err());
+        assert!(ProposedMove::parse(&step).is_err());
     }
 
     const PATH: &str = "/_admin/cluster/rebalance";

@@ -8,7 +8,7 @@ use agencysh_store::{ErrorCode, Object, Value, from_value};
 use serde_json::{Map, Value as Json, json};
 
 use super::create_request::DOCUMENT_COLLECTION;
-use super::replication2::Group;
+use super::replication2::TargetGroup;
 use crate::coordinator::Coordinator;
 use crate::coordinator::http_json::{self, object, ok};
 use crate::coordinator::lookup::{child_at, combined_result};
@@ -45,13 +45,13 @@ impl PlannedCollection {
     }
 
     /// Its collection group; `None` with replication version 1.
-    pub(super) fn group<'a>(&'a self, tree: &'a Tree) -> Option<Group<'a>> {
+    pub(super) fn group<'a>(&'a self, tree: &'a Tree) -> Option<TargetGroup<'a>> {
         let database = &*self.database;
         let id = self.group_id()?;
         if !tree.uses_replication2(database) {
             return None;
         }
-        Some(Group {
+        Some(TargetGroup {
             database,
             id,
             target: tree.get(&paths::target_group(database, id))?,

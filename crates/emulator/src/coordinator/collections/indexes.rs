@@ -10,9 +10,9 @@ use serde_json::{Map, Value as Json, json};
 use super::find::{PlannedCollection, find_collection};
 use super::index_definition;
 use crate::coordinator::Coordinator;
-use crate::coordinator::documents::{Access, not_emulated};
+use crate::coordinator::documents::{CollectionAccess, not_emulated};
 use crate::coordinator::http_json::{JsonBody, object, ok, success};
-use crate::documents::{Operation, UniqueIndex};
+use crate::documents::{ShardOperation, UniqueIndex};
 use crate::web::routes::not_implemented;
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes, unsupported};
 
@@ -122,7 +122,7 @@ impl Coordinator {
     async fn create_index(self: Arc<Self>, request: ApiRequest) -> ApiResult {
         let name = &collection_parameter(&request)?;
         let collection = self.known_collection(&request.database, name).await?;
-        self.authorize_documents(&request, &collection.name, Access::Write)?;
+        self.authorize_documents(&request, &collection.name, CollectionAccess::Write)?;
         let id = self.unique_id().await?;
         let new = index_definition::parse(&JsonBody::read(&request).await?, id)?;
         index_definition::check_shard_keys(&collection, &new)?;
@@ -154,7 +154,7 @@ impl Coordinator {
         let Some(index) = UniqueIndex::read(&index.clone().into()) else {
             return Ok(());
         };
-        self.ask_all_shards(collection, || Operation::Barrier).await?;
+        self.ask_all_shards(collection, || ShardOperation::Barrier).await?;
         let checked = index.check(&self.scan(collection, &[]).await?);
         checked.map_err(|error| index_definition::refusal(ErrorCode::ArangoUniqueConstraintViolated, error.message()))
     }
@@ -185,7 +185,7 @@ impl Coordinator {
         let (collection, index, should_exist) = self
             .read_and_write(|tree| {
                 let collection = find_collection(tree, database, name)?;
-                self.authorize_documents(request, &collection.name, Access::Write)?;
+                self.authorize_documents(request, &collection.name, CollectionAccess::Write)?;
                 let old = requested_indexes(tree, &collection);
                 let mut new = old.clone();
                 let index = change(&mut new)?;

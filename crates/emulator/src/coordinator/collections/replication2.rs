@@ -72,13 +72,13 @@ pub(super) fn create_group(
 
 /// A collection group with its entry in Target.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Group<'a> {
+pub(super) struct TargetGroup<'a> {
     pub(super) database: &'a str,
     pub(super) id: u64,
     pub(super) target: &'a Value,
 }
 
-impl Group<'_> {
+impl TargetGroup<'_> {
     fn path(&self) -> String {
         paths::target_group(self.database, self.id)
     }

@@ -9,11 +9,11 @@ use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::Response;
 use serde_json::{Value as Json, json};
 
-use super::{Access, Sharding, not_emulated};
+use super::{CollectionAccess, Sharding, not_emulated};
 use crate::coordinator::Coordinator;
 use crate::coordinator::collections::{PlannedCollection, properties};
 use crate::coordinator::http_json::{bad_request, ok};
-use crate::documents::{DocumentError, Operation, Outcome, WriteOptions};
+use crate::documents::{DocumentError, DocumentResult, DocumentWriteOptions, ShardOperation};
 use crate::web::routes::encode_segment;
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes, response};
 
@@ -69,7 +69,11 @@ pub(in crate::coordinator) fn routes() -> Routes<Coordinator> {
 
 impl Coordinator {
     /// The collection that the path names, or for an insert the parameter `collection`.
-    async fn addressed_collection(&self, request: &ApiRequest, access: Access) -> ApiResult<PlannedCollection> {
+    async fn addressed_collection(
+        &self,
+        request: &ApiRequest,
+        access: CollectionAccess,
+    ) -> ApiResult<PlannedCollection> {
         let name = match request.path_parameter("name") {
             "" => request.parameter("collection"),
             name => Some(name.to_owned()),
@@ -80,7 +84,7 @@ impl Coordinator {
 
     /// `GET /_api/document/<name>/<key>`.
     async fn read_single(self: Arc<Self>, request: ApiRequest) -> ApiResult {
-        let collection = self.addressed_collection(&request, Access::Read).await?;
+        let collection = self.addressed_collection(&request, CollectionAccess::Read).await?;
         let selector = with_key_and_revision(&request, Value::Null);
         let outcome = single_outcome(self.read_documents(&collection, &[selector], true).await?);
 
@@ -95,7 +99,7 @@ impl Coordinator {
 
     /// `PUT /_api/document/<name>?onlyget=true`.
     async fn read_list(&self, request: &ApiRequest) -> ApiResult {
-        let collection = self.addressed_collection(request, Access::Read).await?;
+        let collection = self.addressed_collection(request, CollectionAccess::Read).await?;
         let body = body(request).await?;
         let selectors = body.as_array().ok_or(DocumentError::NotAnObject)?;
 
@@ -108,7 +112,7 @@ impl Coordinator {
 
     /// `PUT`, `PATCH` or `DELETE /_api/document/<name>/<key>`.
     async fn write_single(&self, request: &ApiRequest, kind: WriteKind) -> ApiResult {
-        let collection = self.addressed_collection(request, Access::Write).await?;
+        let collection = self.addressed_collection(request, CollectionAccess::Write).await?;
         let body = if kind == WriteKind::Remove {
             Value::Null
         } else {
@@ -127,7 +131,7 @@ impl Coordinator {
 
     /// A write whose body is a list, or one new document.
     async fn write_body(&self, request: &ApiRequest, kind: WriteKind) -> ApiResult {
-        let collection = self.addressed_collection(request, Access::Write).await?;
+        let collection = self.addressed_collection(request, CollectionAccess::Write).await?;
         let body = body(request).await?;
         let options = write_options(request)?;
 
@@ -143,7 +147,7 @@ impl Coordinator {
         let mut outcomes = self.write_documents(&collection, kind, elements, options).await?;
         let status = self.write_status(&collection, kind, options);
         if request.flag("silent", false) {
-            outcomes.retain(Outcome::is_err);
+            outcomes.retain(DocumentResult::is_err);
         }
         Ok(list_response(status, outcomes))
     }
@@ -154,7 +158,7 @@ impl Coordinator {
         collection: &PlannedCollection,
         kind: WriteKind,
         element: Value,
-        options: WriteOptions,
+        options: DocumentWriteOptions,
     ) -> ApiResult {
         let status = self.write_status(collection, kind, options);
         let outcomes = self.write_documents(collection, kind, &[element], options).await?;
@@ -169,7 +173,12 @@ impl Coordinator {
         })
     }
 
-    fn write_status(&self, collection: &PlannedCollection, kind: WriteKind, options: WriteOptions) -> StatusCode {
+    fn write_status(
+        &self,
+        collection: &PlannedCollection,
+        kind: WriteKind,
+        options: DocumentWriteOptions,
+    ) -> StatusCode {
         if !options.wait_for_sync && !self.always_syncs(collection) {
             StatusCode::ACCEPTED
         } else if kind == WriteKind::Remove {
@@ -181,8 +190,8 @@ impl Coordinator {
 
     /// `GET /_api/collection/<name>/count`.
     async fn count(self: Arc<Self>, request: ApiRequest) -> ApiResult {
-        let collection = self.addressed_collection(&request, Access::Read).await?;
-        let counts = self.ask_all_shards(&collection, || Operation::Count).await?;
+        let collection = self.addressed_collection(&request, CollectionAccess::Read).await?;
+        let counts = self.ask_all_shards(&collection, || ShardOperation::Count).await?;
         let counts = counts
             .into_iter()
             .map(|outcomes| single_outcome(outcomes).map(Json::from));
@@ -209,11 +218,11 @@ impl Coordinator {
 
     /// `PUT /_api/collection/<name>/truncate`.
     async fn truncate(self: Arc<Self>, request: ApiRequest) -> ApiResult {
-        let collection = self.addressed_collection(&request, Access::Write).await?;
+        let collection = self.addressed_collection(&request, CollectionAccess::Write).await?;
         let wait_for_sync = request.flag("waitForSync", false) || self.always_syncs(&collection);
         let write_id = self.unique_id().await?;
 
-        let operation = || Operation::Truncate {
+        let operation = || ShardOperation::Truncate {
             write_id,
             wait_for_sync,
         };
@@ -225,7 +234,7 @@ impl Coordinator {
 
     /// `PUT /_api/collection/<name>/responsibleShard`.
     async fn show_responsible_shard(self: Arc<Self>, request: ApiRequest) -> ApiResult {
-        let collection = self.addressed_collection(&request, Access::Read).await?;
+        let collection = self.addressed_collection(&request, CollectionAccess::Read).await?;
         let document = body(&request).await?;
         if document.as_object().is_none() {
             return Err(bad_request("the body must be an object"));
@@ -297,7 +306,7 @@ fn members_in_json(text: &[u8]) -> usize {
     count
 }
 
-fn write_options(request: &ApiRequest) -> ApiResult<WriteOptions> {
+fn write_options(request: &ApiRequest) -> ApiResult<DocumentWriteOptions> {
     let version_attribute = request.parameter("versionAttribute");
     if version_attribute.is_some_and(|name| !name.is_empty()) {
         return Err(not_emulated("external versioning (versionAttribute)"));
@@ -310,7 +319,7 @@ fn write_options(request: &ApiRequest) -> ApiResult<WriteOptions> {
         None => OverwriteMode::Conflict,
     };
 
-    Ok(WriteOptions {
+    Ok(DocumentWriteOptions {
         overwrite_mode,
         keep_null: request.flag("keepNull", true),
         merge_objects: request.flag("mergeObjects", true),
@@ -344,7 +353,7 @@ fn with_key_and_revision(request: &ApiRequest, mut body: Value) -> Value {
 }
 
 /// The outcome of a request with one element.
-fn single_outcome(mut outcomes: Vec<Outcome>) -> Outcome {
+fn single_outcome(mut outcomes: Vec<DocumentResult>) -> DocumentResult {
     outcomes.pop().unwrap_or(Err(DocumentError::NotFound))
 }
 
@@ -382,7 +391,7 @@ fn error_response(error: &DocumentError) -> Response {
 }
 
 /// An array with an element for each outcome.
-fn list_response(status: StatusCode, outcomes: Vec<Outcome>) -> Response {
+fn list_response(status: StatusCode, outcomes: Vec<DocumentResult>) -> Response {
     let mut error_counts: BTreeMap<u32, usize> = BTreeMap::new();
     let mut elements = Vec::new();
     for outcome in outcomes {

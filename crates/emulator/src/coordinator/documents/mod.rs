@@ -18,8 +18,8 @@ use axum::http::StatusCode;
 use super::Coordinator;
 use super::collections::{PlannedCollection, find_collection, properties};
 use crate::documents::{
-    DocumentError, Item, KeySequence, MAX_DEPTH, Operation, Outcome, UniqueIndex, Write, WriteOptions, is_deeper,
-    is_valid_key, padded_key,
+    DocumentError, DocumentItem, DocumentResult, DocumentWrite, DocumentWriteOptions, KeySequence, MAX_DEPTH,
+    ShardOperation, UniqueIndex, is_deeper, is_valid_key, padded_key,
 };
 use crate::environment;
 use crate::web::{ApiError, ApiRequest, ApiResult, unsupported};
@@ -29,7 +29,7 @@ pub(super) use sharding::Sharding;
 
 /// The access to a collection that a request needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Access {
+pub(super) enum CollectionAccess {
     Read,
     Write,
 }
@@ -61,7 +61,7 @@ enum ShardKeys {
 /// The items of a request that go to one shard.
 #[derive(Clone, Default)]
 struct ShardBatch {
-    items: Vec<Item>,
+    items: Vec<DocumentItem>,
     /// The position of each item in the request.
     positions: Vec<usize>,
 }
@@ -81,7 +81,7 @@ impl Coordinator {
         &self,
         request: &ApiRequest,
         name: &str,
-        access: Access,
+        access: CollectionAccess,
     ) -> ApiResult<PlannedCollection> {
         reject_transaction(request)?;
 
@@ -98,11 +98,11 @@ impl Coordinator {
         }
 
         match access {
-            Access::Read => Ok(collection),
-            Access::Write if self.view().tree().is_read_only() => Err(ErrorCode::ArangoReadOnly.into()),
-            Access::Write if has("schema") => Err(not_emulated("schema validation")),
-            Access::Write if has("computedValues") => Err(not_emulated("computed values")),
-            Access::Write => Ok(collection),
+            CollectionAccess::Read => Ok(collection),
+            CollectionAccess::Write if self.view().tree().is_read_only() => Err(ErrorCode::ArangoReadOnly.into()),
+            CollectionAccess::Write if has("schema") => Err(not_emulated("schema validation")),
+            CollectionAccess::Write if has("computedValues") => Err(not_emulated("computed values")),
+            CollectionAccess::Write => Ok(collection),
         }
     }
 
@@ -119,7 +119,7 @@ impl Coordinator {
             sharding::note_other_hash();
         }
 
-        let requests = shards.into_iter().map(|shard| (shard, Operation::All)).collect();
+        let requests = shards.into_iter().map(|shard| (shard, ShardOperation::All)).collect();
         let outcomes = self.ask_shards(requests).await?;
         outcomes.into_iter().flatten().map(|document| Ok(document?)).collect()
     }
@@ -130,11 +130,11 @@ impl Coordinator {
         collection: &PlannedCollection,
         selectors: &[Value],
         check_revisions: bool,
-    ) -> ApiResult<Vec<Outcome>> {
+    ) -> ApiResult<Vec<DocumentResult>> {
         let items = selectors
             .iter()
             .map(|selector| selected_item(collection, selector, check_revisions));
-        self.distribute(collection, items.collect(), ShardKeys::Partial, Operation::Read)
+        self.distribute(collection, items.collect(), ShardKeys::Partial, ShardOperation::Read)
             .await
     }
 
@@ -144,8 +144,8 @@ impl Coordinator {
         collection: &PlannedCollection,
         kind: WriteKind,
         elements: &[Value],
-        mut options: WriteOptions,
-    ) -> ApiResult<Vec<Outcome>> {
+        mut options: DocumentWriteOptions,
+    ) -> ApiResult<Vec<DocumentResult>> {
         let sharding = Sharding::of(collection)?;
         options.wait_for_sync |= self.always_syncs(collection);
 
@@ -178,7 +178,7 @@ impl Coordinator {
             _ => ShardKeys::Partial,
         };
         self.distribute(collection, items, shard_keys, |items| {
-            Operation::Write(Write {
+            ShardOperation::Write(DocumentWrite {
                 id,
                 collection: collection.name.as_str().into(),
                 has_edges: collection.entry.get("type") == Some(&Value::Int(EDGE_COLLECTION as i64)),
@@ -205,10 +205,10 @@ impl Coordinator {
     async fn distribute(
         &self,
         collection: &PlannedCollection,
-        items: Vec<Result<Item, DocumentError>>,
+        items: Vec<Result<DocumentItem, DocumentError>>,
         shard_keys: ShardKeys,
-        operation: impl Fn(Vec<Item>) -> Operation,
-    ) -> ApiResult<Vec<Outcome>> {
+        operation: impl Fn(Vec<DocumentItem>) -> ShardOperation,
+    ) -> ApiResult<Vec<DocumentResult>> {
         let sharding = Sharding::of(collection)?;
         let mut outcomes = vec![Err(DocumentError::NotFound); items.len()];
         let mut batches = vec![ShardBatch::default(); sharding.shards.len()];
@@ -258,8 +258,8 @@ impl Coordinator {
     pub(super) async fn ask_all_shards(
         &self,
         collection: &PlannedCollection,
-        operation: impl Fn() -> Operation,
-    ) -> ApiResult<Vec<Vec<Outcome>>> {
+        operation: impl Fn() -> ShardOperation,
+    ) -> ApiResult<Vec<Vec<DocumentResult>>> {
         let shards = Sharding::of(collection)?.shards.into_iter();
         self.ask_shards(shards.map(|shard| (shard, operation())).collect())
             .await
@@ -267,11 +267,11 @@ impl Coordinator {
 }
 
 /// Records the effects that indexes have on documents in ArangoDB, but not here.
-fn note_index_effects(collection: &PlannedCollection, access: Access) {
+fn note_index_effects(collection: &PlannedCollection, access: CollectionAccess) {
     for index in indexes(&collection.entry) {
         match (index.get("type").and_then(Value::as_str), access) {
-            (Some("ttl"), Access::Read) => unsupported::note("expiry of documents by a TTL index"),
-            (Some("mdi" | "zkd"), Access::Write) if !is_true(index, "sparse") => {
+            (Some("ttl"), CollectionAccess::Read) => unsupported::note("expiry of documents by a TTL index"),
+            (Some("mdi" | "zkd"), CollectionAccess::Write) if !is_true(index, "sparse") => {
                 unsupported::note("validation of documents by a multi-dimensional index");
             }
             _ => {}
@@ -315,7 +315,7 @@ fn selected_item(
     collection: &PlannedCollection,
     selector: &Value,
     check_revision: bool,
-) -> Result<Item, DocumentError> {
+) -> Result<DocumentItem, DocumentError> {
     let name = selector.get("_key").or_else(|| selector.get("_id")).unwrap_or(selector);
     let name = name.as_str().ok_or(DocumentError::InvalidSelector)?;
     let key = match name.split_once('/') {
@@ -329,7 +329,7 @@ fn selected_item(
     } else {
         None
     };
-    Ok(Item {
+    Ok(DocumentItem {
         key: key.into(),
         revision: revision.map(Arc::from),
         body: Value::Null,
@@ -342,7 +342,7 @@ fn inserted_item(
     sharding: &Sharding,
     document: &Value,
     generated: u64,
-) -> Result<Item, DocumentError> {
+) -> Result<DocumentItem, DocumentError> {
     let allows_keys = key_option(collection, "allowUserKeys");
     let key = match document.get("_key") {
         // An empty key makes the shard's leader generate one.
@@ -360,7 +360,7 @@ fn inserted_item(
         Some(_) => return Err(DocumentError::InvalidKey),
     };
 
-    Ok(Item {
+    Ok(DocumentItem {
         key,
         revision: None,
         body: document.clone(),

@@ -14,7 +14,9 @@ use super::Sharding;
 use crate::coordinator::Coordinator;
 use crate::coordinator::backend::{CoordinatorBackend, PeerResponse};
 use crate::coordinator::collections::PlannedCollection;
-use crate::documents::{Operation, Outcome, REQUEST_PATH, Refusal, ShardName, ShardRequest, ShardResponse, to_value};
+use crate::documents::{
+    DocumentResult, REQUEST_PATH, ShardName, ShardOperation, ShardRefusal, ShardRequest, ShardResponse, to_value,
+};
 use crate::environment;
 use crate::member::PeerError;
 use crate::web::{ApiError, ApiResult};
@@ -29,7 +31,10 @@ const LOST_SHARD_TIMEOUT: Duration = Duration::from_millis(1500);
 impl Coordinator {
     /// Sends requests at the same time. Returns their outcomes in the same order, or the first error. As in
     /// arangod, an error of one shard does not keep the others from executing their part.
-    pub(super) async fn ask_shards(&self, requests: Vec<(ShardName, Operation)>) -> ApiResult<Vec<Vec<Outcome>>> {
+    pub(super) async fn ask_shards(
+        &self,
+        requests: Vec<(ShardName, ShardOperation)>,
+    ) -> ApiResult<Vec<Vec<DocumentResult>>> {
         let mut responses = Vec::new();
         let mut tasks = JoinSet::new();
         for (position, (shard, operation)) in requests.into_iter().enumerate() {
@@ -131,7 +136,7 @@ async fn ask_leader(
                 () = view.wait_until(|tree| shard.leader(tree) != Some(leader)) => continue,
             };
             match shard_response(response)? {
-                Err(Refusal::NotLeader) => {}
+                Err(ShardRefusal::NotLeader) => {}
                 response => return Ok(response),
             }
         }
@@ -154,6 +159,6 @@ fn shard_response(response: PeerResponse) -> ApiResult<ShardResponse> {
         Err(PeerError::BodyUnreadable { source, .. }) if source.is::<LengthLimitError>() => {
             Err(ApiError::internal("the response of a shard is too large"))
         }
-        _ => Ok(Err(Refusal::NotLeader)),
+        _ => Ok(Err(ShardRefusal::NotLeader)),
     }
 }

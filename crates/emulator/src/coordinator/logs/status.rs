@@ -9,7 +9,7 @@ use serde_json::{Map, Value as Json, json};
 
 use super::{database_path, planned_log};
 use crate::coordinator::collections::{all_collections, find_collection};
-use crate::coordinator::{Coordinator, PeerResponse, Probe, http_json};
+use crate::coordinator::{Coordinator, PeerResponse, ProbeResult, http_json};
 use crate::member::PeerError;
 use crate::web::{ApiError, ApiRequest, ApiResult};
 
@@ -62,7 +62,7 @@ impl Coordinator {
         }
 
         let target = database_path(&log.database, &format!("/_api/log/{}/local-status", log.log));
-        for Probe { id, response, .. } in self.probe_all(servers, &target).await {
+        for ProbeResult { id, response, .. } in self.probe_all(servers, &target).await {
             participants.insert(id, participant_status(response));
         }
 

@@ -11,7 +11,7 @@ use serde_json::json;
 use super::internal::check_receiver;
 use crate::dbserver::DbServer;
 use crate::dbserver::shards::LeaderMessage;
-use crate::documents::{Operation, Refusal, Replica, ShardName, ShardRequest, ShardResponse, to_value};
+use crate::documents::{Replica, ShardName, ShardOperation, ShardRefusal, ShardRequest, ShardResponse, to_value};
 use crate::environment;
 use crate::web::{ApiError, ApiRequest, ApiResult, response};
 
@@ -29,8 +29,8 @@ pub(super) async fn execute(server: Arc<DbServer>, request: ApiRequest) -> ApiRe
     // Unique indexes come from this server's Plan, which must therefore have every index that the coordinator knows.
     let view = &server.member.view;
     let needs_plan = match &request.operation {
-        Operation::Write(write) => write.unique_indexes != request.shard.unique_indexes(&view.tree()),
-        operation => matches!(operation, Operation::Barrier),
+        ShardOperation::Write(write) => write.unique_indexes != request.shard.unique_indexes(&view.tree()),
+        operation => matches!(operation, ShardOperation::Barrier),
     };
     if needs_plan {
         view.wait_for_index(index).await;
@@ -42,9 +42,9 @@ pub(super) async fn execute(server: Arc<DbServer>, request: ApiRequest) -> ApiRe
         (None, Some(shard)) => {
             // Use a separate task, so that the work continues if the connection closes.
             let executing = environment::spawn(async move { shard.execute(&mut request.operation, index).await });
-            executing.await.unwrap_or(Err(Refusal::NotLeader))
+            executing.await.unwrap_or(Err(ShardRefusal::NotLeader))
         }
-        (None, None) => Err(Refusal::NotLeader),
+        (None, None) => Err(ShardRefusal::NotLeader),
     };
     Ok(response::value(StatusCode::OK, &to_value(&response)))
 }
@@ -64,12 +64,12 @@ async fn execute_in_log(server: &DbServer, log: LogName, request: ShardRequest) 
         operation.set_unique_indexes(shard.unique_indexes(&view.tree()));
         Ok(log.execute(shard.shard, &operation, has_write_concern))
     });
-    let (outcomes, commit) = executing.await.map_err(|_| Refusal::NotLeader)??;
+    let (outcomes, commit) = executing.await.map_err(|_| ShardRefusal::NotLeader)??;
 
     if let Some(commit) = commit
         && !matches!(commit.await, Ok(Ok(_)))
     {
-        return Err(Refusal::NotLeader);
+        return Err(ShardRefusal::NotLeader);
     }
     Ok(outcomes)
 }

@@ -13,13 +13,13 @@ use serde::{Deserialize, Serialize};
 use super::{CommitReceiver, RunningLog};
 use crate::dbserver::log::message::EntryContent;
 use crate::dbserver::log::persistent_state::PersistentState;
-use crate::documents::{Change, Operation, Outcome, Refusal, Replica, to_value};
+use crate::documents::{DocumentResult, Replica, ShardChange, ShardOperation, ShardRefusal, to_value};
 
 /// The payload of an entry.
 #[derive(Deserialize, Serialize)]
 struct ShardEntry {
     shard: Arc<str>,
-    change: Change,
+    change: ShardChange,
 }
 
 /// The state of the shards after a prefix of the log. It is brought up to date when it is used.
@@ -61,11 +61,11 @@ impl RunningLog {
     pub(crate) fn execute(
         &mut self,
         shard: Arc<str>,
-        operation: &Operation,
+        operation: &ShardOperation,
         has_write_concern: bool,
-    ) -> Result<(Vec<Outcome>, Option<CommitReceiver>), Refusal> {
+    ) -> Result<(Vec<DocumentResult>, Option<CommitReceiver>), ShardRefusal> {
         // A leader knows what is committed only after it has committed an entry of its own term.
-        self.participant.commit_state().ok_or(Refusal::NotLeader)?;
+        self.participant.commit_state().ok_or(ShardRefusal::NotLeader)?;
 
         if operation.is_read() {
             let (outcomes, _) = operation.evaluate(&self.committed_replica(&shard));
@@ -77,7 +77,7 @@ impl RunningLog {
         let replica = self.latest_shards.replica_at(&self.participant.persisted, last, &shard);
         // A repeated write has its entry already, so it must not be refused.
         if !has_write_concern && operation.write_id().is_some_and(|id| !replica.has_applied(id)) {
-            return Err(Refusal::WriteConcern);
+            return Err(ShardRefusal::WriteConcern);
         }
 
         let (outcomes, change) = operation.evaluate(&replica);
@@ -90,6 +90,6 @@ impl RunningLog {
             // The outcomes may depend on writes that are not committed yet.
             None => self.wait_for_commit(last),
         };
-        Ok((outcomes, Some(commit.map_err(|_| Refusal::NotLeader)?)))
+        Ok((outcomes, Some(commit.map_err(|_| ShardRefusal::NotLeader)?)))
     }
 }

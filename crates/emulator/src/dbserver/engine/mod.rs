@@ -27,7 +27,7 @@ use self::peers::PeerQueue;
 use self::running_log::{LogResult, RunningLog};
 use super::log::message::{AppendEntries, AppendResponse, AppendResult};
 use super::reports::ReportTracker;
-use super::store::{LogRecord, LogStore, StoreError};
+use super::store::{LogStore, ReplicatedLogRecord, StoreError};
 use crate::member::{Member, MemberTiming};
 
 pub(super) use peers::{AppendBatch, BatchResponse};
@@ -56,7 +56,7 @@ pub(super) struct LogEngine {
     tasks: JoinSet<EngineCommand>,
     reports: ReportTracker,
     /// Records to store, and whether they must be synced to disk.
-    records: Vec<LogRecord>,
+    records: Vec<ReplicatedLogRecord>,
     sync: bool,
     /// Called after the records are stored.
     replies: Vec<Box<dyn FnOnce() + Send>>,
@@ -188,7 +188,7 @@ impl LogEngine {
         let (changes, sync) = running.participant.take_changes();
         self.sync |= sync;
         if !changes.is_empty() {
-            self.records.push(LogRecord {
+            self.records.push(ReplicatedLogRecord {
                 log: name.clone(),
                 changes: Some(changes),
             });

@@ -10,7 +10,7 @@ use tokio::time::Instant;
 
 use super::{LogEngine, ReplicatedLogError, RunningLog};
 use crate::dbserver::log::participant::{Participant, PlannedConfig};
-use crate::dbserver::store::LogRecord;
+use crate::dbserver::store::ReplicatedLogRecord;
 
 impl LogEngine {
     /// Adopts the latest tree and handles its changes.
@@ -136,7 +136,7 @@ impl LogEngine {
             None => {
                 let persisted = self.store.get(name);
                 if persisted.is_none() {
-                    let record = LogRecord {
+                    let record = ReplicatedLogRecord {
                         log: name.clone(),
                         changes: Some(Vec::new()),
                     };
@@ -166,7 +166,7 @@ impl LogEngine {
         }
 
         self.reports.mark_log(name);
-        self.records.push(LogRecord {
+        self.records.push(ReplicatedLogRecord {
             log: name.clone(),
             changes: None,
         });

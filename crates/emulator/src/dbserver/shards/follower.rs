@@ -5,9 +5,9 @@ use std::sync::Arc;
 use agencysh_model::ServerId;
 use serde::{Deserialize, Serialize};
 
-use super::shard::{Role, Shard};
+use super::shard::{LocalShard, ShardRole};
 use crate::dbserver::store::ReplicaChange;
-use crate::documents::{Change, ShardName};
+use crate::documents::{ShardChange, ShardName};
 
 pub(in crate::dbserver) const MESSAGE_PATH: &str = "/_api/shard/internal/replicate";
 
@@ -22,26 +22,26 @@ pub(in crate::dbserver) struct LeaderMessage {
     pub(in crate::dbserver) leader: ServerId,
     /// Identifies one catch-up and the writes after it, so that older messages have no effect.
     pub(super) session: u64,
-    pub(super) step: Step,
+    pub(super) step: ReplicationStep,
 }
 
 impl LeaderMessage {
     pub(in crate::dbserver) fn is_catch_up(&self) -> bool {
-        matches!(self.step, Step::Copy { .. } | Step::Join(_))
+        matches!(self.step, ReplicationStep::Copy { .. } | ReplicationStep::Join(_))
     }
 }
 
 #[derive(Debug, Deserialize, Serialize)]
-pub(super) enum Step {
+pub(super) enum ReplicationStep {
     /// A part of the leader's documents, which the follower stages until the copy is complete.
-    Copy { is_first: bool, part: Change },
+    Copy { is_first: bool, part: ShardChange },
     /// The changes since the copy started. The follower applies them to the copy, which then replaces its documents.
-    Join(Change),
+    Join(ShardChange),
     /// A write, with the failure point of its operation.
     Write {
         /// Grows with each write of a session, and is the same when the message is repeated.
         number: u64,
-        change: Arc<Change>,
+        change: Arc<ShardChange>,
         failure_point: Option<Arc<str>>,
         wait_for_sync: bool,
     },
@@ -54,10 +54,10 @@ pub(super) struct Following {
     /// The number of the last write that was applied in that session.
     last_write: u64,
     /// The catch-up in progress. The old documents stay until it ends, as this server may be a failover candidate.
-    staged: Option<(u64, Change)>,
+    staged: Option<(u64, ShardChange)>,
 }
 
-impl Shard {
+impl LocalShard {
     /// Handles a message from a leader. Returns `None` to refuse it.
     pub(in crate::dbserver) async fn follow(&self, message: LeaderMessage) -> Option<()> {
         let mut role = self.role.lock().await;
@@ -71,21 +71,21 @@ impl Shard {
             return None;
         }
 
-        if matches!(*role, Role::Leader(_)) {
-            *role = Role::default();
+        if matches!(*role, ShardRole::Leader(_)) {
+            *role = ShardRole::default();
         }
 
-        let Role::Follower(following) = &mut *role else {
+        let ShardRole::Follower(following) = &mut *role else {
             return None;
         };
         let failure_points = &self.context.member.failure_points;
         match message.step {
-            Step::Copy { .. } if failure_points.is_set("SynchronizeShard::disable") => None,
-            Step::Copy { is_first: true, part } => {
+            ReplicationStep::Copy { .. } if failure_points.is_set("SynchronizeShard::disable") => None,
+            ReplicationStep::Copy { is_first: true, part } => {
                 following.staged = Some((message.session, part));
                 Some(())
             }
-            Step::Copy { part, .. } => {
+            ReplicationStep::Copy { part, .. } => {
                 let (_, staged) = following
                     .staged
                     .as_mut()
@@ -93,7 +93,7 @@ impl Shard {
                 staged.documents.extend(part.documents);
                 Some(())
             }
-            Step::Join(rest) => {
+            ReplicationStep::Join(rest) => {
                 let (_, mut copy) = following.staged.take_if(|(session, _)| *session == message.session)?;
                 copy.documents.extend(rest.documents);
                 copy.last_key = rest.last_key;
@@ -107,7 +107,7 @@ impl Shard {
                     .await
                     .ok()
             }
-            Step::Write {
+            ReplicationStep::Write {
                 number,
                 change,
                 failure_point,

@@ -18,11 +18,11 @@ use serde_json::Value as Json;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
-use super::follower::{LeaderMessage, MESSAGE_PATH, Step};
-use super::shard::{Placement, Role, Shard};
+use super::follower::{LeaderMessage, MESSAGE_PATH, ReplicationStep};
+use super::shard::{LocalShard, Placement, ShardRole};
 use crate::dbserver::reports::shard_entry;
 use crate::dbserver::store::ReplicaChange;
-use crate::documents::{Change, Operation, Outcome, Refusal, ShardResponse};
+use crate::documents::{DocumentResult, ShardChange, ShardOperation, ShardRefusal, ShardResponse};
 use crate::environment;
 use crate::member::PeerError;
 
@@ -46,7 +46,7 @@ const COPY_PART_BYTES: usize = 8 << 20;
 const COPY_TIME_PER_DOCUMENT: Duration = Duration::from_micros(25);
 
 /// The state of one period as leader, from this server's appointment until it loses the shard or restarts.
-pub(super) struct Leadership {
+pub(super) struct ShardLeadership {
     /// Index of the agency's log at which it began.
     since: u64,
     began_at: Instant,
@@ -87,19 +87,23 @@ impl Follower {
     }
 }
 
-impl Shard {
+impl LocalShard {
     /// Executes a request from a coordinator whose copy of the agency was at `index`. A write must not be cancelled.
-    pub(in crate::dbserver) async fn execute(self: &Arc<Self>, operation: &mut Operation, index: u64) -> ShardResponse {
+    pub(in crate::dbserver) async fn execute(
+        self: &Arc<Self>,
+        operation: &mut ShardOperation,
+        index: u64,
+    ) -> ShardResponse {
         if operation.is_read() {
             return Ok(self.evaluate(operation)?.0);
         }
 
         let mut role = self.role.lock().await;
-        let leadership = self.leadership(&mut role).ok_or(Refusal::NotLeader)?;
+        let leadership = self.leadership(&mut role).ok_or(ShardRefusal::NotLeader)?;
 
         // An attempt that was meant for an earlier leadership has been abandoned, and may have succeeded elsewhere.
         if index < leadership.since.min(self.context.member.view.index()) {
-            return Err(Refusal::NotLeader);
+            return Err(ShardRefusal::NotLeader);
         }
         if let Some(write_id) = operation.write_id() {
             self.check_write_concern(leadership, write_id)?;
@@ -107,7 +111,7 @@ impl Shard {
 
         operation.set_unique_indexes(self.name.unique_indexes(&self.tree()));
         let (outcomes, change) = self.evaluate(operation)?;
-        if matches!(operation, Operation::Barrier) {
+        if matches!(operation, ShardOperation::Barrier) {
             // A barrier waits for its turn like a write, but changes nothing, so the former candidates remain valid.
             return Ok(outcomes);
         }
@@ -115,15 +119,15 @@ impl Shard {
         let written = self.write(leadership, operation, change).await;
         if written.is_err() {
             // Some followers may have the write.
-            *role = Role::default();
+            *role = ShardRole::default();
             self.wake();
         }
         written.map(|()| outcomes)
     }
 
-    fn evaluate(&self, operation: &Operation) -> Result<(Vec<Outcome>, Option<Change>), Refusal> {
+    fn evaluate(&self, operation: &ShardOperation) -> Result<(Vec<DocumentResult>, Option<ShardChange>), ShardRefusal> {
         if !self.placement(&self.tree()).is_served_by(self.me()) {
-            return Err(Refusal::NotLeader);
+            return Err(ShardRefusal::NotLeader);
         }
         if let Some(name) = operation.failure_point()
             && self.context.member.failure_points.is_set(name)
@@ -134,12 +138,12 @@ impl Shard {
     }
 
     /// Returns this server's leadership of the shard, after starting or ending it if necessary.
-    fn leadership<'a>(&self, role: &'a mut Role) -> Option<&'a mut Leadership> {
+    fn leadership<'a>(&self, role: &'a mut ShardRole) -> Option<&'a mut ShardLeadership> {
         let index = self.context.member.view.index();
         let tree = self.tree();
         if !self.placement(&tree).is_led_by(self.me()) {
-            if matches!(role, Role::Leader(_)) {
-                *role = Role::default();
+            if matches!(role, ShardRole::Leader(_)) {
+                *role = ShardRole::default();
             }
             return None;
         }
@@ -148,12 +152,12 @@ impl Shard {
         let in_sync = self.listed(&tree, "servers");
         match role {
             // The local tree may not include this leader's last report yet, so its lists prove nothing.
-            Role::Leader(leadership) if leadership.reported_at.is_none_or(|reported| reported > index) => {}
-            Role::Leader(leadership) if in_sync.first() == Some(self.me()) => {
+            ShardRole::Leader(leadership) if leadership.reported_at.is_none_or(|reported| reported > index) => {}
+            ShardRole::Leader(leadership) if in_sync.first() == Some(self.me()) => {
                 leadership.followers.retain(|id, _| in_sync.contains(id));
             }
             _ => {
-                *role = Role::Leader(Leadership {
+                *role = ShardRole::Leader(ShardLeadership {
                     since: index,
                     began_at: Instant::now(),
                     followers: BTreeMap::new(),
@@ -166,12 +170,12 @@ impl Shard {
         }
 
         match role {
-            Role::Leader(leadership) => Some(leadership),
-            Role::Follower(_) => None,
+            ShardRole::Leader(leadership) => Some(leadership),
+            ShardRole::Follower(_) => None,
         }
     }
 
-    fn check_write_concern(&self, leadership: &Leadership, write_id: u64) -> Result<(), Refusal> {
+    fn check_write_concern(&self, leadership: &ShardLeadership, write_id: u64) -> Result<(), ShardRefusal> {
         let tree = self.tree();
         let collection = self.name.planned_collection();
         let required = tree
@@ -192,14 +196,14 @@ impl Shard {
         let is_recovering =
             leadership.began_at.elapsed() < RETURN_TIMEOUT && in_sync + returning.count() as u64 >= required;
         if is_recovering || !placement.is_served_by(self.me()) {
-            return Err(Refusal::NotLeader);
+            return Err(ShardRefusal::NotLeader);
         }
 
         // The retry of a write that dropped a follower must succeed, in case its first response was lost.
         if self.replica().has_applied(write_id) {
             Ok(())
         } else {
-            Err(Refusal::WriteConcern)
+            Err(ShardRefusal::WriteConcern)
         }
     }
 
@@ -207,10 +211,10 @@ impl Shard {
     /// readers see a write only once all possible successors of this leader have it.
     async fn write(
         self: &Arc<Self>,
-        leadership: &mut Leadership,
-        operation: &Operation,
-        change: Option<Change>,
-    ) -> Result<(), Refusal> {
+        leadership: &mut ShardLeadership,
+        operation: &ShardOperation,
+        change: Option<ShardChange>,
+    ) -> Result<(), ShardRefusal> {
         let change = change.map(Arc::new);
         if let Some(change) = &change {
             self.replicate(leadership, operation, change).await?;
@@ -218,7 +222,7 @@ impl Shard {
 
         // Clear the former candidates even if nothing changed: this may be a retried write that only some of them have.
         leadership.former_candidates.clear();
-        self.report(leadership).await.ok_or(Refusal::NotLeader)?;
+        self.report(leadership).await.ok_or(ShardRefusal::NotLeader)?;
 
         match change {
             Some(change) => {
@@ -232,10 +236,10 @@ impl Shard {
     /// Sends a change to all followers in sync, and drops those that do not confirm it.
     async fn replicate(
         self: &Arc<Self>,
-        leadership: &mut Leadership,
-        operation: &Operation,
-        change: &Arc<Change>,
-    ) -> Result<(), Refusal> {
+        leadership: &mut ShardLeadership,
+        operation: &ShardOperation,
+        change: &Arc<ShardChange>,
+    ) -> Result<(), ShardRefusal> {
         if self.context.member.failure_points.is_set("replicateOperations::skip") {
             return Ok(());
         }
@@ -243,7 +247,7 @@ impl Shard {
         leadership.writes += 1;
         let mut confirmations = JoinSet::new();
         for (id, &follower) in &leadership.followers {
-            let step = Step::Write {
+            let step = ReplicationStep::Write {
                 number: leadership.writes,
                 change: Arc::clone(change),
                 failure_point: operation.failure_point().map(Arc::from),
@@ -257,7 +261,7 @@ impl Shard {
         }
 
         while let Some(confirmation) = confirmations.join_next().await {
-            if let (None, id) = confirmation.map_err(|_| Refusal::NotLeader)? {
+            if let (None, id) = confirmation.map_err(|_| ShardRefusal::NotLeader)? {
                 tracing::warn!(shard = %self.name.shard, "dropping the follower {id}: it has not confirmed a write");
                 leadership.followers.remove(&id);
                 leadership.dropped.retain(|earlier| *earlier != id);
@@ -271,7 +275,7 @@ impl Shard {
 
     /// Sends a message, and returns `None` unless the follower accepts it. Waits for a silent follower until it is lost
     /// or no longer planned, or until this server is no longer the leader.
-    async fn send(&self, id: &ServerId, follower: Follower, step: Step) -> Option<()> {
+    async fn send(&self, id: &ServerId, follower: Follower, step: ReplicationStep) -> Option<()> {
         let member = &self.context.member;
         let index = member.view.index();
         let tree = self.tree();
@@ -317,7 +321,7 @@ impl Shard {
     }
 
     /// Writes this leader's server lists to Current; `None` if the Plan names another leader.
-    async fn report(&self, leadership: &mut Leadership) -> Option<()> {
+    async fn report(&self, leadership: &mut ShardLeadership) -> Option<()> {
         let member = &self.context.member;
         loop {
             let index = member.view.index();
@@ -353,7 +357,7 @@ impl Shard {
     }
 
     /// The entry for Current. The servers are in their planned order, except that previously dropped ones come last.
-    fn entry(&self, leadership: &Leadership, placement: &Placement, tree: &Tree) -> Value {
+    fn entry(&self, leadership: &ShardLeadership, placement: &Placement, tree: &Tree) -> Value {
         let is_in_sync = |id: &&ServerId| *id == self.me() || leadership.followers.contains_key(*id);
         let is_candidate = |id: &&ServerId| is_in_sync(id) || leadership.former_candidates.contains(id);
         let unplanned = leadership.followers.keys().filter(|id| !placement.has(id));
@@ -408,14 +412,15 @@ impl Shard {
         for (number, part) in copy_parts(&copied).into_iter().enumerate() {
             let duration = COPY_TIME_PER_DOCUMENT * part.documents.len() as u32;
             let is_first = number == 0;
-            self.send(id, follower, Step::Copy { is_first, part }).await?;
+            self.send(id, follower, ReplicationStep::Copy { is_first, part })
+                .await?;
             tokio::time::sleep(duration).await;
         }
 
         let mut role = self.role.lock().await;
         let leadership = self.leadership(&mut role)?;
-        let rest = Change::between(&copied, &self.replica());
-        self.send(id, follower, Step::Join(rest)).await?;
+        let rest = ShardChange::between(&copied, &self.replica());
+        self.send(id, follower, ReplicationStep::Join(rest)).await?;
 
         // The follower's old copy is gone, so it is no longer one of the former candidates.
         leadership.former_candidates.retain(|former| former != id);
@@ -425,9 +430,9 @@ impl Shard {
 }
 
 /// Splits the documents of a shard into messages. Even an empty shard results in one message.
-fn copy_parts(documents: &Object) -> Vec<Change> {
+fn copy_parts(documents: &Object) -> Vec<ShardChange> {
     let mut parts = Vec::new();
-    let mut part = Change::default();
+    let mut part = ShardChange::default();
     // Serialize `part` only to measure its size.
     let mut text = Vec::new();
 

@@ -23,7 +23,7 @@ use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
-use self::shard::{Context, Placement, Shard};
+use self::shard::{Context, LocalShard, Placement};
 use super::store::{ShardStore, StoreError};
 use crate::documents::ShardName;
 use crate::member::{Member, MemberTiming};
@@ -39,7 +39,7 @@ const SERVER_PATHS: [&str; 2] = [paths::HEALTH, paths::KNOWN_SERVERS];
 const SHARDS_PER_REFRESH: usize = 100;
 
 /// All shards that are planned for this server, or of which it has a copy.
-pub(super) struct Shards {
+pub(super) struct LocalShards {
     context: Arc<Context>,
     /// The errors of the store; taken by [`Self::run`].
     failures: Mutex<Option<mpsc::UnboundedReceiver<StoreError>>>,
@@ -51,12 +51,12 @@ struct KnownShards {
     /// The agency's tree at the last update.
     tree: Tree,
     /// Each shard with its task, which ends when the collection has been dropped.
-    shards: BTreeMap<ShardName, (Arc<Shard>, JoinSet<()>)>,
+    shards: BTreeMap<ShardName, (Arc<LocalShard>, JoinSet<()>)>,
     /// The position in `shards` at which the next refresh begins.
     next_to_refresh: usize,
 }
 
-impl Shards {
+impl LocalShards {
     pub(super) fn new(member: Arc<Member>, store: ShardStore, timing: MemberTiming) -> Self {
         let (failures, receiver) = mpsc::unbounded_channel();
         let context = Arc::new(Context {
@@ -110,7 +110,7 @@ impl Shards {
     }
 
     /// The shard with this name, according to the latest tree.
-    pub(super) fn get(&self, name: &ShardName) -> Option<Arc<Shard>> {
+    pub(super) fn get(&self, name: &ShardName) -> Option<Arc<LocalShard>> {
         let mut known = lock(&self.known);
         self.update(&mut known);
         known.shards.get(name).map(|(shard, _)| Arc::clone(shard))
@@ -216,7 +216,7 @@ impl Shards {
             return;
         }
 
-        let shard = Arc::new(Shard::new(name.clone(), Arc::clone(&self.context)));
+        let shard = Arc::new(LocalShard::new(name.clone(), Arc::clone(&self.context)));
         let mut task = JoinSet::new();
         environment::spawn_in(&mut task, Arc::clone(&shard).run());
         known.shards.insert(name, (shard, task));

@@ -9,9 +9,9 @@ use tokio::sync::{Mutex, Notify, mpsc};
 use tokio::task::JoinSet;
 
 use super::follower::Following;
-use super::leader::Leadership;
+use super::leader::ShardLeadership;
 use crate::dbserver::store::{ReplicaChange, ShardRecord, ShardStore, StoreError};
-use crate::documents::{Refusal, Replica, ShardName};
+use crate::documents::{Replica, ShardName, ShardRefusal};
 use crate::environment;
 use crate::member::{Member, MemberTiming};
 use crate::web::statistics::Counter;
@@ -66,26 +66,26 @@ impl Placement {
 }
 
 /// This server's role for a shard. It is lost in a restart, after which all followers catch up.
-pub(super) enum Role {
-    Leader(Leadership),
+pub(super) enum ShardRole {
+    Leader(ShardLeadership),
     Follower(Following),
 }
 
-impl Default for Role {
+impl Default for ShardRole {
     fn default() -> Self {
         Self::Follower(Following::default())
     }
 }
 
-pub(in crate::dbserver) struct Shard {
+pub(in crate::dbserver) struct LocalShard {
     pub(super) name: ShardName,
     pub(super) context: Arc<Context>,
     /// Held during every change of the copy or of the lists in Current. Reads do not wait for it.
-    pub(super) role: Mutex<Role>,
+    pub(super) role: Mutex<ShardRole>,
     changed: Notify,
 }
 
-impl Shard {
+impl LocalShard {
     pub(super) fn new(name: ShardName, context: Arc<Context>) -> Self {
         Self {
             name,
@@ -128,7 +128,7 @@ impl Shard {
     }
 
     /// Changes the copy. The caller must hold the lock on `role`.
-    pub(super) async fn store(&self, change: ReplicaChange, sync: bool) -> Result<(), Refusal> {
+    pub(super) async fn store(&self, change: ReplicaChange, sync: bool) -> Result<(), ShardRefusal> {
         let record = ShardRecord {
             shard: self.name.clone(),
             change,
@@ -136,7 +136,7 @@ impl Shard {
         self.context.store.write(vec![record], sync).await.map_err(|error| {
             // Without a receiver, the server is ending anyway.
             let _ = self.context.failures.send(error);
-            Refusal::NotLeader
+            ShardRefusal::NotLeader
         })
     }
 
@@ -194,7 +194,7 @@ impl Shard {
             return;
         }
 
-        *role = Role::default();
+        *role = ShardRole::default();
         if self.context.store.get(&self.name).is_some() {
             // `store` has already reported any error, which shuts the server down.
             let _ = self.store(ReplicaChange::Delete, false).await;

@@ -10,7 +10,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::dbserver::log::persistent_state::{LogChange, PersistentState};
-use crate::documents::{Change, Replica, ShardName};
+use crate::documents::{Replica, ShardChange, ShardName};
 
 /// A kind of item that a store keeps by name, and that is changed by applying records.
 pub(crate) trait Stored: Clone + Debug + Send + 'static {
@@ -21,16 +21,16 @@ pub(crate) trait Stored: Clone + Debug + Send + 'static {
     const FILE_STEM: &str;
 
     /// Applies a record. Returns false if it is inconsistent with the current state.
-    fn apply(contents: &mut Contents<Self>, record: Self::Record) -> bool;
+    fn apply(contents: &mut StoreContents<Self>, record: Self::Record) -> bool;
 
     /// The record that creates this from nothing.
     fn record(&self, name: Self::Name) -> Self::Record;
 }
 
-pub(crate) type Contents<T> = BTreeMap<<T as Stored>::Name, T>;
+pub(crate) type StoreContents<T> = BTreeMap<<T as Stored>::Name, T>;
 
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
-pub(crate) struct LogRecord {
+pub(crate) struct ReplicatedLogRecord {
     #[serde(flatten)]
     pub(crate) log: LogName,
     /// `None` if the log was deleted.
@@ -39,11 +39,11 @@ pub(crate) struct LogRecord {
 
 impl Stored for PersistentState {
     type Name = LogName;
-    type Record = LogRecord;
+    type Record = ReplicatedLogRecord;
 
     const FILE_STEM: &str = "replicated-logs";
 
-    fn apply(logs: &mut Contents<Self>, record: LogRecord) -> bool {
+    fn apply(logs: &mut StoreContents<Self>, record: ReplicatedLogRecord) -> bool {
         let Some(changes) = record.changes else {
             logs.remove(&record.log);
             return true;
@@ -52,8 +52,8 @@ impl Stored for PersistentState {
         changes.iter().all(|change| state.apply(change))
     }
 
-    fn record(&self, log: LogName) -> LogRecord {
-        LogRecord {
+    fn record(&self, log: LogName) -> ReplicatedLogRecord {
+        ReplicatedLogRecord {
             log,
             changes: Some(self.changes()),
         }
@@ -69,9 +69,9 @@ pub(crate) struct ShardRecord {
 #[derive(Clone, Debug, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) enum ReplicaChange {
-    Apply(Arc<Change>),
+    Apply(Arc<ShardChange>),
     /// Like `Apply`, but starts from an empty replica.
-    Replace(Arc<Change>),
+    Replace(Arc<ShardChange>),
     Delete,
 }
 
@@ -81,7 +81,7 @@ impl Stored for Replica {
 
     const FILE_STEM: &str = "shards";
 
-    fn apply(shards: &mut Contents<Self>, ShardRecord { shard, change }: ShardRecord) -> bool {
+    fn apply(shards: &mut StoreContents<Self>, ShardRecord { shard, change }: ShardRecord) -> bool {
         match change {
             ReplicaChange::Apply(change) => shards.entry(shard).or_default().apply(&change),
             ReplicaChange::Replace(change) => {
@@ -96,7 +96,7 @@ impl Stored for Replica {
     }
 
     fn record(&self, shard: ShardName) -> ShardRecord {
-        let all = Change::between(&Object::new(), self);
+        let all = ShardChange::between(&Object::new(), self);
         ShardRecord {
             shard,
             change: ReplicaChange::Replace(Arc::new(all)),

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::{Contents, Stored};
+use super::{StoreContents, Stored};
 use crate::lock;
 
 /// Time after which the operating system has written data that nobody has synced.
@@ -21,7 +21,7 @@ pub(crate) struct Disk<T: Stored>(Arc<Mutex<Written<T>>>);
 
 #[derive(Debug)]
 struct Written<T: Stored> {
-    synced: Contents<T>,
+    synced: StoreContents<T>,
     /// Later records, with the time at which they were written.
     cached: VecDeque<(Instant, T::Record)>,
 }
@@ -38,7 +38,7 @@ impl<T: Stored> Written<T> {
 impl<T: Stored> Default for Disk<T> {
     fn default() -> Self {
         Self(Arc::new(Mutex::new(Written {
-            synced: Contents::new(),
+            synced: StoreContents::new(),
             cached: VecDeque::new(),
         })))
     }
@@ -46,7 +46,7 @@ impl<T: Stored> Default for Disk<T> {
 
 impl<T: Stored> Disk<T> {
     /// Syncs and returns everything, as a journal does when it is opened.
-    pub(super) fn open(&self) -> Contents<T> {
+    pub(super) fn open(&self) -> StoreContents<T> {
         let mut disk = lock(&self.0);
         disk.sync(Duration::ZERO);
         disk.synced.clone()

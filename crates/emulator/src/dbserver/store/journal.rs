@@ -5,7 +5,7 @@ use std::path::Path;
 use agencysh_store::{from_value, json};
 use serde::Serialize;
 
-use super::{Contents, Stored};
+use super::{StoreContents, Stored};
 use crate::directory_lock::DirectoryLock;
 use crate::wal::{self, FileFormat, FileSize, Frame, LogFile, RecordError, Result, io_error};
 
@@ -31,7 +31,7 @@ pub(super) struct Journal {
 
 impl Journal {
     /// Opens or creates the journal in a directory, and reads its contents.
-    pub(super) fn open<T: Stored>(directory: &Path) -> Result<(Self, Contents<T>)> {
+    pub(super) fn open<T: Stored>(directory: &Path) -> Result<(Self, StoreContents<T>)> {
         wal::create_directory(directory)?;
         let lock = DirectoryLock::acquire(directory, &format!("{}.lock", T::FILE_STEM))?;
 
@@ -39,7 +39,7 @@ impl Journal {
         let (file, contents) = if path.try_exists().map_err(io_error("read", &path))? {
             recover::<T>(&path)?
         } else {
-            (create::<T::Record>(&path, &[])?, Contents::<T>::new())
+            (create::<T::Record>(&path, &[])?, StoreContents::<T>::new())
         };
 
         let journal = Self {
@@ -80,8 +80,8 @@ fn create<R: Serialize>(path: &Path, records: &[R]) -> Result<LogFile> {
 }
 
 /// Reads an existing journal and opens it for appending.
-fn recover<T: Stored>(path: &Path) -> Result<(LogFile, Contents<T>)> {
-    let mut contents = Contents::<T>::new();
+fn recover<T: Stored>(path: &Path) -> Result<(LogFile, StoreContents<T>)> {
+    let mut contents = StoreContents::<T>::new();
     let replayed = wal::replay(path, FORMAT, Some(FIRST_FRAME), |text, _| {
         apply::<T>(&mut contents, text)
     })?;
@@ -99,7 +99,7 @@ fn recover<T: Stored>(path: &Path) -> Result<(LogFile, Contents<T>)> {
     Ok((file, contents))
 }
 
-fn apply<T: Stored>(contents: &mut Contents<T>, text: &[u8]) -> Result<(), RecordError> {
+fn apply<T: Stored>(contents: &mut StoreContents<T>, text: &[u8]) -> Result<(), RecordError> {
     let record = from_value(&json::parse(text)?)?;
     if !T::apply(contents, record) {
         return Err("a change does not fit".into());

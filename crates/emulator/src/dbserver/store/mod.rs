@@ -12,7 +12,7 @@ mod tests;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 
-use self::contents::{Contents, Stored};
+use self::contents::{StoreContents, Stored};
 use self::emulated_disk::Disk;
 use self::journal::Journal;
 use super::log::persistent_state::PersistentState;
@@ -21,7 +21,7 @@ use crate::tasks::run_blocking;
 use crate::wal::DataDirectoryError;
 use crate::{environment, lock};
 
-pub(crate) use contents::{LogRecord, ReplicaChange, ShardRecord};
+pub(crate) use contents::{ReplicaChange, ReplicatedLogRecord, ShardRecord};
 
 /// Error of a store with a journal.
 #[derive(Debug, thiserror::Error)]
@@ -37,15 +37,15 @@ pub(crate) enum StoreError {
 /// Result of this module's functions, by default with [`StoreError`].
 type Result<T, E = StoreError> = std::result::Result<T, E>;
 
-pub(crate) type LogStore = Store<PersistentState>;
-pub(crate) type ShardStore = Store<Replica>;
+pub(crate) type LogStore = LocalStore<PersistentState>;
+pub(crate) type ShardStore = LocalStore<Replica>;
 pub(crate) type LogDisk = Disk<PersistentState>;
 pub(crate) type ShardDisk = Disk<Replica>;
 
 /// Clones share the contents.
 #[derive(Clone, Debug)]
-pub(crate) struct Store<T: Stored> {
-    contents: Arc<Mutex<Contents<T>>>,
+pub(crate) struct LocalStore<T: Stored> {
+    contents: Arc<Mutex<StoreContents<T>>>,
     medium: Medium<T>,
 }
 
@@ -57,7 +57,7 @@ enum Medium<T: Stored> {
     Journal(Arc<Mutex<Journal>>),
 }
 
-impl<T: Stored> Default for Store<T> {
+impl<T: Stored> Default for LocalStore<T> {
     fn default() -> Self {
         Self {
             contents: Arc::default(),
@@ -66,7 +66,7 @@ impl<T: Stored> Default for Store<T> {
     }
 }
 
-impl<T: Stored> Store<T> {
+impl<T: Stored> LocalStore<T> {
     /// Opens the journal in a directory, or creates it.
     pub(crate) fn on_disk(directory: &Path) -> Result<Self> {
         let (journal, contents) = Journal::open::<T>(directory)?;

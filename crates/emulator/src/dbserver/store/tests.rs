@@ -15,23 +15,23 @@ fn name(log: u64) -> LogName {
     }
 }
 
-fn append(log: u64, indices: std::ops::RangeInclusive<u64>) -> LogRecord {
+fn append(log: u64, indices: std::ops::RangeInclusive<u64>) -> ReplicatedLogRecord {
     let changes = indices.map(|index| LogChange::Append(entry(1, index)));
-    LogRecord {
+    ReplicatedLogRecord {
         log: name(log),
         changes: Some(changes.collect()),
     }
 }
 
-fn removal(log: u64) -> LogRecord {
-    LogRecord {
+fn removal(log: u64) -> ReplicatedLogRecord {
+    ReplicatedLogRecord {
         log: name(log),
         changes: None,
     }
 }
 
 /// Opens the store, writes the records one by one, and closes it.
-async fn write_records(directory: &Path, records: Vec<LogRecord>) {
+async fn write_records(directory: &Path, records: Vec<ReplicatedLogRecord>) {
     let store = LogStore::on_disk(directory).unwrap();
     for record in records {
         store.write(vec![record], false).await.unwrap();
@@ -54,7 +54,7 @@ async fn written_records_are_restored_after_a_restart() {
         LogChange::Compact(5),
         LogChange::Snapshot(false),
     ];
-    let cut = LogRecord {
+    let cut = ReplicatedLogRecord {
         log: name(2),
         changes: Some(cut),
     };

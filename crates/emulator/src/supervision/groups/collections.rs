@@ -14,14 +14,14 @@ use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
 use serde_json::json;
 
-use super::{ClusterServers, Group, GroupAction, GroupCollection, GroupLog, log_config, replica_count};
+use super::{ClusterServers, CollectionGroup, GroupAction, GroupCollection, GroupLog, log_config, replica_count};
 use crate::supervision::IdPool;
 
 /// Properties that can be changed, besides the indexes.
 const MUTABLE_PROPERTIES: [&str; 3] = ["cacheEnabled", "computedValues", "schema"];
 
 /// Adds a collection that is not in the Plan, or drops one that is no longer in the Target.
-pub(super) fn add_or_drop(group: &Group, plan: &GroupPlan, ids: &mut IdPool) -> Option<GroupAction> {
+pub(super) fn add_or_drop(group: &CollectionGroup, plan: &GroupPlan, ids: &mut IdPool) -> Option<GroupAction> {
     let mut missing = group.collections.iter().filter(|(id, _)| !group.is_planned(id));
     if let Some((id, target)) = missing.find_map(|(id, collection)| Some((id, collection.target.as_ref()?))) {
         let placement: Vec<_> = group.logs.iter().map(servers_of_log).collect();
@@ -46,7 +46,7 @@ pub(super) fn add_or_drop(group: &Group, plan: &GroupPlan, ids: &mut IdPool) -> 
 }
 
 /// Copies changed properties and indexes of a collection.
-pub(super) fn update_properties(group: &Group) -> Option<GroupAction> {
+pub(super) fn update_properties(group: &CollectionGroup) -> Option<GroupAction> {
     group.collections.iter().find_map(|(id, collection)| {
         let target = collection.target.as_ref()?;
         let plan = collection.plan.as_ref()?;
@@ -105,7 +105,7 @@ fn is_on_all_shards(collection: &GroupCollection, index: &Value) -> bool {
 }
 
 /// Copies the servers of logs to `shards` of the collections.
-pub(super) fn update_shards(group: &Group) -> Option<GroupAction> {
+pub(super) fn update_shards(group: &CollectionGroup) -> Option<GroupAction> {
     let servers: Vec<_> = group
         .logs
         .iter()
@@ -164,7 +164,7 @@ fn leader_first<'a>(leader: Option<&ServerId>, participants: impl Iterator<Item 
 /// Creates a group with its logs and collections; `None` while there is no server for them.
 pub(super) fn create_group(
     database: &str,
-    group: &Group,
+    group: &CollectionGroup,
     servers: &ClusterServers,
     ids: &mut IdPool,
     random: &mut StdRng,

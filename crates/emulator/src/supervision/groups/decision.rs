@@ -4,13 +4,13 @@ use agencysh_model::{GroupPlan, LogTarget, MutableAttributes, ServerId};
 use rand::rngs::StdRng;
 use rand::seq::IteratorRandom;
 
-use super::{ClusterServers, Group, GroupAction, collections, log_config, replica_count};
+use super::{ClusterServers, CollectionGroup, GroupAction, collections, log_config, replica_count};
 use crate::supervision::IdPool;
 
 /// Chooses the action for a group.
 pub(super) fn decide(
     database: &str,
-    group: &Group,
+    group: &CollectionGroup,
     servers: &ClusterServers,
     ids: &mut IdPool,
     random: &mut StdRng,
@@ -37,7 +37,7 @@ pub(super) fn decide(
 }
 
 /// Takes one step for each log that differs from the attributes of its group.
-fn change_logs(group: &Group, servers: &ClusterServers, random: &mut StdRng) -> Option<GroupAction> {
+fn change_logs(group: &CollectionGroup, servers: &ClusterServers, random: &mut StdRng) -> Option<GroupAction> {
     let attributes = &group.target.attributes.mutable;
     let mut changes = Vec::new();
     for log in &group.logs {
@@ -56,7 +56,7 @@ fn change_logs(group: &Group, servers: &ClusterServers, random: &mut StdRng) -> 
 }
 
 /// Reports the version of the Target once all logs have converged and all shards are in Current.
-fn converge(group: &Group, plan: &GroupPlan) -> Option<GroupAction> {
+fn converge(group: &CollectionGroup, plan: &GroupPlan) -> Option<GroupAction> {
     let version = group.target.version?;
     if group.target_version == Some(version) {
         return None;

@@ -13,7 +13,7 @@ const MAX_NEW_IDS: u64 = 200_000;
 
 /// A group that has a Target.
 #[derive(Clone, Debug)]
-pub(super) struct Group {
+pub(super) struct CollectionGroup {
     pub(super) target: GroupTarget,
     pub(super) plan: Option<GroupPlan>,
     /// Version of the Target to which the group has converged.
@@ -45,7 +45,7 @@ pub(super) struct GroupLog {
     pub(super) target_version: Option<u64>,
 }
 
-impl Group {
+impl CollectionGroup {
     /// Reads a group; `None` if it has no valid Target, an invalid Plan, or so many shards that it needs more than
     /// [`MAX_NEW_IDS`] ids. Adds each invalid entry to `errors`.
     pub(super) fn read(tree: &Tree, database: &str, id: &str, errors: &mut Vec<InvalidEntry>) -> Option<Self> {

@@ -22,7 +22,7 @@ mod tests;
 
 use action::GroupAction;
 use decision::decide;
-use group::{Group, GroupCollection, GroupLog};
+use group::{CollectionGroup, GroupCollection, GroupLog};
 use servers::{ClusterServers, log_config, replica_count};
 
 pub(super) use stage::GroupSupervisor;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use agencysh_model::tree::changed_database_entries;
 use agencysh_model::{ServerId, Tree, paths};
 
-use super::{ClusterServers, Group, decide};
+use super::{ClusterServers, CollectionGroup, decide};
 use crate::supervision::{HealthMap, IdPool, InvalidEntry, Round, RoundResult};
 
 /// Database and id of a group.
@@ -71,10 +71,10 @@ impl GroupSupervisor {
     }
 
     /// Reads a group and logs new errors; `None` if it has no readable Target.
-    fn read(&mut self, tree: &Tree, name: &GroupName) -> Option<Group> {
+    fn read(&mut self, tree: &Tree, name: &GroupName) -> Option<CollectionGroup> {
         let (database, id) = name;
         let mut errors = Vec::new();
-        let group = Group::read(tree, database, id, &mut errors);
+        let group = CollectionGroup::read(tree, database, id, &mut errors);
 
         let known = self.errors.remove(name).unwrap_or_default();
         for error in errors.iter().filter(|error| !known.contains(error)) {

@@ -243,7 +243,7 @@ impl StatusReport {
 
 /// Result of a round for a log.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(super) struct Decision {
+pub(super) struct LogDecision {
     pub(super) action: Option<LogAction>,
     /// In the order of the checks.
     pub(super) reports: Vec<StatusReport>,
@@ -251,7 +251,7 @@ pub(super) struct Decision {
 
 /// Returns the transactions for a decision in their order: the entry in the trace, then the changes. Empty if nothing
 /// changes.
-pub(super) fn transactions(log: &ReplicatedLog, decision: &Decision, now: &str) -> Vec<Transaction> {
+pub(super) fn transactions(log: &ReplicatedLog, decision: &LogDecision, now: &str) -> Vec<Transaction> {
     let action = decision.action.as_ref();
     let mut change = guarded(log, action);
     if let Some(plan) = action.and_then(|action| action.apply_to_plan(log.plan.as_ref())) {
@@ -306,7 +306,7 @@ fn guarded(log: &ReplicatedLog, action: Option<&LogAction>) -> Transaction {
 }
 
 /// Writes the attributes of `supervision` in Current that differ.
-fn write_supervision(change: Transaction, log: &ReplicatedLog, decision: &Decision, now: &str) -> Transaction {
+fn write_supervision(change: Transaction, log: &ReplicatedLog, decision: &LogDecision, now: &str) -> Transaction {
     let before = log.current.as_ref().and_then(|current| current.supervision.as_ref());
     if decision.action.is_none() && decision.reports.is_empty() && before.is_none() {
         return change;

@@ -6,7 +6,7 @@ use agencysh_model::{
 };
 use rand::rngs::StdRng;
 
-use super::{Decision, LogAction, ReplicatedLog, StatusReport, election};
+use super::{LogAction, LogDecision, ReplicatedLog, StatusReport, election};
 use crate::supervision::HealthMap;
 
 /// The inputs for checking a log that has both a Target and a Plan, and the reports that the checks produce.
@@ -105,7 +105,7 @@ impl<'a> LogContext<'a> {
 }
 
 /// Chooses the action for a log. The first action wins; `NoAction` suppresses the remaining checks.
-pub(super) fn decide(log: &ReplicatedLog, health: &HealthMap, random: &mut StdRng) -> Decision {
+pub(super) fn decide(log: &ReplicatedLog, health: &HealthMap, random: &mut StdRng) -> LogDecision {
     let ReplicatedLog {
         target, plan, current, ..
     } = log;
@@ -133,17 +133,17 @@ pub(super) fn decide(log: &ReplicatedLog, health: &HealthMap, random: &mut StdRn
         .or_else(|| update_flags(&log))
         .or_else(|| converge(&log));
     let action = action.filter(|action| *action != LogAction::NoAction);
-    Decision {
+    LogDecision {
         action,
         reports: log.reports,
     }
 }
 
 /// Adds a log to the Plan, unless it could never commit an entry.
-fn create_log(target: &LogTarget, health: &HealthMap) -> Decision {
+fn create_log(target: &LogTarget, health: &HealthMap) -> LogDecision {
     if (target.participants.len() as u64).saturating_add(1) < target.config.write_concern {
         let reports = vec![StatusReport::TargetNotEnoughParticipants];
-        return Decision { action: None, reports };
+        return LogDecision { action: None, reports };
     }
 
     let healthy = target.participants.keys().filter(|id| health.is_ok(id)).count();
@@ -158,7 +158,7 @@ fn create_log(target: &LogTarget, health: &HealthMap) -> Decision {
         properties: target.properties.clone(),
     };
 
-    Decision {
+    LogDecision {
         action: Some(action),
         reports: Vec::new(),
     }

@@ -23,7 +23,7 @@ mod stage;
 #[cfg(test)]
 mod tests;
 
-use action::{Decision, LogAction, StatusReport, TARGET_OWNER};
+use action::{LogAction, LogDecision, StatusReport, TARGET_OWNER};
 use checks::{LogContext, decide};
 use log::ReplicatedLog;
 

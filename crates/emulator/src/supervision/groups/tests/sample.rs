@@ -8,9 +8,9 @@ use serde_json::{Value as Json, json};
 use super::cluster::mutable;
 use crate::supervision::groups::action::GroupAction;
 use crate::supervision::groups::decision::decide;
-use crate::supervision::groups::group::Group;
+use crate::supervision::groups::group::CollectionGroup;
 use crate::supervision::groups::servers::ClusterServers;
-use crate::supervision::round::{HealthMap, IdPool, ServerHealth};
+use crate::supervision::round::{DbServerHealth, HealthMap, IdPool};
 
 pub(super) const ABC: [&str; 3] = ["a", "b", "c"];
 
@@ -114,7 +114,7 @@ fn server_id(name: &str) -> ServerId {
 pub(super) fn servers(names: &[&str]) -> ClusterServers {
     let health = names.iter().map(|name| {
         let ok = !name.starts_with('!');
-        (server_id(name), ServerHealth { reboot_id: 1, ok })
+        (server_id(name), DbServerHealth { reboot_id: 1, ok })
     });
     let cleaned = names.iter().copied().filter(|name| name.starts_with('-'));
 
@@ -127,7 +127,7 @@ pub(super) fn servers(names: &[&str]) -> ClusterServers {
 /// Decides about the group in a tree.
 pub(super) fn seeded(tree: &Json, names: &[&str], seed: u64) -> Option<GroupAction> {
     let tree = Tree::from(json!({ "arango": tree }));
-    let group = Group::read(&tree, "shop", "19", &mut Vec::new()).expect("it can be read");
+    let group = CollectionGroup::read(&tree, "shop", "19", &mut Vec::new()).expect("it can be read");
     let mut ids = IdPool::between(1000, 1000 + group.max_new_ids());
     decide(
         "shop",

@@ -9,10 +9,10 @@ use rand::SeedableRng;
 use rand::rngs::StdRng;
 use serde_json::json;
 
-use crate::supervision::logs::action::{Decision, LogAction, StatusReport};
+use crate::supervision::logs::action::{LogAction, LogDecision, StatusReport};
 use crate::supervision::logs::checks::decide;
 use crate::supervision::logs::log::ReplicatedLog;
-use crate::supervision::round::{HealthMap, ServerHealth};
+use crate::supervision::round::{DbServerHealth, HealthMap};
 
 /// All inputs of a decision.
 #[derive(Clone, Debug)]
@@ -20,7 +20,7 @@ pub(super) struct Case {
     pub(super) target: LogTarget,
     pub(super) plan: Option<LogPlan>,
     pub(super) current: Option<LogCurrent>,
-    pub(super) health: Vec<(&'static str, ServerHealth)>,
+    pub(super) health: Vec<(&'static str, DbServerHealth)>,
     pub(super) seed: u64,
 }
 
@@ -97,7 +97,7 @@ impl Case {
             }),
             health: ids
                 .iter()
-                .map(|id| (*id, ServerHealth { reboot_id: 1, ok: true }))
+                .map(|id| (*id, DbServerHealth { reboot_id: 1, ok: true }))
                 .collect(),
             seed: 1,
         }
@@ -168,12 +168,12 @@ impl Case {
         self.server(id).ok = false;
     }
 
-    pub(super) fn server(&mut self, id: &str) -> &mut ServerHealth {
+    pub(super) fn server(&mut self, id: &str) -> &mut DbServerHealth {
         &mut self.health.iter_mut().find(|(server, _)| *server == id).unwrap().1
     }
 
     /// Runs the checks.
-    pub(super) fn decide(&self) -> Decision {
+    pub(super) fn decide(&self) -> LogDecision {
         let health = self.health.iter().map(|(id, health)| ((*id).into(), *health));
         let health = HealthMap(health.collect());
         let mut random = StdRng::seed_from_u64(self.seed);
@@ -228,7 +228,7 @@ impl Case {
     pub(super) fn assert_reports(&self, reports: &[StatusReport]) {
         assert_eq!(
             self.decide(),
-            Decision {
+            LogDecision {
                 action: None,
                 reports: reports.to_vec()
             }

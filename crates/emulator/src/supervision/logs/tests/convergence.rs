@@ -5,7 +5,7 @@
 use agencysh_model::{LogTerm, ParticipantState};
 
 use super::case::Case;
-use crate::supervision::logs::action::{Decision, LogAction, StatusReport};
+use crate::supervision::logs::action::{LogAction, LogDecision, StatusReport};
 
 /// A description and a change of a converged log.
 type Change = (&'static str, fn(&mut Case));
@@ -57,7 +57,7 @@ fn a_log_that_is_not_settled_does_not_converge() {
     for (description, change) in cases {
         let mut case = versioned();
         change(&mut case);
-        assert_eq!(case.decide(), Decision::default(), "{description}");
+        assert_eq!(case.decide(), LogDecision::default(), "{description}");
     }
 }
 
@@ -96,10 +96,10 @@ fn a_log_without_a_planned_leader_does_not_converge() {
     case.config().config.effective_write_concern = 1;
     case.commit();
     case.current().supervision = None;
-    assert_eq!(case.decide(), Decision::default());
+    assert_eq!(case.decide(), LogDecision::default());
 
     case.plan().current_term = None;
-    assert_eq!(case.decide(), Decision::default());
+    assert_eq!(case.decide(), LogDecision::default());
 }
 
 /// Spec: cluster-model.md §4.10

@@ -5,7 +5,7 @@ use agencysh_model::{CurrentSupervision, ParticipantFlags, Transaction};
 use serde_json::{Value as Json, json};
 
 use super::case::{Case, leader};
-use crate::supervision::logs::action::{Decision, LogAction, StatusReport, removal_transaction, transactions};
+use crate::supervision::logs::action::{LogAction, LogDecision, StatusReport, removal_transaction, transactions};
 use crate::supervision::logs::election::Election;
 
 const STAMP: &str = "2025-01-02T03:04:05Z";
@@ -14,7 +14,7 @@ const PLAN: &str = "/arango/Plan/ReplicatedLogs/shop/7";
 const CURRENT: &str = "/arango/Current/ReplicatedLogs/shop/7";
 
 fn written(case: &Case, action: Option<LogAction>, reports: Vec<StatusReport>) -> Vec<Transaction> {
-    transactions(&case.log(), &Decision { action, reports }, STAMP)
+    transactions(&case.log(), &LogDecision { action, reports }, STAMP)
 }
 
 /// The transaction for a decision that needs exactly one.
