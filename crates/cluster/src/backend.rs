@@ -67,9 +67,11 @@ pub struct Capabilities {
 impl Capabilities {
     /// The capabilities that follow from the roles that the servers have.
     pub(crate) fn of_roles(has_role: impl Fn(Role) -> bool) -> Self {
+        let has_coordinator = has_role(Role::Coordinator);
+        let is_full_cluster = has_coordinator && has_role(Role::DbServer);
         Self {
-            coordinator_api: Some(has_role(Role::Coordinator)),
-            collections: Some(has_role(Role::Single) || (has_role(Role::Coordinator) && has_role(Role::DbServer))),
+            coordinator_api: Some(has_coordinator),
+            collections: Some(is_full_cluster || has_role(Role::Single)),
             ..Self::default()
         }
     }
@@ -245,8 +247,11 @@ pub fn program_from_environment() -> Option<PathBuf> {
 
 /// Reads the records of the servers that have their directories in `root`.
 pub(crate) fn unsupported_below(root: &Path) -> Vec<UnsupportedRecord> {
-    let folders = std::fs::read_dir(root).into_iter().flatten().flatten();
+    let Ok(folders) = std::fs::read_dir(root) else {
+        return Vec::new();
+    };
     folders
+        .flatten()
         .filter_map(|folder| UnsupportedRecord::read(&folder.path()))
         .collect()
 }

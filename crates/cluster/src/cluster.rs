@@ -84,8 +84,8 @@ pub struct Cluster {
     agency: Arc<Mutex<Option<AgencyClient>>>,
     /// The short names that have been read so far, by server id. They outlast the removal of a server.
     short_names: Arc<Mutex<BTreeMap<String, String>>>,
-    /// The servers that were stopped or suspended on request, and have not been seen running since. This says nothing
-    /// about their state, but only that it is no surprise if they are down.
+    /// The servers that were stopped or suspended on request, and have not been seen running since. This is not their
+    /// actual state: it only marks them as expected to be down.
     pub(crate) taken_down: Arc<Mutex<BTreeSet<String>>>,
 }
 
@@ -208,7 +208,7 @@ impl Cluster {
         let access = self.backend.access()?;
         let defaults = ClientOptions::default();
         let timeout = self.operation_timeout.unwrap_or(defaults.timeout);
-        // The agents in this process are all known, and are where they say.
+        // In-process agents are all known in advance, so there are none to discover.
         let discovery = if self.backend.kind().is_in_process() {
             Discovery::Redirects
         } else {
@@ -296,13 +296,19 @@ impl Cluster {
         // same numbers as their names. The lookup would also advance simulated time.
         let has_members = servers.iter().any(|server| server.role != Role::Agent);
         let may_differ = has_members && !self.backend.kind().is_in_process();
-        let tree = may_differ.then(|| self.look_up(&[paths::SHORT_IDS])).flatten();
+        let tree = if may_differ {
+            self.look_up(&[paths::SHORT_IDS])
+        } else {
+            None
+        };
 
-        let labels = servers.iter().map(|server| {
-            let known = tree.as_ref().zip(server.id.as_deref());
-            server.label(known.and_then(|(tree, id)| tree.server(id).short_name()))
-        });
-        labels.collect()
+        servers
+            .iter()
+            .map(|server| match (&tree, &server.id) {
+                (Some(tree), Some(id)) => server.label(tree.server(id).short_name()),
+                _ => server.label(None),
+            })
+            .collect()
     }
 
     fn look_up(&self, paths: &[&str]) -> Option<Tree> {
@@ -361,14 +367,20 @@ impl Cluster {
             return Ok(true);
         }
         if is_short_name(name) {
-            // The role alone may settle it, without a request to the agency.
-            let has_role = name.to_ascii_lowercase().starts_with(&server.role.to_string());
-            return Ok(has_role
-                && self
-                    .short_name(server)?
-                    .is_some_and(|short| short.eq_ignore_ascii_case(name)));
+            // A short name of another role can be ruled out without a request to the agency.
+            if !name.to_ascii_lowercase().starts_with(&server.role.to_string()) {
+                return Ok(false);
+            }
+            let short_name = self.short_name(server)?;
+            return Ok(short_name.is_some_and(|short| short.eq_ignore_ascii_case(name)));
         }
-        Ok(runs_on(server, name) && self.servers()?.iter().filter(|other| runs_on(other, name)).count() == 1)
+
+        // A host or pod identifies a server only if no other server runs there.
+        if !runs_on(server, name) {
+            return Ok(false);
+        }
+        let servers_on_host = self.servers()?.iter().filter(|other| runs_on(other, name)).count();
+        Ok(servers_on_host == 1)
     }
 
     /// The short name of a server, such as `DBServer0001`; `None` unless it is a registered DB-server or coordinator.
@@ -376,7 +388,10 @@ impl Cluster {
     /// # Errors
     /// The agency does not respond. It is not asked for the name of a DB-server that has been read before.
     pub fn short_name(&self, server: &Server) -> Result<Option<String>> {
-        let (Some(id), Role::DbServer | Role::Coordinator) = (&server.id, server.role) else {
+        if !matches!(server.role, Role::DbServer | Role::Coordinator) {
+            return Ok(None);
+        }
+        let Some(id) = &server.id else {
             return Ok(None);
         };
 
@@ -586,7 +601,7 @@ impl Cluster {
 
         let http = match self.backend.given_agency() {
             Some(agency) => {
-                // The given endpoint of a coordinator may be balanced over all of them.
+                // A coordinator endpoint that the user has given may be a load balancer, so its id is not checked.
                 if let Some(identity) = server.identity()
                     && let Ok(endpoint) = Endpoint::parse(&server.url)
                     && !(server.role == Role::Coordinator && access.known.is_given(&endpoint))

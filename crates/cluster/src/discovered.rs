@@ -129,7 +129,7 @@ fn servers_of_coordinator(client: &AgencyClient, url: &str) -> Result<Vec<Server
     Ok(servers)
 }
 
-/// Tells all clients of the target who has to be at the addresses of these servers.
+/// Records which server id is expected at each address. All clients of the deployment share this record.
 fn learn_addresses(client: &AgencyClient, servers: &[Server]) {
     let mut pool = Vec::new();
     for server in servers {
@@ -149,12 +149,11 @@ fn learn_addresses(client: &AgencyClient, servers: &[Server]) {
 
 /// Records a server. A new one gets the first free number, starting at the number in its short name.
 fn record(seen: &mut Servers, role: Role, id: &str, endpoint: Option<&str>, short_name: Option<&str>) {
-    let mut number = short_name.and_then(number_in).unwrap_or(1);
-    while seen.contains_key(&(role, number)) {
-        number += 1;
-    }
     let known = seen.iter().find(|(_, server)| server.id.as_deref() == Some(id));
-    let number = known.map_or(number, |((_, number), _)| *number);
+    let number = match known {
+        Some((&(_, number), _)) => number,
+        None => first_free_number(seen, role, short_name.and_then(number_in).unwrap_or(1)),
+    };
 
     // A server that has shut down has no endpoint in the agency.
     let url = endpoint.and_then(|endpoint| Some(Endpoint::parse(endpoint).ok()?.url()));
@@ -164,6 +163,14 @@ fn record(seen: &mut Servers, role: Role, id: &str, endpoint: Option<&str>, shor
         ..Server::new(format!("{role}{number}"), role, url.unwrap_or_default())
     };
     seen.insert((role, number), server);
+}
+
+fn first_free_number(seen: &Servers, role: Role, start: usize) -> usize {
+    let mut number = start;
+    while seen.contains_key(&(role, number)) {
+        number += 1;
+    }
+    number
 }
 
 fn no_control() -> ClusterError {

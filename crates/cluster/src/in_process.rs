@@ -120,7 +120,7 @@ struct Slot {
     config: ServerConfig,
     /// The most recently started instance.
     server: InProcessServer,
-    /// Stands in for a process id; each start gets a new one.
+    /// A pseudo process id; each start gets a new one.
     pid: i64,
     /// Set when it has been killed.
     signal: Option<i32>,
@@ -132,26 +132,35 @@ impl Slot {
         if let Some(message) = self.server.panic() {
             return Some((PANIC_EXIT, format!("panicked: {message}")));
         }
-        let is_killed = self.server.has_killed_itself();
-        is_killed.then(|| (SIGKILL_EXIT, "a client has requested the crash".to_owned()))
+        if !self.server.has_killed_itself() {
+            return None;
+        }
+        Some((SIGKILL_EXIT, "a client has requested the crash".to_owned()))
+    }
+
+    /// The state of the server, and its exit status if it has ended.
+    fn state(&self) -> (State, Option<Exit>) {
+        if let Some((exit, _)) = self.crash() {
+            return (State::Crashed, Some(exit));
+        }
+        if self.server.has_ended() {
+            let exit = match self.signal {
+                Some(signal) => Exit {
+                    code: None,
+                    signal: Some(signal),
+                },
+                None => GRACEFUL_EXIT,
+            };
+            return (State::Stopped, Some(exit));
+        }
+        if self.server.is_suspended() {
+            return (State::Suspended, None);
+        }
+        (State::Running, None)
     }
 
     fn status(&self, (role, number): (Role, usize)) -> Server {
-        let crash = self.crash().map(|(exit, _)| exit);
-        let (state, exit) = match (self.server.has_ended(), self.signal) {
-            _ if crash.is_some() => (State::Crashed, crash),
-            (true, Some(signal)) => (
-                State::Stopped,
-                Some(Exit {
-                    code: None,
-                    signal: Some(signal),
-                }),
-            ),
-            (true, None) => (State::Stopped, Some(GRACEFUL_EXIT)),
-            (false, _) if self.server.is_suspended() => (State::Suspended, None),
-            (false, _) => (State::Running, None),
-        };
-
+        let (state, exit) = self.state();
         let known = Server::new(format!("{role}{number}"), role, to_url(self.address.endpoint()));
         Server {
             id: Some(self.server.id().to_owned()),
@@ -178,6 +187,11 @@ impl Running {
                 known: Vec::new(),
             })?;
         Ok((*key, slot.clone()))
+    }
+
+    fn server(&self, name: &str) -> Result<InProcessServer> {
+        let (_, slot) = self.slot(name)?;
+        Ok(slot.server)
     }
 
     fn agents(&self) -> Vec<InProcessServer> {
@@ -211,7 +225,8 @@ impl Running {
     /// Starts a server, which replaces an earlier one with its role and number.
     fn start(&self, key: (Role, usize), address: Address, config: ServerConfig, control: &RunControl) -> Result<()> {
         let environment = self.driver.environment().clone();
-        let (own_address, own_config) = (address.clone(), config.clone());
+        let own_address = address.clone();
+        let own_config = config.clone();
 
         // After an interrupt nobody would record the server, so its start is abandoned when this call returns.
         let (_waiting, abandoned) = tokio::sync::oneshot::channel::<()>();
@@ -439,7 +454,8 @@ impl InProcess {
         let initialize = async move {
             let mut tree = agencysh_emulator::initial_tree();
             tree["Sync"]["HeartbeatIntervalMs"] = u64::try_from(heartbeat.as_millis()).unwrap_or(u64::MAX).into();
-            let initializing = InProcessServer::initialize_agency(&agents, has_initial_tree.then_some(&tree));
+            let contents = if has_initial_tree { Some(&tree) } else { None };
+            let initializing = InProcessServer::initialize_agency(&agents, contents);
             tokio::time::timeout(READY_TIMEOUT, initializing).await
         };
         running
@@ -476,7 +492,7 @@ impl InProcess {
     fn wait_good(&self, running: &Running, members: &[(Role, usize)], control: &RunControl) -> Result<()> {
         for (role, number) in members {
             let name = format!("{role}{number}");
-            let server = running.slot(&name)?.1.server;
+            let server = running.server(&name)?;
             running.wait_ready(control, |agency| {
                 let problem = member_problem(agency, *role, server.id(), self.options.supervision)?;
                 Some(format!("{name} {problem}"))
@@ -488,10 +504,14 @@ impl InProcess {
 
 /// Reason why the system collections are not ready, or `None`.
 fn bootstrap_problem(agency: &AgencyClient) -> Option<String> {
-    match agency.read(&BOOTSTRAP_PATHS) {
-        Ok(tree) => (!is_bootstrapped(&tree.into())).then(|| "the system collections do not exist".to_owned()),
-        Err(error) => Some(error.to_string()),
+    let tree = match agency.read(&BOOTSTRAP_PATHS) {
+        Ok(tree) => tree,
+        Err(error) => return Some(error.to_string()),
+    };
+    if is_bootstrapped(&tree.into()) {
+        return None;
     }
+    Some("the system collections do not exist".to_owned())
 }
 
 impl Backend for InProcess {
@@ -568,9 +588,11 @@ impl Backend for InProcess {
             _ => None,
         };
 
-        lock(&running.slots)
-            .entry(key)
-            .and_modify(|slot| slot.signal = signal.or(slot.signal));
+        if signal.is_some()
+            && let Some(slot) = lock(&running.slots).get_mut(&key)
+        {
+            slot.signal = signal;
+        }
 
         let own_action = action.clone();
         let acting = async move {
@@ -585,7 +607,7 @@ impl Backend for InProcess {
         let acted = running.run_until_deadline(acting, control);
         if acted.is_err() && matches!(action, Action::Stop | Action::Restart(_)) {
             // Otherwise a cleanup would find the server running, although it is about to end.
-            let server = running.slot(name)?.1.server;
+            let server = running.server(name)?;
             running
                 .driver
                 .run(async move { server.kill().await }, &running.unlimited)?;
@@ -596,7 +618,7 @@ impl Backend for InProcess {
             self.record_crashes();
             self.unsupported_recorder(key).deactivate_all();
             running.start(key, address, config, control)?;
-            running.slot(name)?.1.server.supervise();
+            running.server(name)?.supervise();
         }
         Ok(())
     }
@@ -613,15 +635,18 @@ impl Backend for InProcess {
                 Box::new(move || network.partition(&groups))
             }
             Fault::Cut { from, to } => {
-                let (from, to) = (address(from)?, address(to)?);
+                let from = address(from)?;
+                let to = address(to)?;
                 Box::new(move || network.cut(&from, &to))
             }
             Fault::Delay { server, delay } => {
-                let (server, delay) = (address(server)?, *delay);
+                let server = address(server)?;
+                let delay = *delay;
                 Box::new(move || network.delay(&server, delay))
             }
             Fault::LoseResponses { server, probability } => {
-                let (server, probability) = (address(server)?, *probability);
+                let server = address(server)?;
+                let probability = *probability;
                 Box::new(move || network.lose_responses(&server, probability))
             }
             Fault::Heal => Box::new(move || network.heal()),

@@ -26,9 +26,14 @@ pub(crate) fn find_program(program: &Path, search_path: Option<&OsStr>) -> Optio
         return std::path::absolute(program).ok().filter(|path| is_executable(path));
     }
 
-    let folders = search_path.into_iter().flat_map(std::env::split_paths);
-    let folders = folders.chain(SYSTEM_FOLDERS.map(PathBuf::from));
+    let mut folders = Vec::new();
+    if let Some(search_path) = search_path {
+        folders.extend(std::env::split_paths(search_path));
+    }
+    folders.extend(SYSTEM_FOLDERS.map(PathBuf::from));
+
     let executable = folders
+        .iter()
         .map(|folder| folder.join(program))
         .find(|path| is_executable(path))?;
     std::path::absolute(executable).ok()
@@ -41,8 +46,11 @@ pub(crate) fn is_executable(path: &Path) -> bool {
 
 /// Directory of a program. For a symbolic link, the target's directory comes first.
 pub(crate) fn program_folders(program: &Path) -> Vec<PathBuf> {
-    let paths = program.canonicalize().into_iter().chain([program.to_owned()]);
-    let mut folders: Vec<PathBuf> = paths.filter_map(|path| Some(path.parent()?.into())).collect();
+    let paths = match program.canonicalize() {
+        Ok(target) => vec![target, program.to_owned()],
+        Err(_) => vec![program.to_owned()],
+    };
+    let mut folders: Vec<PathBuf> = paths.iter().filter_map(|path| Some(path.parent()?.into())).collect();
     folders.dedup();
     folders
 }
@@ -66,10 +74,15 @@ pub(crate) fn data_variables(program: &Path) -> Vec<(&'static str, OsString)> {
     let folder_with = |name: &str| folders.iter().find(|folder| folder.join(name).exists());
 
     let mut variables = Vec::new();
-    for (variable, file) in [("ICU_DATA", "icudtl.dat"), ("ICU_DATA_LEGACY", "icudtl_legacy.dat")] {
-        // The path ends with a slash, as in the manual.
-        variables.extend(folder_with(file).map(|folder| (variable, folder.join("").into())));
+    // The ICU paths end with a slash, as in the manual.
+    if let Some(folder) = folder_with("icudtl.dat") {
+        variables.push(("ICU_DATA", folder.join("").into()));
     }
-    variables.extend(folder_with("tzdata").map(|folder| ("TZ_DATA", folder.join("tzdata").into())));
+    if let Some(folder) = folder_with("icudtl_legacy.dat") {
+        variables.push(("ICU_DATA_LEGACY", folder.join("").into()));
+    }
+    if let Some(folder) = folder_with("tzdata") {
+        variables.push(("TZ_DATA", folder.join("tzdata").into()));
+    }
     variables
 }

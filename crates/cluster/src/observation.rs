@@ -1,6 +1,6 @@
-//! Asks attached servers for what their backend does not know.
+//! Probes attached servers for their state and capabilities, which their backend does not know.
 //!
-//! Their owner may stop or restart them at any time, so no answer is kept. Asking a suspended server takes time, which
+//! Their owner may stop or restart them at any time, so nothing is cached. Asking a suspended server takes time, which
 //! is why [`Cluster::servers`] does not ask, and leaves their state [unknown](State::Unknown).
 
 use std::io::ErrorKind;
@@ -34,7 +34,7 @@ impl Cluster {
     }
 
     /// As [`Self::observed_servers`], unless the servers were discovered. Their addresses need not work from here, so
-    /// silence there would say nothing about the cluster.
+    /// a missing response would say nothing about the cluster.
     ///
     /// # Errors
     /// As [`Self::servers`].
@@ -57,6 +57,7 @@ impl Cluster {
         let result = self.send_to(&server, self.probe("/_api/version"));
         self.control().check()?;
         server.state = match result {
+            // Bad Gateway and Gateway Timeout come from a proxy, not from the server.
             Ok(response) if matches!(response.status, 502 | 504) => State::Unreachable,
             Ok(_) => State::Running,
             Err(ClusterError::Request { source, .. }) => self.state_after(&source, &server)?,
@@ -99,12 +100,11 @@ impl Cluster {
         let mut unknown = self.servers()?;
         unknown.retain(|server| server.state == State::Unknown);
 
+        let environment = self.control().environment();
+        let observed = environment.map_concurrently(unknown, |server| self.observe(server));
+
         let mut missing = Vec::new();
-        for server in self
-            .control()
-            .environment()
-            .map_concurrently(unknown, |server| self.observe(server))
-        {
+        for server in observed {
             let server = server?;
             if server.state.is_down() && !lock(&self.taken_down).contains(&server.name) {
                 missing.push(server);
@@ -125,7 +125,7 @@ impl Cluster {
 
         for server in self.servers().unwrap_or_default() {
             if capabilities.real_servers.is_none() {
-                let Some(version) = self.ask(&server, "/_api/version?details=true") else {
+                let Some(version) = self.get_json(&server, "/_api/version?details=true") else {
                     continue;
                 };
                 let details = version["details"].as_object();
@@ -133,7 +133,7 @@ impl Cluster {
             }
             if capabilities.supervision.is_none()
                 && server.role == Role::Agent
-                && let Some(config) = self.ask(&server, "/_api/agency/config")
+                && let Some(config) = self.get_json(&server, "/_api/agency/config")
             {
                 capabilities.supervision = config["configuration"]["supervision"].as_bool();
             }
@@ -141,12 +141,12 @@ impl Cluster {
         capabilities
     }
 
-    fn ask(&self, server: &Server, path: &str) -> Option<Value> {
+    fn get_json(&self, server: &Server, path: &str) -> Option<Value> {
         let response = self.send_to(server, self.probe(path)).ok()?;
         serde_json::from_slice(&response.body).ok()
     }
 
-    /// A request that leaves most of the caller's time for other things.
+    /// A GET request whose timeout is a quarter of the caller's remaining time, within fixed bounds.
     fn probe(&self, path: &str) -> Request {
         let share = self
             .control()

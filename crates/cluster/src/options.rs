@@ -287,22 +287,12 @@ impl LaunchOptions {
             return Err(LaunchError::AgencySize { agents: self.agents });
         }
 
-        for (key, number) in [("dbservers", self.dbservers), ("coordinators", self.coordinators)] {
-            if number > MAX_MEMBERS_PER_ROLE {
-                let problem = format!("must be at most {MAX_MEMBERS_PER_ROLE}, not {number}");
-                return Err(invalid_option(key, &problem));
-            }
-        }
+        check_member_count("dbservers", self.dbservers)?;
+        check_member_count("coordinators", self.coordinators)?;
 
-        for (key, seconds) in [
-            ("supervision_grace_period", self.supervision_grace_period),
-            ("supervision_ok_threshold", self.supervision_ok_threshold),
-            ("supervision_frequency", self.supervision_frequency),
-        ] {
-            if seconds.is_some_and(|seconds| !is_positive_duration(seconds)) {
-                return Err(invalid_option(key, "must be a number of seconds above 0"));
-            }
-        }
+        check_seconds("supervision_grace_period", self.supervision_grace_period)?;
+        check_seconds("supervision_ok_threshold", self.supervision_ok_threshold)?;
+        check_seconds("supervision_frequency", self.supervision_frequency)?;
 
         let supervision = self.supervision_config();
         if supervision.ok_threshold >= supervision.grace_period {
@@ -408,7 +398,11 @@ impl LaunchOptions {
         let has_no_members = self.dbservers + self.coordinators == 0;
         let has_data = has_files(&root.join("agent1").join("data"));
         let needs_initial_tree = has_no_members && !has_data && !self.empty_agency;
-        let contents = needs_initial_tree.then(|| Map::from_iter([("arango".to_owned(), initial_tree())]));
+        let contents = if needs_initial_tree {
+            Some(Map::from_iter([("arango".to_owned(), initial_tree())]))
+        } else {
+            None
+        };
 
         // The servers get a file, since their command lines are visible to every user.
         let mut launch = self.clone();
@@ -443,6 +437,21 @@ impl LaunchOptions {
         };
         Ok(vec![program.into(), "arangod".into()])
     }
+}
+
+fn check_member_count(key: &str, count: usize) -> Result<(), LaunchError> {
+    if count > MAX_MEMBERS_PER_ROLE {
+        let problem = format!("must be at most {MAX_MEMBERS_PER_ROLE}, not {count}");
+        return Err(invalid_option(key, &problem));
+    }
+    Ok(())
+}
+
+fn check_seconds(key: &str, seconds: Option<f64>) -> Result<(), LaunchError> {
+    if seconds.is_some_and(|seconds| !is_positive_duration(seconds)) {
+        return Err(invalid_option(key, "must be a number of seconds above 0"));
+    }
+    Ok(())
 }
 
 fn invalid_option(key: &str, problem: &str) -> LaunchError {

@@ -130,7 +130,7 @@ pub struct Server {
     pub role: Role,
     /// Server id, such as `PRMR-…`, once it is known.
     pub id: Option<String>,
-    /// Process id; from 2147483648 on for servers inside this process, and for those of a harness.
+    /// Process id; from 2147483648 on for servers inside this process, and for a harness's servers.
     pub pid: Option<i64>,
     /// Base URL.
     pub url: String,
@@ -185,7 +185,7 @@ impl Server {
         }
     }
 
-    /// The identity that it has to show at a learnt address.
+    /// The identity to verify when the server's address was discovered rather than given by the user.
     pub(crate) fn identity(&self) -> Option<Identity> {
         let id = self.id.clone()?;
         Some(if self.role == Role::Agent {
@@ -197,9 +197,11 @@ impl Server {
 
     /// The id of its process, unless it runs inside another one.
     pub fn process_id(&self) -> Option<u32> {
-        self.pid
-            .filter(|pid| *pid < FIRST_PSEUDO_PID)
-            .and_then(|pid| u32::try_from(pid).ok())
+        let pid = self.pid?;
+        if pid >= FIRST_PSEUDO_PID {
+            return None;
+        }
+        u32::try_from(pid).ok()
     }
 }
 

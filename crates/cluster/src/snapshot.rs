@@ -66,7 +66,7 @@ impl InstanceSnapshot {
     fn process(&self) -> Option<Pid> {
         // A signal to 0 would reach our own process group.
         let pid = i32::try_from(self.status.process_id()?).ok()?;
-        (pid > 0).then(|| Pid::from_raw(pid))
+        if pid > 0 { Some(Pid::from_raw(pid)) } else { None }
     }
 
     /// The state of its process. If that has gone, the owner may have started another one since the snapshot.
@@ -74,11 +74,10 @@ impl InstanceSnapshot {
         if !self.up_and_running {
             return State::Unknown;
         }
-        match self
-            .process()
-            .and_then(ForeignProcess::find)
-            .and_then(|process| process.status())
-        {
+        let Some(process) = self.process().and_then(ForeignProcess::find) else {
+            return State::Unknown;
+        };
+        match process.status() {
             None => State::Unknown,
             Some(ForeignStatus::Stopped) => State::Suspended,
             Some(ForeignStatus::Running) => State::Running,
@@ -103,30 +102,7 @@ fn from_framework(structure: &Value) -> Value {
         let number = counts.entry(role.to_owned()).or_insert(0);
         *number += 1;
 
-        // The framework does not keep its own `upAndRunning` up to date.
-        let has_ended = server["exitStatus"]["status"]
-            .as_str()
-            .is_some_and(|status| !["RUNNING", "STOPPED"].contains(&status));
-        let mut converted = json!({
-            "name": format!("{role}{number}"),
-            "upAndRunning": !has_ended && server.get("pid") != Some(&Value::Null),
-            "jwtSecretFile": server["args"]["server.jwt-secret-keyfile"],
-        });
-        for key in [
-            "instanceRole",
-            "id",
-            "pid",
-            "url",
-            "endpoint",
-            "dataDir",
-            "logFile",
-            "JWT",
-        ] {
-            if server[key] != "" {
-                converted[key] = server[key].clone();
-            }
-        }
-        converted
+        server_from_framework(server, &format!("{role}{number}"))
     };
 
     let servers = structure["arangods"].as_array();
@@ -136,6 +112,37 @@ fn from_framework(structure: &Value) -> Value {
         "options": {"supervision": *supervision != json!(false) && supervision != "false"},
         "arangods": servers.map(|servers| servers.iter().map(convert).collect::<Value>()),
     })
+}
+
+/// Converts one element of the framework's `arangods`.
+fn server_from_framework(server: &Value, name: &str) -> Value {
+    const COPIED_KEYS: [&str; 8] = [
+        "instanceRole",
+        "id",
+        "pid",
+        "url",
+        "endpoint",
+        "dataDir",
+        "logFile",
+        "JWT",
+    ];
+
+    // The framework does not keep its own `upAndRunning` up to date.
+    let has_ended = server["exitStatus"]["status"]
+        .as_str()
+        .is_some_and(|status| !["RUNNING", "STOPPED"].contains(&status));
+    let mut converted = json!({
+        "name": name,
+        "upAndRunning": !has_ended && server.get("pid") != Some(&Value::Null),
+        "jwtSecretFile": server["args"]["server.jwt-secret-keyfile"],
+    });
+
+    for key in COPIED_KEYS {
+        if server[key] != "" {
+            converted[key] = server[key].clone();
+        }
+    }
+    converted
 }
 
 impl ClusterSnapshot {
@@ -179,16 +186,17 @@ impl ClusterSnapshot {
     /// The secret is invalid.
     pub fn access(&self) -> Result<ServerAccess> {
         let secret = self.arangods.iter().find_map(|instance| instance.jwt.as_deref());
-        // The secret is redacted in snapshots without `with_secrets`.
-        let secret = secret
-            .filter(|secret| *secret != agencysh_logging::secrets::DATA_MASK)
-            .map(|secret| JwtSecret::new(secret.as_bytes()));
         let file = self
             .arangods
             .iter()
             .find_map(|instance| instance.jwt_secret_file.as_deref());
-        let secret = secret.or_else(|| file.map(JwtSecret::from_file));
-        Ok(ServerAccess::new(secret.transpose()?, self.ca_file.clone()))
+
+        let secret = match secret {
+            // The secret is redacted in snapshots without `with_secrets`.
+            Some(secret) if secret != agencysh_logging::secrets::DATA_MASK => Some(JwtSecret::new(secret.as_bytes())?),
+            _ => file.map(JwtSecret::from_file).transpose()?,
+        };
+        Ok(ServerAccess::new(secret, self.ca_file.clone()))
     }
 
     /// Creates the cluster, without any request to its servers.

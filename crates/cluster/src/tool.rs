@@ -96,7 +96,11 @@ impl Cluster {
             command.env(PASSWORD_VARIABLE, password);
         }
 
-        let secret_file = self.backend().jwt_secret_file().filter(|_| accepts_secret);
+        let secret_file = if accepts_secret {
+            self.backend().jwt_secret_file()
+        } else {
+            None
+        };
         for (name, value) in call.connection_options(&server, secret_file) {
             if !call.has_argument(name) {
                 command.arg(name).arg(value);
@@ -107,7 +111,8 @@ impl Cluster {
         ToolProcess::start(command).map_err(|error| ToolError::Start { program, error })
     }
 
-    /// A tool makes its own connections. They must not go around a proxy, or to a stranger at a learnt address.
+    /// A tool makes its own connections. They must not bypass a proxy, or reach the wrong server at a discovered
+    /// address.
     fn check_tool_route(&self, server: &Server) -> Result<()> {
         let access = self.backend().access()?;
         if access.routing.is_custom() {
@@ -117,7 +122,7 @@ impl Cluster {
             ));
         }
 
-        // Any request makes the server show its id.
+        // The client verifies the server's id as part of any request.
         if access.known.recipient_at(&Endpoint::parse(&server.url)?).is_some() {
             self.send(&server.name, Request::new("GET", "/_api/version"))?;
         }

@@ -9,15 +9,16 @@ use agencysh_os::lock;
 
 static OUTPUTS: Mutex<BTreeMap<ProgramId, String>> = Mutex::new(BTreeMap::new());
 
-/// Tells a program from one that later takes its place, as in an upgrade.
+/// Identifies a binary, so that the cache notices when it is replaced, as in an upgrade.
 ///
-/// Hashing gigabytes would take longer than asking again. Unlike the modification time, the time of the last status
-/// change cannot be set, and a change without new content only costs another question.
+/// Hashing gigabytes would take longer than running the program again, so this uses its metadata. Unlike mtime, ctime
+/// cannot be set by a program. If it changes without new content, the only cost is another run.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct ProgramId {
     path: PathBuf,
     inode: u64,
     size: u64,
+    /// The ctime, in seconds and nanoseconds.
     status_change: (i64, i64),
 }
 
@@ -33,7 +34,7 @@ impl ProgramId {
     }
 }
 
-/// Returns what a program has printed, unless it has been replaced since.
+/// Returns the cached output of a program, unless it has been replaced since.
 pub fn get(program: &Path) -> Option<String> {
     let id = ProgramId::of(program)?;
     lock(&OUTPUTS).get(&id).cloned()

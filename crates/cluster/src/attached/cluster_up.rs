@@ -17,20 +17,28 @@ impl Attachment {
     /// It is missing or invalid.
     pub fn from_topology(path: &Path) -> Result<Self> {
         let topology = Topology::read(path)?;
-        let owner = ClusterUp {
-            topology: path.to_owned(),
-            final_statuses: OnceLock::new(),
+        let servers = topology
+            .servers()
+            .map(|server| Server {
+                state: State::Unknown,
+                ..ServerStatus::running(server.clone()).into()
+            })
+            .collect();
+
+        // The servers can be controlled only through the control socket.
+        let owner: Option<Arc<dyn Owner>> = if topology.control.is_some() {
+            Some(Arc::new(ClusterUp {
+                topology: path.to_owned(),
+                final_statuses: OnceLock::new(),
+            }))
+        } else {
+            None
         };
+
         Ok(Self {
             auth: agencysh_client::ClientAuth::None,
-            servers: topology
-                .servers()
-                .map(|server| Server {
-                    state: State::Unknown,
-                    ..ServerStatus::running(server.clone()).into()
-                })
-                .collect(),
-            owner: topology.control.map(|_| Arc::new(owner) as _),
+            servers,
+            owner,
             launch: topology.launch,
             jwt_secret_file: topology.jwt_secret_file,
             tls: TlsOptions {

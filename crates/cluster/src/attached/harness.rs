@@ -107,7 +107,7 @@ impl HarnessServers {
         let server = probe.cluster.observe(server.clone())?;
         // A suspended process would not handle the request to stop.
         if server.state == State::Unreachable && self.actions.contains(&Action::Resume) {
-            // The harness may object if the server is silent for another reason.
+            // This may fail if the server is unresponsive for another reason.
             drop(self.perform(&server.name, &Action::Resume));
         }
         if server.state.is_alive() && self.actions.contains(&Action::Stop) {

@@ -24,9 +24,9 @@ use crate::{
 
 pub use harness::ServerControl;
 
-/// The owner of the servers, which performs actions on them. The methods are those of [`Backend`].
+/// The owner of the servers, which performs actions on them. See [`Backend`] for the meaning of the methods.
 trait Owner: Send + Sync {
-    /// Completes what is `known` from the roles of the servers.
+    /// Adds the owner's capabilities to the ones that are `known` from the roles of the servers.
     fn capabilities(&self, known: Capabilities) -> Capabilities;
 
     fn is_harness(&self) -> bool {
@@ -100,24 +100,37 @@ enum ServerDescription {
 
 impl ServerDescription {
     fn into_server(self, role: Role, number: usize) -> Result<Server> {
-        let (endpoint, id, name, pid) = match self {
-            Self::Endpoint(endpoint) => (endpoint, None, None, None),
+        let default_name = format!("{role}{number}");
+        match self {
+            Self::Endpoint(endpoint) => Ok(Server::new(default_name, role, Endpoint::parse(&endpoint)?.url())),
             Self::Server {
                 endpoint,
                 id,
                 name,
                 pid,
-            } => (endpoint, id, name, pid),
-        };
-
-        let name = name.unwrap_or_else(|| format!("{role}{number}"));
-        let known = Server::new(name, role, Endpoint::parse(&endpoint)?.url());
-        Ok(Server {
-            id: id.filter(|id| !id.is_empty()),
-            pid,
-            ..known
-        })
+            } => {
+                let url = Endpoint::parse(&endpoint)?.url();
+                Ok(Server {
+                    id: id.filter(|id| !id.is_empty()),
+                    pid,
+                    ..Server::new(name.unwrap_or(default_name), role, url)
+                })
+            }
+        }
     }
+}
+
+/// Appends the servers of one role, numbered from 1. Fails if a name is already in use.
+fn add_servers(servers: &mut Vec<Server>, role: Role, descriptions: Vec<ServerDescription>) -> Result<()> {
+    for (description, number) in descriptions.into_iter().zip(1..) {
+        let server = description.into_server(role, number)?;
+        let name = &server.name;
+        if servers.iter().any(|other| other.name.eq_ignore_ascii_case(name)) {
+            return Err(ClusterError::InvalidArgument(format!("two servers are named '{name}'")));
+        }
+        servers.push(server);
+    }
+    Ok(())
 }
 
 impl Attachment {
@@ -140,6 +153,7 @@ impl Attachment {
             client_key,
             insecure,
         } = serde_json::from_value(description.clone().into()).map_err(ClusterError::Description)?;
+
         let invalid = |message: &str| Err(ClusterError::InvalidArgument(message.to_owned()));
         if single.is_none() && agents.is_empty() {
             return invalid("a cluster has at least one agent: give `agents`, or `single` for a single server");
@@ -159,21 +173,10 @@ impl Attachment {
         if let Some(single) = single {
             servers.push(single.into_server(Role::Single, 1)?);
         }
-        for (role, described) in Role::ALL.into_iter().zip([agents, dbservers, coordinators]) {
-            for (server, number) in described.into_iter().zip(1..) {
-                let server = server.into_server(role, number)?;
-                if servers
-                    .iter()
-                    .any(|other| other.name.eq_ignore_ascii_case(&server.name))
-                {
-                    return Err(ClusterError::InvalidArgument(format!(
-                        "two servers are named '{}'",
-                        server.name
-                    )));
-                }
-                servers.push(server);
-            }
-        }
+        add_servers(&mut servers, Role::Agent, agents)?;
+        add_servers(&mut servers, Role::DbServer, dbservers)?;
+        add_servers(&mut servers, Role::Coordinator, coordinators)?;
+
         Ok(Self {
             servers,
             jwt_secret_file,
@@ -300,10 +303,11 @@ impl Backend for Attached {
     }
 
     fn crashes(&self, control: &RunControl) -> Result<Vec<Crash>> {
-        // Nothing monitors servers of which only the endpoints are known.
-        self.owner
-            .as_ref()
-            .map_or(Ok(Vec::new()), |owner| owner.crashes(control))
+        match &self.owner {
+            Some(owner) => owner.crashes(control),
+            // Nothing monitors servers that are known only by their endpoints.
+            None => Ok(Vec::new()),
+        }
     }
 
     fn check_shutdown_allowed(&self) -> Result<()> {

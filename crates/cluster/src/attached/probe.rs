@@ -54,7 +54,10 @@ impl Probe {
         for server in servers {
             let (id, is_down) = self.wait(server, start, || match self.id(server) {
                 Ok(id) => Ok((id, false)),
-                Err(problem) => Ok((self.id_if_down(&agency, server, is_supervised).ok_or(problem)?, true)),
+                Err(problem) => match self.id_if_down(&agency, server, is_supervised) {
+                    Some(id) => Ok((id, true)),
+                    None => Err(problem),
+                },
             })?;
 
             if is_down {
@@ -77,7 +80,7 @@ impl Probe {
     /// Returns the id of a server that has been part of the cluster, and is down now.
     ///
     /// From outside, such a server looks like one that is still starting, or that has failed to start. Only the agency
-    /// can tell them apart, because it has never heard of those.
+    /// can tell them apart, because a server that has never started is not registered there.
     fn id_if_down(&self, agency: &AgencyClient, server: &Server, is_supervised: bool) -> Option<String> {
         let is_this_server = |id: &str, endpoint: &str| match &server.id {
             Some(given) => given == id,
@@ -133,8 +136,14 @@ impl Probe {
 
     /// The reboot id of a DB-server or coordinator, if the agency responds.
     pub(super) fn reboot_id(&self, server: &Server) -> Option<i64> {
-        let id = server.id.as_deref().filter(|_| server.role != Role::Agent)?;
-        self.agency().ok()?.get(&paths::reboot_id(id)).ok()??.as_i64()
+        if server.role == Role::Agent {
+            return None;
+        }
+
+        let id = server.id.as_deref()?;
+        let agency = self.agency().ok()?;
+        let reboot_id = agency.get(&paths::reboot_id(id)).ok()?;
+        reboot_id?.as_i64()
     }
 
     fn wait<T>(&self, server: &Server, start: Instant, check: impl Fn() -> Readiness<T>) -> Result<T> {

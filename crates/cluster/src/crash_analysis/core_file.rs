@@ -56,7 +56,8 @@ pub(super) fn find(crash: &Crash, home: &Path, output: &Path, limit: TimeLimit<'
     let pattern = system_pattern()?;
     if pattern.contains("systemd-coredump") {
         let core = output.join(prefix);
-        return from_systemd(Path::new("coredumpctl"), crash.pid, &core, limit).map(|()| core);
+        from_systemd(Path::new("coredumpctl"), crash.pid, &core, limit)?;
+        return Ok(core);
     }
     // The kernel passes the core to a program, or to a socket.
     if pattern.starts_with(['|', '@']) {
@@ -67,15 +68,16 @@ pub(super) fn find(crash: &Crash, home: &Path, output: &Path, limit: TimeLimit<'
     let is_in_container = Path::new("/.dockerenv").exists();
     let pids = Pids {
         local: crash.pid,
-        global: (!is_in_container).then_some(crash.pid),
+        global: if is_in_container { None } else { Some(crash.pid) },
     };
-    find_by_pattern(&pattern, home, pids).ok_or_else(|| {
-        if getrlimit(Resource::RLIMIT_CORE).is_ok_and(|(_, hard)| hard == 0) {
-            AnalysisError::CoreFilesDisabled
-        } else {
-            AnalysisError::NoCoreFile { pattern }
-        }
-    })
+    if let Some(core) = find_by_pattern(&pattern, home, pids) {
+        return Ok(core);
+    }
+
+    if getrlimit(Resource::RLIMIT_CORE).is_ok_and(|(_, hard)| hard == 0) {
+        return Err(AnalysisError::CoreFilesDisabled);
+    }
+    Err(AnalysisError::NoCoreFile { pattern })
 }
 
 /// The system's core pattern. On macOS, the default pattern is assumed.
@@ -134,12 +136,14 @@ fn entries(folder: &Path, pattern: &str, pids: Pids) -> Vec<PathBuf> {
     if !pattern.contains('%') {
         return vec![folder.join(pattern)];
     }
-    let paths = std::fs::read_dir(folder)
-        .into_iter()
+    let Ok(entries) = std::fs::read_dir(folder) else {
+        return Vec::new();
+    };
+    entries
         .flatten()
-        .flatten()
-        .map(|entry| entry.path());
-    paths.filter(|path| matches(pattern, &file_name(path), pids)).collect()
+        .map(|entry| entry.path())
+        .filter(|path| matches(pattern, &file_name(path), pids))
+        .collect()
 }
 
 /// Returns whether the kernel could have expanded `pattern` to `name` for this process.
@@ -160,9 +164,11 @@ fn matches(pattern: &str, name: &str, pids: Pids) -> bool {
         Some('%') => after("%"),
         Some('p') => after(&pids.local.to_string()),
         Some('P') if let Some(pid) = pids.global => after(&pid.to_string()),
+        // Numbers that we do not know, such as the user id or the time.
         Some('P' | 'c' | 'C' | 'd' | 'g' | 'i' | 'I' | 's' | 't' | 'u') => {
             matches_after(char::is_ascii_digit, rest, name, pids)
         }
+        // The names of the executable and the host.
         Some('e' | 'E' | 'f' | 'h') => matches_after(|_| true, rest, name, pids),
         // The kernel drops unknown fields.
         _ => after(""),
@@ -272,7 +278,8 @@ mod tests {
     #[test]
     fn coredumpctl_is_asked_until_it_has_the_core() {
         let folder = tempfile::tempdir().unwrap();
-        let (program, core) = (folder.path().join("ctl"), folder.path().join("out/core"));
+        let program = folder.path().join("ctl");
+        let core = folder.path().join("out/core");
         let limit = TimeLimit::new(Duration::from_secs(60), &|| false);
         let missing = from_systemd(&program, 17, &core, limit).unwrap_err().to_string();
         assert!(missing.contains("coredumpctl is not installed"), "{missing}");

@@ -44,8 +44,8 @@ pub struct Incident {
     pub kind: IncidentKind,
     /// One line, which begins with the name of the server.
     pub message: String,
-    /// Titles (`stacks`, `sanitizer`, `core file`, `log`, …) and texts, each of limited size. Where stacks are missing,
-    /// `no stacks` has the reason and the remedy.
+    /// Sections of limited size, each with its title (`stacks`, `sanitizer`, `core file`, `log`, …). If the stacks are
+    /// missing, the section `no stacks` says why, and how to fix it.
     pub details: Vec<(&'static str, String)>,
 }
 
@@ -69,10 +69,24 @@ pub struct Incident {
 #[derive(Debug)]
 pub struct IncidentMonitor {
     output: PathBuf,
-    /// The cluster number, server name and pid of each crash that has been reported.
-    crashes: BTreeSet<(i64, String, i64)>,
+    /// The crashes that have been reported.
+    crashes: BTreeSet<CrashId>,
     /// The report readers, by cluster number and server name.
     readers: BTreeMap<(i64, String), ReportReader>,
+}
+
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct CrashId {
+    cluster: i64,
+    server: String,
+    pid: i64,
+}
+
+/// A running server that may be hung.
+struct HangSuspect {
+    name: String,
+    pid: u32,
+    responds: bool,
 }
 
 impl IncidentMonitor {
@@ -145,33 +159,46 @@ impl IncidentMonitor {
                 }
                 let responds = responds(cluster, &server);
                 if wants_all || !responds {
-                    suspects.push((responds, server.name, pid));
+                    suspects.push(HangSuspect {
+                        name: server.name,
+                        pid,
+                        responds,
+                    });
                 }
             }
         }
 
         // Servers that do not respond come first, in case the time runs out.
-        suspects.sort_by_key(|(responds, ..)| *responds);
+        suspects.sort_by_key(|suspect| suspect.responds);
         suspects
             .iter()
-            .map(|(responds, name, pid)| self.hang(name, *pid, *responds, limit))
+            .map(|suspect| self.hang(&suspect.name, suspect.pid, suspect.responds, limit))
             .collect()
     }
 
     fn new_crashes(&mut self, cluster: &Cluster) -> Vec<Crash> {
         // If `cluster up` is gone, nothing records crashes; the next action on the cluster reports its absence.
         let mut crashes = cluster.crashes().unwrap_or_default();
-        crashes.retain(|crash| self.crashes.insert((cluster.number(), crash.server.clone(), crash.pid)));
+        crashes.retain(|crash| {
+            self.crashes.insert(CrashId {
+                cluster: cluster.number(),
+                server: crash.server.clone(),
+                pid: crash.pid,
+            })
+        });
         crashes
     }
 
     /// New sanitizer errors, keyed by server name.
     fn new_reports(&mut self, cluster: &Cluster, servers: &[Server]) -> BTreeMap<String, String> {
-        let reports = servers.iter().filter_map(|server| {
+        let mut reports = BTreeMap::new();
+        for server in servers {
             let reader = self.readers.entry((cluster.number(), server.name.clone())).or_default();
-            Some((server.name.clone(), reader.read_new(server)?))
-        });
-        reports.collect()
+            if let Some(report) = reader.read_new(server) {
+                reports.insert(server.name.clone(), report);
+            }
+        }
+        reports
     }
 
     fn crash(&self, crash: &Crash, server: Option<&Server>, report: Option<&str>, limit: TimeLimit<'_>) -> Incident {
@@ -351,7 +378,10 @@ fn is_ending(pid: u32) -> bool {
     let is_alive = process_status(pid, "State:").is_some_and(|state| !state.starts_with('Z'));
     let has_threads = process_status(pid, "Threads:").is_some_and(|threads| threads != "1");
     let is_dumping = process_status(pid, "CoreDumping:").is_some_and(|flag| flag == "1");
-    is_dumping || ((is_alive || has_threads) && has_released_memory(pid))
+    if is_dumping {
+        return true;
+    }
+    (is_alive || has_threads) && has_released_memory(pid)
 }
 
 /// The link to the program disappears with the memory of a process.

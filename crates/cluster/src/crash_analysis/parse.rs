@@ -48,7 +48,10 @@ fn gdb_frame(line: &str) -> Option<Frame> {
     };
 
     let located = rest.rsplit_once(") at ").or_else(|| rest.rsplit_once(") from "));
-    let (call, location) = located.map_or((rest, None), |(call, place)| (call, Some(place)));
+    let (call, location) = match located {
+        Some((call, location)) => (call, Some(location)),
+        None => (rest, None),
+    };
     // The values of the arguments are not printed, so their list has no parentheses.
     let function = call.rsplit_once(" (").map_or(call, |(function, _)| function);
     Some(Frame::new(function, location))
@@ -87,11 +90,14 @@ fn lldb_frame(line: &str) -> Option<Frame> {
     let (function, place) = rest.rsplit_once(" from ").unwrap_or((rest, ""));
     let place = place.split_once(" at ").map_or(place, |(_library, source)| source);
     let function = if function.trim().is_empty() { "??" } else { function };
-    Some(Frame::new(function, Some(place).filter(|place| !place.is_empty())))
+    let location = if place.is_empty() { None } else { Some(place) };
+    Some(Frame::new(function, location))
 }
 
 fn between<'a>(text: &'a str, begin: &str, end: &str) -> Option<&'a str> {
-    Some(text.split_once(begin)?.1.split_once(end)?.0)
+    let (_, rest) = text.split_once(begin)?;
+    let (inner, _) = rest.split_once(end)?;
+    Some(inner)
 }
 
 fn number_after(text: &str, label: &str) -> Option<i64> {
@@ -135,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn gdb_frames_of_cpp_and_without_symbols() {
+    fn gdb_frames_are_parsed_with_cpp_names_and_without_symbols() {
         let text = r#"
 Thread 2 (LWP 18 "Sched Worker"):
 #0  0x00007f44 in ?? () from /lib/x86_64-linux-gnu/libc.so.6

@@ -33,29 +33,22 @@ const ERROR_MARKERS: [&str; 7] = [
 /// Variables that make a server's sanitizers write to its directory. They keep the options that this process has.
 #[cfg(feature = "emulator")]
 pub(crate) fn environment(home: &Path) -> [(&'static str, std::ffi::OsString); 4] {
-    [
-        ("ASAN_OPTIONS", "", SHARED_LOG),
-        ("LSAN_OPTIONS", "", SHARED_LOG),
-        ("UBSAN_OPTIONS", "print_stacktrace=1", SHARED_LOG),
-        ("TSAN_OPTIONS", "", TSAN_LOG),
-    ]
-    .map(|(name, defaults, file)| {
+    let variable = |name: &'static str, defaults: &str, log_file: &str| {
         let given = std::env::var(name).unwrap_or_default();
-        (name, options(defaults, &given, &home.join(file)).into())
-    })
+        (name, options(defaults, &given, &home.join(log_file)).into())
+    };
+    [
+        variable("ASAN_OPTIONS", "", SHARED_LOG),
+        variable("LSAN_OPTIONS", "", SHARED_LOG),
+        variable("UBSAN_OPTIONS", "print_stacktrace=1", SHARED_LOG),
+        variable("TSAN_OPTIONS", "", TSAN_LOG),
+    ]
 }
 
 /// If an option occurs several times, the last occurrence counts.
 #[cfg(feature = "emulator")]
 fn options(defaults: &str, given: &str, log: &Path) -> String {
-    // The server has another working directory.
-    let suppressions = given
-        .rsplit([':', ',', ' '])
-        .find_map(|option| option.strip_prefix("suppressions="))
-        .map(|file| Path::new(file.trim_matches(['"', '\''])))
-        .filter(|file| file.is_relative() && file.is_file())
-        .and_then(|file| std::path::absolute(file).ok())
-        .map(|file| format!("suppressions=\"{}\"", file.display()));
+    let suppressions = absolute_suppressions(given);
 
     // The path is quoted, as spaces, commas and colons separate options.
     let log = format!("log_path=\"{}\":log_exe_name=true", log.display());
@@ -64,6 +57,21 @@ fn options(defaults: &str, given: &str, log: &Path) -> String {
         .filter(|options| !options.is_empty())
         .collect::<Vec<_>>()
         .join(":")
+}
+
+/// Repeats a relative `suppressions` option with an absolute path, because the server has another working directory.
+#[cfg(feature = "emulator")]
+fn absolute_suppressions(options: &str) -> Option<String> {
+    let value = options
+        .rsplit([':', ',', ' '])
+        .find_map(|option| option.strip_prefix("suppressions="))?;
+    let file = Path::new(value.trim_matches(['"', '\'']));
+    if file.is_absolute() || !file.is_file() {
+        return None;
+    }
+
+    let file = std::path::absolute(file).ok()?;
+    Some(format!("suppressions=\"{}\"", file.display()))
 }
 
 /// The name that a sanitizer gave a file, without the prefix added in the output directory; `None` for other files.
@@ -107,10 +115,15 @@ impl ReportReader {
         }
 
         // In a program with ASan, GCC's UBSan ignores `log_path`.
-        reports.extend(read_from(log, &mut self.log_offset).map(|text| ubsan_lines(&text)));
+        if let Ok(text) = read_from(log, &mut self.log_offset) {
+            reports.push(ubsan_lines(&text));
+        }
 
         reports.retain(|report| ERROR_MARKERS.iter().any(|marker| report.contains(marker)));
-        (!reports.is_empty()).then(|| reports.join("\n"))
+        if reports.is_empty() {
+            return None;
+        }
+        Some(reports.join("\n"))
     }
 }
 
@@ -128,7 +141,8 @@ fn ubsan_lines(log: &str) -> String {
     let mut lines = Vec::new();
     let mut is_in_report = false;
     for line in log.lines() {
-        is_in_report = begins_ubsan_report(line) || (is_in_report && line.starts_with("    #"));
+        let continues_report = is_in_report && line.starts_with("    #");
+        is_in_report = continues_report || begins_ubsan_report(line);
         if is_in_report {
             lines.push(line);
         }
@@ -187,7 +201,8 @@ mod tests {
     #[test]
     fn each_error_is_read_once_even_if_its_file_is_moved() {
         let folder = tempfile::tempdir().unwrap();
-        let (home, moved) = (folder.path().join("home"), folder.path().join("a_7_tsan.log.x.7"));
+        let home = folder.path().join("home");
+        let moved = folder.path().join("a_7_tsan.log.x.7");
         let mut server = Server::new("a".to_owned(), Role::Agent, String::new());
         server.log_file = Some(home.join("log"));
         std::fs::create_dir(&home).unwrap();

@@ -141,8 +141,8 @@ pub(super) enum Origin {
     LiveProcess,
 }
 
-/// A text of limited size: the thread that has crashed, then the busy and blocked ones with equal stacks merged, then
-/// one line for each kind of idle thread.
+/// A summary of limited size: the thread that has crashed, then the busy and blocked ones with equal stacks merged,
+/// then one line for each kind of idle thread.
 pub(super) fn summary(threads: &[Thread], origin: Origin) -> String {
     let has_crashed = origin == Origin::CoreDump;
     let (crashed, others): (Vec<_>, Vec<_>) = threads.iter().partition(|thread| has_crashed && thread.is_current);
@@ -191,7 +191,10 @@ fn group_by<K: PartialEq>(threads: Vec<&Thread>, key: impl Fn(&Thread) -> K) -> 
 /// The line that counts the threads in all but the first `shown` groups.
 fn omitted<K>(groups: &[(K, Vec<&Thread>)], shown: usize, adjective: &str) -> Option<String> {
     let threads: usize = groups.iter().skip(shown).map(|(_, threads)| threads.len()).sum();
-    (threads > 0).then(|| format!("… and {}", count(threads, adjective)))
+    if threads == 0 {
+        return None;
+    }
+    Some(format!("… and {}", count(threads, adjective)))
 }
 
 fn count(threads: usize, adjective: &str) -> String {

@@ -65,7 +65,8 @@ pub(super) fn run(command: &mut Command, output: &File, limit: TimeLimit<'_>) ->
 
     // This fails if the process has just ended.
     let _ = killpg(Pid::from_raw(child.id().cast_signed()), Signal::SIGKILL);
-    child.wait().map(|_| None)
+    child.wait()?;
+    Ok(None)
 }
 
 /// The text that [`run`] has written; empty if it cannot be read.
@@ -76,12 +77,14 @@ pub(super) fn read_output(path: &Path) -> String {
 }
 
 pub(super) fn create_output(path: &Path) -> Result<File, AnalysisError> {
-    let folder = path.parent().map_or(Ok(()), std::fs::create_dir_all);
-    let file = folder.and_then(|()| atomic_file::open_output(path));
-    file.map_err(|error| AnalysisError::Output {
+    let output_error = |error| AnalysisError::Output {
         path: path.to_owned(),
         error,
-    })
+    };
+    if let Some(folder) = path.parent() {
+        std::fs::create_dir_all(folder).map_err(output_error)?;
+    }
+    atomic_file::open_output(path).map_err(output_error)
 }
 
 #[cfg(test)]

@@ -126,7 +126,10 @@ fn crashes(running: &WatchedCluster) -> Vec<Crash> {
 
 /// Returns the deadline, timeout or interrupt that has ended a start, or else its own error.
 fn stop_or(error: super::ProcessClusterError, control: &RunControl) -> ClusterError {
-    control.check().map_or_else(Into::into, |()| error.into())
+    match control.check() {
+        Err(stop) => stop.into(),
+        Ok(()) => error.into(),
+    }
 }
 
 impl Backend for Processes {
@@ -175,12 +178,11 @@ impl Backend for Processes {
     }
 
     fn known_urls(&self) -> Vec<String> {
-        let topology = lock(&self.state)
-            .running
-            .as_ref()
-            .map(|running| running.cluster().topology());
-        let servers = topology.iter().flat_map(|topology| topology.servers());
-        servers.map(|server| server.url.clone()).collect()
+        let topology = match &lock(&self.state).running {
+            Some(running) => running.cluster().topology(),
+            None => return Vec::new(),
+        };
+        topology.servers().map(|server| server.url.clone()).collect()
     }
 
     fn access(&self) -> Result<ServerAccess> {
@@ -238,7 +240,8 @@ impl Backend for Processes {
         let running = self.start(control)?;
         running.cluster().shutdown(timeout);
 
-        let (servers, crashes) = (servers(&running), crashes(&running));
+        let servers = servers(&running);
+        let crashes = crashes(&running);
         let mut state = lock(&self.state);
         state.ended = Some((servers, crashes));
         state.running = None;

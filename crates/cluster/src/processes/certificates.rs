@@ -36,11 +36,10 @@ pub(super) fn create(folder: &Path) -> Result<()> {
     let server_key = KeyPair::generate()?;
     let server_pem = server.signed_by(&server_key, &issuer)?.pem() + server_key.serialize_pem().as_str();
 
-    for (name, text, mode) in [(CA_FILE, authority_pem, 0o644), (KEY_FILE, server_pem, 0o600)] {
-        let path = folder.join(name);
-        atomic_file::write(&path, text.as_bytes(), mode).map_err(file_error(&path))?;
-    }
-    Ok(())
+    let ca_file = folder.join(CA_FILE);
+    atomic_file::write(&ca_file, authority_pem.as_bytes(), 0o644).map_err(file_error(&ca_file))?;
+    let key_file = folder.join(KEY_FILE);
+    atomic_file::write(&key_file, server_pem.as_bytes(), 0o600).map_err(file_error(&key_file))
 }
 
 /// The certificate is valid from yesterday, because clocks may differ.

@@ -86,7 +86,10 @@ impl ServerStatus {
 
     /// The crash, if the server has crashed; `log` has the last lines of its log.
     pub(crate) fn into_crash(self, log: String) -> Option<Crash> {
-        (self.state == State::Crashed).then(|| Crash {
+        if self.state != State::Crashed {
+            return None;
+        }
+        Some(Crash {
             server: self.server.name,
             pid: i64::from(self.server.pid),
             exit: self.exit.unwrap_or_default(),
@@ -111,8 +114,8 @@ impl From<ServerStatus> for Server {
         Self {
             name: server.name,
             role: server.role,
-            id: Some(server.id).filter(|id| !id.is_empty()),
-            pid: Some(i64::from(server.pid)).filter(|pid| *pid != 0),
+            id: if server.id.is_empty() { None } else { Some(server.id) },
+            pid: if server.pid == 0 { None } else { Some(server.pid.into()) },
             url: server.url,
             endpoint: server.endpoint,
             state,
@@ -178,8 +181,11 @@ impl Drop for ControlSocket {
 
 /// Accepts connections until the socket is closed.
 fn accept(listener: &UnixListener, is_closed: &AtomicBool, requests: &Sender<PendingRequest>) {
-    let streams = listener.incoming().take_while(|_| !is_closed.load(Ordering::SeqCst));
-    for stream in streams.flatten() {
+    for stream in listener.incoming() {
+        if is_closed.load(Ordering::SeqCst) {
+            return;
+        }
+        let Ok(stream) = stream else { continue };
         let requests = requests.clone();
         // Each connection has its own thread, so that a slow client blocks no other.
         let _ = spawn_detached("cluster-request", move || serve(&stream, &requests));
@@ -187,7 +193,7 @@ fn accept(listener: &UnixListener, is_closed: &AtomicBool, requests: &Sender<Pen
 }
 
 /// Reads the request of one connection, passes it to the cluster's thread, and writes the response.
-fn serve(stream: &UnixStream, requests: &Sender<PendingRequest>) {
+fn serve(mut stream: &UnixStream, requests: &Sender<PendingRequest>) {
     let mut line = String::new();
     if BufReader::new(stream.take(MAX_REQUEST_BYTES))
         .read_line(&mut line)
@@ -214,7 +220,7 @@ fn serve(stream: &UnixStream, requests: &Sender<PendingRequest>) {
 
     if let Ok(text) = serde_json::to_string(&response) {
         // The client may have disconnected.
-        let _ = writeln!(&mut { stream }, "{text}");
+        let _ = writeln!(stream, "{text}");
     }
 }
 
@@ -238,7 +244,7 @@ pub fn send_request(
     let stream = UnixStream::connect(socket).map_err(not_running)?;
     stream.set_read_timeout(Some(POLL_INTERVAL)).map_err(not_running)?;
     let text = serde_json::to_string(request).map_err(|error| not_running(error.into()))?;
-    writeln!(&mut { &stream }, "{text}").map_err(not_running)?;
+    writeln!(&stream, "{text}").map_err(not_running)?;
 
     let sent = Instant::now();
     let mut reader = BufReader::new(&stream);
@@ -288,7 +294,9 @@ impl WatchedState {
             let request = queue.recv_timeout(POLL_INTERVAL);
             // This also runs without a request, so that crashes are noticed.
             let mut cluster = self.cluster();
-            if request.is_ok_and(|request| cluster.handle_request(&request)) {
+            let Ok(request) = request else { continue };
+            let has_stopped = cluster.handle_request(&request);
+            if has_stopped {
                 return;
             }
         }

@@ -44,11 +44,13 @@ impl Default for Installation {
 
 /// Returns whether a program exists and says that it is of the Enterprise Edition.
 pub fn is_enterprise(program: &Path) -> bool {
+    if !program.is_file() {
+        return false;
+    }
+
     let mut command = Command::new(program);
     command.envs(layout::data_variables(program));
-    program.is_file()
-        && version_output(program, command, &|| false)
-            .is_ok_and(|output| detail(&output, "license") == Some("enterprise"))
+    version_output(program, command, &|| false).is_ok_and(|output| detail(&output, "license") == Some("enterprise"))
 }
 
 impl Installation {
@@ -114,7 +116,10 @@ impl Installation {
         };
 
         self.startup_directory = Some(sources.join("js"));
-        self.module_directory = Some(sources.join("enterprise/js")).filter(|folder| is_enterprise && folder.is_dir());
+        let enterprise_scripts = sources.join("enterprise/js");
+        if is_enterprise && enterprise_scripts.is_dir() {
+            self.module_directory = Some(enterprise_scripts);
+        }
     }
 }
 
@@ -194,7 +199,9 @@ fn detail<'a>(output: &'a str, name: &str) -> Option<&'a str> {
 
 fn parse_version(output: &str) -> Option<(u32, u32)> {
     let mut numbers = detail(output, "server-version")?.split(['.', '-']);
-    Some((numbers.next()?.parse().ok()?, numbers.next()?.parse().ok()?))
+    let major = numbers.next()?.parse().ok()?;
+    let minor = numbers.next()?.parse().ok()?;
+    Some((major, minor))
 }
 
 #[cfg(test)]

@@ -89,26 +89,36 @@ impl ClusterOptions {
         }
     }
 
-    /// Command that starts a server, given by role and number.
-    pub(super) fn server_command(
+    /// The arguments of a server, before the user's arguments are applied.
+    fn default_arguments(
         &self,
         installation: &Installation,
-        (role, number): (Role, usize),
+        role: Role,
+        home: &Path,
         endpoint: &str,
         agents: &[String],
-    ) -> ServerCommand {
-        let home = self.home_directory(role, number);
-        let server = self.topology_server((role, number), endpoint);
+    ) -> Vec<OsString> {
         let is_real = self.launch.arangod.is_some();
+        let key_file = if self.launch.tls {
+            Some(self.data.join(KEY_FILE))
+        } else {
+            None
+        };
+        let supervision = if self.launch.supervision {
+            Some(self.launch.supervision_config())
+        } else {
+            None
+        };
+
         let mut defaults = server_arguments(&ServerSettings {
             installation: installation.clone(),
             role,
             endpoint: endpoint.to_owned(),
             agents: agents.to_vec(),
-            home: home.clone(),
+            home: home.to_owned(),
             jwt_secret_file: self.launch.jwt_secret_file.clone(),
-            key_file: self.launch.tls.then(|| self.data.join(KEY_FILE)),
-            supervision: self.launch.supervision.then(|| self.launch.supervision_config()),
+            key_file,
+            supervision,
             wait_for_sync: self.launch.wait_for_sync,
             election_timeout: if is_real {
                 REAL_ELECTION_TIMEOUT
@@ -135,6 +145,21 @@ impl ClusterOptions {
             defaults.extend(["--server.telemetrics-api".into(), "false".into()]);
         }
 
+        defaults
+    }
+
+    /// Command that starts a server, given by role and number.
+    pub(super) fn server_command(
+        &self,
+        installation: &Installation,
+        (role, number): (Role, usize),
+        endpoint: &str,
+        agents: &[String],
+    ) -> ServerCommand {
+        let home = self.home_directory(role, number);
+        let server = self.topology_server((role, number), endpoint);
+
+        let defaults = self.default_arguments(installation, role, &home, endpoint, agents);
         let custom = self.launch.arguments.get(&role.to_string()).into_iter().flatten();
         let custom: Vec<OsString> = custom.map(OsString::from).collect();
         let mut environment = environment(&self.data, &home, self.memory_of(role));
@@ -384,7 +409,8 @@ mod tests {
             arguments: more.into(),
             ..LaunchOptions::default()
         });
-        let (emulator, agent) = (Installation::default(), (Role::Agent, 1));
+        let emulator = Installation::default();
+        let agent = (Role::Agent, 1);
         let command = options.server_command(&emulator, agent, "tcp://127.0.0.1:1", &[]);
         let levels = command.arguments.iter().filter(|word| *word == "--log.level").count();
         assert_eq!(
@@ -417,7 +443,9 @@ mod tests {
 
     #[test]
     fn memory_is_shared_out_by_role() {
-        let (agents, dbservers, coordinators) = (3, 2, 1);
+        let agents = 3;
+        let dbservers = 2;
+        let coordinators = 1;
         let memory = Some(100_000);
         let mut launch = LaunchOptions {
             agents,

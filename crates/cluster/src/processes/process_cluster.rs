@@ -227,9 +227,11 @@ impl ProcessCluster {
     /// It does not start, or is not ready in time.
     pub fn add_dbserver(&mut self, interrupted: &dyn Fn() -> bool) -> Result<String> {
         let role = Role::DbServer;
-        let mut names = (1..).map(|number| (number, server_name(role, number)));
-        let unused = names.find(|(_, name)| self.index_of(name).is_err());
-        let (number, name) = unused.unwrap_or_default();
+        let mut number = 1;
+        while self.index_of(&server_name(role, number)).is_ok() {
+            number += 1;
+        }
+        let name = server_name(role, number);
 
         let servers = [(role, number)];
         let first = self.processes.len();

@@ -45,15 +45,12 @@ impl ReadinessProbe {
                 Err(error) => return Some(error.to_string()),
             };
         }
-        member_problem(
-            self.agency.as_ref()?,
-            process.status.server.role,
-            &process.status.server.id,
-            true,
-        )
+        let server = &process.status.server;
+        let is_supervised = true;
+        member_problem(self.agency.as_ref()?, server.role, &server.id, is_supervised)
     }
 
-    /// Reason why these servers are still expected to create the system collections, or `None`.
+    /// Returns why the system collections are not ready, or `None` if they exist or these servers cannot create them.
     pub(super) fn bootstrap_problem(&self, processes: &[Process]) -> Option<String> {
         let tree = match self.agency.as_ref()?.read(&BOOTSTRAP_PATHS) {
             Ok(tree) => Tree::from(tree),
@@ -63,8 +60,10 @@ impl ReadinessProbe {
         // A dump may have planned them on a server that is not running and so will never report them.
         let is_leader_missing = system_collections_leader(&tree)
             .is_some_and(|leader| processes.iter().all(|process| process.status.server.id != *leader));
-        let is_pending = !is_bootstrapped(&tree) && !is_leader_missing;
-        is_pending.then(|| "the system collections do not exist yet".to_owned())
+        if is_bootstrapped(&tree) || is_leader_missing {
+            return None;
+        }
+        Some("the system collections do not exist yet".to_owned())
     }
 
     /// Returns whether the HTTP server responds. After a restart with another secret, it rejects our credentials.
@@ -78,7 +77,8 @@ impl ReadinessProbe {
         // Agents have no reboot id.
         process.status.server.role.member_role()?;
         let path = paths::reboot_id(&process.status.server.id);
-        self.agency.as_ref()?.get(&path).ok()??.as_i64()
+        let reboot_id = self.agency.as_ref()?.get(&path).ok()?;
+        reboot_id?.as_i64()
     }
 
     fn server_id(&self, process: &Process) -> Result<Option<String>, HttpError> {

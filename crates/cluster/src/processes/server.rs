@@ -289,9 +289,10 @@ fn read_tail(log: &Path) -> io::Result<String> {
 }
 
 fn is_crash_file(name: &str, size: u64) -> bool {
-    let is_report = sanitizer::report_name(name).is_some();
-    let is_core = name == "core" || name.starts_with("core.") || name.starts_with("core-");
-    (is_report && size > MIN_REPORT_BYTES) || (is_core && size > 0)
+    if name == "core" || name.starts_with("core.") || name.starts_with("core-") {
+        return size > 0;
+    }
+    sanitizer::report_name(name).is_some() && size > MIN_REPORT_BYTES
 }
 
 /// Moves crash files from the directory of a server to `into`, which is created if needed. Returns their new paths.
@@ -304,15 +305,15 @@ fn collect_crash_files(home: &Path, server: &str, pid: u32, into: &Path) -> Vec<
     // An entry that cannot be read must not keep the other crash files from being saved.
     for file in files.filter_map(Result::ok) {
         let name = file.file_name().to_string_lossy().into_owned();
-        let metadata = file.metadata().ok().filter(std::fs::Metadata::is_file);
-        if !metadata.is_some_and(|metadata| is_crash_file(&name, metadata.len())) {
+        let Ok(metadata) = file.metadata() else { continue };
+        if !metadata.is_file() || !is_crash_file(&name, metadata.len()) {
             continue;
         }
 
         let destination = into.join(format!("{server}_{pid}_{name}"));
         // A file that cannot be moved is reported where it is.
         let moved = std::fs::create_dir_all(into).and_then(|()| move_file(&file.path(), &destination));
-        moved_files.push(moved.map_or(file.path(), |()| destination));
+        moved_files.push(if moved.is_ok() { destination } else { file.path() });
     }
 
     moved_files.sort();
@@ -349,7 +350,8 @@ mod tests {
     #[test]
     fn reports_and_core_files_are_moved_once() {
         let folder = tempfile::tempdir().unwrap();
-        let (home, out) = (folder.path().join("home"), folder.path().join("out"));
+        let home = folder.path().join("home");
+        let out = folder.path().join("out");
         std::fs::create_dir(&home).unwrap();
 
         for (name, text) in [

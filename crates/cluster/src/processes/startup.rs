@@ -132,7 +132,10 @@ impl ProcessCluster {
             cluster.start_servers(&servers, reserved, &[])?;
             cluster.wait_ready(0..1, START_TIMEOUT, interrupted, |processes| {
                 let single = &processes[0];
-                (!readiness.responds(single)).then(|| format!("{} does not respond", single.name()))
+                if readiness.responds(single) {
+                    return None;
+                }
+                Some(format!("{} does not respond", single.name()))
             })
         })?;
         self.write_topology()
@@ -228,7 +231,10 @@ impl ProcessCluster {
             let taken = client.wait_until(&path, POLL_INTERVAL, |latest| {
                 Ok::<_, ClientError>(latest.and_then(Value::as_u64) >= Some(number as u64))
             });
-            taken.is_err().then(|| format!("{role}{number} is not registered"))
+            match taken {
+                Ok(_) => None,
+                Err(_) => Some(format!("{role}{number} is not registered")),
+            }
         })
     }
 
@@ -266,13 +272,16 @@ impl ProcessCluster {
             .server_command(&self.installation, server, &endpoint, agents);
 
         // `INSTANCEINFO` lists all agents, and the members up to this one
-        let agents = agents
-            .iter()
-            .zip(1..)
-            .map(|(endpoint, number)| self.options.topology_server((Role::Agent, number), endpoint));
-        let members = self.processes.iter().map(|process| &process.command).chain([&command]);
-        let members = members.filter(|command| command.server.role != Role::Agent);
-        let servers: Vec<TopologyServer> = agents.chain(members.map(|command| command.server.clone())).collect();
+        let mut servers: Vec<TopologyServer> = Vec::new();
+        for (endpoint, number) in agents.iter().zip(1..) {
+            servers.push(self.options.topology_server((Role::Agent, number), endpoint));
+        }
+        for member in self.processes.iter().filter(|process| !process.is_agent()) {
+            servers.push(member.command.server.clone());
+        }
+        if command.server.role != Role::Agent {
+            servers.push(command.server.clone());
+        }
 
         let supervision = self.options.launch.supervision;
         let info = topology::instance_info(&self.options.data, &servers, supervision);
@@ -361,8 +370,12 @@ impl ProcessCluster {
     }
 
     pub(super) fn readiness(&self) -> Result<ReadinessProbe> {
-        let agency = (!self.options.launch.single).then(|| self.client(PROBE_TIMEOUT));
-        ReadinessProbe::new(agency.transpose()?, self.access()?)
+        let agency = if self.options.launch.single {
+            None
+        } else {
+            Some(self.client(PROBE_TIMEOUT)?)
+        };
+        ReadinessProbe::new(agency, self.access()?)
     }
 
     pub(super) fn agents(&self) -> Vec<String> {
@@ -389,7 +402,10 @@ impl ProcessCluster {
 
     /// Certificate of the authority that signed the server certificates.
     pub(super) fn ca_file(&self) -> Option<PathBuf> {
-        self.options.launch.tls.then(|| self.options.data.join(CA_FILE))
+        if !self.options.launch.tls {
+            return None;
+        }
+        Some(self.options.data.join(CA_FILE))
     }
 }
 

@@ -64,13 +64,14 @@ pub(super) fn instance_info(root: &Path, servers: &[TopologyServer], supervision
         .first()
         .is_some_and(|server| server.endpoint.starts_with("ssl:"));
     let protocol = if is_tls { "ssl" } else { "tcp" };
+    let ca_file = if is_tls { Some(root.join(CA_FILE)) } else { None };
 
     json!({
         "version": 2,
         "instanceCount": 1,
         "protocol": protocol,
         "rootDir": root,
-        "caFile": is_tls.then(|| root.join(CA_FILE)),
+        "caFile": ca_file,
         "agencyConfig": {
             "agencySize": agents.len(),
             "agencyInstances": agents.len(),

@@ -9,7 +9,7 @@ use agencysh_store::ErrorCode;
 use serde::{Serialize, Serializer};
 use serde_json::Value;
 
-/// What a writer does with a document.
+/// The kind of a request for a document.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Operation {
@@ -42,12 +42,16 @@ impl Found {
     /// Interprets a document or an error. Returns `None` if it says nothing about the document with this key.
     pub(super) fn of(key: &str, value: &Value) -> Option<Self> {
         if value["error"] == true {
-            return (value["errorNum"] == i64::from(ErrorCode::ArangoDocumentNotFound)).then_some(Self::Missing);
+            let is_not_found = value["errorNum"] == i64::from(ErrorCode::ArangoDocumentNotFound);
+            return if is_not_found { Some(Self::Missing) } else { None };
+        }
+        if value["_key"] != key {
+            return None;
         }
 
         let names = value.as_object()?.keys();
         let updates = names.filter_map(|name| name.strip_prefix(UPDATE_PREFIX)?.parse().ok());
-        (value["_key"] == key).then(|| Self::Updates(updates.collect()))
+        Some(Self::Updates(updates.collect()))
     }
 }
 
@@ -80,7 +84,7 @@ impl Event {
         self.operation == Operation::Remove && !matches!(self.outcome, Outcome::Failed(_))
     }
 
-    /// Returns whether a later state of its document has this write; `None` if the state does not tell.
+    /// Returns whether a later state of its document includes this write; `None` if that cannot be determined.
     fn is_applied_in(&self, found: &Found, may_be_removed: bool) -> Option<bool> {
         match (self.operation, found) {
             (Operation::Insert, Found::Missing) if !may_be_removed => Some(false),

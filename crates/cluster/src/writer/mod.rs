@@ -32,7 +32,7 @@ const MAX_WORKERS: u32 = 64;
 const KEYS_PER_READ: usize = 1000;
 const READ_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Where a [`Writer`] writes, what, and how often.
+/// The target, operations and rate of a [`Writer`].
 #[derive(Debug, Clone, Copy)]
 pub struct WriterOptions<'a> {
     /// The base URLs of the coordinators that get the requests in turn, besides the server of the connection.
@@ -51,6 +51,30 @@ pub struct WriterOptions<'a> {
     pub removes: bool,
     /// Seed for the choice of operations and documents.
     pub seed: u64,
+}
+
+impl WriterOptions<'_> {
+    /// The operations to draw from, each repeated according to its weight.
+    fn operation_mix(&self) -> Vec<Operation> {
+        // Removals are rarer than inserts, so that documents of every age remain for the final check.
+        let mut operations = vec![Operation::Insert; 2];
+        if self.updates {
+            operations.extend([Operation::Update; 2]);
+        }
+        if self.removes {
+            operations.push(Operation::Remove);
+        }
+        operations
+    }
+
+    /// Enough workers that one is free even if every request runs into its timeout, up to [`MAX_WORKERS`].
+    fn worker_count(&self) -> u32 {
+        let mut count: u32 = 0;
+        while count < MAX_WORKERS && self.interval * count.saturating_sub(1) < self.timeout {
+            count += 1;
+        }
+        count
+    }
 }
 
 /// The key of each write of a [`Writer`] by outcome, each list in the order of the writes.
@@ -151,10 +175,8 @@ impl Progress {
         if operation == Operation::Insert || self.idle_keys.is_empty() {
             return Some((Operation::Insert, None));
         }
-        Some((
-            operation,
-            Some(self.idle_keys.swap_remove(choice % self.idle_keys.len())),
-        ))
+        let key = self.idle_keys.swap_remove(choice % self.idle_keys.len());
+        Some((operation, Some(key)))
     }
 
     fn begin_request(&mut self) -> u64 {
@@ -232,27 +254,16 @@ impl Writer {
             background: RunControl::default(),
         };
 
-        // Removals are rarer than inserts, so that documents of every age remain for the final check.
-        let mut operations = vec![Operation::Insert; 2];
-        if options.updates {
-            operations.extend([Operation::Update; 2]);
-        }
-        if options.removes {
-            operations.push(Operation::Remove);
-        }
-
         let workload = Workload {
             documents: writer.documents.clone(),
-            operations,
+            operations: options.operation_mix(),
             started: writer.started,
             interval: options.interval,
             timeout: options.timeout,
             progress: Arc::clone(&writer.progress),
         };
 
-        // One worker is free even if every request takes until its timeout.
-        let has_work = |earlier: &u32| options.interval * earlier.saturating_sub(1) < options.timeout;
-        for _ in (0..MAX_WORKERS).take_while(has_work) {
+        for _ in 0..options.worker_count() {
             let workload = workload.clone();
             if let Some(simulation) = agencysh_client::simulation::network(control) {
                 simulation.spawn_client(Box::new(|transport| Box::pin(workload.run(transport))))?;
@@ -297,14 +308,9 @@ impl Writer {
         for batch in histories.chunks_mut(KEYS_PER_READ) {
             let time = seconds_between(self.started, control.environment().now());
             let keys: Vec<&str> = batch.iter().map(|(key, _)| key.as_str()).collect();
-            let mut states = self.read(0, &keys, control);
-            for turn in 1..self.documents.urls.len() as u64 {
-                if matches!(states, Err(ReadBackError::Failed(_))) {
-                    states = self.read(turn, &keys, control);
-                }
-            }
+            let states = self.read_from_any_server(&keys, control)?;
 
-            for ((key, events), found) in batch.iter_mut().zip(states?) {
+            for ((key, events), found) in batch.iter_mut().zip(states) {
                 events.push(Event {
                     number,
                     time,
@@ -328,6 +334,18 @@ impl Writer {
         let mut events = lock(&self.progress).events.clone();
         events.sort_by_key(|(_, event)| event.number);
         Ok(events)
+    }
+
+    /// Tries the servers in turn. If all of them fail, returns the last error.
+    fn read_from_any_server(&self, keys: &[&str], control: &RunControl) -> Result<Vec<Found>, ReadBackError> {
+        let mut states = self.read(0, keys, control);
+        for turn in 1..self.documents.urls.len() as u64 {
+            if !matches!(states, Err(ReadBackError::Failed(_))) {
+                break;
+            }
+            states = self.read(turn, keys, control);
+        }
+        states
     }
 
     /// Returns one state for each key.
@@ -394,14 +412,16 @@ impl Workload {
             let must_exist = self.write(transport, number, operation, &key).await;
 
             let mut progress = lock(&self.progress);
-            progress.idle_keys.extend(must_exist.then_some(key));
+            if must_exist {
+                progress.idle_keys.push(key);
+            }
             progress.writes_in_flight -= 1;
         }
     }
 
     /// Makes one write, and returns whether the document must exist afterwards.
     async fn write(&self, transport: &dyn AsyncTransport, mut number: u64, operation: Operation, key: &str) -> bool {
-        // A removal with an unknown outcome would excuse an earlier loss, so the document must be seen first.
+        // A removal with an unknown outcome would hide an earlier loss, so the document is read first.
         if operation == Operation::Remove {
             let read = self.perform(transport, number, Operation::Read, key).await;
             if !matches!(read.found, Some(Found::Updates(_))) {
@@ -420,17 +440,19 @@ impl Workload {
     /// Sends one request, and records it.
     async fn perform(&self, transport: &dyn AsyncTransport, number: u64, operation: Operation, key: &str) -> Event {
         let time = seconds_between(self.started, transport.now());
-        let (method, suffix, body) = match operation {
-            Operation::Insert => ("POST", String::new(), Some(json!({ "_key": key }))),
+        let turn = number - 1;
+        let documents = &self.documents;
+        let request = match operation {
+            Operation::Insert => documents.request(turn, "POST", "", Some(json!({ "_key": key }))),
             Operation::Update => {
                 let patch = json!({ format!("{UPDATE_PREFIX}{number}"): true });
-                ("PATCH", format!("/{key}?returnOld=true"), Some(patch))
+                documents.request(turn, "PATCH", &format!("/{key}?returnOld=true"), Some(patch))
             }
-            Operation::Remove => ("DELETE", format!("/{key}?returnOld=true"), None),
-            Operation::Read => ("GET", format!("/{key}"), None),
+            Operation::Remove => documents.request(turn, "DELETE", &format!("/{key}?returnOld=true"), None),
+            Operation::Read => documents.request(turn, "GET", &format!("/{key}"), None),
         };
 
-        let (outcome, found) = match self.documents.request(number - 1, method, &suffix, body) {
+        let (outcome, found) = match request {
             Ok(request) => match transport.send(request.timeout(self.timeout)).await {
                 Ok(response) => interpret(operation, key, &response),
                 Err(error) if error.may_have_arrived() => (Outcome::Unknown(error.to_string()), None),
