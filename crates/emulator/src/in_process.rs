@@ -77,7 +77,8 @@ impl Handle {
         let serving = serving.map_err(|_| StartError::NotRegistered {
             id: member.id().to_owned(),
         })?;
-        serving.map(|()| Self::Member(member)).map_err(StartError::Member)
+        serving.map_err(StartError::Member)?;
+        Ok(Self::Member(member))
     }
 
     /// Waits until a client requests a shutdown; `None` if the server ends first.
@@ -85,7 +86,13 @@ impl Handle {
         match self {
             Self::Agent(agent) => {
                 let requested = agent.shutdown_requested();
-                Box::pin(async { requested.await.then_some(ShutdownMode::KeepRegistered) })
+                Box::pin(async {
+                    if requested.await {
+                        Some(ShutdownMode::KeepRegistered)
+                    } else {
+                        None
+                    }
+                })
             }
             Self::Member(member) => Box::pin(member.shutdown_requested()),
         }
@@ -220,7 +227,7 @@ impl InProcessServer {
     async fn shut_down(&self, mode: ShutdownMode) {
         self.node.resume();
         let Some(handle) = lock(&self.handle).take() else {
-            // Somebody else is ending it.
+            // Another task is already stopping the server.
             return self.node.ended().await;
         };
 

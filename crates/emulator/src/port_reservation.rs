@@ -43,7 +43,7 @@ impl PortReservation {
         let port = socket.local_addr()?.port();
         Ok(Self {
             port,
-            _socket: cfg!(target_os = "linux").then_some(socket),
+            _socket: if cfg!(target_os = "linux") { Some(socket) } else { None },
         })
     }
 

@@ -1,4 +1,4 @@
-//! Temporary directories. Those of killed processes are removed by the next process that creates one.
+//! Temporary directories. If a process is killed, the next process that creates one removes its leftovers.
 
 use std::path::{Path, PathBuf};
 use std::sync::Once;
@@ -40,8 +40,11 @@ pub fn keep(folder: TempDir) -> PathBuf {
 
 /// Removes the directories whose owner has ended; those that cannot be read are left alone.
 fn remove_abandoned(parent: &Path) {
-    let entries = fs::read_dir(parent).into_iter().flatten().flatten();
-    for entry in entries.filter(|entry| entry.file_name().to_string_lossy().starts_with(FOLDER_PREFIX)) {
+    let Ok(entries) = fs::read_dir(parent) else { return };
+    for entry in entries.flatten() {
+        if !entry.file_name().to_string_lossy().starts_with(FOLDER_PREFIX) {
+            continue;
+        }
         let owner = fs::read_to_string(entry.path().join(OWNER_FILE));
         if owner.is_ok_and(|owner| has_ended(&owner)) {
             // Ignore errors: the directory may belong to another user.

@@ -31,7 +31,8 @@ impl Agent {
             }
 
             let leader_term = role.borrow_and_update().leader_term();
-            if leader_term.is_none() || (term.is_some() && leader_term != term) {
+            let is_other_term = term.is_some() && leader_term != term;
+            if leader_term.is_none() || is_other_term {
                 return Err(ApiError::LeadershipLost);
             }
 

@@ -105,10 +105,15 @@ fn non_leader_role(agent: &Agent, leader: Option<NodeId>) -> RaftRole {
     let Some(leader) = leader.filter(|leader| *leader != agent.node_id) else {
         return RaftRole::Leaderless;
     };
-    let (id, endpoint) = agent.pool.member(leader).unzip();
-    RaftRole::Follower {
-        leader: id.unwrap_or_default(),
-        endpoint,
+    match agent.pool.member(leader) {
+        Some((id, endpoint)) => RaftRole::Follower {
+            leader: id,
+            endpoint: Some(endpoint),
+        },
+        None => RaftRole::Follower {
+            leader: String::new(),
+            endpoint: None,
+        },
     }
 }
 

@@ -119,7 +119,9 @@ impl GossipState {
         let mut known = lock(&self.known);
         known.members.append(&mut message.pool);
         known.incarnations.append(&mut message.incarnations);
-        known.is_in_use |= message.commit_index > Some(0);
+        if message.commit_index.is_some_and(|index| index > 0) {
+            known.is_in_use = true;
+        }
     }
 }
 
@@ -211,27 +213,7 @@ async fn find_agents(state: &GossipState, peers: &[String]) {
         let message = state.message();
         let mut outcomes = Vec::new();
         for url in urls_of_others(&state.config, message.pool.values().chain(peers)) {
-            let outcome = match send_gossip(&client, &url, &message).await {
-                Ok((_, Some(response))) => {
-                    state.merge(response);
-                    "responds".to_owned()
-                }
-                Ok((StatusCode::FORBIDDEN, _)) => {
-                    if !state.is_rejected.swap(true, Ordering::Relaxed) {
-                        tracing::error!(
-                            "the agency of {url} is complete and does not know this agent, {}; to restart one of its \
-                             agents, use that agent's data directory, or if that is lost, \
-                             --agency.disaster-recovery-id with that agent's id",
-                            state.config.id
-                        );
-                    }
-                    "does not know this agent".to_owned()
-                }
-                Ok((StatusCode::UNAUTHORIZED, _)) => "has another JWT secret".to_owned(),
-                Ok((status, _)) => format!("responds with {status}"),
-                Err(PeerError::Timeout { .. }) => "timeout".to_owned(),
-                Err(error) => root_cause(&error),
-            };
+            let outcome = gossip_with(state, &client, &url, &message).await;
             outcomes.push(format!("{url}: {outcome}"));
         }
 
@@ -254,6 +236,32 @@ async fn find_agents(state: &GossipState, peers: &[String]) {
     }
 }
 
+/// Exchanges gossip with one agent, and merges its response. Returns a description of the outcome for the log.
+async fn gossip_with(state: &GossipState, client: &PeerClient, url: &str, message: &GossipMessage) -> String {
+    match send_gossip(client, url, message).await {
+        Ok((_, Some(response))) => {
+            state.merge(response);
+            "responds".to_owned()
+        }
+        Ok((StatusCode::FORBIDDEN, _)) => {
+            let was_rejected = state.is_rejected.swap(true, Ordering::Relaxed);
+            if !was_rejected {
+                tracing::error!(
+                    "the agency of {url} is complete and does not know this agent, {}; to restart one of its \
+                     agents, use that agent's data directory, or if that is lost, \
+                     --agency.disaster-recovery-id with that agent's id",
+                    state.config.id
+                );
+            }
+            "does not know this agent".to_owned()
+        }
+        Ok((StatusCode::UNAUTHORIZED, _)) => "has another JWT secret".to_owned(),
+        Ok((status, _)) => format!("responds with {status}"),
+        Err(PeerError::Timeout { .. }) => "timeout".to_owned(),
+        Err(error) => root_cause(&error),
+    }
+}
+
 fn root_cause(error: &(dyn std::error::Error + 'static)) -> String {
     let causes = std::iter::successors(Some(error), |error| error.source());
     causes.last().unwrap_or(error).to_string()
@@ -268,7 +276,7 @@ async fn send_gossip(
     let response = client.send_json(url, Method::POST, GOSSIP_ROUTE, Some(message), REQUEST_TIMEOUT);
     let (status, body): (_, Json) = response.await?;
 
-    // A refusal is sent with status 500, and only its body tells it from other errors.
+    // A refusal is sent with status 500, and only its body distinguishes it from other errors.
     if body["code"] == StatusCode::FORBIDDEN.as_u16() {
         return Ok((StatusCode::FORBIDDEN, None));
     }
@@ -311,11 +319,12 @@ async fn handle(state: Arc<GossipState>, request: Request<Body>) -> Response {
 
     // A body that cannot be read counts as empty, which is a bad parameter below.
     let body = body::to_bytes(body, MAX_MESSAGE_BYTES).await.unwrap_or_default();
-    let message = serde_json::from_slice(&body).map_err(|_| ApiError::BadParameter);
-    response::encode_json(message.map(|message| {
-        state.merge(message);
-        response::ok(&json!(state.message()))
-    }))
+    let Ok(message) = serde_json::from_slice(&body) else {
+        return response::encode_json(Err(ApiError::BadParameter));
+    };
+
+    state.merge(message);
+    response::encode_json(Ok(response::ok(&json!(state.message()))))
 }
 
 /// An agent that was refused shows its configuration, so that a coordinator reports it as GOOD, but it has no leader.

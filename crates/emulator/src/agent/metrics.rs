@@ -41,39 +41,48 @@ pub(super) fn agent_metrics(agent: &Agent) -> Vec<Metric> {
     } = &agent.counters;
     let commit_index = agent.machine.read(|state| state.commit_index());
 
-    let metrics = [
-        ("arangodb_agency_term", "Term of the agent", agent.term()),
-        (
-            "arangodb_agency_local_commit_index",
-            "Commit index of the agent",
-            commit_index,
-        ),
-        ("arangodb_agency_log_size_bytes", "Size of the log", log_bytes(agent)),
-        ("arangodb_agency_read_ok_total", "Reads served", reads.served.get()),
-        (
-            "arangodb_agency_read_no_leader_total",
-            "Reads while not leading",
-            reads.refused.get(),
-        ),
-        ("arangodb_agency_write_ok_total", "Writes served", writes.served.get()),
-        (
-            "arangodb_agency_write_no_leader_total",
-            "Writes while not leading",
-            writes.refused.get(),
-        ),
-        (
-            "arangodb_agency_supervision_failed_server_total",
-            "failedServer jobs created",
-            failed_servers.get(),
-        ),
-    ];
-    metrics
-        .map(|(name, help, value)| Metric {
-            name,
-            help,
-            value: value as f64,
-        })
-        .into()
+    vec![
+        Metric {
+            name: "arangodb_agency_term",
+            help: "Term of the agent",
+            value: agent.term() as f64,
+        },
+        Metric {
+            name: "arangodb_agency_local_commit_index",
+            help: "Commit index of the agent",
+            value: commit_index as f64,
+        },
+        Metric {
+            name: "arangodb_agency_log_size_bytes",
+            help: "Size of the log",
+            value: log_bytes(agent) as f64,
+        },
+        Metric {
+            name: "arangodb_agency_read_ok_total",
+            help: "Reads served",
+            value: reads.served.get() as f64,
+        },
+        Metric {
+            name: "arangodb_agency_read_no_leader_total",
+            help: "Reads while not leading",
+            value: reads.refused.get() as f64,
+        },
+        Metric {
+            name: "arangodb_agency_write_ok_total",
+            help: "Writes served",
+            value: writes.served.get() as f64,
+        },
+        Metric {
+            name: "arangodb_agency_write_no_leader_total",
+            help: "Writes while not leading",
+            value: writes.refused.get() as f64,
+        },
+        Metric {
+            name: "arangodb_agency_supervision_failed_server_total",
+            help: "failedServer jobs created",
+            value: failed_servers.get() as f64,
+        },
+    ]
 }
 
 /// The size of the transactions in the log, as JSON.
@@ -85,10 +94,11 @@ fn log_bytes(agent: &Agent) -> u64 {
     });
 
     let mut text = Vec::new();
-    let sizes = entries.iter().map(|entry| {
+    let mut bytes = 0;
+    for entry in &entries {
         text.clear();
         json::write(&entry.request, &mut text);
-        text.len() as u64
-    });
-    sizes.sum()
+        bytes += text.len() as u64;
+    }
+    bytes
 }

@@ -132,8 +132,11 @@ impl Agent {
     /// Changes the role and ends the speculative state of an earlier leadership.
     fn set_role(&self, role: RaftRole) {
         let leader_term = role.leader_term();
-        self.role
-            .send_if_modified(|current| std::mem::replace(current, role) != *current);
+        self.role.send_if_modified(|current| {
+            let has_changed = *current != role;
+            *current = role;
+            has_changed
+        });
 
         let mut spearhead = lock(&self.spearhead);
         if spearhead.term.is_some() && spearhead.term != leader_term {
@@ -211,8 +214,10 @@ impl Agent {
 
     /// The current advertised endpoint of this agent.
     fn endpoint(&self) -> String {
-        let own = self.pool.member(self.node_id);
-        own.map_or_else(|| self.config.endpoint.clone(), |(_, endpoint)| endpoint)
+        match self.pool.member(self.node_id) {
+            Some((_, endpoint)) => endpoint,
+            None => self.config.endpoint.clone(),
+        }
     }
 
     fn term(&self) -> u64 {

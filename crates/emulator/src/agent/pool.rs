@@ -80,7 +80,9 @@ impl Pool {
                     changed = true;
                 }
             }
-            state.version += u64::from(changed);
+            if changed {
+                state.version += 1;
+            }
             changed
         });
     }

@@ -58,7 +58,10 @@ impl Spearhead {
 
     /// The store and its last index, if `term` is the current leadership.
     pub(super) fn snapshot(&self, term: u64) -> Option<(Store, u64)> {
-        (self.term == Some(term)).then(|| (self.store.clone(), self.last_index))
+        if self.term != Some(term) {
+            return None;
+        }
+        Some((self.store.clone(), self.last_index))
     }
 
     /// The speculative tree of a leader, or the frozen one of another agent.
@@ -68,7 +71,10 @@ impl Spearhead {
 
     /// The tree that an agent reports while it does not lead (agency-protocol.md §8.1).
     pub(super) fn frozen_tree(&self) -> Option<Value> {
-        self.term.is_none().then(|| self.tree())
+        if self.term.is_some() {
+            return None;
+        }
+        Some(self.tree())
     }
 }
 
@@ -118,9 +124,11 @@ impl Agent {
         if !entries.is_empty() {
             spearhead.store = store;
             spearhead.last_index += entries.len() as u64;
-            let ids = entries.iter().zip(last_index + 1..);
-            let ids = ids.filter_map(|(entry, index)| Some((entry.client_id.clone()?, index)));
-            spearhead.clients.extend(ids);
+            for (entry, index) in entries.iter().zip(last_index + 1..) {
+                if let Some(id) = &entry.client_id {
+                    spearhead.clients.insert(Arc::clone(id), index);
+                }
+            }
 
             if spearhead.clients.len() > spearhead.cleanup_threshold {
                 // The committed state has the client ids of committed entries.
@@ -163,19 +171,25 @@ impl Agent {
         })
     }
 
-    /// Highest log index of each client id, committed or not; 0 if unknown.
-    pub(super) fn indices_of_clients(&self, client_ids: &[&str]) -> Vec<u64> {
-        let accepted: Option<Vec<Option<u64>>> = {
-            let spearhead = lock(&self.spearhead);
-            let indices = client_ids.iter().map(|id| spearhead.clients.get(*id).copied());
-            spearhead.term.map(|_| indices.collect())
-        };
+    /// The log index at which each client id was accepted, if it is recent enough that it may be uncommitted.
+    fn accepted_indices(&self, client_ids: &[&str]) -> Vec<Option<u64>> {
+        let spearhead = lock(&self.spearhead);
+        if spearhead.term.is_some() {
+            return client_ids
+                .iter()
+                .map(|id| spearhead.clients.get(*id).copied())
+                .collect();
+        }
+        drop(spearhead);
 
         // A leader that does not serve clients yet finds the entries of earlier leaders in its log.
-        let accepted = accepted.unwrap_or_else(|| {
-            let uncommitted = self.machine.uncommitted_client_ids(&self.raft_log);
-            client_ids.iter().map(|id| uncommitted.get(*id).copied()).collect()
-        });
+        let uncommitted = self.machine.uncommitted_client_ids(&self.raft_log);
+        client_ids.iter().map(|id| uncommitted.get(*id).copied()).collect()
+    }
+
+    /// Highest log index of each client id, committed or not; 0 if unknown.
+    pub(super) fn indices_of_clients(&self, client_ids: &[&str]) -> Vec<u64> {
+        let accepted = self.accepted_indices(client_ids);
 
         self.machine.read(|state| {
             client_ids

@@ -55,9 +55,8 @@ impl SupervisionHandle {
 impl AgencyAccess for Leadership {
     fn tree(&self) -> RoundResult<Tree> {
         let snapshot = lock(&self.agent.spearhead).snapshot(self.term);
-        snapshot
-            .map(|(store, _)| Tree::new(store.root().clone()))
-            .ok_or(LeadershipLost)
+        let (store, _) = snapshot.ok_or(LeadershipLost)?;
+        Ok(Tree::new(store.root().clone()))
     }
 
     fn transient(&self) -> Tree {
@@ -97,6 +96,7 @@ impl AgencyAccess for Leadership {
 
 /// Returns whether ArangoDB's supervision writes to this path without the operator `set`.
 fn takes_plain_value(path: &str) -> bool {
+    // Skip the prefix `/arango`.
     let segments: Vec<_> = path.split('/').skip(2).collect();
     match segments[..] {
         ["Supervision", ..] | ["Plan", "Collections", _, _, "shards", _] => true,
@@ -115,7 +115,8 @@ fn with_plain_values(transaction: &Transaction) -> Value {
         // A value with one of these members would be mistaken for an operation.
         let is_ambiguous = value.get("op").is_some() || value.get("new").is_some();
         let is_plain = operation["op"] == "set" && !is_ambiguous && takes_plain_value(path);
-        (path.clone(), if is_plain { value } else { operation }.clone())
+        let logged = if is_plain { value } else { operation };
+        (path.clone(), logged.clone())
     });
     let parts = [operations.collect(), transaction.preconditions().clone()];
     Json::from(parts.map(Json::Object)).into()

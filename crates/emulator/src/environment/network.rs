@@ -86,20 +86,23 @@ impl Network {
 
     /// Drops the requests and responses of one server to another; the opposite direction stays as it is.
     pub fn cut(&self, from: &Address, to: &Address) {
-        self.faults
-            .send_modify(|faults| faults.cuts.extend([(from.port, to.port)]));
+        self.faults.send_modify(|faults| {
+            faults.cuts.insert((from.port, to.port));
+        });
     }
 
     /// Delays every request and response that a server sends.
     pub fn delay(&self, server: &Address, delay: Duration) {
-        self.faults
-            .send_modify(|faults| faults.delays.extend([(server.port, delay)]));
+        self.faults.send_modify(|faults| {
+            faults.delays.insert(server.port, delay);
+        });
     }
 
     /// With this probability, the server executes a request and then closes the connection without a response.
     pub fn lose_responses(&self, server: &Address, probability: f64) {
-        self.faults
-            .send_modify(|faults| faults.losses.extend([(server.port, probability)]));
+        self.faults.send_modify(|faults| {
+            faults.losses.insert(server.port, probability);
+        });
     }
 
     /// Ends all faults.
@@ -150,7 +153,7 @@ impl Network {
 /// waits, as TCP would retransmit it. If the return direction is cut, the response is lost. The result is then `None`,
 /// but only after the fault has ended, so the caller sees a silent server until then.
 pub(crate) async fn transmit<T>(receiver: &Uri, exchange: impl Future<Output = T>) -> Option<T> {
-    let Some(((network, from), to)) = Network::current().zip(receiver.port_u16()) else {
+    let (Some((network, from)), Some(to)) = (Network::current(), receiver.port_u16()) else {
         return Some(exchange.await);
     };
 
@@ -194,8 +197,10 @@ pub(crate) async fn deliver<B>(
 
 /// Returns true with this probability.
 fn happens(probability: f64) -> bool {
-    // 53 random bits, which an `f64` represents exactly
-    ((random() >> 11) as f64) < probability * (1_u64 << 53) as f64
+    // Draw only as many bits as an `f64` represents exactly.
+    let draw = random() >> (u64::BITS - f64::MANTISSA_DIGITS);
+    let range = 1_u64 << f64::MANTISSA_DIGITS;
+    (draw as f64) < probability * range as f64
 }
 
 /// A request to a simulated server, and the channel for its response.
@@ -219,11 +224,10 @@ pub(crate) struct Ports(Mutex<BTreeMap<u16, Option<mpsc::Sender<Delivery>>>>);
 impl Ports {
     pub(super) fn reserve(&self) -> io::Result<Address> {
         let mut ports = lock(&self.0);
-        let next = ports
-            .keys()
-            .next_back()
-            .map_or(Some(FIRST_SIMULATED_PORT), |last| last.checked_add(1));
-        let port = next.ok_or(io::ErrorKind::AddrNotAvailable)?;
+        let port = match ports.keys().next_back() {
+            Some(last) => last.checked_add(1).ok_or(io::ErrorKind::AddrNotAvailable)?,
+            None => FIRST_SIMULATED_PORT,
+        };
         ports.insert(port, None);
         Ok(Address {
             port,
@@ -284,7 +288,8 @@ mod tests {
     /// Starts a request that takes a second; the flag tells whether it has arrived.
     fn request(environment: &Environment, from: &Address, to: &Address) -> (Arc<AtomicBool>, JoinHandle<Option<()>>) {
         let has_arrived = Arc::new(AtomicBool::new(false));
-        let (flag, url) = (Arc::clone(&has_arrived), Uri::try_from(to.endpoint()).unwrap());
+        let flag = Arc::clone(&has_arrived);
+        let url = Uri::try_from(to.endpoint()).unwrap();
         let exchange = async move {
             flag.store(true, Ordering::Relaxed);
             sleep(Duration::from_secs(1)).await;
@@ -326,7 +331,8 @@ mod tests {
         simulate(async |environment| {
             let [a, b] = addresses(&environment);
             environment.network().cut(&a, &b);
-            let (forward, backward) = (request(&environment, &a, &b), request(&environment, &b, &a));
+            let forward = request(&environment, &a, &b);
+            let backward = request(&environment, &b, &a);
 
             sleep(MINUTE).await;
             assert!(!forward.0.load(Ordering::Relaxed));
@@ -341,7 +347,8 @@ mod tests {
     fn delays_and_losses_apply_to_what_a_server_sends() {
         simulate(async |environment| {
             let [a, b] = addresses(&environment);
-            let (node, start) = (Node::new(environment.clone(), a.port), Instant::now());
+            let node = Node::new(environment.clone(), a.port);
+            let start = Instant::now();
             environment.network().delay(&a, MINUTE);
             request(&environment, &a, &b).1.await.unwrap();
             node.spawn(respond()).await.unwrap();

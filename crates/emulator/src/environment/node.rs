@@ -112,11 +112,10 @@ impl Node {
     /// Registers a task that is about to be spawned.
     fn adopt<T>(self: &Arc<Self>, future: Pin<Box<dyn Future<Output = T> + Send>>) -> Task<T> {
         // The numbers determine the order of wake-ups, so they must be unique in the whole simulation.
-        let counter = self
-            .environment
-            .world
-            .as_ref()
-            .map_or(&self.next_task, |world| &world.next_task);
+        let counter = match &self.environment.world {
+            Some(world) => &world.next_task,
+            None => &self.next_task,
+        };
         let number = counter.fetch_add(1, Ordering::Relaxed);
         lock(&self.tasks).all.insert(number, None);
         Task {

@@ -81,9 +81,11 @@ impl WakeOrder {
     /// Holds wake-ups back until the result is dropped.
     pub(super) fn collect(&self) -> CollectedWakes<'_> {
         let mut woken = lock(&self.woken);
-        let is_outermost = woken.is_none();
-        woken.get_or_insert_default();
-        CollectedWakes(is_outermost.then_some(self))
+        if woken.is_some() {
+            return CollectedWakes(None);
+        }
+        *woken = Some(BTreeMap::new());
+        CollectedWakes(Some(self))
     }
 }
 
@@ -92,7 +94,8 @@ pub(super) struct CollectedWakes<'a>(Option<&'a WakeOrder>);
 
 impl Drop for CollectedWakes<'_> {
     fn drop(&mut self) {
-        let woken = self.0.and_then(|order| lock(&order.woken).take());
+        let Some(order) = self.0 else { return };
+        let woken = lock(&order.woken).take();
         woken.unwrap_or_default().into_values().for_each(Waker::wake);
     }
 }
@@ -180,7 +183,10 @@ impl Simulation {
         spawn_detached_with(thread, move || {
             let runtime = match Builder::new_current_thread().enable_time().start_paused(true).build() {
                 Ok(runtime) => runtime,
-                Err(error) => return drop(sender.send(Err(error))),
+                Err(error) => {
+                    let _ = sender.send(Err(error));
+                    return;
+                }
             };
             let start = runtime.block_on(async { tokio::time::Instant::now() });
             // Without a receiver the queue is closed, too, and the thread ends.
@@ -352,7 +358,8 @@ mod tests {
             let (sender, receiver) = watch::channel(());
             let order = Arc::new(Mutex::new(Vec::new()));
             for number in 0..50 {
-                let (mut receiver, order) = (receiver.clone(), Arc::clone(&order));
+                let mut receiver = receiver.clone();
+                let order = Arc::clone(&order);
                 spawn(async move {
                     receiver.changed().await.unwrap();
                     lock(&order).push(number);

@@ -202,7 +202,10 @@ impl<'a> RetryingAgency<'a> {
     pub(super) async fn write_once(&mut self, transaction: &Transaction) -> Result<Option<Outcome>> {
         match self.agency.write(transaction.clone()).await {
             Ok(outcome) => Ok(Some(outcome)),
-            Err(error) => self.backoff.wait(error).await.map(|()| None),
+            Err(error) => {
+                self.backoff.wait(error).await?;
+                Ok(None)
+            }
         }
     }
 

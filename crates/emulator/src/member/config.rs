@@ -128,13 +128,12 @@ pub struct UnknownMemberRole {
 }
 
 impl MemberRole {
-    fn select(self, db_server: &'static str, coordinator: &'static str) -> &'static str {
-        if self == Self::DbServer { db_server } else { coordinator }
-    }
-
     /// Key below `Plan` and `Current`.
     pub fn agency_list_key(self) -> &'static str {
-        self.select("DBServers", "Coordinators")
+        match self {
+            Self::DbServer => "DBServers",
+            Self::Coordinator => "Coordinators",
+        }
     }
 
     /// Path of a server of this role in the Plan.
@@ -144,22 +143,34 @@ impl MemberRole {
 
     /// Prefix of server ids.
     pub(crate) fn id_prefix(self) -> &'static str {
-        self.select("PRMR", "CRDN")
+        match self {
+            Self::DbServer => "PRMR",
+            Self::Coordinator => "CRDN",
+        }
     }
 
     /// Name in HTTP APIs and command-line options.
     pub fn api_name(self) -> &'static str {
-        self.select("PRIMARY", "COORDINATOR")
+        match self {
+            Self::DbServer => "PRIMARY",
+            Self::Coordinator => "COORDINATOR",
+        }
     }
 
     /// Prefix of short names.
     pub fn short_name(self) -> &'static str {
-        self.select("DBServer", "Coordinator")
+        match self {
+            Self::DbServer => "DBServer",
+            Self::Coordinator => "Coordinator",
+        }
     }
 
     /// Name in messages.
     pub fn display_name(self) -> &'static str {
-        self.select("DB-server", "coordinator")
+        match self {
+            Self::DbServer => "DB-server",
+            Self::Coordinator => "coordinator",
+        }
     }
 
     /// Role of a server, by the prefix of its id.

@@ -40,10 +40,15 @@ pub(crate) fn random_id(tree: &Tree, coordinator: &str) -> u64 {
 
 /// The coordinator that an id belongs to.
 fn owner(tree: &Tree, id: u64) -> Option<&str> {
-    tree.children(paths::SHORT_IDS).find_map(|(server, entry)| {
-        let is_coordinator = child_str(entry, "ShortName")?.starts_with(MemberRole::Coordinator.short_name());
-        (is_coordinator && first_id(tree, server) >> LOCAL_ID_BITS == id >> LOCAL_ID_BITS).then_some(server)
-    })
+    let owner_number = id >> LOCAL_ID_BITS;
+    for (server, entry) in tree.children(paths::SHORT_IDS) {
+        let short_name = child_str(entry, "ShortName").unwrap_or_default();
+        let is_coordinator = short_name.starts_with(MemberRole::Coordinator.short_name());
+        if is_coordinator && first_id(tree, server) >> LOCAL_ID_BITS == owner_number {
+            return Some(server);
+        }
+    }
+    None
 }
 
 /// Forwards a request for a cursor or job of another coordinator, and returns `None` for any other request. A request
@@ -63,7 +68,10 @@ pub(super) async fn forward_to_owner(member: &Member, request: &mut ApiRequest) 
     }
 
     let tree = member.view.tree();
-    let owner = owner(&tree, id).filter(|&owner| owner != &*member.id)?;
+    let owner = owner(&tree, id)?;
+    if owner == &*member.id {
+        return None;
+    }
     Some(send(member, tree.endpoint(owner)?, request).await)
 }
 

@@ -23,17 +23,28 @@ pub(super) async fn with_standard_headers<F: Future<Output = Response>>(
     request: Request<Body>,
     next: impl FnOnce(Request<Body>) -> F,
 ) -> Response {
-    let connection = match request.headers().get(header::CONNECTION) {
-        _ if request.version() != Version::HTTP_11 => None,
-        Some(value) if value.as_bytes().eq_ignore_ascii_case(b"close") => Some(("connection", "Close")),
-        _ => Some(("connection", "Keep-Alive")),
-    };
+    let connection = connection_header(&request);
 
     let mut response = next(request).await;
     // A forwarded response still has the `Connection` header of the connection to the other server.
     response.headers_mut().remove(header::CONNECTION);
-    for (name, value) in STANDARD_HEADERS.into_iter().chain(connection) {
+    for (name, value) in STANDARD_HEADERS {
         response.headers_mut().insert(name, HeaderValue::from_static(value));
     }
+    if let Some(value) = connection {
+        response.headers_mut().insert(header::CONNECTION, value);
+    }
     response
+}
+
+/// The `Connection` header of the response to a request. Only HTTP/1.1 gets one.
+fn connection_header(request: &Request<Body>) -> Option<HeaderValue> {
+    if request.version() != Version::HTTP_11 {
+        return None;
+    }
+    let value = match request.headers().get(header::CONNECTION) {
+        Some(requested) if requested.as_bytes().eq_ignore_ascii_case(b"close") => "Close",
+        _ => "Keep-Alive",
+    };
+    Some(HeaderValue::from_static(value))
 }

@@ -22,7 +22,8 @@ pub(super) async fn join_cluster(member: &Member, config: &MemberConfig, identit
         tracing::info!("initialized the agency");
     }
 
-    let (role, id) = (member.role, &*member.id);
+    let role = member.role;
+    let id = &*member.id;
     agency.write(&registration::add_to_plan(role, id)).await?;
     agency.write(&registration::add_to_current(role, id)).await?;
     assign_short_id(&mut agency, role, id).await?;

@@ -380,7 +380,7 @@ mod tests {
 
     /// Spec: S3
     #[test]
-    fn a_restart_grows_the_reboot_id_and_renews_the_stamp() {
+    fn a_restart_increments_the_reboot_id_and_updates_the_timestamp() {
         let mut agency = bootstrapped();
         assert!(agency.run(&register("PRMR-x", &registration(0), true)));
         assert!(agency.run(&register("PRMR-x", &registration(1_735_787_045), false)));

@@ -51,7 +51,8 @@ pub(crate) async fn start(listener: Listener, config: MemberConfig) -> Result<Me
 
 /// A real arangod opens its port only when it is ready. Ours is open already, so connections wait in its backlog.
 async fn listen(listener: Listener, running: Arc<RunningMember>) {
-    let (config, shutdown) = (listener_config(&running), running.tasks.shutdown.clone());
+    let config = listener_config(&running);
+    let shutdown = running.tasks.shutdown.clone();
     let mut readiness = running.is_ready.subscribe();
     let is_early = running.config.early_connections;
     drop(running);
@@ -122,7 +123,8 @@ async fn join_and_serve(running: &RunningMember, identity: &Identity) -> Result<
     let _ = running.registered.set(registered);
 
     // The only background task of a coordinator is the bootstrap of the cluster.
-    let (started, is_ready) = (running.started.clone(), running.is_ready.clone());
+    let started = running.started.clone();
+    let is_ready = running.is_ready.clone();
     is_ready.send_replace(config.role == MemberRole::DbServer);
     let config = config.clone();
     tasks.spawn(async move {
@@ -212,7 +214,8 @@ async fn unregister(registered: &RegisteredMember, mode: ShutdownMode) {
     let RegisteredMember { member, heartbeats, .. } = registered;
     heartbeats.send(member, STATUS_SHUTDOWN).await;
 
-    let (role, id) = (member.role, &*member.id);
+    let role = member.role;
+    let id = &*member.id;
     let transaction = match mode {
         ShutdownMode::KeepRegistered => registration::remove_from_current(role, id),
         ShutdownMode::RemoveFromCluster => registration::remove_permanently(role, id),

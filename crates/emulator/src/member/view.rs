@@ -97,12 +97,9 @@ impl AgencyView {
             // An empty agency has index 0, so the next poll requests the whole tree again.
             poll.commit_index
         } else if poll.first_index.is_none() {
-            // There are no new entries, or this is a new agency with fewer entries.
-            if poll.commit_index.saturating_add(1) < requested {
-                0
-            } else {
-                self.index()
-            }
+            // There are no new entries. An agency whose log is shorter than ours has been reset, so start over.
+            let was_reset = poll.commit_index.saturating_add(1) < requested;
+            if was_reset { 0 } else { self.index() }
         } else {
             let mut last = requested.saturating_sub(1);
             for item in poll.log.into_iter().filter(|item| item.index >= requested) {

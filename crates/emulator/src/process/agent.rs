@@ -105,7 +105,10 @@ fn save_discovered(directory: Option<&Path>, pool: &PoolMembers, rejoins: bool) 
     if rejoins {
         ResumableTask::Rejoin.create(directory)?;
     }
-    directory.map_or(Ok(()), |directory| write_pool(directory, pool))
+    if let Some(directory) = directory {
+        write_pool(directory, pool)?;
+    }
+    Ok(())
 }
 
 /// Saves the pool now and after each change, until the agent ends.
@@ -198,7 +201,10 @@ impl AgentProcess {
         let listener = tokio_listener(self.listener)?;
 
         let config = &self.config;
-        let known = directory.as_deref().map(read_pool).transpose()?.flatten();
+        let known = match &directory {
+            Some(directory) => read_pool(directory)?,
+            None => None,
+        };
         let mut rejoins = ResumableTask::Rejoin.exists(directory.as_deref());
         let mut has_moved = rejoins || ResumableTask::Move.exists(directory.as_deref());
         let mut incarnations = BTreeMap::new();
@@ -240,7 +246,11 @@ impl AgentProcess {
             incarnations,
             ..self.config
         };
-        let announcement = has_moved.then(|| announce_endpoint(config.clone(), self.peers));
+        let announcement = if has_moved {
+            Some(announce_endpoint(config.clone(), self.peers))
+        } else {
+            None
+        };
         let agent = agent::start(listener, config).await?;
         tracing::info!("agent {} serves at {}", agent.id(), agent.url());
         Ok((agent, announcement))

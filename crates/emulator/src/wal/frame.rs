@@ -139,7 +139,10 @@ impl FrameHeader {
     /// The payload, if it is complete and has the right checksum.
     fn payload(self, bytes: &[u8]) -> Option<&[u8]> {
         let payload = bytes.get(HEADER_BYTES..)?.get(..self.length)?;
-        (crc32fast::hash(payload) == self.checksum).then_some(payload)
+        if crc32fast::hash(payload) != self.checksum {
+            return None;
+        }
+        Some(payload)
     }
 }
 
@@ -186,23 +189,27 @@ fn is_torn(bytes: &[u8], header: Option<FrameHeader>) -> bool {
         Some(header) => HEADER_BYTES + header.length,
         None if written < HEADER_BYTES => HEADER_BYTES,
         // A sector boundary may fall within the header, so that only one part of it was written.
-        None => return bytes[..4] == [0; 4] || bytes[20..HEADER_BYTES] == [0; 4],
+        None => return bytes[MAGIC_FIELD] == [0; 4] || bytes[HEADER_CHECKSUM] == [0; 4],
     };
 
-    // `None` if the file ends within the frame
-    written <= length
-        && bytes
-            .get(..length)
-            .is_none_or(|frame| written < length || has_unwritten_sector(frame))
+    // An interrupted write cannot have left data behind its own frame.
+    if written > length {
+        return false;
+    }
+    // A payload has no zero bytes, so zeros at its end or in a whole sector mark a part that was never written.
+    written < length || has_unwritten_sector(&bytes[..length])
 }
 
 /// Returns whether there are as many zeros in a row as in an unwritten sector.
 fn has_unwritten_sector(frame: &[u8]) -> bool {
     let mut zeros = 0;
-    frame.iter().any(|byte| {
+    for byte in frame {
         zeros = if *byte == 0 { zeros + 1 } else { 0 };
-        zeros >= SECTOR_BYTES
-    })
+        if zeros >= SECTOR_BYTES {
+            return true;
+        }
+    }
+    false
 }
 
 /// Returns whether a complete frame begins anywhere in `bytes`.

@@ -212,7 +212,7 @@ impl ReplayedFile {
 
     /// Position of the incomplete frame at the end, if there is one.
     pub(crate) fn torn_at(&self) -> Option<usize> {
-        self.is_torn.then_some(self.end)
+        if self.is_torn { Some(self.end) } else { None }
     }
 
     /// Sequence number of the next frame.

@@ -1,8 +1,8 @@
 //! Write-ahead logs: the files in which agents keep their raft log, and DB-servers their journals.
 //!
 //! Start with [`LogFile`], which appends records in checksummed [`Frame`]s, and [`replay`], which reads them after a
-//! restart and tells an incomplete last write from damage. What the records mean, and when a file is replaced by
-//! another, is up to the owner: see `agent::raft::disk` and `dbserver::store`.
+//! restart and distinguishes an incomplete last write from damage. The owner of a log defines its records, and decides
+//! when a file is replaced: see `agent::raft::disk` and `dbserver::store`.
 
 mod error;
 mod file_format;

@@ -187,6 +187,29 @@ impl AsyncJobs {
         let _ = self.users.set(users);
     }
 
+    /// Registers a job whose result will be stored, and returns its id.
+    fn register(&self, user: Option<Arc<str>>) -> u64 {
+        let mut table = lock(&self.table);
+        let id = table.insert();
+        if let Some(user) = user {
+            table.owners.insert(id, user);
+        }
+        id
+    }
+
+    async fn store_result(&self, id: u64, mut response: Response) {
+        let guard = response.extensions_mut().remove::<ResponseGuard>();
+        let (head, body) = response.into_parts();
+        let body = match body.collect().await {
+            Ok(collected) => collected.to_bytes(),
+            Err(_) => Bytes::new(),
+        };
+        lock(&self.table).finish(id, http::Response::from_parts(head, body), &self.limits);
+
+        // Drop the guard only now: writers that wait for a poll expect its result to be available.
+        drop(guard);
+    }
+
     /// Drops results that were not fetched in time.
     async fn remove_expired_results(self: Arc<Self>) {
         let lifetime = self.limits.job_result_lifetime;
@@ -241,8 +264,9 @@ pub(crate) async fn authenticate_and_run(
         Some(b"true") => false,
         _ => return respond_now(next, request).await,
     };
-    // The client may never fetch the result, so report the unsupported features met so far right now.
-    entries.with_header(format.encode(Box::pin(start_job(jobs, request, next, store_result)).await))
+    let accepted = Box::pin(start_job(jobs, request, next, store_result)).await;
+    // The client may never fetch the result, so this response reports the unsupported features that are known so far.
+    entries.with_header(format.encode(accepted))
 }
 
 /// Runs a request that is not an async job.
@@ -272,30 +296,15 @@ async fn start_job(jobs: Arc<AsyncJobs>, request: Request<Body>, next: Next, sto
         .extensions()
         .get::<AuthenticatedUser>()
         .map(|user| Arc::clone(&user.0));
-    let id = store_result.then(|| {
-        let mut table = lock(&jobs.table);
-        let id = table.insert();
-        table.owners.extend(user.map(|user| (id, user)));
-        id
-    });
+    let id = if store_result { Some(jobs.register(user)) } else { None };
 
     let owner = jobs.clone();
     let job: BoxFuture<'static, ()> = Box::pin(async move {
         let format = ResponseFormat::requested(&request);
         let response = tokio::time::timeout(owner.limits.job_timeout, next(request)).await;
-        let mut response = response.unwrap_or_else(|_| format.encode(Err(ApiError::JobTimeout)));
+        let response = response.unwrap_or_else(|_| format.encode(Err(ApiError::JobTimeout)));
         if let Some(id) = id {
-            let guard = response.extensions_mut().remove::<ResponseGuard>();
-            let (head, body) = response.into_parts();
-            let body = body
-                .collect()
-                .await
-                .map(|collected| collected.to_bytes())
-                .unwrap_or_default();
-            let result = http::Response::from_parts(head, body);
-            lock(&owner.table).finish(id, result, &owner.limits);
-            // Drop the guard only now: writers that wait for a poll expect its result to be available.
-            drop(guard);
+            owner.store_result(id, response).await;
         }
         drop(permit);
     });
@@ -320,7 +329,10 @@ async fn start_job(jobs: Arc<AsyncJobs>, request: Request<Body>, next: Next, sto
 /// gets the job id, and no later write of this client can precede it.
 async fn poll_once(mut job: BoxFuture<'static, ()>) -> Option<BoxFuture<'static, ()>> {
     let first = poll_fn(|context| Poll::Ready(job.as_mut().poll(context))).await;
-    first.is_pending().then_some(job)
+    match first {
+        Poll::Pending => Some(job),
+        Poll::Ready(()) => None,
+    }
 }
 
 /// Handles the endpoints below `/_api/job`.
@@ -451,7 +463,8 @@ mod tests {
     #[test]
     fn users_access_only_their_own_jobs() {
         let mut table = JobTable::default();
-        let (other, own) = (table.insert(), table.insert());
+        let other = table.insert();
+        let own = table.insert();
         let (a, b): (Arc<str>, Arc<str>) = ("a".into(), "b".into());
         table.owners.insert(own, Arc::clone(&a));
         finish(&mut table, other, 1);

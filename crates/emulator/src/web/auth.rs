@@ -86,7 +86,10 @@ pub(crate) fn authenticate(
     };
 
     let header = head.headers.get(header::AUTHORIZATION);
-    if let Some(user) = header.and_then(|header| authenticate_user(header, secrets, users?)) {
+    if let Some(header) = header
+        && let Some(users) = users
+        && let Some(user) = authenticate_user(header, secrets, users)
+    {
         return Ok(Access::User(user.into()));
     }
 
@@ -110,22 +113,25 @@ pub(crate) fn authenticate(
 fn authenticate_user(header: &HeaderValue, secrets: &[JwtSecret], users: &dyn UserDirectory) -> Option<String> {
     if let Some(token) = bearer_token(header) {
         let user = auth::verify_session(token, secrets).ok()?;
-        return users.is_active(&user).then_some(user);
+        return if users.is_active(&user) { Some(user) } else { None };
     }
 
     let (scheme, credentials) = header.to_str().ok()?.split_once(' ')?;
     let credentials = BASE64_STANDARD.decode(credentials.trim()).ok()?;
     let credentials = String::from_utf8(credentials).ok()?;
     let (user, password) = credentials.split_once(':')?;
-    let is_valid = scheme.eq_ignore_ascii_case("basic") && users.has_password(user, password);
-    is_valid.then(|| user.to_owned())
+    if !scheme.eq_ignore_ascii_case("basic") || !users.has_password(user, password) {
+        return None;
+    }
+    Some(user.to_owned())
 }
 
 /// Coordinators percent-decode a path for the lookup, so `/%5fapi` has to be as protected as `/_api`.
 fn is_public(raw_path: &str) -> bool {
     let path = RequestPath::new(raw_path).text;
     let path = percent_encoding::percent_decode_str(&path).decode_utf8_lossy();
-    !path.trim_start_matches('/').starts_with('_') || PUBLIC_PATHS.iter().any(|public| path.starts_with(public))
+    let is_system_path = path.trim_start_matches('/').starts_with('_');
+    !is_system_path || PUBLIC_PATHS.iter().any(|public| path.starts_with(public))
 }
 
 /// Returns whether a request is a login, the only public one that needs a body.
@@ -136,7 +142,10 @@ pub(super) fn is_login(head: &Parts) -> bool {
 /// The token of `bearer TOKEN`; the scheme is case-insensitive.
 fn bearer_token(value: &HeaderValue) -> Option<&str> {
     let (scheme, token) = value.to_str().ok()?.split_once(' ')?;
-    scheme.eq_ignore_ascii_case("bearer").then(|| token.trim())
+    if !scheme.eq_ignore_ascii_case("bearer") {
+        return None;
+    }
+    Some(token.trim())
 }
 
 #[cfg(test)]

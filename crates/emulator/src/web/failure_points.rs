@@ -47,7 +47,9 @@ pub(super) fn routes<S: Server>() -> Routes<S> {
         .get("/_admin/debug/failat", async |_, _| confirmed())
         .delete("/_admin/debug/failat", async |server, _| {
             let names = lock(&server.info().failure_points.0).clone();
-            names.iter().for_each(|name| remove(&*server, name));
+            for name in &names {
+                remove(&*server, name);
+            }
             confirmed()
         })
         .get("/_admin/debug/failat/{name}", async |server, request| {

@@ -218,9 +218,11 @@ impl LogMessages {
 
         let mut selected: Vec<LogMessage> = lock(&self.0).iter().cloned().collect();
         selected.retain(|message| {
-            only.map_or(message.level <= max, |only| message.level == only)
-                && message.id >= start
-                && message.text.to_lowercase().contains(&search)
+            let has_level = match only {
+                Some(level) => message.level == level,
+                None => message.level <= max,
+            };
+            has_level && message.id >= start && message.text.to_lowercase().contains(&search)
         });
         if request.parameter("sort").as_deref() == Some("desc") {
             selected.reverse();
@@ -235,8 +237,13 @@ impl LogMessages {
     pub(super) fn entries(&self, request: &ApiRequest) -> ApiResult {
         let (total, messages) = self.select(request)?;
         let messages = messages.iter().map(|message| {
-            json!({ "id": message.id, "topic": message.topic, "level": message.level.to_string(),
-                "date": timestamp(message.time), "message": message.text })
+            json!({
+                "id": message.id,
+                "topic": message.topic,
+                "level": message.level.to_string(),
+                "date": timestamp(message.time),
+                "message": message.text,
+            })
         });
         let messages: Vec<Json> = messages.collect();
         Ok(response::ok(&json!({ "total": total, "messages": messages })))
@@ -265,11 +272,12 @@ fn level_parameter(request: &ApiRequest, name: &str) -> ApiResult<Option<LogLeve
 
 /// Parses the number or the name of a level.
 fn parse_level(text: &str) -> ApiResult<LogLevel> {
-    let by_number = text
-        .parse::<usize>()
-        .ok()
-        .and_then(|number| LEVELS.get(number).copied());
-    by_number.or_else(|| text.parse().ok()).ok_or(ApiError::BadParameter)
+    if let Ok(number) = text.parse::<usize>()
+        && let Some(level) = LEVELS.get(number)
+    {
+        return Ok(*level);
+    }
+    text.parse().map_err(|_| ApiError::BadParameter)
 }
 
 fn level_number(level: LogLevel) -> usize {

@@ -98,12 +98,15 @@ pub(crate) struct PeerClient {
 impl PeerClient {
     /// Opens connections on first use.
     pub(crate) fn new(authentication: Option<&JwtSecrets>) -> Self {
-        let tcp = (!environment::is_simulated()).then(|| {
-            Client::builder(Executor)
+        let tcp = if environment::is_simulated() {
+            None
+        } else {
+            let client = Client::builder(Executor)
                 .pool_timer(TokioTimer::new())
                 .pool_idle_timeout(IDLE_TIMEOUT)
-                .build(tls::connector(CONNECT_TIMEOUT))
-        });
+                .build(tls::connector(CONNECT_TIMEOUT));
+            Some(client)
+        };
         Self {
             tcp,
             tokens: authentication.map(JwtSecrets::own_tokens),

@@ -9,13 +9,18 @@ pub(super) fn unserved(path: &RequestPath, query: &str) -> Vec<String> {
     let Some(served) = served(path) else {
         return Vec::new();
     };
-    // A coordinator forwards any request below `/_admin` to the server that it names.
-    let is_served = |name: &str| served.contains(&name) || (name == "serverId" && path.text.starts_with("/_admin/"));
 
-    url::form_urlencoded::parse(query.as_bytes())
-        .filter(|(name, value)| !is_served(name) && !is_misspelt(name, served) && !matches!(&**value, "false" | "0"))
-        .map(|(name, _)| name.into_owned())
-        .collect()
+    let mut unserved = Vec::new();
+    for (name, value) in url::form_urlencoded::parse(query.as_bytes()) {
+        // A coordinator forwards any request below `/_admin` to the server that it names.
+        let is_forwarded = name == "serverId" && path.text.starts_with("/_admin/");
+        let is_served = is_forwarded || served.contains(&&*name);
+        let is_switched_off = value == "false" || value == "0";
+        if !is_served && !is_switched_off && !is_misspelt(&name, served) {
+            unserved.push(name.into_owned());
+        }
+    }
+    unserved
 }
 
 /// The parameters that are served, or that have no effect on ArangoDB's responses; `None` if all are.

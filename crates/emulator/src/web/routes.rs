@@ -188,7 +188,8 @@ impl Endpoint {
         handler: impl Fn(Arc<S>, ApiRequest) -> F + Send + Sync + 'static,
     ) -> Self {
         Self(Arc::new(move |routed| {
-            Some(Box::pin(handler(routed.server.downcast().ok()?, routed.request)))
+            let server = routed.server.downcast().ok()?;
+            Some(Box::pin(handler(server, routed.request)))
         }))
     }
 
@@ -267,7 +268,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn unsupported_methods_and_unknown_paths() {
+    async fn unsupported_methods_get_405_and_unknown_paths_404() {
         for (method, path, status) in [
             ("HEAD", "/a/x", 200),
             ("HEAD", "/b", 405),

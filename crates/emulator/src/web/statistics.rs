@@ -11,16 +11,55 @@ use tokio::time::Instant;
 
 use crate::{environment, lock};
 
-/// HTTP methods with the identifiers and names of their figures; the last entry is for all others.
-const METHODS: [(&str, &str, &str); 8] = [
-    ("GET", "requestsGet", "http_get_requests_total"),
-    ("HEAD", "requestsHead", "http_head_requests_total"),
-    ("POST", "requestsPost", "http_post_requests_total"),
-    ("PUT", "requestsPut", "http_put_requests_total"),
-    ("PATCH", "requestsPatch", "http_patch_requests_total"),
-    ("DELETE", "requestsDelete", "http_delete_requests_total"),
-    ("OPTIONS", "requestsOptions", "http_options_requests_total"),
-    ("", "requestsOther", "other_http_requests_total"),
+/// The names under which the requests with one HTTP method are counted; see [`Figure`].
+struct MethodFigure {
+    method: &'static str,
+    id: &'static str,
+    name: &'static str,
+}
+
+/// The last entry counts all other methods.
+const METHODS: [MethodFigure; 8] = [
+    MethodFigure {
+        method: "GET",
+        id: "requestsGet",
+        name: "http_get_requests_total",
+    },
+    MethodFigure {
+        method: "HEAD",
+        id: "requestsHead",
+        name: "http_head_requests_total",
+    },
+    MethodFigure {
+        method: "POST",
+        id: "requestsPost",
+        name: "http_post_requests_total",
+    },
+    MethodFigure {
+        method: "PUT",
+        id: "requestsPut",
+        name: "http_put_requests_total",
+    },
+    MethodFigure {
+        method: "PATCH",
+        id: "requestsPatch",
+        name: "http_patch_requests_total",
+    },
+    MethodFigure {
+        method: "DELETE",
+        id: "requestsDelete",
+        name: "http_delete_requests_total",
+    },
+    MethodFigure {
+        method: "OPTIONS",
+        id: "requestsOptions",
+        name: "http_options_requests_total",
+    },
+    MethodFigure {
+        method: "",
+        id: "requestsOther",
+        name: "other_http_requests_total",
+    },
 ];
 
 const TOTAL_TIME: &str = "arangodb_client_connection_statistics_total_time";
@@ -134,9 +173,11 @@ impl ServerStatistics {
 
     /// Counts a request with the time until its response.
     pub(super) fn record_request(&self, method: &Method, is_async: bool, duration: Duration) {
-        let position = METHODS.iter().position(|(name, ..)| *name == method.as_str());
+        let position = METHODS.iter().position(|figure| figure.method == method.as_str());
         self.requests[position.unwrap_or(METHODS.len() - 1)].fetch_add(1, Ordering::Relaxed);
-        self.async_requests.fetch_add(u64::from(is_async), Ordering::Relaxed);
+        if is_async {
+            self.async_requests.fetch_add(1, Ordering::Relaxed);
+        }
 
         let seconds = duration.as_secs_f64();
         let mut times = lock(&self.response_times);
@@ -178,7 +219,7 @@ impl ServerStatistics {
             },
         ];
 
-        for ((_, id, name), count) in METHODS.into_iter().zip(&self.requests) {
+        for (MethodFigure { id, name, .. }, count) in METHODS.into_iter().zip(&self.requests) {
             figures.push(Figure {
                 id,
                 name,
@@ -238,11 +279,17 @@ impl ServerStatistics {
         })];
 
         for (group, described) in GROUPS.into_iter().zip(self.figures()) {
-            figures.extend(described.into_iter().map(|Figure { id, name, help, .. }| {
+            for Figure { id, name, help, .. } in described {
                 let kind = if is_counter(name) { "accumulated" } else { "current" };
-                json!({ "group": group.id, "identifier": id, "name": help, "description": help,
-                    "type": kind, "units": "number" })
-            }));
+                figures.push(json!({
+                    "group": group.id,
+                    "identifier": id,
+                    "name": help,
+                    "description": help,
+                    "type": kind,
+                    "units": "number",
+                }));
+            }
         }
 
         json!({ "error": false, "code": 200, "groups": groups, "figures": figures })

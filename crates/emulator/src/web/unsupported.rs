@@ -150,14 +150,14 @@ pub(super) struct RequestEntries {
     recorder: UnsupportedRecorder,
     entries: Mutex<BTreeSet<String>>,
     /// Whether the handler has made an entry.
-    is_named: AtomicBool,
+    has_own_entry: AtomicBool,
 }
 
 impl RequestEntries {
     pub(super) fn new(recorder: UnsupportedRecorder) -> Arc<Self> {
         Arc::new(Self {
             entries: Mutex::new(recorder.active()),
-            is_named: AtomicBool::new(false),
+            has_own_entry: AtomicBool::new(false),
             recorder,
         })
     }
@@ -168,18 +168,20 @@ impl RequestEntries {
     }
 
     async fn run(self: Arc<Self>, request: Request<Body>, next: Next) -> Response {
-        let (method, uri) = (request.method().clone(), request.uri().clone());
+        let method = request.method().clone();
+        let uri = request.uri().clone();
         // arangod refuses a chunked body with the same status.
         let is_chunked = super::body::is_chunked(request.headers());
         let response = CURRENT_REQUEST.scope(Arc::clone(&self), next(request)).await;
 
-        if response.status() == StatusCode::NOT_IMPLEMENTED && !is_chunked && !self.is_named.load(Ordering::Relaxed) {
+        let is_implemented = response.status() != StatusCode::NOT_IMPLEMENTED;
+        if !is_implemented && !is_chunked && !self.has_own_entry.load(Ordering::Relaxed) {
             let path = RequestPath::new(uri.path());
             if is_missing_route(&path) {
                 self.add(&format!("{method} {}", path.text));
             }
         }
-        if let Some(query) = uri.query().filter(|_| response.status() != StatusCode::NOT_IMPLEMENTED) {
+        if is_implemented && let Some(query) = uri.query() {
             for name in query_parameters::unserved(&RequestPath::new(uri.path()), query) {
                 self.add(&format!("query parameter '{name}'"));
             }
@@ -201,7 +203,7 @@ impl RequestEntries {
         let entry = printable(entry);
         self.recorder.change(|record| record.add(&entry));
         lock(&self.entries).insert(entry);
-        self.is_named.store(true, Ordering::Relaxed);
+        self.has_own_entry.store(true, Ordering::Relaxed);
     }
 }
 

@@ -98,12 +98,18 @@ pub(super) async fn gossip(agent: Arc<Agent>, mut request: ApiRequest) -> ApiRes
 
     let incarnation = agent.config.incarnations.get(&id);
     let is_starting = incarnation.is_some() && incarnations.get(&id) == incarnation;
+    let commit_index = if is_starting {
+        None
+    } else {
+        Some(agent.machine.read(|state| state.commit_index()))
+    };
+
     Ok(response::ok(&json!(GossipMessage {
         id: agent.config.id.clone(),
         endpoint: agent.endpoint(),
         pool: agent.pool.members().into_iter().collect(),
         incarnations: Default::default(),
-        commit_index: (!is_starting).then(|| agent.machine.read(|state| state.commit_index())),
+        commit_index,
     })))
 }
 

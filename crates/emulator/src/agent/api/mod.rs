@@ -90,30 +90,27 @@ fn server_routes() -> Routes<Agent> {
         })
 }
 
-/// What a harness reads about the database `_system`, to see that a test has left nothing behind.
+/// The endpoints of the database `_system` that a harness reads to check that a test has left nothing behind.
 fn database_routes() -> Routes<Agent> {
     let database = json!({ "id": "1", "name": "_system", "isSystem": true, "path": "none" });
-    let bodies = [
-        (
-            "/_api/analyzer",
-            json!({ "error": false, "code": 200, "result": built_in_analyzers() }),
-        ),
-        (
-            "/_api/database/current",
-            json!({ "error": false, "code": 200, "result": database }),
-        ),
-        ("/_api/transaction", json!({ "transactions": [] })),
-    ];
+    let current_database = json!({ "error": false, "code": 200, "result": database });
+    let analyzers = json!({ "error": false, "code": 200, "result": built_in_analyzers() });
 
-    bodies.into_iter().fold(Routes::<Agent>::new(), |routes, (path, body)| {
-        // A write is valid but not implemented, so it must not get status 405.
-        routes.any(path, move |_, request| {
-            std::future::ready(if request.is_read() {
-                Ok(response::ok(&body))
-            } else {
-                Err(request.not_implemented())
-            })
-        })
+    constant_route("/_api/analyzer", analyzers)
+        .merge(constant_route("/_api/database/current", current_database))
+        .merge(constant_route("/_api/transaction", json!({ "transactions": [] })))
+}
+
+/// A route that responds to every read with the same body.
+fn constant_route(path: &str, body: serde_json::Value) -> Routes<Agent> {
+    // A write is valid but not implemented, so it must not get status 405.
+    Routes::<Agent>::new().any(path, move |_, request| {
+        let result = if request.is_read() {
+            Ok(response::ok(&body))
+        } else {
+            Err(request.not_implemented())
+        };
+        std::future::ready(result)
     })
 }
 

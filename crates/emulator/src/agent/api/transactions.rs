@@ -214,10 +214,9 @@ pub(super) async fn transact(agent: Arc<Agent>, mut request: ApiRequest) -> ApiR
             }
             Item::Write(write) => {
                 has_writes = true;
-                let evaluated = agent.write_speculatively(term, |store, _| {
-                    let failure = write.apply(store)?;
-                    let entry = failure.is_none().then(|| write.log_entry());
-                    Ok((entry.into_iter().collect(), failure))
+                let evaluated = agent.write_speculatively(term, |store, _| match write.apply(store)? {
+                    Some(failure) => Ok((Vec::new(), Some(failure))),
+                    None => Ok((vec![write.log_entry()], None)),
                 })?;
 
                 let index = evaluated.depends_on_index;

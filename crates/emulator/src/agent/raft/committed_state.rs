@@ -177,8 +177,8 @@ impl CommittedState {
         self.log = log;
     }
 
-    /// Drops what a restarted `arangod` does not know: entries before the newest snapshot are shown, but
-    /// do not count as retained.
+    /// Imitates a restarted `arangod`: entries before the newest snapshot are still shown, but do not count as
+    /// retained, and their client ids are forgotten.
     pub fn forget_before_snapshot(&mut self) {
         self.retained_from = self.last_compaction_at();
         let from = self.retained_from;

@@ -17,7 +17,8 @@ pub async fn run(raft: Raft, machine: StateMachine) {
         let due = machine.snapshot_due(snapshot);
 
         // openraft does not report whether it ignored a request, so the request may have to be repeated.
-        if due.is_some() && (due > requested || requested <= snapshot) {
+        let is_already_requested = due <= requested && snapshot < requested;
+        if due.is_some() && !is_already_requested {
             requested = due;
             if raft.trigger().snapshot().await.is_err() {
                 return;

@@ -27,7 +27,8 @@ struct Contents {
 
 impl Contents {
     fn last_in_snapshot(&self) -> Option<LogId> {
-        self.snapshot.as_ref()?.0.meta.last_log_id
+        let (description, _) = self.snapshot.as_ref()?;
+        description.meta.last_log_id
     }
 }
 

@@ -39,9 +39,12 @@ impl RaftLogState {
     /// The message that replicates new entries, if this agent is the leader.
     fn append_request(&self, entries: &[Entry]) -> Option<(Outboxes, AppendRequest)> {
         let (own_id, outboxes) = self.outboxes.as_ref()?;
-        let vote = self
-            .vote
-            .filter(|vote| vote.committed && vote.leader_id.voted_for == Some(*own_id))?;
+        let vote = self.vote?;
+        let is_leader = vote.committed && vote.leader_id.voted_for == Some(*own_id);
+        if !is_leader {
+            return None;
+        }
+
         let message = AppendRequest {
             vote,
             prev_log_id: self.log.last(),

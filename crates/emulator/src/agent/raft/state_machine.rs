@@ -160,18 +160,23 @@ impl StateMachine {
     /// needs one: a snapshot costs as much as the whole tree, and most entries before it are retained anyway.
     pub fn snapshot_due(&self, snapshot: Option<LogId>) -> Option<LogId> {
         let state = lock(&self.0.state);
-        let newest = state
-            .checkpoints
-            .back()
-            .filter(|checkpoint| Some(checkpoint.raft) > snapshot)?;
-        let before = state
+        let newest = state.checkpoints.back()?;
+        if Some(newest.raft) <= snapshot {
+            return None;
+        }
+
+        let covered = state
             .checkpoints
             .iter()
-            .rev()
-            .find(|checkpoint| Some(checkpoint.raft) <= snapshot);
-        let entries = newest.agency.index - before.map_or(0, |checkpoint| checkpoint.agency.index);
+            .rfind(|checkpoint| Some(checkpoint.raft) <= snapshot);
+        let new_entries = newest.agency.index - covered.map_or(0, |checkpoint| checkpoint.agency.index);
+
         let rule = self.0.rule;
-        (entries >= rule.step.max(rule.keep / SNAPSHOTS_PER_RETAINED_LOG)).then_some(newest.raft)
+        let min_entries = rule.step.max(rule.keep / SNAPSHOTS_PER_RETAINED_LOG);
+        if new_entries < min_entries {
+            return None;
+        }
+        Some(newest.raft)
     }
 
     /// Index in openraft's log up to which compaction has dropped all entries, given the newest snapshot.
@@ -293,13 +298,12 @@ impl AppliedState {
     /// Records a checkpoint if the last command caused a compaction.
     fn record_checkpoint(&mut self) {
         let index = self.committed.last_compaction_at();
-        if index == 0
-            || index != self.committed.commit_index()
-            || self
-                .checkpoints
-                .back()
-                .is_some_and(|newest| newest.agency.index >= index)
-        {
+        let has_just_compacted = index != 0 && index == self.committed.commit_index();
+        let is_recorded = self
+            .checkpoints
+            .back()
+            .is_some_and(|newest| newest.agency.index >= index);
+        if !has_just_compacted || is_recorded {
             return;
         }
 
@@ -459,11 +463,8 @@ impl RaftSnapshotBuilder<TypeConfig> for StateMachine {
 
         let mut state = lock(&self.0.state);
         // The leader may have sent a newer one meanwhile.
-        if state
-            .snapshot
-            .as_ref()
-            .is_none_or(|(current, _)| current.last_log_id <= meta.last_log_id)
-        {
+        let current_last = state.snapshot.as_ref().and_then(|(current, _)| current.last_log_id);
+        if current_last <= meta.last_log_id {
             state.snapshot = Some((meta.clone(), snapshot.clone()));
         }
         Ok(Snapshot {

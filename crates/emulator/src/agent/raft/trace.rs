@@ -70,7 +70,7 @@ impl RaftTrace {
         }))
     }
 
-    /// Writes a line that begins with this agent's name; `action` is called only if somebody wants the line.
+    /// Writes a line that begins with this agent's name; `action` is called only if the line will be logged.
     fn write(&self, level: LogLevel, action: impl FnOnce() -> String) {
         let is_enabled = self.0.log.is_agency_enabled(level);
         let host_log = self.0.host_logs.receiver(level, is_enabled);
@@ -137,7 +137,8 @@ impl RaftTrace {
         let Some(record) = ElectionRecord::current() else {
             return;
         };
-        let (term, candidate) = (vote.leader_id.term, self.name(self.0.own_id));
+        let term = vote.leader_id.term;
+        let candidate = self.name(self.0.own_id);
 
         if is_new_term {
             let others = self.0.names.values().filter(|name| *name != candidate);
@@ -156,7 +157,11 @@ impl RaftTrace {
     pub(crate) fn vote_requested(&self, request: &VoteRequest<NodeId>, response: &VoteResponse<NodeId>) {
         let term = request.vote.leader_id.term;
         let candidate = self.name(request.vote.leader_id.voted_for.unwrap_or(NO_NODE));
-        let denial = (!response.vote_granted).then(|| self.denial_reason(request, response));
+        let denial = if response.vote_granted {
+            None
+        } else {
+            Some(self.denial_reason(request, response))
+        };
         self.write(LogLevel::Debug, || match &denial {
             None => format!("votes for {candidate} in term {term}"),
             Some(reason) => format!("denies {candidate} its vote in term {term}: {reason}"),

@@ -43,7 +43,10 @@ impl ConnectionState {
 
     /// A new connection has a moment to send its first request before it counts as unauthenticated.
     fn is_unauthenticated(&self) -> bool {
-        !self.is_authenticated && (!self.is_idle() || self.last_activity.elapsed() > UNAUTHENTICATED_TIMEOUT)
+        if self.is_authenticated {
+            return false;
+        }
+        !self.is_idle() || self.last_activity.elapsed() > UNAUTHENTICATED_TIMEOUT
     }
 
     /// Returns whether all its requests have been waiting for their bodies for longer than `timeout`.
@@ -100,7 +103,7 @@ impl ConnectionLimiter {
     pub(super) fn accept(self: &Arc<Self>) -> Arc<TrackedConnection> {
         let mut connections = lock(&self.connections);
         let mut kind = ConnectionKind::Client;
-        if !self.has_room_for_client(&connections) {
+        if !self.make_room_for_client(&connections) {
             kind = ConnectionKind::Pending;
             if connections.count(kind) >= self.limits.max_pending.max(1) {
                 connections.close_one(kind, |_| true);
@@ -128,14 +131,14 @@ impl ConnectionLimiter {
         })
     }
 
-    /// Closes a client connection if that is necessary and possible.
-    fn has_room_for_client(&self, connections: &ConnectionMap) -> bool {
+    /// Closes a client connection if that is necessary and possible. Returns whether there is room for another one.
+    fn make_room_for_client(&self, connections: &ConnectionMap) -> bool {
         connections.count(ConnectionKind::Client) < self.limits.max_clients || self.close_client(connections)
     }
 
     /// Closes an idle peer connection if necessary. Connections from an agent whose machine crashed would otherwise
     /// stay open forever.
-    fn has_room_for_peer(&self, connections: &ConnectionMap) -> bool {
+    fn make_room_for_peer(&self, connections: &ConnectionMap) -> bool {
         connections.count(ConnectionKind::Peer) < self.limits.max_peers
             || connections.close_one(ConnectionKind::Peer, ConnectionState::is_idle)
     }
@@ -177,8 +180,8 @@ impl TrackedConnection {
             .map_or(ConnectionKind::Pending, |state| state.kind);
         let kind = match current {
             ConnectionKind::Peer => current,
-            _ if is_peer && limiter.has_room_for_peer(&connections) => ConnectionKind::Peer,
-            ConnectionKind::Pending if limiter.has_room_for_client(&connections) => ConnectionKind::Client,
+            _ if is_peer && limiter.make_room_for_peer(&connections) => ConnectionKind::Peer,
+            ConnectionKind::Pending if limiter.make_room_for_client(&connections) => ConnectionKind::Client,
             _ => current,
         };
 
@@ -216,7 +219,9 @@ impl TrackedConnection {
     pub(super) fn end_body(&self, is_complete: bool) {
         self.with(|state| {
             state.incomplete_bodies -= 1;
-            state.has_unread_body |= !is_complete;
+            if !is_complete {
+                state.has_unread_body = true;
+            }
         });
     }
 
@@ -327,7 +332,8 @@ mod tests {
         let limiter = limiter(1, 2);
         let client = accept(&limiter);
         let busy = client.begin_request(|| false);
-        let (second, agent) = (accept(&limiter), accept(&limiter));
+        let second = accept(&limiter);
+        let agent = accept(&limiter);
         assert!(second.begin_request(|| false).is_rejected && is_closing(&second));
         assert!(!agent.begin_request(|| true).is_rejected && !is_closing(&agent));
 
@@ -343,7 +349,9 @@ mod tests {
         let limiter = limiter(1, 8);
         let client = accept(&limiter);
         let _busy = client.begin_request(|| false);
-        let (first, second, third) = (accept(&limiter), accept(&limiter), accept(&limiter));
+        let first = accept(&limiter);
+        let second = accept(&limiter);
+        let third = accept(&limiter);
 
         let busy = first.begin_request(|| true);
         assert!(!busy.is_rejected);

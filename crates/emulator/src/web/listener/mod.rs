@@ -129,7 +129,8 @@ async fn receive(mut requests: mpsc::Receiver<Delivery>, config: ListenerConfig,
     while let Some(Some((request, client))) = tasks.shutdown.run_until_cancelled(requests.recv()).await {
         let config = Arc::clone(&config);
         tasks.spawn_graceful(async move {
-            let (method, target) = (request.method().clone(), request.uri().clone());
+            let method = request.method().clone();
+            let target = request.uri().clone();
             let request = request.map(Body::from);
             // This future is large, and `deliver` would hold a second copy if it took the future by value.
             let responding = pin!(respond(&config, request, |request| (config.handler)(request)));
@@ -229,9 +230,11 @@ async fn serve(stream: impl ClientStream, connection: Arc<TrackedConnection>, co
     let stall_timeout = config.limits.stall_timeout;
     let tracked = connection.clone();
     let service = hyper::service::service_fn(move |request: hyper::Request<hyper::body::Incoming>| {
-        let (config, connection) = (config.clone(), tracked.clone());
+        let config = config.clone();
+        let connection = tracked.clone();
         async move {
-            let (method, target) = (request.method().clone(), request.uri().clone());
+            let method = request.method().clone();
+            let target = request.uri().clone();
             let response = deliver(method, target, respond_on_connection(&config, &connection, request)).await;
             response.ok_or_else(|| io::Error::other("the response is lost by an injected fault"))
         }

@@ -54,10 +54,12 @@ pub(super) struct LimitedBody {
 
 impl LimitedBody {
     pub(super) fn new(body: Incoming, connection: &Arc<TrackedConnection>, limits: &ServerLimits) -> Self {
-        let connection = (!body.is_end_stream()).then(|| Arc::clone(connection));
-        if let Some(connection) = &connection {
+        let connection = if body.is_end_stream() {
+            None
+        } else {
             connection.begin_body();
-        }
+            Some(Arc::clone(connection))
+        };
         Self {
             body,
             timeout: StallTimeout::new(limits),
@@ -93,9 +95,11 @@ impl Body for LimitedBody {
             this.timeout.transferred(frame.data_ref().map_or(0, Bytes::len));
         }
 
-        let is_complete = frame
-            .as_ref()
-            .is_none_or(|frame| frame.is_ok() && this.body.is_end_stream());
+        let is_complete = match &frame {
+            None => true,
+            Some(Ok(_)) => this.body.is_end_stream(),
+            Some(Err(_)) => false,
+        };
         if is_complete {
             this.end(true);
         }
@@ -350,7 +354,8 @@ mod tests {
 
     /// Seconds until the timeout of a client that transfers `bytes` once a second.
     fn expires_after(bytes: usize) -> Option<u32> {
-        let (mut timeout, begin) = (timeout(), Instant::now());
+        let mut timeout = timeout();
+        let begin = Instant::now();
         (0..10_000).find(|second| {
             let deadline = timeout.deadline(begin + *second * SECOND);
             timeout.transferred_at(bytes, begin + (*second + 1) * SECOND);
@@ -372,7 +377,8 @@ mod tests {
 
     #[test]
     fn earlier_transfers_do_not_extend_the_timeout_beyond_its_maximum() {
-        let (mut timeout, now) = (timeout(), Instant::now());
+        let mut timeout = timeout();
+        let now = Instant::now();
         timeout.transferred_at(1 << 30, now);
         assert_eq!(timeout.deadline(now), now + 30 * SECOND);
     }

@@ -251,7 +251,8 @@ fn a_frame_bigger_than_a_segment_gets_its_own() {
 fn truncating_and_purging_survive_a_crash_at_any_time() {
     let mut log = Log::new();
     let mut model: BTreeMap<u64, Entry> = BTreeMap::new();
-    let (mut next, mut purged) = (0_u64, None::<u64>);
+    let mut next = 0_u64;
+    let mut purged = None::<u64>;
     let seed: u64 = crate::environment::random();
     let mut random = rand::rngs::StdRng::seed_from_u64(seed);
 
@@ -555,7 +556,7 @@ fn applied_index(directory: &TempDir) -> u64 {
 
 /// Spec: RF4
 #[test]
-fn a_damaged_snapshot_is_made_good_by_the_log() {
+fn a_damaged_snapshot_is_recovered_from_the_log() {
     let directory = used_directory();
     let [snapshot] = snapshots(&directory).try_into().unwrap();
     assert_eq!(applied_index(&directory), 4);
@@ -567,7 +568,7 @@ fn a_damaged_snapshot_is_made_good_by_the_log() {
 
 /// Spec: RF4
 #[test]
-fn a_damaged_snapshot_is_made_good_by_the_one_before_it() {
+fn a_damaged_snapshot_is_recovered_from_the_one_before_it() {
     let directory = used_directory();
     block_on(apply_more_entries(&directory, &[9, 14], Some(7)));
     let [before, newest] = snapshots(&directory).try_into().unwrap();

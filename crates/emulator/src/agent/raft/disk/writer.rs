@@ -111,7 +111,7 @@ impl WriterThread {
     fn run(&mut self) -> Option<oneshot::Sender<()>> {
         let mut closed = None;
         while closed.is_none()
-            && let Some(first) = self.next_job(true)
+            && let Some(first) = self.wait_for_job()
         {
             let mut next = Some(first);
             while let Some(job) = next.take() {
@@ -121,7 +121,7 @@ impl WriterThread {
                 }
                 self.process(job);
                 if self.frame.records.length() < FRAME_FLUSH_BYTES as u64 {
-                    next = self.next_job(false);
+                    next = self.try_next_job();
                 }
             }
             self.write_frame();
@@ -132,12 +132,12 @@ impl WriterThread {
         closed
     }
 
-    fn next_job(&mut self, wait: bool) -> Option<WriteJob> {
-        match self.postponed.pop_front() {
-            Some(job) => Some(job),
-            None if wait => self.jobs.blocking_recv(),
-            None => self.jobs.try_recv().ok(),
-        }
+    fn wait_for_job(&mut self) -> Option<WriteJob> {
+        self.postponed.pop_front().or_else(|| self.jobs.blocking_recv())
+    }
+
+    fn try_next_job(&mut self) -> Option<WriteJob> {
+        self.postponed.pop_front().or_else(|| self.jobs.try_recv().ok())
     }
 
     fn process(&mut self, job: WriteJob) {
@@ -224,7 +224,7 @@ impl WriterThread {
         }
     }
 
-    /// Adds all records to the frame, or none of them if there is an error.
+    /// Adds all records to the frame, or none of them if there is an error. Returns whether they were added.
     fn add(&mut self, records: impl IntoIterator<Item = RaftLogRecord>, done: Option<WriteCallback>) -> bool {
         if let Err(error) = self.frame.records.add(records) {
             if let Some(done) = done {
@@ -250,7 +250,10 @@ impl WriterThread {
                 writer.segments.write(&mut frame.records, frame.highest)?;
                 let base = &mut writer.segments.base;
                 base.committed = frame.committed.or(base.committed);
-                frame.purge.map_or(Ok(()), |upto| writer.segments.remove_purged(upto))
+                if let Some(upto) = frame.purge {
+                    writer.segments.remove_purged(upto)?;
+                }
+                Ok(())
             })
         } else if self.has_failed {
             Err(earlier_failure())

@@ -167,11 +167,11 @@ impl RaftPeer {
 
         let outbox = Arc::clone(&self.outbox);
         let on_slow_response = || {
-            if self
+            let is_in_flight = self
                 .heartbeat
                 .as_ref()
-                .is_none_or(|heartbeat| heartbeat.response.is_finished())
-            {
+                .is_some_and(|heartbeat| !heartbeat.response.is_finished());
+            if !is_in_flight {
                 self.heartbeat = Some(self.start_heartbeat(keep_alive));
             }
         };
@@ -204,7 +204,8 @@ impl RaftPeer {
 
     fn start_heartbeat(&self, message: AppendRequest) -> PendingHeartbeat {
         let connection = Arc::clone(&self.outbox.connection);
-        let (vote, prev_log_id) = (message.vote, message.prev_log_id);
+        let vote = message.vote;
+        let prev_log_id = message.prev_log_id;
         let response = environment::spawn(async move { connection.send_heartbeat(&message).await });
         PendingHeartbeat {
             vote,

@@ -71,8 +71,16 @@ struct OutgoingAppend {
     cancelled: oneshot::Receiver<()>,
 }
 
+/// The status of the entries that openraft wants to send.
+enum AppendStatus {
+    /// The agent already has some or all of them.
+    Known(RaftAppendResult),
+    /// They are in the message with this number. It is slow if openraft has waited for it before.
+    InFlight { number: u64, is_slow: bool },
+}
+
 impl ReplicationState {
-    /// Forgets what belongs to another leadership.
+    /// Resets the state if it belongs to another leadership.
     fn reset_for(&mut self, vote: Vote) {
         if self.vote != Some(vote) {
             *self = Self {
@@ -125,7 +133,10 @@ impl Outbox {
             && state.last_succeeded
             && state.match_log_id == message.prev_log_id
             && state.in_flight.is_none();
-        is_ready.then(|| state.start_append(message, false))
+        if !is_ready {
+            return None;
+        }
+        Some(state.start_append(message, false))
     }
 
     /// Sends entries, unless the agent has them or they are in flight. openraft waits only for one
@@ -141,8 +152,8 @@ impl Outbox {
         let last = message.entries.last().map(|entry| entry.log_id);
 
         let (number, is_slow) = match self.start_or_join(message, first, last) {
-            Ok(started) => started,
-            Err(known) => return known,
+            AppendStatus::InFlight { number, is_slow } => (number, is_slow),
+            AppendStatus::Known(result) => return result,
         };
         if is_slow {
             on_slow_response();
@@ -175,25 +186,29 @@ impl Outbox {
         }
     }
 
-    /// Returns the number of the message in flight, which is started if necessary, and whether openraft
-    /// has waited for it before. `Err` is the result if it is known already.
+    /// Starts to send a message, unless its result is known or its first entry is already in flight.
     fn start_or_join(
         self: &Arc<Self>,
         message: AppendRequest,
         first: Option<LogId>,
         last: Option<LogId>,
-    ) -> Result<(u64, bool), RaftAppendResult> {
+    ) -> AppendStatus {
         let mut state = lock(&self.state);
         state.reset_for(message.vote);
         if let Some(known) = state.known_result(first, last) {
-            return Err(known);
+            return AppendStatus::Known(known);
         }
 
         if let Some(in_flight) = &mut state.in_flight
             && in_flight.first == first
             && in_flight.failure.is_none()
         {
-            return Ok((in_flight.number, std::mem::replace(&mut in_flight.was_requested, true)));
+            let is_slow = in_flight.was_requested;
+            in_flight.was_requested = true;
+            return AppendStatus::InFlight {
+                number: in_flight.number,
+                is_slow,
+            };
         }
 
         let append = state.start_append(&message, true);
@@ -206,7 +221,7 @@ impl Outbox {
             drop(message);
             outbox.send(append, body).await;
         }));
-        Ok((number, false))
+        AppendStatus::InFlight { number, is_slow: false }
     }
 
     async fn send(&self, mut append: OutgoingAppend, body: Result<Bytes, PeerError>) {
@@ -224,11 +239,13 @@ impl Outbox {
     fn record_result(&self, append: &OutgoingAppend, result: RaftAppendResult) {
         let PeerConnection { peers, target, .. } = &*self.connection;
         let is_success = matches!(result, Ok(AppendEntriesResponse::Success));
-        if is_success {
-            peers.record_response(*target, append.sent, append.last.map(|last| last.index));
-        // A conflict also shows that the agent accepts this leader.
-        } else if !matches!(result, Ok(AppendEntriesResponse::HigherVote(_)) | Err(_)) {
-            peers.record_response(*target, append.sent, None);
+        match &result {
+            Ok(AppendEntriesResponse::Success) => {
+                peers.record_response(*target, append.sent, append.last.map(|last| last.index));
+            }
+            Ok(AppendEntriesResponse::HigherVote(_)) | Err(_) => {}
+            // A conflict also shows that the agent accepts this leader.
+            Ok(_) => peers.record_response(*target, append.sent, None),
         }
 
         let mut state = lock(&self.state);
@@ -264,11 +281,9 @@ impl Outbox {
         let contact = self.connection.peers.contact(self.connection.target);
         let recent = HEARTBEAT_SKIP_TIME.min(self.connection.heartbeat_interval / 4);
         let mut state = lock(&self.state);
-        if state.vote != Some(message.vote)
-            || !state.last_succeeded
-            || state.match_log_id < message.prev_log_id
-            || contact.last_response.is_none_or(|at| at.elapsed() > recent)
-        {
+        let is_caught_up =
+            state.vote == Some(message.vote) && state.last_succeeded && state.match_log_id >= message.prev_log_id;
+        if !is_caught_up || contact.last_response.is_none_or(|at| at.elapsed() > recent) {
             return false;
         }
 
@@ -347,11 +362,12 @@ impl Outboxes {
     /// Sends new entries of the leader to every agent that is ready for them.
     pub fn replicate_early(&self, message: AppendRequest) {
         let outboxes = lock(&self.0);
-        let started: Vec<_> = outboxes
-            .iter()
-            .filter_map(|outbox| Some((Arc::clone(outbox), outbox.try_start_early(&message)?)))
-            .collect();
-
+        let mut started = Vec::new();
+        for outbox in outboxes.iter() {
+            if let Some(append) = outbox.try_start_early(&message) {
+                started.push((Arc::clone(outbox), append));
+            }
+        }
         drop(outboxes);
         if started.is_empty() {
             return;
