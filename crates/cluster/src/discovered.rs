@@ -35,12 +35,12 @@ impl Cluster {
     pub fn discover(client: AgencyClient) -> Result<Self> {
         let control = client.control().clone();
         let backend = match client.config(None) {
-            Ok(_) => Discovered {
+            Ok(_) => DiscoveredCluster {
                 agency: client,
                 listed: None,
                 seen: Mutex::default(),
             },
-            Err(ClientError::NotAnAgent { endpoint, .. }) => Discovered::at_frontend(client, &endpoint)?,
+            Err(ClientError::NotAnAgent { endpoint, .. }) => DiscoveredCluster::at_frontend(client, &endpoint)?,
             Err(error) => return Err(error.into()),
         };
         Ok(Self::new(Arc::new(backend), control))
@@ -51,14 +51,14 @@ impl Cluster {
     /// # Errors
     /// No agent responds.
     pub fn discover_agents(client: AgencyClient) -> Result<(Self, Vec<Server>)> {
-        let mut seen = Servers::new();
+        let mut seen = ServersByRole::new();
         for agent in client.agents()? {
             record(&mut seen, Role::Agent, &agent.id, Some(&agent.endpoint), None);
         }
 
         let agents = seen.values().cloned().collect();
         let control = client.control().clone();
-        let backend = Discovered {
+        let backend = DiscoveredCluster {
             agency: client,
             listed: None,
             seen: Mutex::new(seen),
@@ -68,18 +68,18 @@ impl Cluster {
 }
 
 /// Servers by their role and number.
-type Servers = BTreeMap<(Role, usize), Server>;
+type ServersByRole = BTreeMap<(Role, usize), Server>;
 
-struct Discovered {
+struct DiscoveredCluster {
     /// The client of the agents, or of the given endpoint if they cannot be used.
     agency: AgencyClient,
     /// The servers according to a coordinator or a single server, which is asked only once.
     listed: Option<Vec<Server>>,
     /// Every server that the agency has listed so far, so that a name is never reused for another server.
-    seen: Mutex<Servers>,
+    seen: Mutex<ServersByRole>,
 }
 
-impl Discovered {
+impl DiscoveredCluster {
     fn at_frontend(client: AgencyClient, url: &str) -> Result<Self> {
         let servers = match client.server_report("/_admin/server/role")?["role"].as_str() {
             Some("SINGLE") => vec![Server::new(format!("{}1", Role::Single), Role::Single, url.to_owned())],
@@ -112,7 +112,7 @@ fn servers_of_coordinator(client: &AgencyClient, url: &str) -> Result<Vec<Server
     let own = client.server_report("/_admin/server/id")?;
     let report = client.server_report("/_admin/cluster/health")?;
 
-    let mut seen = Servers::new();
+    let mut seen = ServersByRole::new();
     for (id, health) in report["Health"].as_object().into_iter().flatten() {
         let role = health["Role"].as_str().unwrap_or_default().to_lowercase();
         let Ok(role) = role.parse() else { continue };
@@ -148,7 +148,7 @@ fn learn_addresses(client: &AgencyClient, servers: &[Server]) {
 }
 
 /// Records a server. A new one gets the first free number, starting at the number in its short name.
-fn record(seen: &mut Servers, role: Role, id: &str, endpoint: Option<&str>, short_name: Option<&str>) {
+fn record(seen: &mut ServersByRole, role: Role, id: &str, endpoint: Option<&str>, short_name: Option<&str>) {
     let known = seen.iter().find(|(_, server)| server.id.as_deref() == Some(id));
     let number = match known {
         Some((&(_, number), _)) => number,
@@ -165,7 +165,7 @@ fn record(seen: &mut Servers, role: Role, id: &str, endpoint: Option<&str>, shor
     seen.insert((role, number), server);
 }
 
-fn first_free_number(seen: &Servers, role: Role, start: usize) -> usize {
+fn first_free_number(seen: &ServersByRole, role: Role, start: usize) -> usize {
     let mut number = start;
     while seen.contains_key(&(role, number)) {
         number += 1;
@@ -178,7 +178,7 @@ fn no_control() -> ClusterError {
     ClusterError::NotOurs(message.to_owned())
 }
 
-impl Backend for Discovered {
+impl Backend for DiscoveredCluster {
     fn capabilities(&self) -> Capabilities {
         match self.servers(self.agency.control()) {
             Ok(servers) => Capabilities::of_roles(|role| servers.iter().any(|server| server.role == role)),

@@ -41,7 +41,7 @@ pub use agencysh_client::ServerAccess;
 pub use attached::{Attachment, ServerControl};
 pub use backend::{Backend, BackendKind, Capabilities, program_from_environment};
 pub use cluster::Cluster;
-pub use crash_analysis::{Incident, IncidentKind, IncidentMonitor};
+pub use crash_analysis::{IncidentKind, IncidentMonitor, ServerIncident};
 pub use error::ClusterError;
 #[cfg(feature = "emulator")]
 pub use in_process::EmulatorSettings;

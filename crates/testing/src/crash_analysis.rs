@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use agencysh_cluster::{BackendKind, Cluster, Incident, IncidentKind};
+use agencysh_cluster::{BackendKind, Cluster, IncidentKind, ServerIncident};
 use agencysh_runtime::script::ScriptError;
 
 use crate::{Failure, Phase, Section};
@@ -16,7 +16,7 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(60);
 const SHORT_STOP_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The failure for a crash or for an error of a sanitizer.
-pub(crate) fn failure(incident: Incident) -> Failure {
+pub(crate) fn failure(incident: ServerIncident) -> Failure {
     let kind = if incident.kind == IncidentKind::Crash {
         CRASHED_KIND
     } else {
@@ -36,7 +36,7 @@ pub(crate) fn failure(incident: Incident) -> Failure {
 }
 
 /// The section about one server in a timeout report. For an idle server, it only names the file with the stacks.
-pub(crate) fn hang_section(incident: Incident) -> Section {
+pub(crate) fn hang_section(incident: ServerIncident) -> Section {
     let mut text = String::new();
     for (title, detail) in incident.details {
         if title != "stacks" {

@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 use agencysh_client::http::TlsOptions;
 use agencysh_control::RunControl;
 
-use super::{Attachment, Owner};
+use super::{Attachment, ServerOwner};
 use crate::processes::{ControlRequest, ServerStatus, log_tail, send_request};
 use crate::{Action, Capabilities, ClusterError, Crash, Result, Server, State, Topology};
 
@@ -26,7 +26,7 @@ impl Attachment {
             .collect();
 
         // The servers can be controlled only through the control socket.
-        let owner: Option<Arc<dyn Owner>> = if topology.control.is_some() {
+        let owner: Option<Arc<dyn ServerOwner>> = if topology.control.is_some() {
             Some(Arc::new(ClusterUp {
                 topology: path.to_owned(),
                 final_statuses: OnceLock::new(),
@@ -64,7 +64,7 @@ impl ClusterUp {
     }
 }
 
-impl Owner for ClusterUp {
+impl ServerOwner for ClusterUp {
     fn capabilities(&self, known: Capabilities) -> Capabilities {
         Capabilities {
             signals: true,

@@ -7,8 +7,8 @@ use std::time::Duration;
 use agencysh_control::RunControl;
 use serde_json::Value;
 
-use super::probe::Probe;
-use super::{Attachment, Owner};
+use super::probe::HarnessProbe;
+use super::{Attachment, ServerOwner};
 use crate::server::FIRST_PSEUDO_PID;
 use crate::{Action, Capabilities, Cluster, ClusterError, Result, Server, State};
 
@@ -51,7 +51,7 @@ impl Cluster {
         let control = RunControl::default();
         control.obey_cancellation(agencysh_control::OnCancel::FailCall);
 
-        let probe = Probe::new(
+        let probe = HarnessProbe::new(
             attachment.clone().attach(access.clone(), control.clone()),
             start_timeout,
         );
@@ -81,7 +81,7 @@ struct HarnessServers {
     actions: Vec<Action>,
     /// Their states are unknown, because the harness may change them without us.
     servers: Vec<Server>,
-    probe: Probe,
+    probe: HarnessProbe,
 }
 
 impl HarnessServers {
@@ -103,7 +103,7 @@ impl HarnessServers {
     }
 
     /// Stops a server as far as the harness supports it.
-    fn stop(&self, server: &Server, probe: &Probe) -> Result<()> {
+    fn stop(&self, server: &Server, probe: &HarnessProbe) -> Result<()> {
         let server = probe.cluster.observe(server.clone())?;
         // A suspended process would not handle the request to stop.
         if server.state == State::Unreachable && self.actions.contains(&Action::Resume) {
@@ -117,7 +117,7 @@ impl HarnessServers {
     }
 }
 
-impl Owner for HarnessServers {
+impl ServerOwner for HarnessServers {
     fn capabilities(&self, known: Capabilities) -> Capabilities {
         Capabilities {
             control: !self.actions.is_empty(),

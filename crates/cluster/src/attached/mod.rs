@@ -1,5 +1,5 @@
-//! The backend `attached`: servers with known endpoints. They can be controlled only through their [`Owner`], which is
-//! a `cluster up` or the harness that embeds this library.
+//! The backend `attached`: servers with known endpoints. They can be controlled only through their [`ServerOwner`],
+//! which is a `cluster up` or the harness that embeds this library.
 
 #[cfg(feature = "emulator")]
 mod cluster_up;
@@ -25,7 +25,7 @@ use crate::{
 pub use harness::ServerControl;
 
 /// The owner of the servers, which performs actions on them. See [`Backend`] for the meaning of the methods.
-trait Owner: Send + Sync {
+trait ServerOwner: Send + Sync {
     /// Adds the owner's capabilities to the ones that are `known` from the roles of the servers.
     fn capabilities(&self, known: Capabilities) -> Capabilities;
 
@@ -61,7 +61,7 @@ pub struct Attachment {
     /// Verification of their certificates.
     pub tls: TlsOptions,
     #[debug(skip)]
-    owner: Option<Arc<dyn Owner>>,
+    owner: Option<Arc<dyn ServerOwner>>,
     launch: Option<TopologyLaunch>,
 }
 
@@ -221,14 +221,14 @@ impl Attachment {
 
 struct Attached {
     servers: Vec<Server>,
-    owner: Option<Arc<dyn Owner>>,
+    owner: Option<Arc<dyn ServerOwner>>,
     launch: Option<TopologyLaunch>,
     jwt_secret_file: Option<PathBuf>,
     access: ServerAccess,
 }
 
 impl Attached {
-    fn owner(&self) -> Result<&dyn Owner> {
+    fn owner(&self) -> Result<&dyn ServerOwner> {
         self.owner.as_deref().ok_or_else(|| {
             ClusterError::NotOurs("these servers cannot be controlled: only their endpoints are known".to_owned())
         })

@@ -20,13 +20,13 @@ const AGENT_CONFIG: &str = "/_api/agency/config";
 /// A value, or else why the server is not ready, such as "is not registered".
 type Readiness<T> = Result<T, String>;
 
-pub(super) struct Probe {
+pub(super) struct HarnessProbe {
     /// The servers as they are known by their endpoints.
     pub(super) cluster: Cluster,
     timeout: Duration,
 }
 
-impl Probe {
+impl HarnessProbe {
     pub(super) fn new(cluster: Cluster, timeout: Duration) -> Self {
         Self { cluster, timeout }
     }

@@ -9,7 +9,7 @@ use nix::sys::resource::{Resource, getrlimit};
 use nix::sys::signal::Signal;
 
 use super::error::AnalysisError;
-use super::tool::{self, TimeLimit};
+use super::tool::{self, AnalysisDeadline};
 use crate::Crash;
 
 /// systemd-coredump compresses and stores a core after the process has gone.
@@ -46,7 +46,12 @@ pub(crate) fn dumps_core(signal: i32) -> bool {
 }
 
 /// Finds the core file of a crashed server that ran in `home`. A core held by systemd is copied to `output`.
-pub(super) fn find(crash: &Crash, home: &Path, output: &Path, limit: TimeLimit<'_>) -> Result<PathBuf, AnalysisError> {
+pub(super) fn find(
+    crash: &Crash,
+    home: &Path,
+    output: &Path,
+    limit: AnalysisDeadline<'_>,
+) -> Result<PathBuf, AnalysisError> {
     // A core in the server's directory was moved when the server ended.
     let prefix = format!("{}_{}_core", crash.server, crash.pid);
     if let Some(moved) = crash.files.iter().find(|file| file_name(file).starts_with(&prefix)) {
@@ -183,7 +188,7 @@ fn matches_after(is_allowed: fn(&char) -> bool, pattern: &str, name: &str, pids:
 }
 
 /// Lets `coredumpctl` write the newest core of a process to `core`.
-fn from_systemd(program: &Path, pid: i64, core: &Path, limit: TimeLimit<'_>) -> Result<(), AnalysisError> {
+fn from_systemd(program: &Path, pid: i64, core: &Path, limit: AnalysisDeadline<'_>) -> Result<(), AnalysisError> {
     let messages = core.with_extension("log");
     let waiting = limit.at_most(SYSTEMD_TIMEOUT);
     loop {
@@ -280,7 +285,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let program = folder.path().join("ctl");
         let core = folder.path().join("out/core");
-        let limit = TimeLimit::new(Duration::from_secs(60), &|| false);
+        let limit = AnalysisDeadline::new(Duration::from_secs(60), &|| false);
         let missing = from_systemd(&program, 17, &core, limit).unwrap_err().to_string();
         assert!(missing.contains("coredumpctl is not installed"), "{missing}");
 

@@ -10,7 +10,7 @@ use nix::unistd::Pid;
 use super::error::AnalysisError;
 use super::parse;
 use super::stacks::Thread;
-use super::tool::{self, TimeLimit};
+use super::tool::{self, AnalysisDeadline};
 
 /// Frames of each thread in the full text; a stack overflow has many thousands.
 const MAX_FRAMES: usize = 200;
@@ -37,12 +37,12 @@ pub(super) enum Debuggee<'a> {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Debugger {
+enum NativeDebugger {
     Gdb,
     Lldb,
 }
 
-impl Debugger {
+impl NativeDebugger {
     /// In the order of preference.
     const ALL: [Self; 2] = if cfg!(target_os = "macos") {
         [Self::Lldb, Self::Gdb]
@@ -96,14 +96,14 @@ impl Debugger {
 pub(super) fn threads(
     debuggee: Debuggee<'_>,
     file: &Path,
-    limit: TimeLimit<'_>,
+    limit: AnalysisDeadline<'_>,
 ) -> Result<(Vec<Thread>, &'static str), AnalysisError> {
     if limit.has_ended() {
         return Err(AnalysisError::NoTimeLeft);
     }
     let output = tool::create_output(file)?;
 
-    for debugger in Debugger::ALL {
+    for debugger in NativeDebugger::ALL {
         let name = debugger.name();
         let status = match tool::run(&mut debugger.command(debuggee), &output, limit) {
             Ok(status) => status,
@@ -124,8 +124,8 @@ pub(super) fn threads(
 
         let text = tool::read_output(file);
         let threads = match debugger {
-            Debugger::Gdb => parse::gdb(&text),
-            Debugger::Lldb => parse::lldb(&text),
+            NativeDebugger::Gdb => parse::gdb(&text),
+            NativeDebugger::Lldb => parse::lldb(&text),
         };
         if threads.is_empty() {
             return Err(failure(name, &text, file));

@@ -16,4 +16,4 @@ pub(crate) mod sanitizer;
 mod stacks;
 mod tool;
 
-pub use monitor::{Incident, IncidentKind, IncidentMonitor};
+pub use monitor::{IncidentKind, IncidentMonitor, ServerIncident};

@@ -12,7 +12,7 @@ use super::debugger::{self, Debuggee};
 use super::error::AnalysisError;
 use super::sanitizer::{self, ReportReader};
 use super::stacks::{self, Origin, Thread};
-use super::tool::{self, TimeLimit};
+use super::tool::{self, AnalysisDeadline};
 use crate::{BackendKind, Cluster, Crash, Server, State};
 
 /// Time for all debuggers of one call; loading the symbols of arangod can take half a minute.
@@ -24,7 +24,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// A server counts as hung if it does not respond in this time.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// The kind of an [`Incident`].
+/// The kind of an [`ServerIncident`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum IncidentKind {
     /// The server has crashed.
@@ -39,7 +39,7 @@ pub enum IncidentKind {
 
 /// Something that has happened to a server, described for a report.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Incident {
+pub struct ServerIncident {
     /// A crash, a hang or a sanitizer error.
     pub kind: IncidentKind,
     /// One line, which begins with the name of the server.
@@ -108,8 +108,8 @@ impl IncidentMonitor {
     }
 
     /// The crashes and sanitizer errors since the last call. Leaks appear when a server has stopped.
-    pub fn new_incidents(&mut self, clusters: &[Cluster], interrupted: &dyn Fn() -> bool) -> Vec<Incident> {
-        let limit = TimeLimit::new(ANALYSIS_TIMEOUT, interrupted);
+    pub fn new_incidents(&mut self, clusters: &[Cluster], interrupted: &dyn Fn() -> bool) -> Vec<ServerIncident> {
+        let limit = AnalysisDeadline::new(ANALYSIS_TIMEOUT, interrupted);
         let mut incidents = Vec::new();
         for cluster in clusters {
             let servers = settled_processes(cluster, limit);
@@ -129,7 +129,7 @@ impl IncidentMonitor {
                 };
                 let reader = self.readers.get(&(cluster.number(), server.name.clone()));
                 let pid = reader.and_then(|reader| reader.pid).or(server.pid).unwrap_or_default();
-                incidents.push(Incident {
+                incidents.push(ServerIncident {
                     kind: IncidentKind::Sanitizer,
                     message: format!("{}: {}", server.name, sanitizer::headline(&report)),
                     details: self.report_details(&server.name, pid, &report),
@@ -144,8 +144,8 @@ impl IncidentMonitor {
     ///
     /// A deadlocked arangod may still respond to simple requests, so all real servers that this process has started are
     /// analysed. Other servers are analysed only if they do not respond, as the debugger pauses them.
-    pub fn hangs(&self, clusters: &[Cluster], interrupted: &dyn Fn() -> bool) -> Vec<Incident> {
-        let limit = TimeLimit::new(ANALYSIS_TIMEOUT, interrupted);
+    pub fn hangs(&self, clusters: &[Cluster], interrupted: &dyn Fn() -> bool) -> Vec<ServerIncident> {
+        let limit = AnalysisDeadline::new(ANALYSIS_TIMEOUT, interrupted);
         let mut suspects = Vec::new();
         for cluster in clusters {
             let backend = cluster.backend();
@@ -201,7 +201,13 @@ impl IncidentMonitor {
         reports
     }
 
-    fn crash(&self, crash: &Crash, server: Option<&Server>, report: Option<&str>, limit: TimeLimit<'_>) -> Incident {
+    fn crash(
+        &self,
+        crash: &Crash,
+        server: Option<&Server>,
+        report: Option<&str>,
+        limit: AnalysisDeadline<'_>,
+    ) -> ServerIncident {
         let mut details = Vec::new();
         if let Some(report) = report {
             details.extend(self.report_details(&crash.server, crash.pid, report));
@@ -222,7 +228,7 @@ impl IncidentMonitor {
         if !crash.log.is_empty() {
             details.push(("log", crash.log.clone()));
         }
-        Incident {
+        ServerIncident {
             kind: IncidentKind::Crash,
             message: crash.to_string(),
             details,
@@ -234,7 +240,7 @@ impl IncidentMonitor {
         crash: &Crash,
         home: &Path,
         program: &Path,
-        limit: TimeLimit<'_>,
+        limit: AnalysisDeadline<'_>,
     ) -> Vec<(&'static str, String)> {
         let core = match core_file::find(crash, home, &self.output, limit) {
             Ok(core) => core,
@@ -254,7 +260,7 @@ impl IncidentMonitor {
         details
     }
 
-    fn hang(&self, server: &str, pid: u32, responds: bool, limit: TimeLimit<'_>) -> Incident {
+    fn hang(&self, server: &str, pid: u32, responds: bool, limit: AnalysisDeadline<'_>) -> ServerIncident {
         let file = self.file(server, pid.into(), "stacks");
         let begin = Instant::now();
         let threads = debugger::threads(Debuggee::Process(pid), &file, limit.at_most(DEBUGGER_TIMEOUT));
@@ -277,7 +283,7 @@ impl IncidentMonitor {
             (true, true) => (IncidentKind::Hang, "responds, but has busy or blocked threads"),
             (true, false) => (IncidentKind::Idle, "responds"),
         };
-        Incident {
+        ServerIncident {
             kind,
             message: format!("{server} (process {pid}) {state}"),
             details,
@@ -336,7 +342,7 @@ fn processes(cluster: &Cluster) -> Vec<Server> {
 }
 
 /// Like [`processes`], but waits for those that are about to end: their crash belongs to the test that has just run.
-fn settled_processes(cluster: &Cluster, limit: TimeLimit<'_>) -> Vec<Server> {
+fn settled_processes(cluster: &Cluster, limit: AnalysisDeadline<'_>) -> Vec<Server> {
     let limit = limit.at_most(EXIT_TIMEOUT);
     loop {
         let servers = processes(cluster);

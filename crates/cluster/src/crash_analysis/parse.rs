@@ -1,6 +1,6 @@
 //! Parses the backtraces of gdb and lldb. Lines that are not part of one, such as warnings, are ignored.
 
-use super::stacks::{Frame, Thread};
+use super::stacks::{StackFrame, Thread};
 
 /// The threads in the output of `thread apply all bt`, in the order of their numbers.
 pub(super) fn gdb(text: &str) -> Vec<Thread> {
@@ -36,7 +36,7 @@ fn gdb_thread(line: &str) -> Option<Thread> {
 }
 
 /// Parses `#1  0x00007f2c in function (argument=...) at file.c:25`, or `… from library`.
-fn gdb_frame(line: &str) -> Option<Frame> {
+fn gdb_frame(line: &str) -> Option<StackFrame> {
     let (number, rest) = line.strip_prefix('#')?.split_once(' ')?;
     number.parse::<u32>().ok()?;
 
@@ -54,7 +54,7 @@ fn gdb_frame(line: &str) -> Option<Frame> {
     };
     // The values of the arguments are not printed, so their list has no parentheses.
     let function = call.rsplit_once(" (").map_or(call, |(function, _)| function);
-    Some(Frame::new(function, location))
+    Some(StackFrame::new(function, location))
 }
 
 /// The threads in the output of `thread backtrace all`, with the formats that `debugger` sets.
@@ -83,7 +83,7 @@ pub(super) fn lldb(text: &str) -> Vec<Thread> {
 }
 
 /// Parses `frame #1: 0x00007f2c function from library at file.c:25`; all after the address is optional.
-fn lldb_frame(line: &str) -> Option<Frame> {
+fn lldb_frame(line: &str) -> Option<StackFrame> {
     let (_, rest) = line.strip_prefix("frame #")?.split_once(": ")?;
     let rest = rest.split_once(' ').map_or("", |(_address, rest)| rest);
 
@@ -91,7 +91,7 @@ fn lldb_frame(line: &str) -> Option<Frame> {
     let place = place.split_once(" at ").map_or(place, |(_library, source)| source);
     let function = if function.trim().is_empty() { "??" } else { function };
     let location = if place.is_empty() { None } else { Some(place) };
-    Some(Frame::new(function, location))
+    Some(StackFrame::new(function, location))
 }
 
 fn between<'a>(text: &'a str, begin: &str, end: &str) -> Option<&'a str> {
@@ -124,7 +124,7 @@ mod tests {
             assert_eq!(threads.len(), 6);
             assert_eq!(threads.iter().filter(|thread| thread.is_current).count(), 1);
             assert_eq!(threads[0].id, Some(31515));
-            assert_eq!(threads[0].frames[0], Frame::new("boom", Some("s.c:7")));
+            assert_eq!(threads[0].frames[0], StackFrame::new("boom", Some("s.c:7")));
 
             let text = summary(&threads, Origin::CoreDump);
             let lines: Vec<&str> = text.lines().collect();

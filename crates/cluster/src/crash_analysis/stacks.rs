@@ -71,14 +71,14 @@ const RUNTIME_FUNCTIONS: [&str; 16] = [
 ];
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Frame {
+pub(super) struct StackFrame {
     /// `??` without symbols.
     pub(super) function: String,
     /// File and line, or the library; without directories.
     pub(super) location: Option<String>,
 }
 
-impl Frame {
+impl StackFrame {
     pub(super) fn new(function: &str, location: Option<&str>) -> Self {
         let location = location.and_then(|path| path.rsplit('/').next()).map(str::to_owned);
         Self {
@@ -94,7 +94,7 @@ impl Frame {
     }
 }
 
-impl fmt::Display for Frame {
+impl fmt::Display for StackFrame {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(&truncated(&self.function, MAX_FUNCTION_CHARS))?;
         if let Some(location) = &self.location {
@@ -114,7 +114,7 @@ pub(super) struct Thread {
     /// Selected by the debugger; in a core file, the thread that got the signal.
     pub(super) is_current: bool,
     /// The innermost first.
-    pub(super) frames: Vec<Frame>,
+    pub(super) frames: Vec<StackFrame>,
 }
 
 impl Thread {
@@ -221,7 +221,7 @@ fn title(threads: &[&Thread]) -> String {
 }
 
 /// The frames from `first` on, omitting the runtime frames that start the thread.
-fn frame_lines(frames: &[Frame], first: usize) -> Vec<String> {
+fn frame_lines(frames: &[StackFrame], first: usize) -> Vec<String> {
     let end = frames
         .iter()
         .rposition(|frame| !frame.is_runtime())
@@ -241,7 +241,7 @@ fn idle_place(thread: &Thread) -> String {
         .iter()
         .filter(|frame| !frame.is_runtime())
         .take(MAX_IDLE_FRAMES);
-    let own: Vec<String> = own.map(Frame::to_string).collect();
+    let own: Vec<String> = own.map(StackFrame::to_string).collect();
     if own.is_empty() {
         "the runtime, or code without symbols".to_owned()
     } else {
@@ -254,7 +254,10 @@ mod tests {
     use super::*;
 
     fn thread(number: i64, functions: &[&str]) -> Thread {
-        let frames = functions.iter().map(|function| Frame::new(function, None)).collect();
+        let frames = functions
+            .iter()
+            .map(|function| StackFrame::new(function, None))
+            .collect();
         Thread {
             number,
             frames,

@@ -19,12 +19,12 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const MAX_OUTPUT_BYTES: u64 = 32 << 20;
 
 #[derive(Clone, Copy)]
-pub(super) struct TimeLimit<'a> {
+pub(super) struct AnalysisDeadline<'a> {
     end: Instant,
     interrupted: &'a dyn Fn() -> bool,
 }
 
-impl<'a> TimeLimit<'a> {
+impl<'a> AnalysisDeadline<'a> {
     pub(super) fn new(timeout: Duration, interrupted: &'a dyn Fn() -> bool) -> Self {
         Self {
             end: Instant::now() + timeout,
@@ -46,7 +46,7 @@ impl<'a> TimeLimit<'a> {
 }
 
 /// Runs a command with stdout and stderr in `output`. Returns `None` if it had to be killed.
-pub(super) fn run(command: &mut Command, output: &File, limit: TimeLimit<'_>) -> io::Result<Option<ExitStatus>> {
+pub(super) fn run(command: &mut Command, output: &File, limit: AnalysisDeadline<'_>) -> io::Result<Option<ExitStatus>> {
     let mut child = command
         .env("LC_ALL", "C")
         .stdin(Stdio::null())
@@ -94,7 +94,7 @@ mod tests {
     #[test]
     fn a_tool_is_killed_at_the_limit() {
         let output = File::options().write(true).open("/dev/null").unwrap();
-        let limit = TimeLimit::new(Duration::from_millis(50), &|| false);
+        let limit = AnalysisDeadline::new(Duration::from_millis(50), &|| false);
         assert_eq!(run(Command::new("sleep").arg("600"), &output, limit).unwrap(), None);
     }
 }

@@ -43,7 +43,7 @@ pub(crate) use options::replace_options;
 pub use options::{ClusterOptions, ServerSettings, server_arguments};
 pub use process_cluster::ProcessCluster;
 pub(crate) use process_cluster::parse_signal;
-pub use rename::{RenameError, ServerRename, rename_servers};
+pub use rename::{ServerRename, ServerRenameError, rename_servers};
 pub use server::{UnexpectedExit, log_tail};
 
 /// Time between two checks of the processes.

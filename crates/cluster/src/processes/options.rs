@@ -11,7 +11,7 @@ use agencysh_emulator::web::to_url;
 use agencysh_os::process_identity::own_identity;
 
 use super::certificates::KEY_FILE;
-use super::server::ServerCommand;
+use super::server::SpawnCommand;
 use super::{Installation, LaunchOptions, Role, parent_lock};
 use crate::TopologyServer;
 
@@ -155,7 +155,7 @@ impl ClusterOptions {
         (role, number): (Role, usize),
         endpoint: &str,
         agents: &[String],
-    ) -> ServerCommand {
+    ) -> SpawnCommand {
         let home = self.home_directory(role, number);
         let server = self.topology_server((role, number), endpoint);
 
@@ -166,7 +166,7 @@ impl ClusterOptions {
         environment.extend(installation.variables.iter().cloned());
 
         let mut program = self.program.iter().cloned();
-        ServerCommand {
+        SpawnCommand {
             server,
             program: absolute_program(program.next().unwrap_or_default()),
             arguments: program.chain(replace_options(&defaults, &custom)).collect(),
@@ -235,7 +235,7 @@ pub struct ServerSettings {
 /// Command-line arguments of a server.
 pub fn server_arguments(settings: &ServerSettings) -> Vec<OsString> {
     let installation = &settings.installation;
-    let mut line = CommandLine::default();
+    let mut line = ServerCommandLine::default();
 
     if let Some(role) = settings.role.member_role() {
         line.add("cluster.my-role", role.api_name());
@@ -278,11 +278,11 @@ pub fn server_arguments(settings: &ServerSettings) -> Vec<OsString> {
 
 /// Arguments of the form `--NAME VALUE`.
 #[derive(Default)]
-struct CommandLine {
+struct ServerCommandLine {
     arguments: Vec<OsString>,
 }
 
-impl CommandLine {
+impl ServerCommandLine {
     fn add(&mut self, name: &str, value: impl AsRef<OsStr>) {
         self.arguments.push(format!("--{name}").into());
         self.arguments.push(value.as_ref().to_owned());

@@ -7,7 +7,7 @@ use nix::sys::signal::Signal;
 
 use super::control::{ControlRequest, ControlResponse, ControlSocket, PendingRequest, ServerStatus};
 use super::options::{ClusterOptions, server_name};
-use super::server::{Process, UnexpectedExit};
+use super::server::{ServerProcess, UnexpectedExit};
 use super::startup::START_TIMEOUT;
 use super::{Installation, POLL_INTERVAL, ProcessClusterError, Result, ports};
 use crate::backend::no_faults;
@@ -23,7 +23,7 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(1);
 pub struct ProcessCluster {
     pub(super) options: ClusterOptions,
     pub(super) installation: Installation,
-    pub(super) processes: Vec<Process>,
+    pub(super) processes: Vec<ServerProcess>,
     /// Unexpected exits so far.
     pub(super) exits: Vec<UnexpectedExit>,
     pub(super) control: ControlSocket,
@@ -76,7 +76,7 @@ impl ProcessCluster {
             return true;
         }
 
-        self.processes.iter_mut().for_each(Process::detect_suspension);
+        self.processes.iter_mut().for_each(ServerProcess::detect_suspension);
         let result = match request {
             ControlRequest::Act { server, action } => self.act(server, action),
             ControlRequest::Restart { server, arguments } => {
@@ -127,7 +127,7 @@ impl ProcessCluster {
             self.exits.append(&mut process.crashes_at_stop);
         }
         self.exits
-            .extend(self.processes.iter_mut().filter_map(Process::unexpected_exit));
+            .extend(self.processes.iter_mut().filter_map(ServerProcess::unexpected_exit));
         &self.exits[known..]
     }
 
@@ -258,7 +258,7 @@ pub(crate) fn parse_signal(number: i32) -> crate::Result<Signal> {
 }
 
 /// Sends SIGTERM to all processes, and SIGKILL to those that are still running after the timeout.
-fn stop(mut processes: Vec<&mut Process>, timeout: Duration) {
+fn stop(mut processes: Vec<&mut ServerProcess>, timeout: Duration) {
     processes.retain(|process| process.is_alive());
     for process in &mut processes {
         // A suspended process needs SIGCONT to handle SIGTERM. If SIGCONT were sent later, it could discard the SIGSTOP

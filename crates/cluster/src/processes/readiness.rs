@@ -10,7 +10,7 @@ use agencysh_model::{Tree, paths};
 use serde_json::Value;
 
 use super::Result;
-use super::server::Process;
+use super::server::ServerProcess;
 use crate::ServerAccess;
 use crate::readiness::member_problem;
 
@@ -37,7 +37,7 @@ impl ReadinessProbe {
     }
 
     /// Reason why a member is not ready, or `None`. Sets its server id.
-    pub(super) fn problem(&self, process: &mut Process) -> Option<String> {
+    pub(super) fn problem(&self, process: &mut ServerProcess) -> Option<String> {
         if process.status.server.id.is_empty() {
             process.status.server.id = match self.server_id(process) {
                 Ok(Some(id)) => id,
@@ -51,7 +51,7 @@ impl ReadinessProbe {
     }
 
     /// Returns why the system collections are not ready, or `None` if they exist or these servers cannot create them.
-    pub(super) fn bootstrap_problem(&self, processes: &[Process]) -> Option<String> {
+    pub(super) fn bootstrap_problem(&self, processes: &[ServerProcess]) -> Option<String> {
         let tree = match self.agency.as_ref()?.read(&BOOTSTRAP_PATHS) {
             Ok(tree) => Tree::from(tree),
             Err(error) => return Some(error.to_string()),
@@ -67,13 +67,13 @@ impl ReadinessProbe {
     }
 
     /// Returns whether the HTTP server responds. After a restart with another secret, it rejects our credentials.
-    pub(super) fn responds(&self, process: &Process) -> bool {
+    pub(super) fn responds(&self, process: &ServerProcess) -> bool {
         self.get(process, "/_api/version")
             .is_ok_and(|response| matches!(response.status, 200 | 401))
     }
 
     /// Reboot id of a member in the agency.
-    pub(super) fn reboot_id(&self, process: &Process) -> Option<i64> {
+    pub(super) fn reboot_id(&self, process: &ServerProcess) -> Option<i64> {
         // Agents have no reboot id.
         process.status.server.role.member_role()?;
         let path = paths::reboot_id(&process.status.server.id);
@@ -81,13 +81,13 @@ impl ReadinessProbe {
         reboot_id?.as_i64()
     }
 
-    fn server_id(&self, process: &Process) -> Result<Option<String>, HttpError> {
+    fn server_id(&self, process: &ServerProcess) -> Result<Option<String>, HttpError> {
         let response = self.get(process, "/_admin/server/id")?;
         let body: Value = serde_json::from_slice(&response.body).unwrap_or_default();
         Ok(body.get("id").and_then(Value::as_str).map(str::to_owned))
     }
 
-    fn get(&self, process: &Process, path: &str) -> Result<Response, HttpError> {
+    fn get(&self, process: &ServerProcess, path: &str) -> Result<Response, HttpError> {
         let request = Request::new("GET", format!("{}{path}", process.status.server.url))
             .auth(self.auth.header().ok().flatten())
             .max_body_bytes(MAX_PROBE_BYTES);

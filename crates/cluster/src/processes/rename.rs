@@ -17,7 +17,7 @@ pub struct ServerRename {
 /// Errors of [`rename_servers`] and its arguments.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[allow(missing_docs, reason = "the messages name the fields")]
-pub enum RenameError {
+pub enum ServerRenameError {
     /// Not two server ids separated by `=`.
     #[error("'{given}' does not have the form OLD=NEW with two server ids")]
     Form { given: String },
@@ -33,15 +33,15 @@ pub enum RenameError {
 }
 
 impl FromStr for ServerRename {
-    type Err = RenameError;
+    type Err = ServerRenameError;
 
-    fn from_str(text: &str) -> Result<Self, RenameError> {
+    fn from_str(text: &str) -> Result<Self, ServerRenameError> {
         match text.split_once('=') {
             Some((old, new)) if is_id(old) && is_id(new) => Ok(Self {
                 old: old.to_owned(),
                 new: new.to_owned(),
             }),
-            _ => Err(RenameError::Form { given: text.to_owned() }),
+            _ => Err(ServerRenameError::Form { given: text.to_owned() }),
         }
     }
 }
@@ -57,15 +57,18 @@ fn is_id_char(letter: char) -> bool {
 /// Renames all servers at once, in keys and strings. Only complete ids are replaced: `PRMR-a` does not match `PRMR-ab`.
 ///
 /// # Errors
-/// [`RenameError`].
-pub fn rename_servers(tree: Map<String, Value>, renames: &[ServerRename]) -> Result<Map<String, Value>, RenameError> {
+/// [`ServerRenameError`].
+pub fn rename_servers(
+    tree: Map<String, Value>,
+    renames: &[ServerRename],
+) -> Result<Map<String, Value>, ServerRenameError> {
     let mut renamer = Renamer {
         new_ids: BTreeMap::new(),
         seen: BTreeSet::new(),
     };
     for ServerRename { old, new } in renames {
         if renamer.new_ids.insert(old, new).is_some() {
-            return Err(RenameError::Twice { old: old.clone() });
+            return Err(ServerRenameError::Twice { old: old.clone() });
         }
     }
 
@@ -75,12 +78,12 @@ pub fn rename_servers(tree: Map<String, Value>, renames: &[ServerRename]) -> Res
     let mut assigned = BTreeSet::new();
     for (old, new) in &new_ids {
         if !seen.contains(*old) {
-            return Err(RenameError::Unknown { old: (*old).to_owned() });
+            return Err(ServerRenameError::Unknown { old: (*old).to_owned() });
         }
         // An id is free if the server that has it is renamed too.
         let is_taken = seen.contains(*new) && !new_ids.contains_key(new);
         if is_taken || !assigned.insert(new) {
-            return Err(RenameError::Taken { new: (*new).to_owned() });
+            return Err(ServerRenameError::Taken { new: (*new).to_owned() });
         }
     }
 
@@ -137,7 +140,7 @@ mod tests {
 
     use super::*;
 
-    fn renamed(tree: Value, renamings: &[&str]) -> Result<Value, RenameError> {
+    fn renamed(tree: Value, renamings: &[&str]) -> Result<Value, ServerRenameError> {
         let renamings: Vec<ServerRename> = renamings.iter().map(|text| text.parse().unwrap()).collect();
         rename_servers(tree.as_object().unwrap().clone(), &renamings).map(Value::Object)
     }
@@ -169,14 +172,14 @@ mod tests {
     #[test]
     fn renamings_that_lose_a_server_are_rejected() {
         let tree = || json!({ "a": { "P-1": 1, "P-2": 2, "P-3": 3 } });
-        let unknown = RenameError::Unknown { old: "P-9".to_owned() };
+        let unknown = ServerRenameError::Unknown { old: "P-9".to_owned() };
         assert_eq!(renamed(tree(), &["P-9=P-8"]), Err(unknown));
 
-        let taken = |new: &str| Err(RenameError::Taken { new: new.to_owned() });
+        let taken = |new: &str| Err(ServerRenameError::Taken { new: new.to_owned() });
         assert_eq!(renamed(tree(), &["P-1=P-2"]), taken("P-2"));
         assert_eq!(renamed(tree(), &["P-1=P-7", "P-2=P-7"]), taken("P-7"));
 
-        let twice = RenameError::Twice { old: "P-1".to_owned() };
+        let twice = ServerRenameError::Twice { old: "P-1".to_owned() };
         assert_eq!(renamed(tree(), &["P-1=P-7", "P-1=P-8"]), Err(twice));
         for text in ["", "P-1", "=P-1", "P-1=", "a/b=c", "a=b=c", "a= b"] {
             assert!(text.parse::<ServerRename>().is_err(), "{text}");

@@ -40,7 +40,7 @@ pub struct UnexpectedExit {
 }
 
 #[derive(Debug)]
-pub(super) struct ServerCommand {
+pub(super) struct SpawnCommand {
     /// Entry in the topology file, without id and pid.
     pub(super) server: TopologyServer,
     pub(super) program: OsString,
@@ -55,7 +55,7 @@ pub(super) struct ServerCommand {
     pub(super) output: Option<PathBuf>,
 }
 
-impl ServerCommand {
+impl SpawnCommand {
     fn spawn(&self) -> Result<Child> {
         let log = &self.server.log;
         let file = OpenOptions::new().create(true).append(true).open(log);
@@ -88,9 +88,9 @@ impl ServerCommand {
 
 /// A server process started by this process.
 #[derive(Debug)]
-pub(super) struct Process {
+pub(super) struct ServerProcess {
     pub(super) status: ServerStatus,
-    pub(super) command: ServerCommand,
+    pub(super) command: SpawnCommand,
     /// Crashes that happened during a graceful shutdown. They stay here until the cluster collects them.
     pub(super) crashes_at_stop: Vec<UnexpectedExit>,
     child: Child,
@@ -98,8 +98,8 @@ pub(super) struct Process {
     _port: PortReservation,
 }
 
-impl Process {
-    pub(super) fn start(command: ServerCommand, port: PortReservation) -> Result<Self> {
+impl ServerProcess {
+    pub(super) fn start(command: SpawnCommand, port: PortReservation) -> Result<Self> {
         let home = &command.home;
         for folder in [command.server.data.clone(), home.join("tmp"), home.join("apps")] {
             std::fs::create_dir_all(&folder).map_err(file_error(&folder))?;

@@ -19,7 +19,7 @@ use super::installation::Installation;
 use super::options::ClusterOptions;
 use super::process_cluster::ProcessCluster;
 use super::readiness::{PROBE_TIMEOUT, ReadinessProbe};
-use super::server::{Process, UnexpectedExit};
+use super::server::{ServerProcess, UnexpectedExit};
 use super::{POLL_INTERVAL, ProcessClusterError, Result, control, file_error, import, ports, topology};
 use crate::{Role, ServerAccess, TopologyServer, layout};
 
@@ -289,7 +289,7 @@ impl ProcessCluster {
             .environment
             .push((topology::INSTANCE_INFO_VARIABLE, info.into()));
 
-        self.processes.push(Process::start(command, port)?);
+        self.processes.push(ServerProcess::start(command, port)?);
         Ok(())
     }
 
@@ -300,12 +300,12 @@ impl ProcessCluster {
         processes: Range<usize>,
         timeout: Duration,
         interrupted: &dyn Fn() -> bool,
-        mut find_problem: impl FnMut(&mut [Process]) -> Option<String>,
+        mut find_problem: impl FnMut(&mut [ServerProcess]) -> Option<String>,
     ) -> Result<()> {
         let processes = &mut self.processes[processes];
         let begin = Instant::now();
         loop {
-            if let Some(exit) = processes.iter_mut().find_map(Process::unexpected_exit) {
+            if let Some(exit) = processes.iter_mut().find_map(ServerProcess::unexpected_exit) {
                 return Err(start_error(exit));
             }
             if interrupted() {
@@ -336,7 +336,7 @@ impl ProcessCluster {
                 Err(error) => return Some(error.to_string()),
             };
 
-            for Process { status, .. } in processes {
+            for ServerProcess { status, .. } in processes {
                 let mut agents = health.agents.iter().map(|member| &member.agent);
                 let agent = agents.find(|agent| agent.endpoint == status.server.endpoint);
                 status.server.id = agent.map(|agent| agent.id.clone()).unwrap_or_default();

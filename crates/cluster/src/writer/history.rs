@@ -12,7 +12,7 @@ use serde_json::Value;
 /// The kind of a request for a document.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub(super) enum Operation {
+pub(super) enum RequestKind {
     Insert,
     Update,
     Remove,
@@ -21,7 +21,7 @@ pub(super) enum Operation {
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase", tag = "outcome", content = "error")]
-pub(super) enum Outcome {
+pub(super) enum RequestOutcome {
     Acknowledged,
     Failed(String),
     Unknown(String),
@@ -29,7 +29,7 @@ pub(super) enum Outcome {
 
 /// The state of a document, as a response has shown it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Found {
+pub(super) enum DocumentState {
     Missing,
     /// The document exists, and has the updates with these numbers.
     Updates(BTreeSet<u64>),
@@ -38,7 +38,7 @@ pub(super) enum Found {
 /// An update sets the attribute whose name is this prefix and the update's number.
 pub(super) const UPDATE_PREFIX: &str = "update_";
 
-impl Found {
+impl DocumentState {
     /// Interprets a document or an error. Returns `None` if it says nothing about the document with this key.
     pub(super) fn of(key: &str, value: &Value) -> Option<Self> {
         if value["error"] == true {
@@ -55,7 +55,7 @@ impl Found {
     }
 }
 
-impl Serialize for Found {
+impl Serialize for DocumentState {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match self {
             Self::Missing => serializer.serialize_str("missing"),
@@ -66,40 +66,42 @@ impl Serialize for Found {
 
 /// One request for a document.
 #[derive(Debug, Clone, Serialize)]
-pub(super) struct Event {
+pub(super) struct RecordedRequest {
     /// The position among all requests of the writer, from 1.
     pub number: u64,
     /// Seconds from the start of the writer to the start of the request.
     pub time: f64,
-    pub operation: Operation,
+    pub operation: RequestKind,
     #[serde(flatten)]
-    pub outcome: Outcome,
+    pub outcome: RequestOutcome,
     /// The document before the operation, if the response has shown it.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub found: Option<Found>,
+    pub found: Option<DocumentState>,
 }
 
-impl Event {
+impl RecordedRequest {
     pub(super) fn may_have_removed(&self) -> bool {
-        self.operation == Operation::Remove && !matches!(self.outcome, Outcome::Failed(_))
+        self.operation == RequestKind::Remove && !matches!(self.outcome, RequestOutcome::Failed(_))
     }
 
     /// Returns whether a later state of its document includes this write; `None` if that cannot be determined.
-    fn is_applied_in(&self, found: &Found, may_be_removed: bool) -> Option<bool> {
+    fn is_applied_in(&self, found: &DocumentState, may_be_removed: bool) -> Option<bool> {
         match (self.operation, found) {
-            (Operation::Insert, Found::Missing) if !may_be_removed => Some(false),
-            (Operation::Read, _) | (_, Found::Missing) => None,
-            (Operation::Insert, Found::Updates(_)) => Some(true),
-            (Operation::Update, Found::Updates(numbers)) => Some(numbers.contains(&self.number)),
-            (Operation::Remove, Found::Updates(_)) => Some(false),
+            (RequestKind::Insert, DocumentState::Missing) if !may_be_removed => Some(false),
+            (RequestKind::Read, _) | (_, DocumentState::Missing) => None,
+            (RequestKind::Insert, DocumentState::Updates(_)) => Some(true),
+            (RequestKind::Update, DocumentState::Updates(numbers)) => Some(numbers.contains(&self.number)),
+            (RequestKind::Remove, DocumentState::Updates(_)) => Some(false),
         }
     }
 
     fn contradiction(&self, is_applied: bool) -> Option<AnomalyKind> {
         match (&self.outcome, is_applied) {
-            (Outcome::Acknowledged, false) if self.operation == Operation::Remove => Some(AnomalyKind::Resurrected),
-            (Outcome::Acknowledged, false) => Some(AnomalyKind::Lost),
-            (Outcome::Failed(_), true) => Some(AnomalyKind::Unexpected),
+            (RequestOutcome::Acknowledged, false) if self.operation == RequestKind::Remove => {
+                Some(AnomalyKind::Resurrected)
+            }
+            (RequestOutcome::Acknowledged, false) => Some(AnomalyKind::Lost),
+            (RequestOutcome::Failed(_), true) => Some(AnomalyKind::Unexpected),
             _ => None,
         }
     }
@@ -123,18 +125,18 @@ enum AnomalyKind {
 pub struct Anomaly {
     kind: AnomalyKind,
     key: String,
-    operation: Operation,
+    operation: RequestKind,
     pub(super) number: u64,
-    history: Vec<Event>,
+    history: Vec<RecordedRequest>,
 }
 
 /// Compares each state in the history of a key with the writes before it. A write is reported at most once.
-pub(super) fn anomalies(key: &str, history: &[Event]) -> Vec<Anomaly> {
+pub(super) fn anomalies(key: &str, history: &[RecordedRequest]) -> Vec<Anomaly> {
     let mut anomalies = BTreeMap::new();
     for (position, event) in history.iter().enumerate() {
         let Some(found) = &event.found else { continue };
         let earlier = &history[..position];
-        let may_be_removed = earlier.iter().any(Event::may_have_removed);
+        let may_be_removed = earlier.iter().any(RecordedRequest::may_have_removed);
 
         for write in earlier {
             let Some(is_applied) = write.is_applied_in(found, may_be_removed) else {
@@ -165,21 +167,21 @@ mod tests {
 
     #[test]
     fn a_document_is_lost_only_if_it_is_missing_in_the_end() {
-        let event = |number, operation, found| Event {
+        let event = |number, operation, found| RecordedRequest {
             number,
             time: 0.0,
             operation,
-            outcome: Outcome::Acknowledged,
+            outcome: RequestOutcome::Acknowledged,
             found,
         };
-        let mut history = vec![event(1, Operation::Insert, None)];
+        let mut history = vec![event(1, RequestKind::Insert, None)];
 
         for (found, expected) in [
-            (Found::Missing, AnomalyKind::Lost),
-            (Found::Updates(BTreeSet::new()), AnomalyKind::StaleRead),
-            (Found::Missing, AnomalyKind::Lost),
+            (DocumentState::Missing, AnomalyKind::Lost),
+            (DocumentState::Updates(BTreeSet::new()), AnomalyKind::StaleRead),
+            (DocumentState::Missing, AnomalyKind::Lost),
         ] {
-            history.push(event(history.len() as u64 + 1, Operation::Read, Some(found)));
+            history.push(event(history.len() as u64 + 1, RequestKind::Read, Some(found)));
             let kinds: Vec<_> = anomalies("key", &history).iter().map(|anomaly| anomaly.kind).collect();
             assert_eq!(kinds, [expected]);
         }

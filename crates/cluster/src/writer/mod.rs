@@ -22,7 +22,7 @@ use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
 
-use history::{Event, Found, Operation, Outcome, UPDATE_PREFIX};
+use history::{DocumentState, RecordedRequest, RequestKind, RequestOutcome, UPDATE_PREFIX};
 
 pub use history::Anomaly;
 
@@ -55,14 +55,14 @@ pub struct WriterOptions<'a> {
 
 impl WriterOptions<'_> {
     /// The operations to draw from, each repeated according to its weight.
-    fn operation_mix(&self) -> Vec<Operation> {
+    fn operation_mix(&self) -> Vec<RequestKind> {
         // Removals are rarer than inserts, so that documents of every age remain for the final check.
-        let mut operations = vec![Operation::Insert; 2];
+        let mut operations = vec![RequestKind::Insert; 2];
         if self.updates {
-            operations.extend([Operation::Update; 2]);
+            operations.extend([RequestKind::Update; 2]);
         }
         if self.removes {
-            operations.push(Operation::Remove);
+            operations.push(RequestKind::Remove);
         }
         operations
     }
@@ -91,11 +91,11 @@ pub struct Writes {
 }
 
 impl Writes {
-    fn record(&mut self, key: String, outcome: Outcome) {
+    fn record(&mut self, key: String, outcome: RequestOutcome) {
         let (keys, message) = match outcome {
-            Outcome::Acknowledged => return self.acknowledged.push(key),
-            Outcome::Failed(message) => (&mut self.failed, message),
-            Outcome::Unknown(message) => (&mut self.unknown, message),
+            RequestOutcome::Acknowledged => return self.acknowledged.push(key),
+            RequestOutcome::Failed(message) => (&mut self.failed, message),
+            RequestOutcome::Unknown(message) => (&mut self.unknown, message),
         };
         keys.push(key);
         *self.errors.entry(message).or_default() += 1;
@@ -114,19 +114,20 @@ pub enum ReadBackError {
 }
 
 /// Returns the outcome of a request, and the state in which it found the document.
-fn interpret(operation: Operation, key: &str, response: &Response) -> (Outcome, Option<Found>) {
+fn interpret(operation: RequestKind, key: &str, response: &Response) -> (RequestOutcome, Option<DocumentState>) {
     let body = || serde_json::from_slice::<Value>(&response.body).unwrap_or_default();
     match (response.status, operation) {
-        (200..=202, Operation::Insert) => (Outcome::Acknowledged, None),
-        (200..=202, Operation::Read) => (Outcome::Acknowledged, Found::of(key, &body())),
-        (200..=202, _) => (Outcome::Acknowledged, Found::of(key, &body()["old"])),
-        (404, Operation::Read | Operation::Update) => {
-            (Outcome::Failed(error_message(response)), Found::of(key, &body()))
-        }
-        (400 | 401 | 403, _) | (404, Operation::Insert) => (Outcome::Failed(error_message(response)), None),
+        (200..=202, RequestKind::Insert) => (RequestOutcome::Acknowledged, None),
+        (200..=202, RequestKind::Read) => (RequestOutcome::Acknowledged, DocumentState::of(key, &body())),
+        (200..=202, _) => (RequestOutcome::Acknowledged, DocumentState::of(key, &body()["old"])),
+        (404, RequestKind::Read | RequestKind::Update) => (
+            RequestOutcome::Failed(error_message(response)),
+            DocumentState::of(key, &body()),
+        ),
+        (400 | 401 | 403, _) | (404, RequestKind::Insert) => (RequestOutcome::Failed(error_message(response)), None),
         // The coordinator may have sent the write twice. So even a conflict proves nothing, and neither does a removal
         // that finds no document.
-        _ => (Outcome::Unknown(error_message(response)), None),
+        _ => (RequestOutcome::Unknown(error_message(response)), None),
     }
 }
 
@@ -138,9 +139,9 @@ fn error_message(response: &Response) -> String {
 
 /// The state that a writer shares with its workers.
 #[derive(Debug)]
-struct Progress {
+struct WriterState {
     /// All requests that have ended, with their keys.
-    events: Vec<(String, Event)>,
+    events: Vec<(String, RecordedRequest)>,
     /// The number of requests that have begun.
     requests: u64,
     writes_in_flight: usize,
@@ -154,7 +155,7 @@ struct Progress {
     idle_keys: Vec<String>,
 }
 
-impl Progress {
+impl WriterState {
     /// Claims the next start, and returns the time until then. Starts that have been missed are not made up for.
     fn claim_start(&mut self, now: Instant, interval: Duration) -> Duration {
         let start = self.next_start.max(now);
@@ -163,7 +164,7 @@ impl Progress {
     }
 
     /// Chooses a write, and takes the key of an existing document out of the pool. Returns `None` after the stop.
-    fn begin_write(&mut self, operations: &[Operation]) -> Option<(Operation, Option<String>)> {
+    fn begin_write(&mut self, operations: &[RequestKind]) -> Option<(RequestKind, Option<String>)> {
         if self.is_stopped {
             return None;
         }
@@ -172,8 +173,8 @@ impl Progress {
         // Both are always drawn, so that an outcome does not shift the later choices.
         let operation = operations[self.generator.random_range(0..operations.len())];
         let choice = self.generator.random::<u32>() as usize;
-        if operation == Operation::Insert || self.idle_keys.is_empty() {
-            return Some((Operation::Insert, None));
+        if operation == RequestKind::Insert || self.idle_keys.is_empty() {
+            return Some((RequestKind::Insert, None));
         }
         let key = self.idle_keys.swap_remove(choice % self.idle_keys.len());
         Some((operation, Some(key)))
@@ -218,7 +219,7 @@ pub struct Writer {
     documents: Documents,
     http: HttpClient,
     started: Instant,
-    progress: Arc<Mutex<Progress>>,
+    progress: Arc<Mutex<WriterState>>,
     /// Controls the threads' requests and sleeps.
     background: RunControl,
 }
@@ -241,7 +242,7 @@ impl Writer {
             },
             http: connection.http.clone(),
             started,
-            progress: Arc::new(Mutex::new(Progress {
+            progress: Arc::new(Mutex::new(WriterState {
                 events: Vec::new(),
                 requests: 0,
                 writes_in_flight: 0,
@@ -285,7 +286,7 @@ impl Writer {
     pub fn stop(&self, control: &RunControl) -> Result<Writes, Stop> {
         let mut writes = Writes::default();
         for (key, event) in self.final_events(control)? {
-            if event.operation != Operation::Read {
+            if event.operation != RequestKind::Read {
                 writes.record(key, event.outcome);
             }
         }
@@ -297,7 +298,7 @@ impl Writer {
     /// # Errors
     /// A document cannot be read, or the deadline passes.
     pub fn anomalies(&self, control: &RunControl) -> Result<Vec<Anomaly>, ReadBackError> {
-        let mut histories = BTreeMap::<String, Vec<Event>>::new();
+        let mut histories = BTreeMap::<String, Vec<RecordedRequest>>::new();
         for (key, event) in self.final_events(control)? {
             histories.entry(key).or_default().push(event);
         }
@@ -311,11 +312,11 @@ impl Writer {
             let states = self.read_from_any_server(&keys, control)?;
 
             for ((key, events), found) in batch.iter_mut().zip(states) {
-                events.push(Event {
+                events.push(RecordedRequest {
                     number,
                     time,
-                    operation: Operation::Read,
-                    outcome: Outcome::Acknowledged,
+                    operation: RequestKind::Read,
+                    outcome: RequestOutcome::Acknowledged,
                     found: Some(found),
                 });
                 anomalies.extend(history::anomalies(key, events));
@@ -326,7 +327,7 @@ impl Writer {
     }
 
     /// Stops the workers, waits for the writes in flight, and returns the requests in the order in which they began.
-    fn final_events(&self, control: &RunControl) -> Result<Vec<(String, Event)>, Stop> {
+    fn final_events(&self, control: &RunControl) -> Result<Vec<(String, RecordedRequest)>, Stop> {
         lock(&self.progress).is_stopped = true;
         while lock(&self.progress).writes_in_flight > 0 {
             control.sleep(STOP_POLL_INTERVAL)?;
@@ -337,7 +338,7 @@ impl Writer {
     }
 
     /// Tries the servers in turn. If all of them fail, returns the last error.
-    fn read_from_any_server(&self, keys: &[&str], control: &RunControl) -> Result<Vec<Found>, ReadBackError> {
+    fn read_from_any_server(&self, keys: &[&str], control: &RunControl) -> Result<Vec<DocumentState>, ReadBackError> {
         let mut states = self.read(0, keys, control);
         for turn in 1..self.documents.urls.len() as u64 {
             if !matches!(states, Err(ReadBackError::Failed(_))) {
@@ -349,7 +350,7 @@ impl Writer {
     }
 
     /// Returns one state for each key.
-    fn read(&self, turn: u64, keys: &[&str], control: &RunControl) -> Result<Vec<Found>, ReadBackError> {
+    fn read(&self, turn: u64, keys: &[&str], control: &RunControl) -> Result<Vec<DocumentState>, ReadBackError> {
         let request = self.documents.request(turn, "PUT", "?onlyget=true", Some(json!(keys)));
         let request = request.map_err(ReadBackError::Failed)?.timeout(READ_TIMEOUT);
         let response = self.http.send(request, control).map_err(|error| match error {
@@ -363,7 +364,8 @@ impl Writer {
         let body: Value = serde_json::from_slice(&response.body).unwrap_or_default();
         let states = keys.iter().enumerate().map(|(position, key)| {
             let value = &body[position];
-            Found::of(key, value).ok_or_else(|| ReadBackError::Failed(format!("the response for '{key}' is {value}")))
+            DocumentState::of(key, value)
+                .ok_or_else(|| ReadBackError::Failed(format!("the response for '{key}' is {value}")))
         });
         states.collect()
     }
@@ -385,11 +387,11 @@ impl Drop for Writer {
 struct Workload {
     documents: Documents,
     /// Each element is equally likely.
-    operations: Vec<Operation>,
+    operations: Vec<RequestKind>,
     started: Instant,
     interval: Duration,
     timeout: Duration,
-    progress: Arc<Mutex<Progress>>,
+    progress: Arc<Mutex<WriterState>>,
 }
 
 impl Workload {
@@ -420,11 +422,11 @@ impl Workload {
     }
 
     /// Makes one write, and returns whether the document must exist afterwards.
-    async fn write(&self, transport: &dyn AsyncTransport, mut number: u64, operation: Operation, key: &str) -> bool {
+    async fn write(&self, transport: &dyn AsyncTransport, mut number: u64, operation: RequestKind, key: &str) -> bool {
         // A removal with an unknown outcome would hide an earlier loss, so the document is read first.
-        if operation == Operation::Remove {
-            let read = self.perform(transport, number, Operation::Read, key).await;
-            if !matches!(read.found, Some(Found::Updates(_))) {
+        if operation == RequestKind::Remove {
+            let read = self.perform(transport, number, RequestKind::Read, key).await;
+            if !matches!(read.found, Some(DocumentState::Updates(_))) {
                 return read.found.is_none();
             }
             number = lock(&self.progress).begin_request();
@@ -432,36 +434,42 @@ impl Workload {
 
         let event = self.perform(transport, number, operation, key).await;
         match operation {
-            Operation::Insert => event.outcome == Outcome::Acknowledged,
-            _ => !event.may_have_removed() && event.found != Some(Found::Missing),
+            RequestKind::Insert => event.outcome == RequestOutcome::Acknowledged,
+            _ => !event.may_have_removed() && event.found != Some(DocumentState::Missing),
         }
     }
 
     /// Sends one request, and records it.
-    async fn perform(&self, transport: &dyn AsyncTransport, number: u64, operation: Operation, key: &str) -> Event {
+    async fn perform(
+        &self,
+        transport: &dyn AsyncTransport,
+        number: u64,
+        operation: RequestKind,
+        key: &str,
+    ) -> RecordedRequest {
         let time = seconds_between(self.started, transport.now());
         let turn = number - 1;
         let documents = &self.documents;
         let request = match operation {
-            Operation::Insert => documents.request(turn, "POST", "", Some(json!({ "_key": key }))),
-            Operation::Update => {
+            RequestKind::Insert => documents.request(turn, "POST", "", Some(json!({ "_key": key }))),
+            RequestKind::Update => {
                 let patch = json!({ format!("{UPDATE_PREFIX}{number}"): true });
                 documents.request(turn, "PATCH", &format!("/{key}?returnOld=true"), Some(patch))
             }
-            Operation::Remove => documents.request(turn, "DELETE", &format!("/{key}?returnOld=true"), None),
-            Operation::Read => documents.request(turn, "GET", &format!("/{key}"), None),
+            RequestKind::Remove => documents.request(turn, "DELETE", &format!("/{key}?returnOld=true"), None),
+            RequestKind::Read => documents.request(turn, "GET", &format!("/{key}"), None),
         };
 
         let (outcome, found) = match request {
             Ok(request) => match transport.send(request.timeout(self.timeout)).await {
                 Ok(response) => interpret(operation, key, &response),
-                Err(error) if error.may_have_arrived() => (Outcome::Unknown(error.to_string()), None),
-                Err(error) => (Outcome::Failed(error.to_string()), None),
+                Err(error) if error.may_have_arrived() => (RequestOutcome::Unknown(error.to_string()), None),
+                Err(error) => (RequestOutcome::Failed(error.to_string()), None),
             },
-            Err(message) => (Outcome::Failed(message), None),
+            Err(message) => (RequestOutcome::Failed(message), None),
         };
 
-        let event = Event {
+        let event = RecordedRequest {
             number,
             time,
             operation,
