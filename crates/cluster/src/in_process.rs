@@ -10,7 +10,7 @@ use agencysh_client::unsupported::UnsupportedRecord;
 use agencysh_client::{AgencyClient, ClientOptions, Discovery};
 use agencysh_control::{RunControl, Stop};
 use agencysh_emulator::agent::{AgentConfig, HostLogs, Storage, new_agent_id};
-use agencysh_emulator::environment::{Address, Driver, EmulatedDisk, Environment, Simulation};
+use agencysh_emulator::environment::{Address, EmulatedDisk, Environment, EnvironmentDriver, Simulation};
 use agencysh_emulator::in_process::{InProcessServer, ServerConfig, StartError};
 use agencysh_emulator::web::{UnsupportedRecorder, to_url};
 use agencysh_emulator::{BOOTSTRAP_PATHS, MemberConfig, MemberTiming, is_bootstrapped, system_replication_factor};
@@ -84,7 +84,7 @@ pub(crate) struct InProcess {
     options: LaunchOptions,
     settings: EmulatorSettings,
     simulation: Option<Arc<Simulation>>,
-    phase: Mutex<Phase>,
+    phase: Mutex<ClusterPhase>,
     /// True until the members that [`LaunchOptions::defer_members`] holds back are ready.
     has_deferred_members: Mutex<bool>,
     host_logs: HostLogs,
@@ -95,7 +95,7 @@ pub(crate) struct InProcess {
 }
 
 /// The servers are started on first use, and only once.
-enum Phase {
+enum ClusterPhase {
     New,
     Running(Arc<Running>),
     /// With the last status of the servers.
@@ -104,7 +104,7 @@ enum Phase {
 
 /// The servers; they end when this is dropped.
 struct Running {
-    driver: Driver,
+    driver: EnvironmentDriver,
     /// By role and number.
     slots: Mutex<BTreeMap<(Role, usize), Slot>>,
     /// A `RunControl` without a deadline, which provides the environment for requests.
@@ -301,7 +301,7 @@ impl InProcess {
             options,
             settings,
             simulation,
-            phase: Mutex::new(Phase::New),
+            phase: Mutex::new(ClusterPhase::New),
             host_logs: HostLogs::default(),
             crashes: Mutex::default(),
             unsupported: Mutex::default(),
@@ -314,7 +314,7 @@ impl InProcess {
 
     /// Records the servers that have crashed, before a restart or the shutdown forgets them.
     fn record_crashes(&self) {
-        let Phase::Running(running) = &*lock(&self.phase) else {
+        let ClusterPhase::Running(running) = &*lock(&self.phase) else {
             return;
         };
         let mut crashes = lock(&self.crashes);
@@ -339,11 +339,11 @@ impl InProcess {
     fn running(&self, control: &RunControl) -> Result<Arc<Running>> {
         let mut phase = lock(&self.phase);
         match &*phase {
-            Phase::Running(running) => Ok(Arc::clone(running)),
-            Phase::Ended(_) => Err(ClusterError::ShutDown),
-            Phase::New => {
+            ClusterPhase::Running(running) => Ok(Arc::clone(running)),
+            ClusterPhase::Ended(_) => Err(ClusterError::ShutDown),
+            ClusterPhase::New => {
                 let running = Arc::new(self.start(control)?);
-                *phase = Phase::Running(Arc::clone(&running));
+                *phase = ClusterPhase::Running(Arc::clone(&running));
                 Ok(running)
             }
         }
@@ -527,11 +527,11 @@ impl Backend for InProcess {
     }
 
     fn is_started(&self) -> bool {
-        matches!(*lock(&self.phase), Phase::Running(_))
+        matches!(*lock(&self.phase), ClusterPhase::Running(_))
     }
 
     fn is_shut_down(&self) -> bool {
-        matches!(*lock(&self.phase), Phase::Ended(_))
+        matches!(*lock(&self.phase), ClusterPhase::Ended(_))
     }
 
     fn options(&self) -> Map<String, Value> {
@@ -543,7 +543,7 @@ impl Backend for InProcess {
     }
 
     fn servers(&self, control: &RunControl) -> Result<Vec<Server>> {
-        if let Phase::Ended(servers) = &*lock(&self.phase) {
+        if let ClusterPhase::Ended(servers) = &*lock(&self.phase) {
             return Ok(servers.clone());
         }
         Ok(self.running(control)?.servers())
@@ -657,7 +657,7 @@ impl Backend for InProcess {
     }
 
     fn lost_responses(&self) -> Vec<(String, LostResponse)> {
-        let Phase::Running(running) = &*lock(&self.phase) else {
+        let ClusterPhase::Running(running) = &*lock(&self.phase) else {
             return Vec::new();
         };
         let network = running.driver.environment().network();
@@ -671,7 +671,7 @@ impl Backend for InProcess {
     }
 
     fn candidacies(&self) -> Option<Vec<Candidacy>> {
-        let Phase::Running(running) = &*lock(&self.phase) else {
+        let ClusterPhase::Running(running) = &*lock(&self.phase) else {
             return None;
         };
         Some(running.driver.environment().candidacies())
@@ -714,7 +714,7 @@ impl Backend for InProcess {
         }
 
         // The servers are dropped after the lock is released, as they may need some time to stop.
-        let running = std::mem::replace(&mut *lock(&self.phase), Phase::Ended(servers));
+        let running = std::mem::replace(&mut *lock(&self.phase), ClusterPhase::Ended(servers));
         drop(running);
         Ok(())
     }

@@ -1,6 +1,6 @@
 //! A server inside this process, embedded or simulated, with the controls that a process has.
 //!
-//! All functions are called by tasks of [`Driver::run`](crate::environment::Driver::run).
+//! All functions are called by tasks of [`EnvironmentDriver::run`](crate::environment::EnvironmentDriver::run).
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -9,7 +9,7 @@ use serde_json::Value as Json;
 use tokio::task::JoinSet;
 
 use crate::agent::{self, AgentConfig, AgentGuard, Storage, SupervisionHandle};
-use crate::environment::{self, Address, Environment, Node};
+use crate::environment::{self, Address, Environment, ServerNode};
 use crate::member::{self, MemberConfig, MemberError, MemberHandle, ShutdownMode};
 use crate::web::{BoxFuture, Listener};
 use crate::{initial_tree, lock, supervision};
@@ -58,12 +58,12 @@ impl ServerConfig {
 }
 
 /// A running server of any role.
-enum Handle {
+enum RunningServer {
     Agent(AgentGuard),
     Member(MemberHandle),
 }
 
-impl Handle {
+impl RunningServer {
     async fn start(listener: Listener, config: ServerConfig) -> Result<Self, StartError> {
         let member = match config {
             ServerConfig::Agent(config) => {
@@ -107,7 +107,7 @@ impl Handle {
 }
 
 /// Kills a server whose start is abandoned.
-struct Starting(Option<Arc<Node>>);
+struct Starting(Option<Arc<ServerNode>>);
 
 impl Drop for Starting {
     fn drop(&mut self) {
@@ -122,10 +122,10 @@ impl Drop for Starting {
 #[debug("InProcessServer({id})")]
 pub struct InProcessServer {
     id: Arc<str>,
-    node: Arc<Node>,
+    node: Arc<ServerNode>,
     storage: Storage,
     /// `None` once the server is ending.
-    handle: Arc<Mutex<Option<Handle>>>,
+    handle: Arc<Mutex<Option<RunningServer>>>,
 }
 
 impl InProcessServer {
@@ -136,11 +136,11 @@ impl InProcessServer {
     /// Fails with a [`StartError`]. After an error, or if this future is dropped, no part of the server keeps running.
     pub async fn start(environment: &Environment, address: &Address, config: ServerConfig) -> Result<Self, StartError> {
         let listener = environment.listen(address).map_err(StartError::Port)?;
-        let node = Node::new(environment.clone(), address.port());
+        let node = ServerNode::new(environment.clone(), address.port());
         let storage = config.storage().clone();
 
         let mut starting = Starting(Some(Arc::clone(&node)));
-        let started = node.spawn(Handle::start(listener, config)).await;
+        let started = node.spawn(RunningServer::start(listener, config)).await;
         starting.0 = None;
         let handle = match started.unwrap_or(Err(StartError::Ended)) {
             Ok(handle) => handle,
@@ -204,7 +204,7 @@ impl InProcessServer {
 
     fn agent(&self) -> Option<SupervisionHandle> {
         match &*lock(&self.handle) {
-            Some(Handle::Agent(agent)) => Some(agent.supervision_handle()),
+            Some(RunningServer::Agent(agent)) => Some(agent.supervision_handle()),
             _ => None,
         }
     }
@@ -233,8 +233,8 @@ impl InProcessServer {
 
         let stopping = self.node.spawn(async move {
             match handle {
-                Handle::Agent(agent) => agent.shutdown().await,
-                Handle::Member(member) => member.shutdown(mode).await,
+                RunningServer::Agent(agent) => agent.shutdown().await,
+                RunningServer::Member(member) => member.shutdown(mode).await,
             }
         });
         // It may be killed meanwhile.

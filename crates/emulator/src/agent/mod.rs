@@ -54,7 +54,7 @@ pub use crate::wal::DataDirectoryError;
 pub use config::{AgentConfig, SupervisionConfig};
 pub use election::RaftRole;
 pub use gossip::{DiscoveredPool, GossipError, announce_endpoint, discover};
-pub use pool::{Pool, PoolMembers, PoolState};
+pub use pool::{AgentPool, PoolMembers, PoolState};
 pub use raft::committed_state::CompactionRule;
 pub(crate) use raft::disk::agent_id_or_create;
 pub use raft::disk::{agent_id, new_agent_id};
@@ -93,7 +93,7 @@ pub(crate) struct Agent {
     config: AgentConfig,
     /// Settings that the config endpoint can change.
     supervision: Mutex<SupervisionConfig>,
-    pool: Pool,
+    pool: AgentPool,
     node_id: NodeId,
     /// Value of the header [`network::RAFT_ADDRESS`] in messages to this agent.
     raft_address: String,
@@ -265,7 +265,7 @@ pub async fn start(listener: impl Into<Listener>, config: AgentConfig) -> Result
 
     let outboxes = Outboxes::default();
     raft_log.enable_early_replication(own_id, outboxes.clone());
-    let pool = Pool::new(config.pool.clone());
+    let pool = AgentPool::new(config.pool.clone());
     machine.keep_pool_updated(pool.clone(), &raft_log);
     let network = AgentNetwork::new(peers.clone(), outboxes, pool.clone(), trace.clone(), &config);
     let raft_config = Arc::new(raft_config);

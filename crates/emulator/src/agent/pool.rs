@@ -24,7 +24,7 @@ pub(super) fn pool_json(members: &[(String, String)]) -> Json {
 
 /// This agent's view of the pool. Clones share it.
 #[derive(Clone, Debug)]
-pub struct Pool(Arc<watch::Sender<PoolState>>);
+pub struct AgentPool(Arc<watch::Sender<PoolState>>);
 
 /// The members of the pool at a moment.
 #[derive(Clone, Debug)]
@@ -35,7 +35,7 @@ pub struct PoolState {
     version: u64,
 }
 
-impl Pool {
+impl AgentPool {
     /// The pool at the start of an agent.
     pub fn new(members: PoolMembers) -> Self {
         Self(Arc::new(watch::Sender::new(PoolState { members, version: 1 })))
@@ -99,9 +99,9 @@ mod tests {
 
     use super::*;
 
-    fn pool() -> Pool {
+    fn pool() -> AgentPool {
         let member = |id: &str, endpoint: &str| (id.to_owned(), endpoint.to_owned());
-        Pool::new(vec![member("a", "tcp://h:1"), member("b", "tcp://h:2")])
+        AgentPool::new(vec![member("a", "tcp://h:1"), member("b", "tcp://h:2")])
     }
 
     #[test]

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 
 use agencysh_model::Candidacy;
 
-use super::Node;
+use super::ServerNode;
 use crate::lock;
 
 /// Number of candidacies that are remembered.
@@ -18,7 +18,7 @@ pub(crate) struct ElectionRecord(Arc<Mutex<VecDeque<Candidacy>>>);
 impl ElectionRecord {
     /// The record of the current server's cluster; `None` in a process with one server.
     pub(crate) fn current() -> Option<Self> {
-        Node::with_current(|node| node.environment().elections.clone())
+        ServerNode::with_current(|node| node.environment().elections.clone())
     }
 
     pub(crate) fn add(&self, candidacy: Candidacy) {

@@ -5,8 +5,8 @@
 //! | Place | Tasks | Clock, randomness | Network |
 //! |---|---|---|---|
 //! | a process of its own | tokio's | the system's | TCP |
-//! | [`Environment::embedded`] | those of a `Node`, on several threads | the system's | TCP on loopback, with faults |
-//! | [`Environment::simulated`] | those of a `Node`, on one thread | virtual, seeded | channels, with faults |
+//! | [`Environment::embedded`] | in a `ServerNode`, on several threads | the system's | loopback TCP, with faults |
+//! | [`Environment::simulated`] | in a `ServerNode`, on one thread | virtual, seeded | channels, with faults |
 //!
 //! Like tokio's runtime, the current environment is implicit in the running task. This crate's `clippy.toml` forbids
 //! the calls that would bypass this module.
@@ -50,7 +50,7 @@ pub use disk::EmulatedDisk;
 pub(crate) use elections::ElectionRecord;
 pub use network::{Address, Network};
 pub(crate) use network::{Delivery, Ports, SimulatedError, deliver, transmit};
-pub(crate) use node::Node;
+pub(crate) use node::ServerNode;
 pub use simulation::Simulation;
 #[cfg(test)]
 pub(crate) use simulation::simulate;
@@ -92,7 +92,7 @@ pub(crate) async fn latency() {
 
 /// Reads the simulation of the running task; `None` outside of one.
 fn with_world<T>(read: impl FnOnce(&World) -> T) -> Option<T> {
-    Node::with_current(|node| node.environment().world.as_deref().map(read)).flatten()
+    ServerNode::with_current(|node| node.environment().world.as_deref().map(read)).flatten()
 }
 
 /// Set in a process that runs a single server, like `arangod`.
@@ -105,7 +105,7 @@ pub(crate) fn dedicate_process() {
 
 /// Ends the current server at once, as by SIGKILL. Returns only if it has neither a node nor a process of its own.
 pub(crate) async fn crash() {
-    let is_killed = match Node::current() {
+    let is_killed = match ServerNode::current() {
         Some(node) => {
             node.kill_itself();
             true
@@ -120,7 +120,7 @@ pub(crate) async fn crash() {
 
 /// Starts a task of the current server.
 pub(crate) fn spawn<T: Send + 'static>(task: impl Future<Output = T> + Send + 'static) -> JoinHandle<T> {
-    match Node::current() {
+    match ServerNode::current() {
         Some(node) => node.spawn(task),
         None => tokio::spawn(boxed(task)),
     }
@@ -131,7 +131,7 @@ pub(crate) fn spawn_in<T: Send + 'static>(
     set: &mut JoinSet<T>,
     task: impl Future<Output = T> + Send + 'static,
 ) -> AbortHandle {
-    match Node::current() {
+    match ServerNode::current() {
         Some(node) => node.spawn_in(set, task),
         None => set.spawn(boxed(task)),
     }
@@ -168,7 +168,7 @@ pub struct Environment {
 
 /// An [`Environment`] with the threads that run it. They end when it is dropped.
 #[derive(Debug)]
-pub struct Driver {
+pub struct EnvironmentDriver {
     environment: Environment,
     threads: Threads,
 }
@@ -185,7 +185,7 @@ impl Environment {
     ///
     /// # Errors
     /// The threads cannot be started.
-    pub fn embedded() -> io::Result<Driver> {
+    pub fn embedded() -> io::Result<EnvironmentDriver> {
         let runtime = crate::runtime("embedded-servers", crate::WORKER_THREADS)?;
         let environment = Self {
             runtime: runtime.handle().clone(),
@@ -193,15 +193,15 @@ impl Environment {
             elections: ElectionRecord::default(),
             world: None,
         };
-        Ok(Driver {
+        Ok(EnvironmentDriver {
             environment,
             threads: Threads::Own(Some(runtime)),
         })
     }
 
     /// Creates an environment within a simulation, with its own set of network faults.
-    pub fn simulated(simulation: Arc<Simulation>) -> Driver {
-        Driver {
+    pub fn simulated(simulation: Arc<Simulation>) -> EnvironmentDriver {
+        EnvironmentDriver {
             environment: simulation.environment(),
             threads: Threads::Simulation(simulation),
         }
@@ -245,7 +245,7 @@ impl Environment {
     }
 }
 
-impl Driver {
+impl EnvironmentDriver {
     /// The environment.
     pub fn environment(&self) -> &Environment {
         &self.environment
@@ -260,7 +260,7 @@ impl Driver {
         task: impl Future<Output = T> + Send + 'static,
         control: &RunControl,
     ) -> Result<T, Stop> {
-        let node = Node::outside(self.environment.clone());
+        let node = ServerNode::outside(self.environment.clone());
         let (sender, result) = mpsc::channel();
         let task = node.spawn(async move { drop(sender.send(task.await)) });
 
@@ -284,7 +284,7 @@ fn receive<T>(result: &mpsc::Receiver<T>, control: &RunControl) -> Result<T, Sto
     }
 }
 
-impl Drop for Driver {
+impl Drop for EnvironmentDriver {
     /// Does not block, so that the driver can be dropped within another runtime: another thread joins the runtime's
     /// threads. `shutdown_background` would detach them while they end, which can crash: see [`spawn_detached`].
     fn drop(&mut self) {

@@ -13,7 +13,7 @@ use axum::body::Bytes;
 use axum::http::{Method, Request, Response, Uri, header};
 use tokio::sync::{mpsc, oneshot, watch};
 
-use super::{Node, latency, random, system_now};
+use super::{ServerNode, latency, random, system_now};
 use crate::lock;
 use crate::port_reservation::PortReservation;
 
@@ -50,7 +50,7 @@ impl Address {
 }
 
 #[derive(Debug, Default)]
-struct Faults {
+struct NetworkFaults {
     /// The partition group of each port. Servers that are not listed form one more group.
     groups: BTreeMap<u16, usize>,
     /// Sender and receiver of messages that are dropped.
@@ -60,7 +60,7 @@ struct Faults {
     losses: BTreeMap<u16, f64>,
 }
 
-impl Faults {
+impl NetworkFaults {
     fn is_open(&self, from: u16, to: u16) -> bool {
         self.groups.get(&from) == self.groups.get(&to) && !self.cuts.contains(&(from, to))
     }
@@ -69,7 +69,7 @@ impl Faults {
 /// The network faults between the servers of a cluster; at first there are none. Clones share them.
 #[derive(Clone, Debug, Default)]
 pub struct Network {
-    faults: watch::Sender<Faults>,
+    faults: watch::Sender<NetworkFaults>,
     /// The most recently dropped responses, each with the port of its server.
     dropped: Arc<Mutex<VecDeque<(u16, LostResponse)>>>,
 }
@@ -107,7 +107,7 @@ impl Network {
 
     /// Ends all faults.
     pub fn heal(&self) {
-        self.faults.send_replace(Faults::default());
+        self.faults.send_replace(NetworkFaults::default());
     }
 
     /// The recently dropped responses of a server, the oldest first.
@@ -127,7 +127,7 @@ impl Network {
 
     /// The network and the port of the current server; `None` for a client, and in a process with one server.
     fn current() -> Option<(Self, u16)> {
-        Node::with_current(|node| Some((node.environment().network.clone(), node.port()?))).flatten()
+        ServerNode::with_current(|node| Some((node.environment().network.clone(), node.port()?))).flatten()
     }
 
     /// Waits for the delay of the messages of `sender`, if it has one.
@@ -294,7 +294,7 @@ mod tests {
             flag.store(true, Ordering::Relaxed);
             sleep(Duration::from_secs(1)).await;
         };
-        let node = Node::new(environment.clone(), from.port);
+        let node = ServerNode::new(environment.clone(), from.port);
         (has_arrived, node.spawn(async move { transmit(&url, exchange).await }))
     }
 
@@ -347,7 +347,7 @@ mod tests {
     fn delays_and_losses_apply_to_what_a_server_sends() {
         simulate(async |environment| {
             let [a, b] = addresses(&environment);
-            let node = Node::new(environment.clone(), a.port);
+            let node = ServerNode::new(environment.clone(), a.port);
             let start = Instant::now();
             environment.network().delay(&a, MINUTE);
             request(&environment, &a, &b).1.await.unwrap();

@@ -18,11 +18,11 @@ use super::Environment;
 use crate::lock;
 
 tokio::task_local! {
-    static CURRENT: Arc<Node>;
+    static CURRENT: Arc<ServerNode>;
 }
 
 /// One run of a server. Every task that its tasks spawn belongs to it too.
-pub(crate) struct Node {
+pub(crate) struct ServerNode {
     environment: Environment,
     /// Identifies the server in the network; `None` for a client, which is not affected by partitions.
     port: Option<u16>,
@@ -47,7 +47,7 @@ struct Tasks {
     held: BTreeMap<u64, Waker>,
 }
 
-impl Node {
+impl ServerNode {
     /// A node without tasks for the server at a port.
     pub(crate) fn new(environment: Environment, port: u16) -> Arc<Self> {
         Self::create(environment, Some(port))
@@ -222,7 +222,7 @@ impl Node {
 
 /// A task that runs only while its node does.
 struct Task<T> {
-    node: Arc<Node>,
+    node: Arc<ServerNode>,
     number: u64,
     /// `None` only while it is dropped.
     future: Option<Pin<Box<dyn Future<Output = T> + Send>>>,
@@ -299,7 +299,7 @@ mod tests {
     use crate::environment::{simulate, spawn};
 
     /// Starts a task that spawns another one, which increments a counter every second.
-    fn count_seconds(node: &Arc<Node>) -> Arc<AtomicU64> {
+    fn count_seconds(node: &Arc<ServerNode>) -> Arc<AtomicU64> {
         let seconds = Arc::new(AtomicU64::new(0));
         let counter = Arc::clone(&seconds);
         node.spawn(async move {
@@ -316,7 +316,7 @@ mod tests {
     #[test]
     fn the_tasks_of_a_suspended_node_wait_until_it_is_resumed() {
         simulate(async |environment| {
-            let node = Node::new(environment, 1);
+            let node = ServerNode::new(environment, 1);
             let seconds = count_seconds(&node);
             sleep(Duration::from_millis(2500)).await;
 
@@ -334,7 +334,7 @@ mod tests {
     #[test]
     fn a_panic_ends_all_tasks_of_its_server() {
         simulate(async |environment| {
-            let node = Node::new(environment, 1);
+            let node = ServerNode::new(environment, 1);
             let seconds = count_seconds(&node);
             node.spawn(async { panic!("impossible") });
             sleep(Duration::from_secs(5)).await;
@@ -348,7 +348,7 @@ mod tests {
     #[test]
     fn a_kill_drops_all_tasks_also_suspended_ones() {
         simulate(async |environment| {
-            let node = Node::new(environment, 1);
+            let node = ServerNode::new(environment, 1);
             let seconds = count_seconds(&node);
             sleep(Duration::from_millis(500)).await;
             node.suspend();

@@ -30,7 +30,7 @@ use tokio::runtime::{Builder, Handle, Runtime};
 use tokio::sync::oneshot;
 
 use super::network::{Ports, SimulatedError};
-use super::{ElectionRecord, Environment, Network, Node, receive};
+use super::{ElectionRecord, Environment, Network, ServerNode, receive};
 use crate::web::BoxFuture;
 use crate::web::peer_client::PeerClient;
 use crate::{STACK_BYTES, lock};
@@ -223,7 +223,7 @@ impl Simulation {
     /// Starts a client that runs concurrently whenever the caller lets time pass. It may use tokio's timers and
     /// channels, and [`Self::transport`]; for the run to be repeatable, its `select!`s have to be `biased`.
     pub fn spawn(&self, client: impl Future<Output = ()> + Send + 'static) {
-        Node::outside(self.environment()).spawn(client);
+        ServerNode::outside(self.environment()).spawn(client);
     }
 
     /// The network for the requests of [such a client](Self::spawn). It also works with an
@@ -310,7 +310,7 @@ impl SimulatedNetwork for Simulation {
         let endpoint = format!("{scheme}://{authority}");
 
         let (sender, result) = mpsc::channel();
-        let exchange = Node::outside(self.environment()).spawn(async move {
+        let exchange = ServerNode::outside(self.environment()).spawn(async move {
             let response = tokio::time::timeout(timeout, Ports::request(request.map(Into::into)));
             drop(sender.send(response.await));
         });

@@ -39,7 +39,7 @@ impl From<ClientError> for AgencyError {
 type WriteResult = Result<Outcome, AgencyError>;
 
 /// A queued transaction, and the channel for its result.
-struct Write {
+struct QueuedWrite {
     transaction: Transaction,
     result: oneshot::Sender<WriteResult>,
 }
@@ -49,7 +49,7 @@ struct Write {
 pub(crate) struct MemberAgency {
     /// For everything but writes.
     pub(crate) client: AsyncAgencyClient,
-    writes: mpsc::UnboundedSender<Write>,
+    writes: mpsc::UnboundedSender<QueuedWrite>,
 }
 
 impl MemberAgency {
@@ -64,14 +64,14 @@ impl MemberAgency {
     pub(crate) async fn write(&self, transaction: Transaction) -> WriteResult {
         let (result, receiver) = oneshot::channel();
         self.writes
-            .send(Write { transaction, result })
+            .send(QueuedWrite { transaction, result })
             .map_err(|_| AgencyError::ShuttingDown)?;
         receiver.await.unwrap_or(Err(AgencyError::ShuttingDown))
     }
 }
 
 /// Sends queued transactions in batches, one request at a time.
-async fn write_all(client: AsyncAgencyClient, mut queue: mpsc::UnboundedReceiver<Write>) {
+async fn write_all(client: AsyncAgencyClient, mut queue: mpsc::UnboundedReceiver<QueuedWrite>) {
     let mut batch = Vec::new();
     while queue.recv_many(&mut batch, MAX_TRANSACTIONS_PER_REQUEST).await > 0 {
         let (transactions, senders): (Vec<_>, Vec<_>) =

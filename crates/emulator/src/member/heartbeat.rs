@@ -28,12 +28,12 @@ fn heartbeat(role: MemberRole, status: &str, now: SystemTime) -> Json {
 }
 
 /// Sends heartbeats, one at a time.
-pub(super) struct Heartbeats {
+pub(super) struct HeartbeatSender {
     client: Mutex<AsyncAgencyClient>,
     failures: AtomicU64,
 }
 
-impl Heartbeats {
+impl HeartbeatSender {
     pub(super) fn new(client: &AsyncAgencyClient) -> Self {
         let client = Mutex::new(client.with_timeout(HEARTBEAT_TIMEOUT));
         Self {

@@ -14,15 +14,15 @@ use url::form_urlencoded;
 
 use super::forwarding::{FORWARD_TIMEOUT, forward_to_owner};
 use super::headers::with_standard_headers;
-use super::heartbeat::Heartbeats;
+use super::heartbeat::HeartbeatSender;
 use super::metrics::shard_metrics;
 use super::service::MemberService;
 use super::{Member, MemberConfig, MemberError, MemberRole};
 use crate::tasks::BackgroundTasks;
-use crate::web::async_jobs::{self, AsyncJobs, Next};
+use crate::web::async_jobs::{self, AsyncJobs, NextHandler};
 use crate::web::peer_client::PeerRequest;
 use crate::web::routes::Segments;
-use crate::web::server_info::{self, Server, ServerInfo};
+use crate::web::server_info::{self, MonitoredServer, ServerInfo};
 use crate::web::statistics::{Metric, ServerStatistics};
 use crate::web::{ApiError, ApiRequest, ApiResult, FailurePoints, Routes, cors, response, service};
 
@@ -65,17 +65,17 @@ pub(crate) enum ShutdownMode {
 pub(super) struct RegisteredMember {
     pub(super) member: Arc<Member>,
     pub(super) service: MemberService,
-    pub(super) heartbeats: Arc<Heartbeats>,
+    pub(super) heartbeats: Arc<HeartbeatSender>,
 }
 
 /// `None` while the member is starting.
-type StartResult = Option<Result<(), Arc<MemberError>>>;
+type MemberStartResult = Option<Result<(), Arc<MemberError>>>;
 
 /// State of a member from its start on.
 pub(super) struct RunningMember {
     id: ServerId,
     pub(super) config: MemberConfig,
-    pub(super) started: watch::Sender<StartResult>,
+    pub(super) started: watch::Sender<MemberStartResult>,
     /// Set after the registration.
     pub(super) registered: OnceLock<RegisteredMember>,
     /// Set once the member serves its API. For a coordinator, the system collections have to exist.
@@ -263,7 +263,7 @@ impl RunningMember {
     }
 }
 
-impl Server for RunningMember {
+impl MonitoredServer for RunningMember {
     fn info(&self) -> ServerInfo<'_> {
         ServerInfo {
             role: self.config.role.api_name(),
@@ -311,7 +311,7 @@ pub(super) async fn respond(member: Arc<RunningMember>, request: Request<Body>) 
 async fn authenticate(member: Arc<RunningMember>, request: Request<Body>) -> Response {
     let jobs = Arc::clone(&member.jobs);
     let unsupported = member.config.unsupported.clone();
-    let next: Next = Box::new(|request| Box::pin(respond_authenticated(member, request)));
+    let next: NextHandler = Box::new(|request| Box::pin(respond_authenticated(member, request)));
     cors::allow_origin(request, |request| {
         async_jobs::authenticate_and_run(jobs, unsupported, request, next)
     })

@@ -7,7 +7,7 @@ use agencysh_model::Tree;
 use agencysh_model::paths::{self, reboot_id};
 
 use super::agency::RetryingAgency;
-use super::registration::{self, HostInfo, Identity, Registration};
+use super::registration::{self, HostInfo, MemberIdentity, Registration};
 use super::{Member, MemberConfig, MemberError, MemberRole, Result};
 use crate::environment;
 use crate::initial_tree::{initial_tree, write_initial_tree};
@@ -16,7 +16,11 @@ use crate::initial_tree::{initial_tree, write_initial_tree};
 const DEFAULT_HEARTBEAT_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Registers a member in the agency. Returns the interval of its heartbeats.
-pub(super) async fn join_cluster(member: &Member, config: &MemberConfig, identity: &Identity) -> Result<Duration> {
+pub(super) async fn join_cluster(
+    member: &Member,
+    config: &MemberConfig,
+    identity: &MemberIdentity,
+) -> Result<Duration> {
     let mut agency = RetryingAgency::new(&member.agency);
     if agency.write(&write_initial_tree(&initial_tree())).await?.is_some() {
         tracing::info!("initialized the agency");
@@ -55,7 +59,7 @@ async fn assign_short_id(agency: &mut RetryingAgency<'_>, role: MemberRole, id: 
 }
 
 /// Registers the member exactly once. Returns the log index, or 0 if it is unknown.
-async fn register(agency: &mut RetryingAgency<'_>, config: &MemberConfig, identity: &Identity) -> Result<u64> {
+async fn register(agency: &mut RetryingAgency<'_>, config: &MemberConfig, identity: &MemberIdentity) -> Result<u64> {
     let id = &*identity.id;
     let registration = Registration::new(config, HostInfo::read(), environment::system_now());
 

@@ -171,14 +171,14 @@ const ID_FILE: &str = "UUID";
 
 /// A server id and the lock of its data directory.
 #[derive(Debug)]
-pub(super) struct Identity {
+pub(super) struct MemberIdentity {
     pub(super) id: ServerId,
     /// Set when the id was created by this start.
     pub(super) is_new: bool,
     _lock: Option<DirectoryLock>,
 }
 
-impl Identity {
+impl MemberIdentity {
     /// Reads the id from the data directory, or creates and persists one. Without persistence the id is always new.
     pub(super) fn load(storage: &Storage, role: MemberRole) -> Result<Self> {
         match storage {
@@ -455,14 +455,14 @@ mod identity_tests {
     fn an_id_is_made_once_and_kept_in_the_data_directory() {
         let directory = tempfile::tempdir().unwrap();
         let data = directory.path().join("a/b");
-        let first = Identity::load(&Storage::Disk(data.clone()), MemberRole::DbServer).unwrap();
+        let first = MemberIdentity::load(&Storage::Disk(data.clone()), MemberRole::DbServer).unwrap();
         let uuid = first.id.strip_prefix("PRMR-").unwrap();
         assert_eq!(uuid::Uuid::parse_str(uuid).unwrap().to_string(), uuid);
         assert!(first.is_new);
 
         let id = first.id.clone();
         drop(first);
-        let again = Identity::load(&Storage::Disk(data.clone()), MemberRole::DbServer).unwrap();
+        let again = MemberIdentity::load(&Storage::Disk(data.clone()), MemberRole::DbServer).unwrap();
         assert_eq!((again.id, again.is_new), (id, false));
     }
 
@@ -471,11 +471,11 @@ mod identity_tests {
     fn the_prefix_of_an_id_determines_the_role() {
         let directory = tempfile::tempdir().unwrap();
         fs::write(directory.path().join(ID_FILE), "CRDN-ab12cd34\n").unwrap();
-        let identity = Identity::load(&Storage::Disk(directory.path().into()), MemberRole::Coordinator).unwrap();
+        let identity = MemberIdentity::load(&Storage::Disk(directory.path().into()), MemberRole::Coordinator).unwrap();
         assert_eq!((&*identity.id, identity.is_new), ("CRDN-ab12cd34", false));
 
         drop(identity);
-        let error = Identity::load(&Storage::Disk(directory.path().into()), MemberRole::DbServer).unwrap_err();
+        let error = MemberIdentity::load(&Storage::Disk(directory.path().into()), MemberRole::DbServer).unwrap_err();
         assert!(matches!(error, MemberError::RoleMismatch { .. }));
         assert!(error.to_string().contains("CRDN-ab12cd34"), "{error}");
     }
@@ -484,7 +484,7 @@ mod identity_tests {
     fn an_unusable_data_directory_is_rejected() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path();
-        let refused = || Identity::load(&Storage::Disk(path.into()), MemberRole::DbServer).unwrap_err();
+        let refused = || MemberIdentity::load(&Storage::Disk(path.into()), MemberRole::DbServer).unwrap_err();
         fs::write(path.join(disk::IDENTITY_FILE), "{}").unwrap();
         assert!(matches!(refused(), MemberError::RoleMismatch { .. }));
 
@@ -495,10 +495,10 @@ mod identity_tests {
         }
 
         fs::remove_file(path.join(ID_FILE)).unwrap();
-        let taken = Identity::load(&Storage::Disk(path.into()), MemberRole::DbServer).unwrap();
+        let taken = MemberIdentity::load(&Storage::Disk(path.into()), MemberRole::DbServer).unwrap();
         assert!(matches!(refused(), MemberError::Lock(LockError::InUse { .. })));
 
         drop(taken);
-        assert!(Identity::load(&Storage::Disk(path.into()), MemberRole::DbServer).is_ok());
+        assert!(MemberIdentity::load(&Storage::Disk(path.into()), MemberRole::DbServer).is_ok());
     }
 }

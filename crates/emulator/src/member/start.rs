@@ -8,9 +8,9 @@ use agencysh_model::{STATUS_SERVING, STATUS_SHUTDOWN, Transaction};
 
 use super::agency::{RetryingAgency, connect};
 use super::forwarding::first_id;
-use super::heartbeat::{self, Heartbeats};
+use super::heartbeat::{self, HeartbeatSender};
 use super::http::{self, RegisteredMember, RunningMember, ShutdownMode};
-use super::registration::Identity;
+use super::registration::MemberIdentity;
 use super::service::MemberService;
 use super::{
     AgencyView, Member, MemberAgency, MemberConfig, MemberError, MemberRole, PeerClient, Result, join, registration,
@@ -27,7 +27,7 @@ const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(3);
 /// A running member. Dropping the handle does not stop it.
 pub(crate) struct MemberHandle {
     url: String,
-    identity: Arc<Identity>,
+    identity: Arc<MemberIdentity>,
     running: Arc<RunningMember>,
 }
 
@@ -39,7 +39,7 @@ pub(crate) async fn start(listener: Listener, config: MemberConfig) -> Result<Me
 
     let storage = config.storage.clone();
     let role = config.role;
-    let identity = run_blocking(move || Identity::load(&storage, role)).await;
+    let identity = run_blocking(move || MemberIdentity::load(&storage, role)).await;
     let identity = Arc::new(identity.map_err(|_| MemberError::ShuttingDown)??);
     let running = Arc::new(RunningMember::new(identity.id.clone(), config));
 
@@ -64,7 +64,7 @@ async fn listen(listener: Listener, running: Arc<RunningMember>) {
 }
 
 /// Runs [`join_and_serve`] and publishes its result.
-async fn join_and_report(running: Arc<RunningMember>, identity: Arc<Identity>) {
+async fn join_and_report(running: Arc<RunningMember>, identity: Arc<MemberIdentity>) {
     let result = join_and_serve(&running, &identity).await;
     if result.is_ok() {
         tracing::info!("{} serves at {}", identity.id, running.config.endpoint);
@@ -91,11 +91,11 @@ fn listener_config(running: &Arc<RunningMember>) -> ListenerConfig {
 }
 
 /// Connects to the agency, registers the member and starts its background tasks.
-async fn join_and_serve(running: &RunningMember, identity: &Identity) -> Result<()> {
+async fn join_and_serve(running: &RunningMember, identity: &MemberIdentity) -> Result<()> {
     let RunningMember { config, tasks, .. } = running;
     let client = connect(config).await?;
     let agency = MemberAgency::start(client.clone());
-    let heartbeats = Arc::new(Heartbeats::new(&client));
+    let heartbeats = Arc::new(HeartbeatSender::new(&client));
     let member = Arc::new(Member {
         id: identity.id.clone(),
         role: config.role,

@@ -39,12 +39,12 @@ pub(crate) fn align(position: u64) -> u64 {
 
 /// Records that are written together: after a crash, a log has all of them or none.
 #[derive(Debug)]
-pub(crate) struct Frame {
+pub(crate) struct WalFrame {
     /// Room for the header, and the payload.
     bytes: Vec<u8>,
 }
 
-impl Default for Frame {
+impl Default for WalFrame {
     fn default() -> Self {
         Self {
             bytes: vec![0; HEADER_BYTES],
@@ -52,7 +52,7 @@ impl Default for Frame {
     }
 }
 
-impl Frame {
+impl WalFrame {
     /// A frame with these records.
     pub(crate) fn new(records: impl IntoIterator<Item: Serialize>) -> io::Result<Self> {
         let mut frame = Self::default();
@@ -249,7 +249,7 @@ mod tests {
     fn records_are_added_together_or_not_at_all() {
         use std::collections::BTreeMap;
 
-        let mut frame = Frame::new([1, 2]).unwrap();
+        let mut frame = WalFrame::new([1, 2]).unwrap();
         // JSON has no keys that are arrays
         let unencodable = BTreeMap::from([([1], 1)]);
         frame.add([BTreeMap::new(), unencodable]).unwrap_err();

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use agencysh_os::atomic_file;
 
 use super::frame::{self, FrameRead, ZEROS, align};
-use super::{DataDirectoryError, FileFormat, Frame, Result, io_error, read_u64};
+use super::{DataDirectoryError, FileFormat, Result, WalFrame, io_error, read_u64};
 
 /// Bytes before the first frame: a file header with the [`FileSize`].
 const FILE_HEADER_BYTES: usize = 24;
@@ -58,7 +58,7 @@ impl LogFile {
         format: FileFormat,
         size: FileSize,
         first_frame: u64,
-        frames: impl IntoIterator<Item = io::Result<Frame>>,
+        frames: impl IntoIterator<Item = io::Result<WalFrame>>,
     ) -> Result<Self> {
         let mut end = FILE_HEADER_BYTES as u64;
         let mut next_frame = first_frame;
@@ -86,7 +86,7 @@ impl LogFile {
 
     /// Appends a frame, which then survives a crash of the process; with `sync`, also a crash of the machine. A crash
     /// does not damage earlier frames.
-    pub(crate) fn append(&mut self, frame: &mut Frame, sync: bool) -> Result<()> {
+    pub(crate) fn append(&mut self, frame: &mut WalFrame, sync: bool) -> Result<()> {
         let written = write_frame(&self.file, self.end, frame, self.next_frame);
         self.end = written.map_err(io_error("write", &self.path))?;
         self.next_frame += 1;
@@ -102,7 +102,7 @@ impl LogFile {
         self.file.sync_data().map_err(io_error("sync", &self.path))
     }
 
-    pub(crate) fn has_room_for(&self, frame: &Frame) -> bool {
+    pub(crate) fn has_room_for(&self, frame: &WalFrame) -> bool {
         match self.size {
             FileSize::Fixed(size) => self.end + frame.length() <= size,
             FileSize::Growing => true,
@@ -133,7 +133,7 @@ fn fill_with_zeros(file: &File, range: Range<u64>) -> io::Result<()> {
 }
 
 /// Returns the position of the next frame.
-fn write_frame(file: &File, position: u64, frame: &mut Frame, number: u64) -> io::Result<u64> {
+fn write_frame(file: &File, position: u64, frame: &mut WalFrame, number: u64) -> io::Result<u64> {
     file.write_all_at(frame.seal(number), position)?;
     Ok(align(position + frame.length()))
 }
@@ -282,13 +282,13 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("log");
         // The second frame begins 8 bytes before the end of a sector.
-        let first = Frame::new(["x".repeat(453)]);
+        let first = WalFrame::new(["x".repeat(453)]);
         let mut log = LogFile::create(&path, FORMAT, FileSize::Fixed(SIZE), 1, [first]).unwrap();
         let start = log.end();
         assert_eq!(start, SECTOR_BYTES - 8);
         let repaired = fs::read(&path).unwrap();
 
-        let mut second = Frame::new(["y".repeat(1400)]).unwrap();
+        let mut second = WalFrame::new(["y".repeat(1400)]).unwrap();
         log.append(&mut second, false).unwrap();
         fill_with_zeros(&log.file, SIZE - 300..SIZE).unwrap();
         let mut before_step = fs::read(&path).unwrap();

@@ -1,6 +1,6 @@
 //! Write-ahead logs: the files in which agents keep their raft log, and DB-servers their journals.
 //!
-//! Start with [`LogFile`], which appends records in checksummed [`Frame`]s, and [`replay`], which reads them after a
+//! Start with [`LogFile`], which appends records in checksummed [`WalFrame`]s, and [`replay`], which reads them after a
 //! restart and distinguishes an incomplete last write from damage. The owner of a log defines its records, and decides
 //! when a file is replaced: see `agent::raft::disk` and `dbserver::store`.
 
@@ -16,7 +16,7 @@ use std::path::Path;
 pub use error::DataDirectoryError;
 pub(crate) use error::io_error;
 pub(crate) use file_format::{FORMAT_VERSION, FileFormat, read_u32, read_u64};
-pub(crate) use frame::Frame;
+pub(crate) use frame::WalFrame;
 pub(crate) use log_file::{FileSize, LogFile, RecordError, ReplayedFile, replay};
 
 /// Result of this module's functions, by default with [`DataDirectoryError`].

@@ -15,7 +15,7 @@ use serde_json::json;
 use tokio::sync::Semaphore;
 use tokio::task::AbortHandle;
 
-use super::auth::{self, Access};
+use super::auth::{self, AccessRights};
 use super::service::{ASYNC_HEADER, AuthenticatedUser};
 use super::unsupported::{RequestEntries, UnsupportedRecorder};
 use super::{
@@ -221,34 +221,34 @@ impl AsyncJobs {
 }
 
 /// Handles an authenticated request.
-pub(crate) type Next = Box<dyn FnOnce(Request<Body>) -> BoxFuture<'static, Response> + Send>;
+pub(crate) type NextHandler = Box<dyn FnOnce(Request<Body>) -> BoxFuture<'static, Response> + Send>;
 
 /// Middleware that authenticates a request and runs it, at once or as an async job.
 pub(crate) async fn authenticate_and_run(
     jobs: Arc<AsyncJobs>,
     unsupported: UnsupportedRecorder,
     request: Request<Body>,
-    next: Next,
+    next: NextHandler,
 ) -> Response {
     let format = ResponseFormat::requested(&request);
     let (mut head, body) = request.into_parts();
     let users = jobs.users.get().map(|users| &**users);
     let access = auth::authenticate(jobs.authentication.as_ref(), users, &head);
     let connection = head.extensions.remove::<Arc<TrackedConnection>>();
-    if let Ok(Access::User(user)) = &access {
+    if let Ok(AccessRights::User(user)) = &access {
         head.extensions.insert(AuthenticatedUser(Arc::clone(user)));
     }
 
     let request = Request::from_parts(head, body);
     // The futures of the rare cases are boxed, because their size would slow every request down.
     match access {
-        Ok(Access::Superuser | Access::User(_)) => {
+        Ok(AccessRights::Superuser | AccessRights::User(_)) => {
             if let Some(connection) = connection {
                 connection.set_authenticated();
             }
         }
         // A public request is never async: the result could not be fetched without a token.
-        Ok(Access::Public) => {
+        Ok(AccessRights::Public) => {
             return match Box::pin(body::limit_public_request(request, users.is_some())).await {
                 Ok(request) => respond_now(next, request).await,
                 Err(error) => format.encode(Err(error)),
@@ -270,14 +270,14 @@ pub(crate) async fn authenticate_and_run(
 }
 
 /// Runs a request that is not an async job.
-async fn respond_now(next: Next, request: Request<Body>) -> Response {
+async fn respond_now(next: NextHandler, request: Request<Body>) -> Response {
     let mut response = next(request).await;
     response.extensions_mut().remove::<ResponseGuard>();
     response
 }
 
 /// Starts an async job. The body is read first, because the connection continues with the next request.
-async fn start_job(jobs: Arc<AsyncJobs>, request: Request<Body>, next: Next, store_result: bool) -> ApiResult {
+async fn start_job(jobs: Arc<AsyncJobs>, request: Request<Body>, next: NextHandler, store_result: bool) -> ApiResult {
     let permit = jobs
         .permits
         .clone()

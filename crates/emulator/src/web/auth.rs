@@ -58,7 +58,7 @@ pub(crate) trait UserDirectory: Debug + Send + Sync {
 
 /// Access rights of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Access {
+pub(crate) enum AccessRights {
     /// A user has authenticated with a password or a session token.
     User(Arc<str>),
     /// The request has a token for its path, or authentication is off.
@@ -73,7 +73,7 @@ pub(crate) fn authenticate(
     authentication: Option<&JwtSecrets>,
     users: Option<&dyn UserDirectory>,
     head: &Parts,
-) -> ApiResult<Access> {
+) -> ApiResult<AccessRights> {
     let Some(JwtSecrets { secrets, .. }) = authentication else {
         // Listening on loopback keeps other machines out, but not their web pages in the user's browser.
         if cors::is_foreign_write(head) {
@@ -82,7 +82,7 @@ pub(crate) fn authenticate(
                  start it with a JWT secret, or serve the page from localhost",
             ));
         }
-        return Ok(Access::Superuser);
+        return Ok(AccessRights::Superuser);
     };
 
     let header = head.headers.get(header::AUTHORIZATION);
@@ -90,7 +90,7 @@ pub(crate) fn authenticate(
         && let Some(users) = users
         && let Some(user) = authenticate_user(header, secrets, users)
     {
-        return Ok(Access::User(user.into()));
+        return Ok(AccessRights::User(user.into()));
     }
 
     let raw_path = head.uri.path();
@@ -98,11 +98,11 @@ pub(crate) fn authenticate(
         .and_then(bearer_token)
         .and_then(|token| auth::verify(token, secrets).ok());
     if claims.is_some_and(|claims| claims.allows(raw_path)) {
-        return Ok(Access::Superuser);
+        return Ok(AccessRights::Superuser);
     }
 
     if head.method == Method::OPTIONS || is_public(raw_path) {
-        return Ok(Access::Public);
+        return Ok(AccessRights::Public);
     }
     Err(ApiError::Unauthorized {
         silent: head.headers.contains_key(&OMIT_AUTHENTICATE),
@@ -154,7 +154,7 @@ mod tests {
 
     use super::*;
 
-    fn check_access(method: &str, path: &str, token: Option<&str>) -> Result<Access, ApiError> {
+    fn check_access(method: &str, path: &str, token: Option<&str>) -> Result<AccessRights, ApiError> {
         let secrets = vec![JwtSecret::new(b"s3cret").unwrap()];
         let mut request = Request::builder().method(method).uri(path);
         if let Some(token) = token {
@@ -175,7 +175,7 @@ mod tests {
             "/_open/auth",
             "/_admin/aardvark/index.html",
         ] {
-            assert_eq!(check_access("GET", path, None), Ok(Access::Public), "{path}");
+            assert_eq!(check_access("GET", path, None), Ok(AccessRights::Public), "{path}");
         }
 
         for path in [
@@ -191,7 +191,7 @@ mod tests {
             "/_%6fpen",
         ] {
             assert!(check_access("GET", path, None).is_err(), "{path}");
-            assert_eq!(check_access("OPTIONS", path, None), Ok(Access::Public), "{path}");
+            assert_eq!(check_access("OPTIONS", path, None), Ok(AccessRights::Public), "{path}");
         }
     }
 
@@ -202,7 +202,10 @@ mod tests {
         for scheme in ["bearer", "Bearer", "BEARER"] {
             let authorization = format!("{scheme} {token}");
             for path in ["/_api/version", "/"] {
-                assert_eq!(check_access("GET", path, Some(&authorization)), Ok(Access::Superuser));
+                assert_eq!(
+                    check_access("GET", path, Some(&authorization)),
+                    Ok(AccessRights::Superuser)
+                );
             }
         }
 

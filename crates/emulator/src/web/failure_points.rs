@@ -7,7 +7,7 @@ use agencysh_store::ErrorCode;
 use percent_encoding::percent_decode_str;
 use serde_json::json;
 
-use super::server_info::Server;
+use super::server_info::MonitoredServer;
 use super::{ApiError, ApiRequest, ApiResult, Routes, response};
 use crate::{environment, lock};
 
@@ -42,7 +42,7 @@ impl FailurePoints {
     }
 }
 
-pub(super) fn routes<S: Server>() -> Routes<S> {
+pub(super) fn routes<S: MonitoredServer>() -> Routes<S> {
     Routes::<S>::new()
         .get("/_admin/debug/failat", async |_, _| confirmed())
         .delete("/_admin/debug/failat", async |server, _| {
@@ -74,14 +74,14 @@ pub(super) fn routes<S: Server>() -> Routes<S> {
 }
 
 /// Handles `GET failat/all`, which lists the failure points that are set.
-fn list(server: &impl Server, request: &ApiRequest) -> ApiResult {
+fn list(server: &impl MonitoredServer, request: &ApiRequest) -> ApiResult {
     if name(request) != "all" {
         return Err(ApiError::NotFound);
     }
     Ok(response::ok(&json!(*lock(&server.info().failure_points.0))))
 }
 
-fn set(server: &impl Server, request: &ApiRequest) -> ApiResult {
+fn set(server: &impl MonitoredServer, request: &ApiRequest) -> ApiResult {
     let info = server.info();
     let name = name(request);
     // Tests often set a point on all servers, so a point for DB-servers is no problem on the other roles.
@@ -97,7 +97,7 @@ fn set(server: &impl Server, request: &ApiRequest) -> ApiResult {
     confirmed()
 }
 
-fn remove(server: &impl Server, name: &str) {
+fn remove(server: &impl MonitoredServer, name: &str) {
     let info = server.info();
     info.failure_points.remove(name);
     info.unsupported.deactivate(&unsupported_entry(name));

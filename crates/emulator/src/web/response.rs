@@ -17,11 +17,11 @@ pub(crate) type ApiResult<T = Response> = Result<T, ApiError>;
 
 /// Response extension: the body before it is encoded. `None` sets the content type, but no body.
 #[derive(Clone)]
-struct Content(Option<Value>);
+struct UnencodedBody(Option<Value>);
 
 /// Encodes the body of a response, unless it is encoded already.
 pub(crate) fn encode(mut response: Response, format: BodyFormat) -> Response {
-    let Some(Content(value)) = response.extensions_mut().remove() else {
+    let Some(UnencodedBody(value)) = response.extensions_mut().remove() else {
         return response;
     };
     if let Some(value) = value {
@@ -47,7 +47,7 @@ pub(crate) fn empty(status: StatusCode) -> Response {
 
 fn with_content(status: StatusCode, content: Option<Value>) -> Response {
     let mut response = empty(status);
-    response.extensions_mut().insert(Content(content));
+    response.extensions_mut().insert(UnencodedBody(content));
     response
 }
 

@@ -52,7 +52,7 @@ macro_rules! method_routes {
             path: &str,
             handler: impl Fn(Arc<S>, ApiRequest) -> F + Send + Sync + 'static,
         ) -> Self {
-            self.on(MethodFilter::$method, path, Endpoint::new(handler))
+            self.on(MethodFilter::$method, path, ErasedHandler::new(handler))
         }
     )*};
 }
@@ -74,11 +74,11 @@ impl<S: Send + Sync + 'static> Routes<S> {
         path: &str,
         handler: impl Fn(Arc<S>, ApiRequest) -> F + Send + Sync + 'static,
     ) -> Self {
-        let head = Endpoint::new(method_not_supported::<S>);
+        let head = ErasedHandler::new(method_not_supported::<S>);
         self.get(path, handler).on(MethodFilter::HEAD, path, head)
     }
 
-    fn on(mut self, method: MethodFilter, path: &str, endpoint: Endpoint) -> Self {
+    fn on(mut self, method: MethodFilter, path: &str, endpoint: ErasedHandler) -> Self {
         self.router = self.router.route(path, on(method, endpoint));
         self
     }
@@ -89,7 +89,7 @@ impl<S: Send + Sync + 'static> Routes<S> {
         path: &str,
         handler: impl Fn(Arc<S>, ApiRequest) -> F + Send + Sync + 'static,
     ) -> Self {
-        self.router = self.router.route(path, any(Endpoint::new(handler)));
+        self.router = self.router.route(path, any(ErasedHandler::new(handler)));
         self
     }
 
@@ -98,7 +98,7 @@ impl<S: Send + Sync + 'static> Routes<S> {
         mut self,
         handler: impl Fn(Arc<S>, ApiRequest) -> F + Send + Sync + 'static,
     ) -> Self {
-        self.router = self.router.method_not_allowed_fallback(Endpoint::new(handler));
+        self.router = self.router.method_not_allowed_fallback(ErasedHandler::new(handler));
         self
     }
 
@@ -114,7 +114,7 @@ impl<S: Send + Sync + 'static> Routes<S> {
     ) -> Self {
         let mut routes = self.other_methods(method_not_supported);
         // `with_state` converts the handlers to services once, instead of for each request
-        routes.router = routes.router.fallback(Endpoint::new(handler)).with_state(());
+        routes.router = routes.router.fallback(ErasedHandler::new(handler)).with_state(());
         routes
     }
 
@@ -181,9 +181,9 @@ struct RoutedRequest {
 
 /// A type-erased handler. axum's generic code is compiled once for this type, instead of once for each endpoint.
 #[derive(Clone)]
-struct Endpoint(Arc<dyn Fn(RoutedRequest) -> Option<BoxFuture<'static, ApiResult>> + Send + Sync>);
+struct ErasedHandler(Arc<dyn Fn(RoutedRequest) -> Option<BoxFuture<'static, ApiResult>> + Send + Sync>);
 
-impl Endpoint {
+impl ErasedHandler {
     fn new<S: Send + Sync + 'static, F: ApiFuture>(
         handler: impl Fn(Arc<S>, ApiRequest) -> F + Send + Sync + 'static,
     ) -> Self {
@@ -205,7 +205,7 @@ impl Endpoint {
     }
 }
 
-impl Handler<(), ()> for Endpoint {
+impl Handler<(), ()> for ErasedHandler {
     type Future = BoxFuture<'static, Response>;
 
     fn call(self, request: Request, (): ()) -> Self::Future {

@@ -36,7 +36,7 @@ const MAX_DATA_BYTES: u64 = 100 << 30;
 const DATA_GRACE_SECONDS: u64 = 2 * 24 * 3600;
 
 /// A server that has the endpoints of [`routes`].
-pub(crate) trait Server: Send + Sync + 'static {
+pub(crate) trait MonitoredServer: Send + Sync + 'static {
     fn info(&self) -> ServerInfo<'_>;
 
     /// The metrics of its role.
@@ -58,7 +58,7 @@ pub(crate) struct ServerInfo<'a> {
 }
 
 /// The endpoints that all servers have.
-pub(crate) fn routes<S: Server>() -> Routes<S> {
+pub(crate) fn routes<S: MonitoredServer>() -> Routes<S> {
     failure_points::routes::<S>()
         .any("/_api/job", async |server, request| server.info().job(&request))
         .any("/_api/job/{*rest}", async |server, request| server.info().job(&request))
@@ -110,7 +110,7 @@ fn ok(body: Json) -> ApiResult {
     Ok(response::ok(&body))
 }
 
-async fn metrics<S: Server>(server: Arc<S>, request: ApiRequest) -> ApiResult {
+async fn metrics<S: MonitoredServer>(server: Arc<S>, request: ApiRequest) -> ApiResult {
     // Only the client knows which metric it failed to find, so it tells us. arangod ignores this parameter.
     if let Some(name) = request.parameter("missing") {
         unsupported::note(&format!("the metric {name:?}"));

@@ -16,7 +16,7 @@ use axum::body::Body;
 use axum::http::{HeaderMap, Request, StatusCode};
 use axum::response::Response;
 
-use super::async_jobs::Next;
+use super::async_jobs::NextHandler;
 use super::{RequestPath, query_parameters};
 use crate::lock;
 
@@ -163,11 +163,11 @@ impl RequestEntries {
     }
 
     /// Wraps the handler of the request, so that it can call [`note`].
-    pub(super) fn around(self: Arc<Self>, next: Next) -> Next {
+    pub(super) fn around(self: Arc<Self>, next: NextHandler) -> NextHandler {
         Box::new(|request| Box::pin(self.run(request, next)))
     }
 
-    async fn run(self: Arc<Self>, request: Request<Body>, next: Next) -> Response {
+    async fn run(self: Arc<Self>, request: Request<Body>, next: NextHandler) -> Response {
         let method = request.method().clone();
         let uri = request.uri().clone();
         // arangod refuses a chunked body with the same status.

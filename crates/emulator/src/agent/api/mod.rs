@@ -23,9 +23,9 @@ use super::metrics::agent_metrics;
 use super::raft::network::{APPEND_ROUTE, LAST_LOG_ROUTE, PRIVATE_PREFIX, SNAPSHOT_ROUTE, VOTE_ROUTE};
 use crate::ARANGODB_VERSION;
 use crate::web::analyzers::built_in_analyzers;
-use crate::web::async_jobs::Next;
+use crate::web::async_jobs::NextHandler;
 use crate::web::routes::Segments;
-use crate::web::server_info::{self, Server, ServerInfo};
+use crate::web::server_info::{self, MonitoredServer, ServerInfo};
 use crate::web::statistics::Metric;
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes, async_jobs, response, service};
 
@@ -49,7 +49,7 @@ static ROUTES: LazyLock<Routes<Agent>> = LazyLock::new(|| {
 pub(super) async fn respond(agent: Arc<Agent>, request: Request<Body>) -> Response {
     let jobs = Arc::clone(&agent.async_jobs);
     let unsupported = agent.config.unsupported.clone();
-    let next: Next = Box::new(|request| Box::pin(respond_authenticated(agent, request)));
+    let next: NextHandler = Box::new(|request| Box::pin(respond_authenticated(agent, request)));
     async_jobs::authenticate_and_run(jobs, unsupported, request, next).await
 }
 
@@ -152,7 +152,7 @@ fn peer_routes() -> Routes<Agent> {
         })
 }
 
-impl Server for Agent {
+impl MonitoredServer for Agent {
     fn info(&self) -> ServerInfo<'_> {
         ServerInfo {
             role: "AGENT",

@@ -11,7 +11,7 @@ use serde::de::DeserializeOwned;
 use crate::agent::Agent;
 use crate::agent::raft::network::{PRIVATE_PREFIX, RAFT_ADDRESS, SnapshotHeader};
 use crate::agent::raft::{NodeId, Snapshot, TypeConfig, decode_any_depth, decode_state};
-use crate::web::auth::{self, Access};
+use crate::web::auth::{self, AccessRights};
 use crate::web::{ApiError, ApiRequest, ApiResult, body, response};
 
 /// Log entries or a heartbeat from the leader.
@@ -52,7 +52,7 @@ pub(super) async fn install_snapshot(agent: Arc<Agent>, request: ApiRequest) -> 
 pub(in crate::agent) fn is_peer(agent: &Agent, head: &Parts) -> bool {
     head.uri.path().starts_with(PRIVATE_PREFIX)
         && is_addressed_to(agent, &head.headers)
-        && auth::authenticate(agent.config.authentication.as_ref(), None, head) == Ok(Access::Superuser)
+        && auth::authenticate(agent.config.authentication.as_ref(), None, head) == Ok(AccessRights::Superuser)
 }
 
 fn is_addressed_to(agent: &Agent, headers: &HeaderMap) -> bool {

@@ -110,7 +110,7 @@ pub(super) async fn write(agent: Arc<Agent>, mut request: ApiRequest) -> ApiResu
 }
 
 /// An element of the body of `transact` or `transient`.
-enum Item<'a> {
+enum TransactItem<'a> {
     /// A read of these paths.
     Read(&'a [Value]),
     Write(WriteItem<'a>),
@@ -125,7 +125,7 @@ struct WriteItem<'a> {
     optional: &'a [Value],
 }
 
-impl<'a> Item<'a> {
+impl<'a> TransactItem<'a> {
     fn parse(transaction: &'a Value) -> ApiResult<Self> {
         match transaction.as_array() {
             None => Err(ApiError::agency_bad_request("Expecting type Array")),
@@ -184,7 +184,7 @@ impl WriteItem<'_> {
 }
 
 fn writes_reserved_path(element: &Value) -> bool {
-    matches!(Item::parse(element), Ok(Item::Write(write)) if has_reserved_path(write.operations))
+    matches!(TransactItem::parse(element), Ok(TransactItem::Write(write)) if has_reserved_path(write.operations))
 }
 
 /// Runs reads and writes on the speculative tree. A request with writes waits for the commit of
@@ -206,13 +206,13 @@ pub(super) async fn transact(agent: Arc<Agent>, mut request: ApiRequest) -> ApiR
             tokio::task::yield_now().await;
         }
 
-        let (result, index) = match Item::parse(element)? {
-            Item::Ignored => continue,
-            Item::Read(paths) => {
+        let (result, index) = match TransactItem::parse(element)? {
+            TransactItem::Ignored => continue,
+            TransactItem::Read(paths) => {
                 let (store, last_index) = lock(&agent.spearhead).snapshot(term).ok_or(ApiError::LeadershipLost)?;
                 (run_query(&store, paths)?, last_index)
             }
-            Item::Write(write) => {
+            TransactItem::Write(write) => {
                 has_writes = true;
                 let evaluated = agent.write_speculatively(term, |store, _| match write.apply(store)? {
                     Some(failure) => Ok((Vec::new(), Some(failure))),
@@ -249,10 +249,10 @@ pub(super) async fn transient(agent: Arc<Agent>, mut request: ApiRequest) -> Api
     let mut results = Vec::new();
     let mut transient = lock(&agent.transient);
     for element in elements.iter() {
-        match Item::parse(element)? {
-            Item::Ignored => {}
-            Item::Read(paths) => results.push(run_query(&transient, paths)?),
-            Item::Write(write) => {
+        match TransactItem::parse(element)? {
+            TransactItem::Ignored => {}
+            TransactItem::Read(paths) => results.push(run_query(&transient, paths)?),
+            TransactItem::Write(write) => {
                 results.push(Value::Bool(write.apply(&mut transient)?.is_none()));
             }
         }

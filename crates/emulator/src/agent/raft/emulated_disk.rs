@@ -15,17 +15,17 @@ use crate::environment;
 
 /// Vote, log and snapshot of an agent. Clones share them.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct AgentDisk(watch::Sender<Contents>);
+pub(crate) struct AgentDisk(watch::Sender<AgentDiskContents>);
 
 #[derive(Debug, Default)]
-struct Contents {
+struct AgentDiskContents {
     is_used: bool,
     vote: Option<Vote>,
     log: LogContents,
     snapshot: Option<(SnapshotDescription, Arc<CommittedState>)>,
 }
 
-impl Contents {
+impl AgentDiskContents {
     fn last_in_snapshot(&self) -> Option<LogId> {
         let (description, _) = self.snapshot.as_ref()?;
         description.meta.last_log_id
@@ -108,7 +108,7 @@ impl AgentDisk {
     }
 
     /// Makes a change after the latency of the disk.
-    async fn write(&self, change: impl FnOnce(&mut Contents)) {
+    async fn write(&self, change: impl FnOnce(&mut AgentDiskContents)) {
         environment::latency().await;
         self.0.send_modify(change);
     }

@@ -19,7 +19,7 @@ use super::{
     AgencyLogPosition, CommittedState, CompactionRule, Entry, LogId, RaftCommand, RaftLog, RaftTrace, Snapshot,
     SnapshotMeta, StorageResult, StoredMembership, TypeConfig,
 };
-use crate::agent::Pool;
+use crate::agent::AgentPool;
 use crate::tasks::run_blocking;
 use crate::{environment, lock};
 
@@ -46,7 +46,7 @@ struct StateMachineInner {
 /// are older than the configuration that the agent was started with.
 #[derive(Debug)]
 struct PoolUpdates {
-    pool: Pool,
+    pool: AgentPool,
     after: u64,
 }
 
@@ -130,7 +130,7 @@ impl StateMachine {
     }
 
     /// Applies endpoints that are committed from now on to `pool`. Those already in `log` are older than the pool.
-    pub fn keep_pool_updated(&self, pool: Pool, log: &RaftLog) {
+    pub fn keep_pool_updated(&self, pool: AgentPool, log: &RaftLog) {
         let after = log.last_log_id().map_or(0, |last| last.index);
         // This is called once per agent.
         let _ = self.0.pool_updates.set(PoolUpdates { pool, after });

@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use super::{StoreContents, Stored};
 use crate::directory_lock::DirectoryLock;
-use crate::wal::{self, FileFormat, FileSize, Frame, LogFile, RecordError, Result, io_error};
+use crate::wal::{self, FileFormat, FileSize, LogFile, RecordError, Result, WalFrame, io_error};
 
 const FORMAT: FileFormat = FileFormat {
     magic: *b"AGSHJRNL",
@@ -52,7 +52,7 @@ impl Journal {
 
     /// Appends records, and with `sync` waits until they are on disk.
     pub(super) fn write(&mut self, records: &[impl Serialize], sync: bool) -> Result<()> {
-        let mut frame = Frame::new(records).map_err(io_error("write", self.file.path()))?;
+        let mut frame = WalFrame::new(records).map_err(io_error("write", self.file.path()))?;
         self.file.append(&mut frame, sync)
     }
 
@@ -75,7 +75,7 @@ fn rewrite_at(file: &LogFile) -> u64 {
 
 fn create<R: Serialize>(path: &Path, records: &[R]) -> Result<LogFile> {
     // Each record is a whole log or shard; together they might exceed the size of a frame.
-    let frames = records.iter().map(|record| Frame::new([record]));
+    let frames = records.iter().map(|record| WalFrame::new([record]));
     LogFile::create(path, FORMAT, FileSize::Growing, FIRST_FRAME, frames)
 }
 

@@ -17,7 +17,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::{DbServer, LogStore};
-use crate::environment::{self, Environment, Node};
+use crate::environment::{self, Environment, ServerNode};
 use crate::in_process::test_agency;
 use crate::member::{Member, MemberTiming, PeerClient};
 use crate::web::listener::{self, ListenerConfig};
@@ -37,7 +37,7 @@ const ABC: [&str; 3] = ["PRMR-a", "PRMR-b", "PRMR-c"];
 
 struct RunningServer {
     endpoint: String,
-    node: Arc<Node>,
+    node: Arc<ServerNode>,
 }
 
 struct DbServerCluster {
@@ -82,7 +82,7 @@ impl DbServerCluster {
         self.write(register).await;
         let reboot_id = self.tree().await.number(&paths::reboot_id(id)).unwrap();
 
-        let node = Node::new(self.environment.clone(), address.port());
+        let node = ServerNode::new(self.environment.clone(), address.port());
         let store = self.stores.entry(id.to_owned()).or_default().clone();
         let own_id = id.to_owned();
         let client = self.client.clone();

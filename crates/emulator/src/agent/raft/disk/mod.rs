@@ -42,8 +42,8 @@ pub(super) use recovery::LogContents;
 pub(super) use snapshots::{SnapshotDescription, SnapshotFiles};
 pub(super) use writer::{WriteCallback, WriteJob};
 
-use segments::{SEGMENT_BYTES, Segments};
-use writer::Writer;
+use segments::{SEGMENT_BYTES, SegmentFiles};
+use writer::RaftLogWriter;
 
 /// Exists only in data directories of agents.
 pub(crate) const IDENTITY_FILE: &str = "agent.json";
@@ -140,7 +140,7 @@ pub(super) fn open(directory: &Path, id: &str, rule: CompactionRule, sync: bool)
     let restarted = identity.complete;
     if !restarted {
         // Nothing has been acknowledged yet, so the first start can be repeated after a crash.
-        Segments::create(&log_path, SEGMENT_BYTES)?;
+        SegmentFiles::create(&log_path, SEGMENT_BYTES)?;
         files::write_checksummed(&vote_path, &None::<Vote>)?;
         wal::create_directory(&snapshots_path)?;
         identity.complete = true;
@@ -173,7 +173,7 @@ pub(super) fn open(directory: &Path, id: &str, rule: CompactionRule, sync: bool)
         return Err(files::damaged(&vote_path, reason));
     }
 
-    let writer = Writer {
+    let writer = RaftLogWriter {
         segments,
         vote_path,
         last: log.last().map(|log_id| log_id.index),

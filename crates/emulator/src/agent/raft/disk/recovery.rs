@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use super::files;
 use super::record::{RaftLogRecord, SegmentBase};
-use super::segments::{ActiveSegment, ClosedSegment, FORMAT, Segments, newest_segment_path, segment_path};
+use super::segments::{ActiveSegment, ClosedSegment, FORMAT, SegmentFiles, newest_segment_path, segment_path};
 use crate::agent::raft::{Entry, LogId, decode_any_depth};
 use crate::wal::{self, DataDirectoryError, ReplayedFile, Result};
 
@@ -37,7 +37,7 @@ impl LogContents {
 
 /// Reads all segments. An incomplete frame at the very end was never acknowledged and is removed; any other
 /// irregularity is an error. New segments will have `size` bytes.
-pub(super) fn open(directory: &Path, size: u64, sync: bool) -> Result<(Segments, LogContents)> {
+pub(super) fn open(directory: &Path, size: u64, sync: bool) -> Result<(SegmentFiles, LogContents)> {
     let files = list_segments(directory)?;
     let first = files.first().map_or(1, |(number, _)| *number);
 
@@ -69,7 +69,7 @@ pub(super) fn open(directory: &Path, size: u64, sync: bool) -> Result<(Segments,
         return Err(files::damaged(active.file.path(), "committed entries are missing"));
     }
 
-    let segments = Segments {
+    let segments = SegmentFiles {
         directory: directory.to_owned(),
         size,
         sync,

@@ -13,7 +13,7 @@ use super::files;
 use super::record::{RaftLogRecord, SegmentBase};
 use crate::agent::raft::LogId;
 use crate::wal::frame::align;
-use crate::wal::{FileFormat, FileSize, Frame, LogFile, Result, create_directory, io_error, sync_directory};
+use crate::wal::{FileFormat, FileSize, LogFile, Result, WalFrame, create_directory, io_error, sync_directory};
 
 /// Size of a segment, unless one frame needs more.
 pub(super) const SEGMENT_BYTES: u64 = 4 << 20;
@@ -26,7 +26,7 @@ pub(super) const FORMAT: FileFormat = FileFormat {
 };
 
 #[derive(Debug)]
-pub(super) struct Segments {
+pub(super) struct SegmentFiles {
     pub(super) directory: PathBuf,
     /// Size of new segments.
     pub(super) size: u64,
@@ -65,7 +65,7 @@ pub(super) fn newest_segment_path(directory: &Path) -> PathBuf {
     directory.join("newest")
 }
 
-impl Segments {
+impl SegmentFiles {
     /// Creates the first segment of a new agent.
     pub(super) fn create(directory: &Path, size: u64) -> Result<()> {
         create_directory(directory)?;
@@ -74,7 +74,7 @@ impl Segments {
     }
 
     /// Writes a frame; `highest` is the highest index of its entries.
-    pub(super) fn write(&mut self, frame: &mut Frame, highest: Option<u64>) -> Result<()> {
+    pub(super) fn write(&mut self, frame: &mut WalFrame, highest: Option<u64>) -> Result<()> {
         if !self.active.file.has_room_for(frame) {
             self.rotate(frame.length())?;
         }
@@ -128,7 +128,7 @@ fn new_segment(
     size: u64,
 ) -> Result<ActiveSegment> {
     let path = segment_path(directory, number);
-    let frame = Frame::new([RaftLogRecord::Base(*base)]);
+    let frame = WalFrame::new([RaftLogRecord::Base(*base)]);
     Ok(ActiveSegment {
         number,
         file: LogFile::create(&path, FORMAT, FileSize::Fixed(size), first_frame, [frame])?,

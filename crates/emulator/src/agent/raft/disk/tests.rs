@@ -16,10 +16,10 @@ use super::super::committed_state::CompactionRule;
 use super::super::storage::{OpenedStorage, Storage};
 use super::super::types::{Entry, LogId, RaftCommand, Vote, node_id};
 use super::record::RaftLogRecord;
-use super::segments::{Segments, segment_path};
+use super::segments::{SegmentFiles, segment_path};
 use super::*;
 use crate::agent::raft::proposer::Batch;
-use crate::wal::Frame;
+use crate::wal::WalFrame;
 use crate::wal::frame::align;
 
 const SEGMENT_BYTES: u64 = 4096;
@@ -51,14 +51,14 @@ fn entry(index: u64) -> Entry {
 struct Log {
     _directory: TempDir,
     path: PathBuf,
-    segments: Segments,
+    segments: SegmentFiles,
 }
 
 impl Log {
     fn new() -> Self {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("raft-log");
-        Segments::create(&path, SEGMENT_BYTES).unwrap();
+        SegmentFiles::create(&path, SEGMENT_BYTES).unwrap();
         let (segments, _) = recovery::open(&path, SEGMENT_BYTES, false).unwrap();
         Self {
             _directory: directory,
@@ -69,7 +69,7 @@ impl Log {
 
     /// Writes records as one frame; returns its position and length.
     fn put(&mut self, records: Vec<RaftLogRecord>) -> (u64, u64) {
-        let mut frame = Frame::new(&records).unwrap();
+        let mut frame = WalFrame::new(&records).unwrap();
         let mut highest_index = None;
         let mut purge = None;
         for record in records {

@@ -13,11 +13,11 @@ use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::oneshot;
 
 use super::record::RaftLogRecord;
-use super::{Segments, files};
+use super::{SegmentFiles, files};
 use crate::STACK_BYTES;
 use crate::agent::raft::{Entry, LogId, Vote};
 use crate::directory_lock::DirectoryLock;
-use crate::wal::{Frame, Result};
+use crate::wal::{Result, WalFrame};
 
 /// Once a frame reaches this size, it is written before more jobs are added.
 const FRAME_FLUSH_BYTES: usize = 4 << 20;
@@ -43,8 +43,8 @@ pub(crate) enum WriteJob {
 }
 
 /// The opened log.
-pub(super) struct Writer {
-    pub(super) segments: Segments,
+pub(super) struct RaftLogWriter {
+    pub(super) segments: SegmentFiles,
     pub(super) vote_path: PathBuf,
     /// Last index in the log, including the pending frame.
     pub(super) last: Option<u64>,
@@ -53,7 +53,7 @@ pub(super) struct Writer {
 }
 
 /// Starts the thread. It ends with [`WriteJob::Close`], or when all senders are dropped.
-pub(super) fn start(writer: Writer, lock: Arc<DirectoryLock>) -> io::Result<UnboundedSender<WriteJob>> {
+pub(super) fn start(writer: RaftLogWriter, lock: Arc<DirectoryLock>) -> io::Result<UnboundedSender<WriteJob>> {
     let (sender, jobs) = unbounded_channel();
     let builder = thread::Builder::new()
         .name("raft-log".to_owned())
@@ -84,7 +84,7 @@ pub(super) fn start(writer: Writer, lock: Arc<DirectoryLock>) -> io::Result<Unbo
 /// A frame that is not written yet.
 #[derive(Default)]
 struct PendingFrame {
-    records: Frame,
+    records: WalFrame,
     /// Highest index of its entries.
     highest: Option<u64>,
     purge: Option<LogId>,
@@ -93,7 +93,7 @@ struct PendingFrame {
 }
 
 struct WriterThread {
-    writer: Writer,
+    writer: RaftLogWriter,
     jobs: UnboundedReceiver<WriteJob>,
     /// Jobs that arrived during the wait for a snapshot.
     postponed: VecDeque<WriteJob>,
@@ -275,7 +275,7 @@ impl WriterThread {
     }
 
     /// Runs a write unless an earlier one has failed.
-    fn try_write(&mut self, write: impl FnOnce(&mut Writer) -> Result<()>) -> io::Result<()> {
+    fn try_write(&mut self, write: impl FnOnce(&mut RaftLogWriter) -> Result<()>) -> io::Result<()> {
         if self.has_failed {
             return Err(earlier_failure());
         }

@@ -30,7 +30,7 @@ use super::{
     AgentNode, AppendRequest, CommittedState, LogId, NodeId, PeerContacts, RaftTrace, Snapshot, SnapshotMeta,
     TypeConfig, Vote, decode_any_depth, encode_state,
 };
-use crate::agent::{AgentConfig, Pool};
+use crate::agent::{AgentConfig, AgentPool};
 use crate::environment;
 use crate::tasks::run_blocking;
 use crate::web::peer_client::{PeerClient, PeerError, PeerRequest};
@@ -85,7 +85,7 @@ pub struct AgentNetwork {
     client: PeerClient,
     heartbeat_interval: Duration,
     peers: Arc<PeerContacts>,
-    pool: Pool,
+    pool: AgentPool,
     outboxes: Outboxes,
     trace: RaftTrace,
 }
@@ -95,7 +95,7 @@ impl AgentNetwork {
     pub fn new(
         peers: Arc<PeerContacts>,
         outboxes: Outboxes,
-        pool: Pool,
+        pool: AgentPool,
         trace: RaftTrace,
         config: &AgentConfig,
     ) -> Self {
@@ -316,7 +316,7 @@ struct PeerConnection {
     client: PeerClient,
     heartbeat_interval: Duration,
     peers: Arc<PeerContacts>,
-    pool: Pool,
+    pool: AgentPool,
     target: NodeId,
     /// The endpoint that openraft knows; the pool may have a newer one.
     endpoint: String,

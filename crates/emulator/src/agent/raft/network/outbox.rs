@@ -395,7 +395,7 @@ mod tests {
     use tokio::sync::mpsc;
 
     use super::*;
-    use crate::agent::pool::Pool;
+    use crate::agent::pool::AgentPool;
     use crate::agent::raft::types::TypeConfig;
     use crate::environment::{Environment, simulate};
     use crate::web::peer_client::PeerClient;
@@ -440,7 +440,7 @@ mod tests {
             client: PeerClient::new(None),
             heartbeat_interval: Duration::from_millis(250),
             peers: Arc::default(),
-            pool: Pool::new(Vec::new()),
+            pool: AgentPool::new(Vec::new()),
             target: 8,
             endpoint: to_url(address.endpoint()),
             address: String::new(),
