@@ -75,14 +75,19 @@ impl FileHost<'_> {
     /// Undoes the last attempt's faults, and adds a note to `result`. Returns whether the cluster is healthy again.
     pub(crate) fn heal(&self, result: &mut TestResult) -> bool {
         // Without the earlier state, the test's faults cannot be distinguished from other faults.
-        if self.last.is_none() && self.host.cluster().is_some() {
+        if self.cluster.state_before_test.is_none() && self.host.cluster().is_some() {
             result
                 .notes
                 .push("the cluster is not healed: its state before the test is unknown".to_owned());
             return false;
         }
 
-        let before = self.last.as_ref().map(|last| last.faults.clone()).unwrap_or_default();
+        let before = self
+            .cluster
+            .state_before_test
+            .as_ref()
+            .map(|last| last.faults.clone())
+            .unwrap_or_default();
         let healed = healing::heal(&self.host, &before);
         match &healed {
             Ok(actions) if actions.is_empty() => {}
@@ -101,7 +106,8 @@ impl FileHost<'_> {
 
     /// Runs a test once, between its hooks. Returns whether all passed.
     fn attempt(&self, name: &str, begin: &TestStart, result: &mut TestResult) -> bool {
-        let (host, settings) = (&self.host, self.settings);
+        let host = &self.host;
+        let settings = self.settings;
         if settings.marks {
             let written = test_markers::write_begin_marker(host, name);
             result.notes.extend(written.err().map(|error| with_causes(&error)));
@@ -179,7 +185,8 @@ impl FileHost<'_> {
     /// Records the timeline, and writes it and a dump of the agency to files if the settings ask for that. A host that
     /// pauses at failures does so here.
     fn record_cluster(&self, begin: &TestStart, failure: Option<&Failure>, result: &mut TestResult) {
-        let (host, settings) = (&self.host, self.settings);
+        let host = &self.host;
+        let settings = self.settings;
 
         // Reading the agency takes time, so a simulation pauses first. Other servers would move on during the pause.
         let is_simulated = host.context().control.environment().simulation().is_some();
@@ -247,18 +254,26 @@ impl FileHost<'_> {
     pub(crate) fn omitted_hook(&self, hook: &str) -> Option<String> {
         let has_ended = self.host.is_cancelled() || self.settings.has_ended();
         let is_omitted = has_ended && hook.starts_with("tear_down");
-        (is_omitted && self.has_hook(hook)).then(|| format!("{hook} did not run: all tests have been ended"))
+        if !is_omitted || !self.has_hook(hook) {
+            return None;
+        }
+        Some(format!("{hook} did not run: all tests have been ended"))
     }
 
     fn call(&self, function: &str, arguments: Vec<Dynamic>, phase: Phase) -> (Option<Failure>, Duration) {
         let debugger = self.host.context().extension::<Debugger>();
-        let (begin, paused_before) = (Instant::now(), debugger.time_paused());
+        let begin = Instant::now();
+        let paused_before = debugger.time_paused();
         self.host.context().extension::<CurrentLine>().failed_locals.clear();
 
         let closure = self.current_suite().and_then(|suite| closure_of(suite, function));
         let caller = self.current_suite().and_then(|suite| suite.caller.as_ref());
         let is_declared = closure.is_none() || self.script.runs_own_tests;
-        let declared = self.script.function(function).filter(|_| is_declared);
+        let declared = if is_declared {
+            self.script.function(function)
+        } else {
+            None
+        };
         let code = match (closure, caller) {
             (Some(closure), Some(caller)) => Code::Awaited(closure, arguments, caller),
             (Some(closure), None) => Code::Closure(closure, arguments),
@@ -324,5 +339,8 @@ fn closure_of(suite: &TestSuite, function: &str) -> Option<FnPtr> {
 
 /// Reason if a script has skipped a test or file.
 pub(crate) fn skip_reason(failure: &Failure) -> Option<String> {
-    (failure.error.kind == SKIPPED_KIND).then(|| failure.error.message.clone())
+    if failure.error.kind != SKIPPED_KIND {
+        return None;
+    }
+    Some(failure.error.message.clone())
 }

@@ -13,34 +13,69 @@ use crate::PortHeader;
 use crate::isolation::StateSnapshot;
 use crate::script::TestScript;
 use crate::test_host::TestHost;
-use crate::{Failure, Phase, TestSettings, cluster_checks, crash_analysis};
+use crate::{Failure, HostFactory, Phase, TestSettings, cluster_checks, crash_analysis};
 
 /// A host of a file, and the state of its cluster.
 pub(crate) struct FileHost<'a> {
     pub(crate) host: TestHost,
     pub(crate) path: &'a Path,
     pub(crate) script: &'a TestScript,
+    pub(crate) settings: &'a TestSettings,
     /// Suites that the file has added.
     pub(super) suites: Vec<TestSuite>,
-    /// The names of their tests.
+    /// The names of the tests in `suites`.
     pub(super) added_names: HashSet<String>,
-    /// Index of the suite that runs; `None` for the functions of the file.
-    pub(super) suite: Option<usize>,
+    /// Index of the running suite; `None` while the file's own test functions run.
+    pub(super) suite_index: Option<usize>,
     /// Set after a timeout or a crash.
     pub(super) is_unusable: bool,
-    pub(crate) settings: &'a TestSettings,
-    /// State before the file was loaded.
-    pub(super) before: Option<StateSnapshot>,
-    /// The agency before the file was loaded, if the cluster may stay up.
-    pub(super) tree_before: Option<Value>,
-    /// State after the last test.
-    pub(crate) last: Option<StateSnapshot>,
-    /// The test after which each new object was found.
+    pub(crate) cluster: ClusterRecord,
+}
+
+/// The runner's observations of a cluster while one file uses it.
+///
+/// The runner compares the cluster with these snapshots to find the objects that a file has left behind, and the
+/// faults that a failed test has injected. A snapshot is `None` if the servers did not respond.
+pub(crate) struct ClusterRecord {
+    /// The state before the file was loaded.
+    pub(super) state_before_file: Option<StateSnapshot>,
+    /// The agency's tree before the file was loaded. It is read only if later files may reuse the cluster.
+    pub(super) tree_before_file: Option<Value>,
+    /// The state after `set_up_all` or the previous test.
+    pub(crate) state_before_test: Option<StateSnapshot>,
+    /// For each new object, the test after which it was first seen.
     pub(super) first_seen: BTreeMap<String, String>,
     /// Tracks which crashes and sanitizer errors have been reported.
     pub(super) monitor: IncidentMonitor,
     /// Set once a crash has been reported.
     pub(super) has_crashed: bool,
+}
+
+impl ClusterRecord {
+    /// Records the state of a cluster that the file has not used yet.
+    pub(super) fn start(host: &TestHost, hosts: &dyn HostFactory, settings: &TestSettings) -> Self {
+        let state_before_file = cluster_checks::take_snapshot(host);
+        let tree_before_file = if hosts.reuses_clusters() {
+            cluster_checks::agency_tree(host)
+        } else {
+            None
+        };
+
+        // Servers that were already running may have had incidents that this file did not cause.
+        let mut monitor = IncidentMonitor::new(settings.output_directory.clone());
+        if hosts.reuses_clusters() || hosts.shares_servers() {
+            monitor.ignore_past(&host.clusters());
+        }
+
+        Self {
+            state_before_file,
+            tree_before_file,
+            state_before_test: None,
+            first_seen: BTreeMap::new(),
+            monitor,
+            has_crashed: false,
+        }
+    }
 }
 
 impl FileHost<'_> {
@@ -112,25 +147,28 @@ impl FileHost<'_> {
     }
 
     pub(crate) fn current_suite(&self) -> Option<&TestSuite> {
-        self.suites.get(self.suite?)
+        self.suites.get(self.suite_index?)
     }
 
     /// Returns a failure for each crash and sanitizer error since the last call.
     pub(crate) fn new_incidents(&mut self) -> Vec<Failure> {
         let interrupted = || self.host.is_cancelled() || self.settings.has_ended();
-        let incidents = self.monitor.new_incidents(&self.host.clusters(), &interrupted);
-        self.has_crashed |= incidents.iter().any(|incident| incident.kind == IncidentKind::Crash);
+        let incidents = self.cluster.monitor.new_incidents(&self.host.clusters(), &interrupted);
+        self.cluster.has_crashed |= incidents.iter().any(|incident| incident.kind == IncidentKind::Crash);
         incidents.into_iter().map(crash_analysis::failure).collect()
     }
 
     /// Notes the objects that have appeared during a test, so that a failure can name that test.
     pub(super) fn record_new_objects(&mut self, test: &str) {
         let now = cluster_checks::take_snapshot(&self.host);
-        if let (Some(last), Some(now)) = (&self.last, &now) {
+        if let (Some(last), Some(now)) = (&self.cluster.state_before_test, &now) {
             for object in now.added_since(last).objects() {
-                self.first_seen.entry(object.clone()).or_insert_with(|| test.to_owned());
+                self.cluster
+                    .first_seen
+                    .entry(object.clone())
+                    .or_insert_with(|| test.to_owned());
             }
         }
-        self.last = now;
+        self.cluster.state_before_test = now;
     }
 }

@@ -11,7 +11,9 @@ use crate::{Failure, cluster_checks, crash_analysis, healing};
 pub(super) const CLUSTER_KEPT: &str = "the cluster is kept as it was at the failure";
 
 fn has_new_faults(host: &FileHost<'_>) -> bool {
-    let Some(before) = &host.before else { return false };
+    let Some(before) = &host.cluster.state_before_file else {
+        return false;
+    };
     cluster_checks::take_snapshot(&host.host).is_none_or(|now| now.faults != before.faults)
 }
 
@@ -33,10 +35,10 @@ impl FileRun<'_> {
 
         let mut is_needed = self.runner.hosts.shares_servers();
         // A cluster that the file has left unchanged can be reused for the next file.
-        if host.tree_before.is_some()
+        if host.cluster.tree_before_file.is_some()
             && !host.is_unusable
             && !self.is_kept
-            && host.tree_before == cluster_checks::agency_tree(&host.host)
+            && host.cluster.tree_before_file == cluster_checks::agency_tree(&host.host)
         {
             host.host.offer_cluster();
             is_needed = true;
@@ -56,15 +58,15 @@ impl FileRun<'_> {
             return;
         }
 
-        let note = match host
-            .before
-            .as_ref()
-            .map(|before| healing::end_faults(&host.host, &before.faults))
-        {
-            None => "faults are not undone, because the earlier state of the servers is unknown".to_owned(),
-            Some(Ok((_, actions))) if actions.is_empty() => return,
-            Some(Ok((_, actions))) => format!("in the end, the runner {}", actions.join(", ")),
-            Some(Err(error)) => format!("the runner could not undo all faults: {}", with_causes(&error)),
+        let Some(before) = &host.cluster.state_before_file else {
+            let note = "faults are not undone, because the earlier state of the servers is unknown";
+            self.result.notes.push(note.to_owned());
+            return;
+        };
+        let note = match healing::end_faults(&host.host, &before.faults) {
+            Ok((_, actions)) if actions.is_empty() => return,
+            Ok((_, actions)) => format!("in the end, the runner {}", actions.join(", ")),
+            Err(error) => format!("the runner could not undo all faults: {}", with_causes(&error)),
         };
         self.result.notes.push(note);
     }
@@ -76,7 +78,7 @@ impl FileRun<'_> {
             return;
         }
 
-        let needed = host.host.cluster().filter(|_| is_needed);
+        let needed = if is_needed { host.host.cluster() } else { None };
         for cluster in &host.host.clusters() {
             if needed.as_ref() != Some(cluster) {
                 let notes = crash_analysis::stop_servers(cluster, !host.is_unusable);
@@ -110,14 +112,14 @@ impl FileRun<'_> {
         ];
         let checks_cluster = host.settings.strict || self.runner.hosts.shares_servers();
 
-        if checks_cluster && host.before.is_none() {
+        if checks_cluster && host.cluster.state_before_file.is_none() {
             let note = "leftovers on the servers are not checked, because their state could not be read";
             self.result.notes.push(note.to_owned());
         }
 
         // Crashed servers leave objects behind, but have been reported already.
-        let can_compare = !host.has_crashed && !self.is_kept && self.runner.interruption().is_none();
-        let mut remaining = match &host.before {
+        let can_compare = !host.cluster.has_crashed && !self.is_kept && self.runner.interruption().is_none();
+        let mut remaining = match &host.cluster.state_before_file {
             Some(before) if checks_cluster && can_compare => {
                 cluster_checks::remaining_objects(&host.host, before, &skipped_checks)
             }
@@ -134,6 +136,6 @@ impl FileRun<'_> {
         self.result.failures.extend(failures);
         self.result.notes.extend(notes);
 
-        remaining.failures(&host.first_seen)
+        remaining.failures(&host.cluster.first_seen)
     }
 }

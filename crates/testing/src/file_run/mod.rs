@@ -158,7 +158,9 @@ impl<'a> FileRun<'a> {
 
     /// Runs tests until the host can no longer be used. Returns the remaining ones.
     ///
-    /// It also runs the selected tests of the suites that no earlier host has reached.
+    /// A file adds its suites while it is loaded, and may wait for each one to run, so `tests` grows during the load.
+    /// After a timeout, a new host loads the file again and sees the same suites. `known_suites` counts the suites whose
+    /// tests an earlier host has already listed, so that no test runs twice.
     fn run_in_host(&mut self, script: &'a TestScript, mut tests: Vec<String>) -> Vec<String> {
         let known_suites = self.known_suites.take();
         let begin = Instant::now();
@@ -184,7 +186,10 @@ impl<'a> FileRun<'a> {
             suites_duration += begin.elapsed();
 
             // The rest of the file would change a kept cluster.
-            (!self.is_kept && self.runner.interruption().is_none()).then_some(counts)
+            if self.is_kept || self.runner.interruption().is_some() {
+                return None;
+            }
+            Some(counts)
         });
         self.result.start += begin.elapsed().saturating_sub(suites_duration);
         self.note_unsupported(&host.host, loaded.as_ref().err().map(Box::as_ref));

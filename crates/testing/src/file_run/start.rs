@@ -1,13 +1,13 @@
 //! Creates the host of a file with its servers, and runs the phases `getOptions` and `runSetup`.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::HashSet;
 
-use agencysh_cluster::IncidentMonitor;
 use agencysh_natives::cluster::activity::Activity;
 use agencysh_natives::test::{LoadPhase, SKIPPED_KIND};
 use agencysh_runtime::random::seed_generator;
 use agencysh_runtime::script::ScriptError;
 
+use super::file_host::ClusterRecord;
 use super::{FileHost, FileRun};
 use crate::host::ServerRequest;
 use crate::protocols::{self, FileOptions};
@@ -33,34 +33,17 @@ impl<'a> FileRun<'a> {
             return Err(cluster_failure(ScriptError::new(SKIPPED_KIND, reason)));
         }
 
-        let before = cluster_checks::take_snapshot(&host);
-        let keeps_clusters = self.runner.hosts.reuses_clusters();
-        let tree_before = if keeps_clusters {
-            cluster_checks::agency_tree(&host)
-        } else {
-            None
-        };
-
-        let mut monitor = IncidentMonitor::new(settings.output_directory.clone());
-        if keeps_clusters || self.runner.hosts.shares_servers() {
-            monitor.ignore_past(&host.clusters());
-        }
-
+        let cluster = ClusterRecord::start(&host, self.runner.hosts, settings);
         Ok(FileHost {
             host,
             path: &self.file.path,
             script,
+            settings,
             suites: Vec::new(),
             added_names: HashSet::new(),
-            suite: None,
+            suite_index: None,
             is_unusable: false,
-            settings,
-            before,
-            tree_before,
-            last: None,
-            first_seen: BTreeMap::new(),
-            monitor,
-            has_crashed: false,
+            cluster,
         })
     }
 
@@ -157,9 +140,9 @@ impl<'a> FileRun<'a> {
         }
 
         // The data written in this phase is meant to stay, and the phase may end with a crash.
-        host.before = cluster_checks::take_snapshot(&host.host);
-        host.tree_before = None;
-        host.monitor.ignore_past(&host.host.clusters());
+        host.cluster.state_before_file = cluster_checks::take_snapshot(&host.host);
+        host.cluster.tree_before_file = None;
+        host.cluster.monitor.ignore_past(&host.host.clusters());
         Ok(host)
     }
 }

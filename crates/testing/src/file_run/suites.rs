@@ -22,14 +22,16 @@ impl<'a> FileRun<'a> {
             }
 
             // Consecutive tests of one suite share its `set_up_all` and `tear_down_all`.
-            host.suite = host.suite_of(first);
-            let end = remaining.iter().position(|test| host.suite_of(test) != host.suite);
+            host.suite_index = host.suite_of(first);
+            let end = remaining
+                .iter()
+                .position(|test| host.suite_of(test) != host.suite_index);
             let tests = &remaining[..end.unwrap_or(remaining.len())];
 
             self.note_unsupported(&host.host, None);
             let outside_suite = self.unsupported.clone();
             // The random numbers of a suite must not depend on which other suites are selected.
-            let stream = format!("suite {}", host.suite.map_or(0, |index| index + 1));
+            let stream = format!("suite {}", host.suite_index.map_or(0, |index| index + 1));
             let run = Arc::clone(host.host.context());
             let mut suite = SuiteRun {
                 file: &mut *self,
@@ -58,8 +60,12 @@ impl<'a> FileRun<'a> {
 
         let mut counts = SuiteCounts::default();
         for test in &self.result.tests[first..] {
-            counts.passed += i64::from(matches!(test.verdict, Verdict::Passed | Verdict::Flaky));
-            counts.failed += i64::from(test.ended_with_failure());
+            if matches!(test.verdict, Verdict::Passed | Verdict::Flaky) {
+                counts.passed += 1;
+            }
+            if test.ended_with_failure() {
+                counts.failed += 1;
+            }
         }
         counts
     }
@@ -97,7 +103,7 @@ impl<'a> FileRun<'a> {
     fn recover(&self, host: &FileHost<'_>, result: &mut TestResult) -> bool {
         let is_shared = self.runner.hosts.shares_servers();
         // A new host gets a new cluster, unless the cluster is shared.
-        if !is_shared && (result.timed_out() || host.has_crashed) {
+        if !is_shared && (result.timed_out() || host.cluster.has_crashed) {
             return false;
         }
 
@@ -128,7 +134,7 @@ impl sequence::Suite for SuiteRun<'_, '_> {
         self.file.note_unsupported(&self.host.host, failure.as_ref());
         self.file.result.output += &self.host.host.take_output();
         if failure.is_none() {
-            self.host.last = cluster_checks::take_snapshot(&self.host.host);
+            self.host.cluster.state_before_test = cluster_checks::take_snapshot(&self.host.host);
         }
         failure
     }
