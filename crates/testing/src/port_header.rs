@@ -50,9 +50,14 @@ impl PortHeader {
         hex::encode(&hasher.finalize()[..HASH_BYTES])
     }
 
+    /// Returns the absolute directory of a script. The source path in its header is relative to this directory.
+    pub fn script_directory(script: &Path) -> PathBuf {
+        normalized(parent_folder(&absolute_file(script)))
+    }
+
     /// Returns the contents of the file `script`: a header, and the translation of the file `source`.
     pub fn prepend(script: &Path, source: &Path, source_hash: &str, is_loaded: bool, translation: &str) -> String {
-        let relative = relative_path(source, &directory_of(script));
+        let relative = relative_path(source, &Self::script_directory(script));
         // As JSON, no file name can end the comment.
         let name = serde_json::Value::from(relative.to_string_lossy());
         let rest = format!("\n{translation}");
@@ -76,7 +81,7 @@ impl PortHeader {
             .split_once(BETWEEN_HASHES)?;
 
         // If both files have been renamed, the source is not gone.
-        let mut source = normalized(&directory_of(script).join(&name));
+        let mut source = normalized(&Self::script_directory(script).join(&name));
         let sibling = absolute_file(&script.with_extension("js"));
         let was_sibling = !name.contains('/');
         if was_sibling && !source.is_file() && sibling.is_file() {
@@ -112,10 +117,6 @@ impl PortHeader {
         let hint = format!("run `agencysh port` for '{source}' again, or remove that file if it is no longer used");
         Some(ScriptError::new("test.outdated_translation", problem).with_hint(hint))
     }
-}
-
-fn directory_of(script: &Path) -> PathBuf {
-    normalized(parent_folder(&absolute_file(script)))
 }
 
 #[cfg(test)]

@@ -16,7 +16,7 @@ use std::path::{Path, PathBuf};
 use agencysh_natives::js::loader::lookup::CheckedFiles;
 use agencysh_os::atomic_file;
 use agencysh_port::{FileToPort, Finding, Translation};
-use agencysh_runtime::script::paths::{Search, absolute_file, normalized, shortest_path};
+use agencysh_runtime::script::paths::{Search, absolute_file, shortest_path};
 use agencysh_runtime::script::{read_script_bytes, strip_bom_and_shebang};
 use agencysh_syntax::index::ScriptIndex;
 use agencysh_testing::PortHeader;
@@ -201,7 +201,7 @@ impl SourceFile {
         FileToPort {
             source: self.path.clone(),
             is_loaded: PortHeader::read(&self.script, &existing).is_some_and(|header| header.is_loaded),
-            script_directory: normalized(atomic_file::parent_folder(&absolute_file(&self.script))),
+            script_directory: PortHeader::script_directory(&self.script),
         }
     }
 
