@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use agencysh_client::{AgencyClient, ClientError, truncated};
-use agencysh_cluster::{Cluster, Role, State};
+use agencysh_cluster::{Cluster, Role, Server, State};
 use agencysh_model::paths;
 use agencysh_natives::with_causes;
 use serde_json::Value;
@@ -80,44 +80,49 @@ pub(crate) fn take_snapshot(host: &TestHost) -> Option<StateSnapshot> {
         (None, Some(deployment)) => StateSnapshot::of_frontend(&deployment)?,
         (None, None) => StateSnapshot::default(),
     };
+
     let reaches_all = host.cluster().is_some();
     let reaches_frontend = reaches_all || host.probe_agency(PROBE_TIMEOUT).is_none();
-    let Some(cluster) = host.deployment().filter(|_| reaches_frontend) else {
-        return Some(snapshot);
-    };
-
-    let cluster = cluster.with_control(cluster.control().independent_after(PROBE_TIMEOUT));
-    let servers = if reaches_all {
-        cluster.servers_for_diagnosis()
-    } else {
-        cluster.frontend().map(|frontend| vec![frontend])
-    };
-    for server in servers.unwrap_or_default() {
-        if matches!(server.state, State::Suspended | State::Unreachable) {
-            snapshot.add(
-                "servers",
-                format!("the server {}, which is {}", server.name, server.state),
-            );
-        }
-        if server.state.is_down() {
-            snapshot.faults.down.insert(server.name);
-            continue;
-        }
-
-        let points = match failure_points(&cluster, &server.name) {
-            Ok(points) => points,
-            Err(error) => {
-                snapshot.faults.unknown_points.insert(server.name, error);
-                continue;
-            }
+    if reaches_frontend && let Some(cluster) = host.deployment() {
+        let cluster = cluster.with_control(cluster.control().independent_after(PROBE_TIMEOUT));
+        let servers = if reaches_all {
+            cluster.servers_for_diagnosis()
+        } else {
+            cluster.frontend().map(|frontend| vec![frontend])
         };
-        for point in points.iter().filter(|_| server.role != Role::Agent) {
-            snapshot.add("failurepoints", format!("the failure point {point} on {}", server.name));
+        for server in servers.unwrap_or_default() {
+            add_server_faults(&mut snapshot, &cluster, server);
         }
-        snapshot.faults.failure_points.insert(server.name, points);
+    }
+    Some(snapshot)
+}
+
+/// Records whether a server is down, and otherwise its failure points.
+fn add_server_faults(snapshot: &mut StateSnapshot, cluster: &Cluster, server: Server) {
+    if matches!(server.state, State::Suspended | State::Unreachable) {
+        snapshot.add(
+            "servers",
+            format!("the server {}, which is {}", server.name, server.state),
+        );
+    }
+    if server.state.is_down() {
+        snapshot.faults.down.insert(server.name);
+        return;
     }
 
-    Some(snapshot)
+    let points = match failure_points(cluster, &server.name) {
+        Ok(points) => points,
+        Err(error) => {
+            snapshot.faults.unknown_points.insert(server.name, error);
+            return;
+        }
+    };
+    if server.role != Role::Agent {
+        for point in &points {
+            snapshot.add("failurepoints", format!("the failure point {point} on {}", server.name));
+        }
+    }
+    snapshot.faults.failure_points.insert(server.name, points);
 }
 
 /// The agency's tree without the keys that servers update constantly; `None` if the agency does not respond.

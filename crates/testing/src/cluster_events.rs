@@ -60,9 +60,9 @@ impl LogPosition {
     /// Reads the log since this position. Unless `keeps_all` is set, only the first and the last revision of each term
     /// are kept, which saves memory.
     pub(crate) fn log_since(&self, host: &TestHost, keeps_all: bool) -> LogExcerpt {
-        let agency = host.probe_agency(LOG_TIMEOUT).filter(|_| !host.is_cancelled());
-        let Some(agency) = agency else {
-            return LogExcerpt::default();
+        let agency = match host.probe_agency(LOG_TIMEOUT) {
+            Some(agency) if !host.is_cancelled() => agency,
+            _ => return LogExcerpt::default(),
         };
 
         let cluster_now = agency.cluster_time().ok().flatten();
@@ -72,7 +72,7 @@ impl LogPosition {
         // The recorder starts at the last revision before the test, so that it merges no events across tests.
         let mut earlier = None;
         let mut revisions: Vec<Revision> = Vec::new();
-        let mut has_begin = false;
+        let mut reaches_test_start = false;
         let read = Source::Live(agency).history(&mut |revision| {
             let mut revision = revision.clone();
             if let (Some(time), Some(cluster_now)) = (revision.time, cluster_now) {
@@ -85,7 +85,7 @@ impl LogPosition {
             };
             if is_earlier {
                 earlier = Some(revision);
-                has_begin = true;
+                reaches_test_start = true;
                 return;
             }
             if let Some(earlier) = earlier.take() {
@@ -104,7 +104,8 @@ impl LogPosition {
         let problem = match read {
             Err(error) => Some(with_causes(&error)),
             Ok(Some(gap)) => Some(gap.reason),
-            Ok(None) => (!has_begin).then(|| "the agency has compacted its log".to_owned()),
+            Ok(None) if reaches_test_start => None,
+            Ok(None) => Some("the agency has compacted its log".to_owned()),
         };
 
         let note = problem.map(|problem| format!("events of the cluster may be missing: {problem}"));

@@ -166,7 +166,8 @@ fn is_javascript_suite(source: &str) -> bool {
         .iter()
         .any(|line| line.starts_with("exports.") || line.starts_with("module.exports"));
     let is_done_at_top_level = source.lines().any(|line| line.starts_with("return jsunity.done("));
-    requires_jsunity && (is_done_at_top_level || !has_exports && (has(".run(") || has("jsunity.done(")))
+    let runs_suite = !has_exports && (has(".run(") || has("jsunity.done("));
+    requires_jsunity && (is_done_at_top_level || runs_suite)
 }
 
 /// A spec has `-spec` in its name, and takes `describe` from its runner.

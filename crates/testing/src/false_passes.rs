@@ -13,9 +13,10 @@ pub(crate) fn error_of(test: &str, value: &Dynamic) -> Option<ScriptError> {
         ));
     }
 
-    value.is_fnptr().then(|| {
+    if value.is_fnptr() {
         let message = format!("{test} returned a function, which nothing has called");
-        ScriptError::new("test.unused_predicate", message)
-            .with_hint("a predicate checks nothing by itself; pass it to `wait::poll`")
-    })
+        let error = ScriptError::new("test.unused_predicate", message);
+        return Some(error.with_hint("a predicate checks nothing by itself; pass it to `wait::poll`"));
+    }
+    None
 }

@@ -29,11 +29,16 @@ impl FileTags {
         if let Some(tag) = self.skipped.iter().find(|tag| has(tag)) {
             return Some(format!("-{tag} is skipped"));
         }
-        if !self.only.is_empty() {
-            let listed = self.only.iter().any(|tag| has(tag));
-            return (!listed).then(|| format!("only -{} is run", self.only.join(" and -")));
+        if self.only.iter().any(|tag| has(tag)) {
+            return None;
         }
-        has(NIGHTLY).then(|| format!("-{NIGHTLY} is skipped by default"))
+        if !self.only.is_empty() {
+            return Some(format!("only -{} is run", self.only.join(" and -")));
+        }
+        if has(NIGHTLY) {
+            return Some(format!("-{NIGHTLY} is skipped by default"));
+        }
+        None
     }
 }
 

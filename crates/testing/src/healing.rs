@@ -68,9 +68,12 @@ pub(crate) enum HealingError {
 pub(crate) fn heal(host: &TestHost, before: &Faults) -> Result<Vec<String>, HealingError> {
     let control = host.context().control.independent_after(HEALING_TIMEOUT);
     let (servers, actions) = end_faults(host, before)?;
-    let Some(agency) = host.probe_agency(PROBE_TIMEOUT).filter(|_| !servers.is_empty()) else {
+    let Some(agency) = host.probe_agency(PROBE_TIMEOUT) else {
         return Ok(actions);
     };
+    if servers.is_empty() {
+        return Ok(actions);
+    }
 
     while let Err(error) = check_health(&agency, &servers) {
         if host.is_cancelled() || control.sleep(POLL_INTERVAL).is_err() {
@@ -80,8 +83,8 @@ pub(crate) fn heal(host: &TestHost, before: &Faults) -> Result<Vec<String>, Heal
     Ok(actions)
 }
 
-/// Returns faults and maintenance to how they were `before`. One that resists does not keep the others from being
-/// undone. Returns the servers that should be running, and what was done.
+/// Restores faults and maintenance to their state `before`. If one cannot be undone, the others still are. Returns the
+/// servers that should be running, and the actions taken.
 pub(crate) fn end_faults(host: &TestHost, before: &Faults) -> Result<(Vec<Server>, Vec<String>), HealingError> {
     let mut actions = Vec::new();
     let mut remaining = Vec::new();

@@ -193,7 +193,8 @@ impl StateSnapshot {
 
     /// Failures and notes about what could not be checked. An invalid response is a failure.
     pub(crate) fn incomplete_checks(&self) -> (Vec<Failure>, Vec<String>) {
-        let (mut failures, mut notes) = (Vec::new(), Vec::new());
+        let mut failures = Vec::new();
+        let mut notes = Vec::new();
         for error in self.faults.unknown_points.values() {
             if matches!(error, FailurePointsError::Malformed { .. }) {
                 let error = ScriptError::new("test.check_failed", error.to_string()).with_hint(

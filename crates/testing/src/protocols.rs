@@ -20,27 +20,51 @@ pub(crate) const TEST_MODULE_PREFIX: &str = "test-module-";
 
 const SERVER_SCRIPT: &str = "arangod itself calls main(argv), before and after a restart";
 
-/// Directories of ArangoDB's tree whose files need a special runner, with the name and the steps of that runner.
-const FOLDER_PROTOCOLS: [(&str, &str, &str); 7] = [
-    ("js/client/agency-restart", "agency-restart", SERVER_SCRIPT),
-    (
-        "js/client/backup",
-        "backup",
-        "its data comes from arangodump and arangorestore",
-    ),
-    (
-        "js/client/dump",
-        "dump",
-        "its data comes from arangodump and arangorestore",
-    ),
-    ("js/client/import", "importing", "its data comes from arangoimport"),
-    (
-        "js/client/permissions",
-        "permissions",
-        "its getOptions configures arangosh, not the servers",
-    ),
-    ("js/client/replication", "replication", "it needs two single servers"),
-    ("js/server/recovery", "recovery_server", SERVER_SCRIPT),
+/// A directory of ArangoDB's source tree whose files need a special runner.
+struct FolderProtocol {
+    folder: &'static str,
+    /// The name of the runner.
+    name: &'static str,
+    /// Describes the steps that our runner lacks.
+    steps: &'static str,
+}
+
+const FOLDER_PROTOCOLS: [FolderProtocol; 7] = [
+    FolderProtocol {
+        folder: "js/client/agency-restart",
+        name: "agency-restart",
+        steps: SERVER_SCRIPT,
+    },
+    FolderProtocol {
+        folder: "js/client/backup",
+        name: "backup",
+        steps: "its data comes from arangodump and arangorestore",
+    },
+    FolderProtocol {
+        folder: "js/client/dump",
+        name: "dump",
+        steps: "its data comes from arangodump and arangorestore",
+    },
+    FolderProtocol {
+        folder: "js/client/import",
+        name: "importing",
+        steps: "its data comes from arangoimport",
+    },
+    FolderProtocol {
+        folder: "js/client/permissions",
+        name: "permissions",
+        steps: "its getOptions configures arangosh, not the servers",
+    },
+    FolderProtocol {
+        folder: "js/client/replication",
+        name: "replication",
+        steps: "it needs two single servers",
+    },
+    FolderProtocol {
+        folder: "js/server/recovery",
+        name: "recovery_server",
+        steps: SERVER_SCRIPT,
+    },
 ];
 
 /// The members of `opts` in the result of `getOptions`, and the options of `cluster::launch` that they stand for.
@@ -67,10 +91,12 @@ pub(crate) fn check_path(path: &Path) -> HostResult<()> {
     }
 
     let path = path.canonicalize().unwrap_or_else(|_| path.to_owned());
-    let protocol = FOLDER_PROTOCOLS
-        .iter()
-        .find(|(folder, ..)| path.ancestors().any(|ancestor| ancestor.ends_with(folder)));
-    protocol.map_or(Ok(()), |(_, name, steps)| Err(refusal(name, steps)))
+    for protocol in &FOLDER_PROTOCOLS {
+        if path.ancestors().any(|ancestor| ancestor.ends_with(protocol.folder)) {
+            return Err(refusal(protocol.name, protocol.steps));
+        }
+    }
+    Ok(())
 }
 
 /// Fails if a file has run no suite, and defines a function `main` to run one but never calls it.
@@ -194,7 +220,8 @@ pub(crate) fn run_setup(
     // A recovery test returns an exit code, and its servers crash. An options test returns whether it succeeded.
     let is_recovery = !script.phases.contains(&LoadPhase::GetOptions);
     let result = host.run_phase(LoadPhase::RunSetup, path, script, settings)?;
-    if result.as_bool() == Ok(false) || is_recovery && result.as_int().is_ok_and(|code| code != 0) {
+    let has_error_code = is_recovery && result.as_int().is_ok_and(|code| code != 0);
+    if result.as_bool() == Ok(false) || has_error_code {
         return Err(setup_error(format!("the file returned {result} for runSetup")));
     }
 

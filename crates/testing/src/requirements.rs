@@ -117,9 +117,12 @@ impl ClusterRequirements {
             ("DB-servers", self.dbservers()),
             ("coordinators", self.coordinators()),
         ];
-        let mut counts = required.into_iter().zip(found);
-        let ((servers, required), found) = counts.find(|((_, required), found)| found < required)?;
-        Some(format!("it requires {required} {servers}, found {found}"))
+        for ((servers, required), found) in required.into_iter().zip(found) {
+            if found < required {
+                return Some(format!("it requires {required} {servers}, found {found}"));
+            }
+        }
+        None
     }
 
     fn count(&self, key: &str) -> usize {

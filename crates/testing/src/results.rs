@@ -201,7 +201,10 @@ impl TestResult {
     /// A sentence that says what is [unsupported](Self::unsupported) and what to do; `None` if nothing is unsupported.
     pub fn unsupported_message(&self) -> Option<String> {
         let features = self.unsupported.join(", ");
-        (!features.is_empty()).then(|| format!("the emulator does not support {features}; use a real arangod"))
+        if features.is_empty() {
+            return None;
+        }
+        Some(format!("the emulator does not support {features}; use a real arangod"))
     }
 
     /// Returns whether it has ended with a failure, even if that does not count because the test is unsupported.
@@ -317,7 +320,11 @@ impl FileResult {
 
     /// The skip reason, if the file was skipped before its tests were known, so that no test result shows the skip.
     pub fn skip_reason_without_tests(&self) -> Option<&str> {
-        self.skip_reason.as_deref().filter(|_| self.tests.is_empty())
+        if self.tests.is_empty() {
+            self.skip_reason.as_deref()
+        } else {
+            None
+        }
     }
 
     /// Its tests, and then its unsupported phases.

@@ -108,7 +108,10 @@ impl<'a> Runner<'a> {
         // If only the last test failed, the run did not end early.
         let has_left_out = (self.settings.fail_fast && files.len() < planned)
             || files.iter().any(|file| file.has_skips_for(StopReason::FailFast));
-        let stopped = self.interruption().or(has_left_out.then_some(StopReason::FailFast));
+        let stopped = match self.interruption() {
+            None if has_left_out => Some(StopReason::FailFast),
+            interruption => interruption,
+        };
         TestRun {
             files,
             duration: begin.elapsed(),
@@ -125,7 +128,8 @@ impl<'a> Runner<'a> {
     fn seed_of(&self, file: &TestFile, round: usize) -> Option<u64> {
         match file.selection.seeds.get(&file.path) {
             Some(own) => own.iter().nth(round).copied(),
-            None => (round < self.seed_count(file)).then(|| self.seed.wrapping_add(round as u64)),
+            None if round < self.seed_count(file) => Some(self.seed.wrapping_add(round as u64)),
+            None => None,
         }
     }
 
@@ -188,16 +192,20 @@ impl<'a> Runner<'a> {
         if self.hosts.is_cancelled() {
             return Some(StopReason::Interrupted);
         }
-        self.settings.has_ended().then_some(StopReason::Deadline)
+        if self.settings.has_ended() {
+            return Some(StopReason::Deadline);
+        }
+        None
     }
 
     /// The reason why no further test may start, if there is one.
     pub(crate) fn skip_reason(&self) -> Option<String> {
         let fails_fast = self.settings.fail_fast && self.has_failed.load(Ordering::Relaxed);
-        let stopped = self.interruption().or(fails_fast.then_some(StopReason::FailFast));
-        stopped
-            .map(|stopped| stopped.reason().to_owned())
-            .or_else(|| lock(&self.broken_cluster).clone())
+        match self.interruption() {
+            Some(stopped) => Some(stopped.reason().to_owned()),
+            None if fails_fast => Some(StopReason::FailFast.reason().to_owned()),
+            None => lock(&self.broken_cluster).clone(),
+        }
     }
 
     pub(crate) fn note_failure(&self) {

@@ -24,7 +24,10 @@ impl Glob {
     /// The pattern as a plain word; `None` if it has a wildcard, or the form `FILE::TEST`.
     fn word(&self) -> Option<String> {
         let text: String = self.0.iter().collect();
-        (!text.contains(['*', '?']) && !text.contains("::")).then_some(text)
+        if text.contains(['*', '?']) || text.contains("::") {
+            return None;
+        }
+        Some(text)
     }
 
     /// Returns whether the pattern can match `prefix` followed by some function name.
@@ -41,7 +44,9 @@ impl Glob {
         for letter in text.chars() {
             let next = positions.iter().filter_map(|&at| match self.0.get(at)? {
                 '*' => Some(at),
-                symbol => (*symbol == '?' || *symbol == letter).then_some(at + 1),
+                '?' => Some(at + 1),
+                symbol if *symbol == letter => Some(at + 1),
+                _ => None,
             });
             positions = next.flat_map(|at| self.skip_stars(at)).collect();
         }

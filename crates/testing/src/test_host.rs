@@ -49,7 +49,8 @@ impl TestHost {
         mut run_suite: impl FnMut(TestSuite) -> Option<SuiteCounts>,
     ) -> HostResult<(Dynamic, Vec<TestSuite>)> {
         let registry = self.test_registry();
-        let (mut is_ended, mut panic) = (false, None);
+        let mut is_ended = false;
+        let mut panic = None;
         let mut on_pause = || {
             registry.serve_awaited_suite(|suite| {
                 // A panic must not unwind past the script that waits.
@@ -73,7 +74,8 @@ impl TestHost {
         if let Some(panic) = panic {
             resume_unwind(panic);
         }
-        Ok((if is_ended { Dynamic::UNIT } else { result? }, suites))
+        let value = if is_ended { Dynamic::UNIT } else { result? };
+        Ok((value, suites))
     }
 
     /// Returns the result of the file in a phase. No test runs: the file ends at its first suite.
@@ -162,7 +164,8 @@ impl TestHost {
             return;
         }
         debugger::pause_at_failure(self.context(), || match failure {
-            Some(failure) => (failure.error.kind != SKIPPED_KIND).then(|| failure.error.clone()),
+            Some(failure) if failure.error.kind == SKIPPED_KIND => None,
+            Some(failure) => Some(failure.error.clone()),
             None => Some(self.explain_check(&self.failures().find(|_| true)?).error),
         });
     }

@@ -221,11 +221,12 @@ fn xml_document(file: &FileResult, render: RenderError) -> String {
 
     let failures = file.count(Verdict::Failed);
     // The failures outside of tests count as one more test case.
-    let tests = file.results().count() + usize::from(!file_failures.is_empty());
+    let extra_cases = if file_failures.is_empty() { 0 } else { 1 };
+    let tests = file.results().count() + extra_cases;
     let mut text = format!(
         "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n\
          <testsuite errors=\"{}\" failures=\"{failures}\" tests=\"{}\" name=\"{}\" time=\"{}\">\n",
-        usize::from(!file_failures.is_empty()) + rejected_unsupported(file).count(),
+        extra_cases + rejected_unsupported(file).count(),
         tests.max(1),
         attribute(&xml_name(file)),
         file.duration.as_secs_f64(),

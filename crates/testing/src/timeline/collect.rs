@@ -33,7 +33,8 @@ impl TestStart {
     /// The timeline of a test that has just failed, with its notes. `failure` is the failure's location, if known.
     pub(crate) fn timeline(&self, host: &TestHost, failure: Option<&Location>) -> (Timeline, Vec<String>) {
         // The script's entries are collected first, because time passes while the agency is queried.
-        let (start, end) = (self.0.time, host.context().control.environment().system_now());
+        let start = self.0.time;
+        let end = host.context().control.environment().system_now();
         let recording = host.context().extension::<Activity>().recording();
         let clusters = host.clusters();
         let lost = clusters.iter().flat_map(|cluster| cluster.backend().lost_responses());
@@ -88,17 +89,19 @@ impl TestStart {
             Some(candidacies) => FailedElection::among(candidacies, &(start..=end)),
             None => FailedElection::between(&log.revisions),
         };
-        let elections = elections
-            .into_iter()
-            .map(|(time, election)| (time, EntryKind::FailedElection(election)));
-        let events = log
-            .events
-            .into_iter()
-            .map(|event| (event.time, EntryKind::Event(names.in_event(event))));
 
-        // At equal times, cluster events come first, because they happen before a response reports them.
-        let of_cluster = elections.chain(explainer.rival_writes()).chain(events);
-        let mut entries: Vec<_> = of_cluster.map(|(time, kind)| entry(time, None, kind)).collect();
+        // The final sort is stable. Cluster events are added first, because at equal times they happen before the
+        // response that reports them.
+        let mut entries = Vec::new();
+        for (time, election) in elections {
+            entries.push(entry(time, None, EntryKind::FailedElection(election)));
+        }
+        for (time, write) in explainer.rival_writes() {
+            entries.push(entry(time, None, write));
+        }
+        for event in log.events {
+            entries.push(entry(event.time, None, EntryKind::Event(names.in_event(event))));
+        }
         entries.extend(steps.into_iter().map(|(_, step)| step));
         for (server, response) in lost {
             let time = Some(response.time);
@@ -119,7 +122,9 @@ impl TestStart {
             dropped,
             file: None,
         };
-        (timeline, log.note.into_iter().chain(names.note()).collect())
+        let mut notes = Vec::from_iter(log.note);
+        notes.extend(names.note());
+        (timeline, notes)
     }
 }
 
@@ -145,7 +150,10 @@ fn start_of(step: &Step<NotableRequest>) -> SystemTime {
 /// The writes on which the agency has decided in a request. Any other status leaves their outcome open.
 fn decided_in(record: &RequestRecord) -> Option<Vec<DecidedTransaction>> {
     let is_decided = matches!(record.outcome, RequestOutcome::Response { status: 200 | 412, .. });
-    DecidedTransaction::all_in(record.bodies.as_ref().filter(|_| is_decided)?)
+    if !is_decided {
+        return None;
+    }
+    DecidedTransaction::all_in(record.bodies.as_ref()?)
 }
 
 fn own_transactions(requests: &[Step<NotableRequest>], sources: &Sources, names: &ServerNames) -> Vec<OwnTransaction> {
@@ -153,12 +161,15 @@ fn own_transactions(requests: &[Step<NotableRequest>], sources: &Sources, names:
     for step in requests {
         let record = &step.what.record;
         for content in decided_in(record).unwrap_or_default() {
+            let period = if names.is_in_main_cluster(&record.server) {
+                Some((start_of(step), step.time))
+            } else {
+                None
+            };
             transactions.push(OwnTransaction {
                 step: step.number,
                 line: step.line.as_ref().and_then(|line| original_line(sources, line)),
-                period: names
-                    .is_in_main_cluster(&record.server)
-                    .then(|| (start_of(step), step.time)),
+                period,
                 content,
             });
         }

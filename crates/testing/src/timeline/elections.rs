@@ -52,19 +52,18 @@ impl FailedElection {
 
     /// The terms that the log skips, each with the time of the next leader's first entry.
     pub(super) fn between(revisions: &[Revision]) -> Vec<(Option<SystemTime>, Self)> {
-        let gaps = revisions.windows(2).filter_map(|pair| {
-            let terms = pair[0].term?.checked_add(1)?..=pair[1].term?.checked_sub(1)?;
-            let is_gap = !terms.is_empty() && pair[1].index.checked_sub(1) == Some(pair[0].index);
-            is_gap.then_some((
-                pair[1].time,
-                Self {
+        let mut failed = Vec::new();
+        for pair in revisions.windows(2) {
+            if let Some(terms) = skipped_terms(&pair[0], &pair[1]) {
+                let election = Self {
                     terms,
                     candidacies: Vec::new(),
                     is_running: false,
-                },
-            ))
-        });
-        gaps.collect()
+                };
+                failed.push((pair[1].time, election));
+            }
+        }
+        failed
     }
 
     pub(super) fn candidates(&self) -> Vec<&str> {
@@ -77,7 +76,8 @@ impl FailedElection {
 
 impl fmt::Display for FailedElection {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (first, last) = (self.terms.start(), self.terms.end());
+        let first = self.terms.start();
+        let last = self.terms.end();
         if first != last {
             return write!(
                 formatter,
@@ -100,6 +100,18 @@ impl fmt::Display for FailedElection {
             results.join(", and ")
         )
     }
+}
+
+/// Returns the terms between two consecutive log entries, if there are any.
+fn skipped_terms(before: &Revision, after: &Revision) -> Option<RangeInclusive<u64>> {
+    // If entries are missing, they may belong to the terms in between.
+    if after.index.checked_sub(1) != Some(before.index) {
+        return None;
+    }
+
+    let first = before.term?.checked_add(1)?;
+    let last = after.term?.checked_sub(1)?;
+    if first <= last { Some(first..=last) } else { None }
 }
 
 fn candidacy_text(candidacy: &Candidacy) -> String {

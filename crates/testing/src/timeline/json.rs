@@ -13,12 +13,15 @@ impl TimelineEntry {
             EntryKind::Change(change) => change_json(change),
             EntryKind::Request(request) => request_json(request),
             EntryKind::LostResponse(server, response) => {
-                let (method, path, status) = (&response.method, &response.path, response.status);
+                let method = &response.method;
+                let path = &response.path;
+                let status = response.status;
                 json!({"kind": "lost-response", "server": server, "method": method, "path": path, "status": status})
             }
             EntryKind::Event(event) => json!(event),
             EntryKind::FailedElection(election) => {
-                let (first, last) = (election.terms.start(), election.terms.end());
+                let first = election.terms.start();
+                let last = election.terms.end();
                 let candidates = election.candidates();
                 json!({"kind": "failed-election", "term": first, "last_term": last, "candidates": candidates})
             }

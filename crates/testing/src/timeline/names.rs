@@ -117,6 +117,9 @@ impl ServerNames {
         let pairs: Vec<_> = differing
             .map(|(short_name, name)| format!("{name} is {short_name}"))
             .collect();
-        (!pairs.is_empty()).then(|| format!("in a dump, {}", pairs.join(", ")))
+        if pairs.is_empty() {
+            return None;
+        }
+        Some(format!("in a dump, {}", pairs.join(", ")))
     }
 }

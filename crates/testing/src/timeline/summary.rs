@@ -6,7 +6,7 @@ use agencysh_client::http::RequestOutcome;
 
 use super::text::time;
 use super::values::listed;
-use super::{EntryKind, TestRequest, Timeline, TimelineEntry};
+use super::{EntryKind, SourceLine, TestRequest, Timeline, TimelineEntry};
 
 /// Number of entries in a summary.
 const SCREEN_LINES: usize = 24;
@@ -56,7 +56,9 @@ fn collapse(entries: &[TimelineEntry]) -> Vec<Row<'_>> {
     let mut groups: HashMap<_, Vec<usize>> = HashMap::new();
     let mut phase = 0;
     for (position, entry) in entries.iter().enumerate() {
-        phase += usize::from(matches!(entry.kind, EntryKind::Change(_)));
+        if matches!(entry.kind, EntryKind::Change(_)) {
+            phase += 1;
+        }
         let key = (phase, entry.line.as_ref(), Similarity::of(entry, position));
         groups.entry(key).or_default().push(position);
     }
@@ -84,8 +86,10 @@ fn collapse(entries: &[TimelineEntry]) -> Vec<Row<'_>> {
 /// Returns the row for the entries at `positions`, which must not be empty.
 fn merge<'a>(entries: &'a [TimelineEntry], positions: &[usize], similarity: &Similarity<'_>) -> Row<'a> {
     let count = positions.len();
-    let (first, last) = (positions[0], positions[count - 1]);
-    let (since, until) = (time(entries[first].after), time(entries[last].after));
+    let first = positions[0];
+    let last = positions[count - 1];
+    let since = time(entries[first].after);
+    let until = time(entries[last].after);
     let kinds = positions.iter().map(|position| &entries[*position].kind);
     let texts: BTreeSet<String> = kinds.clone().map(ToString::to_string).collect();
 
@@ -115,7 +119,8 @@ fn polling_text<'a>(kinds: impl Iterator<Item = &'a EntryKind>) -> String {
     for kind in kinds {
         let EntryKind::Request(request) = kind else { continue };
         calls.insert(format!("{} {}", request.method, request.path));
-        servers.entry(&request.server).or_insert([request; 2])[1] = request;
+        let [_first, last] = servers.entry(&request.server).or_insert([request; 2]);
+        *last = request;
     }
 
     let mut parts = vec![listed(calls.into_iter(), ", ")];
@@ -182,37 +187,82 @@ fn is_polling(request: &TestRequest) -> bool {
         )
 }
 
+/// How much a row helps to explain a failure, from most to least.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Rank {
+    Essential,
+    Important,
+    Normal,
+    Minor,
+    Noise,
+}
+
+/// Ranks entries from the latest to the earliest. It counts each category, since only the latest [`RESERVED_LINES`]
+/// entries of a category get priority.
+#[derive(Default)]
+struct Ranking<'a> {
+    changes: usize,
+    unanswered_requests: usize,
+    /// Requests other than writes that succeeded at the first attempt.
+    other_requests: usize,
+    writing_lines: HashSet<Option<&'a SourceLine>>,
+}
+
+impl<'a> Ranking<'a> {
+    fn rank(&mut self, entry: &'a TimelineEntry) -> Rank {
+        match &entry.kind {
+            EntryKind::Failure => Rank::Essential,
+            EntryKind::Change(_) => {
+                self.changes += 1;
+                if self.changes <= RESERVED_LINES {
+                    Rank::Essential
+                } else {
+                    Rank::Normal
+                }
+            }
+            EntryKind::Request(request) => self.rank_request(request, entry.line.as_ref()),
+            EntryKind::FailedElection(_) | EntryKind::RivalWrite { .. } => Rank::Important,
+            EntryKind::Event(_) => Rank::Normal,
+            // Servers retry most of their requests, so these entries are the least informative.
+            EntryKind::LostResponse(..) => Rank::Noise,
+        }
+    }
+
+    fn rank_request(&mut self, request: &TestRequest, line: Option<&'a SourceLine>) -> Rank {
+        let is_unanswered = !request.outcome.has_response();
+        if is_unanswered {
+            self.unanswered_requests += 1;
+        }
+        let is_write = request.is_change() && !request.is_repeat;
+        if !is_write {
+            self.other_requests += 1;
+        }
+        // A loop that writes many keys must not push out the single write of another line.
+        let is_last_write_of_line = is_write && self.writing_lines.insert(line);
+
+        if is_unanswered && self.unanswered_requests <= RESERVED_LINES {
+            return Rank::Essential;
+        }
+        if is_last_write_of_line && self.writing_lines.len() <= RESERVED_LINES {
+            return Rank::Important;
+        }
+        if !is_write && self.other_requests <= RESERVED_LINES {
+            return Rank::Important;
+        }
+        if is_last_write_of_line || is_unanswered || request.is_repeat {
+            return Rank::Normal;
+        }
+        // The test saw this response and continued, as after a 404 for a document that need not exist.
+        Rank::Minor
+    }
+}
+
 /// The rows that fit on a screen, in their order.
 fn select<'r, 'a>(rows: &'r [Row<'a>]) -> Vec<&'r Row<'a>> {
-    let (mut changes, mut unanswered, mut requests) = (0, 0, 0);
-    let mut writing_lines = HashSet::new();
+    let mut ranking = Ranking::default();
     let mut ranked = Vec::new();
     for (index, row) in rows.iter().enumerate().rev() {
-        let kind = &row.entry.kind;
-        let is_unanswered = matches!(kind, EntryKind::Request(request) if !request.outcome.has_response());
-        changes += usize::from(matches!(kind, EntryKind::Change(_)));
-        unanswered += usize::from(is_unanswered);
-        let is_write = matches!(kind, EntryKind::Request(request) if request.is_change() && !request.is_repeat);
-        requests += usize::from(matches!(kind, EntryKind::Request(_)) && !is_write);
-
-        // A loop that writes many keys must not push out the single write of another line.
-        let is_last_write_of_line = is_write && writing_lines.insert(&row.entry.line);
-
-        let rank = match kind {
-            EntryKind::Failure => 0,
-            EntryKind::Change(_) if changes <= RESERVED_LINES => 0,
-            EntryKind::Request(_) if is_unanswered && unanswered <= RESERVED_LINES => 0,
-            EntryKind::Request(_) if is_last_write_of_line && writing_lines.len() <= RESERVED_LINES => 1,
-            EntryKind::Request(_) if is_last_write_of_line => 2,
-            EntryKind::FailedElection(_) | EntryKind::RivalWrite { .. } => 1,
-            EntryKind::Request(_) if !is_write && requests <= RESERVED_LINES => 1,
-            // The test has seen these responses and gone on, as after a 404 for a document that need not exist.
-            EntryKind::Request(request) if !is_unanswered && !request.is_repeat => 3,
-            // Servers retry most of their requests, so these entries are the least informative.
-            EntryKind::LostResponse(..) => 4,
-            _ => 2,
-        };
-        ranked.push((rank, index));
+        ranked.push((ranking.rank(row.entry), index));
     }
 
     // The sort is stable, so within a rank the latest rows stay in front.

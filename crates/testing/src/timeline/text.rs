@@ -64,7 +64,9 @@ impl fmt::Display for EntryKind {
             Self::Change(ClusterChange::Signal(process, signal)) => write!(formatter, "sends {signal} to {process}"),
             Self::Request(request) => write!(formatter, "{request}"),
             Self::LostResponse(server, response) => {
-                let (method, path, status) = (&response.method, &response.path, response.status);
+                let method = &response.method;
+                let path = &response.path;
+                let status = response.status;
                 write!(formatter, "lost the response {status} of {server} to {method} {path}")
             }
             Self::Event(event) => formatter.write_str(&event.text),

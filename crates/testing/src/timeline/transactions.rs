@@ -9,7 +9,7 @@ use std::time::{Duration, SystemTime};
 use agencysh_client::http::RecordedBodies;
 use agencysh_logging::secrets::mask;
 use agencysh_model::Revision;
-use agencysh_store::{Object, Store, Value, overlap, segments};
+use agencysh_store::{Object, Store, TreeChange, Value, overlap, segments};
 
 use super::names::ServerNames;
 use super::values::{NO_VALUE, changes_text, contrasted, differences, listed, value_text};
@@ -42,7 +42,8 @@ pub(super) struct DecidedTransaction {
 impl DecidedTransaction {
     /// The writes in a call of `write` or `transact`; `None` if the response has no results.
     pub(super) fn all_in(bodies: &RecordedBodies) -> Option<Vec<Self>> {
-        let (request, response) = (Value::from(bodies.request()?), bodies.response()?);
+        let request = Value::from(bodies.request()?);
+        let response = bodies.response()?;
         let results = response.get("results").unwrap_or(&response).as_array()?;
 
         let writes = request.as_array()?.iter().zip(results).filter_map(|(item, result)| {
@@ -94,7 +95,7 @@ impl<'a> Explainer<'a> {
         let mut positions: Vec<usize> = range.collect();
         positions.sort_by_key(|position| all[*position].content.index.is_some());
         let effect = listed(positions.into_iter().map(|position| self.effect(position)), "; ");
-        let effect = (!effect.is_empty()).then(|| mask(&effect));
+        let effect = if effect.is_empty() { None } else { Some(mask(&effect)) };
         (paths.map(|path| mask(path)).collect(), effect)
     }
 
@@ -108,7 +109,8 @@ impl<'a> Explainer<'a> {
             let effect = changes_text(&changes, self.names);
             let author = self.names.in_text(&author(revision));
             let text = format!("log entry {} of {author} {effect}", revision.index);
-            let (key, text) = (mask(path), mask(&text));
+            let key = mask(path);
+            let text = mask(&text);
             (revision.time, EntryKind::RivalWrite { key, text })
         });
         entries.collect()
@@ -121,17 +123,7 @@ impl<'a> Explainer<'a> {
             return format!("the write to {paths} was refused{}", self.refusal(position));
         }
 
-        let found = own.logged_index().and_then(|index| {
-            let position = self
-                .revisions
-                .binary_search_by_key(&index, |revision| revision.index)
-                .ok()?;
-            Some(differences(
-                &self.predecessor(position)?.tree,
-                &self.revisions[position].tree,
-            ))
-        });
-        match found {
+        match self.logged_changes(own) {
             None => format!("writes {paths}"),
             Some(changes) if changes.is_empty() => format!("writes {paths}, which changes nothing"),
             Some(mut changes) => {
@@ -142,10 +134,22 @@ impl<'a> Explainer<'a> {
         }
     }
 
+    /// The changes that a transaction made to the tree; `None` if the log lacks its entry or the one before it.
+    fn logged_changes(&self, transaction: &OwnTransaction) -> Option<Vec<TreeChange>> {
+        let index = transaction.logged_index()?;
+        let position = self
+            .revisions
+            .binary_search_by_key(&index, |revision| revision.index)
+            .ok()?;
+        let before = self.predecessor(position)?;
+        Some(differences(&before.tree, &self.revisions[position].tree))
+    }
+
     /// The revision directly before the one at `position`, unless the log has a gap there.
     fn predecessor(&self, position: usize) -> Option<&'a Revision> {
         let before = &self.revisions[position.checked_sub(1)?];
-        (self.revisions[position].index.checked_sub(1) == Some(before.index)).then_some(before)
+        let is_adjacent = self.revisions[position].index.checked_sub(1) == Some(before.index);
+        if is_adjacent { Some(before) } else { None }
     }
 
     /// The end of the sentence that says that a transaction was refused.

@@ -88,8 +88,11 @@ pub(super) fn changes_text(changes: &[TreeChange], names: &ServerNames) -> Strin
 /// Joins the first few items, and counts the others.
 pub(super) fn listed(items: impl ExactSizeIterator<Item = String>, separator: &str) -> String {
     let omitted = items.len().saturating_sub(MAX_LISTED);
-    let rest = (omitted > 0).then(|| format!("and {omitted} more"));
-    items.take(MAX_LISTED).chain(rest).collect::<Vec<_>>().join(separator)
+    let mut shown: Vec<String> = items.take(MAX_LISTED).collect();
+    if omitted > 0 {
+        shown.push(format!("and {omitted} more"));
+    }
+    shown.join(separator)
 }
 
 #[cfg(test)]
