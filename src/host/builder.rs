@@ -132,7 +132,7 @@ impl HostBuilder {
     /// Sets whether `arango` requests compressed responses, and from which size it compresses a request; 0 is never.
     #[cfg(feature = "cli")]
     pub(crate) fn compression(mut self, of_responses: bool, from_bytes: usize) -> Self {
-        self.target_settings.connection.compress = of_responses.then_some(true);
+        self.target_settings.connection.compress = if of_responses { Some(true) } else { None };
         self.target_settings.connection.compress_from_bytes = from_bytes;
         self
     }

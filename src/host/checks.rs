@@ -107,14 +107,15 @@ impl Host {
             return Ok(());
         }
 
-        let (name, text) = (name.to_owned(), text.to_owned());
+        let name = name.to_owned();
+        let text = text.to_owned();
         let error =
             self.run_on_script_stack(move |interpreter| Linter::new(interpreter).certain_error(&name, &text))?;
-        error.map_or(Ok(()), |mut error| {
-            error.message.push_str("; the script was not started");
-            error.prevented_start = true;
-            Err(HostError::from(sources.with_original_locations(error)))
-        })
+        let Some(mut error) = error else { return Ok(()) };
+
+        error.message.push_str("; the script was not started");
+        error.prevented_start = true;
+        Err(HostError::from(sources.with_original_locations(error)))
     }
 
     /// Passes the warnings for a script and its imports to the sink, unless they have been reported before.
@@ -131,7 +132,7 @@ impl Host {
         Ok(())
     }
 
-    /// Returns the warnings about those of a script and its imports that are `wanted`, which gets a name and a text.
+    /// Returns the warnings for a script and its imports. `wanted` selects files by their name and source code.
     pub(super) fn warnings(
         &self,
         name: &str,

@@ -166,7 +166,7 @@ fn adopt_servers(run: &NativeContext, mut attachment: Attachment, source: &Clust
 
 /// Applies the restrictions of a run to options that a script has chosen, by `cluster::launch` or in a test file.
 pub(super) fn restrict_launch(run: &NativeContext, options: &mut LaunchOptions) -> NativeResult<()> {
-    // There is no `..` here, so that whoever adds an option has to decide whether it needs a permission.
+    // There is no `..` here, so a new option forces a decision on whether it needs a permission.
     let LaunchOptions {
         backend,
         arangod,
@@ -207,14 +207,11 @@ pub(super) fn restrict_launch(run: &NativeContext, options: &mut LaunchOptions) 
     }
     run.require(Permission::Processes)?;
 
-    let has_output = *output_directory != LaunchOptions::default().output_directory;
-    let paths = [
-        jwt_secret_file.as_ref(),
-        root.as_ref(),
-        has_output.then_some(&*output_directory),
-    ];
-    for path in paths.into_iter().flatten() {
+    for path in [jwt_secret_file.as_ref(), root.as_ref()].into_iter().flatten() {
         run.permitted_path(path, FinalSymlink::Follow)?;
+    }
+    if *output_directory != LaunchOptions::default().output_directory {
+        run.permitted_path(output_directory, FinalSymlink::Follow)?;
     }
 
     let names = std::env::vars_os().map(|(name, _)| name);

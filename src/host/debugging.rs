@@ -120,7 +120,10 @@ impl Host {
     pub(crate) fn pause_at(&self, error: &HostError) {
         let has_started = !self.context.extension::<CurrentLine>().failed_locals.is_empty();
         debugger::pause_at_failure(&self.context, || {
-            Some((*error.error).clone()).filter(|error| has_started && error.stop.is_none())
+            if !has_started || error.stop().is_some() {
+                return None;
+            }
+            Some((*error.error).clone())
         });
     }
 }

@@ -240,7 +240,7 @@ impl HostError {
 
 /// Returns the details of an error if a script has failed, and `None` if a call of the library has.
 pub fn script_error(error: &HostError) -> Option<&ScriptError> {
-    error.is_from_script.then_some(&*error.error)
+    if error.is_from_script { Some(&error.error) } else { None }
 }
 
 impl fmt::Display for HostError {

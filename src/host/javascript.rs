@@ -71,7 +71,10 @@ impl Host {
         let entry = self
             .translate_entry("<session>", source, &SessionNames::default())
             .ok()?;
-        entry.script.findings.is_empty().then_some(entry.readable_text)
+        if !entry.script.findings.is_empty() {
+            return None;
+        }
+        Some(entry.readable_text)
     }
 
     /// Makes the errors of the input `name` show the JavaScript of `script`.

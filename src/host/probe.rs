@@ -62,13 +62,18 @@ impl TargetProbe {
     }
 
     fn is_running(&self) -> bool {
-        self.may_connect || self.arango.existing().is_some() && !self.arango.has_reconnected()
+        if self.may_connect {
+            return true;
+        }
+        self.arango.existing().is_some() && !self.arango.has_reconnected()
     }
 
     /// Returns the connection of `arango` and `db`; `None` if there is no server, or it has not been started.
     pub(crate) fn connection(&self) -> Option<Arc<Connection>> {
-        let connect = || self.may_connect.then(|| self.arango.current(&self.control).ok())?;
-        self.arango.existing().or_else(connect)
+        match self.arango.existing() {
+            None if self.may_connect => self.arango.current(&self.control).ok(),
+            existing => existing,
+        }
     }
 
     /// Returns whether a script has connected `arango` and `db` to a server of its own choice.
@@ -88,9 +93,16 @@ impl TargetProbe {
 
     /// Returns the names that the session's own cluster has for its servers, such as `dbserver1`.
     pub(crate) fn server_names(&self, timeout: Duration) -> Vec<String> {
-        let cluster = self.clusters.current().ok().filter(|_| self.client(timeout).is_some());
-        let cluster = cluster.map(|cluster| cluster.with_control(self.control.independent_after(timeout)));
-        let servers = cluster.and_then(|cluster| cluster.servers().ok());
-        servers.into_iter().flatten().map(|server| server.name).collect()
+        let Ok(cluster) = self.clusters.current() else {
+            return Vec::new();
+        };
+        // A cluster starts on first use, and a probe must not start it.
+        if self.client(timeout).is_none() {
+            return Vec::new();
+        }
+
+        let cluster = cluster.with_control(self.control.independent_after(timeout));
+        let servers = cluster.servers().unwrap_or_default();
+        servers.into_iter().map(|server| server.name).collect()
     }
 }

@@ -391,7 +391,10 @@ impl Host {
     /// As [`Self::run`]; `on_pause` runs whenever the script waits for the test runner.
     pub(super) fn run_pausing(&self, script: Script, on_pause: impl FnMut()) -> RunResult {
         let kind = script.kind;
-        let file = (kind == ScriptKind::File).then_some(script.name.as_path());
+        let file = match kind {
+            ScriptKind::File => Some(script.name.as_path()),
+            _ => None,
+        };
         let name = &*script.name.to_string_lossy();
 
         let _running = self.lock_run()?;
@@ -422,6 +425,11 @@ impl Host {
             self.keep_functions(without_top_level_code(&ast, &Scope::new()), text);
         }
 
+        self.run_compiled(name, text, ast, on_pause)
+    }
+
+    /// Evaluates a compiled script, and keeps its functions and the shared variables. The caller holds the run lock.
+    fn run_compiled(&self, name: &str, text: &str, ast: AST, on_pause: impl FnMut()) -> RunResult {
         let mut variables = lock(&self.variables).clone();
         let is_translated = self.interpreter.sources.is_translated(name);
         let leaks_data = self.builder.leaks_data;
@@ -458,7 +466,8 @@ impl Host {
     }
 
     pub(super) fn compile(&self, name: &str, text: &str) -> Result<CompileResult, HostError> {
-        let (name, text) = (name.to_owned(), text.to_owned());
+        let name = name.to_owned();
+        let text = text.to_owned();
         let scope = lock(&self.variables).scope();
         self.run_on_script_stack(move |interpreter| interpreter.compile(&scope, &name, &text))
     }
@@ -627,7 +636,8 @@ pub fn eval_with(
     }
 
     let _running = host.lock_run()?;
-    host.start_run(None, remaining().into_iter().chain(host.timeout).min());
+    let shortest_timeout = [remaining(), host.timeout].into_iter().flatten().min();
+    host.start_run(None, shortest_timeout);
     let outcome = evaluate("<call>").and_then(|result| host.to_outcome("<call>", result));
 
     // Handles share the control of the host, and may be passed to another host after the deadline.

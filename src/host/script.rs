@@ -85,7 +85,7 @@ impl Script {
     /// Sets the result of `env::args()`. Unless the list is empty, it replaces the arguments of the host.
     pub fn arguments(mut self, arguments: impl IntoIterator<Item = impl Into<String>>) -> Self {
         let arguments: Vec<String> = arguments.into_iter().map(Into::into).collect();
-        self.arguments = (!arguments.is_empty()).then_some(arguments);
+        self.arguments = if arguments.is_empty() { None } else { Some(arguments) };
         self
     }
 

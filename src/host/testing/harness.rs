@@ -10,7 +10,7 @@ use std::process::ExitCode;
 use std::sync::Mutex;
 
 use agencysh_os::lock;
-use agencysh_testing::{Event, Failure, FileResult, Observer, TestResult, Verdict};
+use agencysh_testing::{Event, Failure, FileResult, Observer, TestResult, TestRun, Verdict};
 
 use super::harness_options::HarnessOptions;
 use super::run_tests;
@@ -166,7 +166,18 @@ impl Harness {
         // Cargo passes a filter to all test programs, and nextest runs each test on its own.
         let succeeded = run.succeeded() || (filtered_out > 0 && run.is_clean());
 
-        let mut output = lock(&reporter.output);
+        self.write_totals(*lock(&reporter.output), &run, succeeded, filtered_out)?;
+        Ok(succeeded)
+    }
+
+    /// Writes the closing lines in the format of Rust's test programs.
+    fn write_totals(
+        &self,
+        output: &mut (dyn Write + Send),
+        run: &TestRun,
+        succeeded: bool,
+        filtered_out: usize,
+    ) -> io::Result<()> {
         if !succeeded && run.is_clean() {
             writeln!(output, "\nerror: no test has passed")?;
         }
@@ -174,6 +185,7 @@ impl Harness {
             let failed = run.seeds(Verdict::Failed).len();
             writeln!(output, "\n{failed} of {} seeds failed", self.options.settings.seeds)?;
         }
+
         let verdict = if succeeded { "ok" } else { "FAILED" };
         let passed = run.count(Verdict::Passed) + run.count(Verdict::Flaky);
         let (failed, ignored) = if self.options.settings.allow_unsupported {
@@ -186,8 +198,7 @@ impl Harness {
             "\ntest result: {verdict}. {passed} passed; {failed} failed; {ignored} ignored; 0 measured; \
              {filtered_out} filtered out; finished in {:.2}s\n",
             run.duration.as_secs_f64(),
-        )?;
-        Ok(succeeded)
+        )
     }
 
     fn seeded_builder(&self) -> Result<HostBuilder, String> {

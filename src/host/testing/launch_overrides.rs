@@ -106,8 +106,12 @@ impl LaunchOverrides {
         }
 
         let mut chosen = requirements.options()?;
-        chosen.arangod.take_if(|_| self.arangod.is_some());
-        chosen.program.take_if(|_| self.program.is_some());
+        if self.arangod.is_some() {
+            chosen.arangod = None;
+        }
+        if self.program.is_some() {
+            chosen.program = None;
+        }
         if !requirements.has_backend() && chosen.unsupported_in_process().is_none() {
             chosen.backend = BackendKind::Simulated;
         }
@@ -150,7 +154,11 @@ impl IdleClusters {
 
     fn add(&self, options: LaunchOptions, cluster: Cluster) {
         let mut clusters = lock(&self.0);
-        let oldest = (clusters.len() == MAX_IDLE_CLUSTERS).then(|| clusters.remove(0));
+        let oldest = if clusters.len() == MAX_IDLE_CLUSTERS {
+            Some(clusters.remove(0))
+        } else {
+            None
+        };
         clusters.push((options, cluster));
         // The oldest cluster may need some time to stop, so the lock is released first.
         drop(clusters);
