@@ -297,7 +297,7 @@ impl RewrittenArgs {
         };
 
         // An empty value stands for the default.
-        let values = (!value.is_empty()).then(|| value.to_owned());
+        let values = if value.is_empty() { None } else { Some(value.to_owned()) };
         match option {
             Script(action) => self.steps.push(action(value.to_owned())),
             Flag(..) | FixedFlag(..) => {
@@ -383,6 +383,65 @@ impl RewrittenArgs {
         Ok(())
     }
 
+    /// Returns whether a word is an argument for a script of `--javascript.execute`, rather than the command.
+    ///
+    /// In arangosh, such arguments may precede the option that names the script. That option may therefore be in the
+    /// `rest` of the command line, or in a configuration file.
+    fn is_script_argument(
+        &self,
+        token: &Token,
+        rest: &VecDeque<Token>,
+        program: &clap::Command,
+        config: &ConfigFiles,
+    ) -> CommandResult<bool> {
+        if !self.steps.is_empty() {
+            return Ok(true);
+        }
+        if token.is("-e") {
+            return Ok(false);
+        }
+
+        let precedes_script = rest.iter().any(is_script_option);
+        if self.profile.is_arangosh() {
+            return Ok(precedes_script || !configured_options(config, &[], self, program)?.steps.is_empty());
+        }
+        if !precedes_script || is_command(token, program) {
+            return Ok(false);
+        }
+        let is_script = token.is("-") || Path::new(&token.words[0]).is_file();
+        Ok(!is_script)
+    }
+
+    /// Finds our options that are spelled as in arangosh, and expands `@NAME@` in their values.
+    fn expand_aliases(&mut self, program: &clap::Command, config: &ConfigFiles) {
+        for token in &mut self.args {
+            // clap does not report which alias it matched, but only arangosh's names contain dots.
+            if !token.option.contains('.') || token.declared_in(program).is_none() {
+                continue;
+            }
+            self.has_arangosh_options = true;
+
+            // The expansion would corrupt a value that is not UTF-8.
+            if token.words.iter().all(|word| word.to_str().is_some()) {
+                let value = token.value.as_deref().map(|value| config.expand(value));
+                *token = token.replaced(&token.option, value.as_deref());
+            }
+        }
+    }
+
+    /// Replaces a timeout of 0, which means no limit in arangosh, because our options only accept positive values.
+    fn replace_zero_timeouts(&mut self) {
+        for token in &mut self.args {
+            let is_zero = token
+                .value
+                .as_ref()
+                .is_some_and(|value| value.trim().parse() == Ok(0.0));
+            if is_zero && TIMEOUTS.contains(&token.option.as_str()) {
+                *token = token.replaced(&token.option, Some(NO_LIMIT));
+            }
+        }
+    }
+
     /// Takes the command or its short form, and all that follows.
     fn add_command(
         &mut self,
@@ -454,18 +513,7 @@ pub(crate) fn rewrite(tokens: &[Token], command: &clap::Command) -> CommandResul
             continue;
         }
 
-        // In arangosh, the arguments of a script may precede the option that names it, which may also be in a file.
-        let precedes_script = rest.iter().any(is_script_option);
-        let is_argument = if !result.steps.is_empty() {
-            true
-        } else if token.is("-e") {
-            false
-        } else if profile.is_arangosh() {
-            precedes_script || !configured_options(&config, &[], &result, command)?.steps.is_empty()
-        } else {
-            precedes_script && !is_command(&token, command) && !token.is("-") && !Path::new(&token.words[0]).is_file()
-        };
-        if !is_argument {
+        if !result.is_script_argument(&token, &rest, command, &config)? {
             rest.push_front(token);
             break;
         }
@@ -491,16 +539,7 @@ pub(crate) fn rewrite(tokens: &[Token], command: &clap::Command) -> CommandResul
     result.args.splice(1..1, result.translated_settings()?);
     result.has_arangosh_options |= !has_command && profile.is_arangosh();
 
-    // clap does not tell which alias it has matched; only those of arangosh have dots.
-    let is_alias = |token: &&mut Token| token.option.contains('.') && token.declared_in(command).is_some();
-    for alias in result.args.iter_mut().filter(is_alias) {
-        result.has_arangosh_options = true;
-        // Another encoding would not survive the expansion.
-        if alias.words.iter().all(|word| word.to_str().is_some()) {
-            let value = alias.value.as_deref().map(|value| config.expand(value));
-            *alias = alias.replaced(&alias.option, value.as_deref());
-        }
-    }
+    result.expand_aliases(command, &config);
 
     let from_files = configured_options(&config, defaults, &result, command)?;
     if !has_command && result.steps.is_empty() {
@@ -535,15 +574,7 @@ pub(crate) fn rewrite(tokens: &[Token], command: &clap::Command) -> CommandResul
     if profile.is_arangosh() {
         result.keep_last_endpoint();
     }
-    for token in &mut result.args {
-        let is_zero = token
-            .value
-            .as_ref()
-            .is_some_and(|value| value.trim().parse() == Ok(0.0));
-        if is_zero && TIMEOUTS.contains(&token.option.as_str()) {
-            *token = token.replaced(&token.option, Some(NO_LIMIT));
-        }
-    }
+    result.replace_zero_timeouts();
     Ok(result)
 }
 
@@ -575,8 +606,12 @@ fn is_command(token: &Token, program: &clap::Command) -> bool {
 }
 
 fn is_option_of_run(token: &Token, program: &clap::Command) -> bool {
-    let mut commands = program.find_subcommand("run").into_iter().chain([program]);
-    token.is("--help") || token.is("-h") || commands.any(|command| token.declared_in(command).is_some())
+    if token.is("--help") || token.is("-h") || token.declared_in(program).is_some() {
+        return true;
+    }
+    program
+        .find_subcommand("run")
+        .is_some_and(|run| token.declared_in(run).is_some())
 }
 
 /// Returns the agencysh option, if any, that a setting of arangosh stands for.

@@ -172,17 +172,21 @@ impl ConnectionArgs {
         let has_user = is_given("username") || is_given("password") || is_given("password_file");
 
         if has_token || has_user {
-            self.jwt_secret_file.take_if(|_| !is_given("jwt_secret_file"));
-            self.jwt_token.take_if(|_| !is_given("jwt_token"));
+            if !is_given("jwt_secret_file") {
+                self.jwt_secret_file = None;
+            }
+            if !is_given("jwt_token") {
+                self.jwt_token = None;
+            }
         }
-        if has_token {
-            self.username.take_if(|_| !is_given("username"));
+        if has_token && !is_given("username") {
+            self.username = None;
         }
-        if has_token || is_given("password") {
-            self.password_file.take_if(|_| !is_given("password_file"));
+        if (has_token || is_given("password")) && !is_given("password_file") {
+            self.password_file = None;
         }
-        if is_given("ca_file") {
-            self.insecure &= is_given("insecure");
+        if is_given("ca_file") && !is_given("insecure") {
+            self.insecure = false;
         }
 
         if is_given("proxy") {
@@ -213,9 +217,16 @@ impl ConnectionArgs {
             return;
         }
 
-        // An unreadable topology is reported when the target is selected.
-        let file = self.topology_file().filter(|_| self.endpoints().is_none());
-        self.insecure |= file.is_none_or(|file| Topology::read(&file).is_ok_and(|topology| topology.ca_file.is_none()));
+        if let Some(file) = self.topology_file()
+            && self.endpoints().is_none()
+        {
+            // An unreadable topology is reported when the target is selected.
+            let Ok(topology) = Topology::read(&file) else { return };
+            if topology.ca_file.is_some() {
+                return;
+            }
+        }
+        self.insecure = true;
     }
 
     /// The topology file, from the command line or the environment.
@@ -265,7 +276,7 @@ impl ConnectionArgs {
     pub(crate) fn tls_options(&self) -> TlsOptions {
         TlsOptions {
             insecure: self.insecure,
-            ca_file: self.ca_file.clone().filter(|_| !self.insecure),
+            ca_file: if self.insecure { None } else { self.ca_file.clone() },
             client_cert: self.client_cert.clone(),
             client_key: self.client_key.clone(),
             verify_depth: None,
@@ -320,10 +331,11 @@ impl ConnectionArgs {
     /// The cluster size given to --processes, --embedded or --simulated; `None` if it is the default.
     pub(crate) fn cluster_size(&self) -> Option<ClusterSize> {
         let (_, size) = self.own_servers()?;
-        (size.agents != DEFAULT_AGENTS || size.has_members()).then_some(size)
+        let is_default = size.agents == DEFAULT_AGENTS && !size.has_members();
+        if is_default { None } else { Some(size) }
     }
 
-    /// Says how to get servers that have what the emulator was asked for in vain.
+    /// Says how to get servers that support the features that the emulator lacks.
     pub(crate) fn advice_for_unsupported(&self) -> String {
         let Some((backend, size)) = self.own_servers() else {
             let condition = if self.has_target() {
@@ -334,7 +346,11 @@ impl ConnectionArgs {
             return format!("use --arangod PROGRAM{condition} for real servers");
         };
 
-        let (agents, dbservers, coordinators) = (size.agents, size.dbservers, size.coordinators);
+        let ClusterSize {
+            agents,
+            dbservers,
+            coordinators,
+        } = size;
         if coordinators == 0 {
             return format!(
                 "these servers have no coordinator: use --{backend}={agents},3,1 for documents and queries"
@@ -382,13 +398,17 @@ impl ConnectionArgs {
         if !self.endpoint.is_empty() {
             return Some(("--endpoint", self.endpoint.clone()));
         }
-        if let Some(endpoints) = variable("AGENCYSH_ENDPOINT").filter(|_| self.topology.is_none()) {
+        if let Some(endpoints) = variable("AGENCYSH_ENDPOINT")
+            && self.topology.is_none()
+        {
             return Some(("AGENCYSH_ENDPOINT", endpoints.split(',').map(str::to_owned).collect()));
         }
 
         // A health check written for arangosh must not pass against an agency of our own.
-        let has_default = self.has_arangosh_options && self.topology_file().is_none();
-        has_default.then(|| ("--server.endpoint", vec![ARANGOSH_ENDPOINT.to_owned()]))
+        if self.has_arangosh_options && self.topology_file().is_none() {
+            return Some(("--server.endpoint", vec![ARANGOSH_ENDPOINT.to_owned()]));
+        }
+        None
     }
 
     /// The servers that options or environment select.
@@ -572,8 +592,11 @@ impl ConnectionArgs {
         // Like arangosh, assume the user root if there is a password but no user name.
         let has_token = self.jwt_secret_file.is_some() || self.jwt_token.is_some();
         let may_ask = self.asks_for_root && servers.topology.is_none() && std::io::stdin().is_terminal();
-        let root = (!has_token && (self.password.is_some() || may_ask)).then(|| "root".to_owned());
-        let username = self.username.clone().or(root);
+        let assumes_root = !has_token && (self.password.is_some() || may_ask);
+        let username = match &self.username {
+            None if assumes_root => Some("root".to_owned()),
+            given => given.clone(),
+        };
         let password = match (&username, &self.password_file) {
             (Some(_), Some(file)) => {
                 let text = std::fs::read_to_string(file)

@@ -31,7 +31,12 @@ pub(crate) const VERSION_OPTIONS: [&str; 3] = [
     ),
 ];
 
-/// The program that this one stands for.
+// The exit codes for an invalid command line under the name arangosh.
+const ARANGOSH_UNKNOWN_OPTION: ExitCode = ExitCode(3);
+const ARANGOSH_INVALID_VALUE: ExitCode = ExitCode(4);
+const ARANGOSH_UNREADABLE_CONFIG: ExitCode = ExitCode(6);
+
+/// The program that this process behaves as.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum Profile {
     #[default]
@@ -106,9 +111,9 @@ impl Profile {
     pub(crate) fn usage_code(self, kind: ErrorKind) -> ExitCode {
         match kind {
             _ if !self.is_arangosh() => ExitCode::USAGE,
-            ErrorKind::UnknownArgument => ExitCode(3),
-            ErrorKind::Io => ExitCode(6),
-            _ => ExitCode(4),
+            ErrorKind::UnknownArgument => ARANGOSH_UNKNOWN_OPTION,
+            ErrorKind::Io => ARANGOSH_UNREADABLE_CONFIG,
+            _ => ARANGOSH_INVALID_VALUE,
         }
     }
 
@@ -125,7 +130,10 @@ impl Profile {
 
     /// Describes an uncaught error in arangosh's words, since harnesses search the output and the log for them.
     pub(crate) fn exception_text(self, error: &HostError) -> Option<String> {
-        let error = crate::host::script_error(error).filter(|error| self.is_arangosh() && error.stop.is_none())?;
+        let error = crate::host::script_error(error)?;
+        if !self.is_arangosh() || error.stop.is_some() {
+            return None;
+        }
 
         let place = error.location.as_ref().map_or(String::new(), |at| {
             format!(" in file '{}' at {},{}", at.source, at.line, at.column.unwrap_or(1))

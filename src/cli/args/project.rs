@@ -99,11 +99,14 @@ impl Project {
 
 impl ModuleSettings {
     /// Adds these settings to the command-line settings. Directories from the command line are searched first.
-    pub(crate) fn apply(&self, builder: HostBuilder) -> HostBuilder {
-        let builder = self.module_path.iter().fold(builder, HostBuilder::module_folder);
-        self.working_dir
-            .iter()
-            .fold(builder, HostBuilder::javascript_working_dir)
+    pub(crate) fn apply(&self, mut builder: HostBuilder) -> HostBuilder {
+        for folder in &self.module_path {
+            builder = builder.module_folder(folder);
+        }
+        if let Some(folder) = &self.working_dir {
+            builder = builder.javascript_working_dir(folder);
+        }
+        builder
     }
 }
 

@@ -216,6 +216,14 @@ pub(crate) fn add_to_all(program: Command) -> Command {
     program.mut_subcommands(|command| add(command, NONE, &options))
 }
 
+/// A shared option that precedes the last word of the command.
+struct LeadingOption<'a> {
+    option: &'a Arg,
+    token: Token,
+    /// The number of command words before it, such as 1 in `shard --insecure move`.
+    depth: usize,
+}
+
 /// The command that a command line selects.
 pub(crate) struct SelectedCommand {
     /// Its words, such as `shard` and `move`. There are none for the REPL, and for scripts in the ways of arangosh.
@@ -235,10 +243,10 @@ impl SelectedCommand {
     pub(crate) fn find(program: &Command, rewritten: &RewrittenArgs) -> Result<Self, String> {
         let mut rest = VecDeque::from(rewritten.args.clone());
         let mut args = Vec::from_iter(rest.pop_front());
-        let (mut command, mut shared) = (program, NONE);
+        let mut command = program;
+        let mut shared = NONE;
         let mut path = Vec::new();
-        // Each shared option comes with its token, and with the number of commands before it.
-        let mut options: Vec<(&Arg, Token, usize)> = Vec::new();
+        let mut options = Vec::new();
 
         while command.has_subcommands()
             && let Some(mut token) = rest.front().cloned()
@@ -249,14 +257,20 @@ impl SelectedCommand {
             }
 
             if let Some(inner) = command.find_subcommand(&token.words[0]) {
-                (command, shared) = (inner, shared.of_subcommand(inner));
+                command = inner;
+                shared = shared.of_subcommand(inner);
                 path.push(inner.get_name().to_owned());
             } else if let Some(option) = token.declared_in(program) {
                 let lacks_value = token.value.is_none() && takes_next_word(option);
-                if lacks_value || !path.is_empty() && token.declared_in(command).is_some() {
+                let belongs_to_command = !path.is_empty() && token.declared_in(command).is_some();
+                if lacks_value || belongs_to_command {
                     break;
                 }
-                options.push((option, token, path.len()));
+                options.push(LeadingOption {
+                    option,
+                    token,
+                    depth: path.len(),
+                });
             } else if path.is_empty() && token.is_option() {
                 args.push(token);
             } else {
@@ -266,16 +280,20 @@ impl SelectedCommand {
         }
 
         // A word such as `-path` may be a value, and must not switch off the checks below.
-        let is_help = rest.iter().any(|token| token.is("--help") || token.is("-h"))
-            || command.has_subcommands() && rest.front().is_some_and(|token| token.is("help"));
+        let has_help_option = rest.iter().any(|token| token.is("--help") || token.is("-h"));
+        let has_help_command = command.has_subcommands() && rest.front().is_some_and(|token| token.is("help"));
+        let is_help = has_help_option || has_help_command;
         let is_incomplete = command.is_subcommand_required_set();
         // `arangod` refuses all options before its name with a message of its own.
         let has_options = !is_incomplete && !is_help && path != ["arangod"];
 
         let mut moved = Vec::new();
-        for (option, token, depth) in &options {
-            let is_repeated = *depth < path.len() && rest.iter().any(|other| other.names(option))
-                || options.iter().any(|(other, _, later)| other == option && later > depth);
+        for LeadingOption { option, token, depth } in &options {
+            let recurs_after_command = *depth < path.len() && rest.iter().any(|other| other.names(option));
+            let recurs_within_command = options
+                .iter()
+                .any(|other| other.option == *option && other.depth > *depth);
+            let is_repeated = recurs_after_command || recurs_within_command;
             let is_list = matches!(option.get_action(), clap::ArgAction::Append);
             if is_repeated && is_list && has_options && !rewritten.is_configured(option) {
                 let name = option.get_long().unwrap_or_default();
@@ -345,7 +363,7 @@ impl SelectedCommand {
         let name = option
             .filter(|option| !self.shared.takes(option))
             .and_then(Arg::get_long);
-        let Some(name) = name.filter(|_| error.kind() == ErrorKind::UnknownArgument) else {
+        let (ErrorKind::UnknownArgument, Some(name)) = (error.kind(), name) else {
             return error;
         };
 

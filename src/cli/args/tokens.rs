@@ -81,7 +81,8 @@ impl Token {
     /// Returns whether this is `--help` or `-h`, which can be combined with other short options, as in `-wh`.
     pub(crate) fn is_help_option(&self) -> bool {
         let letters = self.option.strip_prefix('-').unwrap_or_default();
-        self.option == "--help" || letters.contains('h') && letters.chars().all(char::is_alphabetic)
+        let has_short_form = letters.contains('h') && letters.chars().all(char::is_alphabetic);
+        self.option == "--help" || has_short_form
     }
 
     /// Returns a token of the same form with another name and value.
