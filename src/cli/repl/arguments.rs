@@ -41,7 +41,9 @@ pub(super) fn expected(before: &str) -> Option<(Expected, &str)> {
         }
     }
 
-    if let Some((name, value)) = word.split_once('=').filter(|_| word.starts_with("--")) {
+    if word.starts_with("--")
+        && let Some((name, value)) = word.split_once('=')
+    {
         return Some((values(&find_option(&command, name)?, value), value));
     }
     let expected = match option {
@@ -59,8 +61,11 @@ pub(super) fn expected(before: &str) -> Option<(Expected, &str)> {
 /// Returns whether a command prints a report and ends. Others stream their output or ask, so they cannot be paged.
 pub(super) fn is_report(name: &str, words: &[String]) -> bool {
     let is_reading = InspectCommand::has_subcommand(name) || ["get", "ls", "search"].contains(&name);
-    let command = definition(name).filter(|_| is_reading);
-    let Some(Ok(matches)) = command.map(|command| command.no_binary_name(true).try_get_matches_from(words)) else {
+    if !is_reading {
+        return false;
+    }
+    let Some(command) = definition(name) else { return false };
+    let Ok(matches) = command.no_binary_name(true).try_get_matches_from(words) else {
         return false;
     };
 

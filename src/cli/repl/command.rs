@@ -144,7 +144,10 @@ impl<'a> ReplCommand<'a> {
         let action = Action::of_name(name)?;
         // `exit (5)` is a call
         let is_code = matches!(action, Action::Exit | Action::Clear) && !argument.is_empty();
-        (!is_code).then_some(Self { action, name, argument })
+        if is_code {
+            return None;
+        }
+        Some(Self { action, name, argument })
     }
 
     pub(super) fn is_exit(&self) -> bool {
@@ -153,14 +156,21 @@ impl<'a> ReplCommand<'a> {
 
     /// The code in the argument.
     pub(super) fn code(&self) -> Option<&'a str> {
-        matches!(self.action, Action::Page | Action::Time | Action::Type).then_some(self.argument)
+        match self.action {
+            Action::Page | Action::Time | Action::Type => Some(self.argument),
+            _ => None,
+        }
     }
 
     /// Name of the required argument, if it is missing.
     pub(super) fn missing_argument(&self) -> Option<&'static str> {
         let argument = find_spec(self.name)?.argument;
         let is_required = !argument.is_empty() && !argument.starts_with('[');
-        (is_required && self.argument.is_empty()).then_some(argument)
+        if is_required && self.argument.is_empty() {
+            Some(argument)
+        } else {
+            None
+        }
     }
 }
 
@@ -214,7 +224,10 @@ pub(super) fn with_colon(code: &str) -> Option<String> {
     let is_operand = words
         .next()
         .is_some_and(|next| next != "/" && !next.contains(char::is_alphanumeric));
-    (!is_operand && names().contains(&name)).then_some(name)
+    if is_operand || !names().contains(&name) {
+        return None;
+    }
+    Some(name)
 }
 
 /// Returns the code for a command of other database shells, such as `show collections` or `use shop`.
@@ -258,7 +271,10 @@ pub(super) fn help_argument(before: &str) -> Option<&str> {
 
 fn argument<'a>(before: &'a str, actions: &[Action]) -> Option<&'a str> {
     let (name, rest) = before.trim_start().split_once(' ')?;
-    actions.contains(&Action::of_name(name)?).then(|| rest.trim_start())
+    if !actions.contains(&Action::of_name(name)?) {
+        return None;
+    }
+    Some(rest.trim_start())
 }
 
 /// Expands a leading `~/` and removes the backslashes that completion puts before spaces.

@@ -153,25 +153,32 @@ impl CompletionSources<'_> {
 
     /// Variables, functions, modules and keywords.
     fn names(&self, is_first: bool) -> Vec<Pair> {
-        let variables = self.session.variables().into_iter();
-        let functions = self.session.functions();
-        let own_functions = functions.iter().filter(|function| function.module.is_none());
-        let modules = reference::namespaces()
-            .iter()
-            .copied()
-            .chain(self.session.modules().map(|(alias, _)| alias));
-        let global_functions = ["print", "sleep", "exit", "type_of", "breakpoint"].into_iter();
-        let commands = ["clear", "exit", "help"].into_iter().filter(|_| is_first);
+        let mut names = Vec::new();
+        for (name, _) in self.session.variables() {
+            names.push(candidate(name));
+        }
+        for variable in ReplSession::predefined_variables() {
+            names.push(candidate(variable.name));
+        }
+        for function in self.session.functions() {
+            if function.module.is_none() {
+                names.push(call(&function.name));
+            }
+        }
 
-        variables
-            .map(|(name, _)| candidate(name))
-            .chain(ReplSession::predefined_variables().map(|variable| candidate(variable.name)))
-            .chain(own_functions.map(|function| call(&function.name)))
-            .chain(modules.map(|name| candidate(format!("{name}::"))))
-            .chain(KEYWORDS.iter().copied().map(candidate))
-            .chain(global_functions.map(call))
-            .chain(commands.map(candidate))
-            .collect()
+        for namespace in reference::namespaces() {
+            names.push(candidate(format!("{namespace}::")));
+        }
+        for (alias, _) in self.session.modules() {
+            names.push(candidate(format!("{alias}::")));
+        }
+
+        names.extend(KEYWORDS.iter().copied().map(candidate));
+        names.extend(["print", "sleep", "exit", "type_of", "breakpoint"].map(call));
+        if is_first {
+            names.extend(["clear", "exit", "help"].map(candidate));
+        }
+        names
     }
 }
 
@@ -245,7 +252,10 @@ fn session_namespace(session: &ReplSession, receiver: &Receiver<'_>) -> Option<S
         }
         Receiver::Variable { name, keys } if keys.len() == 1 => {
             let owner = session_namespace(session, &Receiver::Variable { name, keys: Vec::new() })?;
-            (owner == DB).then(|| "arangosh/collection".to_owned())
+            if owner != DB {
+                return None;
+            }
+            Some("arangosh/collection".to_owned())
         }
         _ => None,
     }
@@ -307,7 +317,10 @@ fn argument_subject(callee: &NativeDoc, before: &str, typed: &str) -> Option<Sub
 
     // Other functions take the path of a file or of a request, or the key of a document.
     let is_of_agency = ["agency", "arangosh/agency_mgr"].contains(&callee.namespace.as_str());
-    (is_of_agency || !matches!(subject, Subject::Keys(_))).then_some(subject)
+    match subject {
+        Subject::Keys(_) if !is_of_agency => None,
+        subject => Some(subject),
+    }
 }
 
 /// Candidates for the argument of `help`.
@@ -377,7 +390,10 @@ fn is_identifier(key: &str) -> bool {
 /// The rest of the signature for the unfinished call at the end of `line`.
 pub(super) fn signature_hint(line: &str, session: &ReplSession) -> Option<String> {
     let is_before_argument = line.trim_end().ends_with(['(', ',']);
-    let (context, function, given) = unfinished_call(line).filter(|_| is_before_argument)?;
+    if !is_before_argument {
+        return None;
+    }
+    let (context, function, given) = unfinished_call(line)?;
     let Signature { parameters, result, .. } = signature(&context, function, session)?;
 
     let missing: Vec<&str> = parameters.iter().skip(given).map(|next| &*next.label).collect();

@@ -75,7 +75,7 @@ fn depth(text: &str) -> Option<usize> {
     }
 
     lines.dedup();
-    Some(lines.len()).filter(|depth| *depth > 0)
+    if lines.is_empty() { None } else { Some(lines.len()) }
 }
 
 #[cfg(test)]

@@ -74,11 +74,17 @@ pub(super) fn is_incomplete(session: &ReplSession, text: &str) -> bool {
         return true;
     }
 
-    // Rhai stops at the first JavaScript keyword, before it can notice what is missing at the end.
+    // Rhai stops at the first JavaScript keyword, before it can notice what is missing at the end. So an entry that
+    // Rhai rejects may still be unfinished JavaScript.
+    if may_be_rhai && session.parse_error(text).is_none() {
+        return false;
+    }
+
     let is_valid_with = |next_line: &str| agencysh_port::is_valid(&format!("{text}\n{next_line}"));
-    (!may_be_rhai || session.parse_error(text).is_some())
-        && !is_valid_with("")
-        && (agencysh_port::has_open_end(text) || ENDINGS.into_iter().any(is_valid_with))
+    if is_valid_with("") {
+        return false;
+    }
+    agencysh_port::has_open_end(text) || ENDINGS.into_iter().any(is_valid_with)
 }
 
 fn objection(session: &ReplSession, text: &str) -> Option<Objection> {

@@ -96,8 +96,13 @@ impl ClusterNames {
         lookup.wait(Duration::ZERO);
         if lookup.pending.is_none() {
             let (sender, receiver) = channel();
-            let (probe, subject) = (self.probe.clone(), subject.clone());
-            let request = move || drop(fetch(&probe, &subject).map(|names| sender.send(names)));
+            let probe = self.probe.clone();
+            let subject = subject.clone();
+            let request = move || {
+                if let Some(names) = fetch(&probe, &subject) {
+                    let _ = sender.send(names);
+                }
+            };
             lookup.pending = spawn_detached("agencysh-completion", request).ok().map(|_| receiver);
         }
 

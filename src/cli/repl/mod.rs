@@ -132,9 +132,9 @@ fn read_piped_entry(session: &ReplSession) -> Option<String> {
         entry.extend([&line, "\n"]);
 
         // Parsing a long list or function again after each of its lines would take quadratic time.
-        if is_open && agencysh_port::is_valid(&line)
-            || line.trim_end().ends_with([',', '(', '[', '{']) && !line.contains("//")
-        {
+        let stays_open = is_open && agencysh_port::is_valid(&line);
+        let is_continued = line.trim_end().ends_with([',', '(', '[', '{']) && !line.contains("//");
+        if stays_open || is_continued {
             continue;
         }
 
@@ -143,7 +143,7 @@ fn read_piped_entry(session: &ReplSession) -> Option<String> {
             break;
         }
     }
-    (!entry.is_empty()).then_some(entry)
+    if entry.is_empty() { None } else { Some(entry) }
 }
 
 /// Reads and runs entries until the user leaves.
@@ -169,7 +169,12 @@ fn read_entries(options: &GlobalOptions, args: &ReplArgs, session: ReplSession, 
         editor.bind_sequence(key, EventHandler::Conditional(Box::new(indentation.clone())));
     }
     editor.set_helper(Some(LineHelper::new(Rc::clone(&session), probe.clone(), indentation)));
-    let mut history = History::open(&mut editor, in_home(".agencysh_history").filter(|_| !args.no_history));
+    let history_file = if args.no_history {
+        None
+    } else {
+        in_home(".agencysh_history")
+    };
+    let mut history = History::open(&mut editor, history_file);
 
     let new_prompt = |target| Prompt::new(args.prompt.clone(), target, probe.clone(), color);
     let mut prompt = new_prompt(target.clone());
@@ -267,7 +272,8 @@ fn without_prompt(line: &str) -> &str {
         let port = address.rsplit_once(':').map(|(_, port)| port);
         port.is_some_and(|port| port.parse::<u16>().is_ok()) && !database.is_empty() && !prompt.contains([' ', '\n'])
     });
-    let is_of_manual = prompt == "arangosh" || prompt.starts_with("...") && prompt.trim_matches('.').is_empty();
+    let is_continuation = prompt.starts_with("...") && prompt.trim_matches('.').is_empty();
+    let is_of_manual = prompt == "arangosh" || is_continuation;
     if is_ours || is_of_arangosh || is_of_manual {
         code
     } else {

@@ -25,8 +25,13 @@ const COMMAND_NOT_FOUND: i32 = 127;
 /// Shows a text in the pager if it is too long for the screen. Returns false if it has shown nothing.
 pub(super) fn page_if_long(text: &str, paint: impl Fn(&str) -> String) -> bool {
     // `less` would only complain about a terminal that it knows nothing about.
-    let is_possible = chosen_pager().is_some() || height().is_some() && !output::is_dumb_terminal();
-    is_possible && truncate(text).1.is_some() && page(&paint(text))
+    let is_known_terminal = height().is_some() && !output::is_dumb_terminal();
+    if chosen_pager().is_none() && !is_known_terminal {
+        return false;
+    }
+
+    let (_, omitted) = truncate(text);
+    omitted.is_some() && page(&paint(text))
 }
 
 /// Shows a text in the pager. Returns false if there is no pager.

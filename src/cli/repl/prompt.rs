@@ -43,7 +43,8 @@ impl Prompt {
         let status = Arc::new(Mutex::new(AgencyStatus::NotConnected));
         let (refresh, requests) = mpsc::channel();
         let shared = Arc::clone(&status);
-        let (summary, for_thread) = (target.clone(), probe.clone());
+        let summary = target.clone();
+        let for_thread = probe.clone();
 
         // Without the thread the prompt shows the target only.
         let _ = spawn_detached("agencysh-prompt", move || {
@@ -96,15 +97,16 @@ impl Prompt {
 
     /// Returns the name of the target, or the server that a script has connected `db` and `arango` to instead.
     fn target_name(&self) -> Option<String> {
-        match self.probe.connection().filter(|_| self.probe.has_reconnected()) {
-            Some(connection) => Some(without_scheme(&connection.endpoint().url()).to_owned()),
-            None => self
-                .target
-                .name
-                .as_deref()
-                .or(self.target.endpoint.as_deref().map(without_scheme))
-                .map(str::to_owned),
+        if let Some(connection) = self.probe.connection()
+            && self.probe.has_reconnected()
+        {
+            return Some(without_scheme(&connection.endpoint().url()).to_owned());
         }
+        if let Some(name) = &self.target.name {
+            return Some(name.clone());
+        }
+        let endpoint = self.target.endpoint.as_deref()?;
+        Some(without_scheme(endpoint).to_owned())
     }
 
     fn default_text(&self, language: &str) -> String {
@@ -117,8 +119,12 @@ impl Prompt {
             AgencyStatus::NoResponse => words.push("no response".to_owned()),
             AgencyStatus::NoLeader => words.push("no leader".to_owned()),
             AgencyStatus::Leader { name, term } => {
-                words.extend(Some(name).filter(|name| Some(name) != target.as_ref()));
-                words.extend(term.map(|term| format!("t{term}")));
+                if target.as_ref() != Some(&name) {
+                    words.push(name);
+                }
+                if let Some(term) = term {
+                    words.push(format!("t{term}"));
+                }
             }
         }
 

@@ -144,7 +144,8 @@ impl<'o> EntryRunner<'o> {
 
     /// Returns whether an entry at a pause is what other debuggers have for `:continue`.
     fn is_meant_to_continue(&self, text: &str) -> bool {
-        let (session, word) = (self.session.borrow(), text.trim().trim_end_matches(';'));
+        let session = self.session.borrow();
+        let word = text.trim().trim_end_matches(';');
         session.host().is_paused() && ["continue", "c", ":c"].contains(&word) && session.variable(word).is_none()
     }
 
@@ -268,10 +269,9 @@ impl<'o> EntryRunner<'o> {
 
         let count = self.transcript.entry_count;
         output::eprintln(&format!("saved {count} entries to '{}'", path.display()));
-        self.transcript
-            .warnings
-            .iter()
-            .for_each(|warning| output::note(warning));
+        for warning in &self.transcript.warnings {
+            output::note(warning);
+        }
         if self.session.borrow().host().is_paused() {
             output::note("the variables, functions and imports of the paused script are not saved");
         }
@@ -315,7 +315,10 @@ impl<'o> EntryRunner<'o> {
 
         let session = self.session.borrow();
         let text = session.host().script_text(file).ok()?;
-        (language::language_of(&session, &text) == Language::JavaScript).then_some(text)
+        match language::language_of(&session, &text) {
+            Language::JavaScript => Some(text),
+            Language::Rhai | Language::Mixed => None,
+        }
     }
 
     /// Runs an agencysh command, or reports that there is none with this name.
@@ -356,7 +359,9 @@ impl<'o> EntryRunner<'o> {
         }
 
         let mut entries = entries.into_iter().peekable();
-        while let Some(entry) = entries.next().filter(|_| !interrupt::is_pressed()) {
+        while let Some(entry) = entries.next()
+            && !interrupt::is_pressed()
+        {
             self.has_more_entries = entries.peek().is_some();
             if is_rhai {
                 self.run_rhai(entry, &show)?;
@@ -386,11 +391,9 @@ impl<'o> EntryRunner<'o> {
             Err(error) => return self.finish(Err(error), show),
         };
         if !translated.script.findings.is_empty() {
-            translated
-                .script
-                .findings
-                .iter()
-                .for_each(|finding| self.reporter.script_error(finding));
+            for finding in &translated.script.findings {
+                self.reporter.script_error(finding);
+            }
             self.code = ExitCode::FAILED;
             return ControlFlow::Continue(());
         }
@@ -500,7 +503,10 @@ impl<'o> EntryRunner<'o> {
         // A program that reads the output expects all of it, in arangosh's layout.
         if !output::is_interactive() {
             let printed = self.session.borrow_mut().eval_aside("js::print_line(_last)");
-            return printed.err().iter().for_each(|error| self.reporter.host_error(error));
+            if let Err(error) = printed {
+                self.reporter.host_error(&error);
+            }
+            return;
         }
         let Some(mut shown) = self.last_value() else { return };
 
@@ -509,9 +515,9 @@ impl<'o> EntryRunner<'o> {
         if !is_paged && !shown.text.is_empty() {
             let (text, omitted) = pager::truncate(&shown.text);
             output::write(&format!("{}\n", paint(&text)));
-            shown
-                .notes
-                .splice(0..0, omitted.map(|omitted| format!("… {omitted}; `:page` shows all")));
+            if let Some(omitted) = omitted {
+                shown.notes.insert(0, format!("… {omitted}; `:page` shows all"));
+            }
         }
         shown.notes.iter().for_each(|note| output::note(note));
     }
@@ -530,9 +536,10 @@ impl<'o> EntryRunner<'o> {
     /// Returns the text for the last value, or reports why there is none.
     fn last_value(&mut self) -> Option<ShownValue> {
         let shown = show::last_value(&mut self.session.borrow_mut());
-        shown
-            .map_err(|error| self.code = script_commands::report(&self.reporter, &error))
-            .ok()
+        if let Err(error) = &shown {
+            self.code = script_commands::report(&self.reporter, error);
+        }
+        shown.ok()
     }
 
     fn paint(&self, is_data: bool, text: &str) -> String {
@@ -548,21 +555,26 @@ impl<'o> EntryRunner<'o> {
         !self.has_more_entries && !has_typed_ahead()
     }
 
+    /// Shows long output in the pager. Returns false if the caller has to print it.
+    fn page_if_long(&self, text: &str) -> bool {
+        self.may_page() && pager::page_if_long(text.trim_end(), str::to_owned)
+    }
+
     /// Runs `help` for a value, a method of a value, or a name in the reference.
     fn show_help(&mut self, topic: &str) {
         let text = value_help::text(&self.session.borrow(), topic);
         let Some(text) = text else {
             return self.show_reference(Some(topic), "help functions");
         };
-        if !(self.may_page() && pager::page_if_long(text.trim_end(), str::to_owned)) {
+        if !self.page_if_long(&text) {
             output::write(&text);
         }
     }
 
     /// Shows the reference of a name, or the list of all names. `list_command` is the command that shows that list.
     fn show_reference(&mut self, name: Option<&str>, list_command: &str) {
-        let text = doc::text(name).filter(|_| self.may_page());
-        if !text.is_some_and(|text| pager::page_if_long(text.trim_end(), str::to_owned)) {
+        let is_paged = doc::text(name).is_some_and(|text| self.page_if_long(&text));
+        if !is_paged {
             self.code = doc::print(name, list_command);
         }
     }
@@ -624,7 +636,7 @@ impl<'o> EntryRunner<'o> {
         }
 
         let (code, held) = output::hold(|| self.run_words(name, words));
-        if !(self.may_page() && pager::page_if_long(held.text.trim_end(), str::to_owned)) {
+        if !self.page_if_long(&held.text) {
             output::write(&held.text);
         }
         held.notes.iter().for_each(|note| output::eprintln(note));

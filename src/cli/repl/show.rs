@@ -129,8 +129,9 @@ fn kind_of_elements(session: &ReplSession, list: &Dynamic) -> Option<String> {
     let elements = of_javascript.as_deref().or(of_rhai.as_deref().map(Vec::as_slice))?;
 
     let mut kinds = elements.iter().map(|element| kind_of(session, element));
-    let first = kinds.next()?;
-    first.clone().filter(|_| kinds.all(|kind| kind == first))
+    let first = kinds.next().flatten()?;
+    let is_uniform = kinds.all(|kind| kind.as_ref() == Some(&first));
+    if is_uniform { Some(first) } else { None }
 }
 
 /// Calls a function of the module `display`. The result is `None` if the function is not meant for this kind.
@@ -159,7 +160,8 @@ fn cursor_text(cursor: CursorRows) -> ShownValue {
         format!("({})", words::count(at_hand, "row"))
     } else {
         let more = if cursor.has_more { "more than " } else { "" };
-        let (shown, reader) = (lines.len(), cursor.reader);
+        let shown = lines.len();
+        let reader = cursor.reader;
         format!(
             "({shown} of {more}{at_hand} rows; `_.{reader}()` returns all of them, `let rows = _` keeps the cursor)"
         )

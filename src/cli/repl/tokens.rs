@@ -40,7 +40,7 @@ pub(super) fn highlight(text: &str, brackets: Option<(usize, usize)>, modules: &
             TokenKind::Comment => Some(FAINT),
             TokenKind::Open | TokenKind::Close => {
                 let is_matched = brackets.is_some_and(|(first, second)| [first, second].contains(&token.start));
-                is_matched.then_some(BRACKET)
+                if is_matched { Some(BRACKET) } else { None }
             }
             _ => None,
         }

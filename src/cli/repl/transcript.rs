@@ -39,9 +39,11 @@ impl Transcript {
             .map_or_else(|| code.to_owned(), |rest| format!("//{rest}"));
         let index = ScriptIndex::new(code);
 
-        let (mut statements, mut copied) = (String::new(), 0);
+        let mut statements = String::new();
+        let mut copied = 0;
         for function in index.functions() {
-            let (signature, range) = (signature(&index, function), extent(&index, function));
+            let signature = signature(&index, function);
+            let range = extent(&index, function);
             self.functions.retain(|(known, _)| *known != signature);
             self.functions
                 .push((signature, format!("{}\n", index.text[range.clone()].trim_end())));
@@ -68,7 +70,10 @@ impl Transcript {
 
     /// Returns the entries as they were typed, if all of them are JavaScript and they form one program.
     pub(super) fn javascript(&self) -> Option<String> {
-        agencysh_port::join_entries(&self.javascript).filter(|_| self.javascript.len() == self.entry_count)
+        if self.javascript.len() != self.entry_count {
+            return None;
+        }
+        agencysh_port::join_entries(&self.javascript)
     }
 
     pub(super) fn has_javascript(&self) -> bool {
@@ -117,6 +122,10 @@ fn extent(index: &ScriptIndex, function: &Declaration) -> Range<usize> {
         (previous..start).contains(&comment.start) && function.comment.starts_with(comment.text(&index.text))
     });
 
-    let end = end.min(index.text.len());
-    doc_comment.map_or(start, |comment| comment.start)..end + usize::from(index.text[end..].starts_with('\n'))
+    let start = doc_comment.map_or(start, |comment| comment.start);
+    let mut end = end.min(index.text.len());
+    if index.text[end..].starts_with('\n') {
+        end += 1;
+    }
+    start..end
 }
