@@ -178,7 +178,9 @@ pub(crate) fn on_signal(handler: impl Fn(SignalKind) + Send + 'static) {
 }
 
 fn call_handler(kind: SignalKind) {
-    lock(&HANDLER).iter().for_each(|handler| handler(kind));
+    if let Some(handler) = lock(&HANDLER).as_ref() {
+        handler(kind);
+    }
 }
 
 /// Returns whether this process ignores a signal. Only Linux tells that to code without `unsafe`.
@@ -217,7 +219,8 @@ fn listen() -> std::io::Result<()> {
 /// Runs a script until it ends, Ctrl-C is pressed or the deadline passes. Exits the process if a blocked call keeps the
 /// script running after that.
 pub(crate) fn run_script<T>(options: &GlobalOptions, host: &Host, run: impl FnOnce() -> T) -> T {
-    let (handle, reporter) = (host.interrupt_handle(), options.reporter());
+    let handle = host.interrupt_handle();
+    let reporter = options.reporter();
     on_ctrl_c(handle.clone());
     set_deadline(options.deadline);
 
@@ -227,9 +230,12 @@ pub(crate) fn run_script<T>(options: &GlobalOptions, host: &Host, run: impl FnOn
         let mut stopped = None;
         while ended.recv_timeout(CHECK_INTERVAL) == Err(RecvTimeoutError::Timeout) {
             // There is no reason to stop while a cleanup uses its own grace period.
-            let Some(reason) = handle.stop_reason().filter(|_| !IS_PAUSED.load(Ordering::SeqCst)) else {
-                stopped = None;
-                continue;
+            let reason = match handle.stop_reason() {
+                Some(reason) if !IS_PAUSED.load(Ordering::SeqCst) => reason,
+                _ => {
+                    stopped = None;
+                    continue;
+                }
             };
             if stopped.get_or_insert_with(Instant::now).elapsed() >= GRACE_PERIOD {
                 let waited = GRACE_PERIOD.as_secs();

@@ -368,7 +368,8 @@ fn without_empty_variables(command: clap::Command) -> clap::Command {
 
 /// Runs scripts in order, until one fails. Test files run last and together, because they have one result.
 fn run_steps(options: &GlobalOptions, rewritten: &RewrittenArgs) -> ExitCode {
-    let (steps, arguments) = (&rewritten.steps, &rewritten.script_args);
+    let steps = &rewritten.steps;
+    let arguments = &rewritten.script_args;
 
     // Pin the scripts, so that one cannot replace a later one with a link. The first step reports invalid permissions.
     for step in steps {
@@ -388,7 +389,10 @@ fn run_steps(options: &GlobalOptions, rewritten: &RewrittenArgs) -> ExitCode {
     }
 
     let mut test_files = Vec::new();
-    for step in steps.iter().take_while(|_| output::failure().is_none()) {
+    for step in steps {
+        if output::failure().is_some() {
+            break;
+        }
         let result = match step {
             ScriptAction::RunFile(file) => run::run_file(options, file, arguments),
             ScriptAction::RunCode(code) => run::run_javascript(options, code, arguments),

@@ -184,7 +184,10 @@ fn is_member(doc: &NativeDoc, name: &str) -> bool {
 
 /// The type of handles of which a function is a method.
 fn handle_of(doc: &NativeDoc) -> Option<&'static HandleType> {
-    handle::type_named(doc.signature.receiver()?).filter(|_| !doc.namespace.starts_with(ARANGOSH_PREFIX))
+    if doc.namespace.starts_with(ARANGOSH_PREFIX) {
+        return None;
+    }
+    handle::type_named(doc.signature.receiver()?)
 }
 
 /// The paragraph about the properties of the type of handles that is called `name`; empty if there are none.
@@ -268,12 +271,16 @@ fn facts(doc: &NativeDoc) -> String {
         ]);
     }
 
-    let options = (!doc.options.is_empty()).then(|| format!("Options:{}\n", doc.option_list()));
-    let facts = facts.iter().filter(|(_, text)| !text.is_empty());
-    options
-        .into_iter()
-        .chain(facts.map(|(label, text)| format!("{label}: {text}\n")))
-        .collect()
+    let mut lines = String::new();
+    if !doc.options.is_empty() {
+        lines += &format!("Options:{}\n", doc.option_list());
+    }
+    for (label, text) in facts {
+        if !text.is_empty() {
+            lines += &format!("{label}: {text}\n");
+        }
+    }
+    lines
 }
 
 fn restricting_options(permissions: &[Permission]) -> String {

@@ -1,6 +1,12 @@
-//! The help: the overview, a page for each command, and the topics. `catalog` has their contents.
+//! The documentation that the program prints or generates.
 //!
-//! A page is rendered from a copy of the command that has only its usual shared options, and replaces clap's own.
+//! This file renders `--help`: the overview, a page for each command, and the topics. A page is rendered from a copy of
+//! the command that has only its usual shared options, and replaces clap's own.
+//!
+//! * `catalog` lists the command groups and the help topics.
+//! * `doc` prints the reference of the built-in functions and the standard library.
+//! * `reference_pages` writes the whole reference as Markdown.
+//! * `completions` generates shell completions, the manual page, and definition files for editors.
 
 mod catalog;
 pub(super) mod completions;
@@ -85,7 +91,8 @@ fn with_page(
 /// The text of `agencysh --help`.
 fn overview(program: &Command) -> StyledStr {
     let styles = program.get_styles();
-    let (header, literal) = (styles.get_header(), styles.get_literal());
+    let header = styles.get_header();
+    let literal = styles.get_literal();
     let width = program.get_subcommands().map(|command| command.get_name().len()).max();
     let width = width.unwrap_or_default();
 

@@ -1,6 +1,8 @@
-//! The commands for those who operate a cluster.
+//! The commands for cluster operators.
 //!
-//! Those in `inspect` only read it, and those in `admin` change it. Both get their cluster from `command_context`.
+//! * `inspect` reads a cluster, and `admin` changes it. Both get their cluster from `command_context`.
+//! * `dump` takes and shows dumps, `replay` verifies their logs, and `ui` serves a web page.
+//! * `script_commands` runs the commands that are written in Rhai, such as `get` and `set`.
 
 pub(super) mod admin;
 pub(super) mod command_context;

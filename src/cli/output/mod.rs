@@ -1,4 +1,10 @@
 //! Output of the process: data to stdout, everything else to stderr.
+//!
+//! This file writes values, log lines and the status line.
+//!
+//! * `report` prints errors with their source lines and call stacks.
+//! * `option_hints` names the command-line options that help with an error.
+//! * `stream` does the actual writes, so that a stalled reader cannot keep the process from exiting.
 
 pub(super) mod option_hints;
 pub(super) mod report;
@@ -260,9 +266,9 @@ pub(crate) fn log(record: &LogRecord, json: bool, outputs: &[LogOutput]) {
     let mut topics = outputs.iter().filter_map(|output| output.topic.as_ref());
     let topic = topics.find(|topic| **topic == record.topic);
     for output in outputs.iter().filter(|output| output.topic.as_ref() == topic) {
-        match color.filter(|_| output.is_colored && !json) {
-            Some(color) => output.write(&ansi::paint(color, &line)),
-            None => output.write(&line),
+        match color {
+            Some(color) if output.is_colored && !json => output.write(&ansi::paint(color, &line)),
+            _ => output.write(&line),
         }
     }
 }

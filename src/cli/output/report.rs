@@ -73,8 +73,10 @@ impl Reporter {
         let message = escape(&error.message);
 
         // The differences that an assertion lists are printed below its source line.
-        let split = message.split_once("\n  ").filter(|_| error.is_assertion());
-        let (headline, details) = split.unwrap_or((&message, ""));
+        let (headline, details) = match message.split_once("\n  ") {
+            Some(parts) if error.is_assertion() => parts,
+            _ => (message.as_str(), ""),
+        };
         let title = match error.error_num {
             Some(number) => format!("{headline} (error {number})"),
             None => headline.to_owned(),
@@ -155,7 +157,8 @@ fn call_stack(error: &ScriptError, calls: Calls) -> Vec<String> {
         return all;
     }
 
-    let (first, last) = (&all[..SHOWN_FRAMES], &all[all.len() - SHOWN_FRAMES..]);
+    let first = &all[..SHOWN_FRAMES];
+    let last = &all[all.len() - SHOWN_FRAMES..];
     let omitted = format!("… {} more calls …", all.len() - 2 * SHOWN_FRAMES);
     [first, &[omitted], last].concat()
 }

@@ -291,7 +291,10 @@ pub(crate) fn run_together(options: &GlobalOptions, steps: &[ScriptAction], argu
         Some(file) => crate::cli::args::options::build(file_builder(options, file)?)?,
         None => options.script_host()?,
     };
-    for step in steps.iter().take_while(|_| output::failure().is_none()) {
+    for step in steps {
+        if output::failure().is_some() {
+            break;
+        }
         let name = step.file().map_or("<eval>".into(), Path::to_string_lossy);
         let read = || match step {
             ScriptAction::RunCode(code) => Ok(code.clone()),
@@ -324,7 +327,8 @@ pub(crate) fn run_unit_tests(
         return Ok(ExitCode::OK);
     }
 
-    let (files, filters) = (serde_json::json!(files), serde_json::json!(filters));
+    let files = serde_json::json!(files);
+    let filters = serde_json::json!(filters);
     let code = format!("require('@arangodb/unit-tests').run({files}, {filters}).status ? 0 : 1");
     let host = options.script_host()?;
     let run = |code: &str| host.run(Script::of_kind(ScriptKind::JavaScript, "<eval>", code).arguments(arguments));

@@ -106,11 +106,15 @@ impl WatchedFiles {
             self.versions.entry(script.clone()).or_default();
         }
 
-        let changed = self.versions.iter_mut().filter_map(|(file, known)| {
+        let mut changed = Vec::new();
+        for (file, known) in &mut self.versions {
             let version = version_of(file);
-            (std::mem::replace(known, version) != version).then(|| file.clone())
-        });
-        changed.collect()
+            if version != *known {
+                *known = version;
+                changed.push(file.clone());
+            }
+        }
+        changed
     }
 
     /// Returns the changed files and all their importers. Forgets their imports, which the next run reports again.

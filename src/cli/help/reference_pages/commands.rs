@@ -144,8 +144,10 @@ fn by_heading<'a>(arguments: impl Iterator<Item = &'a Arg>) -> Vec<(&'a str, Vec
 
 /// The list item of an option or a positional argument.
 fn describe(argument: &Arg) -> String {
-    let short = argument.get_short().filter(|_| argument.get_long().is_some());
-    let short = short.map(|letter| format!("`-{letter}`, ")).unwrap_or_default();
+    let short = match argument.get_short() {
+        Some(letter) if argument.get_long().is_some() => format!("`-{letter}`, "),
+        _ => String::new(),
+    };
     let help = argument.get_long_help().or(argument.get_help()).unwrap_or_default();
     let mut text = format!("{short}`{argument}`: {}", sentence(&help.to_string()));
 

@@ -140,11 +140,17 @@ impl CommandContext<'_> {
             return Ok(outcome.exit_code());
         }
 
-        let end = job.map_or(Ok(JobEnd::Finished), |job| progress::follow(self, &client, job))?;
-        if let (Some(job), JobEnd::Failed(reason)) = (job, &end) {
-            self.note(&format!("job {job} has failed: {reason}"));
+        if let Some(job) = job {
+            match progress::follow(self, &client, job)? {
+                JobEnd::Finished => {}
+                JobEnd::Failed(reason) => {
+                    self.note(&format!("job {job} has failed: {reason}"));
+                    return Ok(ExitCode::FAILED);
+                }
+                JobEnd::NotRun => return Ok(ExitCode::FAILED),
+            }
         }
-        if !matches!(end, JobEnd::Finished) || !confirm(&client)? {
+        if !confirm(&client)? {
             return Ok(ExitCode::FAILED);
         }
 
@@ -171,7 +177,11 @@ impl CommandContext<'_> {
         }
 
         let undo = change.undo();
-        let undo_file = undo.is_ok().then(|| self.new_undo_path(options)).transpose()?;
+        let undo_file = if undo.is_ok() {
+            Some(self.new_undo_path(options)?)
+        } else {
+            None
+        };
 
         self.preview(change, options, undo.as_ref().err().copied());
         let outcome = match self.ask(options)? {
@@ -180,6 +190,7 @@ impl CommandContext<'_> {
         };
 
         let is_applied = outcome == ChangeOutcome::Applied;
+        let undo_file = if is_applied { undo_file } else { None };
         self.emit(json!({
             "applied": is_applied,
             "actions": change.steps().iter().map(Step::action).collect::<Vec<_>>(),
@@ -188,7 +199,7 @@ impl CommandContext<'_> {
             "changes": change.edits(),
             "transaction": [transaction.to_value()],
             "irreversible": undo.as_ref().err(),
-            "undo_file": undo_file.filter(|_| is_applied),
+            "undo_file": undo_file,
         }))?;
         Ok(outcome)
     }

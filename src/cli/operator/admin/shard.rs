@@ -216,11 +216,18 @@ fn check_replacement(
 
 fn describe_stale_followers(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<String> {
     let stale = shard::stale_followers(shard);
-    (!stale.is_empty()).then(|| format!("not in sync: {}", names(snapshot, stale)))
+    if stale.is_empty() {
+        return None;
+    }
+    Some(format!("not in sync: {}", names(snapshot, stale)))
 }
 
 fn describe_lost_leader(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<String> {
-    let leader = shard.leader().filter(|_| shard::needs_failover(shard))?;
+    let leader = shard.leader()?;
+    if !shard::needs_failover(shard) {
+        return None;
+    }
+
     let followers = names(snapshot, shard.planned().into_iter().skip(1));
     let complete = names(snapshot, shard.complete_copies().into_iter().filter(|id| *id != leader));
     Some(format!(
@@ -424,7 +431,8 @@ impl MoveQueue<'_> {
             }
         }
 
-        let (running, waiting) = (self.running.len(), self.waiting.len());
+        let running = self.running.len();
+        let waiting = self.waiting.len();
         if running < before {
             self.context.note(&format!(
                 "{} moved, {} failed, {running} running, {waiting} waiting",

@@ -93,7 +93,7 @@ fn find_id<'a>(snapshot: &'a Snapshot, name: &'a str) -> Option<&'a str> {
     if let Some(agent) = on_host.next() {
         let others = snapshot.tree.known_servers();
         let is_shared = on_host.next().is_some() || others.iter().any(|server| server.runs_on(name));
-        return (!is_shared).then_some(&agent.id);
+        return if is_shared { None } else { Some(&agent.id) };
     }
 
     if let Some(server) = snapshot.tree.find_server(name) {
@@ -102,7 +102,7 @@ fn find_id<'a>(snapshot: &'a Snapshot, name: &'a str) -> Option<&'a str> {
 
     // The server may be in the part of the tree that could not be read.
     let lacks_servers = !snapshot.tree.is_whole() && snapshot.tree.known_servers().is_empty();
-    lacks_servers.then_some(name)
+    if lacks_servers { Some(name) } else { None }
 }
 
 fn known_names(snapshot: &Snapshot) -> Vec<&str> {

@@ -12,7 +12,7 @@ use agencysh_os::detached::spawn_detached;
 use clap::Args;
 use serde_json::json;
 
-use super::layout::date_and_time;
+use super::layout::{date_and_clock, date_and_time};
 use crate::cli::operator::command_context::{CommandContext, usage_error};
 use crate::cli::{ExitCode, OutputFormat};
 
@@ -297,13 +297,6 @@ fn unknown<'a>(noun: &str, name: &str, known: impl Iterator<Item = &'a str>, com
     let hint = agencysh_runtime::did_you_mean(name, known);
     let hint = hint.unwrap_or_else(|| format!("`agencysh {command}` lists the present ones"));
     usage_error("name", format!("the log knows no {noun} '{name}'; {hint}"))
-}
-
-/// Such as `2026-11-28` and `15:09:23`.
-fn date_and_clock(time: SystemTime) -> (String, String) {
-    let both = date_and_time(time);
-    let (date, clock) = both.split_once(' ').unwrap_or_default();
-    (date.to_owned(), clock.to_owned())
 }
 
 /// Prints events, with a line for the date whenever that changes.

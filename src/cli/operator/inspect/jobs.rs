@@ -84,11 +84,12 @@ fn list(
 
     let matching = jobs.len();
     let mut counts = HashMap::new();
-    let limit = args.limit.or(context.is_text().then_some(DEFAULT_LIMIT));
+    let default_limit = if context.is_text() { DEFAULT_LIMIT } else { usize::MAX };
+    let limit = args.limit.unwrap_or(default_limit);
     jobs.retain(|job| {
         let number = counts.entry(job.state.clone()).or_insert(0);
         *number += 1;
-        limit.is_none_or(|limit| *number <= limit)
+        *number <= limit
     });
 
     if context.is_text() {
@@ -154,14 +155,14 @@ fn show_job(context: &CommandContext<'_>, job: &JobSummary) {
     context.say_wrapped(title.trim_end(), DETAIL_INDENT);
     context.say(&format!("    state: {}{since}", job.state));
 
-    for (label, text) in [
-        ("waits:", &job.waiting),
-        ("next:", &job.next_step),
-        ("cause:", &job.reason),
-    ] {
-        if let Some(text) = text {
-            context.say_wrapped(&format!("    {label:6} {text}"), DETAIL_INDENT);
-        }
+    show_field(context, "waits:", job.waiting.as_deref());
+    show_field(context, "next:", job.next_step.as_deref());
+    show_field(context, "cause:", job.reason.as_deref());
+}
+
+fn show_field(context: &CommandContext<'_>, label: &str, text: Option<&str>) {
+    if let Some(text) = text {
+        context.say_wrapped(&format!("    {label:6} {text}"), DETAIL_INDENT);
     }
 }
 

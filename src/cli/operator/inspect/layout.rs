@@ -3,11 +3,12 @@
 use std::time::SystemTime;
 
 use agencysh_model::repair::find_server;
-use agencysh_model::timestamp::timestamp;
 use agencysh_model::words::duration;
 use agencysh_model::{Role, Server, Snapshot};
 use agencysh_natives::{self as natives, NativeResult};
 use serde_json::Value as Json;
+use time::OffsetDateTime;
+use time::macros::datetime;
 
 use super::{CommandContext, usage_error};
 
@@ -27,6 +28,7 @@ impl CommandContext<'_> {
             .map(|column| (*column).to_owned())
             .collect();
 
+        // Commands share their table renderer with scripts, so that both format cells alike. It takes Rhai values.
         let rows = rows.into_iter().map(natives::from_json).collect();
         self.run.write(&format!("{}\n", natives::table(&rows, Some(columns))?));
         Ok(())
@@ -74,20 +76,32 @@ impl CommandContext<'_> {
     }
 }
 
-/// Such as `2026-11-28 15:09:23`, in UTC.
+/// Formats the date and the time of day in UTC, such as `2026-11-28` and `15:09:23`.
+pub(super) fn date_and_clock(time: SystemTime) -> (String, String) {
+    // A damaged log can contain any time, and the conversion panics after the year 9999.
+    let latest = SystemTime::from(datetime!(9999-12-31 23:59:59 UTC));
+    let utc = OffsetDateTime::from(time.min(latest));
+
+    let (hour, minute, second) = utc.to_hms();
+    (utc.date().to_string(), format!("{hour:02}:{minute:02}:{second:02}"))
+}
+
+/// Formats a time in UTC, such as `2026-11-28 15:09:23`.
 pub(super) fn date_and_time(time: SystemTime) -> String {
-    timestamp(time).replace('T', " ").replace('Z', "")
+    let (date, clock) = date_and_clock(time);
+    format!("{date} {clock}")
 }
 
 /// Such as `15:09:23 (4 min ago)`, in UTC; the date is added if it differs from the snapshot's date.
 pub(super) fn time_and_age(snapshot: &Snapshot, time: SystemTime) -> String {
-    let full = date_and_time(time);
-    let present = snapshot.now.map(date_and_time).unwrap_or_default();
-    let same_day = full.split_once(' ').filter(|(date, _)| present.starts_with(date));
-    let shown = same_day.map_or(&*full, |(_, clock)| clock);
+    let (date, clock) = date_and_clock(time);
+    let shown = match snapshot.now.map(date_and_clock) {
+        Some((today, _)) if today == date => clock,
+        _ => format!("{date} {clock}"),
+    };
 
     match snapshot.since(Some(time)) {
         Some(age) => format!("{shown} ({} ago)", duration(age)),
-        None => shown.to_owned(),
+        None => shown,
     }
 }

@@ -96,16 +96,23 @@ pub(super) fn run(context: &CommandContext<'_>, args: &ServersArgs) -> NativeRes
 
 /// Leaders and followers, such as `3 + 5`; `None` if there are neither.
 fn counts(counts: ReplicaCounts) -> Option<String> {
-    (counts.led + counts.followed > 0).then(|| format!("{} + {}", counts.led, counts.followed))
+    if counts.led + counts.followed == 0 {
+        return None;
+    }
+    Some(format!("{} + {}", counts.led, counts.followed))
 }
 
 fn server_row(server: &ServerHealth) -> Json {
-    let since = server.since.map(|time| format!("since {} UTC", date_and_time(time)));
-    let notes: Vec<String> = since.into_iter().chain(server.notes.clone()).collect();
+    let mut notes = Vec::new();
+    if let Some(time) = server.since {
+        notes.push(format!("since {} UTC", date_and_time(time)));
+    }
+    notes.extend(server.notes.clone());
+    let notes = if notes.is_empty() { None } else { Some(notes.join("; ")) };
     json!({
         "name": server.name, "role": server.role, "status": server.status, "shards": counts(server.shards),
         "logs": counts(server.logs), "endpoint": server.endpoint, "version": server.version, "id": server.id,
-        "notes": (!notes.is_empty()).then(|| notes.join("; ")),
+        "notes": notes,
     })
 }
 

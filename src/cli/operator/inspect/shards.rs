@@ -270,13 +270,14 @@ impl Listing<'_> {
 
     fn collection_row(&self, collection: &CollectionHealth) -> Json {
         let harmed = collection.shards.iter().filter(|shard| shard.harm.is_some()).count();
+        let harmed = if harmed > 0 { Some(harmed) } else { None };
         let replication_factor = match collection.replication_factor {
             Some(0) => json!("satellite"),
             factor => json!(factor),
         };
         json!({
             "collection": collection.name, "state": self.state(collection.harm, collection.problem),
-            "shards": collection.shards.len(), "harmed": (harmed > 0).then_some(harmed),
+            "shards": collection.shards.len(), "harmed": harmed,
             "replication_factor": replication_factor, "write_concern": collection.write_concern,
         })
     }
@@ -460,11 +461,19 @@ fn server_loads(overview: &Overview) -> Vec<ServerLoad<'_>> {
                 .entry(server)
                 .or_insert_with(|| ServerLoad::new(server, "removed"));
             let is_leader = shard.has_leader && position == 0;
-            load.leaders += usize::from(is_leader);
-            load.followers += usize::from(!is_leader);
-            load.not_in_sync += usize::from(matches!(state, ReplicaState::Behind | ReplicaState::Lost));
-            load.unavailable += usize::from(shard.harm == Some(Impact::Unavailable));
-            load.degraded += usize::from(shard.harm > Some(Impact::Unavailable));
+            if is_leader {
+                load.leaders += 1;
+            } else {
+                load.followers += 1;
+            }
+            if matches!(state, ReplicaState::Behind | ReplicaState::Lost) {
+                load.not_in_sync += 1;
+            }
+            match shard.harm {
+                Some(Impact::Unavailable) => load.unavailable += 1,
+                Some(impact) if impact > Impact::Unavailable => load.degraded += 1,
+                _ => {}
+            }
         }
     }
 

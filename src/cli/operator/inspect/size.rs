@@ -130,9 +130,13 @@ fn percent(subtree: &Subtree, whole: &TreeSize) -> usize {
 }
 
 fn subtree_row(subtree: &Subtree, whole: &TreeSize) -> Json {
+    let entries = match subtree.entries {
+        0 => None,
+        entries => Some(count(entries, subtree.noun)),
+    };
     json!({
         "path": subtree.path, "size": bytes(subtree.bytes), "%": percent(subtree, whole),
-        "entries": (subtree.entries > 0).then(|| count(subtree.entries, subtree.noun)),
+        "entries": entries,
         "largest_child": subtree.largest.as_ref().map(|(key, size)| format!("{key} ({})", bytes(*size))),
     })
 }

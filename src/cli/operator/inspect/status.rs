@@ -103,7 +103,7 @@ fn watch(context: &CommandContext<'_>, source: &Source) -> NativeResult<ExitCode
 
         let state = read
             .as_ref()
-            .map_or(Json::Null, |(snapshot, overview)| essence(snapshot, overview));
+            .map_or(Json::Null, |(snapshot, overview)| fingerprint(snapshot, overview));
         let is_first = shown.is_none();
         let has_changed = shown.as_ref() != Some(&state);
         shown = Some(state);
@@ -142,7 +142,7 @@ fn begin_report(context: &CommandContext<'_>, redraws: bool, is_first: bool) {
 }
 
 /// The part of the report that is compared to detect a change. It omits ages and log indexes, which always grow.
-fn essence(snapshot: &Snapshot, overview: &Overview) -> Json {
+fn fingerprint(snapshot: &Snapshot, overview: &Overview) -> Json {
     let findings = overview.problems.iter().map(|problem| &problem.finding);
     let findings: Json = findings
         .map(|finding| json!([finding.id, finding.impact, finding.paths]))
@@ -183,12 +183,14 @@ fn show(context: &CommandContext<'_>, snapshot: &Snapshot, overview: &Overview) 
         show_problem(context, snapshot, problem);
     }
 
-    let others = [
-        (harmful.clone().count() - shown.len(), "more problem"),
-        (overview.problems.len() - harmful.count(), "notice"),
-    ];
-    let others = others.iter().filter(|(number, _)| *number > 0);
-    let others: Vec<String> = others.map(|(number, noun)| count(*number, noun)).collect();
+    let harmful_count = harmful.count();
+    let mut others = Vec::new();
+    if harmful_count > shown.len() {
+        others.push(count(harmful_count - shown.len(), "more problem"));
+    }
+    if overview.problems.len() > harmful_count {
+        others.push(count(overview.problems.len() - harmful_count, "notice"));
+    }
     if !others.is_empty() {
         context.say("");
         context.say(&format!("{}: agencysh doctor", listed(others)));
@@ -285,6 +287,10 @@ fn servers_line(overview: &Overview, role: Role) -> Option<String> {
         .iter()
         .filter(|server| server.role == Some(role))
         .collect();
+    if all.is_empty() {
+        return None;
+    }
+
     let others = all.iter().filter(|server| server.status != "GOOD");
     let others: Vec<_> = others
         .map(|server| format!("{} is {}", server.name, server.status))
@@ -296,11 +302,15 @@ fn servers_line(overview: &Overview, role: Role) -> Option<String> {
     if !others.is_empty() {
         line += &format!("; {}", listed(others));
     }
-    (!all.is_empty()).then_some(line)
+    Some(line)
 }
 
 fn collections_line(overview: &Overview) -> Option<String> {
     let all = &overview.collections;
+    if all.is_empty() {
+        return None;
+    }
+
     let system = all.iter().filter(|collection| collection.is_system).count();
     let mut line = format!("{} ({system} system)", all.len());
 
@@ -311,7 +321,7 @@ fn collections_line(overview: &Overview) -> Option<String> {
     if !harmed.is_empty() {
         line += &format!("; {}: agencysh shards", harmed.join(", "));
     }
-    (!all.is_empty()).then_some(line)
+    Some(line)
 }
 
 fn harm_counts(overview: &Overview) -> BTreeMap<Impact, usize> {

@@ -18,16 +18,21 @@ pub(super) type LastFailed = BTreeMap<String, BTreeSet<u64>>;
 
 /// Returns the seeds with which anything in each of `files` has failed.
 pub(super) fn seeds(failed: &LastFailed, files: &[PathBuf]) -> BTreeMap<PathBuf, BTreeSet<u64>> {
-    let of_file = |file: &PathBuf| {
-        let is_in_file = |name: &str| {
-            let rest = name.strip_prefix(&*file.to_string_lossy());
-            rest.is_some_and(|rest| rest.is_empty() || rest.starts_with("::"))
-        };
-        let entries = failed.iter().filter(|(name, _)| is_in_file(name));
+    let mut by_file = BTreeMap::new();
+    for file in files {
+        let entries = failed.iter().filter(|(name, _)| is_in_file(name, file));
         let seeds: BTreeSet<u64> = entries.flat_map(|(_, seeds)| seeds).copied().collect();
-        (!seeds.is_empty()).then(|| (file.clone(), seeds))
-    };
-    files.iter().filter_map(of_file).collect()
+        if !seeds.is_empty() {
+            by_file.insert(file.clone(), seeds);
+        }
+    }
+    by_file
+}
+
+/// Returns whether an entry names this file or one of its tests.
+fn is_in_file(name: &str, file: &Path) -> bool {
+    let rest = name.strip_prefix(&*file.to_string_lossy());
+    rest.is_some_and(|rest| rest.is_empty() || rest.starts_with("::"))
 }
 
 fn path(folder: &Path) -> PathBuf {

@@ -111,8 +111,12 @@ fn run_files(
     }
 
     let cancel = &runner.cancel;
-    let (first, second) = (cancel.clone(), cancel.clone());
-    interrupt::on_ctrl_c_with_cleanups(move || first.cancel(), move || second.abort_cleanups());
+    let on_first_signal = cancel.clone();
+    let on_second_signal = cancel.clone();
+    interrupt::on_ctrl_c_with_cleanups(
+        move || on_first_signal.cancel(),
+        move || on_second_signal.abort_cleanups(),
+    );
     // With --watch, Ctrl-C may have come between two runs.
     if interrupt::is_pressed() {
         cancel.cancel();

@@ -1,6 +1,6 @@
 //! Options of `test`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -176,6 +176,12 @@ impl TestArgs {
         }
 
         connection.reject_routing()?;
+        Ok(TestTarget::Launched(self.launch_overrides(options)?))
+    }
+
+    /// The command-line settings for the servers that are started for each file.
+    fn launch_overrides(&self, options: &GlobalOptions) -> CommandResult<LaunchOverrides> {
+        let connection = &options.connection;
         let arangod = connection.arangod.clone();
         let backend = match self.backend {
             Some(BackendChoice::Simulated) => Some(BackendKind::Simulated),
@@ -192,8 +198,10 @@ impl TestArgs {
 
         let process_option = if arangod.is_some() {
             Some("--arangod")
+        } else if !self.server_option.is_empty() {
+            Some("--server-option")
         } else {
-            (!self.server_option.is_empty()).then_some("--server-option")
+            None
         };
         if let Some(option) = process_option
             && backend.is_some_and(BackendKind::is_in_process)
@@ -204,24 +212,31 @@ impl TestArgs {
             });
         }
 
-        let backend = backend.or(process_option.map(|_| BackendKind::Processes));
-        let idle_clusters = self.watch.then(IdleClusters::default);
-        let overrides = LaunchOverrides {
+        let backend = match backend {
+            None if process_option.is_some() => Some(BackendKind::Processes),
+            chosen => chosen,
+        };
+        let idle_clusters = if self.watch {
+            Some(IdleClusters::default())
+        } else {
+            None
+        };
+        Ok(LaunchOverrides {
             backend,
             arangod,
             single: self.single,
             server_options: self.server_option.clone(),
             idle_clusters,
             program: None,
-        };
-        Ok(TestTarget::Launched(overrides))
+        })
     }
 
     /// The tests and files for `--failed`; `None` without that option.
     pub(super) fn last_failed(&self) -> CommandResult<Option<LastFailed>> {
-        self.failed
-            .then(|| last_failed::read(&self.output_directory))
-            .transpose()
+        if !self.failed {
+            return Ok(None);
+        }
+        last_failed::read(&self.output_directory).map(Some)
     }
 
     /// Returns whether options may exclude a test that the arguments name.
@@ -238,9 +253,10 @@ impl TestArgs {
         options: &GlobalOptions,
     ) -> Selection {
         let has_own_seeds = options.connection.seed.is_some() || self.seeds > 1;
-        let seeds = failed
-            .filter(|_| !has_own_seeds)
-            .map(|failed| last_failed::seeds(failed, files));
+        let seeds = match failed {
+            Some(failed) if !has_own_seeds => last_failed::seeds(failed, files),
+            _ => BTreeMap::new(),
+        };
         let failed: Option<BTreeSet<String>> = failed.map(|failed| failed.keys().cloned().collect());
 
         let filters = self.filter.iter().map(|filter| Glob::parse(filter)).collect();
@@ -260,7 +276,7 @@ impl TestArgs {
             shard: self.shard,
             file_tags,
             named,
-            seeds: seeds.unwrap_or_default(),
+            seeds,
         }
     }
 
@@ -282,7 +298,11 @@ impl TestArgs {
             allow_unsupported: self.allow_unsupported,
             skipped_checks: self.skip_check.clone(),
             output_directory: self.output_directory.clone(),
-            dumps: (!self.no_dump).then(|| self.output_directory.clone()),
+            dumps: if self.no_dump {
+                None
+            } else {
+                Some(self.output_directory.clone())
+            },
             fail_fast: self.fail_fast,
             keep: self.keep,
         }

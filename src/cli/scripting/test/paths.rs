@@ -115,9 +115,10 @@ impl TestPaths {
     /// The tests that are named in a file, however its path is spelled.
     fn tests_in(&self, file: &Path) -> impl Iterator<Item = &str> {
         let file = canonical(file);
-        self.entries
-            .iter()
-            .filter_map(move |(path, test)| test.as_deref().filter(|_| canonical(path) == file))
+        self.entries.iter().filter_map(move |(path, test)| match test {
+            Some(test) if canonical(path) == file => Some(test.as_str()),
+            _ => None,
+        })
     }
 }
 

@@ -36,7 +36,9 @@ impl Progress {
             Event::TestBegan { file, test } => self.replace_test(file, None, Some(test), now),
             Event::TestEnded { file, result, .. } => {
                 self.finished += 1;
-                self.failed += usize::from(result.verdict == Verdict::Failed);
+                if result.verdict == Verdict::Failed {
+                    self.failed += 1;
+                }
                 self.replace_test(file, Some(&result.name), None, now);
             }
             Event::FileEnded { result } => {

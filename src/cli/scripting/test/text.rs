@@ -319,7 +319,8 @@ fn failed(run: &TestRun) -> Vec<String> {
 /// The unsupported features, each with the number of tests that need it; empty if nothing is unsupported.
 fn unsupported_features(run: &TestRun) -> String {
     let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
-    let (mut is_allowed, mut has_only_agents) = (true, false);
+    let mut is_allowed = true;
+    let mut has_only_agents = false;
     for file in &run.files {
         for result in file.results().filter(|result| result.verdict == Verdict::Unsupported) {
             is_allowed &= file.allows_unsupported;

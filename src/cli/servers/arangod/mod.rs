@@ -406,7 +406,10 @@ fn parse_endpoint(endpoint: &str) -> Option<(&str, bool)> {
     };
     let address = rest.trim_end_matches('/');
     let (host, port) = address.rsplit_once(':')?;
-    (!host.is_empty() && port.parse::<u16>().is_ok()).then_some((address, tls))
+    if host.is_empty() || port.parse::<u16>().is_err() {
+        return None;
+    }
+    Some((address, tls))
 }
 
 /// Returns the last endpoint that has a port. A real arangod listens on all endpoints, including Unix sockets.
@@ -420,18 +423,14 @@ fn check_member_options(options: &ArangodOptions) -> StartResult<()> {
         return usage_error("a DB-server or coordinator needs --cluster.agency-endpoint, the endpoint of an agent");
     }
 
-    let agents = options.cluster_agency_endpoint.iter();
-    let address = options.cluster_my_address.iter();
-    let addresses = agents
-        .map(|given| ("--cluster.agency-endpoint", given))
-        .chain(address.map(|given| ("--cluster.my-address", given)))
-        .chain(advertised(options).map(|given| ("--cluster.my-advertised-endpoint", given)));
-    for (option, given) in addresses {
-        if parse_endpoint(given).is_none() {
-            return usage_error(format!(
-                "{option} '{given}' is not a server endpoint such as tcp://127.0.0.1:8531"
-            ));
-        }
+    for endpoint in &options.cluster_agency_endpoint {
+        check_endpoint("--cluster.agency-endpoint", endpoint)?;
+    }
+    if let Some(endpoint) = &options.cluster_my_address {
+        check_endpoint("--cluster.my-address", endpoint)?;
+    }
+    if let Some(endpoint) = advertised(options) {
+        check_endpoint("--cluster.my-advertised-endpoint", endpoint)?;
     }
 
     let policy = creation_policy(options);
@@ -443,6 +442,15 @@ fn check_member_options(options: &ArangodOptions) -> StartResult<()> {
     }
     if !matches!(options.failed_write_concern_status, 403 | 503) {
         return usage_error("--cluster.failed-write-concern-status-code must be 403 or 503");
+    }
+    Ok(())
+}
+
+fn check_endpoint(option: &str, given: &str) -> StartResult<()> {
+    if parse_endpoint(given).is_none() {
+        return usage_error(format!(
+            "{option} '{given}' is not a server endpoint such as tcp://127.0.0.1:8531"
+        ));
     }
     Ok(())
 }
