@@ -28,7 +28,7 @@ pub use crate::host::{
 pub use {
     crate::host::testing::{check_test_run, collect_tests, list_tests, run_tests},
     agencysh_testing::{
-        Event, FileTags, Glob, Observer, Selection, TestRun, TestSettings, TestShard, validate_isolation_check,
+        FileTags, Glob, Observer, Selection, TestEvent, TestRun, TestSettings, TestShard, validate_isolation_check,
     },
 };
 

@@ -41,7 +41,7 @@ use servers::{arangod, cluster};
 type CommandResult<T = ExitCode> = Result<T, UsageError>;
 
 /// The message and exit code of a failed command.
-type Failure = (String, ExitCode);
+type CommandFailure = (String, ExitCode);
 
 /// The version. Package builds add the commit through this variable. Other builds leave it unset to avoid rebuilds.
 const VERSION: &str = match option_env!("AGENCYSH_VERSION") {

@@ -34,12 +34,12 @@ pub struct HostError {
     pub(crate) error: Box<ScriptError>,
     /// Whether a script has failed, rather than a call of the library outside of any script.
     is_from_script: bool,
-    ending: Option<Ending>,
+    ending: Option<RunEnding>,
 }
 
 /// How a run has failed without a thrown error. This is kept apart from the kind, which a script can choose freely.
 #[derive(Debug, Clone)]
-pub(super) enum Ending {
+pub(super) enum RunEnding {
     /// The script has called `exit` with this code, which is not 0.
     Exit(i64),
     /// A suite that the script has run has failed. The script has gone on, and has this value.
@@ -124,7 +124,7 @@ impl HostError {
     /// The code that the script has passed to `exit`, for the kind `script.exit`. It is never 0, which is a success.
     pub fn exit_code(&self) -> Option<i64> {
         match self.ending {
-            Some(Ending::Exit(code)) => Some(code),
+            Some(RunEnding::Exit(code)) => Some(code),
             _ => None,
         }
     }
@@ -133,7 +133,7 @@ impl HostError {
     #[cfg(feature = "testing")]
     pub fn test_run(&self) -> Option<&crate::TestRun> {
         match &self.ending {
-            Some(Ending::FailedTests(run)) => Some(run),
+            Some(RunEnding::FailedTests(run)) => Some(run),
             _ => None,
         }
     }
@@ -167,25 +167,25 @@ impl HostError {
         self.error.report()
     }
 
-    pub(super) fn with_ending(mut self, ending: Ending) -> Self {
+    pub(super) fn with_ending(mut self, ending: RunEnding) -> Self {
         self.ending = Some(ending);
         self
     }
 
     pub(super) fn exit(code: i64) -> Self {
         let error = ScriptError::new("script.exit", format!("the script ended with exit({code})"));
-        Self::from(error.with_context("exit_code", code)).with_ending(Ending::Exit(code))
+        Self::from(error.with_context("exit_code", code)).with_ending(RunEnding::Exit(code))
     }
 
     /// Returns whether the script has ended by itself, and so has printed all that there is to say.
     pub(crate) fn is_reported_by_script(&self) -> bool {
-        matches!(self.ending, Some(Ending::Exit(_) | Ending::FailedSuite(_)))
+        matches!(self.ending, Some(RunEnding::Exit(_) | RunEnding::FailedSuite(_)))
     }
 
     /// The value of a script that has reached its end, but has failed because one of its suites has.
     pub(crate) fn value_after_failed_suite(&self) -> Option<&rhai::Dynamic> {
         match &self.ending {
-            Some(Ending::FailedSuite(value)) => Some(value),
+            Some(RunEnding::FailedSuite(value)) => Some(value),
             _ => None,
         }
     }

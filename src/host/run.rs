@@ -20,7 +20,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use super::error::Ending;
+use super::error::RunEnding;
 use super::{Host, HostError, Script, ScriptError, ScriptKind, script_error};
 
 /// The result of a script that has succeeded. Every other ending is a [`HostError`].
@@ -480,7 +480,7 @@ impl Host {
         let outcome = self.check_exit_code(outcome?)?;
         match failed_suite {
             // A script that calls `exit` has looked at the results of its suites, and has decided by itself.
-            Some(error) if !outcome.has_exited => Err(error.with_ending(Ending::FailedSuite(outcome.value))),
+            Some(error) if !outcome.has_exited => Err(error.with_ending(RunEnding::FailedSuite(outcome.value))),
             _ => Ok(outcome),
         }
     }

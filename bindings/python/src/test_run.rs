@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use agencysh::unstable::{Event, Observer, TestRun as Run, TestSettings};
+use agencysh::unstable::{Observer, TestEvent, TestRun as Run, TestSettings};
 use agencysh::{HostError, Verdict};
 use pyo3::exceptions::PyValueError;
 use pyo3::prelude::*;
@@ -174,12 +174,12 @@ impl EventCallback {
 
 impl Observer for EventCallback {
     fn should_run(&self, file: &str, test: &str) -> bool {
-        self.send(&Event::TestBegan { file, test }.to_json())
+        self.send(&TestEvent::TestBegan { file, test }.to_json())
     }
 
-    fn on_event(&self, event: Event<'_>) {
+    fn on_event(&self, event: TestEvent<'_>) {
         // `should_run` has sent the start of a test
-        if !matches!(event, Event::TestBegan { .. }) {
+        if !matches!(event, TestEvent::TestBegan { .. }) {
             self.send(&event.to_json());
         }
     }

@@ -39,13 +39,13 @@ fn on_local_clock(time: SystemTime, cluster_now: SystemTime, local_now: SystemTi
 }
 
 /// The position of the agency's log at the start of a test.
-pub(crate) struct LogPosition {
+pub(crate) struct LogCheckpoint {
     /// The last committed entry. Timestamps would only work if the agents' clocks agreed with ours.
     index: Option<u64>,
     pub(crate) time: SystemTime,
 }
 
-impl LogPosition {
+impl LogCheckpoint {
     pub(crate) fn now(host: &TestHost) -> Self {
         let config = host
             .probe_agency(POSITION_TIMEOUT)

@@ -17,9 +17,9 @@ use crate::test_host::TestHost;
 
 /// The deployment behind the endpoint of a host that has no cluster of its own.
 #[derive(Default)]
-struct Discovery(OnceLock<Discovered>);
+struct DeploymentCache(OnceLock<DiscoveredDeployment>);
 
-struct Discovered {
+struct DiscoveredDeployment {
     cluster: Cluster,
     /// `None` for a single server, and if the agents behind a coordinator are out of reach or reject the credentials.
     agency: Option<AgencyClient>,
@@ -46,19 +46,22 @@ impl TestHost {
             } else {
                 agency.is_some() || cluster.backend().is_single()
             };
-            let discovered = Discovered {
+            let discovered = DiscoveredDeployment {
                 cluster,
                 agency,
                 reaches_all,
             };
-            self.context().extension::<Discovery>().0.get_or_init(|| discovered);
+            self.context()
+                .extension::<DeploymentCache>()
+                .0
+                .get_or_init(|| discovered);
         }
         Ok(())
     }
 
     /// The target's servers. The frontend may be the only one that is reachable.
     pub(crate) fn deployment(&self) -> Option<Cluster> {
-        match self.context().extension::<Discovery>().0.get() {
+        match self.context().extension::<DeploymentCache>().0.get() {
             Some(discovered) => Some(discovered.cluster.clone()),
             None => self.own_cluster(),
         }
@@ -66,7 +69,7 @@ impl TestHost {
 
     /// The servers of the target, if the runner can expect to reach each of them.
     pub(crate) fn cluster(&self) -> Option<Cluster> {
-        let discovery = self.context().extension::<Discovery>();
+        let discovery = self.context().extension::<DeploymentCache>();
         let Some(discovered) = discovery.0.get() else {
             return self.own_cluster();
         };
@@ -80,7 +83,7 @@ impl TestHost {
 
     /// A client for reads with this timeout; `None` unless there are agents that the runner can use.
     pub(crate) fn probe_agency(&self, timeout: Duration) -> Option<AgencyClient> {
-        if let Some(discovered) = self.context().extension::<Discovery>().0.get() {
+        if let Some(discovered) = self.context().extension::<DeploymentCache>().0.get() {
             return Some(discovered.agency.as_ref()?.probe(timeout));
         }
         if self.own_cluster().is_some_and(|cluster| cluster.backend().is_single()) {

@@ -23,7 +23,7 @@ const AGENCY_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The faults that exist at one moment. Faults from `set_up_all` are part of the fixture, and are kept.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Faults {
+pub(crate) struct ActiveFaults {
     /// Servers that do not run.
     pub(crate) down: BTreeSet<String>,
     /// Failure points by server.
@@ -34,7 +34,7 @@ pub(crate) struct Faults {
     pub(crate) maintenance: BTreeMap<String, Value>,
 }
 
-/// Finds the entries of [`Faults::maintenance`] in a tree.
+/// Finds the entries of [`ActiveFaults::maintenance`] in a tree.
 pub(crate) fn maintenance_in(tree: &Value) -> BTreeMap<String, Value> {
     let mut keys = BTreeMap::new();
     if let Some(end) = tree.pointer(paths::MAINTENANCE) {
@@ -65,7 +65,7 @@ pub(crate) enum HealingError {
 }
 
 /// Ends all faults that did not exist `before`, and waits until the servers are GOOD. Returns what was done to servers.
-pub(crate) fn heal(host: &TestHost, before: &Faults) -> Result<Vec<String>, HealingError> {
+pub(crate) fn heal(host: &TestHost, before: &ActiveFaults) -> Result<Vec<String>, HealingError> {
     let control = host.context().control.independent_after(HEALING_TIMEOUT);
     let (servers, actions) = end_faults(host, before)?;
     let Some(agency) = host.probe_agency(PROBE_TIMEOUT) else {
@@ -85,7 +85,7 @@ pub(crate) fn heal(host: &TestHost, before: &Faults) -> Result<Vec<String>, Heal
 
 /// Restores faults and maintenance to their state `before`. If one cannot be undone, the others still are. Returns the
 /// servers that should be running, and the actions taken.
-pub(crate) fn end_faults(host: &TestHost, before: &Faults) -> Result<(Vec<Server>, Vec<String>), HealingError> {
+pub(crate) fn end_faults(host: &TestHost, before: &ActiveFaults) -> Result<(Vec<Server>, Vec<String>), HealingError> {
     let mut actions = Vec::new();
     let mut remaining = Vec::new();
 
@@ -107,7 +107,7 @@ pub(crate) fn end_faults(host: &TestHost, before: &Faults) -> Result<(Vec<Server
     Ok((servers, actions))
 }
 
-fn restore_maintenance(host: &TestHost, before: &Faults, actions: &mut Vec<String>) -> Result<(), HealingError> {
+fn restore_maintenance(host: &TestHost, before: &ActiveFaults, actions: &mut Vec<String>) -> Result<(), HealingError> {
     let Some(probe) = host.probe_agency(AGENCY_TIMEOUT) else {
         return Ok(());
     };
@@ -151,7 +151,11 @@ fn restore_maintenance(host: &TestHost, before: &Faults, actions: &mut Vec<Strin
 }
 
 /// Heals the network, brings servers back and clears their failure points. Returns those that should be running.
-fn revive_servers(host: &TestHost, before: &Faults, actions: &mut Vec<String>) -> Result<Vec<Server>, HealingError> {
+fn revive_servers(
+    host: &TestHost,
+    before: &ActiveFaults,
+    actions: &mut Vec<String>,
+) -> Result<Vec<Server>, HealingError> {
     let Some(cluster) = host.cluster() else {
         return Ok(Default::default());
     };
@@ -213,7 +217,7 @@ fn responds_after_resume(cluster: &Cluster, name: &str) -> bool {
 fn clear_failure_points(
     cluster: &Cluster,
     name: &str,
-    before: &Faults,
+    before: &ActiveFaults,
     actions: &mut Vec<String>,
 ) -> Result<(), HealingError> {
     // The test's failure points cannot be distinguished from the fixture's.

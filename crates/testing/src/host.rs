@@ -21,7 +21,7 @@ pub trait HostFactory: Sync {
     ///
     /// # Errors
     /// Fails if the settings are invalid, and with `test.skipped` if the servers that the file needs are unavailable.
-    fn create(&self, file: &Path, servers: Option<ServerRequest<'_>>) -> HostResult<Box<dyn ScriptHost>>;
+    fn create(&self, file: &Path, servers: Option<RequestedServers<'_>>) -> HostResult<Box<dyn ScriptHost>>;
 
     /// Options of `cluster::launch` for a file without `fn cluster()`, if any were configured.
     fn default_cluster(&self, file: &Path) -> Option<Map<String, Value>>;
@@ -44,7 +44,7 @@ pub trait HostFactory: Sync {
 
 /// The servers for a test file.
 #[derive(Debug, Clone, Copy)]
-pub struct ServerRequest<'a> {
+pub struct RequestedServers<'a> {
     /// The requirements of the file.
     pub requirements: &'a ClusterRequirements,
     /// The seed for a simulated cluster.
@@ -55,7 +55,7 @@ pub struct ServerRequest<'a> {
 
 /// Code for [`ScriptHost::run`].
 #[allow(missing_debug_implementations, reason = "it has a callback")]
-pub enum Code<'a> {
+pub enum TestCode<'a> {
     /// A file's top-level statements. The string is the file's text, as returned by [`ScriptHost::compile`].
     ///
     /// The callback runs whenever the statements wait in `test::await_suite`, and returns their next timeout.
@@ -100,7 +100,7 @@ pub trait ScriptHost {
     ///
     /// # Errors
     /// The code fails.
-    fn run(&self, code: Code<'_>, timeout: Duration) -> HostResult<Completion>;
+    fn run(&self, code: TestCode<'_>, timeout: Duration) -> HostResult<Completion>;
 
     /// Starts the servers or connects to them, in a new run with this timeout; `None` without an agency.
     ///

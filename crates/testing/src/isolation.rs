@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use crate::cluster_checks::FailurePointsError;
 use crate::deployment::get_json;
-use crate::healing::{Faults, escape_segment};
+use crate::healing::{ActiveFaults, escape_segment};
 use crate::{Failure, Phase};
 
 /// Names of the checks, which compare the state before and after a file.
@@ -64,7 +64,7 @@ pub fn validate_isolation_check(name: &str) -> Result<(), CheckNameError> {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct StateSnapshot {
     objects: BTreeMap<String, &'static str>,
-    pub(crate) faults: Faults,
+    pub(crate) faults: ActiveFaults,
 }
 
 impl StateSnapshot {
@@ -184,7 +184,7 @@ impl StateSnapshot {
             .filter(|(object, _)| !before.objects.contains_key(*object));
         let objects = new.map(|(object, check)| (object.clone(), *check)).collect();
 
-        let mut faults = Faults::default();
+        let mut faults = ActiveFaults::default();
         for snapshot in [before, self] {
             faults.unknown_points.extend(snapshot.faults.unknown_points.clone());
         }

@@ -49,12 +49,12 @@ mod timeline;
 
 pub use discovery::{DiscoveryError, TEST_PREFIX, find_files, is_ported_suite};
 pub use file_tags::FileTags;
-pub use host::{Code, Completion, HostFactory, HostResult, ScriptHost, ServerRequest};
+pub use host::{Completion, HostFactory, HostResult, RequestedServers, ScriptHost, TestCode};
 pub use isolation::{CheckNameError, ISOLATION_CHECKS, validate_isolation_check};
 pub use port_header::PortHeader;
 pub use requirements::ClusterRequirements;
 pub use results::{
-    Event, Failure, FileResult, KeptCluster, Observer, Phase, Section, StopReason, TestResult, TestRun, Verdict,
+    Failure, FileResult, KeptCluster, Observer, Phase, Section, StopReason, TestEvent, TestResult, TestRun, Verdict,
 };
 pub use runner::Runner;
 pub use script::tests_of;

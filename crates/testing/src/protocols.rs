@@ -10,7 +10,7 @@ use agencysh_syntax::index::ScriptIndex;
 use rhai::Dynamic;
 use serde_json::{Map, Value};
 
-use crate::host::{Code, HostResult};
+use crate::host::{HostResult, TestCode};
 use crate::script::TestScript;
 use crate::test_host::TestHost;
 use crate::{ClusterRequirements, TestSettings, cluster_checks, healing};
@@ -239,7 +239,7 @@ pub(crate) fn run_setup(
 
     if script.is_ported && cluster.frontend().is_ok_and(|server| server.role.is_frontend()) {
         let reset = r#"import "arangosh/db" as db; db::_useDatabase("_system");"#;
-        drop(host.call("runSetup", Code::Text(reset), settings)?);
+        drop(host.call("runSetup", TestCode::Text(reset), settings)?);
     }
     Ok(())
 }

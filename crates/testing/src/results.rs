@@ -464,7 +464,7 @@ impl TestRun {
 
 /// Progress of a test run.
 #[derive(Debug, Clone, Copy)]
-pub enum Event<'a> {
+pub enum TestEvent<'a> {
     /// All files have been read.
     RunBegan {
         /// Number of files per seed.
@@ -503,7 +503,7 @@ pub enum Event<'a> {
 /// Receives the progress of a test run; called concurrently from several threads.
 pub trait Observer: Sync {
     /// Called for each event.
-    fn on_event(&self, event: Event<'_>);
+    fn on_event(&self, event: TestEvent<'_>);
 
     /// Returns whether the next test runs; otherwise it is skipped. The time limit of the test starts after this call.
     fn should_run(&self, _file: &str, _test: &str) -> bool {
@@ -513,5 +513,5 @@ pub trait Observer: Sync {
 
 /// Ignores all events.
 impl Observer for () {
-    fn on_event(&self, _: Event<'_>) {}
+    fn on_event(&self, _: TestEvent<'_>) {}
 }

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::results::{Event, Failure, FileResult, StopReason, TestResult, TestRun, Verdict};
+use super::results::{Failure, FileResult, StopReason, TestEvent, TestResult, TestRun, Verdict};
 use crate::TimelineEntry;
 
 impl TestRun {
@@ -86,7 +86,7 @@ impl Failure {
     }
 }
 
-impl Event<'_> {
+impl TestEvent<'_> {
     /// An object with `event` (`run_began`, `file_began`, `test_began`, `test_ended` or `file_ended`) and the members
     /// of the event. A result's members are merged into the same object; for a file, `tests` is the number of tests.
     pub fn to_json(&self) -> Value {

@@ -12,12 +12,13 @@ use agencysh_runtime::script::ScriptError;
 
 use crate::deployment::Features;
 use crate::file_run::{FileRun, panicked_file, skipped_file};
-use crate::host::{HostFactory, HostResult, ServerRequest};
+use crate::host::{HostFactory, HostResult, RequestedServers};
 use crate::isolation::LEFT_BEHIND_KIND;
 use crate::script::TestScript;
 use crate::test_host::{TestHost, panic_error};
 use crate::{
-    ClusterRequirements, Event, Failure, FileResult, Observer, Selection, StopReason, TestRun, TestSettings, file_tags,
+    ClusterRequirements, Failure, FileResult, Observer, Selection, StopReason, TestEvent, TestRun, TestSettings,
+    file_tags,
 };
 
 /// One run of test files.
@@ -97,7 +98,7 @@ impl<'a> Runner<'a> {
         let begin = Instant::now();
         let files = self.select(files, selection);
         let tests = files.iter().map(|file| file.tests.len()).sum();
-        observer.on_event(Event::RunBegan {
+        observer.on_event(TestEvent::RunBegan {
             files: files.len(),
             tests,
         });
@@ -231,7 +232,7 @@ impl<'a> Runner<'a> {
 
     fn run_file(&self, file: &TestFile, seed: u64, observer: &dyn Observer) -> FileResult {
         let name = file.path.to_string_lossy();
-        observer.on_event(Event::FileBegan { file: &name });
+        observer.on_event(TestEvent::FileBegan { file: &name });
 
         let result = match self.skip_reason().or_else(|| file.skip_reason.clone()) {
             Some(reason) => skipped_file(file, self.empty_result(file, seed), &reason),
@@ -246,7 +247,7 @@ impl<'a> Runner<'a> {
             self.note_failure();
         }
 
-        observer.on_event(Event::FileEnded { result: &result });
+        observer.on_event(TestEvent::FileEnded { result: &result });
         result
     }
 
@@ -293,7 +294,7 @@ impl<'a> Runner<'a> {
 
     /// Asks the servers for their features. If no servers are running, starts them as for a suite at `path`.
     fn ask_for_features(&self, path: &Path) -> Option<Features> {
-        let request = ServerRequest {
+        let request = RequestedServers {
             requirements: &ClusterRequirements::by_default(self.hosts.default_cluster(path), true),
             seed: self.seed,
             needs_network: false,

@@ -12,7 +12,7 @@ use agencysh_runtime::source::stdlib;
 use agencysh_syntax::index::ScriptIndex;
 use rhai::AST;
 
-use crate::host::{Code, HostFactory, HostResult, ScriptHost};
+use crate::host::{HostFactory, HostResult, ScriptHost, TestCode};
 use crate::test_host::TestHost;
 use crate::{ClusterRequirements, TEST_PREFIX, TestSettings, is_ported_suite, isolation, protocols};
 
@@ -119,7 +119,7 @@ impl TestScript {
         let host = TestHost(hosts.create(path, None)?.into());
         seed_generator(host.context(), seed);
         let (text, functions) = compile(&*host, path)?;
-        let call = |name: &str| host.call(name, Code::Function(name, Vec::new()), settings);
+        let call = |name: &str| host.call(name, TestCode::Function(name, Vec::new()), settings);
 
         // The user chose running servers for this run, so a default requirement is no reason to skip the file.
         let mut requirements = if hosts.shares_servers() {

@@ -60,10 +60,10 @@ impl Default for TestSettings {
 
 impl TestSettings {
     /// Time limit for a function that starts now; 0 s after the deadline of all tests.
-    pub(crate) fn time_limit_from_now(&self) -> TimeLimit {
+    pub(crate) fn time_limit_from_now(&self) -> CallTimeLimit {
         let left = self.ends_at.map(|end| end.saturating_duration_since(Instant::now()));
         let duration = left.map_or(self.timeout, |left| left.min(self.timeout));
-        TimeLimit {
+        CallTimeLimit {
             duration,
             timeout: self.timeout,
             ends_at: self.ends_at,
@@ -77,14 +77,14 @@ impl TestSettings {
 }
 
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct TimeLimit {
+pub(crate) struct CallTimeLimit {
     /// The shorter of the timeout and the time until the deadline of all tests.
     pub(crate) duration: Duration,
     pub(crate) timeout: Duration,
     ends_at: Option<Instant>,
 }
 
-impl TimeLimit {
+impl CallTimeLimit {
     /// The limit on a host's clock. The deadline of all tests is in real time, so it does not limit virtual time.
     pub(crate) fn for_host(self, control: &RunControl) -> Duration {
         if control.environment().simulation().is_none() {

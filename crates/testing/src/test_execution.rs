@@ -13,7 +13,7 @@ use agencysh_runtime::script::debugger::Debugger;
 use rhai::{Dynamic, FnPtr};
 
 use crate::file_run::FileHost;
-use crate::host::Code;
+use crate::host::TestCode;
 use crate::timeline::TestStart;
 use crate::{Failure, Phase, TestResult, Verdict, failure_dump, false_passes, healing, test_markers};
 
@@ -275,9 +275,9 @@ impl FileHost<'_> {
             None
         };
         let code = match (closure, caller) {
-            (Some(closure), Some(caller)) => Code::Awaited(closure, arguments, caller),
-            (Some(closure), None) => Code::Closure(closure, arguments),
-            (None, _) => Code::Function(function, arguments),
+            (Some(closure), Some(caller)) => TestCode::Awaited(closure, arguments, caller),
+            (Some(closure), None) => TestCode::Closure(closure, arguments),
+            (None, _) => TestCode::Function(function, arguments),
         };
 
         let recorded_before = self.host.failures().count();

@@ -17,9 +17,9 @@ use agencysh_runtime::script::{ScriptError, TimeoutTrace, debugger};
 use agencysh_runtime::source::stdlib::SOURCE_PREFIX;
 use rhai::Dynamic;
 
-use crate::host::{Code, Completion, HostResult, ScriptHost};
+use crate::host::{Completion, HostResult, ScriptHost, TestCode};
 use crate::script::TestScript;
-use crate::settings::TimeLimit;
+use crate::settings::CallTimeLimit;
 use crate::{Failure, KeptCluster, Phase, TestSettings, crash_analysis};
 
 /// Error kind of a function that has exceeded its own time limit.
@@ -67,7 +67,7 @@ impl TestHost {
 
         registry.begin_loading(phase);
         let name = phase.map_or("the file", LoadPhase::name);
-        let code = Code::File(path, &script.text, &mut on_pause);
+        let code = TestCode::File(path, &script.text, &mut on_pause);
         let result = self.call(name, code, settings);
         let suites = registry.end_loading();
 
@@ -90,7 +90,7 @@ impl TestHost {
     }
 
     /// Runs code that must return normally. Error messages refer to the code as `name`.
-    pub(crate) fn call(&self, name: &str, code: Code<'_>, settings: &TestSettings) -> HostResult<Dynamic> {
+    pub(crate) fn call(&self, name: &str, code: TestCode<'_>, settings: &TestSettings) -> HostResult<Dynamic> {
         let limit = settings.time_limit_from_now();
         let context = self.context();
         context.extension::<TimeoutTrace>().begin_run();
@@ -112,7 +112,7 @@ impl TestHost {
     }
 
     /// Says which limit was exceeded, and what the code was waiting for.
-    fn timeout_error(&self, mut error: Box<ScriptError>, name: &str, limit: TimeLimit) -> Box<ScriptError> {
+    fn timeout_error(&self, mut error: Box<ScriptError>, name: &str, limit: CallTimeLimit) -> Box<ScriptError> {
         let (kind, mut message, hint) = if limit.is_run_deadline(&self.context().control) {
             let message = format!("the deadline of all tests passed before the end of {name}");
             ("test.deadline", message, "give the tests a later deadline")

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 
 use super::config_file::ConfigFiles;
 use super::profile::{Profile, VERSION_OPTIONS};
-use super::tokens::{Token, long_names, words};
+use super::tokens::{ArgToken, long_names, words};
 use crate::cli::{CommandResult, UsageError};
 
 /// An option of arangosh.
@@ -209,9 +209,9 @@ impl ScriptAction {
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct RewrittenArgs {
     /// Our own arguments, beginning with the program's name.
-    pub(crate) args: Vec<Token>,
+    pub(crate) args: Vec<ArgToken>,
     /// The arguments of a script file, or else `--` and all after it.
-    pub(crate) tail: Vec<Token>,
+    pub(crate) tail: Vec<ArgToken>,
     pub(crate) profile: Profile,
     /// Scripts to run in order instead of a command.
     pub(crate) steps: Vec<ScriptAction>,
@@ -222,7 +222,7 @@ pub(crate) struct RewrittenArgs {
     /// The values of [`ARANGOSH_OPTIONS`] by name, except for the scripts. Booleans are `true` or `false`.
     settings: BTreeMap<&'static str, Vec<String>>,
     /// Those of `args` that come from configuration files.
-    configured: Vec<Token>,
+    configured: Vec<ArgToken>,
 }
 
 impl RewrittenArgs {
@@ -321,7 +321,7 @@ impl RewrittenArgs {
     }
 
     /// The agencysh options that the recorded settings stand for.
-    fn translated_settings(&self) -> CommandResult<Vec<Token>> {
+    fn translated_settings(&self) -> CommandResult<Vec<ArgToken>> {
         let mut args = Vec::new();
         for (name, option) in ARANGOSH_OPTIONS {
             for value in self.values(name) {
@@ -358,7 +358,7 @@ impl RewrittenArgs {
     }
 
     /// Takes an option that may be one of arangosh. One without its value is left for clap to report.
-    fn add_option(&mut self, token: Token, config: &mut ConfigFiles) -> CommandResult<()> {
+    fn add_option(&mut self, token: ArgToken, config: &mut ConfigFiles) -> CommandResult<()> {
         match (arangosh_option(&token.option), &token.value) {
             (_, Some(file)) if CONFIG_OPTIONS.contains(&token.option.as_str()) => {
                 config.add(config.expand(file).into())
@@ -389,8 +389,8 @@ impl RewrittenArgs {
     /// `rest` of the command line, or in a configuration file.
     fn is_script_argument(
         &self,
-        token: &Token,
-        rest: &VecDeque<Token>,
+        token: &ArgToken,
+        rest: &VecDeque<ArgToken>,
         program: &clap::Command,
         config: &ConfigFiles,
     ) -> CommandResult<bool> {
@@ -445,14 +445,14 @@ impl RewrittenArgs {
     /// Takes the command or its short form, and all that follows.
     fn add_command(
         &mut self,
-        mut tokens: Vec<Token>,
+        mut tokens: Vec<ArgToken>,
         program: &clap::Command,
         config: &mut ConfigFiles,
     ) -> CommandResult<()> {
         if tokens[0].is("-e") {
-            tokens[0] = Token::new("eval");
+            tokens[0] = ArgToken::new("eval");
         } else if !is_command(&tokens[0], program) {
-            tokens.insert(0, Token::new("run"));
+            tokens.insert(0, ArgToken::new("run"));
         }
 
         let mut end = tokens.iter().position(|token| token.is("--")).unwrap_or(tokens.len());
@@ -462,7 +462,7 @@ impl RewrittenArgs {
             end = script + 1;
             // Without `--`, clap would parse script arguments that look like our options.
             if tokens.get(end).is_some_and(|next| is_option_of_run(next, program)) {
-                tokens.insert(end, Token::new("--"));
+                tokens.insert(end, ArgToken::new("--"));
             }
         }
         self.tail = tokens.split_off(end);
@@ -486,9 +486,9 @@ impl RewrittenArgs {
 ///
 /// # Errors
 /// A configuration file cannot be read or is invalid, or an option of arangosh has a value that we cannot honour.
-pub(crate) fn rewrite(tokens: &[Token], command: &clap::Command) -> CommandResult<RewrittenArgs> {
+pub(crate) fn rewrite(tokens: &[ArgToken], command: &clap::Command) -> CommandResult<RewrittenArgs> {
     let mut rest = VecDeque::from(tokens.to_vec());
-    let program = rest.pop_front().unwrap_or_else(|| Token::new("agencysh"));
+    let program = rest.pop_front().unwrap_or_else(|| ArgToken::new("agencysh"));
     let profile = Profile::of(&program.words);
 
     let mut config = ConfigFiles::default();
@@ -506,7 +506,7 @@ pub(crate) fn rewrite(tokens: &[Token], command: &clap::Command) -> CommandResul
     };
     while let Some(token) = rest.pop_front() {
         if token.is("--version") && profile.is_arangosh() {
-            return rewrite(&[&[program], &VERSION_OPTIONS.map(Token::new)[..]].concat(), command);
+            return rewrite(&[&[program], &VERSION_OPTIONS.map(ArgToken::new)[..]].concat(), command);
         }
         if token.is_option() && !(token.is("-e") && result.steps.is_empty()) {
             result.add_option(token, &mut config)?;
@@ -548,7 +548,7 @@ pub(crate) fn rewrite(tokens: &[Token], command: &clap::Command) -> CommandResul
 
     if let Profile::Arangosh(name @ ("arangoinspect" | "foxx-manager")) = profile
         && result.steps.is_empty()
-        && !tokens.iter().any(Token::is_help_option)
+        && !tokens.iter().any(ArgToken::is_help_option)
     {
         return Err(UsageError::Other(format!(
             "{name} is a link to agencysh, which has found no {name}.conf that names a script to run; \
@@ -593,19 +593,19 @@ pub(crate) fn takes_word(option: &str, word: &OsStr) -> bool {
     }
 }
 
-fn is_script_option(token: &Token) -> bool {
+fn is_script_option(token: &ArgToken) -> bool {
     matches!(arangosh_option(&token.option), Some((_, Script(_))))
 }
 
-fn is_javascript_setting(token: &Token) -> bool {
+fn is_javascript_setting(token: &ArgToken) -> bool {
     token.option.starts_with("--javascript.") && !is_script_option(token)
 }
 
-fn is_command(token: &Token, program: &clap::Command) -> bool {
+fn is_command(token: &ArgToken, program: &clap::Command) -> bool {
     token.is("help") || token.is("-e") || program.find_subcommand(&token.words[0]).is_some()
 }
 
-fn is_option_of_run(token: &Token, program: &clap::Command) -> bool {
+fn is_option_of_run(token: &ArgToken, program: &clap::Command) -> bool {
     if token.is("--help") || token.is("-h") || token.declared_in(program).is_some() {
         return true;
     }
@@ -615,17 +615,17 @@ fn is_option_of_run(token: &Token, program: &clap::Command) -> bool {
 }
 
 /// Returns the agencysh option, if any, that a setting of arangosh stands for.
-fn translate_option(name: &str, option: ArangoshOption, value: &str) -> CommandResult<Option<Token>> {
+fn translate_option(name: &str, option: ArangoshOption, value: &str) -> CommandResult<Option<ArgToken>> {
     let refuse = |problem: String| Err(UsageError::option(&format!("--{name}"), problem));
     match option {
-        Flag(if_true, _) if value == "true" => Ok(if_true.map(Token::new)),
-        Flag(_, if_false) => Ok(if_false.map(Token::new)),
+        Flag(if_true, _) if value == "true" => Ok(if_true.map(ArgToken::new)),
+        Flag(_, if_false) => Ok(if_false.map(ArgToken::new)),
         Value(None) if name == COMPRESS_THRESHOLD && value.parse::<usize>().is_err() => refuse(format!(
             "'{value}' is not a size; give a number of bytes, or 0 for no compression"
         )),
         // 0 seconds mean no deadline
         Value(Some("--deadline=")) if value == "0" => Ok(None),
-        Value(ours) | List(ours) => Ok(ours.map(|ours| Token::new(format!("{ours}{value}")))),
+        Value(ours) | List(ours) => Ok(ours.map(|ours| ArgToken::new(format!("{ours}{value}")))),
         Fixed(values, reason) if !values.contains(&value) => {
             let values = values.join(" or ");
             refuse(format!(
@@ -669,7 +669,7 @@ fn configured_options(
     for (name, value) in defaults.chain(config.read(&known)?) {
         let is_replaced = typed.settings.contains_key(name.as_str()) || is_overridden(&name, &typed.args, command);
         if !is_replaced && !result.record(&name, &value)? {
-            result.args.push(Token::new(format!("--{name}={value}")));
+            result.args.push(ArgToken::new(format!("--{name}={value}")));
         }
     }
 
@@ -683,13 +683,13 @@ fn configured_options(
 }
 
 /// Returns whether `args` contain an agencysh option, under any of its names.
-fn is_given(name: &str, args: &[Token], command: &clap::Command) -> bool {
-    let option = Token::new(name).declared_in(command);
+fn is_given(name: &str, args: &[ArgToken], command: &clap::Command) -> bool {
+    let option = ArgToken::new(name).declared_in(command);
     option.is_some_and(|option| args.iter().any(|token| token.names(option)))
 }
 
 /// Returns whether `args` contain one of the [`OVERRIDES`] for an option of a configuration file.
-fn is_overridden(name: &str, args: &[Token], command: &clap::Command) -> bool {
+fn is_overridden(name: &str, args: &[ArgToken], command: &clap::Command) -> bool {
     OVERRIDES
         .iter()
         .filter(|(option, _)| *option == name)

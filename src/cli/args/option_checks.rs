@@ -7,7 +7,7 @@ use clap::{Arg, ArgMatches, Command};
 
 use super::argv::{self, RewrittenArgs};
 use super::shared_options::{OWN_SERVERS, RUNNING_SERVERS, SelectedCommand, is_protective};
-use super::tokens::{Token, takes_next_word, words};
+use super::tokens::{ArgToken, takes_next_word, words};
 use crate::cli::{CommandResult, UsageError, output};
 
 /// Refuses a restriction from a variable or a file that the command would break.
@@ -76,7 +76,11 @@ pub(crate) fn target_option(
 }
 
 /// Refuses a protective option among the arguments of a script, unless `--` precedes it. `tokens` are as typed.
-pub(crate) fn check_script_arguments(program: &Command, tokens: &[Token], matches: &ArgMatches) -> CommandResult<()> {
+pub(crate) fn check_script_arguments(
+    program: &Command,
+    tokens: &[ArgToken],
+    matches: &ArgMatches,
+) -> CommandResult<()> {
     let (script, matches) = match matches.subcommand() {
         Some(("eval", matches)) => ("eval CODE".to_owned(), matches),
         Some(("run", matches)) => match matches.get_one::<PathBuf>("file") {
@@ -92,7 +96,7 @@ pub(crate) fn check_script_arguments(program: &Command, tokens: &[Token], matche
     let words = words(tokens);
     let before_separator = words.iter().take_while(|word| *word != "--");
     for word in before_separator.skip(words.len().saturating_sub(count)) {
-        let name = Token::new(word).option;
+        let name = ArgToken::new(word).option;
         if let Some(value) = protective_value(program, &name) {
             return Err(UsageError::Other(format!(
                 "{name} after the script would be passed to the script, and have no effect on the run; write \
@@ -111,7 +115,7 @@ fn protective_value(program: &Command, name: &str) -> Option<String> {
     }
 
     let flag = argv::flag_for_false(name);
-    let option = Token::new(flag.unwrap_or(name))
+    let option = ArgToken::new(flag.unwrap_or(name))
         .declared_in(program)
         .filter(|option| is_protective(option))?;
 

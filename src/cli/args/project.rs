@@ -36,7 +36,7 @@ const PROGRAM_OPTIONS: [&str; 2] = ["arangod", "program"];
 
 /// The settings for one script, from all files `agencysh.toml` in its directory and above.
 #[derive(Debug, Default)]
-pub(crate) struct Project {
+pub(crate) struct ProjectSettings {
     pub(crate) modules: ModuleSettings,
     /// Options of `cluster::launch`; `None` if no file has `[cluster]`.
     pub(crate) cluster: Option<Map<String, Value>>,
@@ -53,7 +53,7 @@ pub(crate) struct ModuleSettings {
 
 #[derive(Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
-struct Keys {
+struct ProjectKeys {
     module_path: Option<Vec<Spanned<PathBuf>>>,
     working_dir: Option<Spanned<PathBuf>>,
     allow_unsupported: Option<bool>,
@@ -68,7 +68,7 @@ struct ProjectFile<'a> {
     restrictions: &'a NativeContext,
 }
 
-impl Project {
+impl ProjectSettings {
     /// Reads the settings for a script, which need not exist. A nearer file overrides the files above it key by key.
     ///
     /// # Errors
@@ -156,8 +156,8 @@ impl<'a> ProjectFile<'a> {
     }
 
     /// Overrides the settings that this file specifies.
-    fn apply(&self, project: &mut Project) -> CommandResult<()> {
-        let keys: Keys = toml::from_str(&self.text).map_err(|error| {
+    fn apply(&self, project: &mut ProjectSettings) -> CommandResult<()> {
+        let keys: ProjectKeys = toml::from_str(&self.text).map_err(|error| {
             self.error(
                 error.span().unwrap_or_default(),
                 &format!("{}; {FORMAT}", error.message()),
@@ -269,7 +269,7 @@ impl ProjectHosts {
 
     /// Returns the host for a script. The files of its project are read again, as they may have been edited.
     pub(crate) fn host_for(&self, script: &Path) -> CommandResult<Arc<Host>> {
-        let settings = Project::of(script, &self.builder)?.modules;
+        let settings = ProjectSettings::of(script, &self.builder)?.modules;
         let mut hosts = lock(&self.hosts);
         if let Some(host) = hosts.get(&settings) {
             return Ok(Arc::clone(host));

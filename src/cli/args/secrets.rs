@@ -4,7 +4,7 @@ use agencysh_logging::secrets::{self, MASK, is_secret_option, mask_argument, mas
 
 use super::argv::DEFINE;
 use super::config_file::ConfigFiles;
-use super::tokens::{Token, tokenize};
+use super::tokens::{ArgToken, tokenize};
 
 /// Options whose value is a URL, even if it has no scheme.
 const ENDPOINT_OPTIONS: [&str; 3] = ["--endpoint", "--server.endpoint", "--proxy"];
@@ -25,7 +25,7 @@ pub(crate) fn print_masked(error: &clap::Error) -> std::io::Result<()> {
     Ok(())
 }
 
-fn mask(tokens: &[Token]) -> Vec<String> {
+fn mask(tokens: &[ArgToken]) -> Vec<String> {
     let mut definitions = ConfigFiles::default();
     for token in tokens.iter().filter(|token| token.option == DEFINE) {
         definitions.define(token.value.as_deref().unwrap_or_default());
@@ -34,17 +34,17 @@ fn mask(tokens: &[Token]) -> Vec<String> {
     // A script's options are unknown, and may follow `--`. So any word may be the value of the one before it.
     let mut masked: Vec<String> = Vec::new();
     for word in tokens.iter().skip(1).flat_map(|token| &token.words) {
-        let before = Token::new(masked.last().map_or("", String::as_str));
+        let before = ArgToken::new(masked.last().map_or("", String::as_str));
         let owner = if before.value.is_none() {
             before.option.as_str()
         } else {
             ""
         };
-        if let Token {
+        if let ArgToken {
             option,
             value: Some(value),
             ..
-        } = Token::new(word)
+        } = ArgToken::new(word)
             && !is_secret_option(owner)
             && let shown = masked_value(&option, &value, &definitions)
             && shown != value

@@ -11,7 +11,7 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, Command};
 
 use super::argv::RewrittenArgs;
-use super::tokens::{Token, takes_next_word};
+use super::tokens::{ArgToken, takes_next_word};
 
 /// The long names of options that belong together.
 type OptionSet = &'static [&'static str];
@@ -219,7 +219,7 @@ pub(crate) fn add_to_all(program: Command) -> Command {
 /// A shared option that precedes the last word of the command.
 struct LeadingOption<'a> {
     option: &'a Arg,
-    token: Token,
+    token: ArgToken,
     /// The number of command words before it, such as 1 in `shard --insecure move`.
     depth: usize,
 }
@@ -232,7 +232,7 @@ pub(crate) struct SelectedCommand {
     /// Whether it only leads to subcommands, as `shard` does.
     pub(crate) is_incomplete: bool,
     /// The command line, with the shared options behind the command.
-    pub(crate) args: Vec<Token>,
+    pub(crate) args: Vec<ArgToken>,
 }
 
 impl SelectedCommand {
@@ -312,7 +312,7 @@ impl SelectedCommand {
             place.push(token.clone());
         }
 
-        args.extend(path.iter().map(Token::new).chain(moved).chain(rest));
+        args.extend(path.iter().map(ArgToken::new).chain(moved).chain(rest));
         args.extend_from_slice(&rewritten.tail);
         Ok(Self {
             path,
@@ -359,7 +359,7 @@ impl SelectedCommand {
         let Some(ContextValue::String(word)) = error.get(ContextKind::InvalidArg) else {
             return error;
         };
-        let option = Token::new(word).declared_in(program);
+        let option = ArgToken::new(word).declared_in(program);
         let name = option
             .filter(|option| !self.shared.takes(option))
             .and_then(Arg::get_long);

@@ -10,7 +10,7 @@ use clap::{Arg, Command};
 
 /// An option with its value, or another word.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Token {
+pub(crate) struct ArgToken {
     /// The name with its dashes; empty if this is no option.
     pub(crate) option: String,
     pub(crate) value: Option<String>,
@@ -18,7 +18,7 @@ pub(crate) struct Token {
     pub(crate) words: Vec<OsString>,
 }
 
-impl Token {
+impl ArgToken {
     /// Reads one word, such as `run`, `--json` or `--seed=1`.
     pub(crate) fn new(word: impl Into<OsString>) -> Self {
         let word = word.into();
@@ -110,22 +110,22 @@ impl Token {
 }
 
 /// Splits a command line that begins with the program's name. After `--`, no word is an option.
-pub(crate) fn tokenize(argv: impl IntoIterator<Item = OsString>, program: &Command) -> Vec<Token> {
+pub(crate) fn tokenize(argv: impl IntoIterator<Item = OsString>, program: &Command) -> Vec<ArgToken> {
     let mut rest = VecDeque::from_iter(argv);
-    let mut tokens = Vec::from_iter(rest.pop_front().map(Token::literal));
+    let mut tokens = Vec::from_iter(rest.pop_front().map(ArgToken::literal));
     while let Some(word) = rest.pop_front_if(|word| word != "--") {
-        let token = Token::new(word);
+        let token = ArgToken::new(word);
         tokens.push(match rest.pop_front_if(|next| token.takes(next, program)) {
             Some(value) => token.followed_by(value),
             None => token,
         });
     }
-    tokens.extend(rest.into_iter().map(Token::literal));
+    tokens.extend(rest.into_iter().map(ArgToken::literal));
     tokens
 }
 
 /// Turns tokens back into a command line.
-pub(crate) fn words<'a>(tokens: impl IntoIterator<Item = &'a Token>) -> Vec<OsString> {
+pub(crate) fn words<'a>(tokens: impl IntoIterator<Item = &'a ArgToken>) -> Vec<OsString> {
     tokens.into_iter().flat_map(|token| token.words.clone()).collect()
 }
 
@@ -139,7 +139,7 @@ pub(crate) fn long_names(option: &Arg) -> impl Iterator<Item = &str> {
 }
 
 #[cfg(test)]
-pub(crate) fn of_line(line: &str) -> Vec<Token> {
+pub(crate) fn of_line(line: &str) -> Vec<ArgToken> {
     tokenize(line.split_whitespace().map(OsString::from), &crate::cli::base_command())
 }
 

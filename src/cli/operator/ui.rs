@@ -16,7 +16,7 @@ use clap::Args;
 
 use super::command_context::CommandContext;
 use crate::cli::output::{self, option_hints};
-use crate::cli::{CommandResult, ExitCode, Failure, GlobalOptions, interrupt};
+use crate::cli::{CommandFailure, CommandResult, ExitCode, GlobalOptions, interrupt};
 use crate::host::{Host, Permission};
 
 #[derive(Debug, Args)]
@@ -50,7 +50,7 @@ pub(crate) fn run(options: &GlobalOptions, args: &UiArgs) -> CommandResult {
     Ok(shown.unwrap_or_else(|(problem, code)| options.fail(&problem, code)))
 }
 
-fn show(options: &GlobalOptions, args: &UiArgs, host: &Host) -> Result<ExitCode, Failure> {
+fn show(options: &GlobalOptions, args: &UiArgs, host: &Host) -> Result<ExitCode, CommandFailure> {
     let control = host.independent_control();
     control.set_run_timeout(options.deadline);
     let handle = host.interrupt_handle();

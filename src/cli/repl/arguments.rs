@@ -3,7 +3,7 @@
 use clap::parser::ValueSource;
 use clap::{Arg, Command, Subcommand};
 
-use super::lookup::Subject;
+use super::lookup::NameKind;
 use crate::cli::operator::command_context::AgencyCommand;
 use crate::cli::operator::inspect::InspectCommand;
 use crate::cli::operator::script_commands;
@@ -11,16 +11,16 @@ use crate::host::stdlib;
 
 /// The kind of argument that is expected at the cursor.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Expected {
+pub(super) enum ExpectedArgument {
     /// One of these subcommands, options or values.
     Words(Vec<String>),
-    Names(Subject),
+    Names(NameKind),
     File,
 }
 
 /// Returns what may follow the command and its finished arguments, together with the unfinished last word. Returns
 /// `None` if `before` does not start with an agencysh command.
-pub(super) fn expected(before: &str) -> Option<(Expected, &str)> {
+pub(super) fn expected(before: &str) -> Option<(ExpectedArgument, &str)> {
     let (complete, word) = before.strip_prefix(':')?.rsplit_once(' ')?;
     let mut words = complete.split_whitespace();
     let mut command = definition(words.next()?)?;
@@ -51,7 +51,7 @@ pub(super) fn expected(before: &str) -> Option<(Expected, &str)> {
         None if word.starts_with('-') => options(&command),
         None if command.has_subcommands() => {
             let subcommands = command.get_subcommands().map(Command::get_name);
-            Expected::Words(subcommands.map(str::to_owned).collect())
+            ExpectedArgument::Words(subcommands.map(str::to_owned).collect())
         }
         None => positional(&command, position).map_or_else(|| options(&command), |argument| values(argument, word)),
     };
@@ -90,10 +90,10 @@ fn find_option(command: &Command, word: &str) -> Option<Arg> {
     command.get_arguments().find(is_named).cloned()
 }
 
-fn options(command: &Command) -> Expected {
+fn options(command: &Command) -> ExpectedArgument {
     let visible = command.get_arguments().filter(|option| !option.is_hide_set());
     let names = visible.filter_map(Arg::get_long).chain(["help"]);
-    Expected::Words(names.map(|name| format!("--{name}")).collect())
+    ExpectedArgument::Words(names.map(|name| format!("--{name}")).collect())
 }
 
 /// Returns the argument at a position. The last one may be repeatable.
@@ -103,20 +103,20 @@ fn positional(command: &Command, position: usize) -> Option<&Arg> {
     command.get_positionals().nth(position).or(last)
 }
 
-fn values(argument: &Arg, typed: &str) -> Expected {
+fn values(argument: &Arg, typed: &str) -> ExpectedArgument {
     let placeholder = argument.get_value_names().and_then(<[_]>::first);
     let placeholder = placeholder.map(|name| name.to_lowercase()).unwrap_or_default();
     if ["file", "dump"].contains(&placeholder.as_str()) {
-        return Expected::File;
+        return ExpectedArgument::File;
     }
 
-    match Subject::of_parameter(argument.get_long().unwrap_or(&placeholder), typed) {
+    match NameKind::of_parameter(argument.get_long().unwrap_or(&placeholder), typed) {
         // Commands read the agency, and have no current database.
-        Some(Subject::Collections) => Expected::Names(Subject::PlannedCollections),
-        Some(subject) => Expected::Names(subject),
+        Some(NameKind::Collections) => ExpectedArgument::Names(NameKind::PlannedCollections),
+        Some(kind) => ExpectedArgument::Names(kind),
         None => {
             let values = argument.get_possible_values();
-            Expected::Words(values.iter().map(|value| value.get_name().to_owned()).collect())
+            ExpectedArgument::Words(values.iter().map(|value| value.get_name().to_owned()).collect())
         }
     }
 }
@@ -127,17 +127,17 @@ mod tests {
 
     #[test]
     fn the_definition_of_a_command_says_what_comes_next() {
-        for (line, subject) in [
-            (":get Plan/Da", Subject::Keys("Plan/".into())),
-            (":get a b ", Subject::Keys(String::new())),
-            (":shard move ", Subject::Shards),
-            (":shard move s1 --yes DBServer0001 DB", Subject::Servers),
-            (":can-restart DBServer0001 ", Subject::Servers),
-            (":events --server=", Subject::Servers),
-            (":shards --by server --collection ", Subject::PlannedCollections),
-            (":collection set ", Subject::Databases),
+        for (line, kind) in [
+            (":get Plan/Da", NameKind::Keys("Plan/".into())),
+            (":get a b ", NameKind::Keys(String::new())),
+            (":shard move ", NameKind::Shards),
+            (":shard move s1 --yes DBServer0001 DB", NameKind::Servers),
+            (":can-restart DBServer0001 ", NameKind::Servers),
+            (":events --server=", NameKind::Servers),
+            (":shards --by server --collection ", NameKind::PlannedCollections),
+            (":collection set ", NameKind::Databases),
         ] {
-            assert_eq!(expected(line).unwrap().0, Expected::Names(subject), "{line}");
+            assert_eq!(expected(line).unwrap().0, ExpectedArgument::Names(kind), "{line}");
         }
 
         for (line, word) in [
@@ -147,13 +147,13 @@ mod tests {
             (":events --f", "--follow"),
             (":set a 1 ", "--dry-run"),
         ] {
-            let (Expected::Words(words), _) = expected(line).unwrap() else {
+            let (ExpectedArgument::Words(words), _) = expected(line).unwrap() else {
                 panic!("{line}");
             };
             assert!(words.contains(&word.to_owned()), "{line}: {words:?}");
         }
 
-        assert_eq!(expected(":status du"), Some((Expected::File, "du")));
+        assert_eq!(expected(":status du"), Some((ExpectedArgument::File, "du")));
         assert_eq!(expected(":time db."), None);
     }
 }

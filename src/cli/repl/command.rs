@@ -10,7 +10,7 @@ use crate::host::stdlib;
 
 /// What a command does.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Action {
+pub(super) enum ReplAction {
     Clear,
     Continue,
     Doc,
@@ -31,7 +31,7 @@ pub(super) enum Action {
     Other,
 }
 
-impl Action {
+impl ReplAction {
     /// Returns `None` if the name is not a command, in which case the entry is code.
     fn of_name(name: &str) -> Option<Self> {
         match name {
@@ -47,7 +47,7 @@ impl Action {
 /// A command of the REPL itself, as `:help` lists it.
 struct CommandSpec {
     name: &'static str,
-    action: Action,
+    action: ReplAction,
     /// In brackets if it is optional.
     argument: &'static str,
     description: &'static str,
@@ -56,67 +56,67 @@ struct CommandSpec {
 const COMMANDS: &[CommandSpec] = &[
     CommandSpec {
         name: ":continue",
-        action: Action::Continue,
+        action: ReplAction::Continue,
         argument: "",
         description: "lets a script go on that has paused at a breakpoint or a failure",
     },
     CommandSpec {
         name: ":doc",
-        action: Action::Doc,
+        action: ReplAction::Doc,
         argument: "[NAME]",
         description: "the reference of a function or namespace, as `agencysh doc` shows it",
     },
     CommandSpec {
         name: ":help",
-        action: Action::ListCommands,
+        action: ReplAction::ListCommands,
         argument: "",
         description: "this list",
     },
     CommandSpec {
         name: ":language",
-        action: Action::Language,
+        action: ReplAction::Language,
         argument: "NAME",
         description: "switches the session to rhai or to javascript",
     },
     CommandSpec {
         name: ":load",
-        action: Action::Load,
+        action: ReplAction::Load,
         argument: "FILE",
         description: "runs a script as if it had been typed",
     },
     CommandSpec {
         name: ":page",
-        action: Action::Page,
+        action: ReplAction::Page,
         argument: "[CODE]",
         description: "shows the last value, or that of CODE, in $PAGER",
     },
     CommandSpec {
         name: ":save",
-        action: Action::Save,
+        action: ReplAction::Save,
         argument: "FILE",
         description: "writes all entries without an error into a new script",
     },
     CommandSpec {
         name: ":target",
-        action: Action::Target,
+        action: ReplAction::Target,
         argument: "[URL]",
         description: "endpoints and leader of the agency; with URL, connects to another one",
     },
     CommandSpec {
         name: ":time",
-        action: Action::Time,
+        action: ReplAction::Time,
         argument: "CODE",
         description: "runs CODE and shows how long it took",
     },
     CommandSpec {
         name: ":type",
-        action: Action::Type,
+        action: ReplAction::Type,
         argument: "CODE",
         description: "the type of the value of CODE",
     },
     CommandSpec {
         name: ":vars",
-        action: Action::Vars,
+        action: ReplAction::Vars,
         argument: "",
         description: "the variables and their values",
     },
@@ -129,7 +129,7 @@ fn find_spec(name: &str) -> Option<&'static CommandSpec> {
 /// A command and its argument, which may be empty.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct ReplCommand<'a> {
-    pub(super) action: Action,
+    pub(super) action: ReplAction,
     pub(super) name: &'a str,
     pub(super) argument: &'a str,
 }
@@ -141,9 +141,9 @@ impl<'a> ReplCommand<'a> {
         let (name, argument) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
         let argument = argument.trim();
 
-        let action = Action::of_name(name)?;
+        let action = ReplAction::of_name(name)?;
         // `exit (5)` is a call
-        let is_code = matches!(action, Action::Exit | Action::Clear) && !argument.is_empty();
+        let is_code = matches!(action, ReplAction::Exit | ReplAction::Clear) && !argument.is_empty();
         if is_code {
             return None;
         }
@@ -151,13 +151,13 @@ impl<'a> ReplCommand<'a> {
     }
 
     pub(super) fn is_exit(&self) -> bool {
-        self.action == Action::Exit
+        self.action == ReplAction::Exit
     }
 
     /// The code in the argument.
     pub(super) fn code(&self) -> Option<&'a str> {
         match self.action {
-            Action::Page | Action::Time | Action::Type => Some(self.argument),
+            ReplAction::Page | ReplAction::Time | ReplAction::Type => Some(self.argument),
             _ => None,
         }
     }
@@ -258,7 +258,7 @@ pub(super) fn matching(prefix: &str) -> Vec<String> {
 
 /// The unfinished file name after `:load` and `:save`.
 pub(super) fn file_argument(before: &str) -> Option<&str> {
-    argument(before, &[Action::Load, Action::Save])
+    argument(before, &[ReplAction::Load, ReplAction::Save])
 }
 
 /// The unfinished name after `help` and `:doc`.
@@ -266,12 +266,12 @@ pub(super) fn help_argument(before: &str) -> Option<&str> {
     let of_call = before
         .strip_prefix("help(")
         .map(|rest| rest.trim_start_matches(['"', '\'']));
-    of_call.or_else(|| argument(before, &[Action::Help, Action::Doc, Action::ListCommands]))
+    of_call.or_else(|| argument(before, &[ReplAction::Help, ReplAction::Doc, ReplAction::ListCommands]))
 }
 
-fn argument<'a>(before: &'a str, actions: &[Action]) -> Option<&'a str> {
+fn argument<'a>(before: &'a str, actions: &[ReplAction]) -> Option<&'a str> {
     let (name, rest) = before.trim_start().split_once(' ')?;
-    if !actions.contains(&Action::of_name(name)?) {
+    if !actions.contains(&ReplAction::of_name(name)?) {
         return None;
     }
     Some(rest.trim_start())

@@ -15,7 +15,7 @@ use rhai::{Dynamic, Map};
 use rustyline::completion::Pair;
 
 use super::cursor::{CursorContext, Receiver, unfinished_call};
-use super::lookup::{ClusterNames, Subject};
+use super::lookup::{ClusterNames, NameKind};
 use super::tokens::KEYWORDS;
 use crate::cli::help::doc;
 use crate::host::{ReplSession, stdlib};
@@ -40,10 +40,10 @@ fn call(name: &str) -> Pair {
     candidate(format!("{name}("))
 }
 
-/// The candidates for the names of a subject. `quote` writes a name as it has to be typed.
-pub(super) fn name_candidates(names: &ClusterNames, subject: &Subject, quote: fn(&str) -> String) -> Vec<Pair> {
-    let candidates = names.get(subject).into_iter().map(|name| Pair {
-        replacement: quote(&format!("{}{name}", subject.parent())),
+/// The candidates for the names of one kind. `quote` writes a name as it has to be typed.
+pub(super) fn name_candidates(names: &ClusterNames, kind: &NameKind, quote: fn(&str) -> String) -> Vec<Pair> {
+    let candidates = names.get(kind).into_iter().map(|name| Pair {
+        replacement: quote(&format!("{}{name}", kind.parent())),
         display: escape_control_characters(&name),
     });
     candidates.collect()
@@ -76,8 +76,8 @@ impl CompletionSources<'_> {
                 function,
             } => {
                 let callee = documented_function(self.session, *module, receiver.as_ref(), function);
-                let subject = callee.and_then(|callee| argument_subject(callee, before, typed));
-                subject.map_or_else(Vec::new, |subject| name_candidates(self.names, &subject, escaped))
+                let kind = callee.and_then(|callee| argument_kind(callee, before, typed));
+                kind.map_or_else(Vec::new, |kind| name_candidates(self.names, &kind, escaped))
             }
             CursorContext::Import => stdlib::public_module_names().into_iter().map(candidate).collect(),
             CursorContext::Name => match infer(self.session, before, |types| types.option_keys(types.index.text.len()))
@@ -104,7 +104,7 @@ impl CompletionSources<'_> {
     /// The keys of a value, as they are written in a string.
     fn keys(&self, receiver: &Receiver<'_>) -> Vec<Pair> {
         if session_namespace(self.session, receiver).as_deref() == Some(DB) {
-            return name_candidates(self.names, &Subject::Collections, escaped);
+            return name_candidates(self.names, &NameKind::Collections, escaped);
         }
 
         let value = value_of(self.session, receiver).unwrap_or_default();
@@ -138,9 +138,9 @@ impl CompletionSources<'_> {
         }
 
         if namespace == DB {
-            let collections = self.names.get(&Subject::Collections).into_iter();
+            let collections = self.names.get(&NameKind::Collections).into_iter();
             members.extend(collections.filter(|name| is_identifier(name)).map(candidate));
-            if self.names.is_pending(&Subject::Collections) {
+            if self.names.is_pending(&NameKind::Collections) {
                 // This stands for the late names, so that the editor does not insert the `_` that all methods share.
                 members.push(Pair {
                     display: "…".to_owned(),
@@ -306,20 +306,20 @@ fn documented_function(
 }
 
 /// Returns what the string argument at the end of `before` must name, judging by the name of its parameter.
-fn argument_subject(callee: &NativeDoc, before: &str, typed: &str) -> Option<Subject> {
+fn argument_kind(callee: &NativeDoc, before: &str, typed: &str) -> Option<NameKind> {
     // A string inside an array is assumed to belong to the first argument.
     let position = unfinished_call(before.strip_suffix(['"', '\''])?).map_or(0, |(.., position)| position);
     let parameter = callee.signature.parameters.get(position)?;
 
     // Unescape only the parent path, since the last key may end in an incomplete escape sequence.
     let parent = unescaped(typed.rfind('/').map_or("", |slash| &typed[..=slash]))?;
-    let subject = Subject::of_parameter(&parameter.name, &parent)?;
+    let kind = NameKind::of_parameter(&parameter.name, &parent)?;
 
     // Other functions take the path of a file or of a request, or the key of a document.
     let is_of_agency = ["agency", "arangosh/agency_mgr"].contains(&callee.namespace.as_str());
-    match subject {
-        Subject::Keys(_) if !is_of_agency => None,
-        subject => Some(subject),
+    match kind {
+        NameKind::Keys(_) if !is_of_agency => None,
+        kind => Some(kind),
     }
 }
 

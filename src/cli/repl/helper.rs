@@ -11,7 +11,7 @@ use rustyline::hint::{Hint, Hinter};
 use rustyline::validate::{ValidationContext, ValidationResult, Validator};
 use rustyline::{Context, Helper};
 
-use super::arguments::{self, Expected};
+use super::arguments::{self, ExpectedArgument};
 use super::command::ReplCommand;
 use super::completion::{self, CompletionSources};
 use super::cursor::{self, CursorContext};
@@ -96,9 +96,9 @@ impl Completer for LineHelper {
         }
         if let Some((expected, typed)) = arguments::expected(before) {
             let candidates = match expected {
-                Expected::File => return self.complete_file(before, typed),
-                Expected::Words(words) => words.into_iter().map(completion::candidate).collect(),
-                Expected::Names(subject) => completion::name_candidates(&self.names, &subject, shell_word),
+                ExpectedArgument::File => return self.complete_file(before, typed),
+                ExpectedArgument::Words(words) => words.into_iter().map(completion::candidate).collect(),
+                ExpectedArgument::Names(kind) => completion::name_candidates(&self.names, &kind, shell_word),
             };
             return Ok((before.len() - typed.len(), completion::matching(candidates, typed)));
         }
@@ -136,9 +136,9 @@ fn shell_word(name: &str) -> String {
 }
 
 /// A hint that is only displayed and cannot be accepted as input.
-pub(super) struct Signature(String);
+pub(super) struct SignatureHint(String);
 
-impl Hint for Signature {
+impl Hint for SignatureHint {
     fn display(&self) -> &str {
         &self.0
     }
@@ -149,13 +149,13 @@ impl Hint for Signature {
 }
 
 impl Hinter for LineHelper {
-    type Hint = Signature;
+    type Hint = SignatureHint;
 
-    fn hint(&self, line: &str, position: usize, _: &Context<'_>) -> Option<Signature> {
+    fn hint(&self, line: &str, position: usize, _: &Context<'_>) -> Option<SignatureHint> {
         if position < line.len() {
             return None;
         }
-        completion::signature_hint(line, &self.session.borrow()).map(Signature)
+        completion::signature_hint(line, &self.session.borrow()).map(SignatureHint)
     }
 }
 

@@ -17,14 +17,14 @@ use crate::cli::output;
 /// Maximum number of entries.
 pub(super) const MAX_ENTRIES: usize = 2000;
 
-pub(super) struct History {
+pub(super) struct ReplHistory {
     /// `None` without a home directory, and after a write error.
     file: Option<PathBuf>,
     /// The entries for the file. The editor's own history is never written.
     stored: FileHistory,
 }
 
-impl History {
+impl ReplHistory {
     /// Loads the entries of earlier sessions.
     pub(super) fn open(editor: &mut Editor<LineHelper, FileHistory>, file: Option<PathBuf>) -> Self {
         // `/dev/null` turns the history off, and must not get the mode of a history file.

@@ -23,7 +23,7 @@ const ENDINGS: [&str; 9] = [
 
 /// The language of an entry.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Language {
+pub(super) enum EntryLanguage {
     /// Also used for most entries that neither language accepts, since Rhai's error messages are more helpful.
     Rhai,
     JavaScript,
@@ -40,20 +40,22 @@ enum Objection {
 }
 
 /// Returns the language in which an entry is meant.
-pub(super) fn language_of(session: &ReplSession, text: &str) -> Language {
+pub(super) fn language_of(session: &ReplSession, text: &str) -> EntryLanguage {
     if session.speaks_javascript {
-        return Language::JavaScript;
+        return EntryLanguage::JavaScript;
     }
 
     let Some(objection) = objection(session, text) else {
-        return Language::Rhai;
+        return EntryLanguage::Rhai;
     };
     match (translate(session, text), objection) {
         // A name that JavaScript does not know either is a typo.
-        (Ok(translated), Objection::UnknownName(name)) if translated.undeclared_names.contains(&name) => Language::Rhai,
-        (Ok(_), _) | (_, Objection::JavaScriptKeyword) => Language::JavaScript,
-        (Err(_), Objection::ObjectLiteral) => Language::Mixed,
-        (Err(_), _) => Language::Rhai,
+        (Ok(translated), Objection::UnknownName(name)) if translated.undeclared_names.contains(&name) => {
+            EntryLanguage::Rhai
+        }
+        (Ok(_), _) | (_, Objection::JavaScriptKeyword) => EntryLanguage::JavaScript,
+        (Err(_), Objection::ObjectLiteral) => EntryLanguage::Mixed,
+        (Err(_), _) => EntryLanguage::Rhai,
     }
 }
 
@@ -154,7 +156,7 @@ mod tests {
             "if true {}",
             "switch 1 { 1 => { count } }",
         ] {
-            assert_eq!(language_of(&session, rhai), Language::Rhai, "{rhai}");
+            assert_eq!(language_of(&session, rhai), EntryLanguage::Rhai, "{rhai}");
         }
         for javascript in [
             "var x = 1",
@@ -168,9 +170,13 @@ mod tests {
             "var x = {a 1}",
             "db._create('orders', { numberOfShards: 3 })",
         ] {
-            assert_eq!(language_of(&session, javascript), Language::JavaScript, "{javascript}");
+            assert_eq!(
+                language_of(&session, javascript),
+                EntryLanguage::JavaScript,
+                "{javascript}"
+            );
         }
-        assert_eq!(language_of(&session, "#{ a: {} }"), Language::Mixed);
+        assert_eq!(language_of(&session, "#{ a: {} }"), EntryLanguage::Mixed);
     }
 
     #[test]

@@ -21,7 +21,7 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The kind of name to complete.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub(super) enum Subject {
+pub(super) enum NameKind {
     /// The keys below an agency path. A key that has children ends in a slash.
     Keys(String),
     Databases,
@@ -33,7 +33,7 @@ pub(super) enum Subject {
     Servers,
 }
 
-impl Subject {
+impl NameKind {
     /// Returns the kind of name that a function parameter or command argument takes. `typed` is the input so far.
     pub(super) fn of_parameter(name: &str, typed: &str) -> Option<Self> {
         Some(match name {
@@ -55,14 +55,14 @@ impl Subject {
     }
 }
 
-/// The latest names of a subject, and the request for newer ones.
+/// The latest names of one kind, and the request for newer ones.
 #[derive(Default)]
-struct Lookup {
+struct NameLookup {
     names: Vec<String>,
     pending: Option<Receiver<Vec<String>>>,
 }
 
-impl Lookup {
+impl NameLookup {
     /// Takes the result of the pending request, if it arrives in time.
     fn wait(&mut self, timeout: Duration) {
         match self.pending.as_ref().map(|pending| pending.recv_timeout(timeout)) {
@@ -76,8 +76,8 @@ impl Lookup {
 /// Looks up names without keeping the user waiting.
 pub(super) struct ClusterNames {
     probe: TargetProbe,
-    /// Keyed by the subject, and by the server and database that the session was using.
-    lookups: RefCell<HashMap<(Subject, String), Lookup>>,
+    /// Keyed by the kind of name, and by the server and database that the session was using.
+    lookups: RefCell<HashMap<(NameKind, String), NameLookup>>,
 }
 
 impl ClusterNames {
@@ -88,18 +88,18 @@ impl ClusterNames {
         }
     }
 
-    /// Returns the names of a subject. If the lookup fails or is late, they are those of the last successful one.
-    pub(super) fn get(&self, subject: &Subject) -> Vec<String> {
+    /// Returns the names of one kind. If the lookup fails or is late, they are those of the last successful one.
+    pub(super) fn get(&self, kind: &NameKind) -> Vec<String> {
         let mut lookups = self.lookups.borrow_mut();
-        let lookup = lookups.entry(self.key(subject)).or_default();
+        let lookup = lookups.entry(self.key(kind)).or_default();
 
         lookup.wait(Duration::ZERO);
         if lookup.pending.is_none() {
             let (sender, receiver) = channel();
             let probe = self.probe.clone();
-            let subject = subject.clone();
+            let kind = kind.clone();
             let request = move || {
-                if let Some(names) = fetch(&probe, &subject) {
+                if let Some(names) = fetch(&probe, &kind) {
                     let _ = sender.send(names);
                 }
             };
@@ -110,22 +110,22 @@ impl ClusterNames {
         lookup.names.clone()
     }
 
-    /// Returns whether the response for a subject has yet to arrive.
-    pub(super) fn is_pending(&self, subject: &Subject) -> bool {
+    /// Returns whether the response for a kind of name has yet to arrive.
+    pub(super) fn is_pending(&self, kind: &NameKind) -> bool {
         let lookups = self.lookups.borrow();
         lookups
-            .get(&self.key(subject))
+            .get(&self.key(kind))
             .is_some_and(|lookup| lookup.pending.is_some())
     }
 
-    fn key(&self, subject: &Subject) -> (Subject, String) {
+    fn key(&self, kind: &NameKind) -> (NameKind, String) {
         let connection = self.probe.connection();
         let place = connection.map(|connection| format!("{}/{}", connection.endpoint(), connection.database()));
-        (subject.clone(), place.unwrap_or_default())
+        (kind.clone(), place.unwrap_or_default())
     }
 }
 
-fn fetch(probe: &TargetProbe, subject: &Subject) -> Option<Vec<String>> {
+fn fetch(probe: &TargetProbe, kind: &NameKind) -> Option<Vec<String>> {
     // A simulation skips to the end of a wait, which must not be long enough for a failover.
     let timeout = if probe.is_simulated() {
         MAX_WAIT
@@ -138,27 +138,27 @@ fn fetch(probe: &TargetProbe, subject: &Subject) -> Option<Vec<String>> {
         _ => None,
     };
 
-    Some(match subject {
-        Subject::Keys(parent) => {
+    Some(match kind {
+        NameKind::Keys(parent) => {
             let node = probe.client(timeout)?.get(parent).ok()??;
             let children = node.as_object()?.iter();
             children.map(|(key, child)| key_name(key, child)).collect()
         }
         // A single server has no agency, and an agent no databases of its own.
-        Subject::Databases => match read(paths::PLAN_DATABASES) {
+        NameKind::Databases => match read(paths::PLAN_DATABASES) {
             Some(tree) => owned(tree.children(paths::PLAN_DATABASES).map(|(name, _)| name)),
             None => owned(list("/_api/database/user")?.iter().filter_map(Value::as_str)),
         },
-        Subject::Collections => {
+        NameKind::Collections => {
             let collections = list("/_api/collection")?;
             owned(collections.iter().filter_map(|collection| collection["name"].as_str()))
         }
-        Subject::PlannedCollections => {
+        NameKind::PlannedCollections => {
             let tree = read(paths::PLAN_COLLECTIONS)?;
             owned(tree.collections().filter_map(|collection| collection.name()))
         }
-        Subject::Shards => owned(read(paths::PLAN_COLLECTIONS)?.shards().map(|shard| shard.name)),
-        Subject::Servers => {
+        NameKind::Shards => owned(read(paths::PLAN_COLLECTIONS)?.shards().map(|shard| shard.name)),
+        NameKind::Servers => {
             let tree = read(paths::SHORT_IDS).unwrap_or_default();
             let short_names = tree
                 .children(paths::SHORT_IDS)

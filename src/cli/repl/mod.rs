@@ -35,7 +35,7 @@ use std::rc::Rc;
 use agencysh_syntax::cursor;
 use clap::Args;
 use helper::LineHelper;
-use history::History;
+use history::ReplHistory;
 use indentation::Indentation;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 use prompt::Prompt;
@@ -64,7 +64,7 @@ pub(crate) struct ReplArgs {
 }
 
 /// How the user has left the REPL.
-enum Ending {
+enum ReplEnding {
     Exit(ExitCode),
     /// `:continue`, in a paused run.
     Continue,
@@ -83,8 +83,8 @@ pub(crate) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
     ));
 
     Ok(match read_entries(options, args, session, target) {
-        Ending::Exit(code) => code,
-        Ending::Continue => ExitCode::OK,
+        ReplEnding::Exit(code) => code,
+        ReplEnding::Continue => ExitCode::OK,
     })
 }
 
@@ -147,7 +147,7 @@ fn read_piped_entry(session: &ReplSession) -> Option<String> {
 }
 
 /// Reads and runs entries until the user leaves.
-fn read_entries(options: &GlobalOptions, args: &ReplArgs, session: ReplSession, target: TargetSummary) -> Ending {
+fn read_entries(options: &GlobalOptions, args: &ReplArgs, session: ReplSession, target: TargetSummary) -> ReplEnding {
     // Requests for the prompt or for completion would let the time of a paused simulation pass.
     let entry_probe = session.probe(target.exists);
     let probe = if session.host().is_paused() && entry_probe.is_simulated() {
@@ -161,7 +161,7 @@ fn read_entries(options: &GlobalOptions, args: &ReplArgs, session: ReplSession, 
     let color = options.colors_stdout();
     let Ok(mut editor) = Editor::<LineHelper, FileHistory>::with_config(config(color)) else {
         reporter.message("this terminal is not supported", Some("run a script: agencysh FILE"));
-        return Ending::Exit(ExitCode::FAILED);
+        return ReplEnding::Exit(ExitCode::FAILED);
     };
 
     let indentation = Indentation::default();
@@ -174,7 +174,7 @@ fn read_entries(options: &GlobalOptions, args: &ReplArgs, session: ReplSession, 
     } else {
         in_home(".agencysh_history")
     };
-    let mut history = History::open(&mut editor, history_file);
+    let mut history = ReplHistory::open(&mut editor, history_file);
 
     let new_prompt = |target| Prompt::new(args.prompt.clone(), target, probe.clone(), color);
     let mut prompt = new_prompt(target.clone());
@@ -182,7 +182,7 @@ fn read_entries(options: &GlobalOptions, args: &ReplArgs, session: ReplSession, 
 
     let mut runner = EntryRunner::new(options, Rc::clone(&session), entry_probe, target);
     if !args.no_init && runner.run_init_file().is_break() {
-        return Ending::Exit(runner.code);
+        return ReplEnding::Exit(runner.code);
     }
 
     while output::failure().is_none() {
@@ -217,15 +217,15 @@ fn read_entries(options: &GlobalOptions, args: &ReplArgs, session: ReplSession, 
             }
             Err(error) => {
                 reporter.message(&format!("cannot read from the terminal: {error}"), None);
-                return Ending::Exit(ExitCode::FAILED);
+                return ReplEnding::Exit(ExitCode::FAILED);
             }
         }
     }
 
     if runner.has_continued {
-        Ending::Continue
+        ReplEnding::Continue
     } else {
-        Ending::Exit(runner.code)
+        ReplEnding::Exit(runner.code)
     }
 }
 

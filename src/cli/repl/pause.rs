@@ -6,7 +6,7 @@ use agencysh_natives::escape_control_characters;
 use agencysh_os::lock;
 use agencysh_runtime::script::debugger::{AfterPause, PauseReason};
 
-use super::{Ending, ReplArgs, read_entries};
+use super::{ReplArgs, ReplEnding, read_entries};
 use crate::cli::{GlobalOptions, interrupt, output};
 use crate::host::debugging::{Debugging, Pause, PausedFailures};
 
@@ -80,9 +80,9 @@ fn run(options: &GlobalOptions, pause: Pause<'_>, earlier: &mut EarlierPauses) -
     });
 
     match (ending, reason) {
-        (Ending::Continue, _) => AfterPause::Continue,
-        (Ending::Exit(_), PauseReason::Failure(_)) => *earlier.decision.insert(AfterPause::Continue),
-        (Ending::Exit(_), PauseReason::Breakpoint(_)) => {
+        (ReplEnding::Continue, _) => AfterPause::Continue,
+        (ReplEnding::Exit(_), PauseReason::Failure(_)) => *earlier.decision.insert(AfterPause::Continue),
+        (ReplEnding::Exit(_), PauseReason::Breakpoint(_)) => {
             // As after Ctrl-C, which also ends `--watch`.
             interrupt::exit_on_next();
             *earlier.decision.insert(AfterPause::Interrupt)

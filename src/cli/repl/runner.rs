@@ -13,8 +13,8 @@ use agencysh_natives::js::is_javascript;
 use agencysh_os::atomic_file;
 use rhai::Dynamic;
 
-use super::command::{self, Action, ReplCommand, expand_path};
-use super::language::{self, Language};
+use super::command::{self, ReplAction, ReplCommand, expand_path};
+use super::language::{self, EntryLanguage};
 use super::prompt::{self, REQUEST_TIMEOUT};
 use super::show::{self, ShownValue, is_opaque};
 use super::transcript::{Saved, Transcript};
@@ -161,25 +161,25 @@ impl<'o> EntryRunner<'o> {
 
         let is_paused = self.session.borrow().host().is_paused();
         match (command.action, command.argument) {
-            (Action::Continue, "") if is_paused => {
+            (ReplAction::Continue, "") if is_paused => {
                 self.has_continued = true;
                 return ControlFlow::Break(());
             }
-            (Action::Continue, "") => {
+            (ReplAction::Continue, "") => {
                 self.fail(
                     "no script is paused",
                     Some("`run` and `test` pause at breakpoint(), and with --debug"),
                 );
             }
-            (Action::Exit, _) => return ControlFlow::Break(()),
-            (Action::Language, name @ ("rhai" | "javascript")) => self.switch_language(name == "javascript"),
-            (Action::Language, name) => {
+            (ReplAction::Exit, _) => return ControlFlow::Break(()),
+            (ReplAction::Language, name @ ("rhai" | "javascript")) => self.switch_language(name == "javascript"),
+            (ReplAction::Language, name) => {
                 self.fail(&format!("unknown language '{name}'"), Some("choose rhai or javascript"))
             }
-            (Action::Load, file) => return self.load(&expand_path(file)),
-            (Action::Page, "") => self.show_paged(),
-            (Action::Page, code) => return self.run_code(code, |runner, _| runner.show_paged()),
-            (Action::Time, code) => {
+            (ReplAction::Load, file) => return self.load(&expand_path(file)),
+            (ReplAction::Page, "") => self.show_paged(),
+            (ReplAction::Page, code) => return self.run_code(code, |runner, _| runner.show_paged()),
+            (ReplAction::Time, code) => {
                 let begin = Instant::now();
                 return self.run_code(code, |runner, value| {
                     let took = begin.elapsed();
@@ -187,19 +187,19 @@ impl<'o> EntryRunner<'o> {
                     output::eprintln(&format!("took {}", readable(took)));
                 });
             }
-            (Action::Type, code) => {
+            (ReplAction::Type, code) => {
                 return self.run_code(code, |runner, value| {
                     let session = runner.session.borrow();
                     output::write(&format!("{}\n", session.type_name(value)));
                 });
             }
-            (Action::Clear, _) => output::write(output::CLEAR_SCREEN),
-            (Action::Doc, name) => self.show_reference(Some(name), ":doc"),
-            (Action::ListCommands, "") => output::write(&command::help_text()),
-            (Action::Help, "") => output::write(HELP),
-            (Action::Help | Action::ListCommands, "functions") => self.show_reference(None, ""),
-            (Action::Help | Action::ListCommands, name) => self.show_help(name),
-            (Action::Save, file) => {
+            (ReplAction::Clear, _) => output::write(output::CLEAR_SCREEN),
+            (ReplAction::Doc, name) => self.show_reference(Some(name), ":doc"),
+            (ReplAction::ListCommands, "") => output::write(&command::help_text()),
+            (ReplAction::Help, "") => output::write(HELP),
+            (ReplAction::Help | ReplAction::ListCommands, "functions") => self.show_reference(None, ""),
+            (ReplAction::Help | ReplAction::ListCommands, name) => self.show_help(name),
+            (ReplAction::Save, file) => {
                 let path = self.session.borrow().permitted_path(&expand_path(file));
                 let path =
                     path.map_err(|error| std::io::Error::other(option_hints::append(error.kind(), error.message())));
@@ -207,23 +207,25 @@ impl<'o> EntryRunner<'o> {
                     self.fail(&format!("cannot write '{file}': {error}"), None);
                 }
             }
-            (Action::Target, "") => self.show_target(),
-            (Action::Target, _) if is_paused => {
+            (ReplAction::Target, "") => self.show_target(),
+            (ReplAction::Target, _) if is_paused => {
                 self.fail(
                     "the target of a paused script cannot be changed",
                     Some("use agency::connect"),
                 );
             }
-            (Action::Target, url) => match self.connect(url) {
+            (ReplAction::Target, url) => match self.connect(url) {
                 Ok(()) => {
                     self.transcript.add_command(&format!(":target {}", mask_endpoint(url)));
                     self.show_target();
                 }
                 Err(error) => self.fail(&error.to_string(), None),
             },
-            (Action::Vars, "") => output::write(&self.variables()),
-            (Action::Vars | Action::Continue, _) => self.fail(&format!("{} takes no argument", command.name), None),
-            (Action::Other, arguments) => self.run_other_command(command.name, arguments),
+            (ReplAction::Vars, "") => output::write(&self.variables()),
+            (ReplAction::Vars | ReplAction::Continue, _) => {
+                self.fail(&format!("{} takes no argument", command.name), None)
+            }
+            (ReplAction::Other, arguments) => self.run_other_command(command.name, arguments),
         }
 
         ControlFlow::Continue(())
@@ -316,8 +318,8 @@ impl<'o> EntryRunner<'o> {
         let session = self.session.borrow();
         let text = session.host().script_text(file).ok()?;
         match language::language_of(&session, &text) {
-            Language::JavaScript => Some(text),
-            Language::Rhai | Language::Mixed => None,
+            EntryLanguage::JavaScript => Some(text),
+            EntryLanguage::Rhai | EntryLanguage::Mixed => None,
         }
     }
 
@@ -343,7 +345,7 @@ impl<'o> EntryRunner<'o> {
     /// Runs code in either language, and passes its value to `show`.
     fn run_code(&mut self, code: &str, show: impl Fn(&mut Self, &Dynamic)) -> ControlFlow<()> {
         let language = language::language_of(&self.session.borrow(), code);
-        if language == Language::Mixed {
+        if language == EntryLanguage::Mixed {
             let hint = "write `#{}` or `#{ name: name }` for a map";
             self.fail("in Rhai, `{}` and `{name}` are blocks", Some(hint));
             return ControlFlow::Continue(());
@@ -352,7 +354,7 @@ impl<'o> EntryRunner<'o> {
         // arangosh shows the value of each pasted line. In Rhai, the end of a line does not end a statement, and
         // a `return` must skip the remaining lines.
         let entries = agencysh_port::split_entries(code);
-        let is_rhai = language == Language::Rhai;
+        let is_rhai = language == EntryLanguage::Rhai;
         let is_independent = |entry: &&str| entry.ends_with(';') && !entry.contains("return");
         if is_rhai && !entries.iter().rev().skip(1).all(is_independent) {
             return self.run_rhai(code, &show);

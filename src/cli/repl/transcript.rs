@@ -9,7 +9,7 @@ use agencysh_syntax::index::{Declaration, DeclarationKind, ScriptIndex};
 const FAILURE_WARNING: &str = "entries that failed are not saved, so the script lacks any effects that they had";
 
 /// The signature of a function: the code up to the parameters, such as `fn int.twice`, and their number.
-type Signature = (String, usize);
+type FunctionKey = (String, usize);
 
 /// The text that stands for an entry in a saved session.
 pub(super) enum Saved<'a> {
@@ -21,7 +21,7 @@ pub(super) enum Saved<'a> {
 #[derive(Default)]
 pub(super) struct Transcript {
     /// The last definition of each function, since a script can have only one.
-    functions: Vec<(Signature, String)>,
+    functions: Vec<(FunctionKey, String)>,
     statements: String,
     /// The entries that were typed while the session spoke JavaScript.
     javascript: Vec<String>,
@@ -105,7 +105,7 @@ fn terminated(code: &str) -> String {
     }
 }
 
-fn signature(index: &ScriptIndex, function: &Declaration) -> Signature {
+fn signature(index: &ScriptIndex, function: &Declaration) -> FunctionKey {
     let head = &index.text[function.full_range.start..function.range.end];
     let count = match &function.kind {
         DeclarationKind::Function { parameters, .. } => parameters.len(),

@@ -17,7 +17,7 @@ use super::script_files::scripts_below;
 use super::watch::FileWatch;
 use crate::cli::args::argv::ScriptAction;
 use crate::cli::args::options;
-use crate::cli::args::project::{Project, ProjectHosts};
+use crate::cli::args::project::{ProjectHosts, ProjectSettings};
 use crate::cli::operator::inspect::SourceOptions;
 use crate::cli::output::{self, option_hints};
 use crate::cli::repl::show::print_handles;
@@ -116,7 +116,7 @@ fn reject_test_file(options: &GlobalOptions, file: &Path) -> ExitCode {
 /// The builder of the host for a script file, with the settings of its project.
 fn file_builder(options: &GlobalOptions, file: &Path) -> CommandResult<HostBuilder> {
     let builder = options.script_builder()?;
-    let project = Project::of(file, &builder)?;
+    let project = ProjectSettings::of(file, &builder)?;
     let builder = project.modules.apply(builder);
 
     let is_suite = is_ported_suite(file);

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant, SystemTime};
 use agencysh_os::lock;
 use agencysh_runtime::script::paths::{absolute_file, shortest_path};
 
-use crate::cli::args::project::Project;
+use crate::cli::args::project::ProjectSettings;
 use crate::cli::{interrupt, output};
 
 /// Time between two polls. Scripts run again only after a poll that finds no further changes, because editors write
@@ -59,7 +59,7 @@ impl FileWatch {
 
     /// Adds the files `agencysh.toml` of a script.
     pub(crate) fn add_project_files(&self, script: &Path) {
-        for file in Project::possible_files(script) {
+        for file in ProjectSettings::possible_files(script) {
             self.add_import(script, &shortest_path(&file));
         }
     }

@@ -19,7 +19,7 @@ use crate::cli::args::shared_options::{CLUSTER_STATUS, CLUSTER_UP};
 use crate::cli::help::examples;
 use crate::cli::operator::dump;
 use crate::cli::output::{self, option_hints};
-use crate::cli::{ExitCode, Failure, GlobalOptions, parse_seconds};
+use crate::cli::{CommandFailure, ExitCode, GlobalOptions, parse_seconds};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
@@ -44,20 +44,20 @@ pub(crate) enum ClusterCommand {
     Status,
     /// Kill servers with SIGKILL
     #[command(after_help = examples(&["cluster kill dbserver1 agent2 --topology t.json"]))]
-    Kill(ServerNames),
+    Kill(ServerArgs),
     /// Stop servers gracefully
     #[command(after_help = examples(&["cluster stop coordinator1 --topology t.json"]))]
-    Stop(ServerNames),
+    Stop(ServerArgs),
     /// Suspend servers: they keep their connections, but do not respond
     #[command(visible_alias = "pause")]
     #[command(after_help = examples(&["cluster suspend dbserver1 --topology t.json"]))]
-    Suspend(ServerNames),
+    Suspend(ServerArgs),
     /// Resume suspended servers
     #[command(after_help = examples(&["cluster resume dbserver1 --topology t.json"]))]
-    Resume(ServerNames),
+    Resume(ServerArgs),
     /// Restart servers
     #[command(after_help = examples(&["cluster restart DBServer0001 --topology t.json"]))]
-    Restart(ServerNames),
+    Restart(ServerArgs),
 }
 
 #[derive(Debug, Args)]
@@ -115,13 +115,13 @@ fn member_count() -> RangedU64ValueParser<usize> {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct ServerNames {
+pub(crate) struct ServerArgs {
     /// Servers, by name (dbserver1), short name (DBServer0001), id or endpoint
     #[arg(required = true)]
     names: Vec<String>,
 }
 
-fn failure(error: ProcessClusterError) -> Failure {
+fn failure(error: ProcessClusterError) -> CommandFailure {
     let code = match &error {
         ProcessClusterError::NotRunning { .. }
         | ProcessClusterError::NoResponse { .. }
@@ -152,7 +152,7 @@ pub(crate) fn run(options: &GlobalOptions, command: &ClusterCommand) -> ExitCode
     result.unwrap_or_else(|(message, code)| options.fail(&message, code))
 }
 
-fn usage(problem: String) -> Failure {
+fn usage(problem: String) -> CommandFailure {
     (problem, ExitCode::USAGE)
 }
 
@@ -161,7 +161,7 @@ pub(crate) fn absolute_path(path: &Path) -> PathBuf {
 }
 
 /// The checked options of the cluster to start.
-fn launch_options(options: &GlobalOptions, up: &UpArgs) -> Result<LaunchOptions, Failure> {
+fn launch_options(options: &GlobalOptions, up: &UpArgs) -> Result<LaunchOptions, CommandFailure> {
     let mut launch = LaunchOptions {
         agents: up.agents,
         dbservers: up.dbservers,
@@ -184,7 +184,7 @@ fn launch_options(options: &GlobalOptions, up: &UpArgs) -> Result<LaunchOptions,
 }
 
 /// Starts a cluster and watches it until it is stopped.
-fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, Failure> {
+fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, CommandFailure> {
     let launch = launch_options(options, up)?;
 
     let servers = if up.single {
@@ -268,7 +268,7 @@ fn report_exit(UnexpectedExit { status, log }: &UnexpectedExit) {
     });
 }
 
-fn cluster_failure(error: ClusterError) -> Failure {
+fn cluster_failure(error: ClusterError) -> CommandFailure {
     match error {
         ClusterError::Processes(error) => failure(error),
         ClusterError::UnknownServer { .. } | ClusterError::Secret(_) => (with_causes(&error), ExitCode::USAGE),
@@ -276,12 +276,12 @@ fn cluster_failure(error: ClusterError) -> Failure {
     }
 }
 
-fn succeed(result: Result<(), ClusterError>) -> Result<ExitCode, Failure> {
+fn succeed(result: Result<(), ClusterError>) -> Result<ExitCode, CommandFailure> {
     result.map(|()| ExitCode::OK).map_err(cluster_failure)
 }
 
 /// The cluster of a `cluster up`, and its topology file.
-fn attach(options: &GlobalOptions) -> Result<(Cluster, PathBuf), Failure> {
+fn attach(options: &GlobalOptions) -> Result<(Cluster, PathBuf), CommandFailure> {
     let Some(topology) = options.connection.announced_topology_file() else {
         return Err(usage("--topology FILE is needed; `cluster up` prints it".to_owned()));
     };
@@ -296,7 +296,7 @@ fn attach(options: &GlobalOptions) -> Result<(Cluster, PathBuf), Failure> {
     Ok((cluster.with_operation_timeout(Some(timeout)), topology))
 }
 
-fn act(options: &GlobalOptions, servers: &ServerNames, action: &Action) -> Result<ExitCode, Failure> {
+fn act(options: &GlobalOptions, servers: &ServerArgs, action: &Action) -> Result<ExitCode, CommandFailure> {
     let (cluster, topology) = attach(options)?;
     // All names are checked before the first action.
     let servers: Result<Vec<Server>, _> = servers.names.iter().map(|name| cluster.find(name)).collect();
@@ -312,7 +312,7 @@ fn act(options: &GlobalOptions, servers: &ServerNames, action: &Action) -> Resul
     Ok(ExitCode::OK)
 }
 
-fn status(options: &GlobalOptions) -> Result<ExitCode, Failure> {
+fn status(options: &GlobalOptions) -> Result<ExitCode, CommandFailure> {
     let (cluster, _) = attach(options)?;
     let servers = cluster.servers().map_err(cluster_failure)?;
     let labelled: Vec<(&Server, String)> = servers.iter().zip(cluster.labels(&servers)).collect();

@@ -1,7 +1,7 @@
 //! The clusters that test files use.
 
 use agencysh_natives::{NativeContext, NativeResult};
-use agencysh_testing::{ClusterRequirements, ServerRequest};
+use agencysh_testing::{ClusterRequirements, RequestedServers};
 
 #[cfg(feature = "emulator")]
 use super::launch_overrides::LaunchOverrides;
@@ -29,7 +29,7 @@ impl TestTarget {
 
     /// Target for a file, or the reason why it cannot run.
     #[cfg_attr(not(feature = "emulator"), expect(unused_variables, reason = "no launched servers"))]
-    pub(super) fn target(&self, request: ServerRequest<'_>, run: &NativeContext) -> NativeResult<Target> {
+    pub(super) fn target(&self, request: RequestedServers<'_>, run: &NativeContext) -> NativeResult<Target> {
         match self {
             #[cfg(feature = "emulator")]
             Self::Launched(overrides) => overrides.test_target(request, run),

@@ -10,7 +10,7 @@ use std::process::ExitCode;
 use std::sync::Mutex;
 
 use agencysh_os::lock;
-use agencysh_testing::{Event, Failure, FileResult, Observer, TestResult, TestRun, Verdict};
+use agencysh_testing::{Failure, FileResult, Observer, TestEvent, TestResult, TestRun, Verdict};
 
 use super::harness_options::HarnessOptions;
 use super::run_tests;
@@ -307,10 +307,12 @@ impl HarnessReporter<'_> {
 }
 
 impl Observer for HarnessReporter<'_> {
-    fn on_event(&self, event: Event<'_>) {
+    fn on_event(&self, event: TestEvent<'_>) {
         let text = match event {
-            Event::TestEnded { file, result, .. } => self.test(&self.harness.name(file.as_ref(), &result.name), result),
-            Event::FileEnded { result } => self.file(result),
+            TestEvent::TestEnded { file, result, .. } => {
+                self.test(&self.harness.name(file.as_ref(), &result.name), result)
+            }
+            TestEvent::FileEnded { result } => self.file(result),
             _ => return,
         };
         let mut output = lock(&self.output);

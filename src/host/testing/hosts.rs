@@ -11,7 +11,9 @@ use agencysh_natives::js::is_javascript;
 use agencysh_natives::test::{SKIPPED_KIND, TestRegistry};
 use agencysh_natives::{NativeContext, NativeError, cluster_error};
 use agencysh_os::lock;
-use agencysh_testing::{ClusterRequirements, Code, Completion, HostFactory, HostResult, ScriptHost, ServerRequest};
+use agencysh_testing::{
+    ClusterRequirements, Completion, HostFactory, HostResult, RequestedServers, ScriptHost, TestCode,
+};
 use rhai::{AST, EvalAltResult, Position};
 use serde_json::{Map, Value};
 
@@ -45,7 +47,7 @@ pub fn list_tests(path: &Path) -> Result<Vec<(String, usize)>, Box<ScriptError>>
 }
 
 impl HostFactory for TestRunner {
-    fn create(&self, file: &Path, servers: Option<ServerRequest<'_>>) -> HostResult<Box<dyn ScriptHost>> {
+    fn create(&self, file: &Path, servers: Option<RequestedServers<'_>>) -> HostResult<Box<dyn ScriptHost>> {
         let builder = self.builder_of(file);
         let target = match servers {
             Some(request) => self.target.target(request, &builder.restrictions()),
@@ -170,7 +172,7 @@ impl ScriptHost for RecordingHost {
         Ok(warnings)
     }
 
-    fn run(&self, code: Code<'_>, timeout: Duration) -> HostResult<Completion> {
+    fn run(&self, code: TestCode<'_>, timeout: Duration) -> HostResult<Completion> {
         let host = &self.host;
         // Tests do not get the arguments of the host.
         let limited = |script: Script| Script {
@@ -178,7 +180,7 @@ impl ScriptHost for RecordingHost {
             ..script.deadline(timeout)
         };
         let result = match code {
-            Code::File(path, text, on_pause) => {
+            TestCode::File(path, text, on_pause) => {
                 // The host needs the modules and the lines that belong to a translation, so it reads that file itself.
                 let script = if is_javascript(path) {
                     Script::file(path)
@@ -187,12 +189,12 @@ impl ScriptHost for RecordingHost {
                 };
                 host.run_pausing(limited(script), || host.reset_limits(Some(on_pause())))
             }
-            Code::Text(text) => host.run(limited(Script::snippet(text))),
-            Code::Awaited(function, arguments, state) => {
+            TestCode::Text(text) => host.run(limited(Script::snippet(text))),
+            TestCode::Awaited(function, arguments, state) => {
                 host.call_during_pause(function, arguments, state.clone(), Some(timeout))
             }
-            Code::Function(name, arguments) => host.call_in_script(Callee::Name(name), arguments, Some(timeout)),
-            Code::Closure(closure, arguments) => {
+            TestCode::Function(name, arguments) => host.call_in_script(Callee::Name(name), arguments, Some(timeout)),
+            TestCode::Closure(closure, arguments) => {
                 host.call_in_script(Callee::Closure(closure), arguments, Some(timeout))
             }
         };

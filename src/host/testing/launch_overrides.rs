@@ -7,7 +7,7 @@ use agencysh_cluster::{BackendKind, Cluster, LaunchOptions, OnCrash, ServerOptio
 use agencysh_natives::test::SKIPPED_KIND;
 use agencysh_natives::{NativeContext, NativeError, NativeResult};
 use agencysh_os::lock;
-use agencysh_testing::{ClusterRequirements, ServerRequest};
+use agencysh_testing::{ClusterRequirements, RequestedServers};
 
 use crate::host::clusters::restrict_launch;
 use crate::host::{Host, Target};
@@ -53,7 +53,7 @@ impl LaunchOverrides {
     }
 
     /// The servers for a test file.
-    pub(super) fn test_target(&self, request: ServerRequest<'_>, run: &NativeContext) -> NativeResult<Target> {
+    pub(super) fn test_target(&self, request: RequestedServers<'_>, run: &NativeContext) -> NativeResult<Target> {
         let mut target = self.target(request.requirements, run, Some(request.seed))?;
         if let Target::Launched(options) = &mut target
             && options.backend == BackendKind::Simulated

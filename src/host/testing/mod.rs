@@ -18,7 +18,7 @@ mod runs;
 pub(super) mod services;
 
 pub(crate) use agencysh_testing::{
-    CheckNameError, Event, Failure, FileResult, FileTags, Glob, KeptCluster, Observer, Selection, StopReason,
+    CheckNameError, Failure, FileResult, FileTags, Glob, KeptCluster, Observer, Selection, StopReason, TestEvent,
     TestResult, TestRun, TestSettings, TestShard, Timeline, Verdict, find_files, validate_isolation_check,
 };
 pub(crate) use cluster_source::TestTarget;

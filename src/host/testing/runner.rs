@@ -116,16 +116,16 @@ impl TestRunner {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::host::testing::{Event, Verdict};
+    use crate::host::testing::{TestEvent, Verdict};
     use crate::host::{Host, Target};
 
     /// Panics when a test with this name starts, like a bug in the runner.
     struct Faulty(&'static str);
 
     impl Observer for Faulty {
-        fn on_event(&self, event: Event<'_>) {
+        fn on_event(&self, event: TestEvent<'_>) {
             match event {
-                Event::TestBegan { test, .. } if test == self.0 => panic!("as it should"),
+                TestEvent::TestBegan { test, .. } if test == self.0 => panic!("as it should"),
                 _ => {}
             }
         }
@@ -135,8 +135,8 @@ mod tests {
     struct Choosy(&'static str);
 
     impl Observer for Choosy {
-        fn on_event(&self, event: Event<'_>) {
-            if let Event::TestBegan { test, .. } = event {
+        fn on_event(&self, event: TestEvent<'_>) {
+            if let TestEvent::TestBegan { test, .. } = event {
                 assert_eq!(test, self.0);
             }
         }

@@ -8,7 +8,7 @@ use agencysh_control::{Stop, is_work_cancelled};
 use agencysh_testing::{DiscoveryError, StopReason, Verdict};
 
 use super::{Observer, Selection, TestRun, TestRunner, TestSettings, TestTarget, find_files};
-use crate::host::error::Ending;
+use crate::host::error::RunEnding;
 use crate::{Host, HostError, TestOptions};
 
 impl From<DiscoveryError> for HostError {
@@ -76,7 +76,7 @@ pub fn check_test_run(run: &TestRun) -> Result<(), HostError> {
 
     let mut error = HostError::new("test.run_failed", message);
     error.error.stop = stop;
-    Err(error.with_ending(Ending::FailedTests(Box::new(crate::TestRun(run.clone())))))
+    Err(error.with_ending(RunEnding::FailedTests(Box::new(crate::TestRun(run.clone())))))
 }
 
 fn first_failure(run: &TestRun) -> Option<String> {

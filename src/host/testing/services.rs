@@ -11,8 +11,8 @@ use rhai::EvalAltResult;
 use serde_json::{Value, json};
 
 use super::{
-    Event, Failure, FileResult, Glob, Observer, Selection, TestResult, TestRun, TestRunner, TestSettings, TestTarget,
-    Verdict,
+    Failure, FileResult, Glob, Observer, Selection, TestEvent, TestResult, TestRun, TestRunner, TestSettings,
+    TestTarget, Verdict,
 };
 use crate::host::run::explainer;
 use crate::host::{HostBuilder, ScriptError, Target};
@@ -80,10 +80,10 @@ impl TestServices for HostTestServices {
 struct OutputForwarder<'a>(&'a NativeContext);
 
 impl Observer for OutputForwarder<'_> {
-    fn on_event(&self, event: Event<'_>) {
+    fn on_event(&self, event: TestEvent<'_>) {
         match event {
-            Event::TestEnded { result, .. } => self.0.write(&result.output),
-            Event::FileEnded { result } => self.0.write(&result.output),
+            TestEvent::TestEnded { result, .. } => self.0.write(&result.output),
+            TestEvent::FileEnded { result } => self.0.write(&result.output),
             _ => {}
         }
     }

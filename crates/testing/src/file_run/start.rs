@@ -9,7 +9,7 @@ use agencysh_runtime::script::ScriptError;
 
 use super::file_host::ClusterRecord;
 use super::{FileHost, FileRun};
-use crate::host::ServerRequest;
+use crate::host::RequestedServers;
 use crate::protocols::{self, FileOptions};
 use crate::script::TestScript;
 use crate::test_host::TestHost;
@@ -49,7 +49,7 @@ impl<'a> FileRun<'a> {
 
     /// A host whose servers start when they are used.
     fn new_host(&mut self, requirements: &ClusterRequirements) -> Result<TestHost, Box<Failure>> {
-        let request = ServerRequest {
+        let request = RequestedServers {
             requirements,
             seed: self.result.seed,
             needs_network: self.runner.settings.keep,

@@ -8,7 +8,7 @@ use agencysh_runtime::random::with_named_stream;
 
 use super::{FileHost, FileRun, NOT_REQUESTED};
 use crate::test_execution::skip_reason;
-use crate::{Event, Failure, Phase, TestResult, Verdict, cluster_checks};
+use crate::{Failure, Phase, TestEvent, TestResult, Verdict, cluster_checks};
 
 impl<'a> FileRun<'a> {
     /// Runs tests, suite by suite, until the host can no longer be used. Returns the remaining ones.
@@ -81,7 +81,7 @@ impl<'a> FileRun<'a> {
             return true;
         }
 
-        self.observer.on_event(Event::TestBegan {
+        self.observer.on_event(TestEvent::TestBegan {
             file: &self.name,
             test: name,
         });

@@ -10,7 +10,7 @@ use super::FileRun;
 use crate::runner::TestFile;
 use crate::test_execution::{skip_reason, unsupported_after_failure};
 use crate::test_host::TestHost;
-use crate::{Event, Failure, FileResult, Phase, TestResult, Verdict};
+use crate::{Failure, FileResult, Phase, TestEvent, TestResult, Verdict};
 
 impl FileRun<'_> {
     /// Skips all tests if the script has requested it, and fails them otherwise. If the emulator may have caused the
@@ -82,7 +82,7 @@ impl FileRun<'_> {
         if result.verdict == Verdict::Failed {
             self.runner.note_failure();
         }
-        self.observer.on_event(Event::TestEnded {
+        self.observer.on_event(TestEvent::TestEnded {
             file: &self.name,
             seed: self.result.seed,
             result: &result,

@@ -2,10 +2,10 @@
 
 use serde_json::json;
 
-use crate::{Event, TestRun};
+use crate::{TestEvent, TestRun};
 
-/// The line of an event, as in [`Event::to_json`].
-pub fn line(event: Event<'_>) -> String {
+/// The line of an event, as in [`TestEvent::to_json`].
+pub fn line(event: TestEvent<'_>) -> String {
     format!("{}\n", event.to_json())
 }
 

@@ -9,13 +9,13 @@ use agencysh_runtime::script::Location;
 use agencysh_runtime::source::Sources;
 
 use super::names::ServerNames;
-use super::transactions::{DecidedTransaction, Explainer, OwnTransaction};
+use super::transactions::{DecidedTransaction, OwnTransaction, TransactionExplainer};
 use super::{EntryKind, FailedElection, SourceLine, TestRequest, Timeline, TimelineEntry};
-use crate::cluster_events::LogPosition;
+use crate::cluster_events::LogCheckpoint;
 use crate::test_host::TestHost;
 
 /// The moment at which a timeline starts.
-pub(crate) struct TestStart(LogPosition);
+pub(crate) struct TestStart(LogCheckpoint);
 
 impl TestStart {
     /// The time since this moment, on the clock of the host.
@@ -25,7 +25,7 @@ impl TestStart {
     }
 
     pub(crate) fn now(host: &TestHost) -> Self {
-        let position = LogPosition::now(host);
+        let position = LogCheckpoint::now(host);
         host.context().extension::<Activity>().restart();
         Self(position)
     }
@@ -66,7 +66,7 @@ impl TestStart {
         };
 
         let transactions = own_transactions(&requests, &sources, &names);
-        let mut explainer = Explainer::new(&transactions, &log.revisions, &names);
+        let mut explainer = TransactionExplainer::new(&transactions, &log.revisions, &names);
         let mut steps = Vec::new();
         for step in requests {
             let sent = start_of(&step);

@@ -42,7 +42,7 @@ impl Timeline {
 }
 
 /// A line of a summary, which stands for one entry or for several similar ones.
-struct Row<'a> {
+struct SummaryRow<'a> {
     /// The entry whose time and source it shows.
     entry: &'a TimelineEntry,
     /// The index of that entry in the timeline.
@@ -52,7 +52,7 @@ struct Row<'a> {
 }
 
 /// Merges similar entries, unless the test has changed a server or the network between them.
-fn collapse(entries: &[TimelineEntry]) -> Vec<Row<'_>> {
+fn collapse(entries: &[TimelineEntry]) -> Vec<SummaryRow<'_>> {
     let mut groups: HashMap<_, Vec<usize>> = HashMap::new();
     let mut phase = 0;
     for (position, entry) in entries.iter().enumerate() {
@@ -71,7 +71,7 @@ fn collapse(entries: &[TimelineEntry]) -> Vec<Row<'_>> {
         }
         for position in positions {
             let entry = &entries[position];
-            rows.push(Row {
+            rows.push(SummaryRow {
                 position,
                 entry,
                 count: 1,
@@ -84,7 +84,7 @@ fn collapse(entries: &[TimelineEntry]) -> Vec<Row<'_>> {
 }
 
 /// Returns the row for the entries at `positions`, which must not be empty.
-fn merge<'a>(entries: &'a [TimelineEntry], positions: &[usize], similarity: &Similarity<'_>) -> Row<'a> {
+fn merge<'a>(entries: &'a [TimelineEntry], positions: &[usize], similarity: &Similarity<'_>) -> SummaryRow<'a> {
     let count = positions.len();
     let first = positions[0];
     let last = positions[count - 1];
@@ -104,7 +104,7 @@ fn merge<'a>(entries: &'a [TimelineEntry], positions: &[usize], similarity: &Sim
             format!("{}, the last of {count} similar entries since {since}", entries[last]),
         )
     };
-    Row {
+    SummaryRow {
         position,
         entry: &entries[position],
         count,
@@ -258,7 +258,7 @@ impl<'a> Ranking<'a> {
 }
 
 /// The rows that fit on a screen, in their order.
-fn select<'r, 'a>(rows: &'r [Row<'a>]) -> Vec<&'r Row<'a>> {
+fn select<'r, 'a>(rows: &'r [SummaryRow<'a>]) -> Vec<&'r SummaryRow<'a>> {
     let mut ranking = Ranking::default();
     let mut ranked = Vec::new();
     for (index, row) in rows.iter().enumerate().rev() {

@@ -66,7 +66,7 @@ impl OwnTransaction {
 }
 
 /// Describes the transactions of a test, and collects the writes of others that have made them fail.
-pub(super) struct Explainer<'a> {
+pub(super) struct TransactionExplainer<'a> {
     /// In the order in which they were sent.
     transactions: &'a [OwnTransaction],
     revisions: &'a [Revision],
@@ -75,7 +75,7 @@ pub(super) struct Explainer<'a> {
     rivals: BTreeMap<usize, String>,
 }
 
-impl<'a> Explainer<'a> {
+impl<'a> TransactionExplainer<'a> {
     pub(super) fn new(transactions: &'a [OwnTransaction], revisions: &'a [Revision], names: &'a ServerNames) -> Self {
         Self {
             transactions,

@@ -6,7 +6,7 @@ use agencysh_natives::arangosh_names::{UNMAPPED_NAMES, UnmappedName, replaced_na
 use agencysh_natives::reference::NativeDoc;
 
 use super::functions;
-use super::page::{Page, escape_html};
+use super::page::{MarkdownPage, escape_html};
 use crate::cli::help::doc::{self, ARANGOSH_PREFIX, JS};
 use crate::host::stdlib;
 
@@ -23,13 +23,13 @@ const MODULES_INTRODUCTION: &str = "\
 These modules keep arangosh's names and behaviour. Translated scripts use them in place of the modules that they
 required, and of the objects that those return.";
 
-pub(super) fn page() -> Page {
+pub(super) fn page() -> MarkdownPage {
     let mut docs = doc::functions().to_vec();
     docs.retain(|function| function.namespace != JS && !function.arangosh_equivalent.is_empty());
     let names = docs.iter().flat_map(replaced_names).filter(|code| is_name(code));
     let (globals, members): (BTreeSet<&str>, BTreeSet<&str>) = names.partition(|name| is_global(name));
 
-    let mut page = Page::new("arangosh.md", "doc comments, and crates/natives/src/arangosh_names.rs");
+    let mut page = MarkdownPage::new("arangosh.md", "doc comments, and crates/natives/src/arangosh_names.rs");
     page.block("# arangosh's names");
     page.block(INTRODUCTION);
     page.block("## Globals");
@@ -55,7 +55,7 @@ pub(super) fn page() -> Page {
     page
 }
 
-fn add_replacements(page: &mut Page, docs: &[NativeDoc], names: &BTreeSet<&str>) {
+fn add_replacements(page: &mut MarkdownPage, docs: &[NativeDoc], names: &BTreeSet<&str>) {
     let rows = names
         .iter()
         .map(|name| [format!("`{name}`"), functions::links(replacements(docs, name), "")]);

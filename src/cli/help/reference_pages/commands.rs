@@ -2,7 +2,7 @@
 
 use clap::{Arg, Command};
 
-use super::page::{Page, escape_plain, heading_id};
+use super::page::{MarkdownPage, escape_plain, heading_id};
 use crate::cli::args::shared_options::{NONE, SharedOptions};
 use crate::cli::servers::arangod;
 use crate::cli::{full_command, help};
@@ -16,11 +16,11 @@ const SHARED_INTRODUCTION: &str = "\
 These may stand before or after the command. Aliases with a dot are arangosh's spellings. See also
 [connecting](../guides/connecting.md) and [restrictions](../guides/restrictions.md).";
 
-pub(super) fn page() -> Page {
+pub(super) fn page() -> MarkdownPage {
     let mut program = full_command().disable_help_subcommand(true);
     program.build();
 
-    let mut page = Page::new(
+    let mut page = MarkdownPage::new(
         "commands.md",
         "the help of the commands, in src/cli and stdlib/commands",
     );
@@ -48,7 +48,7 @@ pub(super) fn page() -> Page {
 }
 
 /// Adds the sections of a command and of its subcommands; `path` is for example `shard move`.
-fn add_command(page: &mut Page, program: &Command, command: &Command, path: &str, inherited: SharedOptions) {
+fn add_command(page: &mut MarkdownPage, program: &Command, command: &Command, path: &str, inherited: SharedOptions) {
     page.block(&format!("### {path}"));
     let about = command.get_long_about().or(command.get_about()).unwrap_or_default();
     for paragraph in about.to_string().split("\n\n") {
@@ -98,7 +98,7 @@ fn add_command(page: &mut Page, program: &Command, command: &Command, path: &str
 }
 
 /// Adds what follows the options in the help: examples, exit codes and remarks.
-fn add_after_help(page: &mut Page, command: &Command) {
+fn add_after_help(page: &mut MarkdownPage, command: &Command) {
     let Some(text) = command.get_after_long_help().or(command.get_after_help()) else {
         return;
     };

@@ -3,7 +3,7 @@
 use agencysh_natives::reference::{self, NativeDoc};
 use agencysh_natives::{Permission, RequiredPermissions, required_permissions};
 
-use super::page::{Page, escape_html, heading_id};
+use super::page::{MarkdownPage, escape_html, heading_id};
 use crate::cli::help::doc::{self, ARANGOSH_PREFIX, JS};
 use crate::cli::output::option_hints;
 use crate::host::stdlib;
@@ -63,15 +63,15 @@ const RESTRICTED_INTRODUCTION: &str = "\
 [Restrictions](../../guides/restrictions.md) affect these built-in functions; all others need no permission.
 `agencysh doc NAME` also shows the limits that apply to a function.";
 
-pub(super) fn pages() -> Vec<Page> {
+pub(super) fn pages() -> Vec<MarkdownPage> {
     let modules = stdlib::public_module_names();
     let namespaces = doc::namespaces().iter().copied();
     let all = namespaces.chain(modules.iter().map(String::as_str));
     all.map(namespace_page).chain([index(&modules)]).collect()
 }
 
-fn index(modules: &[String]) -> Page {
-    let mut page = Page::new(&format!("{FOLDER}/README.md"), "src/cli/help/reference_pages");
+fn index(modules: &[String]) -> MarkdownPage {
+    let mut page = MarkdownPage::new(&format!("{FOLDER}/README.md"), "src/cli/help/reference_pages");
     page.block("# Functions");
     page.block(INDEX_INTRODUCTION);
     let mut namespaces = doc::namespaces().to_vec();
@@ -106,14 +106,14 @@ fn restricted_functions(permission: Permission, select: fn(RequiredPermissions) 
     links(functions, "../")
 }
 
-fn namespace_page(namespace: &str) -> Page {
+fn namespace_page(namespace: &str) -> MarkdownPage {
     let mut page;
     if let Some(summary) = built_in_summary(namespace) {
-        page = Page::new(&path(namespace), "the doc comments of the built-in functions");
+        page = MarkdownPage::new(&path(namespace), "the doc comments of the built-in functions");
         page.block(&format!("# `{namespace}`"));
         page.paragraph(summary);
     } else {
-        page = Page::new(&path(namespace), &format!("stdlib/{namespace}.rhai"));
+        page = MarkdownPage::new(&path(namespace), &format!("stdlib/{namespace}.rhai"));
         page.block(&format!("# `{namespace}`"));
         add_module_comment(&mut page, namespace);
     }
@@ -138,7 +138,7 @@ fn namespace_page(namespace: &str) -> Page {
     page
 }
 
-fn add_function(page: &mut Page, function: &NativeDoc) {
+fn add_function(page: &mut MarkdownPage, function: &NativeDoc) {
     // The book's search matches the start of a word, and would not find `read_lines` in `fs::read_lines`.
     page.block(&format!("## `{}`", function.name));
     if !function.signature.is_empty() {
@@ -175,14 +175,14 @@ fn add_function(page: &mut Page, function: &NativeDoc) {
     add_example(page, function);
 }
 
-fn add_example(page: &mut Page, function: &NativeDoc) {
+fn add_example(page: &mut MarkdownPage, function: &NativeDoc) {
     if !function.example.is_empty() {
         page.code("rhai", &function.example);
     }
 }
 
 /// Adds the comment at the start of a module, whose examples are fenced or indented.
-fn add_module_comment(page: &mut Page, module: &str) {
+fn add_module_comment(page: &mut MarkdownPage, module: &str) {
     for (position, part) in module_comment(module).split("```").enumerate() {
         let is_fenced = position % 2 == 1;
         if is_fenced {

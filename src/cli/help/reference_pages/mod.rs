@@ -13,7 +13,7 @@ use std::path::Path;
 
 use agencysh_os::atomic_file;
 use agencysh_runtime::ErrorCode;
-use page::{Page, escape_plain};
+use page::{MarkdownPage, escape_plain};
 
 use crate::cli::{ExitCode, GlobalOptions, output};
 
@@ -57,7 +57,7 @@ pub(crate) fn write(options: &GlobalOptions, folder: &Path) -> ExitCode {
     }
 }
 
-fn write_files(pages: &[Page], folder: &Path) -> io::Result<()> {
+fn write_files(pages: &[MarkdownPage], folder: &Path) -> io::Result<()> {
     std::fs::create_dir_all(folder.join(functions::FOLDER))?;
     for page in pages {
         atomic_file::replace(&atomic_file::path_below(folder, page.path.as_ref())?, &page.text)?;
@@ -65,8 +65,8 @@ fn write_files(pages: &[Page], folder: &Path) -> io::Result<()> {
     Ok(())
 }
 
-fn errors() -> Page {
-    let mut page = Page::new("errors.md", "crates/store/src/error_code.rs");
+fn errors() -> MarkdownPage {
+    let mut page = MarkdownPage::new("errors.md", "crates/store/src/error_code.rs");
     page.block("# Errors");
     page.block(ERROR_MAP);
 

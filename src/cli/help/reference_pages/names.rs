@@ -2,7 +2,7 @@
 
 use clap::Command;
 
-use super::page::Page;
+use super::page::MarkdownPage;
 use crate::cli::full_command;
 use crate::cli::help::doc;
 
@@ -11,13 +11,13 @@ The [commands](commands.md), and the [functions and methods](functions/README.md
 `agencysh doc NAME` explains a function. Translated scripts also use [`js`](js.md) and the
 [modules of arangosh](arangosh.md#modules).";
 
-pub(super) fn page() -> Page {
+pub(super) fn page() -> MarkdownPage {
     let mut commands = command_names(&full_command(), "agencysh");
     commands.sort();
     let mut functions: Vec<String> = doc::own_functions().map(|function| function.full_name()).collect();
     functions.sort();
 
-    let mut page = Page::new("names.md", "src/cli/help/reference_pages");
+    let mut page = MarkdownPage::new("names.md", "src/cli/help/reference_pages");
     page.block("# All names");
     page.block(INTRODUCTION);
     page.block("## Commands");

@@ -2,13 +2,13 @@
 
 const MAX_COLUMNS: usize = 120;
 
-pub(super) struct Page {
+pub(super) struct MarkdownPage {
     /// Relative to the directory of the reference.
     pub(super) path: String,
     pub(super) text: String,
 }
 
-impl Page {
+impl MarkdownPage {
     /// Starts a page; `source` tells contributors where to change its text.
     pub(super) fn new(path: &str, source: &str) -> Self {
         Self {
@@ -140,7 +140,7 @@ mod tests {
 
     #[test]
     fn a_bar_stays_in_its_cell() {
-        let mut page = Page::new("a.md", "a.rs");
+        let mut page = MarkdownPage::new("a.md", "a.rs");
         page.table(["A"], [["`a | b`".to_owned()]]);
         assert!(page.text.ends_with("| A |\n|---|\n| `a \\| b` |\n"), "{}", page.text);
     }

@@ -32,7 +32,7 @@ pub(crate) enum AdminCommand {
         "server resign DBServer0002",
         "server clean-out DBServer0003",
     ]))]
-    Server(server::ServerCommand),
+    Server(server::ServerSubcommand),
     /// Change the settings of collections
     #[command(subcommand, add = CHANGES_AGENCY)]
     #[command(after_help = crate::cli::help::examples(&["collection set shop --write-concern 2"]))]
@@ -46,7 +46,7 @@ pub(crate) enum AdminCommand {
 impl AdminCommand {
     /// The arguments that name servers.
     fn servers_mut(&mut self) -> Vec<&mut String> {
-        use server::ServerCommand::{CleanOut, Maintenance, Remove, Resign};
+        use server::ServerSubcommand::{CleanOut, Maintenance, Remove, Resign};
         use shard::ShardCommand::{Failover, Move, Resync};
 
         match self {

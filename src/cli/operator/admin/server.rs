@@ -19,7 +19,7 @@ use super::{CommandContext, ExitCode, refusal_error};
 use crate::cli::parse_seconds;
 
 #[derive(Clone, Debug, Subcommand)]
-pub(crate) enum ServerCommand {
+pub(crate) enum ServerSubcommand {
     /// Move all shards and logs off a DB-server, and wait until that is done; without a server, list candidates
     ///
     /// Ctrl-C only stops the progress display. Run the same command to watch again, or add --abort to stop the job.
@@ -80,14 +80,14 @@ pub(crate) enum Switch {
     Off,
 }
 
-pub(super) fn run(context: &CommandContext<'_>, command: &ServerCommand) -> NativeResult<ExitCode> {
+pub(super) fn run(context: &CommandContext<'_>, command: &ServerSubcommand) -> NativeResult<ExitCode> {
     match command {
-        ServerCommand::CleanOut {
+        ServerSubcommand::CleanOut {
             abort: Some(job),
             change,
             ..
         } => abort(context, job, change),
-        ServerCommand::CleanOut {
+        ServerSubcommand::CleanOut {
             server: Some(name),
             change,
             ..
@@ -96,20 +96,20 @@ pub(super) fn run(context: &CommandContext<'_>, command: &ServerCommand) -> Nati
             |snapshot| server::clean_out(snapshot, name),
             |client| has_none_left(context, client, name, Replicas::All),
         ),
-        ServerCommand::CleanOut { .. } => list(context, "no DB-server can be cleaned out", |server| {
+        ServerSubcommand::CleanOut { .. } => list(context, "no DB-server can be cleaned out", |server| {
             server.role() == Some(Role::DbServer) && server.is_good() && !server.is_cleaned()
         }),
-        ServerCommand::Resign { server: name, change } => context.change(
+        ServerSubcommand::Resign { server: name, change } => context.change(
             change,
             |snapshot| server::resign(snapshot, name, true),
             |client| has_none_left(context, client, name, Replicas::Leaders),
         ),
-        ServerCommand::Remove {
+        ServerSubcommand::Remove {
             server: Some(name),
             change,
         } => context.change(change, |snapshot| server::remove(snapshot, name), |_| Ok(true)),
-        ServerCommand::Remove { .. } => list(context, "no server is FAILED", |server| server.is_failed()),
-        ServerCommand::Maintenance {
+        ServerSubcommand::Remove { .. } => list(context, "no server is FAILED", |server| server.is_failed()),
+        ServerSubcommand::Maintenance {
             server: name,
             mode,
             duration,

@@ -59,7 +59,7 @@ enum ReadCommand {
         /// The newer dump
         after: PathBuf,
         #[command(flatten)]
-        source: SourceAgent,
+        source: AgentOption,
     },
     /// Show the log: time, client and operations of each write
     #[command(after_help = examples(&[
@@ -73,7 +73,7 @@ enum ReadCommand {
         /// Only operations on this path; relative to /arango unless it starts with `/`
         path: Option<String>,
         #[command(flatten)]
-        source: SourceAgent,
+        source: AgentOption,
     },
     /// Show the agents in a dump, with their states and errors
     #[command(after_help = examples(&["dump agents dump.zip"]))]
@@ -85,7 +85,7 @@ enum ReadCommand {
 }
 
 #[derive(Debug, Args)]
-struct SourceAgent {
+struct AgentOption {
     /// Agent whose state and log to show, by id, name, process id or URL [default: the leader]
     #[arg(long, value_name = "AGENT")]
     agent: Option<String>,
@@ -137,7 +137,7 @@ fn open(file: &Path) -> Result<Dump, DumpError> {
     Dump::open(file, &never_stop)
 }
 
-fn tree(file: &Path, source: &SourceAgent) -> Result<Tree, DumpError> {
+fn tree(file: &Path, source: &AgentOption) -> Result<Tree, DumpError> {
     open(file)?.tree(source.agent.as_deref(), &never_stop)
 }
 

@@ -87,7 +87,7 @@ fn take(
     }
     select_agents(&mut agents, &args.agent)?;
 
-    let mut progress = Progress::new();
+    let mut progress = DownloadProgress::new();
     let check = || control.check();
     let dump = dump_agency(&client, &agents, dump_options, &check, &mut |state| {
         progress.show(state)
@@ -237,13 +237,13 @@ fn topology_agents(file: &Path) -> Vec<DumpTarget> {
 const REFRESH_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Shows on stderr how many bytes each agent has sent, if stderr is a terminal.
-pub(super) struct Progress {
+pub(super) struct DownloadProgress {
     is_shown: bool,
     next_refresh: Instant,
     has_line: bool,
 }
 
-impl Progress {
+impl DownloadProgress {
     pub(super) fn new() -> Self {
         let is_shown = std::io::stderr().is_terminal();
         Self {

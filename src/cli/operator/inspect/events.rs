@@ -55,7 +55,7 @@ pub(crate) struct EventsArgs {
 
 /// The part of the log that was read.
 #[derive(Default)]
-struct History {
+struct LogHistory {
     recorder: EventRecorder,
     first_index: u64,
     first_time: Option<SystemTime>,
@@ -63,7 +63,7 @@ struct History {
     last: Option<Revision>,
 }
 
-impl History {
+impl LogHistory {
     fn read(source: &Source) -> NativeResult<(Self, Option<Gap>)> {
         let mut history = Self::default();
         let gap = source
@@ -104,13 +104,13 @@ impl History {
 pub(super) fn run(context: &CommandContext<'_>, args: &EventsArgs) -> NativeResult<ExitCode> {
     let dump = args.dump.as_deref().or(args.file.as_deref()).map(Path::to_string_lossy);
     let source = natives::open_source(context.run, dump.as_deref(), None)?;
-    let (mut history, gap) = History::read(&source)?;
+    let (mut history, gap) = LogHistory::read(&source)?;
     if history.last.is_none() && !args.follow {
         history.recorder = EventRecorder::from_timestamps(&source.snapshot().map_err(source_error)?.tree);
     }
     let filter = filter(context, args, &source, &history)?;
 
-    let mut printer = Printer { context, date: None };
+    let mut printer = EventPrinter { context, date: None };
     if context.is_text() {
         context.say(&history.extent());
         printer.date = history.first_time.map(|time| date_and_clock(time).0);
@@ -140,8 +140,13 @@ pub(super) fn run(context: &CommandContext<'_>, args: &EventsArgs) -> NativeResu
 }
 
 /// Prints the events so far, then new ones as they become final, until the run is stopped.
-fn follow(source: &Source, history: History, filter: &EventFilter, mut printer: Printer<'_>) -> NativeResult<ExitCode> {
-    let History { mut recorder, last, .. } = history;
+fn follow(
+    source: &Source,
+    history: LogHistory,
+    filter: &EventFilter,
+    mut printer: EventPrinter<'_>,
+) -> NativeResult<ExitCode> {
+    let LogHistory { mut recorder, last, .. } = history;
     let environment = printer.context.run.control.environment();
     let mut last_index = last.as_ref().map(|last| last.index);
     let mut changed_at = environment.system_now();
@@ -187,7 +192,7 @@ fn filter(
     context: &CommandContext<'_>,
     args: &EventsArgs,
     source: &Source,
-    history: &History,
+    history: &LogHistory,
 ) -> NativeResult<EventFilter> {
     let mut filter = EventFilter::default();
     for name in &args.server {
@@ -233,7 +238,7 @@ fn filter(
 }
 
 /// Resolves a moment such as `10m`, which counts back from the present or from the end of a dump.
-fn position(moment: Moment, source: &Source, history: &History) -> NativeResult<LogPosition> {
+fn position(moment: Moment, source: &Source, history: &LogHistory) -> NativeResult<LogPosition> {
     let now = match (moment, source) {
         (Moment::Index(_), _) if history.last.is_none() => {
             return Err(usage_error("moment", "without a log there are no indexes; give a time"));
@@ -300,13 +305,13 @@ fn unknown<'a>(noun: &str, name: &str, known: impl Iterator<Item = &'a str>, com
 }
 
 /// Prints events, with a line for the date whenever that changes.
-struct Printer<'a> {
+struct EventPrinter<'a> {
     context: &'a CommandContext<'a>,
     /// The day that was printed last.
     date: Option<String>,
 }
 
-impl Printer<'_> {
+impl EventPrinter<'_> {
     fn line(&mut self, event: &Event) {
         let when = match event.time.map(date_and_clock) {
             Some((date, time)) => {

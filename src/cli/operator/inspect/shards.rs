@@ -62,7 +62,7 @@ enum Grouping {
 /// What `--checksums` says about a shard, the worst first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
-enum Verdict {
+enum ChecksumVerdict {
     Diverged,
     Unknown,
     /// No follower is in sync, so there is nothing to compare.
@@ -70,21 +70,21 @@ enum Verdict {
     Equal,
 }
 
-fn verdict(comparison: &Comparison) -> Verdict {
+fn verdict(comparison: &Comparison) -> ChecksumVerdict {
     if !comparison.diverged.is_empty() {
-        Verdict::Diverged
+        ChecksumVerdict::Diverged
     } else if comparison.obstacle.is_some() {
-        Verdict::Unknown
+        ChecksumVerdict::Unknown
     } else if comparison.replicas.len() == 1 {
-        Verdict::Single
+        ChecksumVerdict::Single
     } else {
-        Verdict::Equal
+        ChecksumVerdict::Equal
     }
 }
 
 /// The selected replicas on a DB-server.
 #[derive(Default, Serialize)]
-struct ServerLoad<'a> {
+struct ServerReplicas<'a> {
     server: &'a str,
     status: &'a str,
     leaders: usize,
@@ -94,7 +94,7 @@ struct ServerLoad<'a> {
     degraded: usize,
 }
 
-impl<'a> ServerLoad<'a> {
+impl<'a> ServerReplicas<'a> {
     fn new(server: &'a str, status: &'a str) -> Self {
         Self {
             server,
@@ -149,7 +149,7 @@ pub(super) fn run(context: &CommandContext<'_>, args: &ShardsArgs) -> NativeResu
                 .filter_map(|shard| comparisons.get(&shard.name));
             !collection.is_system
                 || collection.harm.is_some()
-                || compared.any(|comparison| verdict(comparison) <= Verdict::Unknown)
+                || compared.any(|comparison| verdict(comparison) <= ChecksumVerdict::Unknown)
         });
     }
 
@@ -186,8 +186,8 @@ pub(super) fn run(context: &CommandContext<'_>, args: &ShardsArgs) -> NativeResu
     let is_healthy = is_whole && overview.collections.iter().all(|collection| collection.harm.is_none());
     let code = match comparisons.values().map(verdict).min() {
         _ if !is_healthy => ExitCode::FINDINGS,
-        Some(Verdict::Diverged) => ExitCode::FINDINGS,
-        Some(Verdict::Unknown) => ExitCode::UNREACHABLE,
+        Some(ChecksumVerdict::Diverged) => ExitCode::FINDINGS,
+        Some(ChecksumVerdict::Unknown) => ExitCode::UNREACHABLE,
         _ => ExitCode::OK,
     };
     Ok(context.report_gaps(&snapshot.gaps, code))
@@ -288,7 +288,7 @@ impl Listing<'_> {
         let mut all: Vec<_> = shards.collect();
         all.sort_by_key(|(_, shard)| {
             (
-                self.verdict(shard) != Some(Verdict::Diverged),
+                self.verdict(shard) != Some(ChecksumVerdict::Diverged),
                 shard.harm.is_none(),
                 shard.harm,
                 self.verdict(shard),
@@ -329,7 +329,7 @@ impl Listing<'_> {
         record
     }
 
-    fn verdict(&self, shard: &ShardHealth) -> Option<Verdict> {
+    fn verdict(&self, shard: &ShardHealth) -> Option<ChecksumVerdict> {
         self.comparisons.get(&shard.name).map(verdict)
     }
 
@@ -447,19 +447,19 @@ impl Listing<'_> {
 }
 
 /// The replicas on each DB-server, the worst server first.
-fn server_loads(overview: &Overview) -> Vec<ServerLoad<'_>> {
-    let mut loads: HashMap<&str, ServerLoad<'_>> = overview
+fn server_loads(overview: &Overview) -> Vec<ServerReplicas<'_>> {
+    let mut loads: HashMap<&str, ServerReplicas<'_>> = overview
         .servers
         .iter()
         .filter(|server| server.role == Some(Role::DbServer))
-        .map(|server| (&*server.name, ServerLoad::new(&server.name, &server.status)))
+        .map(|server| (&*server.name, ServerReplicas::new(&server.name, &server.status)))
         .collect();
 
     for shard in overview.collections.iter().flat_map(|collection| &collection.shards) {
         for (position, Replica { server, state }) in shard.replicas.iter().enumerate() {
             let load = loads
                 .entry(server)
-                .or_insert_with(|| ServerLoad::new(server, "removed"));
+                .or_insert_with(|| ServerReplicas::new(server, "removed"));
             let is_leader = shard.has_leader && position == 0;
             if is_leader {
                 load.leaders += 1;

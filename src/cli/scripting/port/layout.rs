@@ -10,7 +10,7 @@ use agencysh_runtime::script::paths::{absolute_file, shortest_path};
 use super::error::PortError;
 
 /// Decides where one run of `port` writes its scripts. Source paths are canonical.
-pub(super) struct Layout {
+pub(super) struct OutputLayout {
     /// The directories named on the command line.
     folders: Vec<PathBuf>,
     /// The parent directories of the files named on the command line.
@@ -20,7 +20,7 @@ pub(super) struct Layout {
     sources: HashMap<PathBuf, PathBuf>,
 }
 
-impl Layout {
+impl OutputLayout {
     pub(super) fn new(paths: &[PathBuf], output: Option<&Path>) -> Self {
         let (folders, files): (Vec<_>, Vec<_>) = paths.iter().partition(|path| path.is_dir());
         Self {

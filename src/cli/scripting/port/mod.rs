@@ -22,11 +22,11 @@ use agencysh_syntax::index::ScriptIndex;
 use agencysh_testing::PortHeader;
 use clap::Args;
 use error::PortError;
-use layout::Layout;
+use layout::OutputLayout;
 
 use super::script_files::files_below;
 use crate::cli::args::options;
-use crate::cli::args::project::{ModuleSettings, Project};
+use crate::cli::args::project::{ModuleSettings, ProjectSettings};
 use crate::cli::{CommandResult, ExitCode, GlobalOptions, UsageError, output};
 use crate::host::{Host, HostBuilder};
 
@@ -62,11 +62,11 @@ struct PortedFile {
     source: PathBuf,
     lines: usize,
     /// The script, or why there is none.
-    script: Result<Script, PortError>,
+    script: Result<PortedScript, PortError>,
     findings: Vec<Finding>,
 }
 
-struct Script {
+struct PortedScript {
     /// `None` with --stdout.
     path: Option<PathBuf>,
     text: String,
@@ -90,7 +90,7 @@ enum ScriptStatus {
 /// Translates the files of the command line.
 pub(crate) fn run(options: &GlobalOptions, args: &PortOptions) -> CommandResult {
     let builder = options.offline_builder()?;
-    let mut layout = Layout::new(&args.paths, args.output.as_deref());
+    let mut layout = OutputLayout::new(&args.paths, args.output.as_deref());
 
     let mut batches = Vec::new();
     for (settings, sources) in sources_by_settings(&args.paths, &builder)? {
@@ -143,7 +143,7 @@ fn sources_by_settings(
 
             let folder = file.parent().map(Path::to_owned);
             if !of_folder.contains_key(&folder) {
-                of_folder.insert(folder.clone(), Project::of(&file, builder)?.modules);
+                of_folder.insert(folder.clone(), ProjectSettings::of(&file, builder)?.modules);
             }
             groups.entry(of_folder[&folder].clone()).or_default().push(file);
         }
@@ -156,7 +156,7 @@ fn sources_by_settings(
 fn port_together(
     paths: Vec<PathBuf>,
     search: &Search,
-    layout: &mut Layout,
+    layout: &mut OutputLayout,
     options: &GlobalOptions,
     args: &PortOptions,
 ) -> Vec<PortedFile> {
@@ -183,7 +183,7 @@ fn port_together(
 }
 
 impl SourceFile {
-    fn new(path: &Path, layout: &mut Layout, module_path: &[PathBuf]) -> Result<Self, PortError> {
+    fn new(path: &Path, layout: &mut OutputLayout, module_path: &[PathBuf]) -> Result<Self, PortError> {
         // A pipe would be empty for the translator.
         if !path.is_file() {
             return Err(PortError::NotAFile(path.to_owned()));
@@ -212,8 +212,8 @@ impl SourceFile {
         is_loaded: bool,
         options: &GlobalOptions,
         args: &PortOptions,
-    ) -> Result<(Script, Vec<Finding>), PortError> {
-        let mut script = Script {
+    ) -> Result<(PortedScript, Vec<Finding>), PortError> {
+        let mut script = PortedScript {
             path: None,
             text: PortHeader::prepend(&self.script, &self.path, &self.hash, is_loaded, &translation.text),
             source_lines: [vec![1; PortHeader::LINES], translation.source_lines].concat(),
@@ -306,7 +306,7 @@ impl SourceFile {
 }
 
 impl PortedFile {
-    fn new(source: &Path, lines: usize, outcome: Result<(Script, Vec<Finding>), PortError>) -> Self {
+    fn new(source: &Path, lines: usize, outcome: Result<(PortedScript, Vec<Finding>), PortError>) -> Self {
         let (script, findings) = match outcome {
             Ok((script, findings)) => (Ok(script), findings),
             Err(error) => (Err(error), Vec::new()),

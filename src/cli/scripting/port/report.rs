@@ -25,7 +25,7 @@ const MAX_PLACES: usize = 3;
 const MAX_FILES: usize = 20;
 
 #[derive(Serialize)]
-struct Summary {
+struct PortSummary {
     files: usize,
     lines: usize,
     complete: usize,
@@ -42,7 +42,7 @@ type Places<'a> = Vec<(&'a Path, usize)>;
 
 /// Prints the report. It goes to stderr if the scripts are printed to stdout.
 pub(super) fn print(format: OutputFormat, has_scripts_on_stdout: bool, files: &[PortedFile]) {
-    let summary = Summary::of(files);
+    let summary = PortSummary::of(files);
 
     if matches!(format, OutputFormat::Json | OutputFormat::Yaml) {
         let files: Vec<Value> = files.iter().map(file_json).collect();
@@ -74,7 +74,7 @@ pub(super) fn print(format: OutputFormat, has_scripts_on_stdout: bool, files: &[
     }
 }
 
-impl Summary {
+impl PortSummary {
     fn of(files: &[PortedFile]) -> Self {
         let scripts: Vec<_> = files.iter().filter_map(|file| file.script.as_ref().ok()).collect();
         Self {

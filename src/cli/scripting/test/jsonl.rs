@@ -14,7 +14,7 @@ use super::report::{ReportError, ReportOption, create_folder_of};
 use super::write_limit::limited;
 use crate::cli::output;
 use crate::cli::output::option_hints;
-use crate::host::testing::{Event, Observer, TestRun};
+use crate::host::testing::{Observer, TestEvent, TestRun};
 
 /// Writes events to a file or stdout.
 pub(super) struct JsonLines {
@@ -80,20 +80,20 @@ impl JsonLines {
 }
 
 impl Observer for JsonLines {
-    fn on_event(&self, event: Event<'_>) {
+    fn on_event(&self, event: TestEvent<'_>) {
         let line = match event {
-            Event::TestEnded { file, seed, result } => {
+            TestEvent::TestEnded { file, seed, result } => {
                 let result = &mut result.clone();
                 add_option_hints(&mut result.failures);
-                jsonl::line(Event::TestEnded { file, seed, result })
+                jsonl::line(TestEvent::TestEnded { file, seed, result })
             }
-            Event::FileEnded { result } => {
+            TestEvent::FileEnded { result } => {
                 let result = &mut result.clone();
                 add_option_hints(&mut result.failures);
                 for test in result.tests.iter_mut().chain(&mut result.unsupported_phases) {
                     add_option_hints(&mut test.failures);
                 }
-                jsonl::line(Event::FileEnded { result })
+                jsonl::line(TestEvent::FileEnded { result })
             }
             _ => jsonl::line(event),
         };

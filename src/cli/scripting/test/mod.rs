@@ -22,12 +22,12 @@ use std::path::{Path, PathBuf};
 use agencysh_natives::{NativeContext, with_causes};
 
 use super::watch::FileWatch;
-use crate::cli::args::project::Project;
+use crate::cli::args::project::ProjectSettings;
 use crate::cli::args::secrets;
 use crate::cli::{CommandResult, ExitCode, GlobalOptions, UsageError, interrupt, output};
 use crate::host::HostBuilder;
 use crate::host::testing::{
-    Event, FileResult, FileSettings, Observer, Selection, StopReason, TestRun, TestRunner, TestTarget,
+    FileResult, FileSettings, Observer, Selection, StopReason, TestEvent, TestRun, TestRunner, TestTarget,
 };
 use jsonl::JsonLines;
 use paths::TestPaths;
@@ -44,7 +44,7 @@ struct LiveReports {
 }
 
 impl Observer for LiveReports {
-    fn on_event(&self, event: Event<'_>) {
+    fn on_event(&self, event: TestEvent<'_>) {
         self.text.on_event(event);
         for report in &self.jsonl {
             report.on_event(event);
@@ -242,11 +242,11 @@ fn print_errors(options: &GlobalOptions, messages: &[String]) {
 
 /// The project settings for a file. Options on the command line take precedence.
 fn file_settings(options: &GlobalOptions, builder: &HostBuilder, file: &Path) -> CommandResult<FileSettings> {
-    let Project {
+    let ProjectSettings {
         modules,
         mut cluster,
         allow_unsupported,
-    } = Project::of(file, builder)?;
+    } = ProjectSettings::of(file, builder)?;
 
     if let Some(size) = options.connection.cluster_size() {
         let counts = [

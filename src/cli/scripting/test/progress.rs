@@ -2,13 +2,13 @@
 
 use std::time::{Duration, Instant};
 
-use crate::host::testing::{Event, Verdict};
+use crate::host::testing::{TestEvent, Verdict};
 
 /// A run that ends earlier shows no progress, which would only flicker.
 const MIN_DURATION: Duration = Duration::from_millis(300);
 
 #[derive(Default)]
-pub(super) struct Progress {
+pub(super) struct TestProgress {
     /// In the order in which the files were started.
     running: Vec<RunningFile>,
     began: Option<Instant>,
@@ -24,24 +24,24 @@ struct RunningFile {
     since: Instant,
 }
 
-impl Progress {
-    pub(super) fn record(&mut self, event: Event<'_>, now: Instant) {
+impl TestProgress {
+    pub(super) fn record(&mut self, event: TestEvent<'_>, now: Instant) {
         match event {
-            Event::RunBegan { .. } => self.began = Some(now),
-            Event::FileBegan { file } => self.running.push(RunningFile {
+            TestEvent::RunBegan { .. } => self.began = Some(now),
+            TestEvent::FileBegan { file } => self.running.push(RunningFile {
                 name: file.to_owned(),
                 test: None,
                 since: now,
             }),
-            Event::TestBegan { file, test } => self.replace_test(file, None, Some(test), now),
-            Event::TestEnded { file, result, .. } => {
+            TestEvent::TestBegan { file, test } => self.replace_test(file, None, Some(test), now),
+            TestEvent::TestEnded { file, result, .. } => {
                 self.finished += 1;
                 if result.verdict == Verdict::Failed {
                     self.failed += 1;
                 }
                 self.replace_test(file, Some(&result.name), None, now);
             }
-            Event::FileEnded { result } => {
+            TestEvent::FileEnded { result } => {
                 if let Some(position) = self.position(&result.name(), None) {
                     self.running.remove(position);
                 }
@@ -104,21 +104,21 @@ mod tests {
     fn the_line_names_what_has_been_running_longest() {
         let begin = Instant::now();
         let at = |seconds| begin + Duration::from_secs(seconds);
-        let mut progress = Progress::default();
+        let mut progress = TestProgress::default();
 
-        progress.record(Event::RunBegan { files: 2, tests: 2 }, at(0));
-        progress.record(Event::FileBegan { file: "a" }, at(0));
+        progress.record(TestEvent::RunBegan { files: 2, tests: 2 }, at(0));
+        progress.record(TestEvent::FileBegan { file: "a" }, at(0));
         assert_eq!(progress.line(at(0)), None);
         assert_eq!(progress.line(at(1)).unwrap(), "[0 done] running for 1 s: a");
 
         progress.record(
-            Event::TestBegan {
+            TestEvent::TestBegan {
                 file: "a",
                 test: "test_x",
             },
             at(1),
         );
-        progress.record(Event::FileBegan { file: "b" }, at(2));
+        progress.record(TestEvent::FileBegan { file: "b" }, at(2));
         assert_eq!(
             progress.line(at(4)).unwrap(),
             "[0 done] running for 3 s: a::test_x, and 1 more"
@@ -126,7 +126,7 @@ mod tests {
 
         let result = TestResult::new("test_x", Verdict::Failed);
         progress.record(
-            Event::TestEnded {
+            TestEvent::TestEnded {
                 file: "a",
                 seed: 1,
                 result: &result,

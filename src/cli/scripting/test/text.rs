@@ -11,11 +11,13 @@ use agencysh_natives::{escape_control_characters, escape_within_lines};
 use agencysh_os::lock;
 
 use super::TestArgs;
-use super::progress::Progress;
+use super::progress::TestProgress;
 use super::repeat::RepeatCommand;
 use crate::cli::output::ansi;
 use crate::cli::{GlobalOptions, Reporter, output};
-use crate::host::testing::{Event, Failure, FileResult, Observer, StopReason, TestResult, TestRun, Timeline, Verdict};
+use crate::host::testing::{
+    Failure, FileResult, Observer, StopReason, TestEvent, TestResult, TestRun, Timeline, Verdict,
+};
 
 /// Minimum duration of a test in the list of slow tests.
 const MIN_SLOW_DURATION: Duration = Duration::from_secs(1);
@@ -39,7 +41,7 @@ pub(super) struct TextReport {
     /// Set when another report uses stdout.
     to_stderr: bool,
     /// This lock also keeps the lines of parallel files from being interleaved.
-    progress: Mutex<Progress>,
+    progress: Mutex<TestProgress>,
 }
 
 impl TextReport {
@@ -218,17 +220,17 @@ impl TextReport {
 }
 
 impl Observer for TextReport {
-    fn on_event(&self, event: Event<'_>) {
+    fn on_event(&self, event: TestEvent<'_>) {
         lock(&self.progress).record(event, Instant::now());
 
         match event {
-            Event::RunBegan { files, tests } => self.write(&format!(
+            TestEvent::RunBegan { files, tests } => self.write(&format!(
                 "running {} in {}\n",
                 words::count(tests, "test"),
                 words::count(files, "file")
             )),
-            Event::TestEnded { file, seed, result } => self.write(&self.test(file, seed, result)),
-            Event::FileEnded { result } => self.write(&self.file(result)),
+            TestEvent::TestEnded { file, seed, result } => self.write(&self.test(file, seed, result)),
+            TestEvent::FileEnded { result } => self.write(&self.file(result)),
             _ => {}
         }
     }

@@ -38,16 +38,16 @@ pub(super) enum LogOptionError {
 /// Starts logging to all given outputs, or to stderr.
 pub(super) fn init(specs: &[String], outputs: &[String], file: Option<&Path>) -> Result<LogControl, LogOptionError> {
     let levels = with_settings(TopicLevels::default(), "--log.level", specs)?;
-    let mut outputs: Vec<Output> = outputs
+    let mut outputs: Vec<FilteredOutput> = outputs
         .iter()
-        .map(|text| Output::parse(text))
+        .map(|text| FilteredOutput::parse(text))
         .collect::<Result<_, _>>()?;
     if let Some(path) = file {
         let destination = LogDestination::parse(&format!("file://{}", path.display()))?;
-        outputs.push(Output::unfiltered(destination));
+        outputs.push(FilteredOutput::unfiltered(destination));
     }
     if outputs.is_empty() {
-        outputs.push(Output::unfiltered(LogDestination::Stderr));
+        outputs.push(FilteredOutput::unfiltered(LogDestination::Stderr));
     }
 
     // Each output has its own filter, as a global one could not select topics.
@@ -61,7 +61,7 @@ pub(super) fn init(specs: &[String], outputs: &[String], file: Option<&Path>) ->
 
     let messages = LogMessages::default();
     // This output is never written to. It only provides the filter.
-    let all = Output::unfiltered(LogDestination::Stderr);
+    let all = FilteredOutput::unfiltered(LogDestination::Stderr);
     let (filter, handle) = reload::Layer::new(all.filter(&levels));
     layers.push(MessageLayer(messages.clone()).with_filter(filter).boxed());
     handles.push((handle, all));
@@ -136,7 +136,7 @@ fn with_settings(
 }
 
 /// A log destination with its own filter.
-struct Output {
+struct FilteredOutput {
     destination: LogDestination,
     /// The only topic for this output; `None` or `all` for every topic.
     topic: Option<String>,
@@ -144,7 +144,7 @@ struct Output {
     max_levels: TopicLevels,
 }
 
-impl Output {
+impl FilteredOutput {
     fn unfiltered(destination: LogDestination) -> Self {
         let mut max_levels = TopicLevels::default();
         // This fails only for an unknown topic.
@@ -206,7 +206,7 @@ impl Output {
             LogDestination::Stdout => layer.with_writer(io::stdout).boxed(),
             LogDestination::Stderr => layer.with_writer(io::stderr).boxed(),
             LogDestination::File(path) => {
-                let file = LogFile {
+                let file = ReopeningLogFile {
                     path: path.clone(),
                     file: open_log_file(path)?,
                 };
@@ -217,12 +217,12 @@ impl Output {
 }
 
 /// A log file, created again after it was moved or deleted, as by logrotate or ArangoDB's starter.
-struct LogFile {
+struct ReopeningLogFile {
     path: String,
     file: File,
 }
 
-impl LogFile {
+impl ReopeningLogFile {
     fn was_moved(&self) -> io::Result<bool> {
         let open = self.file.metadata()?;
         let Ok(at_path) = metadata(&self.path) else {
@@ -232,7 +232,7 @@ impl LogFile {
     }
 }
 
-impl io::Write for LogFile {
+impl io::Write for ReopeningLogFile {
     fn write(&mut self, text: &[u8]) -> io::Result<usize> {
         if self.was_moved()?
             && let Ok(file) = open_log_file(&self.path)
@@ -263,7 +263,7 @@ mod tests {
     use super::*;
 
     fn passes(output: &str, target: &str, level: tracing::Level) -> bool {
-        let output = Output::parse(output).unwrap();
+        let output = FilteredOutput::parse(output).unwrap();
         output.filter(&TopicLevels::default()).would_enable(target, &level)
     }
 
@@ -289,8 +289,8 @@ mod tests {
     #[test]
     fn invalid_outputs_are_rejected() {
         for output in ["", "/tmp/x", "syslog://x", "file://", "agency=", "-;agency=loud"] {
-            assert!(Output::parse(output).is_err(), "{output}");
+            assert!(FilteredOutput::parse(output).is_err(), "{output}");
         }
-        assert!(Output::parse("file:///tmp/a=b").is_ok());
+        assert!(FilteredOutput::parse("file:///tmp/a=b").is_ok());
     }
 }

@@ -43,13 +43,13 @@ pub(crate) const EXAMPLES: &[&str] = &[
     "arangod --version",
 ];
 
-type StartResult<T> = Result<T, Box<dyn Error>>;
+type StartupResult<T> = Result<T, Box<dyn Error>>;
 
 #[derive(Debug, thiserror::Error)]
 #[error("cannot listen on {0}")]
 struct ListenError(String, #[source] std::io::Error);
 
-fn usage_error<T>(message: impl Into<Box<dyn Error>>) -> StartResult<T> {
+fn usage_error<T>(message: impl Into<Box<dyn Error>>) -> StartupResult<T> {
     Err(message.into())
 }
 
@@ -59,12 +59,12 @@ fn context<E: Error>(text: impl Display) -> impl FnOnce(E) -> String {
 }
 
 #[cfg(target_os = "linux")]
-fn move_to_background() -> StartResult<()> {
+fn move_to_background() -> StartupResult<()> {
     Ok(nix::unistd::daemon(true, false).map_err(context("--daemon: cannot fork"))?)
 }
 
 #[cfg(not(target_os = "linux"))]
-fn move_to_background() -> StartResult<()> {
+fn move_to_background() -> StartupResult<()> {
     Err("--daemon is only available on Linux".into())
 }
 
@@ -117,7 +117,7 @@ enum ArangodRole {
 
 impl ArangodRole {
     /// Reads the role and checks the options that only this role has.
-    fn from_options(options: &ArangodOptions) -> StartResult<Self> {
+    fn from_options(options: &ArangodOptions) -> StartupResult<Self> {
         match (options.agency_activate, options.cluster_my_role.as_deref()) {
             (true, None | Some("AGENT" | "AGENCY")) => {
                 if options.agency_size.is_multiple_of(2) {
@@ -165,7 +165,7 @@ struct ServerSetup {
     log: LogControl,
 }
 
-fn serve(options: &ArangodOptions, ignored: &[String]) -> StartResult<()> {
+fn serve(options: &ArangodOptions, ignored: &[String]) -> StartupResult<()> {
     if options.version {
         output::write(&version_text());
         return Ok(());
@@ -230,7 +230,7 @@ fn unsupported_recorder(options: &ArangodOptions) -> UnsupportedRecorder {
 }
 
 /// Does everything that must happen before privileges are dropped: starts the log, reads the secrets, binds the port.
-fn setup(options: &ArangodOptions, role: &ArangodRole) -> StartResult<ServerSetup> {
+fn setup(options: &ArangodOptions, role: &ArangodRole) -> StartupResult<ServerSetup> {
     let for_clients = [
         ("--ssl.cafile", options.ssl_cafile.is_some()),
         ("--ssl.require-peer-certificate", options.ssl_require_peer_certificate),
@@ -418,7 +418,7 @@ fn listen_endpoint(given: &[String]) -> &str {
     with_port.or(given.last()).map_or("", String::as_str)
 }
 
-fn check_member_options(options: &ArangodOptions) -> StartResult<()> {
+fn check_member_options(options: &ArangodOptions) -> StartupResult<()> {
     if options.cluster_agency_endpoint.is_empty() {
         return usage_error("a DB-server or coordinator needs --cluster.agency-endpoint, the endpoint of an agent");
     }
@@ -446,7 +446,7 @@ fn check_member_options(options: &ArangodOptions) -> StartResult<()> {
     Ok(())
 }
 
-fn check_endpoint(option: &str, given: &str) -> StartResult<()> {
+fn check_endpoint(option: &str, given: &str) -> StartupResult<()> {
     if parse_endpoint(given).is_none() {
         return usage_error(format!(
             "{option} '{given}' is not a server endpoint such as tcp://127.0.0.1:8531"
@@ -502,7 +502,7 @@ fn member_process(options: &ArangodOptions, role: MemberRole, setup: ServerSetup
 mod tests {
     use super::*;
 
-    fn policy(arguments: &str) -> StartResult<CreationPolicy> {
+    fn policy(arguments: &str) -> StartupResult<CreationPolicy> {
         let line = format!("--cluster.agency-endpoint tcp://a:1 {arguments}");
         let (options, ignored) = options::parse(line.split_whitespace().map(OsString::from).collect())?;
         assert_eq!(ignored, [""; 0]);

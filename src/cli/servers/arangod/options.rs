@@ -8,7 +8,7 @@ use clap::builder::BoolishValueParser;
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, Args, Command, FromArgMatches, value_parser};
 
-use super::StartResult;
+use super::StartupResult;
 use super::arguments::{OptionNames, normalize_args};
 use crate::cli::args::seconds::parse_seconds;
 
@@ -303,7 +303,7 @@ fn may_omit_value(arg: &Arg) -> bool {
 }
 
 /// Parses the arguments after `arangod`; returns the options and the names of ignored ones.
-pub(super) fn parse(args: Vec<OsString>) -> StartResult<(ArangodOptions, Vec<String>)> {
+pub(super) fn parse(args: Vec<OsString>) -> StartupResult<(ArangodOptions, Vec<String>)> {
     let mut command = supported_command();
     let mut names: OptionNames = command
         .get_arguments()
@@ -346,7 +346,7 @@ fn is_routine(name: &str, value: &str) -> bool {
 mod tests {
     use super::*;
 
-    fn parsed(line: &str) -> StartResult<(ArangodOptions, Vec<String>)> {
+    fn parsed(line: &str) -> StartupResult<(ArangodOptions, Vec<String>)> {
         parse(line.split_whitespace().map(OsString::from).collect())
     }
 
