@@ -11,7 +11,7 @@ use crate::HostError;
 /// Runs the body of the added function `name`, such as `stock::take`.
 ///
 /// Its error reaches the script as the usual error map, with the location of the call and with `name` as
-/// `context.func`. An error that stands for a deadline or an interrupt ends the run.
+/// `context.func`. A deadline or interrupt error aborts the run.
 pub fn native_call<T>(
     call: &NativeCallContext<'_>,
     name: &'static str,

@@ -183,7 +183,7 @@ fn call_handler(kind: SignalKind) {
     }
 }
 
-/// Returns whether this process ignores a signal. Only Linux tells that to code without `unsafe`.
+/// Returns whether this process ignores a signal. Only Linux exposes that to code without `unsafe`.
 fn is_ignored(kind: SignalKind) -> bool {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let mask = status

@@ -81,7 +81,7 @@ impl HostBuilder {
         self
     }
 
-    /// Time limit of each run. It ends the run even inside `try`.
+    /// Time limit of each run. It aborts the run even inside `try`.
     pub fn deadline(mut self, timeout: impl Into<Option<Duration>>) -> Self {
         self.timeout = timeout.into();
         self
@@ -260,7 +260,7 @@ impl HostBuilder {
         self
     }
 
-    /// Adds functions: scripts call those of `module` as `name::…`.
+    /// Adds functions: scripts call the functions in `module` as `name::…`.
     ///
     /// A function whose first parameter is a [`NativeCallContext`](rhai::NativeCallContext) can reach its run with
     /// [`native_call`](crate::native_call), which also adds the location of the call to errors. A function that waits

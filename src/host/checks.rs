@@ -73,7 +73,7 @@ impl Host {
         Ok(findings)
     }
 
-    /// As [`Self::check_script`], with ranges and fixes, for a text without byte order mark and shebang.
+    /// As [`Self::check_script`], with ranges and fixes, for source code without byte order mark and shebang.
     pub(crate) fn diagnostics(&self, path: &Path, text: &str) -> Result<Vec<Diagnostic>, HostError> {
         let _running = self.lock_run()?;
         self.start_run(Some(path), self.timeout);

@@ -42,7 +42,7 @@ pub struct HostError {
 pub(super) enum RunEnding {
     /// The script has called `exit` with this code, which is not 0.
     Exit(i64),
-    /// A suite that the script has run has failed. The script has gone on, and has this value.
+    /// One of the script's suites failed, but the script continued and returned this value.
     FailedSuite(rhai::Dynamic),
     #[cfg(feature = "testing")]
     FailedTests(Box<crate::TestRun>),
@@ -177,7 +177,7 @@ impl HostError {
         Self::from(error.with_context("exit_code", code)).with_ending(RunEnding::Exit(code))
     }
 
-    /// Returns whether the script has ended by itself, and so has printed all that there is to say.
+    /// Returns whether the script has reported the failure itself, so that no further message is needed.
     pub(crate) fn is_reported_by_script(&self) -> bool {
         matches!(self.ending, Some(RunEnding::Exit(_) | RunEnding::FailedSuite(_)))
     }

@@ -98,7 +98,7 @@ pub use variables::{set_variable, variable};
 /// A host belongs to the process that created it. In a forked child its methods return the error `host.forked`, and
 /// dropping it has no effect; a child creates its own.
 ///
-/// A panic in a callback or an added function ends the run and is propagated to the caller of the host, which remains
+/// A panic in a callback or an added function aborts the run and is propagated to the caller of the host, which remains
 /// usable.
 ///
 /// Dropping the host ends its servers, its connections and the processes that scripts have started.

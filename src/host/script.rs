@@ -25,12 +25,12 @@ use agencysh_runtime::script::strip_bom_and_shebang;
 #[derive(Debug, Clone)]
 #[must_use]
 pub struct Script {
-    /// The path of a file, or the name of a text.
+    /// The path of a file, or the name that errors use for a source string.
     pub(super) name: PathBuf,
     /// The code, unless a file has yet to be read.
     pub(super) text: Option<String>,
     pub(super) kind: ScriptKind,
-    /// This and the timeout replace those of the host.
+    /// If set, this and `timeout` override the host's settings.
     pub(super) arguments: Option<Vec<String>>,
     pub(super) timeout: Option<Duration>,
 }

@@ -55,7 +55,7 @@ const PREDEFINED_VARIABLES: [(&str, &str); 5] = [
 /// A REPL session.
 pub(crate) struct ReplSession {
     /// Whether the REPL reads entries as JavaScript.
-    pub(crate) speaks_javascript: bool,
+    pub(crate) uses_javascript: bool,
     host: Host,
     scope: Arc<Mutex<Scope<'static>>>,
     functions: AST,
@@ -93,7 +93,7 @@ impl ReplSession {
         scope.push_dynamic(LAST_VALUE_VARIABLE, Dynamic::UNIT);
         let scope = Arc::new(Mutex::new(scope));
         Self {
-            speaks_javascript: false,
+            uses_javascript: false,
             host,
             scope,
             functions: AST::new_from_module(names.functions),
@@ -323,7 +323,7 @@ impl ReplSession {
 
     /// The variables of the session's language and their values, by name.
     pub(crate) fn variables(&self) -> Vec<(String, Dynamic)> {
-        if self.speaks_javascript {
+        if self.uses_javascript {
             return globals::assigned(&self.host.context).into_iter().collect();
         }
 
@@ -338,7 +338,7 @@ impl ReplSession {
 
     /// Value of a variable.
     pub(crate) fn variable(&self, name: &str) -> Option<Dynamic> {
-        if self.speaks_javascript && name != LAST_VALUE_VARIABLE {
+        if self.uses_javascript && name != LAST_VALUE_VARIABLE {
             return globals::assigned(&self.host.context).remove(name);
         }
 
@@ -346,7 +346,7 @@ impl ReplSession {
         lock(&self.scope).get(name).map(Dynamic::flatten_clone)
     }
 
-    /// Functions defined in the session and those of imported modules.
+    /// Functions defined in the session or in imported modules.
     pub(crate) fn functions(&self) -> Vec<FunctionSignature> {
         let entered = self.functions.iter_functions().map(|function| FunctionSignature {
             module: None,

@@ -147,7 +147,7 @@ impl StateSnapshot {
             }
         }
 
-        // Test markers are meant to stay, whoever wrote them, because they give a later dump its timeline.
+        // Test markers are meant to stay, regardless of their author, because they give a later dump its timeline.
         for (key, value) in members(at(paths::TEST_MARKERS)) {
             if value.get("Begin").is_none() && value.get("End").is_none() {
                 snapshot.add("marks", format!("the key Testing/{key}"));

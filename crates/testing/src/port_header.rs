@@ -1,11 +1,11 @@
-//! The comment at the top of a ported file, which tells `port` and `test` whether the file or its source has changed.
+//! The comment at the top of a ported file, which `port` and `test` use to detect changes to it or its source.
 //!
 //! ```text
 //! // Ported from "orders.js"
 //! // Hashes: source 5f1c0e6a9b3d2c47, translation 0a8e41d7c2b96f35
 //! ```
 //!
-//! File times cannot tell that, because a checkout gives all files the same one. The comment has no effect on a run.
+//! Modification times would not work, because a checkout resets them. The comment has no effect on a run.
 
 use std::path::{Path, PathBuf};
 

@@ -50,7 +50,7 @@ pub enum Phase {
     SetUp,
     /// The test itself.
     Test,
-    /// A failure after which the test has gone on, such as a soft check, or a warning about the file.
+    /// A failure after which the test continued, such as a soft check, or a warning about the file.
     Check,
     /// `tear_down`.
     TearDown,

@@ -128,7 +128,7 @@ pub struct Selection {
     pub file_tags: FileTags,
     /// Files that were named explicitly, rather than found by searching a directory.
     pub named: BTreeSet<PathBuf>,
-    /// The seeds of particular files, which replace those of the run.
+    /// The seeds of particular files, which override the run's seeds.
     pub seeds: BTreeMap<PathBuf, BTreeSet<u64>>,
 }
 
@@ -182,7 +182,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_pattern_fits_whole_names() {
+    fn a_pattern_matches_whole_names() {
         for (pattern, text) in [
             ("", ""),
             ("*", ""),
@@ -199,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn filters_see_the_test_the_file_and_both() {
+    fn filters_match_the_test_name_the_file_name_or_both() {
         let selects = |filter: &str| {
             let filters = vec![Glob::parse(filter)];
             Selection {

@@ -30,7 +30,7 @@ pub struct TestSettings {
     pub dumps: Option<PathBuf>,
     /// Directory for the stacks of servers and the reports of their sanitizers; `out` by default.
     pub output_directory: PathBuf,
-    /// True if the first failure ends the run: tests that are running finish, and the others are skipped.
+    /// True if the first failure stops the run: tests that are running finish, and the others are skipped.
     pub fail_fast: bool,
     /// True if a file ends at its first failure, without `tear_down` and `tear_down_all`, and its cluster keeps
     /// running: see [`FileResult::kept`](crate::FileResult::kept). Files run on `embedded` servers instead of

@@ -201,7 +201,7 @@ impl TestHost {
         self.context().extension()
     }
 
-    /// The record of the failures after which the code has gone on, such as those of soft checks.
+    /// The failures that did not stop the code, such as failed soft checks.
     pub(crate) fn failures(&self) -> Arc<Failures> {
         self.context().extension()
     }

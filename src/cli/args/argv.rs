@@ -221,7 +221,7 @@ pub(crate) struct RewrittenArgs {
     pub(crate) has_arangosh_options: bool,
     /// The values of [`ARANGOSH_OPTIONS`] by name, except for the scripts. Booleans are `true` or `false`.
     settings: BTreeMap<&'static str, Vec<String>>,
-    /// Those of `args` that come from configuration files.
+    /// The subset of `args` that comes from configuration files.
     configured: Vec<ArgToken>,
 }
 
@@ -743,7 +743,7 @@ mod tests {
     }
 
     #[test]
-    fn commands_and_options_alone_stay() {
+    fn command_lines_without_short_forms_are_unchanged() {
         for line in [
             "a",
             "a run x",
@@ -835,7 +835,7 @@ mod tests {
     }
 
     #[test]
-    fn values_get_our_names() {
+    fn arangosh_options_with_values_are_translated() {
         for (line, ours) in [
             ("a --temp.path /tmp/x", "a --temp-dir=/tmp/x"),
             ("a --log.file /tmp/x", "a --log-output=file:///tmp/x"),

@@ -1,6 +1,6 @@
 //! Reads the command line, the environment and the configuration files.
 //!
-//! `tokens` splits the arguments, and `argv` rewrites those of arangosh before clap parses them. `options`,
+//! `tokens` splits the arguments, and `argv` rewrites arangosh's options before clap parses them. `options`,
 //! `connection`, `restrictions` and `project` then configure the host. `shared_options` says which of these options
 //! each command takes.
 

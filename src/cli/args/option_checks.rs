@@ -1,4 +1,4 @@
-//! Refuses shared options that a command takes, but that would be lost or broken where they stand.
+//! Refuses shared options that a command takes, but that would be ignored or violated.
 
 use std::path::{Path, PathBuf};
 

@@ -41,7 +41,7 @@ const ARANGOSH_UNREADABLE_CONFIG: ExitCode = ExitCode(6);
 pub(crate) enum Profile {
     #[default]
     Agencysh,
-    /// It has this one of [`ARANGOSH_NAMES`], and so arangosh's language and defaults.
+    /// Invoked under this name from [`ARANGOSH_NAMES`], which selects arangosh's language and defaults.
     Arangosh(&'static str),
 }
 

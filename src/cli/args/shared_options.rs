@@ -1,6 +1,6 @@
 //! The options that commands share, and which of them each command takes.
 //!
-//! A command declares them with `#[command(add = …)]`, so that clap refuses the others. They may also stand before the
+//! A command declares them with `#[command(add = …)]`, so that clap refuses the others. They may also appear before the
 //! command, and are then moved behind it. Environment variables and configuration files serve many commands, so a
 //! command skips the settings that do not concern it.
 
@@ -74,12 +74,12 @@ const PROTECTIVE: &[&[OptionSet]] = &[
     RESTRICTIONS,
 ];
 
-/// The shared options of a command. A subcommand without any declaration has those of its parent.
+/// The shared options of a command. A subcommand that declares none inherits them from its parent.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct SharedOptions {
     /// The options that its help shows.
     usual: &'static [OptionSet],
-    /// The options that it takes besides. The help topics explain them.
+    /// The other options that it accepts. The help topics explain them.
     rare: &'static [&'static [OptionSet]],
     /// The restrictions that it would break. They are refused even if they come from the environment or a file.
     pub(crate) unenforceable: OptionSet,
@@ -164,7 +164,7 @@ impl SharedOptions {
         command.get::<Self>().copied().unwrap_or(self)
     }
 
-    /// Returns those of the program's options that the help of a command shows, in its order.
+    /// Returns the shared options that the help of a command shows, in its order.
     pub(crate) fn usual<'a>(self, command: &'a Command, options: &'a [Arg]) -> impl Iterator<Item = Arg> + 'a {
         let names = self.usual.iter().copied().flatten();
         let usual = names.filter_map(|name| options.iter().find(|option| option.get_long() == Some(name)));
@@ -178,7 +178,7 @@ impl SharedOptions {
         sets.any(|set| option.get_long().is_some_and(|name| set.contains(&name)))
     }
 
-    /// Adds those of the program's options that a command takes.
+    /// Adds the shared options that a command takes.
     fn add_to(self, command: Command, options: &[Arg]) -> Command {
         let taken = options.iter().filter(|option| self.takes(option));
         let taken: Vec<Arg> = taken.map(|option| for_command(option, &command)).collect();
@@ -226,7 +226,7 @@ struct LeadingOption<'a> {
 
 /// The command that a command line selects.
 pub(crate) struct SelectedCommand {
-    /// Its words, such as `shard` and `move`. There are none for the REPL, and for scripts in the ways of arangosh.
+    /// Its words, such as `shard` and `move`. There are none for the REPL, or for scripts in arangosh's options.
     pub(crate) path: Vec<String>,
     pub(crate) shared: SharedOptions,
     /// Whether it only leads to subcommands, as `shard` does.
@@ -239,7 +239,7 @@ impl SelectedCommand {
     /// Finds the command in a command line.
     ///
     /// # Errors
-    /// A repeatable option stands on both sides of the command.
+    /// A repeatable option appears on both sides of the command.
     pub(crate) fn find(program: &Command, rewritten: &RewrittenArgs) -> Result<Self, String> {
         let mut rest = VecDeque::from(rewritten.args.clone());
         let mut args = Vec::from_iter(rest.pop_front());

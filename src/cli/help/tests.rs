@@ -1,4 +1,4 @@
-//! Tests of the catalog and the examples against the declared commands; `tests/cli/docs/help.rs` has those of the output.
+//! Tests of the catalog and the examples against the declared commands; `tests/cli/docs/help.rs` tests the output.
 
 use std::ffi::OsString;
 
@@ -21,7 +21,7 @@ fn commands() -> Vec<(String, Command)> {
     all
 }
 
-/// The command lines in the examples of a text, without what the shell would interpret.
+/// The command lines in the examples of a help page, without what the shell would interpret.
 fn command_lines(text: &str) -> Vec<Vec<String>> {
     let (_, section) = text.split_once("Examples:\n").unwrap_or_default();
     let mut all = Vec::new();

@@ -1,4 +1,4 @@
-//! What the commands that inspect and change a cluster share: their agency, their output, and how they are run.
+//! Shared parts of the commands that inspect and change a cluster: their agency, their output, and how they are run.
 //!
 //! The commands need [`CommandContext`], and [`AgencyCommand`] lists them for both the command line and the REPL: so
 //! this file and `inspect` and `admin` use each other.

@@ -19,7 +19,7 @@ const SHOWN_FRAMES: usize = 8;
 /// Maximum number of characters shown from a call's source line.
 const MAX_CALL_CHARS: usize = 100;
 
-/// What the call stack shows of each call.
+/// The level of detail of a printed call stack.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Calls {
     Locations,

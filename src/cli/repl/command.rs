@@ -8,7 +8,7 @@ use super::in_home;
 use crate::cli::operator::command_context::AgencyCommand;
 use crate::host::stdlib;
 
-/// What a command does.
+/// The operation that a REPL command selects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum ReplAction {
     Clear,
@@ -308,7 +308,7 @@ mod tests {
     }
 
     #[test]
-    fn a_near_miss_is_named() {
+    fn a_misspelt_command_gets_a_suggestion() {
         assert_eq!(nearest_command(":tmie").as_deref(), Some(":time"));
         assert_eq!(nearest_command(":staus").as_deref(), Some(":status"));
         assert_eq!(nearest_command(":something"), None);

@@ -141,7 +141,7 @@ impl CompletionSources<'_> {
             let collections = self.names.get(&NameKind::Collections).into_iter();
             members.extend(collections.filter(|name| is_identifier(name)).map(candidate));
             if self.names.is_pending(&NameKind::Collections) {
-                // This stands for the late names, so that the editor does not insert the `_` that all methods share.
+                // A placeholder for the pending names keeps the editor from inserting the `_` that all methods share.
                 members.push(Pair {
                     display: "…".to_owned(),
                     replacement: String::new(),
@@ -231,7 +231,7 @@ pub(super) fn namespace_of(session: &ReplSession, receiver: &Receiver<'_>) -> Op
     })
 }
 
-/// The namespace of an expression, as far as the variables of the session tell it without inference.
+/// The namespace of an expression, if it follows from the session's variables without inference.
 fn session_namespace(session: &ReplSession, receiver: &Receiver<'_>) -> Option<String> {
     if let Some(value) = value_of(session, receiver) {
         // Some types have another name in signatures.

@@ -41,7 +41,7 @@ enum Objection {
 
 /// Returns the language in which an entry is meant.
 pub(super) fn language_of(session: &ReplSession, text: &str) -> EntryLanguage {
-    if session.speaks_javascript {
+    if session.uses_javascript {
         return EntryLanguage::JavaScript;
     }
 
@@ -71,7 +71,7 @@ pub(super) fn translate(session: &ReplSession, text: &str) -> Result<TranslatedE
 
 /// Returns whether an entry continues on the next line.
 pub(super) fn is_incomplete(session: &ReplSession, text: &str) -> bool {
-    let may_be_rhai = !session.speaks_javascript;
+    let may_be_rhai = !session.uses_javascript;
     if may_be_rhai && session.is_incomplete(text) {
         return true;
     }

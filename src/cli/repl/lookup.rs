@@ -88,7 +88,7 @@ impl ClusterNames {
         }
     }
 
-    /// Returns the names of one kind. If the lookup fails or is late, they are those of the last successful one.
+    /// Returns the names of one kind. If the lookup fails or is late, returns the last successful result.
     pub(super) fn get(&self, kind: &NameKind) -> Vec<String> {
         let mut lookups = self.lookups.borrow_mut();
         let lookup = lookups.entry(self.key(kind)).or_default();

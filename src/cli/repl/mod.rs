@@ -1,6 +1,6 @@
 //! The interactive REPL.
 //!
-//! * `runner`: runs entries; `command`: commands such as `:load`; `language`: tells JavaScript from Rhai
+//! * `runner`: runs entries; `command`: commands such as `:load`; `language`: detects an entry's language
 //! * `show`: the text for a value; `pager`: long output
 //! * `helper`: callbacks of the line editor
 //! * `completion`: candidates and hints in code; `arguments`: candidates after a command; `lookup`: names that the
@@ -74,7 +74,7 @@ enum ReplEnding {
 pub(crate) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
     let target = options.connection.target_summary()?;
     let mut session = ReplSession::new(crate::cli::args::options::build(options.announcing_builder()?)?);
-    session.speaks_javascript = options.profile.is_arangosh();
+    session.uses_javascript = options.profile.is_arangosh();
     interrupt::on_ctrl_c_in_repl(session.host().interrupt_handle());
     output::eprintln(concat!(
         "agencysh ",
@@ -92,7 +92,7 @@ pub(crate) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
 pub(crate) fn run_piped(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
     let target = options.connection.target_summary()?;
     let mut session = ReplSession::new(options.script_host()?);
-    session.speaks_javascript = true;
+    session.uses_javascript = true;
     interrupt::on_ctrl_c(session.host().interrupt_handle());
 
     let probe = session.probe(target.exists);
@@ -138,7 +138,7 @@ fn read_piped_entry(session: &ReplSession) -> Option<String> {
             continue;
         }
 
-        is_open = session.speaks_javascript && agencysh_port::has_open_end(&entry);
+        is_open = session.uses_javascript && agencysh_port::has_open_end(&entry);
         if !is_open && !language::is_incomplete(session, &entry) {
             break;
         }
@@ -194,7 +194,7 @@ fn read_entries(options: &GlobalOptions, args: &ReplArgs, session: ReplSession, 
             prompt.text(
                 runner.code != ExitCode::OK,
                 runner.last,
-                session.borrow().speaks_javascript,
+                session.borrow().uses_javascript,
             )
         };
 

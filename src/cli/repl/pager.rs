@@ -22,7 +22,7 @@ const DEFAULT_PAGER: &str = "less -FKRX '-Pspress Space for more, q to quit'";
 /// Exit code of `sh` if the program does not exist.
 const COMMAND_NOT_FOUND: i32 = 127;
 
-/// Shows a text in the pager if it is too long for the screen. Returns false if it has shown nothing.
+/// Shows `text` in the pager if it is too long for the screen. Returns false if it has shown nothing.
 pub(super) fn page_if_long(text: &str, paint: impl Fn(&str) -> String) -> bool {
     // `less` would only complain about a terminal that it knows nothing about.
     let is_known_terminal = height().is_some() && !output::is_dumb_terminal();
@@ -34,7 +34,7 @@ pub(super) fn page_if_long(text: &str, paint: impl Fn(&str) -> String) -> bool {
     omitted.is_some() && page(&paint(text))
 }
 
-/// Shows a text in the pager. Returns false if there is no pager.
+/// Shows `text` in the pager. Returns false if there is no pager.
 pub(super) fn page(text: &str) -> bool {
     let pager = chosen_pager().unwrap_or_else(|| DEFAULT_PAGER.to_owned());
     let Ok(mut child) = Command::new("sh")
@@ -62,7 +62,7 @@ fn chosen_pager() -> Option<String> {
     std::env::var("PAGER").ok().filter(|pager| !pager.trim().is_empty())
 }
 
-/// Returns as much of a text as fits on the screen, and a description of the rest.
+/// Returns as much of `text` as fits on the screen, and a description of the rest.
 pub(super) fn truncate(text: &str) -> (String, Option<String>) {
     truncate_to(text, height().map_or(DEFAULT_LINES, |rows| rows - RESERVED_LINES))
 }

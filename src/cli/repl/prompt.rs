@@ -69,10 +69,10 @@ impl Prompt {
     }
 
     /// The prompt without and with colours; `last` is the duration of the last command.
-    pub(super) fn text(&self, has_failed: bool, last: Duration, speaks_javascript: bool) -> (String, String) {
+    pub(super) fn text(&self, has_failed: bool, last: Duration, uses_javascript: bool) -> (String, String) {
         let plain = match &self.template {
             Some(template) => self.expand(template, last),
-            None => self.default_text(if speaks_javascript { "js" } else { "rhai" }),
+            None => self.default_text(if uses_javascript { "js" } else { "rhai" }),
         };
 
         let color = if has_failed { BOLD_RED } else { BOLD_GREEN };

@@ -39,7 +39,7 @@ Tab completes names, methods, collections, servers, paths of the agency, and the
 The variables `db`, `arango`, `agencyMgr`, `agency` and `cluster` exist already: db._collections(), cluster.servers()
 ";
 
-/// What `:vars` prints at a pause instead of an empty list.
+/// The message that `:vars` prints at a pause instead of an empty list.
 const NO_VARIABLES: &str = "\
 No variables are known here. Those of a block are lost after a soft check, or if the failed statement has no call.
 To see them, call breakpoint() before that line.
@@ -234,13 +234,13 @@ impl<'o> EntryRunner<'o> {
     /// Runs `:language`, and takes the variables along.
     fn switch_language(&mut self, to_javascript: bool) {
         let mut session = self.session.borrow_mut();
-        if session.speaks_javascript == to_javascript {
+        if session.uses_javascript == to_javascript {
             return;
         }
 
         let mut variables = session.variables();
         variables.retain(|(name, _)| rhai::is_valid_identifier(name) && name != "_last");
-        session.speaks_javascript = to_javascript;
+        session.uses_javascript = to_javascript;
         for (name, _) in variables {
             let code = if to_javascript {
                 format!("js::set_member(js::globals(), \"{name}\", {name});")
@@ -295,7 +295,7 @@ impl<'o> EntryRunner<'o> {
         result
     }
 
-    /// Runs `:load`. If the name does not tell the language, as with `.arangosh.rc`, the text does.
+    /// Runs `:load`. For a name such as `.arangosh.rc`, the language is detected from the contents.
     fn load(&mut self, file: &Path) -> ControlFlow<()> {
         let path = self.session.borrow().permitted_path(file);
         if let Ok(path) = &path
@@ -370,7 +370,7 @@ impl<'o> EntryRunner<'o> {
             } else {
                 self.run_javascript(entry, &show)?;
             }
-            // Only JavaScript goes on after an error, as it does in arangosh.
+            // Only JavaScript continues after an error, as it does in arangosh.
             if is_rhai && self.code != ExitCode::OK {
                 break;
             }
@@ -382,7 +382,7 @@ impl<'o> EntryRunner<'o> {
     /// Runs JavaScript. A session in Rhai shows the translation first, and runs nothing if a part has none.
     fn run_javascript(&mut self, code: &str, show: impl Fn(&mut Self, &Dynamic)) -> ControlFlow<()> {
         // The translation below reports a syntax error without the code that runs an entry.
-        if self.session.borrow().speaks_javascript && agencysh_port::is_valid(code) {
+        if self.session.borrow().uses_javascript && agencysh_port::is_valid(code) {
             let name = self.session.borrow().next_input_name().replace("input", "JavaScript");
             return self.run_entry(&agencysh_port::global_entry(&name, code), Saved::JavaScript(code), show);
         }

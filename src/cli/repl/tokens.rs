@@ -10,7 +10,7 @@ const FAINT: &str = "\x1b[90m";
 const BRACKET: &str = "\x1b[1;34m";
 pub(super) const RESET: &str = "\x1b[0m";
 
-/// Colours the tokens of a text; `color` gets all tokens and an index.
+/// Colours the tokens of `text`; `color` gets all tokens and an index.
 pub(super) fn colorize(text: &str, color: impl Fn(&[Token], usize) -> Option<&'static str>) -> String {
     let tokens = tokenize(text);
     let mut colored = String::with_capacity(text.len() * 2);
@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn brackets_find_each_other() {
+    fn the_bracket_at_the_cursor_is_paired_with_its_counterpart() {
         assert_eq!(bracket_pair("f(a[1], \")\")", 1), Some((1, 11)));
         assert_eq!(bracket_pair("f(a[1], \")\")", 12), Some((11, 1)));
         assert_eq!(bracket_pair("f(a", 1), None);

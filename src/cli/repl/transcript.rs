@@ -11,7 +11,7 @@ const FAILURE_WARNING: &str = "entries that failed are not saved, so the script 
 /// The signature of a function: the code up to the parameters, such as `fn int.twice`, and their number.
 type FunctionKey = (String, usize);
 
-/// The text that stands for an entry in a saved session.
+/// The code that is written for an entry in a saved session.
 pub(super) enum Saved<'a> {
     Rhai(&'a str),
     JavaScript(&'a str),
@@ -23,7 +23,7 @@ pub(super) struct Transcript {
     /// The last definition of each function, since a script can have only one.
     functions: Vec<(FunctionKey, String)>,
     statements: String,
-    /// The entries that were typed while the session spoke JavaScript.
+    /// The entries that were typed while the session's language was JavaScript.
     javascript: Vec<String>,
     pub(super) entry_count: usize,
     /// The ways in which the script differs from the session.

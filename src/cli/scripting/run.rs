@@ -285,7 +285,7 @@ pub(crate) fn run_javascript(options: &GlobalOptions, code: &str, arguments: &[S
     }))
 }
 
-/// Runs files and texts of JavaScript in one global scope, until one of them fails or exits.
+/// Runs JavaScript files and source strings in one global scope, until one of them fails or exits.
 pub(crate) fn run_together(options: &GlobalOptions, steps: &[ScriptAction], arguments: &[String]) -> CommandResult {
     let host = match steps.iter().find_map(ScriptAction::file) {
         Some(file) => crate::cli::args::options::build(file_builder(options, file)?)?,

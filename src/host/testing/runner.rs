@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn a_panic_costs_the_results_of_one_file() {
+    fn a_panic_fails_only_the_file_in_which_it_occurs() {
         let folder = tempfile::tempdir().unwrap();
         let files = ["a", "b"].map(|name| {
             let file = folder.path().join(format!("{name}_test.rhai"));

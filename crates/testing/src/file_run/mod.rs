@@ -159,8 +159,8 @@ impl<'a> FileRun<'a> {
     /// Runs tests until the host can no longer be used. Returns the remaining ones.
     ///
     /// A file adds its suites while it is loaded, and may wait for each one to run, so `tests` grows during the load.
-    /// After a timeout, a new host loads the file again and sees the same suites. `known_suites` counts the suites whose
-    /// tests an earlier host has already listed, so that no test runs twice.
+    /// After a timeout, a new host loads the file again and sees the same suites. `known_suites` counts the suites
+    /// whose tests an earlier host has already listed, so that no test runs twice.
     fn run_in_host(&mut self, script: &'a TestScript, mut tests: Vec<String>) -> Vec<String> {
         let known_suites = self.known_suites.take();
         let begin = Instant::now();

@@ -16,7 +16,7 @@ pub const VERDICT_FILE: &str = "UNITTEST_RESULT_EXECUTIVE_SUMMARY.json";
 /// Name of the test suite with all files.
 const SUITE: &str = "agencysh";
 
-/// Names and texts of files that report a crash. They are written first, and remain if the run does not finish.
+/// Names and contents of files that report a crash. They are written first, and remain if the run does not finish.
 pub fn initial_files(options: &str) -> [(&'static str, String); 3] {
     [
         (VERDICT_FILE, "false".to_owned()),
@@ -25,7 +25,7 @@ pub fn initial_files(options: &str) -> [(&'static str, String); 3] {
     ]
 }
 
-/// Names and texts of the files about the whole run. `success` is the verdict of the caller, who may know further
+/// Names and contents of the files about the whole run. `success` is the verdict of the caller, who may know further
 /// reasons for failure, such as a requested test that does not exist.
 pub fn summary_files(run: &TestRun, success: bool, render: RenderError) -> [(&'static str, String); 4] {
     let tree = result_tree(run, success, render);

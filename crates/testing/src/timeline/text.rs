@@ -34,7 +34,7 @@ impl fmt::Display for TimelineEntry {
 }
 
 impl TimelineEntry {
-    /// Puts a text between the entry's time and source, and its line.
+    /// Puts `text` between the entry's time and source, and its line.
     pub(super) fn with_text(&self, text: &str) -> String {
         let line = self.line.as_ref().map(|line| format!(" ({line})")).unwrap_or_default();
         let text = escape_control_characters(&format!("{text}{line}"));

@@ -1,7 +1,7 @@
 //! Explains a test's transactions with the agency's log: what each one has changed, or why it was refused.
 //!
 //! The response to a write does not say which precondition has failed, and asking at once would change the course of a
-//! simulation. So the preconditions are evaluated after the test, on the revisions that the request can have met.
+//! simulation. So the preconditions are evaluated after the test, on the revisions that the request may have seen.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime};
@@ -158,7 +158,7 @@ impl<'a> TransactionExplainer<'a> {
 
         // If a value changed while the request was under way, the agency may have seen either one.
         let mut reasons = Vec::new();
-        for revision in self.revisions_met_by(position).unwrap_or_default() {
+        for revision in self.revisions_during(position).unwrap_or_default() {
             let store = Store::from_value(self.revisions[revision].tree.clone());
             let failed = store.check(preconditions).unwrap_or_default();
             let texts = failed
@@ -184,8 +184,8 @@ impl<'a> TransactionExplainer<'a> {
         format!("; it had preconditions on {}", listed(paths.into_iter(), ", "))
     }
 
-    /// The positions of the revisions that were current at some time during a transaction's request.
-    fn revisions_met_by(&self, position: usize) -> Option<Vec<usize>> {
+    /// The indexes in `revisions` that were current at some time during a transaction's request.
+    fn revisions_during(&self, position: usize) -> Option<Vec<usize>> {
         let (start, end) = self.transactions[position].period?;
         let current_at = |time| {
             let mut revisions = self.revisions.iter();
@@ -214,7 +214,7 @@ impl<'a> TransactionExplainer<'a> {
         let mut path = path.to_owned();
         let mut expected = condition.and_then(required_value).cloned();
 
-        // Two large objects would look the same when they are cut off, so the first difference stands for them.
+        // Two large objects would look the same when they are cut off, so only their first difference is shown.
         if let Some(old @ Value::Object(_)) = condition.and_then(required_value)
             && let Some(found @ Value::Object(_)) = node(&self.revisions[position], &path)
             && let Some(difference) = differences(old, found).into_iter().next()

@@ -62,7 +62,7 @@ fn full_text(path: &str, value: Option<&Value>) -> String {
     value.to_string()
 }
 
-/// The part of a text that begins at the character `start`, with an ellipsis wherever something is left out.
+/// The part of `text` that begins at the character `start`, with an ellipsis wherever something is left out.
 fn excerpt(text: &str, start: usize) -> String {
     let mut rest = text.chars().skip(start);
     let kept: String = rest.by_ref().take(MAX_VALUE_CHARS).collect();

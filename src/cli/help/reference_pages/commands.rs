@@ -172,7 +172,7 @@ fn describe(argument: &Arg) -> String {
     text
 }
 
-/// A text of the help as Markdown, with the period that clap leaves out.
+/// Converts help text to Markdown, with the period that clap leaves out.
 fn sentence(text: &str) -> String {
     escape_plain(text.trim().trim_end_matches('.')) + "."
 }

@@ -10,7 +10,7 @@ use crate::host::stdlib;
 
 pub(super) const FOLDER: &str = "functions";
 
-/// What each built-in namespace is for. Standard library modules state this in their own first sentence.
+/// The purpose of each built-in namespace. Standard library modules state this in their own first sentence.
 const NAMESPACE_SUMMARIES: &[(&str, &str)] = &[
     ("agency", "The agency client: reads, writes, transactions and waits."),
     ("arango", "Requests to the current server, such as a coordinator."),

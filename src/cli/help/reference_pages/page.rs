@@ -64,7 +64,7 @@ pub(super) fn escape_html(markdown: &str) -> String {
     escape(markdown, &['<'])
 }
 
-/// Escapes a text whose only markup is backticks, such as the help of an option.
+/// Escapes text whose only markup is backticks, such as the help of an option.
 pub(super) fn escape_plain(text: &str) -> String {
     escape(text, &['<', '*', '\\'])
 }
@@ -80,7 +80,7 @@ fn escape(text: &str, special: &[char]) -> String {
     escaped
 }
 
-/// The characters of a text, each paired with a flag that says whether it is in a code span.
+/// The characters of `text`, each paired with a flag that says whether it is in a code span.
 fn characters(text: &str) -> Vec<(char, bool)> {
     let all: Vec<char> = text.chars().collect();
     let mut marked = Vec::new();

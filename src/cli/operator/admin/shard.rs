@@ -236,7 +236,7 @@ fn describe_lost_leader(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<String
     ))
 }
 
-/// Lists the shards for which `describe` returns a text, or prints `if_empty`.
+/// Lists the shards for which `describe` returns a description, or prints `if_empty`.
 fn list(
     context: &CommandContext<'_>,
     if_empty: &str,

@@ -59,7 +59,7 @@ enum Grouping {
     Server,
 }
 
-/// What `--checksums` says about a shard, the worst first.
+/// The result of `--checksums` for a shard, the worst first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 enum ChecksumVerdict {

@@ -11,7 +11,7 @@ use crate::host::Permissions;
 use crate::host::testing::list_tests;
 use crate::host::testing::{FileResult, find_files};
 
-/// What the command line names.
+/// The files, directories and tests named on the command line.
 pub(super) struct TestPaths {
     /// Files and directories in command-line order, each with a test name if only that test should run.
     entries: Vec<(PathBuf, Option<String>)>,
