@@ -121,7 +121,7 @@ pub struct TestResult {
     pub seed: u64,
     /// The verdict.
     pub verdict: Verdict,
-    /// The errors of the test and of its hooks, in all attempts.
+    /// The errors of the test and of its hooks, from the last attempt that failed.
     pub failures: Vec<HostError>,
     /// The lines that the test has printed and logged.
     pub output: String,

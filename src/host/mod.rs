@@ -1,8 +1,8 @@
 //! Runs Rhai scripts.
 //!
 //! A [`Host`] consists of a Rhai engine with all built-in functions, an agency, a `RunControl`, and callbacks for
-//! output and log messages. It prints nothing, has no global state, and installs no signal handler, logger or panic
-//! hook. It never exits the process or changes environment variables. So several hosts in one process are independent.
+//! output and log messages. It prints nothing, and installs no signal handler, logger or panic hook. It never exits the
+//! process or changes environment variables. Hosts in one process share only what the crate's documentation lists.
 //!
 //! Modules:
 //!

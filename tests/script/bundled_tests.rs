@@ -104,7 +104,7 @@ fn incidents_end_as_on_arangodb() {
 
 /// Spec: M84
 #[test]
-#[ignore = "run by .ci/run: repeats `scenarios` with processes"]
+#[ignore = "run by .ci/run: repeats `scenarios_pass` with processes"]
 fn scenarios_on_processes_pass() {
     run(&["scripts/scenarios", "tests/scenarios"], Some(BackendKind::Processes));
 }

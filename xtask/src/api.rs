@@ -103,8 +103,8 @@ fn signatures(page: &str) -> Result<Vec<String>> {
 
     // The order of the members, and this marker of derived comparisons, depend on the version of rustdoc.
     lines.retain(|line| !line.contains("StructuralPartialEq"));
-    if let Some((_declaration, members)) = lines.split_first_mut() {
-        members.sort_by_key(|line| (line.starts_with("impl"), line.clone()));
+    if let Some((_declaration, rest)) = lines.split_first_mut() {
+        rest.sort_by_key(|line| (line.starts_with("impl"), line.clone()));
     }
     Ok(lines)
 }

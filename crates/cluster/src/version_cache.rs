@@ -34,7 +34,7 @@ impl ProgramId {
     }
 }
 
-/// Returns the cached output of a program, unless it has been replaced since.
+/// Returns the cached output of a program, unless the program has been replaced since.
 pub fn get(program: &Path) -> Option<String> {
     let id = ProgramId::of(program)?;
     lock(&OUTPUTS).get(&id).cloned()

@@ -268,6 +268,6 @@ fn the_clusters_guide_works_as_shown() {
 
 #[test]
 #[ignore = "run by .ci/run: replays a page"]
-fn the_compatibility_guide_works_as_shown() {
+fn the_compatibility_page_works_as_shown() {
     run(include_str!("../../../docs/reference/compatibility.md"), &[], &[]);
 }

@@ -217,10 +217,8 @@ fn folders_are_translated_to_another_folder_with_a_report_as_json() {
     let folder = Folder::new();
     folder.file("in/a.js", "exports.f = () => 1;\n");
     folder.file("in/b/c.js", "const a = require('../a');\nprint(a.f());\n");
-    let from = folder.path().join("in");
-    let to = folder.path().join("out");
-    let from = from.display().to_string();
-    let to = to.display().to_string();
+    let from = folder.path_of("in");
+    let to = folder.path_of("out");
 
     let output = agencysh(&["port", "--format", "json", "--output", &to, &from]);
     assert_eq!(output.code, Some(0), "{}", output.stderr);

@@ -24,7 +24,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// A server counts as hung if it does not respond in this time.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// The kind of an [`ServerIncident`].
+/// The kind of a [`ServerIncident`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum IncidentKind {
     /// The server has crashed.

@@ -443,15 +443,11 @@ mod tests {
 
     #[test]
     fn memory_is_shared_out_by_role() {
-        let agents = 3;
-        let dbservers = 2;
-        let coordinators = 1;
-        let memory = Some(100_000);
         let mut launch = LaunchOptions {
-            agents,
-            dbservers,
-            coordinators,
-            memory,
+            agents: 3,
+            dbservers: 2,
+            coordinators: 1,
+            memory: Some(100_000),
             ..LaunchOptions::default()
         };
 

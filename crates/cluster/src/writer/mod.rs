@@ -293,7 +293,7 @@ impl Writer {
         Ok(writes)
     }
 
-    /// Stops the writer, reads all its documents, and returns the anomalies in the order of their keys.
+    /// Stops the writer, reads all its documents, and returns the anomalies in the order of their requests.
     ///
     /// # Errors
     /// A document cannot be read, or the deadline passes.

@@ -80,11 +80,10 @@ impl Coordinator {
             if is_users_collection(&request.database, name) && shards.is_empty() {
                 documents.insert(name.clone(), self.user_documents(request).await?);
             } else {
-                sources.push((
-                    name,
-                    self.collection_for_documents(request, name, CollectionAccess::Read)
-                        .await?,
-                ));
+                let collection = self
+                    .collection_for_documents(request, name, CollectionAccess::Read)
+                    .await?;
+                sources.push((name, collection));
             }
         }
 

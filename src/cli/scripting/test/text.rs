@@ -40,7 +40,6 @@ pub(super) struct TextReport {
     repeat: RepeatCommand,
     /// Set when another report uses stdout.
     to_stderr: bool,
-    /// This lock also keeps the lines of parallel files from being interleaved.
     progress: Mutex<TestProgress>,
 }
 

@@ -26,7 +26,7 @@ pub(super) struct Context {
     pub(super) timing: MemberTiming,
     /// Followers that have not confirmed a write.
     pub(super) dropped_followers: Counter,
-    /// Receives storage errors, which shut the server down.
+    /// Storage errors are sent here, and shut the server down.
     pub(super) failures: mpsc::UnboundedSender<StoreError>,
 }
 
