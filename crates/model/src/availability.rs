@@ -51,7 +51,12 @@ impl Outage {
     }
 
     fn waiting_for(followers: Vec<&str>) -> Option<Self> {
-        (!followers.is_empty()).then(|| Self::WaitsForFollowers(followers.into_iter().map(str::to_owned).collect()))
+        if followers.is_empty() {
+            return None;
+        }
+        Some(Self::WaitsForFollowers(
+            followers.into_iter().map(str::to_owned).collect(),
+        ))
     }
 }
 
@@ -110,8 +115,10 @@ impl Shard<'_> {
     pub fn outage_if(&self, is_down: &mut dyn FnMut(&str) -> bool) -> Option<Outage> {
         // The server lists in Plan and Current lag behind the log, and may start with a server that never led.
         if self.is_replicated_by_log() {
-            let of_log = self.log().map_or(Some(Outage::NoLog), |log| log.outage_if(is_down));
-            return of_log.or_else(|| self.reported_error());
+            let Some(log) = self.log() else {
+                return Some(Outage::NoLog);
+            };
+            return log.outage_if(is_down).or_else(|| self.reported_error());
         }
 
         let Some(leader) = self.leader() else {
@@ -142,15 +149,20 @@ impl Shard<'_> {
 
     fn reported_error(&self) -> Option<Outage> {
         let report = self.current();
-        let message = || report.at("errorMessage").string().unwrap_or("no message").to_owned();
-        report.at("error").is_true().then(|| Outage::Error(message()))
+        if !report.at("error").is_true() {
+            return None;
+        }
+
+        let message = report.at("errorMessage").string().unwrap_or("no message");
+        Some(Outage::Error(message.to_owned()))
     }
 
     /// Returns whether the leader has accepted writes with fewer replicas than the write concern, as its failover
     /// candidates show. It may go on doing so if the write concern was raised, but not after the loss of a server.
     pub fn may_ignore_write_concern(&self) -> bool {
         let required = self.collection.write_concern();
-        (1..required).contains(&(self.failover_candidates().len() as u64)) && (self.in_sync().len() as u64) < required
+        let candidates = self.failover_candidates().len() as u64;
+        candidates > 0 && candidates < required && (self.in_sync().len() as u64) < required
     }
 
     /// Returns whether healthy servers are creating the shard or handing over its leadership, so that an outage will
@@ -196,10 +208,9 @@ pub(crate) fn settling_ends(tree: &Tree) -> HashMap<String, SystemTime> {
             _ => MAX_TRANSITION_DURATION,
         };
         let ended = job.at("timeFinished").time().or_else(|| job.at("timeCreated").time());
-        if let Some((shard, end)) = job
-            .at("shard")
-            .string()
-            .zip(ended.and_then(|time| time.checked_add(duration)))
+        if let Some(shard) = job.at("shard").string()
+            && let Some(ended) = ended
+            && let Some(end) = ended.checked_add(duration)
         {
             let latest = ends.entry(shard.to_owned()).or_insert(end);
             *latest = end.max(*latest);
@@ -299,10 +310,10 @@ impl Snapshot {
         });
 
         // Without a coordinator, as in some tests, the start is complete once the DB-servers are serving.
-        let is_on_its_way = |server: &Server<'_>| {
+        let delays_start = |server: &Server<'_>| {
             server.role() == Some(Role::Coordinator)
                 || server.health().at("SyncStatus").string() != Some(STATUS_SERVING)
         };
-        !is_overdue && (servers.is_empty() || servers.iter().any(is_on_its_way))
+        !is_overdue && (servers.is_empty() || servers.iter().any(delays_start))
     }
 }

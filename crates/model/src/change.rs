@@ -256,8 +256,12 @@ impl Change {
     /// The transaction that makes the change; `None` if there is nothing to write.
     pub fn transaction(&self) -> Option<Transaction> {
         let edits = self.edits();
+        if edits.is_empty() {
+            return None;
+        }
+
         let values = edits.iter().map(|edit| (&*edit.path, edit.after.as_ref()));
-        (!edits.is_empty()).then(|| self.guarded(self.operations(values), &self.before))
+        Some(self.guarded(self.operations(values), &self.before))
     }
 
     /// The transaction that undoes the change. It applies only if everything that the change has read still has the

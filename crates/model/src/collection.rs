@@ -29,7 +29,8 @@ pub fn system_collection_names(database: &str) -> impl Iterator<Item = &'static 
         "_jobs",
         "_queues",
     ];
-    common.into_iter().chain((database == "_system").then_some("_users"))
+    let additional: &[&str] = if database == "_system" { &["_users"] } else { &[] };
+    common.into_iter().chain(additional.iter().copied())
 }
 
 /// The values of `shardingStrategy`.

@@ -1,4 +1,7 @@
 //! The result of comparing the replicas of a shard. The agency cannot show it, so the client asks the DB-servers.
+//!
+//! Replicas also differ while a write is being replicated. The client therefore reads the checksums repeatedly, and
+//! reports a difference only if neither replica has changed between the readings.
 
 use serde::Serialize;
 
@@ -9,13 +12,14 @@ pub struct Comparison {
     pub replicas: Vec<ReplicaChecksum>,
     /// The ids of the followers whose documents differ, although no write is in flight.
     pub diverged: Vec<String>,
-    /// The ids of the followers that differ steadily, but have a later write than the leader, which may be in flight.
+    /// The ids of the followers whose documents differ, but which have a later write than the leader. A leader commits
+    /// after its followers, so that write may still be in flight, and they do not count as diverged.
     pub ahead: Vec<String>,
-    /// Why there is no verdict about some follower.
+    /// The reason why at least one follower could not be compared.
     pub obstacle: Option<String>,
 }
 
-/// What a DB-server says about its replica of a shard.
+/// The document count and checksum that a DB-server reports for its replica of a shard.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ReplicaChecksum {
     /// The id of the server.
@@ -29,7 +33,7 @@ pub struct ReplicaChecksum {
 }
 
 impl Comparison {
-    /// The replicas of the leader and of a follower, if these have held still with different documents.
+    /// Returns the checksums of the leader and of `follower`, if that follower is in `diverged` or `ahead`.
     pub fn difference(&self, follower: &str) -> Option<(&ReplicaChecksum, &ReplicaChecksum)> {
         let id = self.diverged.iter().chain(&self.ahead).find(|id| *id == follower)?;
         let follower = self.replicas.iter().find(|replica| replica.id == *id)?;

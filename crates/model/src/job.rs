@@ -160,10 +160,11 @@ impl Job {
 
     /// The id of the job that has created this one, such as `12` for `12-0`.
     pub fn parent(&self) -> Option<&str> {
-        self.id
-            .rsplit_once('-')
-            .filter(|(_, part)| part.parse::<u64>().is_ok())
-            .map(|(parent, _)| parent)
+        let (parent, suffix) = self.id.rsplit_once('-')?;
+        if suffix.parse::<u64>().is_err() {
+            return None;
+        }
+        Some(parent)
     }
 
     /// Returns an attribute.
@@ -261,18 +262,16 @@ impl Job {
 
 impl Transaction {
     /// Creates a supervision job. Requires that its id is unused: scripts choose ids freely.
-    pub fn create_job(self, state: JobState, id: u64, now: SystemTime, mut job: Json) -> Self {
+    pub fn create_job(mut self, state: JobState, id: u64, now: SystemTime, mut job: Json) -> Self {
         let id = id.to_string();
         job["jobId"] = json!(id);
         job["creator"] = json!("supervision");
         job["timeCreated"] = json!(timestamp(now));
 
-        JobState::ALL
-            .into_iter()
-            .fold(self, |transaction, state| {
-                transaction.when_missing(paths::job(state, &id))
-            })
-            .set_job(state, &id, job)
+        for any_state in JobState::ALL {
+            self = self.when_missing(paths::job(any_state, &id));
+        }
+        self.set_job(state, &id, job)
     }
 
     /// Writes a job as ArangoDB's supervision does: as a plain value, which is how readers of the log get it.

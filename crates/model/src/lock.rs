@@ -42,20 +42,26 @@ impl<'a> Lock<'a> {
 
 impl Transaction {
     /// Releases the locks that a job holds on servers, and on any of these shards.
-    pub fn release_locks<'a>(self, tree: &Tree, job: &str, shards: impl IntoIterator<Item = &'a str>) -> Self {
-        let servers = tree
-            .children(SERVER_LOCKS)
-            .map(|(id, _)| format!("{SERVER_LOCKS}/{id}"));
-        let paths = servers.chain(shards.into_iter().map(|name| format!("{SHARD_LOCKS}/{name}")));
-        let locks = paths.filter_map(|path| tree.get(&path).map(|holders| (path, holders)));
-        locks.fold(self, |transaction, (path, holders)| match holders {
-            Value::String(holder) if **holder == *job => transaction.delete(path),
+    pub fn release_locks<'a>(mut self, tree: &Tree, job: &str, shards: impl IntoIterator<Item = &'a str>) -> Self {
+        for (id, _) in tree.children(SERVER_LOCKS) {
+            self = self.release_lock(tree, format!("{SERVER_LOCKS}/{id}"), job);
+        }
+        for name in shards {
+            self = self.release_lock(tree, format!("{SHARD_LOCKS}/{name}"), job);
+        }
+        self
+    }
+
+    /// Releases the lock at `path` if the job holds it.
+    fn release_lock(self, tree: &Tree, path: String, job: &str) -> Self {
+        match tree.get(&path) {
+            Some(Value::String(holder)) if **holder == *job => self.delete(path),
             // Other jobs may hold the lock, too.
-            Value::Array(holders) if holders.iter().any(|holder| holder.as_str() == Some(job)) => {
-                transaction.operation(path, json!({ "op": "read-unlock", "by": job }))
+            Some(Value::Array(holders)) if holders.iter().any(|holder| holder.as_str() == Some(job)) => {
+                self.operation(path, json!({ "op": "read-unlock", "by": job }))
             }
-            _ => transaction,
-        })
+            _ => self,
+        }
     }
 
     /// Locks a server exclusively.

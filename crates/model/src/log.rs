@@ -30,8 +30,12 @@ pub struct LogName {
 impl LogName {
     /// Parses a key of the tree; `None` for other spellings of a number, such as `07`.
     pub fn parse(database: &Arc<str>, id: &str) -> Option<Self> {
-        let log = id.parse::<u64>().ok().filter(|log| log.to_string() == id)?;
-        (!database.is_empty()).then(|| Self {
+        let log = id.parse::<u64>().ok()?;
+        if log.to_string() != id || database.is_empty() {
+            return None;
+        }
+
+        Some(Self {
             database: database.clone(),
             log,
         })
@@ -125,11 +129,12 @@ impl LogTarget {
 impl Transaction {
     /// Deletes everything about a replicated log.
     pub fn delete_log(self, log: &LogName) -> Self {
-        let deleted = [log.target(), log.plan(), log.current()]
-            .into_iter()
-            .fold(self, Self::delete);
-        let versions = [paths::TARGET_VERSION, paths::PLAN_VERSION, paths::CURRENT_VERSION];
-        versions.into_iter().fold(deleted, Self::increment)
+        self.delete(log.target())
+            .delete(log.plan())
+            .delete(log.current())
+            .increment(paths::TARGET_VERSION)
+            .increment(paths::PLAN_VERSION)
+            .increment(paths::CURRENT_VERSION)
     }
 
     /// Changes the Target of a log. Requires that its version has not changed.

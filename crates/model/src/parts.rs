@@ -92,6 +92,7 @@ impl MissingParts {
         }
 
         // An excerpt may be as small as one server, database or collection, but each of those is complete.
+        // The path of a collection, such as `arango/Plan/Collections/shop/7`, has five keys; the others have four.
         let depth = if below.first() == Some(&"Collections") { 5 } else { 4 };
         keys.len() > depth && keys[..depth].iter().try_fold(root, |node, key| node.get(key)).is_some()
     }

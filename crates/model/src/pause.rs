@@ -1,7 +1,7 @@
 //! The pause in the health checks of the supervision after an election (cluster-model.md, "Leadership-change grace").
 //!
-//! Heartbeats are not replicated. A new leader therefore judges no server until it has had a heartbeat from all of
-//! them, or has been in office for a while. If a server has died together with the former leader, nothing fails over
+//! Heartbeats are not replicated. A new leader therefore checks no server until it has had a heartbeat from all of
+//! them, or has been the leader for a while. If a server has died together with the former leader, nothing fails over
 //! in that time.
 
 use std::time::Duration;
@@ -30,7 +30,8 @@ impl Snapshot {
 
     /// If a new leader is still waiting for heartbeats, returns the time that its pause will last at most.
     pub fn supervision_pause(&self) -> Option<Duration> {
-        let (elected, leader) = (self.elected?, self.agents.leader()?);
+        let elected = self.elected?;
+        let leader = self.agents.leader()?;
         let grace_period = leader.config.get(GRACE_PERIOD_PATH);
         let grace_period = grace_period.and_then(|seconds| serde_json::Value::from(seconds).as_f64());
         let pause = grace_period.map_or(MAX_PAUSE, pause_after_election);

@@ -1,5 +1,5 @@
-//! The rules that say whether a replicated log or a shard is ready: it accepts writes, and has become what was asked
-//! for.
+//! The rules that say whether a replicated log or a shard is ready: it accepts writes, and has reached its
+//! requested state.
 
 use crate::log::effective_write_concern;
 use crate::{Log, Outage, ParticipantFlags, Role, Shard, child_str};
@@ -57,23 +57,29 @@ impl<'a> Log<'a> {
         }
     }
 
-    /// Compares the Plan with the Target. The versions alone do not tell: the supervision confirms one even while a
+    /// Compares the Plan with the Target. The versions alone do not suffice: the supervision confirms one even while a
     /// participant cannot be removed (cluster-model.md §4.7), and a Target need not have one.
     fn unplanned_request(&self) -> Option<String> {
         if !self.target.exists() {
             return None;
         }
 
-        let is_whole = self.participants().iter().all(|id| self.is_healthy(id));
-        let is_unconfirmed = is_whole && self.has_pending_request();
-        self.unplanned_participant()
+        let are_all_healthy = self.participants().iter().all(|id| self.is_healthy(id));
+        let is_unconfirmed = are_all_healthy && self.has_pending_request();
+
+        let difference = self
+            .unplanned_participant()
             .or_else(|| self.unplanned_leader())
-            .or_else(|| self.unplanned_config())
-            .or_else(|| is_unconfirmed.then(|| "the version of the Target is not confirmed".to_owned()))
+            .or_else(|| self.unplanned_config());
+        if difference.is_none() && is_unconfirmed {
+            return Some("the version of the Target is not confirmed".to_owned());
+        }
+        difference
     }
 
     fn unplanned_participant(&self) -> Option<String> {
-        let (requested, planned) = (self.target.at("participants"), self.participants());
+        let requested = self.target.at("participants");
+        let planned = self.participants();
         requested.keys().iter().chain(&planned).find_map(|id| {
             let request = requested.child(*id);
             let problem = if !planned.contains(id) {
@@ -93,18 +99,25 @@ impl<'a> Log<'a> {
     fn unplanned_leader(&self) -> Option<String> {
         let id = self.target.at("leader").string()?;
         let can_lead = self.healthy_participants().any(|other| other == id) && self.flags(id).allowed_as_leader;
-        (can_lead && self.leader() != Some(id)).then(|| format!("{} is not the leader", self.name_of(id)))
+        if !can_lead || self.leader() == Some(id) {
+            return None;
+        }
+        Some(format!("{} is not the leader", self.name_of(id)))
     }
 
     fn unplanned_config(&self) -> Option<String> {
-        let (requested, planned) = (self.target.at("config"), self.plan.at("participantsConfig/config"));
+        let requested = self.target.at("config");
+        let planned = self.plan.at("participantsConfig/config");
         if requested.at("waitForSync").is_true() != planned.at("waitForSync").is_true() {
             return Some("the Plan does not have the requested waitForSync yet".to_owned());
         }
 
         let soft = requested.at("softWriteConcern").number();
         let due = effective_write_concern(self.write_concern(), soft, self.healthy_participants().count());
-        (self.effective_write_concern() != Some(due)).then(|| format!("the effective write concern is not {due} yet"))
+        if self.effective_write_concern() == Some(due) {
+            return None;
+        }
+        Some(format!("the effective write concern is not {due} yet"))
     }
 
     fn uncommitted_config(&self) -> Option<String> {
@@ -113,7 +126,10 @@ impl<'a> Log<'a> {
             .current
             .at("leader/committedParticipantsConfig/generation")
             .number();
-        (committed < Some(planned)).then(|| format!("generation {planned} of the participants is not committed"))
+        if committed >= Some(planned) {
+            return None;
+        }
+        Some(format!("generation {planned} of the participants is not committed"))
     }
 
     fn late_participant(&self) -> Option<String> {
@@ -125,7 +141,7 @@ impl<'a> Log<'a> {
         Some(format!("{} is not operational in term {term}", self.name_of(late)))
     }
 
-    /// Coordinators go by the servers that a shard lists, which the supervision copies from its log some rounds later.
+    /// Coordinators use the servers that a shard lists, which the supervision copies from its log some rounds later.
     fn stale_shard(&self) -> Option<String> {
         let stale = self.shards().into_iter().find(Shard::lags_behind_log)?;
         Some(format!("shard {} does not list the servers of its log yet", stale.name))
@@ -136,12 +152,18 @@ impl<'a> Shard<'a> {
     /// The server that should lead the shard. With a replicated log this is the log's leader, so there is none during
     /// an election.
     pub fn intended_leader(&self) -> Option<&'a str> {
-        self.log().map_or_else(|| self.leader(), |log| log.leader())
+        match self.log() {
+            Some(log) => log.leader(),
+            None => self.leader(),
+        }
     }
 
     /// The servers that should have a replica of the shard, including its leader.
     pub fn intended_replicas(&self) -> Vec<&'a str> {
-        self.log().map_or_else(|| self.planned(), |log| log.participants())
+        match self.log() {
+            Some(log) => log.participants(),
+            None => self.planned(),
+        }
     }
 
     /// Returns whether the [intended leader](Self::intended_leader) has taken over.
@@ -173,16 +195,21 @@ impl<'a> Shard<'a> {
         // The supervision adds and removes followers only some time after the replication factor has changed.
         let dbservers = self.tree().planned_servers(Role::DbServer);
         let usable = dbservers.filter(|server| !server.is_cleaned()).count() as u64;
-        let factor = self.prototype().collection.replication_factor();
+        let factor = self.prototype().collection.replication_factor()?;
         let count = replicas.len() as u64;
-        let unmet = factor.filter(|factor| *factor > 0 && (count > *factor || count < usable.min(*factor)));
-        unmet.map(|factor| format!("it has {count} replicas, and the replication factor {factor}"))
+        let is_satellite = factor == 0;
+        let acceptable = usable.min(factor)..=factor;
+        if is_satellite || acceptable.contains(&count) {
+            return None;
+        }
+        Some(format!("it has {count} replicas, and the replication factor {factor}"))
     }
 
     /// Returns whether the shard lists other servers, or another leader, than its replicated log has.
     pub fn lags_behind_log(&self) -> bool {
         self.log().is_some_and(|log| {
-            let (listed, participants) = (self.planned(), log.participants());
+            let listed = self.planned();
+            let participants = log.participants();
             log.leader().is_some_and(|leader| self.leader() != Some(leader))
                 || listed.len() != participants.len()
                 || listed.iter().any(|id| !participants.contains(id))

@@ -27,9 +27,14 @@ pub struct Log<'a> {
 impl Tree {
     /// Finds a replicated log.
     pub fn log<'a>(&'a self, database: &'a str, id: Cow<'a, str>) -> Option<Log<'a>> {
-        let [target, plan, current] =
-            ["Target", "Plan", "Current"].map(|section| self.log_entry(section, database, id.clone()));
-        plan.is_object().then_some(Log {
+        let target = self.log_entry("Target", database, id.clone());
+        let plan = self.log_entry("Plan", database, id.clone());
+        let current = self.log_entry("Current", database, id.clone());
+        if !plan.is_object() {
+            return None;
+        }
+
+        Some(Log {
             database,
             id,
             target,
@@ -77,7 +82,8 @@ impl<'a> Log<'a> {
 
     /// The shards that it replicates: one of each collection in its group. A log that a client has created has none.
     pub fn shards(&self) -> Vec<Shard<'a>> {
-        let (tree, database) = (self.tree(), self.database);
+        let tree = self.tree();
+        let database = self.database;
         let collections: Vec<_> = match self.plan.at("properties/implementation/parameters/groupId").number() {
             Some(group) => {
                 let group = tree.node(paths::PLAN_GROUPS).child(database).child(group.to_string());
@@ -151,8 +157,10 @@ impl<'a> Log<'a> {
     /// has not restarted since. The agency does not know who has the very last entry; an election finds that out.
     pub fn has_acknowledged_entries(&self, server: &str) -> bool {
         let safe = self.current.at("safeRebootIds").child(server).number();
-        self.current.at("supervision/assumedWaitForSync").is_true()
-            || safe.is_some() && safe == self.tree().server(server).reboot_id()
+        if self.current.at("supervision/assumedWaitForSync").is_true() {
+            return true;
+        }
+        safe.is_some() && safe == self.tree().server(server).reboot_id()
     }
 
     /// The participants that would vote if a participant's failure caused an election. One of them would be elected.

@@ -17,7 +17,8 @@ const MIN_RECOVERY: Duration = Duration::from_secs(60);
 impl Server<'_> {
     /// Returns whether the server has started again since an earlier state.
     pub fn has_restarted_since(&self, before: &Server<'_>) -> bool {
-        let [old, new] = [before, self].map(|server| server.entry(paths::REGISTERED_SERVERS).value());
+        let old = before.entry(paths::REGISTERED_SERVERS).value();
+        let new = self.entry(paths::REGISTERED_SERVERS).value();
         let has_registered = new.is_some() && old != new;
         let has_new_reboot_id = before.reboot_id().is_some() && before.reboot_id() < self.reboot_id();
 
@@ -34,7 +35,7 @@ impl Server<'_> {
 }
 
 impl Snapshot {
-    /// Returns whether the tree leaves it open that a server keeps restarting. Only then is the log worth reading.
+    /// Returns whether the tree suggests that a server may keep restarting. Only then is the log worth reading.
     pub fn may_have_restart_loop(&self) -> bool {
         self.tree.known_servers().iter().any(|server| {
             let age = self.since(server.entry(paths::REGISTERED_SERVERS).at("timestamp").time());
@@ -65,7 +66,10 @@ impl Snapshot {
         let longest = pauses.get(..LOOP_RESTARTS - 1)?.iter().max()?;
         let uptime = self.since(times.last().copied()).unwrap_or_default();
         let is_current = uptime <= MIN_RECOVERY.max(2 * *longest);
-        is_current.then(|| (pauses.len() + 1, uptime + pauses.iter().sum::<Duration>()))
+        if !is_current {
+            return None;
+        }
+        Some((pauses.len() + 1, uptime + pauses.iter().sum::<Duration>()))
     }
 }
 

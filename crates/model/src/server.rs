@@ -118,7 +118,10 @@ impl Tree {
             server.name().eq_ignore_ascii_case(name) || server.endpoint() == Some(name) || server.runs_on(name)
         });
         let server = matching.next()?;
-        matching.next().is_none().then_some(server)
+        if matching.next().is_some() {
+            return None;
+        }
+        Some(server)
     }
 }
 

@@ -76,7 +76,11 @@ impl Tree {
     pub fn collection<'a>(&'a self, database: &'a str, id: &'a str) -> Option<Collection<'a>> {
         let plan = self.node(paths::PLAN_COLLECTIONS).child(database).child(id);
         let current = self.node(paths::CURRENT_COLLECTIONS).child(database).child(id);
-        plan.is_object().then_some(Collection {
+        if !plan.is_object() {
+            return None;
+        }
+
+        Some(Collection {
             database,
             id,
             plan,
@@ -204,11 +208,14 @@ impl<'a> Collection<'a> {
     /// Returns whether the supervision is still creating its collection group. With replication version 2, this state
     /// takes the place of `isBuilding`.
     pub fn is_group_new(&self) -> bool {
-        self.plan.at("groupId").number().is_some_and(|id| {
-            let [target, current] = ["Target/CollectionGroups", "Current/CollectionGroups"]
-                .map(|path| self.tree().node(path).child(self.database).child(id.to_string()));
-            target.exists() && !current.at("supervision/targetVersion").exists()
-        })
+        let Some(id) = self.plan.at("groupId").number() else {
+            return false;
+        };
+
+        let id = id.to_string();
+        let target = self.tree().node(paths::TARGET_GROUPS).child(self.database).child(&id);
+        let current = self.tree().node(paths::CURRENT_GROUPS).child(self.database).child(&id);
+        target.exists() && !current.at("supervision/targetVersion").exists()
     }
 
     /// Returns whether a coordinator is still creating it. It is invisible until then, and has no documents.
@@ -250,9 +257,10 @@ impl<'a> Collection<'a> {
             .distribute_shards_like()
             .and_then(|id| self.tree().collection(self.database, id));
         let factor = prototype.as_ref().unwrap_or(self).attributes().at("replicationFactor");
-        factor
-            .number()
-            .or_else(|| (factor.string() == Some("satellite")).then_some(0))
+        if factor.string() == Some("satellite") {
+            return Some(0);
+        }
+        factor.number()
     }
 
     /// Returns whether each DB-server has a replica.
@@ -348,8 +356,10 @@ impl<'a> Shard<'a> {
 
     /// Returns whether a server is in sync, with either replication version.
     pub fn is_in_sync(&self, id: &str) -> bool {
-        self.log()
-            .map_or_else(|| self.in_sync().contains(&id), |log| log.is_in_sync(id))
+        match self.log() {
+            Some(log) => log.is_in_sync(id),
+            None => self.in_sync().contains(&id),
+        }
     }
 
     /// The ids of the failover candidates; they need not be planned any more.
@@ -360,7 +370,8 @@ impl<'a> Shard<'a> {
 
     /// The servers that are known to hold every acknowledged write, in the order of the Plan; they need not be running.
     pub fn complete_copies(&self) -> Vec<&'a str> {
-        let (in_sync, candidates) = (self.in_sync(), self.failover_candidates());
+        let in_sync = self.in_sync();
+        let candidates = self.failover_candidates();
         let mut complete = Vec::new();
         for id in self.planned() {
             if (in_sync.contains(&id) || candidates.contains(&id)) && !complete.contains(&id) {
@@ -541,26 +552,23 @@ impl<'a> ShardGroup<'a> {
 
 impl Transaction {
     /// Plans the servers of all shards of a group. Requires that their planned servers have not changed.
-    pub fn plan_servers(self, group: &ShardGroup<'_>, servers: &[&str]) -> Self {
-        let changed = group.shards().iter().fold(self, |transaction, shard| {
+    pub fn plan_servers(mut self, group: &ShardGroup<'_>, servers: &[&str]) -> Self {
+        for shard in group.shards() {
             let path = shard.plan().path();
-            transaction
-                .when_equal(path.as_str(), shard.plan().value())
-                .set(path, servers)
-        });
-        changed.increment(paths::PLAN_VERSION)
+            self = self.when_equal(path.as_str(), shard.plan().value()).set(path, servers);
+        }
+        self.increment(paths::PLAN_VERSION)
     }
 
     /// Requires that Current still has the same in-sync servers and failover candidates for the shards of a group.
-    pub fn when_reported_as_now(self, group: &ShardGroup<'_>) -> Self {
-        let keys = ["servers", "failoverCandidates"];
-        let lists = group
-            .shards()
-            .iter()
-            .flat_map(|shard| keys.map(|key| shard.current().at(key)));
-        lists.fold(self, |transaction, list| {
-            transaction.when_unchanged(list.path(), list.value())
-        })
+    pub fn when_reported_as_now(mut self, group: &ShardGroup<'_>) -> Self {
+        for shard in group.shards() {
+            for key in ["servers", "failoverCandidates"] {
+                let list = shard.current().at(key);
+                self = self.when_unchanged(list.path(), list.value());
+            }
+        }
+        self
     }
 }
 

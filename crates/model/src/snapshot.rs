@@ -36,7 +36,7 @@ pub struct Snapshot {
     pub gaps: Vec<Gap>,
     /// The times of the restarts in the log, oldest first, by server id. Empty unless the log has been read.
     pub restarts: BTreeMap<String, Vec<SystemTime>>,
-    /// When the leader took office. It is `None` unless the log has been read, and shows an election.
+    /// When the leader was elected. It is `None` unless the log has been read, and shows an election.
     pub elected: Option<SystemTime>,
 }
 
@@ -99,7 +99,7 @@ impl AgentState {
     /// The state of an agent that is unreachable from here, as another server reports it: working, or with a `problem`.
     pub fn reported(id: String, endpoint: String, leader_id: Option<String>, problem: Option<String>) -> Self {
         let reachable = problem.is_none();
-        let leader_id = leader_id.filter(|_| reachable);
+        let leader_id = if reachable { leader_id } else { None };
         Self {
             id,
             endpoint,
@@ -180,11 +180,15 @@ impl Snapshot {
 }
 
 fn latest_event(tree: &Tree) -> Option<SystemTime> {
-    let times = PAST_TIMESTAMPS.iter().flat_map(|(parent, keys)| {
-        let entries = tree.node(*parent).children();
-        entries.flat_map(|(_, entry)| keys.iter().filter_map(move |key| entry.at(key).time()))
-    });
-    times.max()
+    let mut latest = None;
+    for (parent, keys) in PAST_TIMESTAMPS {
+        for (_, entry) in tree.node(parent).children() {
+            for key in keys {
+                latest = latest.max(entry.at(key).time());
+            }
+        }
+    }
+    latest
 }
 
 #[cfg(test)]

@@ -154,7 +154,9 @@ impl Tree {
     pub(crate) fn record(&self, path: String, read: Read, exists: bool) {
         let Some(reads) = &self.reads else { return };
         let mut reads = reads.lock().unwrap_or_else(PoisonError::into_inner);
-        reads.is_uncertain |= !exists && !self.missing.is_absence_certain(&self.root, &path);
+        if !exists && !self.missing.is_absence_certain(&self.root, &path) {
+            reads.is_uncertain = true;
+        }
         reads.add(path, read);
     }
 
@@ -214,7 +216,8 @@ impl Tree {
     /// first call on each snapshot has to search the Plan.
     pub fn reuse_collection_names(&self, earlier: &Self) {
         if let Some(names) = earlier.index.collection_names.get() {
-            let [before, after] = [earlier, self].map(|tree| tree.get(paths::PLAN_COLLECTIONS));
+            let before = earlier.get(paths::PLAN_COLLECTIONS);
+            let after = self.get(paths::PLAN_COLLECTIONS);
             self.index
                 .collection_names
                 .get_or_init(|| updated_names(names.clone(), before, after));
@@ -444,7 +447,8 @@ fn updated_names(mut names: Object, before: Option<&Value>, after: Option<&Value
     for (database, before, after) in diff(before, after) {
         let by_name = names.child_mut(database).ensure_object();
         for (id, before, after) in diff(before, after) {
-            let [old, new] = [before, after].map(|plan| child_str(plan?, "name"));
+            let old = before.and_then(|plan| child_str(plan, "name"));
+            let new = after.and_then(|plan| child_str(plan, "name"));
             if old == new {
                 continue;
             }
@@ -524,7 +528,8 @@ mod tests {
 
     #[test]
     fn the_index_of_collection_names_follows_the_plan() {
-        let (a, b) = (json!({"name": "a"}), json!({"name": "b"}));
+        let a = json!({"name": "a"});
+        let b = json!({"name": "b"});
         let mut earlier = Tree::default();
         assert_eq!(earlier.collection_ids("d", "a").count(), 0);
 

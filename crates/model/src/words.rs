@@ -110,7 +110,8 @@ pub fn bring_back(snapshot: &Snapshot, ids: &[&str]) -> String {
     let mut servers: Vec<_> = ids.iter().map(|id| snapshot.tree.server(id)).collect();
     servers.sort_by_key(Server::name);
 
-    let (mut stopped, mut steps) = (Vec::new(), Vec::new());
+    let mut stopped = Vec::new();
+    let mut steps = Vec::new();
     for server in servers {
         match advice_if_running(snapshot, &server) {
             Some(step) => steps.push(step),
@@ -147,12 +148,18 @@ fn advice_if_running(snapshot: &Snapshot, server: &Server<'_>) -> Option<String>
     }
 
     let responds = snapshot.tree.liveness().responding.contains(server.id);
-    responds.then(|| format!("check the connection from {name} to the agency (the server is running)"))
+    if !responds {
+        return None;
+    }
+    Some(format!(
+        "check the connection from {name} to the agency (the server is running)"
+    ))
 }
 
 /// The full name of the collection that a job names, or its id if the collection was dropped.
 pub fn collection_of_job(tree: &Tree, job: &Job) -> Option<String> {
-    let (database, id) = (job.string("database")?, job.string("collection")?);
+    let database = job.string("database")?;
+    let id = job.string("collection")?;
     let collection = tree.collection(database, id);
     Some(collection.map_or_else(|| format!("{database}/{id}"), |collection| collection.full_name()))
 }

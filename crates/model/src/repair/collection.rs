@@ -22,14 +22,17 @@ pub struct Settings {
 
 impl Settings {
     fn describe(&self) -> String {
-        let settings = [
-            self.write_concern.map(|number| format!("writeConcern to {number}")),
-            self.wait_for_sync.map(|flag| format!("waitForSync to {flag}")),
-            self.sharding_strategy
-                .as_ref()
-                .map(|name| format!("a missing shardingStrategy to {name}")),
-        ];
-        listed(settings.into_iter().flatten())
+        let mut settings = Vec::new();
+        if let Some(number) = self.write_concern {
+            settings.push(format!("writeConcern to {number}"));
+        }
+        if let Some(flag) = self.wait_for_sync {
+            settings.push(format!("waitForSync to {flag}"));
+        }
+        if let Some(name) = &self.sharding_strategy {
+            settings.push(format!("a missing shardingStrategy to {name}"));
+        }
+        listed(settings)
     }
 }
 
@@ -49,10 +52,8 @@ pub fn set(snapshot: &Snapshot, database: &str, settings: &Settings) -> Decision
     // Read only to become a precondition: a database that is dropped and created again has another id.
     plan.at("id").value();
 
-    if let Some(name) = settings
-        .sharding_strategy
-        .as_deref()
-        .filter(|name| !SHARDING_STRATEGIES.contains(name))
+    if let Some(name) = settings.sharding_strategy.as_deref()
+        && !SHARDING_STRATEGIES.contains(&name)
     {
         let known = SHARDING_STRATEGIES.join(", ");
         return Err(Refusal::UnknownName(format!(
@@ -68,7 +69,11 @@ pub fn set(snapshot: &Snapshot, database: &str, settings: &Settings) -> Decision
     let mut step = Step::new("change", format!("{} in {scope}", settings.describe()));
 
     if let Some(write_concern) = settings.write_concern {
-        let default = settings.collections.is_empty().then_some(&plan);
+        let default = if settings.collections.is_empty() {
+            Some(&plan)
+        } else {
+            None
+        };
         step = set_write_concern(snapshot, step, default, &collections, write_concern)?;
     }
     if let Some(flag) = settings.wait_for_sync {
@@ -118,7 +123,10 @@ fn set_missing_strategy(mut step: Step, collections: &[Collection<'_>], strategy
 fn suits(strategy: &str, collection: &Collection<'_>) -> bool {
     let is_smart = collection.plan.at("isSmart").is_true();
     let is_smart_edge = is_smart && collection.plan.at("type").number() == Some(EDGE_COLLECTION);
-    is_smart_edge == strategy.contains("smart-edge") && (is_smart || !strategy.contains("smart"))
+    if is_smart_edge != strategy.contains("smart-edge") {
+        return false;
+    }
+    is_smart || !strategy.contains("smart")
 }
 
 /// The collections with these names, or all, except those that are being created.
@@ -185,13 +193,16 @@ fn set_attribute(step: Step, collection: &Collection<'_>, key: &'static str, val
 /// warning, and so adds no preconditions.
 fn shards_below(collection: &Collection<'_>, write_concern: u64) -> usize {
     let tree = collection.tree().without_recording();
-    let raised = tree
-        .collection(collection.database, collection.id)
-        .filter(|collection| write_concern > collection.write_concern());
+    let Some(collection) = tree.collection(collection.database, collection.id) else {
+        return 0;
+    };
+    if write_concern <= collection.write_concern() {
+        return 0;
+    }
+
     let running = |shard: &Shard<'_>| shard.in_sync().iter().filter(|id| !tree.server(id).is_lost()).count() as u64;
-    raised
-        .iter()
-        .flat_map(Collection::shards)
+    collection
+        .shards()
         .filter(|shard| running(shard) < write_concern)
         .count()
 }
@@ -225,7 +236,8 @@ fn set_write_concern(
         None if fitting.is_empty() => {
             refuse!("the write concern {write_concern} is higher than the replicationFactor")
         }
-        None => skipped.extend(default.map(|_| "the default for new collections".to_owned())),
+        None if default.is_some() => skipped.push("the default for new collections".to_owned()),
+        None => {}
     }
 
     if !skipped.is_empty() {

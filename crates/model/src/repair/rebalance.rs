@@ -59,12 +59,15 @@ pub fn plan(snapshot: &Snapshot, limit: usize) -> Rebalancing {
     let mut leaders = HashMap::new();
     let mut movable = Vec::new();
     for shard in tree.shards().filter(takes_part) {
-        let (group, job) = (shard.group(), job_of.get(shard.name).copied());
+        let group = shard.group();
+        let job = job_of.get(shard.name).copied();
         let weight = group.shards().len();
         for id in servers_after(&shard, job) {
             loads.entry(id).and_modify(|load| *load += weight);
         }
-        leaders.extend(leader_after(&shard, job).map(|leader| (shard.name, (leader, weight))));
+        if let Some(leader) = leader_after(&shard, job) {
+            leaders.insert(shard.name, (leader, weight));
+        }
 
         let is_settled = group.shards().iter().all(is_ready) && group.complete_copies() == shard.planned();
         let has_leader = shard.leader().is_some_and(|leader| loads.contains_key(leader));
@@ -158,31 +161,37 @@ fn next_move(loads: &mut BTreeMap<&str, usize>, movable: &mut Vec<Movable<'_>>, 
     let mut by_load: Vec<(&str, usize)> = loads.iter().map(|(id, load)| (*id, *load)).collect();
     by_load.sort_by_key(|(_, load)| *load);
 
-    // It may be that the emptiest server already has every shard of the fullest one.
-    let mut pairs = by_load
-        .iter()
-        .rev()
-        .flat_map(|from| by_load.iter().map(move |to| (*from, *to)));
-    let (position, from, to) = pairs.find_map(|((from, from_load), (to, to_load))| {
-        let difference = from_load.checked_sub(to_load).filter(|difference| *difference > 1)?;
-        Some((best_candidate(movable, from, to, difference, which)?, from, to))
-    })?;
+    // The emptiest server may already have every shard of the fullest one, so other pairs are tried as well.
+    for &(from, from_load) in by_load.iter().rev() {
+        for &(to, to_load) in &by_load {
+            let difference = from_load.saturating_sub(to_load);
+            if difference > 1
+                && let Some(position) = best_candidate(movable, from, to, difference, which)
+            {
+                let Movable { shard, weight } = movable.remove(position);
+                loads.entry(from).and_modify(|load| *load -= weight);
+                loads.entry(to).and_modify(|load| *load += weight);
 
-    let Movable { shard, weight } = movable.remove(position);
-    loads.entry(from).and_modify(|load| *load -= weight);
-    loads.entry(to).and_modify(|load| *load += weight);
+                return Some(new_move(&shard, from, to, which));
+            }
+        }
+    }
+    None
+}
 
-    let [from_name, to_name] = [from, to].map(|id| shard.tree().server(id).name());
+fn new_move(shard: &Shard<'_>, from: &str, to: &str, which: Replicas) -> Move {
+    let from_name = shard.tree().server(from).name();
+    let to_name = shard.tree().server(to).name();
     let part = if which == Replicas::Leaders {
         "the leadership of "
     } else {
         ""
     };
     let action = format!("move {part}{} from {from_name} to {to_name}", describe(&shard.group()));
-    Some(Move {
+    Move {
         shard: shard.name.to_owned(),
         from: from.to_owned(),
         to: to.to_owned(),
         action,
-    })
+    }
 }

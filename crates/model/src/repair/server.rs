@@ -103,8 +103,10 @@ fn server_job(
         );
     }
 
-    let undo_moves = undo_moves.map(|undo| ("undoMoves", json!(undo)));
-    let parameters = [("server", json!(server.id))].into_iter().chain(undo_moves);
+    let mut parameters = vec![("server", json!(server.id))];
+    if let Some(undo_moves) = undo_moves {
+        parameters.push(("undoMoves", json!(undo_moves)));
+    }
     job::create(snapshot, check(step)?, kind, parameters)
 }
 
@@ -120,13 +122,18 @@ pub fn server_shortage(snapshot: &Snapshot, server: &Server<'_>) -> Option<Strin
         .collections()
         .max_by_key(|collection| collection.replication_factor());
     if let Some(largest) = largest.filter(|largest| largest.replication_factor() > Some(targets)) {
-        let (name, factor) = (largest.full_name(), largest.replication_factor().unwrap_or_default());
+        let name = largest.full_name();
+        let factor = largest.replication_factor().unwrap_or_default();
         let remaining = count(targets, "usable DB-server");
         return Some(format!(
             "{name} has replicationFactor {factor}, but {remaining} would remain"
         ));
     }
-    (targets == 0).then(|| "no other DB-server can take shards".to_owned())
+    if targets == 0 {
+        Some("no other DB-server can take shards".to_owned())
+    } else {
+        None
+    }
 }
 
 /// Moves all shards and logs away from a DB-server, so that it can be removed.
@@ -170,33 +177,36 @@ pub fn resign(snapshot: &Snapshot, name: &str, undo_moves: bool) -> Decision {
         JobKind::ResignLeadership,
         Some(undo_moves),
         step,
-        |step| {
-            if !tree
-                .planned_servers(Role::DbServer)
-                .any(|other| other.id != server.id && other.is_available())
-            {
-                refuse!("there is no other DB-server");
-            }
-
-            // The job checks Current itself, so the warning need not add preconditions.
-            let unrecorded = tree.without_recording();
-            let led = unrecorded.shards().filter(|shard| {
-                shard.leader() == Some(server.id) && shard.collection.distribute_shards_like().is_none()
-            });
-            let staying = led.filter(|shard| shard.group().successors().is_empty());
-            let staying: Vec<_> = staying
-                .map(|shard| format!("{} of {}", shard.name, shard.collection.full_name()))
-                .collect();
-            if staying.is_empty() {
-                return Ok(step);
-            }
-
-            Ok(step.warn(format!(
-                "it stays the leader of {}: no follower can take over",
-                listed(staying)
-            )))
-        },
+        |step| check_resignation(tree, &server, step),
     )
+}
+
+/// Refuses if no other DB-server is available, and warns of the shards that no follower can take over.
+fn check_resignation(tree: &Tree, server: &Server<'_>, step: Step) -> Decision {
+    if !tree
+        .planned_servers(Role::DbServer)
+        .any(|other| other.id != server.id && other.is_available())
+    {
+        refuse!("there is no other DB-server");
+    }
+
+    // The job checks Current itself, so the warning need not add preconditions.
+    let unrecorded = tree.without_recording();
+    let led = unrecorded
+        .shards()
+        .filter(|shard| shard.leader() == Some(server.id) && shard.collection.distribute_shards_like().is_none());
+    let staying = led.filter(|shard| shard.group().successors().is_empty());
+    let staying: Vec<_> = staying
+        .map(|shard| format!("{} of {}", shard.name, shard.collection.full_name()))
+        .collect();
+    if staying.is_empty() {
+        return Ok(step);
+    }
+
+    Ok(step.warn(format!(
+        "it stays the leader of {}: no follower can take over",
+        listed(staying)
+    )))
 }
 
 /// Returns whether a `FAILED` DB-server has shards whose failover will not start by itself. The supervision starts a
@@ -232,7 +242,8 @@ pub fn remove(snapshot: &Snapshot, name: &str) -> Decision {
 
 /// Like [`remove`], for a server that is known already.
 pub fn removal(snapshot: &Snapshot, server: &Server<'_>) -> Decision {
-    let (tree, name) = (&snapshot.tree, server.name());
+    let tree = &snapshot.tree;
+    let name = server.name();
     if !server.is_failed() {
         refuse!(
             "{} is not FAILED; clean it out and stop it first",
@@ -255,11 +266,12 @@ pub fn removal(snapshot: &Snapshot, server: &Server<'_>) -> Decision {
         .into_iter()
         .map(|parent| server.entry(parent))
         .chain(reports);
-    let existing = entries.filter(|entry| entry.unrecorded().exists());
-    let mut step = existing.fold(
-        Step::new("remove", format!("{name} from the cluster")),
-        |step, entry| step.delete(&entry),
-    );
+    let mut step = Step::new("remove", format!("{name} from the cluster"));
+    for entry in entries {
+        if entry.unrecorded().exists() {
+            step = step.delete(&entry);
+        }
+    }
 
     for list in ["Target/CleanedServers", "Target/ToBeCleanedServers"] {
         step = step.erase(&tree.node(list), &Value::from(server.id));
@@ -291,7 +303,8 @@ fn require_unused(tree: &Tree, server: &Server<'_>) -> Result<(), Refusal> {
     // over. A FAILED server reports nothing new, so Current need not be a precondition.
     let unrecorded = tree.without_recording();
     let needed = unrecorded.shards().filter(|shard| {
-        shard.planned().contains(&server.id) && needs_failover(shard) || shard.in_sync().first() == Some(&server.id)
+        let awaits_failover = shard.planned().contains(&server.id) && needs_failover(shard);
+        awaits_failover || shard.in_sync().first() == Some(&server.id)
     });
     uses.extend(needed.map(|shard| shard.name.to_owned()));
 

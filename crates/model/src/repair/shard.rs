@@ -64,8 +64,8 @@ pub fn changeable_group<'a>(shard: &Shard<'a>) -> Result<ShardGroup<'a>, Refusal
 
 /// Edits the planned servers of each shard in a group: filters them, drops duplicates, and puts a new `leader` first.
 /// The former leader becomes the last follower, as after a failover by the supervision.
-pub fn replan(step: Step, group: &ShardGroup<'_>, leader: Option<&str>, keeps: impl Fn(&str) -> bool) -> Step {
-    group.shards().iter().fold(step, |step, shard| {
+pub fn replan(mut step: Step, group: &ShardGroup<'_>, leader: Option<&str>, keeps: impl Fn(&str) -> bool) -> Step {
+    for shard in group.shards() {
         let mut entries = shard.servers.clone();
         if let Some(leader) = leader {
             let former = Vec::from_iter(shard.leader());
@@ -78,8 +78,9 @@ pub fn replan(step: Step, group: &ShardGroup<'_>, leader: Option<&str>, keeps: i
                 servers.push(entry);
             }
         }
-        step.set(&shard.plan(), servers)
-    })
+        step = step.set(&shard.plan(), servers);
+    }
+    step
 }
 
 /// Requires that the planned leader of each shard in a group is `GOOD` and has taken over.
@@ -128,8 +129,8 @@ fn require_fit(snapshot: &Snapshot, server: &Server<'_>) -> Result<(), Refusal> 
 /// A name is unknown, the shard is busy or has no working leader, or `to` cannot take it.
 pub fn move_replica(snapshot: &Snapshot, shard: &str, from: &str, to: &str) -> Decision {
     let shard = find_shard(snapshot, shard)?;
-    let [from, to] = [from, to].map(|name| find_server(snapshot, name, Some(Role::DbServer)));
-    let (from, to) = (from?, to?);
+    let from = find_server(snapshot, from, Some(Role::DbServer))?;
+    let to = find_server(snapshot, to, Some(Role::DbServer))?;
     let prototype = shard.prototype();
     let step = Step::new(
         "move",
@@ -156,20 +157,25 @@ pub fn move_replica(snapshot: &Snapshot, shard: &str, from: &str, to: &str) -> D
             "the prototype of {} is missing or has a prototype itself; see `agencysh doctor`",
             shard.name
         );
-    } else if prototype.lags_behind_log() {
+    }
+    if prototype.lags_behind_log() {
         refuse!("{} does not list the servers of its log yet; try again", prototype.name);
-    } else if !planned.contains(&from.id) {
+    }
+    if !planned.contains(&from.id) {
         refuse!(
             "{} is on {}, not on {}",
             shard.name,
             names(snapshot, planned),
             from.name()
         );
-    } else if is_swap && (!is_leader || from.id == to.id) {
+    }
+    if is_swap && (!is_leader || from.id == to.id) {
         refuse!("{} has a replica of {} already", to.name(), shard.name);
-    } else if !to.is_available() {
+    }
+    if !to.is_available() {
         refuse!("{} is cleaned out, being cleaned out, or listed as failed", to.name());
-    } else if !is_swap
+    }
+    if !is_swap
         && group
             .shards()
             .iter()
@@ -443,13 +449,12 @@ pub fn failover(snapshot: &Snapshot, shard: &str, server: Option<&str>) -> Decis
         return Ok(step);
     }
 
-    let mut holders = group.complete_copies();
-    holders.retain(|id| *id != former);
-    let holders: Vec<&str> = [former]
-        .into_iter()
-        .chain(holders)
-        .map(|id| tree.server(id).name())
-        .collect();
+    let mut holders = vec![tree.server(former).name()];
+    for id in group.complete_copies() {
+        if id != former {
+            holders.push(tree.server(id).name());
+        }
+    }
     Ok(step.warn(format!(
         "DATA MAY BE LOST: {} is not known to have all writes of {}. Those that it lacks are lost for good. \
          If you can, start {} instead",
