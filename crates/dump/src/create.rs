@@ -14,7 +14,7 @@ use agencysh_os::{POLL_INTERVAL, lock};
 use time::OffsetDateTime;
 use time::macros::format_description;
 
-use super::fetch::{FetchedAgent, Fetcher, SourceAgent};
+use super::fetch::{AgentToFetch, FetchedAgent, Fetcher};
 use super::liveness::record_liveness;
 use super::manifest::{self, Manifest};
 use super::options::{DumpDestination, DumpOptions, DumpTarget};
@@ -99,7 +99,9 @@ pub fn dump_agency(
     let mut responding_agents = 0;
     for fetched in fetched {
         let fetched = fetched.map_err(unwritable)?;
-        responding_agents += usize::from(fetched.responded);
+        if fetched.responded {
+            responding_agents += 1;
+        }
         manifest.agents.push(fetched.record);
         parts.extend(fetched.parts);
     }
@@ -148,7 +150,7 @@ fn fetch_all(
     let labels = unique_labels(agents);
     let received: Vec<AtomicU64> = agents.iter().map(|_| AtomicU64::new(0)).collect();
     let sources = agents.iter().zip(&labels).zip(&received);
-    let sources = sources.map(|((target, label), received)| SourceAgent {
+    let sources = sources.map(|((target, label), received)| AgentToFetch {
         target,
         label,
         received,
@@ -226,7 +228,10 @@ fn unique_labels(agents: &[DumpTarget]) -> Vec<String> {
     let mut used = HashSet::new();
     let mut labels = Vec::new();
     for agent in agents {
-        let name = agent.pid.map_or_else(|| agent.name.clone(), |pid| pid.to_string());
+        let name = match agent.pid {
+            Some(pid) => pid.to_string(),
+            None => agent.name.clone(),
+        };
         let base: String = name.chars().map(file_name_character).collect();
 
         let mut label = base.clone();

@@ -50,7 +50,10 @@ fn pool_members(probe: &AgencyClient, url: &str) -> Option<Vec<Agent>> {
     let config = probe.send_to_agent(url, &request).ok()?.body;
     let config = serde_json::from_slice(&config).ok()?;
     let members = parse_agents(&config);
-    (has_complete_pool(&config) && (1..=MAX_AGENTS).contains(&members.len())).then_some(members)
+    if !has_complete_pool(&config) || !(1..=MAX_AGENTS).contains(&members.len()) {
+        return None;
+    }
+    Some(members)
 }
 
 fn target(id: Option<String>, url: String) -> DumpTarget {

@@ -26,7 +26,10 @@ const MAX_DEPTH: usize = 500;
 impl RecordedEntry {
     /// The time of the entry. A log's first entry has no time.
     pub fn time(&self) -> Option<SystemTime> {
-        let millis = u64::try_from(self.millis?).ok().filter(|millis| *millis > 0)?;
+        let millis = u64::try_from(self.millis?).ok()?;
+        if millis == 0 {
+            return None;
+        }
         SystemTime::UNIX_EPOCH.checked_add(Duration::from_millis(millis))
     }
 
@@ -98,25 +101,28 @@ pub(crate) fn find_state(object: &Object, wrappers: usize) -> Option<&Object> {
     if object.get("log").is_some_and(|log| log.as_array().is_some()) {
         return Some(object);
     }
-    members(object, wrappers)
+    if wrappers == 0 {
+        return None;
+    }
+
+    nested_objects(object)
         .filter(|(name, _)| *name != "agency")
         .find_map(|(_, inner)| find_state(inner, wrappers - 1))
 }
 
 /// Returns whether there is a tree within at most `wrappers` levels of objects.
 pub(crate) fn has_tree(object: &Object, wrappers: usize) -> bool {
-    ["agency", "readDB", "arango"]
-        .iter()
-        .any(|name| object.get(name).is_some())
-        || members(object, wrappers).any(|(_, inner)| has_tree(inner, wrappers - 1))
+    let tree_keys = ["agency", "readDB", "arango"];
+    if tree_keys.iter().any(|key| object.get(key).is_some()) {
+        return true;
+    }
+    wrappers > 0 && nested_objects(object).any(|(_, inner)| has_tree(inner, wrappers - 1))
 }
 
-/// The members that are objects and should be searched next. Empty if no more wrapper levels are allowed.
-fn members(object: &Object, wrappers: usize) -> impl Iterator<Item = (&str, &Object)> {
-    let members = object
+fn nested_objects(object: &Object) -> impl Iterator<Item = (&str, &Object)> {
+    object
         .iter()
-        .filter_map(|(name, value)| Some((&**name, value.as_object()?)));
-    members.take(if wrappers == 0 { 0 } else { usize::MAX })
+        .filter_map(|(name, value)| Some((&**name, value.as_object()?)))
 }
 
 /// JSON type of a value, with article.
@@ -155,10 +161,14 @@ fn levels(path: &str) -> usize {
 
 /// Returns whether a value at this depth exceeds the limit; slashes in its keys are paths.
 fn is_too_deep(value: &Value, depth: usize) -> bool {
-    depth > MAX_DEPTH
-        || value.as_object().is_some_and(|children| {
-            children
-                .iter()
-                .any(|(key, child)| is_too_deep(child, depth + levels(key).max(1)))
-        })
+    if depth > MAX_DEPTH {
+        return true;
+    }
+
+    let Some(children) = value.as_object() else {
+        return false;
+    };
+    children
+        .iter()
+        .any(|(key, child)| is_too_deep(child, depth + levels(key).max(1)))
 }

@@ -32,7 +32,7 @@ pub(super) struct Fetcher<'a> {
 }
 
 /// An agent whose data is fetched.
-pub(super) struct SourceAgent<'a> {
+pub(super) struct AgentToFetch<'a> {
     pub(super) target: &'a DumpTarget,
     /// Suffix of its file names.
     pub(super) label: &'a str,
@@ -93,7 +93,7 @@ struct FileRequest {
 
 impl FileRequest {
     /// The name of an agent's file, without the extension.
-    fn file_of(self, agent: &SourceAgent<'_>) -> String {
+    fn file_of(self, agent: &AgentToFetch<'_>) -> String {
         format!("{}_{}", self.file, agent.label)
     }
 }
@@ -127,7 +127,7 @@ impl Fetcher<'_> {
     ///
     /// # Errors
     /// The dump cannot be written. Errors of the agent are recorded.
-    pub(super) fn fetch_agent(&self, agent: &SourceAgent<'_>) -> io::Result<FetchedAgent> {
+    pub(super) fn fetch_agent(&self, agent: &AgentToFetch<'_>) -> io::Result<FetchedAgent> {
         let record = new_record(agent.target);
         let mut fetched = FetchedAgent {
             record: record.clone(),
@@ -153,11 +153,14 @@ impl Fetcher<'_> {
         }
 
         // Without a valid response, `fetch_file` has recorded the error.
-        let config = config.map_or(Ok(Value::Null), |prefix| parse_config(&prefix));
-        let config = config.unwrap_or_else(|problem| {
-            fetched.add_error(&CONFIG.file_of(agent), BAD_ANSWER_KIND, Some(200), problem);
-            Value::Null
-        });
+        let config = match config.as_deref().map(parse_config) {
+            None => Value::Null,
+            Some(Ok(config)) => config,
+            Some(Err(problem)) => {
+                fetched.add_error(&CONFIG.file_of(agent), BAD_ANSWER_KIND, Some(200), problem);
+                Value::Null
+            }
+        };
         let id = config.pointer("/configuration/id").and_then(Value::as_str);
         let leader = config.get("leaderId").and_then(Value::as_str);
         fetched.record.leader = id.map(|id| leader == Some(id));
@@ -182,13 +185,13 @@ impl Fetcher<'_> {
     /// Fetches one file; returns the beginning of a valid response.
     fn fetch_file(
         &self,
-        agent: &SourceAgent<'_>,
+        agent: &AgentToFetch<'_>,
         fetched: &mut FetchedAgent,
         request: FileRequest,
     ) -> io::Result<Option<Vec<u8>>> {
         let file = request.file_of(agent);
         let filter = Filter::new(self.archive.start_part()?, request.member);
-        let mut sink = BodySink {
+        let mut sink = FilteringSink {
             filter,
             prefix: Vec::new(),
             received: agent.received,
@@ -233,11 +236,17 @@ impl Fetcher<'_> {
         }
         if let Some(problem) = problem {
             fetched.add_error(&file, BAD_ANSWER_KIND, Some(200), problem);
+            return Ok(None);
         }
-        Ok(is_valid.then_some(sink.prefix))
+        Ok(Some(sink.prefix))
     }
 
-    fn send(&self, agent: &DumpTarget, file: FileRequest, sink: &mut BodySink<'_>) -> Result<Response, ClientError> {
+    fn send(
+        &self,
+        agent: &DumpTarget,
+        file: FileRequest,
+        sink: &mut FilteringSink<'_>,
+    ) -> Result<Response, ClientError> {
         let method = if file.body.is_empty() { "GET" } else { "POST" };
         let mut request = Request::new(method, format!("{}{}", agent.url, file.target))
             .auth(self.client.auth().header()?)
@@ -249,7 +258,7 @@ impl Fetcher<'_> {
             request = request.header("content-type", "application/json").body(file.body);
         }
         if let Ok(endpoint) = Endpoint::parse(&agent.url) {
-            // A given endpoint may be balanced over the agents.
+            // An endpoint that the user gave may be a load balancer in front of the agents.
             let identity = match &agent.id {
                 Some(id) if !self.client.known_servers().is_given(&endpoint) => Identity::Agent(id.clone()),
                 _ => Identity::AnyAgent,
@@ -325,14 +334,14 @@ fn new_record(agent: &DumpTarget) -> AgentRecord {
 }
 
 /// Passes a response body to the filter.
-struct BodySink<'r> {
+struct FilteringSink<'r> {
     filter: Filter<PartWriter>,
     /// The first [`MAX_PREFIX_BYTES`], unfiltered.
     prefix: Vec<u8>,
     received: &'r AtomicU64,
 }
 
-impl Write for BodySink<'_> {
+impl Write for FilteringSink<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         self.received.fetch_add(bytes.len() as u64, Ordering::Relaxed);
         let room = MAX_PREFIX_BYTES - self.prefix.len();

@@ -14,39 +14,46 @@ use crate::source::live;
 /// Nothing is added if that source no longer responds. `timeout` limits each request.
 pub(super) fn record_liveness(client: &AgencyClient, timeout: Duration, manifest: &mut Manifest) {
     // A follower's tree comes from its log. If a request to it has just failed, another would only delay the dump.
-    let mut sources: Vec<_> = manifest
+    let usable = manifest
         .agents
         .iter()
-        .filter(|agent| agent.plan_source.is_some() && (agent.leader == Some(true) || agent.errors.is_empty()))
-        .collect();
-    sources.sort_by_key(|agent| agent.leader != Some(true));
-
-    let read = sources.first().and_then(|source| {
-        let endpoint = Endpoint::parse(&source.url).ok()?;
-        let client = client.with_agents(vec![endpoint.clone()]).ok()?.with_timeout(timeout);
-        manifest.cluster_time = client.cluster_time().ok()?.map(crate::utc_time);
-        let snapshot = if source.is_coordinator() {
-            live::snapshot(&client, &[]).ok()?
-        } else {
-            snapshot_of_agent(&client, source, endpoint)?
-        };
-        Some((client, snapshot, source.is_coordinator()))
-    });
-    let Some((client, mut snapshot, is_coordinator)) = read else {
+        .filter(|agent| agent.plan_source.is_some())
+        .filter(|agent| agent.leader == Some(true) || agent.errors.is_empty());
+    let Some(source) = usable.min_by_key(|agent| agent.leader != Some(true)) else {
         return;
     };
+
+    let Ok(endpoint) = Endpoint::parse(&source.url) else {
+        return;
+    };
+    let Ok(client) = client.with_agents(vec![endpoint.clone()]) else {
+        return;
+    };
+    let client = client.with_timeout(timeout);
+
+    let Ok(time) = client.cluster_time() else { return };
+    manifest.cluster_time = time.map(crate::utc_time);
+
+    let snapshot = if source.is_coordinator() {
+        live::snapshot(&client, &[]).ok()
+    } else {
+        snapshot_of_agent(&client, source, endpoint)
+    };
+    let Some(mut snapshot) = snapshot else { return };
 
     manifest.liveness = Some(if client.check_servers(&mut snapshot).is_ok() {
         snapshot.tree.liveness().clone()
     } else {
-        // The time ran out during the wait for a server, which must not look like health.
+        // The time ran out while waiting for a server. Unchecked servers must not appear healthy.
         let good = snapshot.tree.known_servers().into_iter().filter(Server::is_good);
         LivenessReport {
             unverified: good.map(|server| server.id.to_owned()).collect(),
             ..LivenessReport::default()
         }
     });
-    manifest.reported_agents = is_coordinator.then_some(snapshot.agents);
+    if source.is_coordinator() {
+        manifest.reported_agents = Some(snapshot.agents);
+    }
 }
 
 /// Reads the servers from one agent. The other agents are not probed, because a suspended one would delay the dump.

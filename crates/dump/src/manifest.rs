@@ -24,7 +24,7 @@ pub struct Manifest {
     pub started: String,
     /// Time of the last response or timeout, in UTC.
     pub ended: String,
-    /// The same moment on the clock of the cluster, if a server has told its time.
+    /// The same moment on the clock of the cluster, if a server has reported its time.
     pub cluster_time: Option<String>,
     /// The agents.
     pub agents: Vec<AgentRecord>,

@@ -185,8 +185,8 @@ fn persist_folder(folder: TempDir, destination: &DumpDestination) -> io::Result<
 /// Possible paths of a dump in order of preference.
 fn candidates(destination: &DumpDestination, format: DumpFormat) -> impl Iterator<Item = PathBuf> + '_ {
     (0..MAX_NAME_ATTEMPTS).map_while(move |attempt| match destination {
-        DumpDestination::Memory => None,
-        DumpDestination::Exactly(path) => (attempt == 0).then(|| path.clone()),
+        DumpDestination::Exactly(path) if attempt == 0 => Some(path.clone()),
+        DumpDestination::Exactly(_) | DumpDestination::Memory => None,
         DumpDestination::Folder { folder, stem } => {
             let number = if attempt == 0 {
                 String::new()

@@ -23,8 +23,21 @@ const MAX_SCALAR_BYTES: usize = 1024;
 const MAX_DEPTH: usize = 10_000;
 
 /// Operators of the agency, which are not masked in the log.
-const OPERATORS: &str = "set delete increment decrement push pop prepend shift erase replace observe unobserve \
-     push-queue";
+const OPERATORS: &[&str] = &[
+    "set",
+    "delete",
+    "increment",
+    "decrement",
+    "push",
+    "pop",
+    "prepend",
+    "shift",
+    "erase",
+    "replace",
+    "observe",
+    "unobserve",
+    "push-queue",
+];
 
 /// Properties of a filtered body.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -39,7 +52,7 @@ pub(super) struct BodySummary {
 
 /// Tokens that may follow.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-enum Expected {
+enum ExpectedToken {
     #[default]
     Value,
     ValueOrEnd,
@@ -74,7 +87,7 @@ struct Masker {
     is_text: bool,
     /// A string is not UTF-8. Such a body is not valid JSON either, but can still be parsed and masked.
     has_invalid_utf8: bool,
-    expected: Expected,
+    expected: ExpectedToken,
     /// The opening brackets and the zones of the current containers.
     open: Vec<(u8, Zone)>,
     /// The zone of the next value.
@@ -121,7 +134,9 @@ impl<W: Write> Filter<W> {
         self.out.write_all(&self.masker.output)?;
 
         let summary = BodySummary {
-            is_json: self.masker.expected == Expected::End && !self.masker.is_text && !self.masker.has_invalid_utf8,
+            is_json: self.masker.expected == ExpectedToken::End
+                && !self.masker.is_text
+                && !self.masker.has_invalid_utf8,
             has_member: self.masker.has_member,
             bytes: self.bytes,
         };
@@ -171,7 +186,8 @@ impl Masker {
 
     /// Appends to the output, unless the parser is outside the selected member.
     fn put(&mut self, bytes: &[u8]) {
-        if self.member.is_none() || self.in_member && self.has_member {
+        let is_in_selected_value = self.in_member && self.has_member;
+        if self.member.is_none() || is_in_selected_value {
             self.output.extend_from_slice(bytes);
         }
     }
@@ -195,20 +211,23 @@ impl Masker {
 
         let container = self.open.last().map(|(bracket, _)| *bracket);
         match (byte, self.expected) {
-            (b'"', Expected::Key | Expected::KeyOrEnd) => self.string(chunk, true, is_end),
-            (b':', Expected::Colon) | (b',', Expected::CommaOrEnd) => {
+            (b'"', ExpectedToken::Key | ExpectedToken::KeyOrEnd) => self.string(chunk, true, is_end),
+            (b':', ExpectedToken::Colon) | (b',', ExpectedToken::CommaOrEnd) => {
                 chunk.at += 1;
                 let is_key_next = byte == b',' && container == Some(b'{');
-                self.expected = if is_key_next { Expected::Key } else { Expected::Value };
+                self.expected = if is_key_next {
+                    ExpectedToken::Key
+                } else {
+                    ExpectedToken::Value
+                };
                 Ok(true)
             }
-            // In ASCII, the code of an opening bracket is 2 less than that of the closing one.
-            (b'}' | b']', Expected::CommaOrEnd | Expected::KeyOrEnd | Expected::ValueOrEnd)
-                if container == Some(byte - 2) =>
+            (b'}' | b']', ExpectedToken::CommaOrEnd | ExpectedToken::KeyOrEnd | ExpectedToken::ValueOrEnd)
+                if matches!((container, byte), (Some(b'{'), b'}') | (Some(b'['), b']')) =>
             {
                 self.close(chunk)
             }
-            (_, Expected::Value | Expected::ValueOrEnd) => {
+            (_, ExpectedToken::Value | ExpectedToken::ValueOrEnd) => {
                 if self.in_member && self.open.len() == 1 && !self.has_member {
                     // The selected value begins here; the input before it is dropped.
                     chunk.written = chunk.at;
@@ -233,9 +252,9 @@ impl Masker {
         self.open.push((byte, self.zone));
         chunk.at += 1;
         self.expected = if byte == b'{' {
-            Expected::KeyOrEnd
+            ExpectedToken::KeyOrEnd
         } else {
-            Expected::ValueOrEnd
+            ExpectedToken::ValueOrEnd
         };
         Ok(true)
     }
@@ -255,9 +274,9 @@ impl Masker {
         self.zone = self.open.last().map_or(Zone::Response, |(_, zone)| *zone);
 
         self.expected = if self.open.is_empty() {
-            Expected::End
+            ExpectedToken::End
         } else {
-            Expected::CommaOrEnd
+            ExpectedToken::CommaOrEnd
         };
         Ok(true)
     }
@@ -275,7 +294,10 @@ impl Masker {
 
         let scalar = &rest[..length];
         let is_literal = matches!(scalar, b"true" | b"false" | b"null");
-        if length > MAX_SCALAR_BYTES || !is_literal && !is_number(scalar) {
+        if length > MAX_SCALAR_BYTES {
+            return Err(NotJson);
+        }
+        if !is_literal && !is_number(scalar) {
             return Err(NotJson);
         }
 
@@ -304,12 +326,12 @@ impl Masker {
         if is_key {
             self.key(content);
             chunk.at = end;
-            self.expected = Expected::Colon;
+            self.expected = ExpectedToken::Colon;
             return Ok(true);
         }
 
         let is_operator = std::mem::take(&mut self.is_operator_next)
-            && OPERATORS.split(' ').any(|operator| operator.as_bytes() == content);
+            && OPERATORS.iter().any(|operator| operator.as_bytes() == content);
         if !is_operator && let Some(masked) = masked_string(content, self.zone) {
             self.replace(chunk, end, &quoted(&masked));
         }
@@ -383,8 +405,13 @@ fn masked_string(content: &[u8], zone: Zone) -> Option<String> {
         return Some(DATA_MASK.to_owned());
     }
 
-    let text = zone.is_searched().then(|| decoded(content))?;
-    Some(mask_with(&text, DATA_MASK)).filter(|masked| *masked != text)
+    if !zone.is_searched() {
+        return None;
+    }
+
+    let text = decoded(content);
+    let masked = mask_with(&text, DATA_MASK);
+    if masked == text { None } else { Some(masked) }
 }
 
 /// Resolves the escape sequences in the contents of a JSON string, as far as they are valid.
@@ -412,7 +439,9 @@ fn string_length(content: &[u8]) -> Result<Option<usize>, NotJson> {
             return Ok(Some(at));
         }
 
-        let end = at + if content.get(at + 1) == Some(&b'u') { 6 } else { 2 };
+        // An escape sequence is either `\uXXXX` or two bytes long. The input may end in the middle of it.
+        let escape_length = if content.get(at + 1) == Some(&b'u') { 6 } else { 2 };
+        let end = at + escape_length;
         let is_valid = match &content[at..end.min(content.len())] {
             [_] | [_, b'"' | b'\\' | b'/' | b'b' | b'f' | b'n' | b'r' | b't'] => true,
             [_, b'u', digits @ ..] => digits.iter().all(u8::is_ascii_hexdigit),

@@ -11,7 +11,7 @@ const AGENT_MEMBERS: [&str; 3] = ["configuration", "lastAcked", "leaderId"];
 /// The members of an operation in the log. Their values belong to the path of the operation.
 const OPERANDS: [&str; 3] = ["new", "old", "val"];
 
-/// The kind of place at which a value stands.
+/// The part of a response that a value belongs to.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) enum Zone {
     /// The response as a whole.

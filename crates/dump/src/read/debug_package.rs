@@ -99,7 +99,9 @@ fn read_deployments(path: &Path, content: &[u8], cancel: CancelCheck<'_>) -> Res
             .iter()
             .enumerate()
             .find_map(|(at, file)| Some((at, name.strip_suffix(file)?)));
-        if let Some((at, folder)) = agency_file.filter(|_| entry.size() > 0) {
+        if let Some((at, folder)) = agency_file
+            && entry.size() > 0
+        {
             // More than one deployment is an error, and the message needs only their names.
             let is_only = deployments.keys().all(|known| known == folder);
             let text = if is_only {
@@ -134,7 +136,9 @@ fn parse_only_deployment(path: &Path, deployments: Deployments, cancel: CancelCh
     ));
     for (folder, texts) in deployments {
         for (file, text) in FILES.iter().zip(texts) {
-            if let Some(text) = text.filter(|_| result.is_err()) {
+            if let Some(text) = text
+                && result.is_err()
+            {
                 result = parse(path, &format!("{folder}{file}"), text, cancel);
             }
         }

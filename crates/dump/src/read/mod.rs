@@ -21,7 +21,7 @@ use agencysh_store::recorded::extract_tree;
 use agencysh_store::{CancelCheck, Value};
 use log::extract_log;
 pub use log::{DumpLogEntry, LoggedOperation, dump_log_entries};
-use source::DumpSource;
+use source::DumpFiles;
 
 use super::manifest::{self, AgentRecord, FileRecord, Manifest};
 use super::replay::RecordedLog;
@@ -33,7 +33,7 @@ type PathCheck = Arc<dyn Fn(&Path) -> bool + Send + Sync>;
 /// An opened dump; its files are read on demand.
 #[derive(Debug, Clone)]
 pub struct Dump {
-    source: DumpSource,
+    source: DumpFiles,
     manifest: Option<Manifest>,
     agents: Vec<AgentRecord>,
     /// The commit index of each agent, by name. These are only read if the dump has no leader to read from.
@@ -54,7 +54,7 @@ impl Dump {
     /// # Errors
     /// As [`Dump::open`], and [`DumpError::Forbidden`] if `may_read` rejects a path.
     pub fn open_restricted(path: &Path, may_read: PathCheck, cancel: CancelCheck<'_>) -> Result<Self> {
-        let source = DumpSource::open(path, may_read, cancel)?;
+        let source = DumpFiles::open(path, may_read, cancel)?;
         let mut dump = Self {
             source,
             manifest: None,
@@ -185,7 +185,10 @@ impl Dump {
     /// # Errors
     /// [`DumpError`].
     pub fn config(&self, agent: Option<&str>, cancel: CancelCheck<'_>) -> Result<Value> {
-        let extract = |value: &Value| value.get("configuration").is_some().then(|| value.clone());
+        let extract = |value: &Value| {
+            let is_config = value.get("configuration").is_some();
+            if is_config { Some(value.clone()) } else { None }
+        };
         self.find("configuration", agent, &["Config"], extract, cancel)
     }
 

@@ -61,7 +61,8 @@ impl Dump {
         let reported = self.manifest().and_then(|manifest| manifest.reported_agents.clone());
         let agents = reported.or(whole_pool).unwrap_or_else(|| Agents::new(agents));
         let mut snapshot = Snapshot::of_dump(tree, self.time_taken(cancel)?, agents);
-        snapshot.gaps.extend(gap.into_iter().chain(log_gap));
+        snapshot.gaps.extend(gap);
+        snapshot.gaps.extend(log_gap);
         if let Some(report) = self.manifest().and_then(|manifest| manifest.liveness.clone()) {
             snapshot.add_liveness(report);
         }

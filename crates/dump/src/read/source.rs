@@ -20,7 +20,7 @@ const NO_DUMP_FILES: &str = "it contains no dump files";
 const ZIP_MAGICS: [&[u8]; 2] = [b"PK\x03\x04", b"PK\x05\x06"];
 
 #[derive(derive_more::Debug, Clone)]
-pub(super) struct DumpSource {
+pub(super) struct DumpFiles {
     pub(super) path: PathBuf,
     /// File names; empty for a recorded response.
     pub(super) names: Vec<String>,
@@ -31,12 +31,12 @@ pub(super) struct DumpSource {
 }
 
 /// A zip archive in memory; a clone is cheap.
-type Archive = ZipArchive<Cursor<Arc<[u8]>>>;
+type MemoryZip = ZipArchive<Cursor<Arc<[u8]>>>;
 
 #[derive(Debug, Clone)]
 enum SourceContent {
     /// An archive, and the directory in it that has the dump, such as `dump/`.
-    Zip(Archive, String),
+    Zip(MemoryZip, String),
     Folder,
     /// A JSON object with a member for each file.
     Members(Value),
@@ -44,7 +44,7 @@ enum SourceContent {
     Response(Value),
 }
 
-impl DumpSource {
+impl DumpFiles {
     pub(super) fn open(path: &Path, may_read: PathCheck, cancel: CancelCheck<'_>) -> Result<Self> {
         if may_read(path) && path.is_dir() {
             return Self::open_folder(path, may_read, cancel);
@@ -156,7 +156,7 @@ fn parse_whole_file(path: &Path, content: Vec<u8>, cancel: CancelCheck<'_>) -> R
 
 /// The files of a dump in an archive, or the response in its only JSON file.
 fn zip_content(path: &Path, content: Vec<u8>, cancel: CancelCheck<'_>) -> Result<(Vec<String>, SourceContent)> {
-    let archive: Archive = ZipArchive::new(Cursor::new(content.into())).map_err(not_a_dump(path))?;
+    let archive: MemoryZip = ZipArchive::new(Cursor::new(content.into())).map_err(not_a_dump(path))?;
     let names: ZipResult<Vec<String>> = archive.file_names().map(|name| name.map(String::from)).collect();
     let names = names.map_err(not_a_dump(path))?;
 
@@ -220,7 +220,7 @@ fn json_content(content: Value) -> (Vec<String>, SourceContent) {
     }
 }
 
-fn zip_member(path: &Path, archive: &Archive, name: &str, cancel: CancelCheck<'_>) -> Result<Vec<u8>> {
+fn zip_member(path: &Path, archive: &MemoryZip, name: &str, cancel: CancelCheck<'_>) -> Result<Vec<u8>> {
     let mut archive = archive.clone();
     let file = archive.by_name(name).map_err(not_a_dump(path))?;
     decode(path, read_all(path, file, cancel)?, cancel)

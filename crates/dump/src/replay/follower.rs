@@ -29,7 +29,11 @@ impl RecordedLog {
     /// The index of the recorded tree if it lags behind the commit index, as it does on a follower. Returns `None` for
     /// a leader, and for a tree that the log has never produced.
     pub fn lagging_tree_index(&self) -> Option<u64> {
-        let recorded = self.tree.as_ref().filter(|_| self.is_of_leader != Some(true))?;
+        if self.is_of_leader == Some(true) {
+            return None;
+        }
+
+        let recorded = self.tree.as_ref()?;
         if self.replay_committed().ok()? == *recorded {
             return None;
         }
@@ -74,10 +78,12 @@ impl RecordedLog {
             }
             if differences.is_empty() {
                 differences = diff_trees(tree, store.root(), &|| ControlFlow::Continue(())).unwrap_or_default();
-                found = differences.is_empty().then_some(entry.index);
+                if differences.is_empty() {
+                    found = Some(entry.index);
+                }
             }
             Ok(())
         });
-        replayed.ok().and(found)
+        if replayed.is_ok() { found } else { None }
     }
 }

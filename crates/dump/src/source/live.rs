@@ -155,7 +155,8 @@ pub(super) fn follow(
 
         // Gaps are compared by their next step, because reasons contain durations and would be reported repeatedly.
         let next_step = gap.as_ref().map(|gap| gap.next_step.clone());
-        if let Some(gap) = gap.filter(|_| next_step != reported)
+        if let Some(gap) = gap
+            && next_step != reported
             && visit(Err(&gap)).is_break()
         {
             return Ok(());

@@ -117,7 +117,8 @@ impl Source {
 
     /// Adds the restarts and the last election in the log to a snapshot.
     fn add_history(&self, snapshot: &mut Snapshot) -> Result<(), SourceError> {
-        let (mut before, mut term) = (Tree::default(), None);
+        let mut before = Tree::default();
+        let mut term = None;
         let read = self.history(&mut |revision| {
             let after = Tree::new(revision.tree.clone());
             if before.has(agencysh_model::paths::ROOT) {
@@ -128,7 +129,8 @@ impl Source {
                     snapshot.add_restarts(&before, &after, time);
                 }
             }
-            (before, term) = (after, revision.term);
+            before = after;
+            term = revision.term;
         });
         match read {
             Err(stopped @ SourceError::Client(ClientError::Stopped(_))) => Err(stopped),

@@ -46,13 +46,17 @@ impl FromStr for Moment {
 
     fn from_str(text: &str) -> Result<Self, ParseMomentError> {
         let text = text.trim();
-        text.parse()
-            .ok()
-            .map(Self::Index)
-            .or_else(|| parse_timestamp(text).map(Self::Time))
-            .or_else(|| parse_age(text).map(Self::Ago))
-            .or_else(|| parse_time_of_day(text).map(Self::TimeOfDay))
-            .ok_or(ParseMomentError)
+        if let Ok(index) = text.parse() {
+            Ok(Self::Index(index))
+        } else if let Some(time) = parse_timestamp(text) {
+            Ok(Self::Time(time))
+        } else if let Some(age) = parse_age(text) {
+            Ok(Self::Ago(age))
+        } else if let Some(time) = parse_time_of_day(text) {
+            Ok(Self::TimeOfDay(time))
+        } else {
+            Err(ParseMomentError)
+        }
     }
 }
 
@@ -145,7 +149,8 @@ mod tests {
 
     #[test]
     fn moments_are_resolved_within_the_log() {
-        let (start, now) = (time("2026-03-01 22:00:00"), time("2026-03-02 01:00:00"));
+        let start = time("2026-03-01 22:00:00");
+        let now = time("2026-03-02 01:00:00");
         for (text, expected) in [
             ("00:30:05", "2026-03-02 00:30:05"),
             ("23:15", "2026-03-01 23:15:00"),

@@ -56,7 +56,7 @@ impl DumpAt {
         }
 
         let Snapshot { agents, mut gaps, .. } = match self.read(|cancel| self.dump.snapshot(cancel)) {
-            // A log alone tells nothing about the agents.
+            // A log alone has no information about the agents.
             Err(SourceError::Dump(_)) => return Ok(Vec::new()),
             end => end?,
         };
@@ -160,7 +160,8 @@ pub(super) fn visit_log(
     visit: &mut dyn FnMut(&Revision),
 ) -> Result<Option<Gap>, SourceError> {
     let first = log.first_index();
-    if let Some(snapshot) = log.snapshot.as_ref().filter(|_| first > 0)
+    if let Some(snapshot) = log.snapshot.as_ref()
+        && first > 0
         && end.is_none_or(|end| end >= first)
     {
         visit(&revision_of(first, log.entry(first), &snapshot.tree));
