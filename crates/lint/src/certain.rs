@@ -1,40 +1,40 @@
 //! Finds an error that a run is certain to reach, so that the run need not start and stop halfway.
 
-use std::collections::HashSet;
+use std::collections::{BTreeSet, HashSet};
 
 use agencysh_runtime::script::ScriptError;
 
-use crate::diagnostic::{Diagnostic, Source};
-use crate::names::Names;
-use crate::semantic::{Kind, Node, Script};
+use crate::diagnostic::{Diagnostic, IndexedSource};
+use crate::names::KnownNames;
+use crate::semantic::{AnalyzedScript, Node, NodeKind};
 use crate::{Linter, rules};
 
 impl Linter<'_> {
-    /// Returns the first error of `check`, or place without a translation, that stands unconditionally at the top level
-    /// of a script, with no `return` or exit before it.
+    /// Returns the first error of `check`, or the first untranslated construct, that the top level of a script reaches
+    /// unconditionally, with no `return` or exit before it.
     pub fn certain_error(&self, name: &str, text: &str) -> Option<ScriptError> {
         let ast = self.parse(text).ok()?;
-        let source = Source::new(name, text);
-        let script = Script::new(&source, &ast);
+        let source = IndexedSource::new(name, text);
+        let script = AnalyzedScript::new(&source, &ast);
         let (reached, end) = reached_nodes(&script);
 
         // Listing all functions of the host would take longer than many scripts run, and only a hint needs them.
-        let narrow = self.knowing_only(
-            reached
-                .iter()
-                .flat_map(|node| [called_name(*node), module_name(*node)])
-                .flatten()
-                .collect(),
-        );
-        let names = Names::new(&narrow, &source);
+        let mut used_names = BTreeSet::new();
+        for node in &reached {
+            used_names.extend(called_name(*node));
+            used_names.extend(module_name(*node));
+        }
+        let narrow = self.knowing_only(used_names);
+        let names = KnownNames::new(&narrow, &source);
         let is_rhai = !self.interpreter.sources.is_translated(name);
-        let error_at = |node: Node<'_>, names: &Names<'_>| {
-            untranslated(node).or_else(|| is_rhai.then(|| rules::unknown_name(node, names).next())?)
+        let error_at = |node: Node<'_>, names: &KnownNames<'_>| match untranslated(node) {
+            None if is_rhai => rules::unknown_name(node, names).next(),
+            error => error,
         };
 
         let diagnostic = match reached.iter().find(|node| error_at(**node, &names).is_some()) {
             Some(node) => {
-                let names = Names::new(self, &source);
+                let names = KnownNames::new(self, &source);
                 error_at(*node, &names).map(|first| with_other_errors(first, &script, &names))
             }
             None => self.late_import_error(&script, &names, end),
@@ -43,7 +43,7 @@ impl Linter<'_> {
     }
 
     /// Returns the error of a top-level import between the first call and the offset `end`.
-    fn late_import_error(&self, script: &Script<'_>, names: &Names<'_>, end: usize) -> Option<Diagnostic> {
+    fn late_import_error(&self, script: &AnalyzedScript<'_>, names: &KnownNames<'_>, end: usize) -> Option<Diagnostic> {
         let index = &script.source.index;
         let calls = script
             .nodes()
@@ -65,7 +65,11 @@ impl Linter<'_> {
 }
 
 /// Adds the other unknown names of a script to the hint for the `first`, so that one run shows them all.
-pub(crate) fn with_other_errors(mut first: Diagnostic, script: &Script<'_>, names: &Names<'_>) -> Diagnostic {
+pub(crate) fn with_other_errors(
+    mut first: Diagnostic,
+    script: &AnalyzedScript<'_>,
+    names: &KnownNames<'_>,
+) -> Diagnostic {
     const MAX_OTHERS: usize = 8;
 
     if names.linter.interpreter.sources.is_translated(&script.source.name) {
@@ -76,26 +80,32 @@ pub(crate) fn with_other_errors(mut first: Diagnostic, script: &Script<'_>, name
     let others = errors
         .filter(|other| seen.insert(script.source.index.text.get(other.range.clone())))
         .take(MAX_OTHERS);
-    let lines = others.map(|Diagnostic { error, .. }| {
-        let line = error.location.map_or(0, |location| location.line);
-        let hint = error
-            .hint
-            .map(|hint| format!("; {}", hint.lines().next().unwrap_or_default()));
-        format!("also in line {line}: {}{}", error.message, hint.unwrap_or_default())
-    });
 
-    let lines: Vec<String> = first.error.hint.take().into_iter().chain(lines).collect();
-    first.error.hint = (!lines.is_empty()).then(|| lines.join("\n"));
+    let mut lines = Vec::from_iter(first.error.hint.take());
+    for Diagnostic { error, .. } in others {
+        let number = error.location.map_or(0, |location| location.line);
+        let mut line = format!("also in line {number}: {}", error.message);
+        if let Some(hint) = error.hint {
+            line.push_str("; ");
+            line.push_str(hint.lines().next().unwrap_or_default());
+        }
+        lines.push(line);
+    }
+
+    if !lines.is_empty() {
+        first.error.hint = Some(lines.join("\n"));
+    }
     first
 }
 
 /// Returns the nodes that every run evaluates unless it fails, and the offset at which a run may first end.
-fn reached_nodes<'a>(script: &'a Script<'a>) -> (Vec<Node<'a>>, usize) {
+fn reached_nodes<'a>(script: &'a AnalyzedScript<'a>) -> (Vec<Node<'a>>, usize) {
     let functions_may_exit = script.nodes().any(|node| is_exit(node) && node.function().is_some());
 
     let mut reached = Vec::new();
     for node in script.nodes().filter(|node| node.function().is_none()) {
-        let may_end = is_exit(node) || *node.kind() == Kind::Return || functions_may_exit && may_call_script(node);
+        let ends_script = is_exit(node) || *node.kind() == NodeKind::Return;
+        let may_end = ends_script || (functions_may_exit && may_call_script(node));
         // Code in a string may declare any name.
         if may_end || called_name(node) == Some("eval") {
             return (reached, node.offset());
@@ -110,34 +120,34 @@ fn reached_nodes<'a>(script: &'a Script<'a>) -> (Vec<Node<'a>>, usize) {
 fn runs_with_parent(node: Node<'_>) -> bool {
     let Some(parent) = node.parent() else { return true };
     match parent.kind() {
-        Kind::If | Kind::Switch | Kind::For => node.is_first_child(),
-        Kind::Operator(name) if ["&&", "||", "??"].contains(&name.as_str()) => node.is_first_child(),
-        Kind::Case | Kind::Loop | Kind::Try | Kind::Other => false,
+        NodeKind::If | NodeKind::Switch | NodeKind::For => node.is_first_child(),
+        NodeKind::Operator(name) if ["&&", "||", "??"].contains(&name.as_str()) => node.is_first_child(),
+        NodeKind::Case | NodeKind::Loop | NodeKind::Try | NodeKind::Other => false,
         _ => true,
     }
 }
 
 fn called_name(node: Node<'_>) -> Option<&str> {
     match node.kind() {
-        Kind::Call { name, .. } | Kind::Method(name) => Some(name),
+        NodeKind::Call { name, .. } | NodeKind::Method(name) => Some(name),
         _ => None,
     }
 }
 
 fn module_name(node: Node<'_>) -> Option<&str> {
     match node.kind() {
-        Kind::Call {
+        NodeKind::Call {
             module: Some(module), ..
         }
-        | Kind::ModuleVariable { module, .. } => Some(module),
+        | NodeKind::ModuleVariable { module, .. } => Some(module),
         _ => None,
     }
 }
 
-/// Returns whether a node names a function that ends the run. Translated code also has such names in strings.
+/// Returns whether a node names a function that exits the script. Translated code also has such names in strings.
 fn is_exit(node: Node<'_>) -> bool {
     let name = match node.kind() {
-        Kind::Member(name) | Kind::String(name) => Some(name.as_str()),
+        NodeKind::Member(name) | NodeKind::String(name) => Some(name.as_str()),
         _ => called_name(node),
     };
     matches!(name, Some("exit" | "exit_" | "quit" | "skip" | "skip_without"))
@@ -145,8 +155,8 @@ fn is_exit(node: Node<'_>) -> bool {
 
 fn may_call_script(node: Node<'_>) -> bool {
     match node.kind() {
-        Kind::Function { name } => name.is_none(),
-        Kind::Call { name, .. } | Kind::Method(name) | Kind::String(name) => {
+        NodeKind::Function { name } => name.is_none(),
+        NodeKind::Call { name, .. } | NodeKind::Method(name) | NodeKind::String(name) => {
             node.script.functions_named(name).next().is_some()
         }
         _ => false,
@@ -154,17 +164,20 @@ fn may_call_script(node: Node<'_>) -> bool {
 }
 
 fn untranslated(call: Node<'_>) -> Option<Diagnostic> {
-    let Kind::Call {
+    let NodeKind::Call {
         module: Some(module),
         name,
     } = call.kind()
     else {
         return None;
     };
-    let Kind::String(message) = call.children().next()?.kind() else {
+    let NodeKind::String(message) = call.children().next()?.kind() else {
         return None;
     };
-    (module == "js" && name == "unsupported").then(|| call.diagnostic("port.unsupported", message.to_string()))
+    if module != "js" || name != "unsupported" {
+        return None;
+    }
+    Some(call.diagnostic("port.unsupported", message.to_string()))
 }
 
 #[cfg(test)]

@@ -7,25 +7,25 @@ use agencysh_natives::js::read_required;
 use agencysh_runtime::script::ScriptError;
 use agencysh_runtime::source::stdlib::SOURCE_PREFIX;
 use agencysh_syntax::index::ScriptIndex;
-use agencysh_syntax::tokens::{TokenKind, tokenize};
+use agencysh_syntax::tokens::{Token, TokenKind, tokenize};
 use rhai::{EvalAltResult, Position};
 
-use crate::diagnostic::{Diagnostic, Source};
-use crate::names::Names;
-use crate::semantic::{Kind, Node, Script};
+use crate::diagnostic::{Diagnostic, IndexedSource};
+use crate::names::KnownNames;
+use crate::semantic::{AnalyzedScript, Node, NodeKind};
 use crate::{Linter, hints, recovery, rules};
 
 impl Linter<'_> {
     /// Returns all errors and warnings of a script in the order of its text. `name` is its name in errors.
     pub fn check(&self, name: &str, text: &str) -> Vec<Diagnostic> {
-        let source = Source::new(name, text);
-        let names = Names::new(self, &source);
+        let source = IndexedSource::new(name, text);
+        let names = KnownNames::new(self, &source);
         let recovered = recovery::compile(&names);
 
         let mut diagnostics = recovered.errors;
         diagnostics.extend(self.import_errors(&names));
         if let Some(ast) = &recovered.ast {
-            let script = Script::new(&source, ast);
+            let script = AnalyzedScript::new(&source, ast);
             diagnostics.extend(script.nodes().flat_map(|node| rules::unknown_name(node, &names)));
             // Warn only if the whole script parsed: a skipped statement could cause false warnings.
             if recovered.is_complete {
@@ -33,7 +33,7 @@ impl Linter<'_> {
             }
         }
 
-        in_order(diagnostics, text)
+        sort_and_suppress(diagnostics, text)
     }
 
     /// Returns the warnings about a script that is going to run; none if it has a syntax error, which the run reports.
@@ -41,16 +41,16 @@ impl Linter<'_> {
     /// `has_try_block` says that the script or one of its modules catches errors, which may hide an unknown name.
     pub fn warnings(&self, name: &str, text: &str, has_try_block: bool) -> Vec<ScriptError> {
         let Ok(ast) = self.parse(text) else { return Vec::new() };
-        let source = Source::new(name, text);
-        let script = Script::new(&source, &ast);
+        let source = IndexedSource::new(name, text);
+        let script = AnalyzedScript::new(&source, &ast);
 
         let mut diagnostics = rules::warnings(&script, self);
         if has_try_block {
-            let names = Names::new(self, &source);
+            let names = KnownNames::new(self, &source);
             diagnostics.extend(script.nodes().filter_map(|call| hidden_error(call, &names)));
         }
 
-        in_order(diagnostics, text)
+        sort_and_suppress(diagnostics, text)
             .into_iter()
             .map(|diagnostic| diagnostic.error)
             .collect()
@@ -76,9 +76,13 @@ impl Linter<'_> {
                 .filter_map(|(path, _)| read_required(resolver, &importer, path).transpose());
 
             // Modules of the standard library and of the host have names in angle brackets.
-            let modules = imported.chain(required).flatten();
-            let modules = modules.filter(|(name, _)| includes_javascript || !sources.is_translated(name));
-            files.extend(modules.filter(|(name, _)| !name.starts_with('<') && seen.insert(file_id(name))));
+            for (name, text) in imported.chain(required).flatten() {
+                let is_file = !name.starts_with('<');
+                let is_wanted = includes_javascript || !sources.is_translated(&name);
+                if is_file && is_wanted && seen.insert(file_id(&name)) {
+                    files.push((name, text));
+                }
+            }
             next += 1;
         }
 
@@ -87,8 +91,9 @@ impl Linter<'_> {
     }
 
     /// Reports modules that are missing, have a syntax error, or import each other.
-    pub(crate) fn import_errors(&self, names: &Names<'_>) -> Vec<Diagnostic> {
-        let (resolver, source) = (&self.interpreter.resolver, names.source);
+    pub(crate) fn import_errors(&self, names: &KnownNames<'_>) -> Vec<Diagnostic> {
+        let resolver = &self.interpreter.resolver;
+        let source = names.source;
         let mut seen = HashSet::new();
         let imported = source.index.imports().map(|(path, offset)| {
             let module = resolver.read_module(&source.name, path).and_then(|module| {
@@ -128,13 +133,13 @@ impl Linter<'_> {
         }
 
         let error = EvalAltResult::from(self.parse(text).err()?);
-        let module = Source::new(name, text);
-        Some(hints::explain(&error, module.offset(error.position()), &Names::new(self, &module)).error)
+        let module = IndexedSource::new(name, text);
+        Some(hints::explain(&error, module.offset(error.position()), &KnownNames::new(self, &module)).error)
     }
 }
 
-/// Sorts findings by their place, and removes each warning whose kind a comment on its line names.
-fn in_order(mut diagnostics: Vec<Diagnostic>, text: &str) -> Vec<Diagnostic> {
+/// Sorts findings by position, and removes each warning whose kind a comment on its line names.
+fn sort_and_suppress(mut diagnostics: Vec<Diagnostic>, text: &str) -> Vec<Diagnostic> {
     diagnostics.sort_by_key(|diagnostic| diagnostic.range.start);
     if !text.contains("warning.") {
         return diagnostics;
@@ -142,17 +147,19 @@ fn in_order(mut diagnostics: Vec<Diagnostic>, text: &str) -> Vec<Diagnostic> {
 
     let mut comments = tokenize(text);
     comments.retain(|token| token.kind == TokenKind::Comment);
-    diagnostics.retain(|Diagnostic { error, range, .. }| {
-        let mut naming = comments
-            .iter()
-            .filter(|comment| comment.text(text).contains(&error.kind));
-        let is_allowed = naming.any(|comment| {
-            let between = text.get(comment.start.min(range.start)..comment.start.max(range.start));
-            between.is_some_and(|between| !between.contains('\n'))
-        });
-        !(error.is_warning() && is_allowed)
-    });
+    diagnostics.retain(|diagnostic| !comments.iter().any(|comment| suppresses(comment, diagnostic, text)));
     diagnostics
+}
+
+/// Returns whether a comment names the kind of a warning, and starts on the same line.
+fn suppresses(comment: &Token, diagnostic: &Diagnostic, text: &str) -> bool {
+    if !diagnostic.error.is_warning() || !comment.text(text).contains(&diagnostic.error.kind) {
+        return false;
+    }
+
+    let start = comment.start.min(diagnostic.range.start);
+    let end = comment.start.max(diagnostic.range.start);
+    text.get(start..end).is_some_and(|between| !between.contains('\n'))
 }
 
 /// Identifies a file regardless of the path by which it is imported.
@@ -169,12 +176,15 @@ fn top_level_imports(text: &str) -> Vec<String> {
 
 /// Warns about an unknown function or property if `try` or `assert::throws` may swallow the error. That may enclose the
 /// call, or be further up the call stack.
-fn hidden_error(call: Node<'_>, names: &Names<'_>) -> Option<Diagnostic> {
+fn hidden_error(call: Node<'_>, names: &KnownNames<'_>) -> Option<Diagnostic> {
     let mut diagnostic =
         rules::unknown_function::check(call, names).or_else(|| rules::unknown_property::check(call))?;
-    call.ancestors()
-        .find(|node| matches!(node.kind(), Kind::Try | Kind::Function { .. }))
-        .filter(|_| !call.is_expected_to_fail())?;
+    let may_be_caught = call
+        .ancestors()
+        .any(|node| matches!(node.kind(), NodeKind::Try | NodeKind::Function { .. }));
+    if !may_be_caught || call.is_expected_to_fail() {
+        return None;
+    }
 
     diagnostic.error.kind = "warning.hidden_error".to_owned();
     diagnostic

@@ -24,12 +24,12 @@ pub struct Fix {
     /// The title that the editor shows in its menu.
     pub title: String,
     /// The edits in source order. They do not overlap.
-    pub edits: Vec<Edit>,
+    pub edits: Vec<FixEdit>,
 }
 
 /// A replacement of a part of a text.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Edit {
+pub struct FixEdit {
     /// The replaced bytes; empty for an insertion.
     pub range: Range<usize>,
     /// The new text.
@@ -41,7 +41,7 @@ impl Fix {
         let text = text.into();
         Self {
             title: format!("Replace with `{text}`"),
-            edits: vec![Edit { range, text }],
+            edits: vec![FixEdit { range, text }],
         }
     }
 
@@ -50,7 +50,7 @@ impl Fix {
         let title = format!("Add `{}`", text.trim());
         Self {
             title,
-            edits: vec![Edit {
+            edits: vec![FixEdit {
                 range: offset..offset,
                 text,
             }],
@@ -95,14 +95,14 @@ impl Diagnostic {
 }
 
 /// The source of a script, with the name that errors use for it.
-pub(crate) struct Source {
+pub(crate) struct IndexedSource {
     pub(crate) name: String,
     pub(crate) index: ScriptIndex,
     /// Aliases of its imports.
     pub(crate) aliases: HashSet<String>,
 }
 
-impl Source {
+impl IndexedSource {
     pub(crate) fn new(name: impl Into<String>, text: impl Into<String>) -> Self {
         let index = ScriptIndex::new(text.into());
         let imports = index.declarations.iter().filter(|declaration| declaration.is_import());

@@ -41,5 +41,6 @@ pub(crate) fn changes_receiver(method: &str, arguments: usize) -> bool {
 
 /// Returns the method that takes the same arguments and returns a changed copy.
 pub(crate) fn copying_method(method: &str) -> Option<&'static str> {
-    WITHOUT_RESULT.iter().find(|(name, ..)| *name == method)?.2
+    let (_, _, copying) = WITHOUT_RESULT.iter().find(|(name, ..)| *name == method)?;
+    *copying
 }

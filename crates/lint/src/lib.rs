@@ -27,7 +27,7 @@ use std::sync::OnceLock;
 use agencysh_runtime::script::interpreter::Interpreter;
 use rhai::{AST, ParseError, Scope};
 
-pub use diagnostic::{Diagnostic, Edit, Fix};
+pub use diagnostic::{Diagnostic, Fix, FixEdit};
 pub use explain::advise;
 pub use rules::breakpoint::BREAKPOINT_KIND;
 

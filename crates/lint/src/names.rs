@@ -11,7 +11,7 @@ use agencysh_syntax::index::{Declaration, DeclarationKind, Target};
 use rhai::{Dynamic, Engine, FnNamespace, FuncInfo};
 
 use crate::Linter;
-use crate::diagnostic::Source;
+use crate::diagnostic::IndexedSource;
 
 /// Functions that the engine treats specially. Its metadata omits them, or lists only some of their forms.
 const KEYWORD_FUNCTIONS: &[&str] = &[
@@ -32,19 +32,34 @@ pub(crate) type HostFunctions = BTreeMap<String, BTreeSet<usize>>;
 
 fn host_functions(engine: &Engine, is_wanted: impl Fn(&str) -> bool) -> HostFunctions {
     let wanted = |info: FuncInfo<'_>| {
-        (is_wanted(&info.metadata.name) || is_wanted(&info.namespace)).then(|| names_and_arity(info))?
+        if !is_wanted(&info.metadata.name) && !is_wanted(&info.namespace) {
+            return None;
+        }
+        registered_function(info)
     };
+
     let mut functions = HostFunctions::new();
-    for (names, parameters) in engine.collect_fn_metadata(None, wanted, true) {
-        for name in names.into_iter().flatten() {
-            functions.entry(name).or_default().insert(parameters);
+    for function in engine.collect_fn_metadata(None, wanted, true) {
+        if let Some(name) = function.global_name {
+            functions.entry(name).or_default().insert(function.parameters);
+        }
+        if let Some(name) = function.qualified_name {
+            functions.entry(name).or_default().insert(function.parameters);
         }
     }
     functions
 }
 
-/// Returns a function's global name and qualified name, either of which may be missing, and its parameter count.
-fn names_and_arity(info: FuncInfo<'_>) -> Option<([Option<String>; 2], usize)> {
+/// One overload of a function in the engine.
+struct RegisteredFunction {
+    /// Its name, if scripts can call it without a namespace.
+    global_name: Option<String>,
+    /// `namespace::name`, if it is in a namespace.
+    qualified_name: Option<String>,
+    parameters: usize,
+}
+
+fn registered_function(info: FuncInfo<'_>) -> Option<RegisteredFunction> {
     let metadata = info.metadata;
     let name = &metadata.name;
 
@@ -63,9 +78,17 @@ fn names_and_arity(info: FuncInfo<'_>) -> Option<([Option<String>; 2], usize)> {
     }
 
     let is_global = info.namespace.is_empty() || metadata.namespace == FnNamespace::Global;
-    let global = is_global.then(|| name.to_string());
-    let qualified = (!info.namespace.is_empty()).then(|| format!("{}::{name}", info.namespace));
-    Some(([global, qualified], metadata.num_params))
+    let global_name = if is_global { Some(name.to_string()) } else { None };
+    let qualified_name = if info.namespace.is_empty() {
+        None
+    } else {
+        Some(format!("{}::{name}", info.namespace))
+    };
+    Some(RegisteredFunction {
+        global_name,
+        qualified_name,
+        parameters: metadata.num_params,
+    })
 }
 
 impl Linter<'_> {
@@ -81,7 +104,11 @@ impl Linter<'_> {
             let metadata = info.metadata;
             let is_global = info.namespace.is_empty() || metadata.namespace == FnNamespace::Global;
             let takes_call = metadata.num_params == arguments + 1 && receivers.contains(metadata.param_types.first()?);
-            (is_global && metadata.name == name && takes_call).then_some(())
+            if is_global && metadata.name == name && takes_call {
+                Some(())
+            } else {
+                None
+            }
         };
         !self
             .interpreter
@@ -106,17 +133,17 @@ impl Linter<'_> {
 }
 
 /// The names that one script can use.
-pub(crate) struct Names<'a> {
+pub(crate) struct KnownNames<'a> {
     pub(crate) linter: &'a Linter<'a>,
-    pub(crate) source: &'a Source,
+    pub(crate) source: &'a IndexedSource,
     /// Imported modules that can be read, with their aliases.
-    modules: Vec<(String, Source)>,
+    modules: Vec<(String, IndexedSource)>,
     /// The parameter lists of each script function. Functions from imported modules have the key `alias::name`.
     scripted: BTreeMap<String, Vec<Vec<String>>>,
 }
 
-impl<'a> Names<'a> {
-    pub(crate) fn new(linter: &'a Linter<'a>, source: &'a Source) -> Self {
+impl<'a> KnownNames<'a> {
+    pub(crate) fn new(linter: &'a Linter<'a>, source: &'a IndexedSource) -> Self {
         let mut names = Self {
             linter,
             source,
@@ -127,8 +154,8 @@ impl<'a> Names<'a> {
         names
     }
 
-    /// Adds the functions and imports of a text that belongs to the script, such as an earlier REPL input.
-    pub(crate) fn add_declarations(&mut self, source: &Source) {
+    /// Adds the functions and imports of source code that belongs to the script, such as an earlier REPL input.
+    pub(crate) fn add_declarations(&mut self, source: &IndexedSource) {
         for declaration in &source.index.declarations {
             self.add_function("", declaration);
 
@@ -139,7 +166,7 @@ impl<'a> Names<'a> {
                 self.add_namespace(namespace, &declaration.name);
             }
             if let Ok((name, text)) = self.linter.interpreter.resolver.read_module(&source.name, path) {
-                let module = Source::new(name, text);
+                let module = IndexedSource::new(name, text);
                 let prefix = format!("{}::", declaration.name);
                 for export in module.index.exports() {
                     self.add_function(&prefix, export);
@@ -188,7 +215,10 @@ impl<'a> Names<'a> {
             .iter()
             .filter(|declaration| declaration.is_import());
         let is_hidden = imports.any(|import| import.is_global && namespace == Some(&import.name));
-        self.host_functions().get(name).filter(|_| !is_hidden)
+        if is_hidden {
+            return None;
+        }
+        self.host_functions().get(name)
     }
 
     /// Returns the parameters of each function of this name in the script or its modules.
@@ -222,7 +252,8 @@ impl<'a> Names<'a> {
 
         // Script functions get their receiver as `this`; other functions get it as their first argument.
         let of_host = self.host_function(name).into_iter().flatten();
-        let of_host = of_host.filter_map(|count| count.checked_sub(usize::from(is_method)));
+        let receivers = if is_method { 1 } else { 0 };
+        let of_host = of_host.filter_map(|count| count.checked_sub(receivers));
         Some(self.scripted(name).iter().map(Vec::len).chain(of_host).collect())
     }
 

@@ -7,7 +7,7 @@ use rhai::{AST, ParseErrorType, Scope};
 
 use crate::diagnostic::Diagnostic;
 use crate::hints;
-use crate::names::Names;
+use crate::names::KnownNames;
 
 /// Maximum number of attempts to compile a script.
 const MAX_ATTEMPTS: usize = 50;
@@ -22,8 +22,9 @@ pub(crate) struct RecoveredScript {
 }
 
 /// Compiles a script, retrying after each error. An unknown variable is declared; other bad statements are skipped.
-pub(crate) fn compile(names: &Names<'_>) -> RecoveredScript {
-    let (parser, index) = (&names.linter.interpreter.resolver.parser, &names.source.index);
+pub(crate) fn compile(names: &KnownNames<'_>) -> RecoveredScript {
+    let parser = &names.linter.interpreter.resolver.parser;
+    let index = &names.source.index;
 
     let mut scope = Scope::new();
     let mut omitted: Vec<Range<usize>> = Vec::new();

@@ -14,7 +14,7 @@ use agencysh_syntax::index::ScriptIndex;
 
 use super::{handles, javascript, values};
 use crate::diagnostic::{Diagnostic, Fix, Hint};
-use crate::names::Names;
+use crate::names::KnownNames;
 
 const KIND: &str = "script.unknown_function";
 /// A hint lists the functions of a module only up to this number.
@@ -33,7 +33,7 @@ pub(crate) struct FailedCall<'a> {
 }
 
 /// Explains the engine's error, which has a signature such as `f (i64, string)`.
-pub(super) fn explain(signature: &str, offset: usize, names: &Names<'_>) -> Diagnostic {
+pub(super) fn explain(signature: &str, offset: usize, names: &KnownNames<'_>) -> Diagnostic {
     let source = names.source;
     let signature = signature.replace("&str | ImmutableString | String", "string");
     let (name, list) = signature.split_once(" (").unwrap_or((&signature, ""));
@@ -52,7 +52,11 @@ pub(super) fn explain(signature: &str, offset: usize, names: &Names<'_>) -> Diag
 
     let before = source.index.token_at(offset).checked_sub(1);
     let is_method = before.is_some_and(|dot| matches!(source.index.token(dot), "." | "?."));
-    let arguments = types.len().saturating_sub(usize::from(is_method));
+    let arguments = if is_method {
+        types.len().saturating_sub(1)
+    } else {
+        types.len()
+    };
     let call = FailedCall {
         name: written_name(name),
         offset,
@@ -66,7 +70,7 @@ pub(super) fn explain(signature: &str, offset: usize, names: &Names<'_>) -> Diag
 }
 
 /// Returns the first hint that applies, from the most specific one to a guess at a misspelled name.
-pub(crate) fn hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
+pub(crate) fn hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
     variable_hint(call, names)
         .or_else(|| handle_hint(call, names))
         .or_else(|| scripted_hint(call, names))
@@ -83,13 +87,16 @@ pub(crate) fn hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
 
 /// Returns the hint for a method of a handle, for one that is called like a function of a module, and for a handle
 /// in place of a key.
-fn handle_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
+fn handle_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
     let range = names.source.range_at(call.offset);
     if let Some((module, name)) = call.name.split_once("::") {
         // `servers::remove` is `server.remove`
         let handle = type_named(module.strip_suffix('s').unwrap_or(module))?;
         let is_method = names.arities(call.name, false)?.is_empty() && method_names(handle).contains(&name);
-        return is_method.then(|| handles::method_hint(handle, name, range));
+        if !is_method {
+            return None;
+        }
+        return Some(handles::method_hint(handle, name, range));
     }
 
     match call.types {
@@ -98,7 +105,11 @@ fn handle_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
         [receiver, ..] if call.is_method || call.name == "contains" => {
             let handle = type_named(receiver)?;
             let means_script = !names.scripted(call.name).is_empty() && !method_names(handle).contains(&call.name);
-            (!means_script).then(|| handles::method_hint(handle, call.name, range))
+            if means_script {
+                None
+            } else {
+                Some(handles::method_hint(handle, call.name, range))
+            }
         }
         _ => None,
     }
@@ -107,36 +118,53 @@ fn handle_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
 /// Returns the hint for a call on a `js` object. `null` has the same Rhai type as those objects.
 fn object_hint(call: &FailedCall<'_>) -> Option<Hint> {
     let is_on_object = call.is_method && call.types.first() == Some(&"Object");
-    is_on_object.then(|| Hint::new(format!("the value is null, or it has no method '{}'", call.name)))
+    if !is_on_object {
+        return None;
+    }
+    Some(Hint::new(format!(
+        "the value is null, or it has no method '{}'",
+        call.name
+    )))
 }
 
-fn unit_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
+fn unit_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
     let is_on_unit = call.is_method && call.types.first() == Some(&"()");
-    is_on_unit.then(|| {
-        Hint::new(format!(
-            "{} is ()\n{}",
-            values::receiver(&names.source.index, call.offset),
-            values::UNIT
-        ))
-    })
+    if !is_on_unit {
+        return None;
+    }
+
+    Some(Hint::new(format!(
+        "{} is ()\n{}",
+        values::receiver(&names.source.index, call.offset),
+        values::UNIT
+    )))
 }
 
-fn javascript_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
-    let (range, renamed) = (names.source.range_at(call.offset), javascript::snake_case(call.name));
-    let in_snake_case = || {
-        let is_known = renamed != call.name && names.functions().any(|name| name == renamed);
-        is_known.then(|| Hint::did_you_mean(range.clone(), &renamed))
-    };
-    javascript::member_hint(call.name, range.clone())
-        .or_else(in_snake_case)
-        .filter(|_| call.is_method)
+fn javascript_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
+    if !call.is_method {
+        return None;
+    }
+
+    let range = names.source.range_at(call.offset);
+    if let Some(hint) = javascript::member_hint(call.name, range.clone()) {
+        return Some(hint);
+    }
+
+    let renamed = javascript::snake_case(call.name);
+    if renamed != call.name && names.functions().any(|name| name == renamed) {
+        return Some(Hint::did_you_mean(range, &renamed));
+    }
+    None
 }
 
 /// Returns the hint for an assertion in the style of other test libraries, which have a function for each comparison
 /// and accept any value as a condition.
-fn assertion_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
+fn assertion_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
+    if call.is_method {
+        return None;
+    }
+
     let text = match call.name {
-        _ if call.is_method => return None,
         "assert_eq" => "write assert::equal(actual, expected)",
         "assert" => "it is assert(condition: boolean, message?: string)",
         name if names.host_functions().contains_key(name) => return None,
@@ -154,7 +182,8 @@ fn assertion_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
 
 /// Returns the hint for `x.round(2)` and the like. Rhai rounds only to whole numbers.
 fn rounding_hint(call: &FailedCall<'_>) -> Option<Hint> {
-    let has_digits = call.arguments + usize::from(call.is_method) == 2;
+    let arguments_with_digits = if call.is_method { 1 } else { 2 };
+    let has_digits = call.arguments == arguments_with_digits;
     if !has_digits || !["round", "round_to"].contains(&call.name) {
         return None;
     }
@@ -169,8 +198,9 @@ pub(crate) fn call_of_variable(name: &str, range: Range<usize>) -> Hint {
     Hint::new(format!("a closure in a variable is called with {call}(…)")).with_fix(Fix::replace(range, call))
 }
 
-fn variable_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
-    let (index, name) = (&names.source.index, call.name);
+fn variable_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
+    let index = &names.source.index;
+    let name = call.name;
     if call.is_method || !names.scripted(name).is_empty() {
         return None;
     }
@@ -183,7 +213,10 @@ fn variable_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
             .iter()
             .find(|variable| variable.name == name && variable.is_global)?,
     };
-    if declaration.is_import() || !index.holds_closure(declaration) && names.host_functions().contains_key(name) {
+    if declaration.is_import() {
+        return None;
+    }
+    if !index.holds_closure(declaration) && names.host_functions().contains_key(name) {
         return None;
     }
 
@@ -196,8 +229,9 @@ fn variable_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
     })
 }
 
-fn scripted_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
-    let (name, overloads) = (call.name, names.scripted(call.name));
+fn scripted_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
+    let name = call.name;
+    let overloads = names.scripted(call.name);
 
     // A script function gets the value before the dot as `this`, never as a parameter.
     if call.is_method
@@ -217,7 +251,7 @@ fn scripted_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
     signature_hint(signatures.collect())
 }
 
-fn built_in_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
+fn built_in_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
     let name = call.name;
     let receiver = call.types.first().copied();
 
@@ -226,6 +260,7 @@ fn built_in_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
             "it takes at most {MAX_PRINT_ARGUMENTS} values: print an array of them"
         )));
     }
+    // The remaining hints apply only to functions that exist.
     names.host_function(name)?;
 
     if let Some((namespace, function)) = name.split_once("::")
@@ -261,12 +296,15 @@ fn is_method_of(signature: &Signature, receiver: Option<&str>) -> bool {
 }
 
 fn signature_hint(signatures: Vec<String>) -> Option<Hint> {
-    (!signatures.is_empty()).then(|| Hint::new(format!("it is {}", signatures.join("\nor "))))
+    if signatures.is_empty() {
+        return None;
+    }
+    Some(Hint::new(format!("it is {}", signatures.join("\nor "))))
 }
 
 /// Returns the hint for a name that its module does not have. Only the functions of that module are proposed, since a
 /// similar name in another one, such as `env::remove` for `fs::remove`, does something else.
-fn module_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
+fn module_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
     let (module, written) = call.name.rsplit_once("::")?;
     let prefix = format!("{module}::");
     let functions: BTreeSet<&str> = names
@@ -311,7 +349,7 @@ fn module_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
     }))
 }
 
-fn similar_name(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
+fn similar_name(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
     if names.host_functions().contains_key(call.name) {
         return None;
     }
@@ -325,7 +363,7 @@ fn similar_name(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
 }
 
 /// Explains a closure call with the wrong number of arguments. The engine counts captured variables as arguments.
-fn closure_arguments(name: &str, values: usize, offset: usize, names: &Names<'_>) -> Diagnostic {
+fn closure_arguments(name: &str, values: usize, offset: usize, names: &KnownNames<'_>) -> Diagnostic {
     let diagnostic = names
         .source
         .diagnostic(KIND, offset, "a closure is called with a wrong number of arguments");

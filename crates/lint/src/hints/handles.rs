@@ -37,7 +37,8 @@ pub(crate) fn method_hint(handle: &HandleType, name: &str, range: Range<usize>) 
 
 /// Returns the hint for an assignment to a member of a handle.
 pub(crate) fn assignment_hint(handle: &HandleType, name: &str) -> Hint {
-    let (receiver, setter) = (handle.name.to_lowercase(), format!("set_{name}"));
+    let receiver = handle.name.to_lowercase();
+    let setter = format!("set_{name}");
     Hint::new(if handle.accepts(&setter, 1) {
         format!("write {receiver}.{setter}(…)")
     } else {
@@ -50,7 +51,8 @@ pub(crate) fn assignment_hint(handle: &HandleType, name: &str) -> Hint {
 
 /// Returns the hint for a handle in a place that needs a string.
 pub(crate) fn key_hint(handle: &HandleType) -> Option<Hint> {
-    let (receiver, key) = (handle.name.to_lowercase(), handle.key_property?);
+    let receiver = handle.name.to_lowercase();
+    let key = handle.key_property?;
     Some(Hint::new(format!("write {receiver}.{key}")))
 }
 

@@ -16,10 +16,10 @@ use agencysh_natives::missing_feature;
 use rhai::{EvalAltResult, ParseErrorType};
 
 use crate::diagnostic::{Diagnostic, Hint};
-use crate::names::Names;
+use crate::names::KnownNames;
 
 /// Explains an error at an offset of a script. `error` must be the innermost one, not a call or import wrapper.
-pub(crate) fn explain(error: &EvalAltResult, offset: usize, names: &Names<'_>) -> Diagnostic {
+pub(crate) fn explain(error: &EvalAltResult, offset: usize, names: &KnownNames<'_>) -> Diagnostic {
     let source = names.source;
     let described = || source.locate(describe(names.linter.interpreter, error), offset);
 

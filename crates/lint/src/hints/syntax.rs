@@ -5,9 +5,9 @@ use agencysh_syntax::tokens::KEYWORDS;
 use rhai::{LexError, ParseErrorType};
 
 use super::{javascript, values};
-use crate::diagnostic::{Diagnostic, Fix, Hint, Source};
+use crate::diagnostic::{Diagnostic, Fix, Hint, IndexedSource};
 
-pub(super) fn explain(error: &ParseErrorType, offset: usize, source: &Source) -> Diagnostic {
+pub(super) fn explain(error: &ParseErrorType, offset: usize, source: &IndexedSource) -> Diagnostic {
     let index = &source.index;
     let at = index.token_at(offset);
     // Rhai reports a missing token at the end of the one before, but the unexpected token says more.
@@ -46,7 +46,8 @@ fn reserved_key_hint(error: &ParseErrorType, index: &ScriptIndex, at: usize) -> 
         return None;
     }
 
-    let (range, before) = (index.token_range(at), at.checked_sub(1)?);
+    let range = index.token_range(at);
+    let before = at.checked_sub(1)?;
     let fix = match (index.token(before), index.token(at + 1)) {
         ("#{" | ",", ":") => Fix::replace(range, format!("\"{word}\"")),
         (".", after) if after != "(" => {

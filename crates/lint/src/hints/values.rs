@@ -11,7 +11,7 @@ use rhai::{Array, Blob, EvalAltResult, FLOAT, FnPtr, INT, ImmutableString};
 
 use super::{handles, javascript};
 use crate::diagnostic::{Fix, Hint};
-use crate::names::Names;
+use crate::names::KnownNames;
 
 pub(super) const CONDITION: &str = "conditions are true or false: write x != 0, x != \"\" or x != (); \
     x ?? other replaces ()";
@@ -39,45 +39,55 @@ pub(super) fn member_of_unit(error: &EvalAltResult, offset: usize, index: &Scrip
 pub(super) fn receiver(index: &ScriptIndex, offset: usize) -> String {
     const MAX_CHARS: usize = 60;
 
-    let chain = || {
-        let at = index.token_at(offset);
-        let operator = if matches!(index.token(at), "[" | "?[") {
-            at
-        } else {
-            at.checked_sub(1)?
-        };
-        let last = operator.checked_sub(1)?;
-        let is_name = |at: usize| {
-            rhai::is_valid_identifier(index.token(at))
-                && !matches!(index.token(at), "if" | "in" | "return" | "throw" | "while" | "switch")
-        };
-
-        let mut first = last;
-        loop {
-            let is_bracket = matches!(index.token(first), ")" | "]");
-            if is_bracket {
-                first = index.open_index(first)?;
-            }
-            match first.checked_sub(1) {
-                Some(before) if matches!(index.token(before), "." | "?." | "::") => first = before.checked_sub(1)?,
-                Some(before) if is_bracket && (is_name(before) || matches!(index.token(before), ")" | "]")) => {
-                    first = before
-                }
-                _ => break,
-            }
-        }
-        let text = index
-            .text
-            .get(index.token_range(first).start..index.token_range(last).end)?;
-        Some(mask_source(&text.split_whitespace().collect::<Vec<_>>().join(" ")))
+    let Some(source) = receiver_source(index, offset) else {
+        return "a value".to_owned();
     };
-    chain().map_or("a value".to_owned(), |text| {
-        format!("`{}`", without_middle(&text, MAX_CHARS))
-    })
+    let one_line = source.split_whitespace().collect::<Vec<_>>().join(" ");
+    format!("`{}`", without_middle(&mask_source(&one_line), MAX_CHARS))
+}
+
+/// Returns the source code of the chain before the token at an offset: `a.b[0]` for the `c` in `a.b[0].c`.
+fn receiver_source(index: &ScriptIndex, offset: usize) -> Option<&str> {
+    let at = index.token_at(offset);
+    let operator = if matches!(index.token(at), "[" | "?[") {
+        at
+    } else {
+        at.checked_sub(1)?
+    };
+    let last = operator.checked_sub(1)?;
+
+    // Walk backwards over the members, calls and indexes of the chain.
+    let mut first = last;
+    loop {
+        let is_bracket = matches!(index.token(first), ")" | "]");
+        if is_bracket {
+            first = index.open_index(first)?;
+        }
+
+        let Some(before) = first.checked_sub(1) else { break };
+        match index.token(before) {
+            "." | "?." | "::" => first = before.checked_sub(1)?,
+            token if is_bracket && ends_operand(token) => first = before,
+            _ => break,
+        }
+    }
+
+    index
+        .text
+        .get(index.token_range(first).start..index.token_range(last).end)
+}
+
+/// Returns whether a bracket after this token starts a call or an index, rather than a new expression.
+fn ends_operand(token: &str) -> bool {
+    match token {
+        ")" | "]" => true,
+        "if" | "in" | "return" | "throw" | "while" | "switch" => false,
+        _ => rhai::is_valid_identifier(token),
+    }
 }
 
 /// Returns the hint for an error that has no kind of its own.
-pub(super) fn hint(error: &EvalAltResult, offset: usize, names: &Names<'_>) -> Option<Hint> {
+pub(super) fn hint(error: &EvalAltResult, offset: usize, names: &KnownNames<'_>) -> Option<Hint> {
     Some(Hint::new(match error {
         EvalAltResult::ErrorMismatchDataType(expected, actual, _) => match (expected.as_str(), actual.as_str()) {
             ("bool", _) => CONDITION,
@@ -129,7 +139,7 @@ fn loop_hint(offset: usize, index: &ScriptIndex) -> Hint {
 }
 
 /// Explains a property of a value that has none of that name. `message` is the engine's, and names the type.
-fn property_hint(message: &str, offset: usize, names: &Names<'_>) -> Option<Hint> {
+fn property_hint(message: &str, offset: usize, names: &KnownNames<'_>) -> Option<Hint> {
     let range = names.source.range_at(offset);
     let name = &names.source.index.text[range.clone()];
     let (type_name, _) = message.split_once("type '")?.1.split_once('\'')?;

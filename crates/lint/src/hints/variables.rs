@@ -5,9 +5,9 @@ use agencysh_syntax::index::DeclarationKind;
 
 use super::javascript;
 use crate::diagnostic::{Diagnostic, Fix, Hint};
-use crate::names::Names;
+use crate::names::KnownNames;
 
-pub(crate) fn unknown(name: &str, offset: usize, names: &Names<'_>) -> Diagnostic {
+pub(crate) fn unknown(name: &str, offset: usize, names: &KnownNames<'_>) -> Diagnostic {
     let message = format!("unknown variable '{name}'");
     let diagnostic = names.source.diagnostic("script.unknown_variable", offset, message);
 
@@ -20,7 +20,7 @@ pub(crate) fn unknown(name: &str, offset: usize, names: &Names<'_>) -> Diagnosti
     diagnostic.with_hint(hint)
 }
 
-fn module_variable_hint(module: &str, item: &str, diagnostic: &Diagnostic, names: &Names<'_>) -> Hint {
+fn module_variable_hint(module: &str, item: &str, diagnostic: &Diagnostic, names: &KnownNames<'_>) -> Hint {
     let name = format!("{module}::{item}");
     if module == "global" {
         return Hint::new("global:: has the constants of the file, for its functions");
@@ -40,7 +40,7 @@ fn module_variable_hint(module: &str, item: &str, diagnostic: &Diagnostic, names
 }
 
 /// Explains why a variable of the script is not visible.
-fn scope_hint(name: &str, offset: usize, names: &Names<'_>) -> Option<Hint> {
+fn scope_hint(name: &str, offset: usize, names: &KnownNames<'_>) -> Option<Hint> {
     let index = &names.source.index;
     let declarations = index
         .declarations
@@ -81,7 +81,7 @@ fn scope_hint(name: &str, offset: usize, names: &Names<'_>) -> Option<Hint> {
     })
 }
 
-fn undeclared_hint(name: &str, offset: usize, names: &Names<'_>) -> Hint {
+fn undeclared_hint(name: &str, offset: usize, names: &KnownNames<'_>) -> Hint {
     let index = &names.source.index;
     let next = index.token_at(offset) + 1;
 
@@ -103,7 +103,7 @@ fn undeclared_hint(name: &str, offset: usize, names: &Names<'_>) -> Hint {
     Hint::new(format!("declare it first: let {name} = …;"))
 }
 
-pub(super) fn unknown_module(name: &str, offset: usize, names: &Names<'_>) -> Diagnostic {
+pub(super) fn unknown_module(name: &str, offset: usize, names: &KnownNames<'_>) -> Diagnostic {
     let index = &names.source.index;
     let diagnostic = names
         .source

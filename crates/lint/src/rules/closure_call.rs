@@ -8,7 +8,10 @@ use crate::hints::functions::call_of_variable;
 use crate::semantic::Node;
 
 pub(super) fn check(call: Node<'_>, linter: &Linter<'_>) -> Option<Diagnostic> {
-    let (None, name) = call.built_in_call().filter(|_| call.method().is_none())? else {
+    if call.method().is_some() {
+        return None;
+    }
+    let (None, name) = call.built_in_call()? else {
         return None;
     };
 

@@ -1,7 +1,7 @@
 //! `"5" < 7`: values of different types are neither equal, less nor greater.
 
 use crate::diagnostic::{Diagnostic, Hint};
-use crate::semantic::{Node, Type};
+use crate::semantic::{Node, RhaiType};
 
 pub(super) fn check(node: Node<'_>) -> Option<Diagnostic> {
     let (operator @ ("==" | "!=" | "<" | "<=" | ">" | ">="), left, right) = node.binary()? else {
@@ -13,12 +13,12 @@ pub(super) fn check(node: Node<'_>) -> Option<Diagnostic> {
         || types.iter().all(|operand| operand.is_number())
         || types.iter().all(|operand| operand.is_text());
     // A test for a missing value does no harm.
-    let is_unit_test = types.contains(&Type::Unit) && matches!(operator, "==" | "!=");
+    let is_unit_test = types.contains(&RhaiType::Unit) && matches!(operator, "==" | "!=");
     if are_comparable || is_unit_test {
         return None;
     }
 
-    let [left, right] = types.map(Type::noun);
+    let [left, right] = types.map(RhaiType::noun);
     let message = format!("'{operator}' between {left} and {right} is always {}", operator == "!=");
     let hint = Hint::new("convert one side: parse_int(text), parse_float(text), value.to_string()");
     Some(node.diagnostic("warning.comparison", message).with_hint(hint))
@@ -44,7 +44,7 @@ mod tests {
     }
 
     #[test]
-    fn comparable_and_unknown_types_are_not() {
+    fn comparable_and_unknown_types_are_not_reported() {
         assert_silent(&[
             "1 < 2.5",
             r#""abc"[0] == "a""#,

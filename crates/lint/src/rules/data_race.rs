@@ -1,11 +1,11 @@
 //! `list.retain(|x| x < list.len())` fails, because Rhai locks `list` for the whole method chain.
 
+use agencysh_natives::explain::DATA_RACE_HINT;
 use agencysh_natives::handle;
 use agencysh_runtime::tree;
 
 use crate::diagnostic::{Diagnostic, Hint};
-use crate::semantic::{Kind, Node, Variable};
-use agencysh_natives::explain::DATA_RACE_HINT;
+use crate::semantic::{Node, NodeKind, Variable};
 
 pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
     let variable = locked_variable(call)?;
@@ -27,38 +27,45 @@ fn locked_variable(call: Node<'_>) -> Option<Variable<'_>> {
     let variable = call.root().variable()?;
 
     let mut closures = call.arguments().filter_map(Node::closure);
-    closures
-        .any(|closure| variable.uses().any(|place| closure.contains(place)))
-        .then_some(variable)
+    let is_captured = closures.any(|closure| variable.uses().any(|usage| closure.contains(usage)));
+    if is_captured { Some(variable) } else { None }
 }
 
 /// Returns whether the chain that begins at `root` runs on a copy, because it and its closures only read the variable.
 fn is_only_read(root: Node<'_>, variable: Variable<'_>) -> bool {
     let steps = root.ancestors().take_while(|step| step.root() == root);
     let methods: Vec<Node<'_>> = steps.filter(|step| step.method().is_some()).collect();
-    let is_reader = |name| tree::is_reader(name) && root.script.functions_named(name).next().is_none();
+    if !methods.first().is_some_and(|first| is_read_only_call(*first)) {
+        return false;
+    }
 
     let arguments = methods.iter().flat_map(|method| method.arguments());
     let closures: Vec<Node<'_>> = arguments
         .filter(|argument| argument.closure() == Some(*argument))
         .collect();
-    let is_in_closure = |place: Node<'_>| closures.iter().any(|closure| closure.contains(place));
+    let is_in_closure = |usage: Node<'_>| closures.iter().any(|closure| closure.contains(usage));
 
-    let changes_this = |node: Node<'_>| *node.kind() == Kind::This && node.change().is_some();
-    methods
-        .first()
-        .is_some_and(|first| first.method().is_some_and(is_reader) && !first.descendants().any(changes_this))
-        && variable.uses().any(is_in_closure)
-        && !variable.changes().any(|change| is_in_closure(change.node))
+    variable.uses().any(is_in_closure) && !variable.changes().any(|change| is_in_closure(change.node))
+}
+
+/// Returns whether this calls a built-in method that only reads its receiver, with no closure that changes `this`.
+fn is_read_only_call(call: Node<'_>) -> bool {
+    let Some(name) = call.method() else { return false };
+    if !tree::is_reader(name) || call.script.functions_named(name).next().is_some() {
+        return false;
+    }
+
+    let changes_this = |node: Node<'_>| *node.kind() == NodeKind::This && node.change().is_some();
+    !call.descendants().any(changes_this)
 }
 
 /// A chain does not lock a handle, a tree or an object of `js`. `root` is the use of the variable at its start.
 fn may_be_handle(root: Node<'_>, variable: Variable<'_>) -> bool {
     let is_member_of_handle = root.parent().is_some_and(|step| match step.kind() {
-        Kind::Method(name) => handle::types()
+        NodeKind::Method(name) => handle::types()
             .iter()
             .any(|handle| handle.accepts(name, step.arguments().len())),
-        Kind::Member(name) => handle::types()
+        NodeKind::Member(name) => handle::types()
             .iter()
             .any(|handle| handle.properties.contains(&name.as_str())),
         _ => false,
@@ -94,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn other_variables_and_plain_calls_are_not() {
+    fn other_variables_and_plain_calls_are_not_reported() {
         assert_silent(&[
             "let m = #{ a: 1 }; let keys = m.keys(); print(keys.map(|key| m[key]));",
             r#"let a = agency::current(); a.update("x", |old| a.get("y"));"#,

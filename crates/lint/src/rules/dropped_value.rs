@@ -1,23 +1,25 @@
-//! `lag == 0;` and `agency.cas(…);`: a value that says whether something holds, and that nobody looks at.
+//! `lag == 0;` and `agency.cas(…);`: the result of a check is never used.
 
 use crate::diagnostic::{Diagnostic, Hint};
-use crate::semantic::{Kind, Node, Type};
+use crate::semantic::{Node, NodeKind, RhaiType};
 
 pub(super) fn comparison(node: Node<'_>) -> Option<Diagnostic> {
     let operator @ ("==" | "!=" | "<" | "<=" | ">" | ">=") = node.operator()? else {
         return None;
     };
-    node.is_dropped().then(|| {
-        let hint = Hint::new("check it with `assert(…)`, or write `let _ignored = …;` if you do not need it");
-        let message = format!("the result of '{operator}' is not used, so it checks nothing");
-        node.diagnostic("warning.dropped_comparison", message).with_hint(hint)
-    })
+    if !node.is_dropped() {
+        return None;
+    }
+
+    let hint = Hint::new("check it with `assert(…)`, or write `let _ignored = …;` if you do not need it");
+    let message = format!("the result of '{operator}' is not used, so it checks nothing");
+    Some(node.diagnostic("warning.dropped_comparison", message).with_hint(hint))
 }
 
 pub(super) fn conditional_write(call: Node<'_>) -> Option<Diagnostic> {
     let name = match call.kind() {
-        Kind::Method(name) if !call.script.may_define(name) => name,
-        Kind::Call {
+        NodeKind::Method(name) if !call.script.may_define(name) => name,
+        NodeKind::Call {
             module: Some(module),
             name,
         } if module == "agency" => name,
@@ -29,76 +31,94 @@ pub(super) fn conditional_write(call: Node<'_>) -> Option<Diagnostic> {
         _ => false,
     };
 
-    // The runner looks only for `false` as the value of a test.
-    let is_dropped = call.is_dropped() || name != "cas" && ends_test(call);
+    // A test fails if it returns `false`, so the runner checks the result of `cas`, but not that of the others.
+    let is_dropped = call.is_dropped() || (name != "cas" && ends_test(call));
 
-    (is_conditional && is_dropped).then(|| {
-        let hint = Hint::new("check the result, or write `let _ignored = …;` if either outcome is right");
-        let message = format!("'{name}' reports a failed precondition only in its result, which is not used");
-        call.diagnostic("warning.dropped_result", message).with_hint(hint)
-    })
+    if !is_conditional || !is_dropped {
+        return None;
+    }
+
+    let hint = Hint::new("check the result, or write `let _ignored = …;` if either outcome is right");
+    let message = format!("'{name}' reports a failed precondition only in its result, which is not used");
+    Some(call.diagnostic("warning.dropped_result", message).with_hint(hint))
 }
 
 pub(super) fn watch(call: Node<'_>) -> Option<Diagnostic> {
     let is_watch = call.built_in_call() == Some((None, "watch")) && call.method().is_some();
-    (is_watch && is_ignored(call) && !ends_test(call) && call.arguments().nth(1).is_some_and(is_condition)).then(|| {
-        let hint = Hint::new("use wait_until, which throws at its timeout, or check the result");
-        let message = "'watch' reports a timeout only in its result, which is not used";
-        call.diagnostic("warning.dropped_result", message).with_hint(hint)
-    })
+    if !is_watch || !is_ignored(call) || ends_test(call) {
+        return None;
+    }
+    let callback = call.arguments().nth(1)?;
+    if !is_condition(callback) {
+        return None;
+    }
+
+    let hint = Hint::new("use wait_until, which throws at its timeout, or check the result");
+    let message = "'watch' reports a timeout only in its result, which is not used";
+    Some(call.diagnostic("warning.dropped_result", message).with_hint(hint))
 }
 
 pub(super) fn retried_condition(call: Node<'_>) -> Option<Diagnostic> {
     let is_retry =
-        matches!(call.kind(), Kind::Call { module: Some(module), name } if module == "wait" && name == "retry");
-    (is_retry && is_ignored(call) && call.arguments().next().is_some_and(is_condition)).then(|| {
-        let hint = Hint::new("wait::poll calls a function until it returns true");
-        let message = "wait::retry repeats a function only after an error, so it does not wait for this condition";
-        call.diagnostic("warning.retried_condition", message).with_hint(hint)
-    })
+        matches!(call.kind(), NodeKind::Call { module: Some(module), name } if module == "wait" && name == "retry");
+    if !is_retry || !is_ignored(call) || !call.arguments().next().is_some_and(is_condition) {
+        return None;
+    }
+
+    let hint = Hint::new("wait::poll calls a function until it returns true");
+    let message = "wait::retry repeats a function only after an error, so it does not wait for this condition";
+    Some(call.diagnostic("warning.retried_condition", message).with_hint(hint))
 }
 
 pub(super) fn error(call: Node<'_>) -> Option<Diagnostic> {
     let is_error = matches!(call.built_in_call(), Some((Some("errors"), "make" | "of_kind")));
-    (is_error && is_ignored(call)).then(|| {
-        let diagnostic = call.diagnostic("warning.dropped_error", "this error is made, but not thrown");
-        diagnostic.with_hint(Hint::new("write `throw` before it"))
-    })
+    if !is_error || !is_ignored(call) {
+        return None;
+    }
+
+    let diagnostic = call.diagnostic("warning.dropped_error", "this error is made, but not thrown");
+    Some(diagnostic.with_hint(Hint::new("write `throw` before it")))
 }
 
-/// Returns whether an argument is a closure whose result says whether something holds.
+/// Returns whether an argument is a closure that evaluates a condition.
 fn is_condition(argument: Node<'_>) -> bool {
     let results = argument.closure().map(Node::results).unwrap_or_default();
     // A closure that only ends in `true` or `false` decides nothing.
-    let is_fixed = matches!(&results[..], [only] if matches!(only.kind(), Kind::Literal(_)));
-    let is_verdict = |result: &Node<'_>| {
-        let is_test = matches!(
-            result.built_in_call(),
-            Some((None, "all" | "contains" | "exists" | "is_empty" | "some"))
-        );
-        is_test || result.value_type() == Some(Type::Bool)
-    };
-    let of_helpers = results
-        .iter()
-        .filter_map(|result| result.callee())
-        .flat_map(Node::results);
-    !is_fixed
-        && results
-            .iter()
-            .copied()
-            .chain(of_helpers)
-            .any(|result| is_verdict(&result))
+    if let [only] = &results[..]
+        && matches!(only.kind(), NodeKind::Literal(_))
+    {
+        return false;
+    }
+
+    if results.iter().copied().any(is_boolean) {
+        return true;
+    }
+
+    // The closure may leave the test to a function of the script.
+    let helpers = results.iter().filter_map(|result| result.callee());
+    helpers.flat_map(Node::results).any(is_boolean)
+}
+
+fn is_boolean(value: Node<'_>) -> bool {
+    match value.built_in_call() {
+        Some((None, "all" | "contains" | "exists" | "is_empty" | "some")) => true,
+        _ => value.value_type() == Some(RhaiType::Bool),
+    }
 }
 
 /// Returns whether a value is dropped, or ends a test, or ends a script that is not just an expression.
 fn is_ignored(node: Node<'_>) -> bool {
+    if node.is_dropped() || ends_test(node) {
+        return true;
+    }
+
     let ends_in_statement = node.script.source.index.text.trim_end().ends_with([';', '}']);
-    node.is_dropped() || ends_test(node) || node.function().is_none() && !node.is_used() && ends_in_statement
+    node.function().is_none() && !node.is_used() && ends_in_statement
 }
 
 fn ends_test(node: Node<'_>) -> bool {
     node.function().is_some_and(|test| {
-        matches!(test.kind(), Kind::Function { name: Some(name) } if name.starts_with("test_"))
+        matches!(test.kind(), NodeKind::Function { name: Some(name) } if name.starts_with("test_"))
             && test.results().contains(&node)
     })
 }
@@ -109,12 +129,15 @@ fn elements(node: Node<'_>) -> Vec<Node<'_>> {
         .variable()
         .and_then(|variable| variable.only_value())
         .unwrap_or(node);
-    value.children().filter(|_| *value.kind() == Kind::Array).collect()
+    match value.kind() {
+        NodeKind::Array => value.children().collect(),
+        _ => Vec::new(),
+    }
 }
 
 fn has_precondition(transaction: Node<'_>) -> bool {
     let precondition = elements(transaction).into_iter().nth(1);
-    precondition.is_some_and(|map| *map.kind() != Kind::Map(Vec::new()))
+    precondition.is_some_and(|map| *map.kind() != NodeKind::Map(Vec::new()))
 }
 
 #[cfg(test)]
@@ -160,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn used_values_and_unconditional_writes_are_not() {
+    fn used_values_and_unconditional_writes_are_not_reported() {
         assert_silent(&[
             "fn f(x) { x == 3; } fn g(x) { if x { x != 1 } else { false } }",
             "fn f(x) { let _ignored = x == 3; while x < 3 { x += 1; } do { x += 1; } until x > 5; }",

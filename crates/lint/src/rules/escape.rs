@@ -2,8 +2,8 @@
 
 use agencysh_syntax::tokens::{Token, TokenKind};
 
-use crate::diagnostic::{Diagnostic, Edit, Fix, Hint};
-use crate::semantic::{Kind, Node, Script};
+use crate::diagnostic::{Diagnostic, Fix, FixEdit, Hint};
+use crate::semantic::{AnalyzedScript, Node, NodeKind};
 
 /// Sequences that an author expects to work, and how to write them.
 const SEQUENCES: &[(&str, &str)] = &[
@@ -16,7 +16,7 @@ const SEQUENCES: &[(&str, &str)] = &[
 /// Functions outside `regex` that interpret escape sequences themselves.
 const INTERPRETERS: &[&str] = &["eval", "matches", "parse", "parse_json", "regex"];
 
-pub(super) fn check(script: &Script<'_>) -> Vec<Diagnostic> {
+pub(super) fn check(script: &AnalyzedScript<'_>) -> Vec<Diagnostic> {
     let index = &script.source.index;
     let mut diagnostics = Vec::new();
 
@@ -39,7 +39,7 @@ pub(super) fn check(script: &Script<'_>) -> Vec<Diagnostic> {
 
         let mut strings = script
             .nodes()
-            .filter(|node| matches!(node.kind(), Kind::String(_) | Kind::Template));
+            .filter(|node| matches!(node.kind(), NodeKind::String(_) | NodeKind::Template));
         if strings.any(|string| string.offset() == start && is_interpreted(string)) {
             continue;
         }
@@ -57,7 +57,7 @@ pub(super) fn check(script: &Script<'_>) -> Vec<Diagnostic> {
 }
 
 /// Returns the fixes for one part of a string, or none if it seems to use all its backslashes literally.
-fn edits(token: &Token, text: &str) -> Vec<Edit> {
+fn edits(token: &Token, text: &str) -> Vec<FixEdit> {
     let mut edits = Vec::new();
     for (offset, _) in token.text(text).match_indices('\\') {
         let start = token.start + offset;
@@ -66,7 +66,7 @@ fn edits(token: &Token, text: &str) -> Vec<Edit> {
             .find(|(sequence, _)| text[start..].starts_with(sequence))
         {
             Some((sequence, replacement)) => {
-                edits.push(Edit {
+                edits.push(FixEdit {
                     range: start..start + sequence.len(),
                     text: (*replacement).to_owned(),
                 });
@@ -85,7 +85,7 @@ fn is_interpreted(string: Node<'_>) -> bool {
         return true;
     }
 
-    let Some(declaration) = string.parent().filter(|parent| *parent.kind() == Kind::Let) else {
+    let Some(declaration) = string.parent().filter(|parent| *parent.kind() == NodeKind::Let) else {
         return false;
     };
     declaration
@@ -97,7 +97,7 @@ fn is_interpreted(string: Node<'_>) -> bool {
 /// Returns whether a value is an argument, or part of one, of a function that interprets escape sequences.
 fn is_interpreted_argument(value: Node<'_>) -> bool {
     let consumer = value.ancestors().find(|node| node.operator().is_none());
-    let Some(Kind::Call { module, name }) = consumer.map(Node::kind) else {
+    let Some(NodeKind::Call { module, name }) = consumer.map(Node::kind) else {
         return false;
     };
 

@@ -1,7 +1,7 @@
 //! `list.for_each(|x| …)`: the parameter is the index, and the element is `this`.
 
 use crate::diagnostic::{Diagnostic, Hint};
-use crate::semantic::{Kind, Node};
+use crate::semantic::{Node, NodeKind};
 
 /// Names that show that the author expects the index.
 const INDEX_NAMES: &[&str] = &["i", "idx", "index", "j", "position"];
@@ -12,12 +12,15 @@ pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
     }
 
     let closure = call.arguments().next()?.closure()?;
-    let parameter = closure.declared().next().filter(|_| closure.declared().len() == 1)?;
+    if closure.declared().len() != 1 {
+        return None;
+    }
+    let parameter = closure.declared().next()?;
 
-    let is_meant = INDEX_NAMES.contains(&parameter.name())
+    let is_intentional = INDEX_NAMES.contains(&parameter.name())
         || parameter.uses().all(is_used_as_index)
-        || closure.descendants().any(|node| *node.kind() == Kind::This);
-    if is_meant {
+        || closure.descendants().any(|node| *node.kind() == NodeKind::This);
+    if is_intentional {
         return None;
     }
 
@@ -29,8 +32,8 @@ pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
     Some(call.diagnostic("warning.for_each_index", message).with_hint(hint))
 }
 
-fn is_used_as_index(place: Node<'_>) -> bool {
-    !place.is_first_child() && place.parent().is_some_and(|parent| *parent.kind() == Kind::Index)
+fn is_used_as_index(usage: Node<'_>) -> bool {
+    !usage.is_first_child() && usage.parent().is_some_and(|parent| *parent.kind() == NodeKind::Index)
 }
 
 #[cfg(test)]
@@ -50,7 +53,7 @@ mod tests {
     }
 
     #[test]
-    fn an_index_that_is_meant_is_not() {
+    fn an_index_that_is_intentional_is_not_reported() {
         assert_silent(&[
             "[5].for_each(|| print(this));",
             "[5].for_each(|x| this += x);",

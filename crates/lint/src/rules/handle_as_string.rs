@@ -1,8 +1,8 @@
-//! `switch server { "dbserver1" => … }`: a handle equals its names, but is no string.
+//! `switch server { "dbserver1" => … }`: `==` compares a handle with its names, but it is not a string.
 
 use crate::diagnostic::Diagnostic;
 use crate::hints::handles::key_hint;
-use crate::semantic::{Kind, Node};
+use crate::semantic::{Node, NodeKind};
 
 /// The keys at the top of a cluster's tree. Below them, servers appear with their ids.
 const AGENCY_PATHS: &[&str] = &["/arango/", "Current/", "Plan/", "Supervision/", "Sync/", "Target/"];
@@ -10,14 +10,14 @@ const AGENCY_PATHS: &[&str] = &["/arango/", "Current/", "Plan/", "Supervision/",
 pub(super) fn check(value: Node<'_>) -> Option<Diagnostic> {
     let mut parent = value.parent()?;
     // Each `${…}` of a string is a block.
-    if *parent.kind() == Kind::Block && parent.children().len() == 1 {
-        parent = parent.parent().filter(|outer| *outer.kind() == Kind::Template)?;
+    if *parent.kind() == NodeKind::Block && parent.children().len() == 1 {
+        parent = parent.parent().filter(|outer| *outer.kind() == NodeKind::Template)?;
     }
 
     let problem = match parent.kind() {
-        Kind::Switch if value.is_first_child() => "matches no case of a switch",
-        Kind::Index if !value.is_first_child() => "cannot be a key",
-        // A shard becomes its name, which is what the agency has.
+        NodeKind::Switch if value.is_first_child() => "matches no case of a switch",
+        NodeKind::Index if !value.is_first_child() => "cannot be a key",
+        // A shard is converted to its name, which is also its key in the agency.
         _ if is_agency_path(parent) && value.handle_type()?.key_property == Some("id") => {
             "does not become its id in a path"
         }
@@ -32,9 +32,9 @@ pub(super) fn check(value: Node<'_>) -> Option<Diagnostic> {
 /// Returns whether a string, which may be joined from parts, begins like a path in the agency.
 fn is_agency_path(text: Node<'_>) -> bool {
     match text.kind() {
-        Kind::String(start) => AGENCY_PATHS.iter().any(|path| start.starts_with(path)),
+        NodeKind::String(start) => AGENCY_PATHS.iter().any(|path| start.starts_with(path)),
         kind => {
-            (*kind == Kind::Template || text.operator() == Some("+"))
+            (*kind == NodeKind::Template || text.operator() == Some("+"))
                 && text.children().next().is_some_and(is_agency_path)
         }
     }

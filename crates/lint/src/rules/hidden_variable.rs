@@ -1,23 +1,25 @@
 //! `fn total() { … } let total = 2; || total`: a closure does not capture a variable that has the name of a function.
 
 use crate::diagnostic::{Diagnostic, Hint};
-use crate::semantic::{Kind, Node};
+use crate::semantic::{Node, NodeKind};
 
-pub(super) fn check(place: Node<'_>) -> Option<Diagnostic> {
-    let variable = place.variable()?;
-    let closure = place.function()?;
-    if *closure.kind() != (Kind::Function { name: None }) || closure.contains(variable.declaration()) {
+pub(super) fn check(usage: Node<'_>) -> Option<Diagnostic> {
+    let variable = usage.variable()?;
+    let closure = usage.function()?;
+    if *closure.kind() != (NodeKind::Function { name: None }) || closure.contains(variable.declaration()) {
         return None;
     }
 
     // The parser only knows the functions whose definitions end before this point.
     let name = variable.name();
-    let mut functions = place.script.functions_named(name);
-    functions.find(|function| function.offset() < place.offset() && !function.contains(place))?;
+    let mut functions = usage.script.functions_named(name);
+    if !functions.any(|function| function.offset() < usage.offset() && !function.contains(usage)) {
+        return None;
+    }
 
     let message = format!("in this closure, '{name}' means the function, not the variable");
     let hint = Hint::new("rename the variable");
-    Some(place.diagnostic("warning.hidden_variable", message).with_hint(hint))
+    Some(usage.diagnostic("warning.hidden_variable", message).with_hint(hint))
 }
 
 #[cfg(test)]
@@ -36,7 +38,7 @@ mod tests {
     }
 
     #[test]
-    fn other_variables_of_that_name_are_not() {
+    fn other_variables_of_that_name_are_not_reported() {
         assert_silent(&[
             "fn total() { 1 } let total = 2; print(total);",
             "fn total() { 1 } print([1].map(|total| total + 1));",

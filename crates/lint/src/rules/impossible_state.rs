@@ -1,59 +1,108 @@
 //! `server.state() != "FAILED"` is always true: that is a result of `server.health()`.
 
 use crate::diagnostic::{Diagnostic, Hint};
-use crate::semantic::{Kind, Node, Variable};
+use crate::semantic::{Node, NodeKind, Variable};
 
 const KIND: &str = "warning.impossible_state";
 
-/// The type, the method or property, and the strings that it can return. A method without strings returns a map.
-const STATES: &[(&str, &str, &[&str])] = &[
-    ("Agency", "health", &[]),
-    ("Agency", "state", &[]),
-    ("Job", "state", &["ToDo", "Pending", "Finished", "Failed"]),
-    ("Server", "health", &["GOOD", "BAD", "FAILED"]),
-    ("Server", "role", &["agent", "dbserver", "coordinator", "single"]),
-    (
-        "Server",
-        "state",
-        &["running", "suspended", "stopped", "crashed", "unreachable", "unknown"],
-    ),
-    ("Server", "status", &[]),
-    ("Transaction", "status", &["running", "committed", "aborted"]),
+/// A method or property of a handle that reports its state.
+struct StateAccessor {
+    handle: &'static str,
+    name: &'static str,
+    /// The strings that it can return. Empty if it returns a map.
+    states: &'static [&'static str],
+}
+
+const ACCESSORS: &[StateAccessor] = &[
+    StateAccessor {
+        handle: "Agency",
+        name: "health",
+        states: &[],
+    },
+    StateAccessor {
+        handle: "Agency",
+        name: "state",
+        states: &[],
+    },
+    StateAccessor {
+        handle: "Job",
+        name: "state",
+        states: &["ToDo", "Pending", "Finished", "Failed"],
+    },
+    StateAccessor {
+        handle: "Server",
+        name: "health",
+        states: &["GOOD", "BAD", "FAILED"],
+    },
+    StateAccessor {
+        handle: "Server",
+        name: "role",
+        states: &["agent", "dbserver", "coordinator", "single"],
+    },
+    StateAccessor {
+        handle: "Server",
+        name: "state",
+        states: &["running", "suspended", "stopped", "crashed", "unreachable", "unknown"],
+    },
+    StateAccessor {
+        handle: "Server",
+        name: "status",
+        states: &[],
+    },
+    StateAccessor {
+        handle: "Transaction",
+        name: "status",
+        states: &["running", "committed", "aborted"],
+    },
 ];
 
 pub(super) fn check(literal: Node<'_>) -> Option<Diagnostic> {
-    let Kind::String(text) = literal.kind() else {
+    let NodeKind::String(text) = literal.kind() else {
         return None;
     };
     let other = compared_with(literal)?;
     let call = other.variable().map_or(Some(other), Variable::only_value)?;
 
-    // `job != "Finished"` compares the job's id.
-    if let Some((owner, intended, _)) = STATES.iter().find(|(.., states)| states.contains(&text.as_str()))
-        && let Some(handle) = other.handle_type().filter(|handle| handle.name == *owner)
-    {
-        let diagnostic = literal.diagnostic(KIND, format!("{} never equals \"{text}\"", handle.noun));
-        return Some(diagnostic.with_hint(Hint::new(format!("compare its '{intended}'"))));
+    check_handle(literal, text, other).or_else(|| check_accessor(literal, text, call))
+}
+
+/// Reports `job != "Finished"`, which compares the job's id instead of its state.
+fn check_handle(literal: Node<'_>, text: &str, value: Node<'_>) -> Option<Diagnostic> {
+    let intended = ACCESSORS.iter().find(|accessor| accessor.states.contains(&text))?;
+    let handle = value.handle_type()?;
+    if handle.name != intended.handle {
+        return None;
     }
 
-    let (Kind::Method(method) | Kind::Member(method)) = call.kind() else {
+    let diagnostic = literal.diagnostic(KIND, format!("{} never equals \"{text}\"", handle.noun));
+    Some(diagnostic.with_hint(Hint::new(format!("compare its '{}'", intended.name))))
+}
+
+/// Reports a comparison with a string that the method or property in `call` never returns.
+fn check_accessor(literal: Node<'_>, text: &str, call: Node<'_>) -> Option<Diagnostic> {
+    let (NodeKind::Method(method) | NodeKind::Member(method)) = call.kind() else {
         return None;
     };
     let method = method.as_str();
-    STATES.iter().find(|(_, name, _)| *name == method)?;
+    if !ACCESSORS.iter().any(|accessor| accessor.name == method) {
+        return None;
+    }
 
     // The maps of `job.read()` and `server.status()` have the same states.
     let receiver = call.child(0);
     let is_record = matches!(receiver.method(), Some("read" | "status"));
-    let handle = if is_record { receiver.child(0) } else { receiver }.handle_type()?;
-    let mut rows = STATES.iter().filter(|(owner, ..)| *owner == handle.name);
-    let (.., states) = rows.clone().find(|(_, name, _)| *name == method)?;
-    if states.contains(&text.as_str()) || is_record && states.is_empty() {
+    let owner = if is_record { receiver.child(0) } else { receiver };
+    let handle = owner.handle_type()?;
+
+    let mut accessors = ACCESSORS.iter().filter(|accessor| accessor.handle == handle.name);
+    let states = accessors.clone().find(|accessor| accessor.name == method)?.states;
+    let are_states_unknown = is_record && states.is_empty();
+    if are_states_unknown || states.contains(&text) {
         return None;
     }
 
-    let hint = match rows.find(|(.., states)| states.contains(&text.as_str())) {
-        Some((_, intended, _)) => format!("that is a result of {intended}()"),
+    let hint = match accessors.find(|accessor| accessor.states.contains(&text)) {
+        Some(intended) => format!("that is a result of {}()", intended.name),
         None if states.is_empty() => "it returns a map".to_owned(),
         None => format!("it returns one of {}", states.join(", ")),
     };
@@ -68,12 +117,16 @@ fn compared_with(literal: Node<'_>) -> Option<Node<'_>> {
         return Some(if left == literal { right } else { left });
     }
 
-    // Rhai parses `a in b` as `contains(b, a)`.
-    let search = parent.parent().filter(|_| matches!(parent.kind(), Kind::Array))?;
-    let (Kind::Operator(name) | Kind::Call { name, .. }) = search.kind() else {
+    if *parent.kind() != NodeKind::Array {
         return None;
-    };
-    search.children().nth(1).filter(|_| name == "contains")
+    }
+
+    // Rhai parses `a in b` as `contains(b, a)`.
+    let search = parent.parent()?;
+    match search.kind() {
+        NodeKind::Operator(name) | NodeKind::Call { name, .. } if name == "contains" => search.children().nth(1),
+        _ => None,
+    }
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! `7 / 2` is 3.
 
 use crate::diagnostic::{Diagnostic, Fix, Hint};
-use crate::semantic::{Kind, Node, Type};
+use crate::semantic::{Node, NodeKind, RhaiType};
 
 /// Operators that suggest whole numbers.
 const INTEGER_OPERATORS: &[&str] = &["!=", "%", "&", "..", "..=", "<<", "==", ">>", "^", "|"];
@@ -37,7 +37,7 @@ pub(super) fn check(division: Node<'_>) -> Option<Diagnostic> {
     if !is_integer(divisor) || !(is_integer(dividend) || is_average(dividend, divisor)) {
         return None;
     }
-    if let (Kind::Integer(dividend), Kind::Integer(divisor)) = (dividend.kind(), divisor.kind())
+    if let (NodeKind::Integer(dividend), NodeKind::Integer(divisor)) = (dividend.kind(), divisor.kind())
         && dividend.checked_rem(*divisor).is_none_or(|remainder| remainder == 0)
     {
         return None;
@@ -58,21 +58,29 @@ pub(super) fn check(division: Node<'_>) -> Option<Diagnostic> {
 
 /// Turns a divisor that is a decimal literal into a float: `2` becomes `2.0`.
 fn float_literal_fix(divisor: Node<'_>) -> Option<Fix> {
-    let Kind::Integer(_) = divisor.kind() else { return None };
+    let NodeKind::Integer(_) = divisor.kind() else {
+        return None;
+    };
     let range = divisor.range();
     let literal = &divisor.script.source.index.text[range.clone()];
 
     let is_decimal = literal.chars().all(|digit| digit.is_ascii_digit());
-    is_decimal.then(|| Fix::replace(range, format!("{literal}.0")))
+    if !is_decimal {
+        return None;
+    }
+    Some(Fix::replace(range, format!("{literal}.0")))
 }
 
 fn is_integer(value: Node<'_>) -> bool {
-    value.value_type() == Some(Type::Integer)
+    value.value_type() == Some(RhaiType::Integer)
 }
 
 /// `sum / list.len()` after `let sum = 0`: whether the fraction is lost depends on the data.
 fn is_average(sum: Node<'_>, count: Node<'_>) -> bool {
-    let Some(sum) = sum.variable().filter(|_| count.method() == Some("len")) else {
+    if count.method() != Some("len") {
+        return false;
+    }
+    let Some(sum) = sum.variable() else {
         return false;
     };
 
@@ -80,7 +88,7 @@ fn is_average(sum: Node<'_>, count: Node<'_>) -> bool {
         change
             .node
             .descendants()
-            .any(|part| part.value_type() == Some(Type::Float))
+            .any(|part| part.value_type() == Some(RhaiType::Float))
     });
     sum.initial_value().is_some_and(is_integer) && !adds_float
 }
@@ -106,18 +114,20 @@ fn needs_integer(value: Node<'_>, follows_variables: bool) -> bool {
     let Some(parent) = value.parent() else { return false };
     let is_half = value
         .binary()
-        .is_some_and(|(.., divisor)| *divisor.kind() == Kind::Integer(2));
+        .is_some_and(|(.., divisor)| *divisor.kind() == NodeKind::Integer(2));
 
     match parent.kind() {
-        Kind::Index | Kind::Switch => true,
-        Kind::Method(name) | Kind::Call { name, .. } => INTEGER_FUNCTIONS.contains(&name.as_str()),
+        NodeKind::Index | NodeKind::Switch => true,
+        NodeKind::Method(name) | NodeKind::Call { name, .. } => INTEGER_FUNCTIONS.contains(&name.as_str()),
         // This covers majorities, such as `votes > total / 2` and `total / 2 + 1`.
-        Kind::Operator(name) if is_half && ["+", "<", "<=", ">", ">="].contains(&name.as_str()) => true,
-        Kind::Operator(name) if name == "+" || name == "-" || name == "/" => needs_integer(parent, follows_variables),
-        Kind::Operator(name) => INTEGER_OPERATORS.contains(&name.as_str()),
-        Kind::Let | Kind::Assignment { .. } if follows_variables => {
+        NodeKind::Operator(name) if is_half && ["+", "<", "<=", ">", ">="].contains(&name.as_str()) => true,
+        NodeKind::Operator(name) if name == "+" || name == "-" || name == "/" => {
+            needs_integer(parent, follows_variables)
+        }
+        NodeKind::Operator(name) => INTEGER_OPERATORS.contains(&name.as_str()),
+        NodeKind::Let | NodeKind::Assignment { .. } if follows_variables => {
             let mut variables = parent.declared().chain(parent.child(0).variable());
-            variables.any(|variable| variable.uses().any(|place| needs_integer(place, false)))
+            variables.any(|variable| variable.uses().any(|usage| needs_integer(usage, false)))
         }
         _ => false,
     }
@@ -146,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn floats_unknown_types_and_whole_results_are_not() {
+    fn floats_unknown_types_and_whole_results_are_not_reported() {
         assert_silent(&[
             "print(7 / 2.0, 8 / 2, 7.to_float() / 2);",
             "fn half(x) { x / 2 }",

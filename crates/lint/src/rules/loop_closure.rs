@@ -1,19 +1,17 @@
 //! `for name in names { checks.push(|| name); }`: all iterations share `name`, so every closure sees its last value.
 
 use crate::diagnostic::{Diagnostic, Fix, Hint};
-use crate::semantic::{Kind, Node};
+use crate::semantic::{Node, NodeKind};
 
 pub(super) fn check(closure: Node<'_>) -> Option<Diagnostic> {
-    if !matches!(closure.kind(), Kind::Function { name: None }) {
+    if !matches!(closure.kind(), NodeKind::Function { name: None }) {
         return None;
     }
 
-    let (place, variable) = closure.descendants().find_map(|place| {
-        let variable = place.variable()?;
-        let for_loop = variable.declaration();
-        let is_shared = *for_loop.kind() == Kind::For && for_loop.contains(closure);
-        (is_shared && outlives_round(closure, for_loop)).then_some((place, variable))
-    })?;
+    let usage = closure
+        .descendants()
+        .find(|usage| is_shared_loop_variable(*usage, closure))?;
+    let variable = usage.variable()?;
 
     let name = variable.name();
     let copy = format!("let {name} = {name};");
@@ -25,38 +23,45 @@ pub(super) fn check(closure: Node<'_>) -> Option<Diagnostic> {
     .with_fix(fix);
 
     let message = format!("the closures of all rounds share '{name}', and will see its last value");
-    Some(place.diagnostic("warning.loop_closure", message).with_hint(hint))
+    Some(usage.diagnostic("warning.loop_closure", message).with_hint(hint))
+}
+
+/// Returns whether `node` names the variable of a loop around `closure`, and the closure outlives its iteration.
+fn is_shared_loop_variable(node: Node<'_>, closure: Node<'_>) -> bool {
+    let Some(variable) = node.variable() else { return false };
+    let for_loop = variable.declaration();
+    *for_loop.kind() == NodeKind::For && for_loop.contains(closure) && outlives_iteration(closure, for_loop)
 }
 
 /// Returns whether a value is stored in a variable declared outside the loop, and the loop then continues.
-fn outlives_round(value: Node<'_>, for_loop: Node<'_>) -> bool {
+fn outlives_iteration(value: Node<'_>, for_loop: Node<'_>) -> bool {
     let Some(parent) = value.parent() else { return false };
 
     match parent.kind() {
-        Kind::Array | Kind::Map(_) => outlives_round(parent, for_loop),
-        Kind::Let => {
+        NodeKind::Array | NodeKind::Map(_) => outlives_iteration(parent, for_loop),
+        NodeKind::Let => {
             let mut uses = parent.declared().flat_map(|variable| variable.uses());
-            uses.any(|place| outlives_round(place, for_loop))
+            uses.any(|usage| outlives_iteration(usage, for_loop))
         }
-        Kind::Assignment { .. } | Kind::Method(_) if !value.is_first_child() => {
+        NodeKind::Assignment { .. } | NodeKind::Method(_) if !value.is_first_child() => {
             let root = parent.child(0).root();
             let stores = parent
                 .method()
                 .is_none_or(|name| matches!(name, "append" | "insert" | "push"));
             let is_outside = match root.variable() {
                 Some(variable) => !for_loop.child(1).contains(variable.declaration()),
-                None => *root.kind() == Kind::This,
+                None => *root.kind() == NodeKind::This,
             };
-            stores && is_outside && !is_last_round(parent)
+            stores && is_outside && !is_last_iteration(parent)
         }
         _ => false,
     }
 }
 
 /// Returns whether the block of a statement ends by leaving the loop.
-fn is_last_round(statement: Node<'_>) -> bool {
+fn is_last_iteration(statement: Node<'_>) -> bool {
     let last = statement.parent().and_then(|block| block.children().next_back());
-    last.is_some_and(|last| matches!(last.kind(), Kind::Break | Kind::Return))
+    last.is_some_and(|last| matches!(last.kind(), NodeKind::Break | NodeKind::Return))
 }
 
 #[cfg(test)]
@@ -81,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn closures_of_one_round_are_not() {
+    fn closures_of_one_iteration_are_not_reported() {
         assert_silent(&[
             "let list = [1]; for x in 0..2 { print(list.map(|y| x + y)); }",
             "let all = []; for x in 0..2 { let twice = x * 2; all.push(|| twice); }",

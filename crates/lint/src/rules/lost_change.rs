@@ -3,13 +3,13 @@
 //! If nothing reads the copy after the change, the author presumably meant to change the original.
 
 use crate::diagnostic::{Diagnostic, Hint};
-use crate::semantic::{Change, Kind, Node, Type, Variable};
+use crate::semantic::{Mutation, Node, NodeKind, RhaiType, Variable};
 
-pub(super) fn check(place: Node<'_>) -> Option<Diagnostic> {
-    let variable = place.variable()?;
-    let change = place.change()?;
+pub(super) fn check(usage: Node<'_>) -> Option<Diagnostic> {
+    let variable = usage.variable()?;
+    let change = usage.change()?;
     let (original, hint) = original(variable, change)?;
-    if !is_lost(variable, change) && !skips_round(variable, change) {
+    if !is_lost(variable, change) && !skips_iteration(variable, change) {
         return None;
     }
 
@@ -18,7 +18,7 @@ pub(super) fn check(place: Node<'_>) -> Option<Diagnostic> {
         .changes()
         .any(|earlier| change.node.is_after(earlier.node) && is_lost(variable, earlier));
     // An importer may read the variable.
-    let index = &place.script.source.index;
+    let index = &usage.script.source.index;
     let is_exported = index.exported_variables().any(|name| name == variable.name());
     if is_repetition || is_exported {
         return None;
@@ -26,39 +26,44 @@ pub(super) fn check(place: Node<'_>) -> Option<Diagnostic> {
 
     let message = format!("'{}' is a copy: this does not change {original}", variable.name());
     Some(
-        place
+        usage
             .diagnostic("warning.lost_change", message)
             .with_hint(Hint::new(hint)),
     )
 }
 
 /// Describes the value that a variable is a copy of, and how to change the original instead.
-fn original(variable: Variable<'_>, change: Change<'_>) -> Option<(String, String)> {
+fn original(variable: Variable<'_>, change: Mutation<'_>) -> Option<(String, String)> {
     let name = variable.name();
     let declaration = variable.declaration();
 
     Some(match declaration.kind() {
-        Kind::For if is_counter(variable) => (
+        NodeKind::For if is_counter(variable) => (
             "the next round".to_owned(),
             "a `while` loop has a counter that can be changed".to_owned(),
         ),
-        Kind::For => (
+        NodeKind::For => (
             "the element".to_owned(),
             format!("change elements by their index: for ({name}, i) in list {{ list[i] = …; }}"),
         ),
-        Kind::Function { name: None } => (
+        NodeKind::Function { name: None } => (
             "the argument".to_owned(),
             format!("end the closure with '{name}', so that its caller gets the changed copy"),
         ),
-        Kind::Function { .. } => (
+        NodeKind::Function { .. } => (
             "the argument".to_owned(),
             format!("return '{name}' and assign the result; or change `this` in a method"),
         ),
         // Assigning to the whole variable is not an attempt to change the original.
-        Kind::Let if change.depth > 0 => {
+        NodeKind::Let if change.depth > 0 => {
             let value = declaration.child(0);
-            let is_part = matches!(value.kind(), Kind::Variable(_) | Kind::Member(_) | Kind::Index);
-            let original = value.root().variable().filter(|_| is_part)?.name();
+            if !matches!(
+                value.kind(),
+                NodeKind::Variable(_) | NodeKind::Member(_) | NodeKind::Index
+            ) {
+                return None;
+            }
+            let original = value.root().variable()?.name();
             (
                 format!("'{original}'"),
                 format!("change '{original}' itself, or store the copy in it afterwards"),
@@ -70,48 +75,49 @@ fn original(variable: Variable<'_>, change: Change<'_>) -> Option<(String, Strin
 
 fn is_counter(variable: Variable<'_>) -> bool {
     let declaration = variable.declaration();
-    *declaration.kind() == Kind::For && (variable.place() > 0 || declaration.child(0).value_type() == Some(Type::Range))
+    *declaration.kind() == NodeKind::For
+        && (variable.position() > 0 || declaration.child(0).value_type() == Some(RhaiType::Range))
 }
 
 /// Detects `if args[i] == "--name" { i += 1; … }`, which tries to skip the next iteration of a `for` loop.
-fn skips_round(variable: Variable<'_>, change: Change<'_>) -> bool {
-    let is_step = matches!(change.node.binary(), Some(("+" | "-", _, step)) if *step.kind() == Kind::Integer(1));
+fn skips_iteration(variable: Variable<'_>, change: Mutation<'_>) -> bool {
+    let is_step = matches!(change.node.binary(), Some(("+" | "-", _, step)) if *step.kind() == NodeKind::Integer(1));
     let mut inside_loop = change
         .node
         .ancestors()
         .take_while(|node| *node != variable.declaration());
-    is_counter(variable) && is_step && inside_loop.any(|node| matches!(node.kind(), Kind::If | Kind::Switch))
+    is_counter(variable) && is_step && inside_loop.any(|node| matches!(node.kind(), NodeKind::If | NodeKind::Switch))
 }
 
 /// Returns whether nothing can read a variable after a change.
-fn is_lost(variable: Variable<'_>, change: Change<'_>) -> bool {
+fn is_lost(variable: Variable<'_>, change: Mutation<'_>) -> bool {
     let declaration = variable.declaration();
     let between = || change.node.ancestors().take_while(|node| !node.contains(declaration));
 
     // A closure keeps the variables that it captures for its next call.
-    let is_captured = between().any(|node| matches!(node.kind(), Kind::Function { .. }));
+    let is_captured = between().any(|node| matches!(node.kind(), NodeKind::Function { .. }));
     if is_captured || is_read(change) {
         return false;
     }
 
     // Loops and closures may run after the change although they are written before it.
     let outermost_loop = between()
-        .filter(|node| matches!(node.kind(), Kind::For | Kind::Loop))
+        .filter(|node| matches!(node.kind(), NodeKind::For | NodeKind::Loop))
         .last();
-    let may_follow = |place: Node<'_>| {
-        place.is_after(change.node)
-            || place.function() != change.node.function()
-            || outermost_loop.is_some_and(|repeated| repeated.contains(place))
+    let may_follow = |usage: Node<'_>| {
+        usage.is_after(change.node)
+            || usage.function() != change.node.function()
+            || outermost_loop.is_some_and(|repeated| repeated.contains(usage))
     };
     let mut reads = variable
         .uses()
-        .filter(|place| !change.node.contains(*place) && place.change().is_none_or(is_read));
+        .filter(|usage| !change.node.contains(*usage) && usage.change().is_none_or(is_read));
 
     !reads.any(may_follow) && change.node.child(0).root().is_plain(change.depth.saturating_sub(1))
 }
 
 /// Returns whether a change also reads the variable, as `let last = list.pop();` does.
-fn is_read(change: Change<'_>) -> bool {
+fn is_read(change: Mutation<'_>) -> bool {
     change.node.method().is_some() && change.node.is_used()
 }
 
@@ -141,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn copies_that_are_used_are_not() {
+    fn copies_that_are_used_are_not_reported() {
         assert_silent(&[
             "fn plus(list, x) { list.push(x); list } plus([], 1);",
             "fn last(list) { list.pop() } print(last([1]));",
@@ -158,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn values_that_may_be_shared_are_not() {
+    fn values_that_may_be_shared_are_not_reported() {
         assert_silent(&[
             "fn add(list, x) { list.push(x); }",
             "fn add(list, x) { list.push(x); } add(js::value([]), 1);",

@@ -31,8 +31,8 @@ mod unknown_variable;
 
 use crate::Linter;
 use crate::diagnostic::Diagnostic;
-use crate::names::Names;
-use crate::semantic::{Node, Script};
+use crate::names::KnownNames;
+use crate::semantic::{AnalyzedScript, Node};
 
 /// Rules for code that runs, but is unlikely to do what its author meant.
 const WARNINGS: &[fn(Node<'_>) -> Option<Diagnostic>] = &[
@@ -62,7 +62,7 @@ const WARNINGS: &[fn(Node<'_>) -> Option<Diagnostic>] = &[
 ];
 
 /// Returns the warnings of a script.
-pub(crate) fn warnings(script: &Script<'_>, linter: &Linter<'_>) -> Vec<Diagnostic> {
+pub(crate) fn warnings(script: &AnalyzedScript<'_>, linter: &Linter<'_>) -> Vec<Diagnostic> {
     let mut diagnostics = escape::check(script);
     diagnostics.extend(test_function::check(script.source));
     for node in script.nodes() {
@@ -73,7 +73,7 @@ pub(crate) fn warnings(script: &Script<'_>, linter: &Linter<'_>) -> Vec<Diagnost
 }
 
 /// Compares the names in a node with those that the host and the modules of its script offer.
-pub(crate) fn unknown_name(node: Node<'_>, names: &Names<'_>) -> impl Iterator<Item = Diagnostic> + use<> {
+pub(crate) fn unknown_name(node: Node<'_>, names: &KnownNames<'_>) -> impl Iterator<Item = Diagnostic> + use<> {
     let mut diagnostics = Vec::new();
     diagnostics.extend(unknown_function::check(node, names));
     diagnostics.extend(unknown_option::check(node, names));

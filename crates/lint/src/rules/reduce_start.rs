@@ -1,7 +1,7 @@
 //! `list.reduce(|sum, x| sum + x)`: without an initial value, the first `sum` is `()`, not the first element.
 
 use crate::diagnostic::{Diagnostic, Hint};
-use crate::semantic::{Node, Type};
+use crate::semantic::{Node, RhaiType};
 
 pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
     let (None, "reduce" | "reduce_rev") = call.built_in_call()? else {
@@ -12,10 +12,10 @@ pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
     }
 
     // A closure with a third parameter, the index, can recognize the first call.
-    let closure = call
-        .child(1)
-        .closure()
-        .filter(|closure| closure.declared().len() <= 2)?;
+    let closure = call.child(1).closure()?;
+    if closure.declared().len() > 2 {
+        return None;
+    }
     let accumulator = closure.declared().next()?;
     if accumulator.uses().any(may_expect_unit) || accumulator.uses().next().is_none() {
         return None;
@@ -27,13 +27,13 @@ pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
 }
 
 /// Returns whether a use of the accumulator tests for `()`, or passes it to a function that may do so.
-fn may_expect_unit(place: Node<'_>) -> bool {
-    let Some(parent) = place.parent() else { return false };
+fn may_expect_unit(usage: Node<'_>) -> bool {
+    let Some(parent) = usage.parent() else { return false };
 
     parent.operator() == Some("??")
         || parent
             .children()
-            .any(|operand| operand.value_type() == Some(Type::Unit))
+            .any(|operand| operand.value_type() == Some(RhaiType::Unit))
         || parent.built_in_call() == Some((None, "type_of"))
         || parent.callee().is_some()
 }
@@ -54,7 +54,7 @@ mod tests {
     }
 
     #[test]
-    fn initial_values_and_tests_for_unit_are_not() {
+    fn initial_values_and_tests_for_unit_are_not_reported() {
         assert_silent(&[
             "[1, 2].reduce(|a, b| a + b, 0)",
             "[1, 2].reduce(|a, b| (a ?? 0) + b)",

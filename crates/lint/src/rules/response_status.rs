@@ -1,7 +1,7 @@
 //! `response.status` fails, because the status of an HTTP response is its `code`.
 
 use crate::diagnostic::{Diagnostic, Fix, Hint};
-use crate::semantic::{Kind, Node};
+use crate::semantic::{Node, NodeKind};
 
 /// The names of the status in other HTTP libraries.
 const STATUS_NAMES: &[&str] = &["status", "status_code", "statusCode"];
@@ -10,11 +10,14 @@ const STATUS_NAMES: &[&str] = &["status", "status_code", "statusCode"];
 const MAX_DEPTH: usize = 4;
 
 pub(super) fn check(member: Node<'_>) -> Option<Diagnostic> {
-    let Kind::Member(name) = member.kind() else {
+    let NodeKind::Member(name) = member.kind() else {
         return None;
     };
     let is_status = STATUS_NAMES.contains(&name.as_str());
-    if !is_status && name != "json" || !is_response(member.child(0), MAX_DEPTH) {
+    if !is_status && name != "json" {
+        return None;
+    }
+    if !is_response(member.child(0), MAX_DEPTH) {
         return None;
     }
 
@@ -65,7 +68,7 @@ mod tests {
     }
 
     #[test]
-    fn the_status_in_a_body_is_not() {
+    fn the_status_in_a_body_is_not_reported() {
         assert_silent(&[
             r#"arango::get("/").status"#,
             r#"json::parse(http::get("u").body).status"#,

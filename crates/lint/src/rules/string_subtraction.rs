@@ -1,18 +1,18 @@
 //! `"15" - "5"` is `"1"`: between strings, `-` removes a part.
 
 use crate::diagnostic::{Diagnostic, Hint};
-use crate::semantic::{Kind, Node, Type};
+use crate::semantic::{Node, NodeKind, RhaiType};
 
 pub(super) fn check(node: Node<'_>) -> Option<Diagnostic> {
     let ("-", left, right) = node.binary()? else {
         return None;
     };
-    if left.value_type()? != Type::String || right.value_type()? != Type::String {
+    if left.value_type()? != RhaiType::String || right.value_type()? != RhaiType::String {
         return None;
     }
 
     // Removing a substring, as in `name - ".rhai"`, is intentional.
-    if matches!(right.kind(), Kind::String(part) if part.parse::<f64>().is_err()) {
+    if matches!(right.kind(), NodeKind::String(part) if part.parse::<f64>().is_err()) {
         return None;
     }
 
@@ -34,7 +34,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_and_the_removal_of_a_word_are_not() {
+    fn numbers_and_the_removal_of_a_word_are_not_reported() {
         assert_silent(&[
             r#"parse_int("15") - 5"#,
             r#""a.rhai" - ".rhai""#,

@@ -1,10 +1,10 @@
 //! `switch text[0] { "a" => … }`: unlike `==`, a case matches only values of its own type.
 
 use crate::diagnostic::{Diagnostic, Hint};
-use crate::semantic::{Kind, Node, Type};
+use crate::semantic::{Node, NodeKind, RhaiType};
 
 pub(super) fn check(switch: Node<'_>) -> Option<Diagnostic> {
-    if *switch.kind() != Kind::Switch {
+    if *switch.kind() != NodeKind::Switch {
         return None;
     }
 
@@ -15,7 +15,7 @@ pub(super) fn check(switch: Node<'_>) -> Option<Diagnostic> {
     let (offset, case) = types.find(|(_, case)| *case != subject)?;
 
     let hint = match (subject, case) {
-        (Type::Char, Type::String) => "characters are written in single quotes: 'a'",
+        (RhaiType::Char, RhaiType::String) => "characters are written in single quotes: 'a'",
         _ => "convert the value: x.to_int(), x.to_float(), x.to_string(), parse_int(text)",
     };
     let message = format!("this case is {}, and never matches {}", case.noun(), subject.noun());
@@ -26,13 +26,13 @@ pub(super) fn check(switch: Node<'_>) -> Option<Diagnostic> {
     )
 }
 
-fn literal_type(literal: &str) -> Type {
+fn literal_type(literal: &str) -> RhaiType {
     match literal.as_bytes() {
-        [b'\'', ..] => Type::Char,
-        [b'0', b'x' | b'X', ..] => Type::Integer,
-        [b'0'..=b'9', ..] if literal.contains(['.', 'e', 'E']) => Type::Float,
-        [b'0'..=b'9', ..] => Type::Integer,
-        _ => Type::String,
+        [b'\'', ..] => RhaiType::Char,
+        [b'0', b'x' | b'X', ..] => RhaiType::Integer,
+        [b'0'..=b'9', ..] if literal.contains(['.', 'e', 'E']) => RhaiType::Float,
+        [b'0'..=b'9', ..] => RhaiType::Integer,
+        _ => RhaiType::String,
     }
 }
 
@@ -53,7 +53,7 @@ mod tests {
     }
 
     #[test]
-    fn matching_and_unknown_types_and_ranges_are_not() {
+    fn matching_and_unknown_types_and_ranges_are_not_reported() {
         assert_silent(&[
             r#"switch "ab"[0] { 'a' => 1, _ => 2 }"#,
             r#"fn f(x) { switch x { 1 => 1, "a" => 2 } }"#,

@@ -5,7 +5,7 @@
 
 use crate::diagnostic::{Diagnostic, Hint};
 use crate::in_place::{changes_receiver, returns_unit};
-use crate::semantic::{Kind, Node};
+use crate::semantic::{Node, NodeKind};
 
 pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
     let method = call.method()?;
@@ -17,7 +17,7 @@ pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
     if !is_temporary(receiver) {
         return None;
     }
-    let is_copy = receiver.is_data() || has_literal_default(receiver) && !call.script.uses_js();
+    let is_copy = receiver.is_data() || (has_literal_default(receiver) && !call.script.uses_js());
     if !is_copy {
         return None;
     }
@@ -40,10 +40,10 @@ fn only_changes_receiver(call: Node<'_>, method: &str) -> bool {
 
 fn is_temporary(value: Node<'_>) -> bool {
     match value.kind() {
-        Kind::Member(_) | Kind::Index => is_temporary(value.child(0)),
+        NodeKind::Member(_) | NodeKind::Index => is_temporary(value.child(0)),
         // `list.sort().reverse()` is reported by `unit_result`.
-        Kind::Method(name) => !returns_unit(name, value.arguments().len()),
-        Kind::Call { .. } | Kind::Operator(_) | Kind::Block | Kind::If => true,
+        NodeKind::Method(name) => !returns_unit(name, value.arguments().len()),
+        NodeKind::Call { .. } | NodeKind::Operator(_) | NodeKind::Block | NodeKind::If => true,
         _ => false,
     }
 }
@@ -51,7 +51,7 @@ fn is_temporary(value: Node<'_>) -> bool {
 /// Detects `value ?? []` and `value ?? #{}`, where the default shows the type of a value of unknown origin.
 fn has_literal_default(value: Node<'_>) -> bool {
     let default = value.children().next_back().map(Node::kind);
-    value.operator() == Some("??") && matches!(default, Some(Kind::Array | Kind::Map(_)))
+    value.operator() == Some("??") && matches!(default, Some(NodeKind::Array | NodeKind::Map(_)))
 }
 
 #[cfg(test)]
@@ -78,7 +78,7 @@ mod tests {
     }
 
     #[test]
-    fn originals_used_results_and_shared_values_are_not() {
+    fn originals_used_results_and_shared_values_are_not_reported() {
         assert_silent(&[
             r#"let m = #{ a: [] }; m["a"].push(1); m?.a.push(2);"#,
             r#"fn name() { "a/b".split("/").pop() }"#,

@@ -2,7 +2,7 @@
 
 use agencysh_syntax::index::Target;
 
-use crate::diagnostic::{Diagnostic, Fix, Hint, Source};
+use crate::diagnostic::{Diagnostic, Fix, Hint, IndexedSource};
 use crate::hints::javascript::snake_case;
 
 /// The hook names of other test frameworks, in snake case, each with our equivalent.
@@ -13,7 +13,7 @@ const HOOKS: &[(&[&str], &str)] = &[
     (&["before_each", "set_up", "setup"], "set_up"),
 ];
 
-pub(super) fn check(source: &Source) -> Vec<Diagnostic> {
+pub(super) fn check(source: &IndexedSource) -> Vec<Diagnostic> {
     if !source.name.ends_with("_test.rhai") {
         return Vec::new();
     }
@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     fn hints(file: &str, text: &str) -> Vec<String> {
-        check(&Source::new(file, text))
+        check(&IndexedSource::new(file, text))
             .into_iter()
             .filter_map(|diagnostic| diagnostic.error.hint)
             .collect()
@@ -59,7 +59,7 @@ mod tests {
     }
 
     #[test]
-    fn helpers_and_other_files_are_not() {
+    fn helpers_and_other_files_are_not_reported() {
         let text = "fn setup() {} fn test_isGood() { setup() } fn set_up() {} fn tested() {}";
         assert!(hints("a_test.rhai", text).is_empty());
         assert!(hints("a.rhai", "fn testLeader() {}").is_empty());

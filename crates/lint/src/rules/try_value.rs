@@ -1,10 +1,10 @@
 //! `fn port(text) { try { parse_int(text) } catch { 8529 } }`: Rhai drops the value of a `catch` block.
 
 use crate::diagnostic::{Diagnostic, Fix, Hint};
-use crate::semantic::{Kind, Node, Type};
+use crate::semantic::{Node, NodeKind, RhaiType};
 
 pub(super) fn check(statement: Node<'_>) -> Option<Diagnostic> {
-    if *statement.kind() != Kind::Try {
+    if *statement.kind() != NodeKind::Try {
         return None;
     }
 
@@ -36,11 +36,11 @@ fn is_fallback_call(call: Node<'_>, statement: Node<'_>) -> bool {
 /// Returns whether a node is evaluated only for its value, not for a side effect.
 fn is_value(node: Node<'_>) -> bool {
     match node.kind() {
-        Kind::Literal(Type::Unit) => false,
-        Kind::Variable(_) | Kind::ModuleVariable { .. } | Kind::Member(_) | Kind::Index => true,
+        NodeKind::Literal(RhaiType::Unit) => false,
+        NodeKind::Variable(_) | NodeKind::ModuleVariable { .. } | NodeKind::Member(_) | NodeKind::Index => true,
         // `done || retry()`
-        Kind::Operator(name) if ["&&", "||", "??"].contains(&name.as_str()) => node.children().all(is_value),
-        Kind::Operator(_) => true,
+        NodeKind::Operator(name) if ["&&", "||", "??"].contains(&name.as_str()) => node.children().all(is_value),
+        NodeKind::Operator(_) => true,
         _ => node.value_type().is_some(),
     }
 }
@@ -55,7 +55,10 @@ fn return_before(value: Node<'_>) -> Option<Fix> {
     // Do not insert `return` inside parentheses. They have no node in the tree, so check the preceding token.
     let index = &value.script.source.index;
     let before = index.token(index.token_at(start).checked_sub(1)?);
-    matches!(before, "{" | ";" | "}").then(|| Fix::insert(start, "return "))
+    if !matches!(before, "{" | ";" | "}") {
+        return None;
+    }
+    Some(Fix::insert(start, "return "))
 }
 
 #[cfg(test)]
@@ -80,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn statements_in_catch_are_not() {
+    fn statements_in_catch_are_not_reported() {
         assert_silent(&[
             "fn f(x) { try { parse_int(x) } catch { return 0; } }",
             "fn f(x) { try { parse_int(x) } catch (e) { print(e) } } print(f(1));",

@@ -1,7 +1,7 @@
 //! `type_of(x) == "number"` is always false.
 
 use crate::diagnostic::{Diagnostic, Fix, Hint};
-use crate::semantic::{Kind, Node};
+use crate::semantic::{Node, NodeKind};
 
 /// The results of JavaScript's `typeof`, each with the corresponding Rhai type names.
 const TYPE_NAMES: &[(&str, &[&str])] = &[
@@ -17,13 +17,17 @@ pub(super) fn check(comparison: Node<'_>) -> Option<Diagnostic> {
     let ("==" | "!=", call, literal) = comparison.binary()? else {
         return None;
     };
-    let ((None, "type_of"), Kind::String(name)) = (call.built_in_call()?, literal.kind()) else {
+    let ((None, "type_of"), NodeKind::String(name)) = (call.built_in_call()?, literal.kind()) else {
         return None;
     };
     let (_, rhai_names) = TYPE_NAMES.iter().find(|(javascript, _)| name == javascript)?;
 
     let rhai_names: Vec<String> = rhai_names.iter().map(|name| format!("\"{name}\"")).collect();
-    let fix = (rhai_names.len() == 1).then(|| Fix::replace(literal.range(), &rhai_names[0]));
+    let fix = if rhai_names.len() == 1 {
+        Some(Fix::replace(literal.range(), &rhai_names[0]))
+    } else {
+        None
+    };
     let hint = Hint::new(format!("it returns {}", rhai_names.join(" or "))).with_fix(fix);
     let message = format!("'type_of' never returns \"{name}\"");
     Some(literal.diagnostic("warning.type_name", message).with_hint(hint))
@@ -44,7 +48,7 @@ mod tests {
     }
 
     #[test]
-    fn names_of_rhai_and_other_strings_are_not() {
+    fn names_of_rhai_and_other_strings_are_not_reported() {
         assert_silent(&[r#"type_of(1) == "i64""#, r#"fn f(x) { x.kind == "number" }"#]);
     }
 }

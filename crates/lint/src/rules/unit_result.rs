@@ -2,7 +2,7 @@
 
 use crate::diagnostic::{Diagnostic, Fix, Hint};
 use crate::in_place::{copying_method, returns_unit};
-use crate::semantic::{Node, Script};
+use crate::semantic::{AnalyzedScript, Node};
 
 /// Methods that return a value when called on a `js` list, as they do in JavaScript.
 const JAVASCRIPT_METHODS: &[&str] = &["append", "push", "reverse", "sort", "splice"];
@@ -27,7 +27,7 @@ pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
 }
 
 /// Returns whether a method may be called on a `js` object, which can have any method.
-fn may_be_of_js(method: &str, script: &Script<'_>) -> bool {
+fn may_be_of_js(method: &str, script: &AnalyzedScript<'_>) -> bool {
     JAVASCRIPT_METHODS.contains(&method) || script.uses_js()
 }
 
@@ -59,7 +59,7 @@ mod tests {
     }
 
     #[test]
-    fn statements_and_other_methods_are_not() {
+    fn statements_and_other_methods_are_not_reported() {
         assert_silent(&[
             "let list = [[2, 1]]; list[0].sort(); if true { list.push(1) } print(list);",
             "let all = []; [1].for_each(|| all.push(this)); let add = |x| all.push(x); add.call(1);",

@@ -6,19 +6,19 @@ use agencysh_natives::handle::HandleType;
 
 use crate::diagnostic::Diagnostic;
 use crate::hints::functions::{self, FailedCall};
-use crate::names::Names;
-use crate::semantic::{Kind, Node};
+use crate::names::KnownNames;
+use crate::semantic::{Node, NodeKind};
 
-pub(crate) fn check(call: Node<'_>, names: &Names<'_>) -> Option<Diagnostic> {
+pub(crate) fn check(call: Node<'_>, names: &KnownNames<'_>) -> Option<Diagnostic> {
     let is_method = call.method().is_some();
     if is_method && let Some(handle) = call.child(0).handle_type() {
         return check_method(call, handle, names);
     }
 
     let name = match call.kind() {
-        Kind::Method(name) | Kind::Call { module: None, name } => name.to_string(),
+        NodeKind::Method(name) | NodeKind::Call { module: None, name } => name.to_string(),
         // Functions of unknown modules may come from an import with a computed path.
-        Kind::Call {
+        NodeKind::Call {
             module: Some(module),
             name,
         } if names.has_module(module) => {
@@ -29,7 +29,10 @@ pub(crate) fn check(call: Node<'_>, names: &Names<'_>) -> Option<Diagnostic> {
 
     let arguments = call.arguments().len();
     let accepted: BTreeSet<usize> = names.arities(&name, is_method)?;
-    if accepted.contains(&arguments) || is_method && !has_only_known_methods(call, &name, names) {
+    if accepted.contains(&arguments) {
+        return None;
+    }
+    if is_method && !has_only_known_methods(call, &name, names) {
         return None;
     }
 
@@ -49,8 +52,9 @@ pub(crate) fn check(call: Node<'_>, names: &Names<'_>) -> Option<Diagnostic> {
     Some(call.diagnostic("script.unknown_function", message).with_hint(hint))
 }
 
-fn check_method(call: Node<'_>, handle: &HandleType, names: &Names<'_>) -> Option<Diagnostic> {
-    let (name, arguments) = (call.method()?, call.arguments().len());
+fn check_method(call: Node<'_>, handle: &HandleType, names: &KnownNames<'_>) -> Option<Diagnostic> {
+    let name = call.method()?;
+    let arguments = call.arguments().len();
     // Rhai's keywords, such as `type_of`, have no known arities.
     names.arities(name, true)?;
     let is_scripted = names
@@ -92,7 +96,7 @@ fn wrong_count(name: &str, arguments: usize, accepted: &BTreeSet<usize>) -> Stri
 }
 
 /// Returns whether the receiver is neither an object of `js`, nor a map that has a closure of this name.
-fn has_only_known_methods(call: Node<'_>, name: &str, names: &Names<'_>) -> bool {
+fn has_only_known_methods(call: Node<'_>, name: &str, names: &KnownNames<'_>) -> bool {
     !call.script.may_have_key(name) && !names.is_in_module(name) && call.child(0).is_plain(0)
 }
 

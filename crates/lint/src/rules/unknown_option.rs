@@ -3,15 +3,17 @@
 use agencysh_runtime::nearest;
 
 use crate::diagnostic::{Diagnostic, Hint};
-use crate::names::Names;
-use crate::semantic::{Kind, Node};
+use crate::names::KnownNames;
+use crate::semantic::{Node, NodeKind};
 
-pub(super) fn check(map: Node<'_>, names: &Names<'_>) -> Vec<Diagnostic> {
-    let (Kind::Map(keys), Some(call)) = (map.kind(), map.parent()) else {
+pub(super) fn check(map: Node<'_>, names: &KnownNames<'_>) -> Vec<Diagnostic> {
+    let (NodeKind::Map(keys), Some(call)) = (map.kind(), map.parent()) else {
         return Vec::new();
     };
-    let position = call.arguments().position(|argument| argument == map);
-    let Some((position, doc)) = position.and_then(|position| Some((position, call.documented_callee()?))) else {
+    let Some(position) = call.arguments().position(|argument| argument == map) else {
+        return Vec::new();
+    };
+    let Some(doc) = call.documented_callee() else {
         return Vec::new();
     };
     let known: Vec<&str> = doc.options_at(position).iter().map(|option| option.name).collect();
@@ -41,7 +43,7 @@ pub(super) fn check(map: Node<'_>, names: &Names<'_>) -> Vec<Diagnostic> {
 }
 
 /// Returns whether an import replaces the method of a handle. Its options may then differ from those in the reference.
-fn is_imported_method(call: Node<'_>, names: &Names<'_>) -> bool {
+fn is_imported_method(call: Node<'_>, names: &KnownNames<'_>) -> bool {
     let Some(method) = call.method() else { return false };
     let handle = call.child(0).handle_type();
     handle.is_some_and(|handle| names.imports_method(handle.name, method))

@@ -1,20 +1,20 @@
-//! `job.state`: a member of a handle that is no property, or a property that is assigned.
+//! `job.state`: a member of a handle that is not a property, or a property that is assigned.
 
 use agencysh_natives::handle::unknown_property;
 
 use crate::diagnostic::{Diagnostic, Fix};
 use crate::hints::handles::assignment_hint;
-use crate::semantic::{Kind, Node};
+use crate::semantic::{Node, NodeKind};
 
 const KIND: &str = "script.unknown_property";
 
 pub(crate) fn check(member: Node<'_>) -> Option<Diagnostic> {
-    let Kind::Member(name) = member.kind() else {
+    let NodeKind::Member(name) = member.kind() else {
         return None;
     };
     let handle = member.child(0).handle_type()?;
 
-    if member.is_first_child() && matches!(member.parent()?.kind(), Kind::Assignment { .. }) {
+    if member.is_first_child() && matches!(member.parent()?.kind(), NodeKind::Assignment { .. }) {
         let message = format!("'{name}' of {} cannot be assigned", handle.noun);
         return Some(
             member
@@ -27,9 +27,9 @@ pub(crate) fn check(member: Node<'_>) -> Option<Diagnostic> {
     }
 
     let mut diagnostic = member.diagnostic(KIND, unknown_property(handle, name));
-    diagnostic.fix = handle
-        .accepts(name, 0)
-        .then(|| Fix::replace(member.range(), format!("{name}()")));
+    if handle.accepts(name, 0) {
+        diagnostic.fix = Some(Fix::replace(member.range(), format!("{name}()")));
+    }
     Some(diagnostic)
 }
 

@@ -2,11 +2,11 @@
 
 use crate::diagnostic::Diagnostic;
 use crate::hints::variables;
-use crate::names::Names;
-use crate::semantic::{Kind, Node};
+use crate::names::KnownNames;
+use crate::semantic::{Node, NodeKind};
 
-pub(super) fn check(node: Node<'_>, names: &Names<'_>) -> Option<Diagnostic> {
-    let Kind::ModuleVariable { module, name } = node.kind() else {
+pub(super) fn check(node: Node<'_>, names: &KnownNames<'_>) -> Option<Diagnostic> {
+    let NodeKind::ModuleVariable { module, name } = node.kind() else {
         return None;
     };
     let exports = names.variables_of(module)?;
@@ -31,7 +31,7 @@ mod tests {
     }
 
     #[test]
-    fn constants_of_the_file_are_not() {
+    fn constants_of_the_file_are_not_reported() {
         assert_silent(&["const LIMIT = 1; fn f() { global::LIMIT }"]);
     }
 }

@@ -1,17 +1,17 @@
 //! Changes of variables and their parts.
 
-use super::{Kind, Node, Variable};
+use super::{Node, NodeKind, Variable};
 use crate::in_place;
 
 /// An assignment, or a call of a method that changes its receiver.
 #[derive(Clone, Copy)]
-pub(crate) struct Change<'a> {
+pub(crate) struct Mutation<'a> {
     pub(crate) node: Node<'a>,
     /// How deep the change is inside the variable: 0 for `a = 1`, and 1 for `a.b = 1` and `a.push(1)`.
     pub(crate) depth: usize,
 }
 
-impl<'a> Change<'a> {
+impl<'a> Mutation<'a> {
     /// Returns the value that the change may store in the variable.
     pub(super) fn stored_value(self) -> Option<Node<'a>> {
         self.node.children().skip(1).next_back()
@@ -20,15 +20,19 @@ impl<'a> Change<'a> {
 
 impl<'a> Node<'a> {
     /// Returns the assignment or mutating call whose target starts with this use of a variable.
-    pub(crate) fn change(self) -> Option<Change<'a>> {
+    pub(crate) fn change(self) -> Option<Mutation<'a>> {
         let mut target = self;
         for depth in 0.. {
-            let node = target.parent().filter(|_| target.is_first_child())?;
+            if !target.is_first_child() {
+                break;
+            }
+
+            let node = target.parent()?;
             match node.kind() {
-                Kind::Member(_) | Kind::Index => target = node,
-                Kind::Assignment { .. } => return Some(Change { node, depth }),
-                Kind::Method(name) if node.changes_receiver(name) => {
-                    return Some(Change { node, depth: depth + 1 });
+                NodeKind::Member(_) | NodeKind::Index => target = node,
+                NodeKind::Assignment { .. } => return Some(Mutation { node, depth }),
+                NodeKind::Method(name) if node.changes_receiver(name) => {
+                    return Some(Mutation { node, depth: depth + 1 });
                 }
                 _ => break,
             }
@@ -43,7 +47,7 @@ impl<'a> Node<'a> {
 }
 
 impl<'a> Variable<'a> {
-    pub(crate) fn changes(self) -> impl Iterator<Item = Change<'a>> {
+    pub(crate) fn changes(self) -> impl Iterator<Item = Mutation<'a>> {
         self.uses().filter_map(Node::change)
     }
 }

@@ -6,18 +6,18 @@ use agencysh_natives::handle::{HandleType, type_named};
 use agencysh_natives::reference::{NativeDoc, element_type, functions_of, methods_of, module_reference};
 
 use super::origin::{ITERATING_METHODS, MAX_STEPS};
-use super::{Kind, Node, Type, Variable};
+use super::{Node, NodeKind, RhaiType, Variable};
 
 /// The namespaces whose functions may return handles, besides the modules of the standard library.
 const NAMESPACES_WITH_HANDLES: &[&str] = &["agency", "cluster", "writer"];
 
 #[derive(Clone, Copy, PartialEq)]
-enum Shape {
+enum HandleShape {
     Handle(&'static HandleType),
     List(&'static HandleType),
 }
 
-impl Shape {
+impl HandleShape {
     fn handle(self) -> Option<&'static HandleType> {
         match self {
             Self::Handle(handle) => Some(handle),
@@ -43,63 +43,72 @@ impl Shape {
 impl Node<'_> {
     /// Returns the type of a value that is certainly a handle.
     pub(crate) fn handle_type(self) -> Option<&'static HandleType> {
-        Inference { steps_left: MAX_STEPS }.shape(self)?.handle()
+        HandleInference { steps_left: MAX_STEPS }.shape(self)?.handle()
     }
 
     /// Returns the documentation of what this node calls: a function with a namespace, or the method of a handle.
     pub(crate) fn documented_callee(self) -> Option<&'static NativeDoc> {
         match self.kind() {
-            Kind::Call {
+            NodeKind::Call {
                 module: Some(module),
                 name,
             } => documented_function(self, module, name),
-            Kind::Method(name) => methods_of(self.child(0).handle_type()?).find(|method| method.name == name.as_str()),
+            NodeKind::Method(name) => {
+                methods_of(self.child(0).handle_type()?).find(|method| method.name == name.as_str())
+            }
             _ => None,
         }
     }
 }
 
-struct Inference {
+struct HandleInference {
     steps_left: usize,
 }
 
-impl Inference {
-    fn shape(&mut self, value: Node<'_>) -> Option<Shape> {
+impl HandleInference {
+    fn shape(&mut self, value: Node<'_>) -> Option<HandleShape> {
         self.steps_left = self.steps_left.checked_sub(1)?;
 
         match value.kind() {
-            Kind::Variable(_) => self.of_variable(value.variable()?),
-            Kind::Array => self.common(value.children())?.handle().map(Shape::List),
-            Kind::Operator(name) if name == "+" || name == "??" => self.common(value.children()),
-            Kind::Index if value.child(1).value_type() != Some(Type::Range) => self.shape(value.child(0))?.element(),
-            Kind::Member(name) if name == "cluster" => {
-                self.shape(value.child(0))?.handle()?;
-                type_named(name).map(Shape::Handle)
+            NodeKind::Variable(_) => self.of_variable(value.variable()?),
+            NodeKind::Array => self.common(value.children())?.handle().map(HandleShape::List),
+            NodeKind::Operator(name) if name == "+" || name == "??" => self.common(value.children()),
+            NodeKind::Index if value.child(1).value_type() != Some(RhaiType::Range) => {
+                self.shape(value.child(0))?.element()
             }
-            Kind::Method(name) => self.of_method(value, name),
-            Kind::Call { module: None, .. } => self.common(value.callee()?.results()),
-            Kind::Call {
+            NodeKind::Member(name) if name == "cluster" => {
+                self.shape(value.child(0))?.handle()?;
+                type_named(name).map(HandleShape::Handle)
+            }
+            NodeKind::Method(name) => self.of_method(value, name),
+            NodeKind::Call { module: None, .. } => self.common(value.callee()?.results()),
+            NodeKind::Call {
                 module: Some(module),
                 name,
             } => match value.built_in_call() {
                 Some((Some("random"), "choose")) => self.shape(value.arguments().next()?)?.element(),
                 Some((Some(namespace), _)) if !NAMESPACES_WITH_HANDLES.contains(&namespace) => None,
-                _ => Shape::of_result(documented_function(value, module, name)?),
+                _ => HandleShape::of_result(documented_function(value, module, name)?),
             },
             _ => None,
         }
     }
 
     /// Returns the shape that all values have, if there is at least one value.
-    fn common<'a>(&mut self, values: impl IntoIterator<Item = Node<'a>>) -> Option<Shape> {
+    fn common<'a>(&mut self, values: impl IntoIterator<Item = Node<'a>>) -> Option<HandleShape> {
         let mut shapes = values.into_iter().map(|value| self.shape(value));
         let first = shapes.next()??;
-        shapes.all(|shape| shape == Some(first)).then_some(first)
+        if !shapes.all(|shape| shape == Some(first)) {
+            return None;
+        }
+        Some(first)
     }
 
-    fn of_method(&mut self, call: Node<'_>, name: &str) -> Option<Shape> {
+    fn of_method(&mut self, call: Node<'_>, name: &str) -> Option<HandleShape> {
         match (self.shape(call.child(0))?, name) {
-            (Shape::Handle(handle), _) => Shape::of_result(methods_of(handle).find(|method| method.name == name)?),
+            (HandleShape::Handle(handle), _) => {
+                HandleShape::of_result(methods_of(handle).find(|method| method.name == name)?)
+            }
             _ if call.callee().is_some() => None,
             (list, "extract" | "filter" | "order_by" | "reversed") => Some(list),
             (list, "find" | "get" | "pop" | "shift") => list.element(),
@@ -107,7 +116,7 @@ impl Inference {
         }
     }
 
-    fn of_variable(&mut self, variable: Variable<'_>) -> Option<Shape> {
+    fn of_variable(&mut self, variable: Variable<'_>) -> Option<HandleShape> {
         // Code that asks for the type is prepared for other values, too. `for_each` may replace the elements.
         let mut users = variable.uses().filter_map(Node::parent);
         if users.any(|user| user.built_in_call() == Some((None, "type_of")) || user.method() == Some("for_each")) {
@@ -116,9 +125,9 @@ impl Inference {
 
         let declaration = variable.declaration();
         let shape = match declaration.kind() {
-            Kind::Let => self.shape(declaration.child(0))?,
-            Kind::For if variable.place() == 0 => self.shape(declaration.child(0))?.element()?,
-            Kind::Function { .. } => self.of_parameter(declaration, variable.place())?,
+            NodeKind::Let => self.shape(declaration.child(0))?,
+            NodeKind::For if variable.position() == 0 => self.shape(declaration.child(0))?.element()?,
+            NodeKind::Function { .. } => self.of_parameter(declaration, variable.position())?,
             _ => return None,
         };
 
@@ -127,21 +136,26 @@ impl Inference {
             // A method such as `insert` changes an array, but not a handle.
             _ => shape.handle().is_some(),
         });
-        keeps_shape.then_some(shape)
+        if !keeps_shape {
+            return None;
+        }
+        Some(shape)
     }
 
-    fn of_parameter(&mut self, function: Node<'_>, place: usize) -> Option<Shape> {
+    fn of_parameter(&mut self, function: Node<'_>, position: usize) -> Option<HandleShape> {
         if let Some(call) = function.parent()
             && call.method().is_some_and(|method| ITERATING_METHODS.contains(&method))
         {
-            return self.shape(call.child(0))?.element().filter(|_| place == 0);
+            // Only the first parameter gets the element.
+            let element = self.shape(call.child(0))?.element();
+            return if position == 0 { element } else { None };
         }
 
         // `value.name(…)` may call the method of a handle instead of the function.
         let callers = function
             .callers()
             .filter(|call| call.method().is_none_or(|name| name == "call"));
-        self.common(callers.filter_map(|call| call.arguments().nth(place)))
+        self.common(callers.filter_map(|call| call.arguments().nth(position)))
     }
 }
 

@@ -1,4 +1,4 @@
-//! Converts Rhai's syntax tree to the nodes of a [`Script`].
+//! Converts Rhai's syntax tree to the nodes of a [`AnalyzedScript`].
 
 use std::collections::{HashMap, HashSet};
 
@@ -8,17 +8,17 @@ use rhai::{
     Stmt, StmtBlock,
 };
 
-use super::{Kind, Name, NodeEntry, NodeId, Script, Type, VariableEntry, VariableId};
-use crate::diagnostic::Source;
+use super::{AnalyzedScript, Name, NodeEntry, NodeId, NodeKind, RhaiType, VariableEntry, VariableId};
+use crate::diagnostic::IndexedSource;
 
-pub(super) fn lower<'a>(source: &'a Source, ast: &AST) -> Script<'a> {
+pub(super) fn lower<'a>(source: &'a IndexedSource, ast: &AST) -> AnalyzedScript<'a> {
     let (closures, mut functions): (Vec<_>, Vec<_>) = ast
         .iter_fn_def()
         .partition(|function| function.name.starts_with(CLOSURE_PREFIX));
     functions.sort_by_key(|function| function.body.start_position());
 
     let mut lowering = Lowering {
-        script: Script {
+        script: AnalyzedScript {
             source,
             nodes: Vec::new(),
             variables: Vec::new(),
@@ -47,14 +47,14 @@ pub(super) fn lower<'a>(source: &'a Source, ast: &AST) -> Script<'a> {
 }
 
 struct Lowering<'a, 'ast> {
-    script: Script<'a>,
+    script: AnalyzedScript<'a>,
     closures: HashMap<&'ast str, &'ast Shared<ScriptFuncDef>>,
     /// Variables in scope, innermost last.
     visible: Vec<VariableId>,
 }
 
 impl Lowering<'_, '_> {
-    fn add(&mut self, kind: Kind, position: Position, children: Vec<NodeId>) -> NodeId {
+    fn add(&mut self, kind: NodeKind, position: Position, children: Vec<NodeId>) -> NodeId {
         let nodes = &mut self.script.nodes;
         let id = nodes.len();
         let first_descendant = children.first().map_or(id, |first| nodes[*first].first_descendant);
@@ -74,7 +74,7 @@ impl Lowering<'_, '_> {
     }
 
     /// Brings variables into scope. Their declaring node does not exist yet, and is set later by [`Self::declare`].
-    fn show<'n>(&mut self, names: impl IntoIterator<Item = &'n Name>) -> Vec<VariableId> {
+    fn push_variables<'n>(&mut self, names: impl IntoIterator<Item = &'n Name>) -> Vec<VariableId> {
         let first = self.script.variables.len();
         self.script
             .variables
@@ -90,7 +90,7 @@ impl Lowering<'_, '_> {
         variables
     }
 
-    fn hide(&mut self, variables: &[VariableId]) {
+    fn pop_variables(&mut self, variables: &[VariableId]) {
         self.visible.truncate(self.visible.len() - variables.len());
     }
 
@@ -106,14 +106,18 @@ impl Lowering<'_, '_> {
     fn function(&mut self, function: &Shared<ScriptFuncDef>, closure: Option<(Position, usize)>) -> NodeId {
         let (position, captured) = closure.unwrap_or((function.body.start_position(), 0));
         let outer = self.visible.len();
-        let parameters = self.show(function.params.iter().skip(captured));
+        let parameters = self.push_variables(function.params.iter().skip(captured));
 
         let ScriptFuncPayload::Statements(body) = &function.body;
         let body = self.block(body.statements(), position);
         self.visible.truncate(outer);
 
-        let name = closure.is_none().then(|| function.name.clone());
-        let node = self.add(Kind::Function { name }, position, vec![body]);
+        let name = if closure.is_none() {
+            Some(function.name.clone())
+        } else {
+            None
+        };
+        let node = self.add(NodeKind::Function { name }, position, vec![body]);
         self.declare(node, parameters)
     }
 
@@ -121,7 +125,7 @@ impl Lowering<'_, '_> {
         let outer = self.visible.len();
         let children = statements.iter().map(|statement| self.statement(statement)).collect();
         self.visible.truncate(outer);
-        self.add(Kind::Block, position, children)
+        self.add(NodeKind::Block, position, children)
     }
 
     fn body(&mut self, block: &StmtBlock) -> NodeId {
@@ -137,43 +141,46 @@ impl Lowering<'_, '_> {
             Stmt::For(parts, position) => return self.for_loop(parts, *position),
             Stmt::TryCatch(parts, position) => return self.try_catch(parts, *position),
             Stmt::Assignment(parts) => {
-                let operator = parts.0.get_op_assignment_info().map(|(.., operator)| operator);
-                let children = self.expressions([&parts.1.lhs, &parts.1.rhs]);
+                let (assignment, operands) = &**parts;
+                let operator = assignment.get_op_assignment_info().map(|(.., operator)| operator);
+                let children = self.expressions([&operands.lhs, &operands.rhs]);
                 self.add_key(children[0]);
-                return self.add(Kind::Assignment { operator }, parts.0.position(), children);
+                return self.add(NodeKind::Assignment { operator }, assignment.position(), children);
             }
             Stmt::If(parts, _) => {
                 let condition = self.expression(&parts.expr);
                 (
-                    Kind::If,
+                    NodeKind::If,
                     vec![condition, self.body(&parts.body), self.body(&parts.branch)],
                 )
             }
-            Stmt::While(parts, _) | Stmt::Do(parts, ..) => {
-                (Kind::Loop, vec![self.expression(&parts.expr), self.body(&parts.body)])
-            }
+            Stmt::While(parts, _) | Stmt::Do(parts, ..) => (
+                NodeKind::Loop,
+                vec![self.expression(&parts.expr), self.body(&parts.body)],
+            ),
             Stmt::Switch(parts, _) => {
-                let mut children = vec![self.expression(&parts.0)];
-                for case in &parts.1.expressions {
+                let (subject, cases) = &**parts;
+                let mut children = vec![self.expression(subject)];
+                for case in &cases.expressions {
                     let guard_and_value = self.expressions([&case.lhs, &case.rhs]);
-                    children.push(self.add(Kind::Case, case.rhs.position(), guard_and_value));
+                    children.push(self.add(NodeKind::Case, case.rhs.position(), guard_and_value));
                 }
-                (Kind::Switch, children)
+                (NodeKind::Switch, children)
             }
             // The flag distinguishes `throw` from `return`, and `break` from `continue`.
             Stmt::Return(value, flags, _) => {
                 let kind = if flags.contains(ASTFlags::BREAK) {
-                    Kind::Throw
+                    NodeKind::Throw
                 } else {
-                    Kind::Return
+                    NodeKind::Return
                 };
                 (kind, self.expressions(value.as_deref()))
             }
             Stmt::BreakLoop(value, flags, _) if flags.contains(ASTFlags::BREAK) => {
-                (Kind::Break, self.expressions(value.as_deref()))
+                (NodeKind::Break, self.expressions(value.as_deref()))
             }
-            Stmt::Import(parts, _) => (Kind::Other, self.expressions([&parts.0])),
-            _ => (Kind::Other, Vec::new()),
+            Stmt::Import(parts, _) => (NodeKind::Other, self.expressions([&parts.0])),
+            _ => (NodeKind::Other, Vec::new()),
         };
         self.add(kind, statement.position(), children)
     }
@@ -185,15 +192,15 @@ impl Lowering<'_, '_> {
             .children
             .get(1)
             .map_or(&nodes[target], |index| &nodes[*index]);
-        if let Kind::Member(key) | Kind::String(key) = &last.kind {
+        if let NodeKind::Member(key) | NodeKind::String(key) = &last.kind {
             self.script.keys.insert(key.clone());
         }
     }
 
     fn declaration(&mut self, name: &Ident, value: &Expr) -> NodeId {
         let value = self.expression(value);
-        let variables = self.show([&name.name]);
-        let node = self.add(Kind::Let, name.pos, vec![value]);
+        let variables = self.push_variables([&name.name]);
+        let node = self.add(NodeKind::Let, name.pos, vec![value]);
         self.declare(node, variables)
     }
 
@@ -201,11 +208,11 @@ impl Lowering<'_, '_> {
         let (element, counter, flow) = parts;
         let iterated = self.expression(&flow.expr);
 
-        let variables = self.show(std::iter::once(element).chain(counter).map(|name| &name.name));
+        let variables = self.push_variables(std::iter::once(element).chain(counter).map(|name| &name.name));
         let body = self.body(&flow.body);
-        self.hide(&variables);
+        self.pop_variables(&variables);
 
-        let node = self.add(Kind::For, position, vec![iterated, body]);
+        let node = self.add(NodeKind::For, position, vec![iterated, body]);
         self.declare(node, variables)
     }
 
@@ -213,13 +220,13 @@ impl Lowering<'_, '_> {
         let tried = self.body(&parts.body);
 
         let variables = match &parts.expr {
-            Expr::Variable(error, ..) => self.show([&error.1]),
+            Expr::Variable(error, ..) => self.push_variables([&error.1]),
             _ => Vec::new(),
         };
         let handler = self.body(&parts.branch);
-        self.hide(&variables);
+        self.pop_variables(&variables);
 
-        let node = self.add(Kind::Try, position, vec![tried, handler]);
+        let node = self.add(NodeKind::Try, position, vec![tried, handler]);
         self.declare(node, variables)
     }
 
@@ -245,30 +252,32 @@ impl Lowering<'_, '_> {
                 let root = self.expression(&pair.lhs);
                 return self.chain(root, expression);
             }
-            Expr::Variable(variable, ..) if variable.2.is_empty() => {
-                return self.variable(&variable.1, position);
-            }
             Expr::Variable(variable, ..) => {
-                let module = variable.2.to_string().into();
-                (
-                    Kind::ModuleVariable {
-                        module,
-                        name: variable.1.clone(),
-                    },
-                    Vec::new(),
-                )
+                let (_, name, namespace, _) = &**variable;
+                if namespace.is_empty() {
+                    return self.variable(name, position);
+                }
+
+                let kind = NodeKind::ModuleVariable {
+                    module: namespace.to_string().into(),
+                    name: name.clone(),
+                };
+                (kind, Vec::new())
             }
-            Expr::InterpolatedString(parts, _) => (Kind::Template, self.expressions(parts)),
-            Expr::Array(elements, _) => (Kind::Array, self.expressions(elements)),
+            Expr::InterpolatedString(parts, _) => (NodeKind::Template, self.expressions(parts)),
+            Expr::Array(elements, _) => (NodeKind::Array, self.expressions(elements)),
             Expr::Map(map, _) => {
                 let keys = map.0.iter().map(|(key, _)| (key.name.clone(), key.pos));
                 self.script.keys.extend(keys.clone().map(|(name, _)| name));
                 let keys = keys.collect();
-                (Kind::Map(keys), self.expressions(map.0.iter().map(|(_, value)| value)))
+                (
+                    NodeKind::Map(keys),
+                    self.expressions(map.0.iter().map(|(_, value)| value)),
+                )
             }
-            Expr::And(operands, _) => (Kind::Operator("&&".into()), self.expressions(operands.iter())),
-            Expr::Or(operands, _) => (Kind::Operator("||".into()), self.expressions(operands.iter())),
-            Expr::Coalesce(operands, _) => (Kind::Operator("??".into()), self.expressions(operands.iter())),
+            Expr::And(operands, _) => (NodeKind::Operator("&&".into()), self.expressions(operands.iter())),
+            Expr::Or(operands, _) => (NodeKind::Operator("||".into()), self.expressions(operands.iter())),
+            Expr::Coalesce(operands, _) => (NodeKind::Operator("??".into()), self.expressions(operands.iter())),
             other => (leaf(other), Vec::new()),
         };
         self.add(kind, position, children)
@@ -281,10 +290,10 @@ impl Lowering<'_, '_> {
             .rfind(|id| self.script.variables[**id].name == *name);
         // A name without a declaration refers to a function or to a variable of the host.
         let Some(&variable) = innermost else {
-            return self.add(Kind::Other, position, Vec::new());
+            return self.add(NodeKind::Other, position, Vec::new());
         };
 
-        let node = self.add(Kind::Variable(variable), position, Vec::new());
+        let node = self.add(NodeKind::Variable(variable), position, Vec::new());
         self.script.variables[variable].uses.push(node);
         node
     }
@@ -292,10 +301,14 @@ impl Lowering<'_, '_> {
     fn call(&mut self, call: &FnCallExpr, position: Position) -> NodeId {
         let name = call.name.clone();
         let kind = if call.is_operator_call() {
-            Kind::Operator(name)
+            NodeKind::Operator(name)
         } else {
-            let module = call.is_qualified().then(|| call.namespace.to_string().into());
-            Kind::Call { module, name }
+            let module = if call.is_qualified() {
+                Some(call.namespace.to_string().into())
+            } else {
+                None
+            };
+            NodeKind::Call { module, name }
         };
 
         let arguments = self.expressions(&call.args);
@@ -318,14 +331,14 @@ impl Lowering<'_, '_> {
 
         let mut children = vec![value];
         let kind = match step {
-            Expr::Property(property, _) if !is_index => Kind::Member(property.2.clone()),
+            Expr::Property(property, _) if !is_index => NodeKind::Member(property.2.clone()),
             Expr::MethodCall(call, _) if !is_index => {
                 children.extend(self.expressions(&call.args));
-                Kind::Method(call.name.clone())
+                NodeKind::Method(call.name.clone())
             }
             index => {
                 children.push(self.expression(index));
-                Kind::Index
+                NodeKind::Index
             }
         };
 
@@ -334,16 +347,16 @@ impl Lowering<'_, '_> {
     }
 }
 
-fn leaf(expression: &Expr) -> Kind {
+fn leaf(expression: &Expr) -> NodeKind {
     match expression {
-        Expr::IntegerConstant(value, _) => Kind::Integer(*value),
-        Expr::StringConstant(text, _) => Kind::String(text.clone()),
-        Expr::FloatConstant(..) => Kind::Literal(Type::Float),
-        Expr::BoolConstant(..) => Kind::Literal(Type::Bool),
-        Expr::CharConstant(..) => Kind::Literal(Type::Char),
-        Expr::Unit(_) => Kind::Literal(Type::Unit),
-        Expr::ThisPtr(_) => Kind::This,
-        _ => Kind::Other,
+        Expr::IntegerConstant(value, _) => NodeKind::Integer(*value),
+        Expr::StringConstant(text, _) => NodeKind::String(text.clone()),
+        Expr::FloatConstant(..) => NodeKind::Literal(RhaiType::Float),
+        Expr::BoolConstant(..) => NodeKind::Literal(RhaiType::Bool),
+        Expr::CharConstant(..) => NodeKind::Literal(RhaiType::Char),
+        Expr::Unit(_) => NodeKind::Literal(RhaiType::Unit),
+        Expr::ThisPtr(_) => NodeKind::This,
+        _ => NodeKind::Other,
     }
 }
 

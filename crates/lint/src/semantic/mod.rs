@@ -15,10 +15,10 @@ use std::ops::Range;
 
 use rhai::{AST, INT, ImmutableString, Position};
 
-use crate::diagnostic::{Diagnostic, Source};
+use crate::diagnostic::{Diagnostic, IndexedSource};
 
-pub(crate) use changes::Change;
-pub(crate) use types::Type;
+pub(crate) use changes::Mutation;
+pub(crate) use types::RhaiType;
 
 type Name = ImmutableString;
 type NodeId = usize;
@@ -26,11 +26,11 @@ type VariableId = usize;
 
 /// A statement or an expression. The comment on each variant lists the children of such a node.
 #[derive(Debug, Clone, PartialEq)]
-pub(crate) enum Kind {
+pub(crate) enum NodeKind {
     Integer(INT),
     String(Name),
     /// Any other literal without parts.
-    Literal(Type),
+    Literal(RhaiType),
     /// The parts of a string with interpolations.
     Template,
     /// The elements.
@@ -92,7 +92,7 @@ pub(crate) enum Kind {
 }
 
 struct NodeEntry {
-    kind: Kind,
+    kind: NodeKind,
     position: Position,
     parent: Option<NodeId>,
     children: Vec<NodeId>,
@@ -107,11 +107,11 @@ struct VariableEntry {
     declaration: NodeId,
     uses: Vec<NodeId>,
     /// The type that all values assigned to the variable share, if there is one.
-    value_type: Option<Type>,
+    value_type: Option<RhaiType>,
 }
 
-pub(crate) struct Script<'a> {
-    pub(crate) source: &'a Source,
+pub(crate) struct AnalyzedScript<'a> {
+    pub(crate) source: &'a IndexedSource,
     nodes: Vec<NodeEntry>,
     variables: Vec<VariableEntry>,
     functions: HashMap<Name, Vec<NodeId>>,
@@ -121,9 +121,9 @@ pub(crate) struct Script<'a> {
     keys: HashSet<Name>,
 }
 
-impl<'a> Script<'a> {
+impl<'a> AnalyzedScript<'a> {
     /// Analyzes a script. `ast` must have been compiled without optimization.
-    pub(crate) fn new(source: &'a Source, ast: &AST) -> Self {
+    pub(crate) fn new(source: &'a IndexedSource, ast: &AST) -> Self {
         let mut script = lowering::lower(source, ast);
 
         let calls = script.nodes().filter_map(|call| Some((call.callee()?.id, call.id)));
@@ -155,7 +155,7 @@ impl<'a> Script<'a> {
     /// Returns whether the script calls a function of the library `js`.
     pub(crate) fn uses_js(&self) -> bool {
         self.nodes()
-            .any(|node| matches!(node.kind(), Kind::Call { module: Some(module), .. } if module == "js"))
+            .any(|node| matches!(node.kind(), NodeKind::Call { module: Some(module), .. } if module == "js"))
     }
 
     pub(crate) fn may_have_key(&self, name: &str) -> bool {
@@ -165,7 +165,7 @@ impl<'a> Script<'a> {
 
 #[derive(Clone, Copy)]
 pub(crate) struct Node<'a> {
-    pub(crate) script: &'a Script<'a>,
+    pub(crate) script: &'a AnalyzedScript<'a>,
     id: NodeId,
 }
 
@@ -184,7 +184,7 @@ impl<'a> Node<'a> {
         Self { id, ..self }
     }
 
-    pub(crate) fn kind(self) -> &'a Kind {
+    pub(crate) fn kind(self) -> &'a NodeKind {
         &self.entry().kind
     }
 
@@ -201,7 +201,7 @@ impl<'a> Node<'a> {
         self.entry().children.iter().map(move |id| self.at(*id))
     }
 
-    /// Returns the child at this index. Every node of this [`Kind`] must have such a child.
+    /// Returns the child at this index. Every node of this [`NodeKind`] must have such a child.
     pub(crate) fn child(self, number: usize) -> Self {
         self.at(self.entry().children[number])
     }
@@ -227,13 +227,13 @@ impl<'a> Node<'a> {
     /// Returns the innermost enclosing function or closure.
     pub(crate) fn function(self) -> Option<Self> {
         self.ancestors()
-            .find(|node| matches!(node.kind(), Kind::Function { .. }))
+            .find(|node| matches!(node.kind(), NodeKind::Function { .. }))
     }
 
     /// Returns the variable that this node names.
     pub(crate) fn variable(self) -> Option<Variable<'a>> {
         match self.kind() {
-            Kind::Variable(id) => Some(Variable {
+            NodeKind::Variable(id) => Some(Variable {
                 script: self.script,
                 id: *id,
             }),
@@ -252,7 +252,7 @@ impl<'a> Node<'a> {
     /// Returns the value with which a chain such as `a.b[0].c()` begins.
     pub(crate) fn root(self) -> Self {
         match self.kind() {
-            Kind::Member(_) | Kind::Index | Kind::Method(_) => self.child(0).root(),
+            NodeKind::Member(_) | NodeKind::Index | NodeKind::Method(_) => self.child(0).root(),
             _ => self,
         }
     }
@@ -260,14 +260,14 @@ impl<'a> Node<'a> {
     /// Returns the name of the called method.
     pub(crate) fn method(self) -> Option<&'a str> {
         match self.kind() {
-            Kind::Method(name) => Some(name),
+            NodeKind::Method(name) => Some(name),
             _ => None,
         }
     }
 
     pub(crate) fn operator(self) -> Option<&'a str> {
         match self.kind() {
-            Kind::Operator(name) => Some(name),
+            NodeKind::Operator(name) => Some(name),
             _ => None,
         }
     }
@@ -275,28 +275,35 @@ impl<'a> Node<'a> {
     /// Returns operator and operands of `a + b`, or of `a += b`.
     pub(crate) fn binary(self) -> Option<(&'a str, Self, Self)> {
         let operator = match self.kind() {
-            Kind::Assignment { operator } => (*operator)?,
+            NodeKind::Assignment { operator } => (*operator)?,
             _ => self.operator()?,
         };
-        (self.children().len() == 2).then(|| (operator, self.child(0), self.child(1)))
+        if self.children().len() != 2 {
+            return None;
+        }
+        Some((operator, self.child(0), self.child(1)))
     }
 
     /// Returns the arguments of a call, without the receiver of a method.
     pub(crate) fn arguments(self) -> impl ExactSizeIterator<Item = Self> {
-        self.children().skip(usize::from(self.method().is_some()))
+        let first_argument = if self.method().is_some() { 1 } else { 0 };
+        self.children().skip(first_argument)
     }
 
     /// Returns this node if it is a closure, or the closure that this variable always holds.
     pub(crate) fn closure(self) -> Option<Self> {
         let value = self.variable().map_or(Some(self), Variable::only_value)?;
-        matches!(value.kind(), Kind::Function { .. }).then_some(value)
+        if !matches!(value.kind(), NodeKind::Function { .. }) {
+            return None;
+        }
+        Some(value)
     }
 
     /// Returns the function or closure of this script that a call calls.
     pub(crate) fn callee(self) -> Option<Self> {
         match self.kind() {
-            Kind::Method(name) if name == "call" => self.child(0).closure(),
-            Kind::Method(name) | Kind::Call { module: None, name } => {
+            NodeKind::Method(name) if name == "call" => self.child(0).closure(),
+            NodeKind::Method(name) | NodeKind::Call { module: None, name } => {
                 let mut overloads = self.script.functions.get(name)?.iter().map(|id| self.at(*id));
                 overloads.find(|function| function.declared().len() == self.arguments().len())
             }
@@ -332,7 +339,7 @@ impl<'a> Node<'a> {
 /// A variable, constant or parameter.
 #[derive(Clone, Copy)]
 pub(crate) struct Variable<'a> {
-    script: &'a Script<'a>,
+    script: &'a AnalyzedScript<'a>,
     id: VariableId,
 }
 
@@ -360,7 +367,7 @@ impl<'a> Variable<'a> {
     }
 
     /// Returns the variable's index among the parameters of its function or the variables of its loop.
-    pub(crate) fn place(self) -> usize {
+    pub(crate) fn position(self) -> usize {
         self.declaration()
             .declared()
             .position(|variable| variable == self)
@@ -377,11 +384,18 @@ impl<'a> Variable<'a> {
     /// Returns the value in its `let`.
     pub(crate) fn initial_value(self) -> Option<Node<'a>> {
         let declaration = self.declaration();
-        (*declaration.kind() == Kind::Let).then(|| declaration.child(0))
+        if *declaration.kind() != NodeKind::Let {
+            return None;
+        }
+        Some(declaration.child(0))
     }
 
     /// Returns the value in the variable's `let`, if nothing changes the variable.
     pub(crate) fn only_value(self) -> Option<Node<'a>> {
-        self.initial_value().filter(|_| self.changes().next().is_none())
+        let value = self.initial_value()?;
+        if self.changes().next().is_some() {
+            return None;
+        }
+        Some(value)
     }
 }

@@ -3,7 +3,7 @@
 //! A parameter, or the result of a module's function, may be anything: a shared object of the library `js`, whose
 //! methods are JavaScript's, or a map with closures. Rules that hold only for Rhai's own values check a value's origin.
 
-use super::{Change, Kind, Node, Type, Variable, VariableId};
+use super::{Mutation, Node, NodeKind, RhaiType, Variable, VariableId};
 
 /// Maximum number of expressions through which a value is traced. The limit also breaks cycles.
 pub(super) const MAX_STEPS: usize = 200;
@@ -18,7 +18,7 @@ impl Node<'_> {
     /// Returns whether a value certainly comes from literals and from built-in functions outside `js`. A `depth` above
     /// 0 checks the value's parts instead: depth 1 means `value.key` and `value[index]`.
     pub(crate) fn is_plain(self, depth: usize) -> bool {
-        Search {
+        OriginSearch {
             steps_left: MAX_STEPS,
             allows_handles: true,
             visited: Vec::new(),
@@ -28,7 +28,7 @@ impl Node<'_> {
 
     /// Returns whether a value is plain and certainly no handle: it comes from literals, from JSON or from the agency.
     pub(crate) fn is_data(self) -> bool {
-        Search {
+        OriginSearch {
             steps_left: MAX_STEPS,
             allows_handles: false,
             visited: Vec::new(),
@@ -43,19 +43,19 @@ fn is_method_of_agency(call: Node<'_>) -> bool {
 }
 
 /// A search for the origins of a value; it gives up after [`MAX_STEPS`].
-struct Search {
+struct OriginSearch {
     steps_left: usize,
     allows_handles: bool,
     /// The variables of `let` that the search has reached, each with the depth in question.
     visited: Vec<(VariableId, usize)>,
 }
 
-impl Search {
+impl OriginSearch {
     fn is_plain(&mut self, value: Node<'_>, depth: usize) -> bool {
         match value.value_type() {
-            Some(Type::Array | Type::Map) if depth > 0 => {}
+            Some(RhaiType::Array | RhaiType::Map) if depth > 0 => {}
             // `()` is a placeholder for a value from elsewhere, as in an overload for an optional parameter.
-            Some(Type::Unit) => return false,
+            Some(RhaiType::Unit) => return false,
             Some(_) => return true,
             None => {}
         }
@@ -65,11 +65,11 @@ impl Search {
         self.steps_left -= 1;
 
         match value.kind() {
-            Kind::Array | Kind::Map(_) => value.children().all(|part| self.is_plain(part, depth - 1)),
-            Kind::Member(_) | Kind::Index => self.is_plain(value.child(0), depth + 1),
-            Kind::Operator(_) => value.children().all(|operand| self.is_plain(operand, depth)),
-            Kind::Block | Kind::If => value.tails().into_iter().all(|tail| self.is_plain(tail, depth)),
-            Kind::Variable(_) => value
+            NodeKind::Array | NodeKind::Map(_) => value.children().all(|part| self.is_plain(part, depth - 1)),
+            NodeKind::Member(_) | NodeKind::Index => self.is_plain(value.child(0), depth + 1),
+            NodeKind::Operator(_) => value.children().all(|operand| self.is_plain(operand, depth)),
+            NodeKind::Block | NodeKind::If => value.tails().into_iter().all(|tail| self.is_plain(tail, depth)),
+            NodeKind::Variable(_) => value
                 .variable()
                 .is_some_and(|variable| self.holds_plain(variable, depth)),
             _ => self.returns_plain(value, depth),
@@ -91,7 +91,9 @@ impl Search {
                 namespace != "js" && call.arguments().all(|argument| argument.closure().is_none())
             }
             Some((None, method)) if call.method().is_some() => {
-                let is_from_receiver = !DELEGATING_METHODS.contains(&method) || method == "map" && depth == 0;
+                // `map` always returns an array; only its elements come from the callback.
+                let is_mapped_array = method == "map" && depth == 0;
+                let is_from_receiver = is_mapped_array || !DELEGATING_METHODS.contains(&method);
                 let receiver = call.child(0);
                 is_from_receiver && self.is_plain(receiver, depth) && self.is_plain(receiver, depth + 1)
             }
@@ -103,26 +105,26 @@ impl Search {
         let declaration = variable.declaration();
         let begins_plain = match declaration.kind() {
             // `m[key] = m[key] ?? []` leads back to `m`, which adds no further origin.
-            Kind::Let if self.visited.contains(&(variable.id, depth)) => return true,
-            Kind::Let => {
+            NodeKind::Let if self.visited.contains(&(variable.id, depth)) => return true,
+            NodeKind::Let => {
                 self.visited.push((variable.id, depth));
                 self.is_plain(declaration.child(0), depth)
             }
-            Kind::For => self.is_plain(declaration.child(0), depth + 1),
-            Kind::Function { .. } => self.receives_plain(declaration, variable.place(), depth),
+            NodeKind::For => self.is_plain(declaration.child(0), depth + 1),
+            NodeKind::Function { .. } => self.receives_plain(declaration, variable.position(), depth),
             _ => false,
         };
 
         // `set` is not among the changes, since the agency has such a method, too. On a map, it stores its argument.
         let is_container = matches!(
             variable.initial_value().and_then(Node::value_type),
-            Some(Type::Array | Type::Map)
+            Some(RhaiType::Array | RhaiType::Map)
         );
-        let mut changes: Vec<Change<'_>> = variable.changes().collect();
+        let mut changes: Vec<Mutation<'_>> = variable.changes().collect();
         for (node, depth) in variable.uses().filter_map(first_method_call) {
             let method = node.method().unwrap_or_default();
             if method == "set" && (is_container || !self.allows_handles) {
-                changes.push(Change { node, depth: depth + 1 });
+                changes.push(Mutation { node, depth: depth + 1 });
             }
             // Through `this`, these can store anything.
             if !self.allows_handles && (method == "for_each" || node.script.may_define(method)) {
@@ -133,7 +135,7 @@ impl Search {
         begins_plain && changes.into_iter().all(|change| self.stores_plain(change, depth))
     }
 
-    fn stores_plain(&mut self, change: Change<'_>, depth: usize) -> bool {
+    fn stores_plain(&mut self, change: Mutation<'_>, depth: usize) -> bool {
         let stores_parts = matches!(change.node.method(), Some("append" | "fill_with" | "mixin" | "splice"));
         match (change.stored_value(), depth.checked_sub(change.depth)) {
             (Some(stored), Some(below)) if stores_parts => self.is_plain(stored, below + 1),
@@ -144,13 +146,15 @@ impl Search {
     }
 
     fn receives_plain(&mut self, function: Node<'_>, parameter: usize, depth: usize) -> bool {
-        if let Some((call, method)) = function.parent().and_then(|call| Some((call, call.method()?))) {
+        if let Some(call) = function.parent()
+            && let Some(method) = call.method()
+        {
             match method {
                 _ if ITERATING_METHODS.contains(&method) => return self.is_plain(call.child(0), depth + 1),
                 "reduce" | "reduce_rev" => {
-                    return match call.arguments().nth(1).filter(|_| parameter == 0) {
-                        Some(start) => self.is_plain(start, depth),
-                        None => self.is_plain(call.child(0), depth + 1),
+                    return match call.arguments().nth(1) {
+                        Some(start) if parameter == 0 => self.is_plain(start, depth),
+                        _ => self.is_plain(call.child(0), depth + 1),
                     };
                 }
                 // These get a value from the agency.
@@ -176,8 +180,8 @@ fn first_method_call(start: Node<'_>) -> Option<(Node<'_>, usize)> {
     while receiver.is_first_child() {
         let step = receiver.parent()?;
         match step.kind() {
-            Kind::Method(_) => return Some((step, depth)),
-            Kind::Member(_) | Kind::Index => depth += 1,
+            NodeKind::Method(_) => return Some((step, depth)),
+            NodeKind::Member(_) | NodeKind::Index => depth += 1,
             _ => break,
         }
         receiver = step;

@@ -2,11 +2,11 @@
 
 use agencysh_natives::NAMESPACES;
 
-use super::{Kind, Node, Script, Variable};
+use super::{AnalyzedScript, Node, NodeKind, Variable};
 
 /// A type of Rhai.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Type {
+pub(crate) enum RhaiType {
     Unit,
     Bool,
     Integer,
@@ -19,7 +19,7 @@ pub(crate) enum Type {
     Function,
 }
 
-impl Type {
+impl RhaiType {
     pub(crate) fn is_number(self) -> bool {
         matches!(self, Self::Integer | Self::Float)
     }
@@ -45,7 +45,7 @@ impl Type {
     }
 }
 
-impl Script<'_> {
+impl AnalyzedScript<'_> {
     /// Gives each variable the type of its first value, unless it may later be assigned a value of another type.
     pub(super) fn infer_types(&mut self) {
         for id in 0..self.variables.len() {
@@ -67,12 +67,12 @@ impl Script<'_> {
 }
 
 impl Variable<'_> {
-    fn first_type(self) -> Option<Type> {
+    fn first_type(self) -> Option<RhaiType> {
         let declaration = self.declaration();
         match declaration.kind() {
-            Kind::Let => declaration.child(0).value_type(),
-            Kind::For if self.place() == 0 => declaration.child(0).element_type(),
-            Kind::For => Some(Type::Integer),
+            NodeKind::Let => declaration.child(0).value_type(),
+            NodeKind::For if self.position() == 0 => declaration.child(0).element_type(),
+            NodeKind::For => Some(RhaiType::Integer),
             _ => None,
         }
     }
@@ -84,7 +84,7 @@ impl Variable<'_> {
 
         let assignments = self.changes().filter(|change| change.depth == 0);
         let mut assigned = assignments.map(|change| match change.node.binary() {
-            Some(("+", ..)) if known == Type::Array => Some(known),
+            Some(("+", ..)) if known == RhaiType::Array => Some(known),
             Some((operator, target, value)) => binary_type(operator, target, value),
             None => change.node.child(1).value_type(),
         });
@@ -93,20 +93,21 @@ impl Variable<'_> {
 }
 
 impl Node<'_> {
-    pub(crate) fn value_type(self) -> Option<Type> {
+    pub(crate) fn value_type(self) -> Option<RhaiType> {
         match self.kind() {
-            Kind::Integer(_) => Some(Type::Integer),
-            Kind::String(_) | Kind::Template => Some(Type::String),
-            Kind::Literal(literal) => Some(*literal),
-            Kind::Array => Some(Type::Array),
-            Kind::Map(_) => Some(Type::Map),
-            Kind::Function { .. } => Some(Type::Function),
-            Kind::Variable(id) => self.script.variables[*id].value_type,
-            Kind::Index if self.child(1).value_type()? == Type::Integer => self.child(0).element_type(),
-            Kind::Member(name) if name == "len" => {
-                matches!(self.child(0).value_type()?, Type::Array | Type::String).then_some(Type::Integer)
-            }
-            Kind::Operator(operator) => match self.binary() {
+            NodeKind::Integer(_) => Some(RhaiType::Integer),
+            NodeKind::String(_) | NodeKind::Template => Some(RhaiType::String),
+            NodeKind::Literal(literal) => Some(*literal),
+            NodeKind::Array => Some(RhaiType::Array),
+            NodeKind::Map(_) => Some(RhaiType::Map),
+            NodeKind::Function { .. } => Some(RhaiType::Function),
+            NodeKind::Variable(id) => self.script.variables[*id].value_type,
+            NodeKind::Index if self.child(1).value_type()? == RhaiType::Integer => self.child(0).element_type(),
+            NodeKind::Member(name) if name == "len" => match self.child(0).value_type()? {
+                RhaiType::Array | RhaiType::String => Some(RhaiType::Integer),
+                _ => None,
+            },
+            NodeKind::Operator(operator) => match self.binary() {
                 Some((operator, left, right)) => binary_type(operator, left, right),
                 None if operator == "-" => self.child(0).value_type().filter(|operand| operand.is_number()),
                 None => None,
@@ -115,30 +116,30 @@ impl Node<'_> {
         }
     }
 
-    fn built_in_result_type(self) -> Option<Type> {
+    fn built_in_result_type(self) -> Option<RhaiType> {
         match self.built_in_call()? {
-            (None, "index_of" | "len" | "parse_int" | "to_int") => Some(Type::Integer),
-            (None, "parse_float" | "to_float") | (Some("time"), "now") => Some(Type::Float),
+            (None, "index_of" | "len" | "parse_int" | "to_int") => Some(RhaiType::Integer),
+            (None, "parse_float" | "to_float") | (Some("time"), "now") => Some(RhaiType::Float),
             (None, "sub_string" | "to_lower" | "to_string" | "to_upper" | "trimmed" | "type_of") => {
                 // `to_lower` and `to_upper` return a character for a character
-                let is_char = self.children().next()?.value_type() == Some(Type::Char);
-                (!is_char).then_some(Type::String)
+                let is_char = self.children().next()?.value_type() == Some(RhaiType::Char);
+                if is_char { None } else { Some(RhaiType::String) }
             }
-            (Some("fs"), "read") => Some(Type::String),
+            (Some("fs"), "read") => Some(RhaiType::String),
             _ => None,
         }
     }
 
     /// Returns the type of the elements obtained by looping over this value or indexing it with an integer.
-    fn element_type(self) -> Option<Type> {
+    fn element_type(self) -> Option<RhaiType> {
         match self.value_type() {
-            Some(Type::Range) => return Some(Type::Integer),
-            Some(Type::String) => return Some(Type::Char),
+            Some(RhaiType::Range) => return Some(RhaiType::Integer),
+            Some(RhaiType::String) => return Some(RhaiType::Char),
             _ => {}
         }
 
         let list = self.variable().map_or(Some(self), Variable::only_value)?;
-        if *list.kind() == Kind::Array {
+        if *list.kind() == NodeKind::Array {
             // Inferring the type of other expressions could require a walk over the whole script.
             let mut types = list.children().map(|element| {
                 if element.children().len() == 0 {
@@ -148,12 +149,13 @@ impl Node<'_> {
                 }
             });
             let first = types.next()?;
-            return first.filter(|_| types.all(|other| other == first));
+            let is_uniform = first.is_some() && types.all(|other| other == first);
+            return if is_uniform { first } else { None };
         }
 
         match list.built_in_call()? {
-            (Some("env"), "args") | (None, "keys") => Some(Type::String),
-            (None, "split") if list.children().next()?.value_type()? == Type::String => Some(Type::String),
+            (Some("env"), "args") | (None, "keys") => Some(RhaiType::String),
+            (None, "split") if list.children().next()?.value_type()? == RhaiType::String => Some(RhaiType::String),
             _ => None,
         }
     }
@@ -163,33 +165,33 @@ impl<'a> Node<'a> {
     /// Returns namespace and name of a called function that neither the script nor one of its imports defines.
     pub(crate) fn built_in_call(self) -> Option<(Option<&'a str>, &'a str)> {
         match self.kind() {
-            Kind::Method(name) if !self.script.may_define(name) => Some((None, name)),
-            Kind::Call { module: None, name } if self.callee().is_none() => Some((None, name)),
-            Kind::Call {
+            NodeKind::Method(name) if !self.script.may_define(name) => Some((None, name)),
+            NodeKind::Call { module: None, name } if self.callee().is_none() => Some((None, name)),
+            NodeKind::Call {
                 module: Some(module),
                 name,
             } => {
                 let is_namespace = NAMESPACES.iter().any(|(known, _)| module == known);
                 let is_built_in = is_namespace && !self.script.source.aliases.contains(module.as_str());
-                is_built_in.then_some((Some(module), name))
+                if is_built_in { Some((Some(module), name)) } else { None }
             }
             _ => None,
         }
     }
 }
 
-fn binary_type(operator: &str, left: Node<'_>, right: Node<'_>) -> Option<Type> {
+fn binary_type(operator: &str, left: Node<'_>, right: Node<'_>) -> Option<RhaiType> {
     match operator {
-        "==" | "!=" | "<" | "<=" | ">" | ">=" | "&&" | "||" => return Some(Type::Bool),
-        ".." | "..=" => return Some(Type::Range),
+        "==" | "!=" | "<" | "<=" | ">" | ">=" | "&&" | "||" => return Some(RhaiType::Bool),
+        ".." | "..=" => return Some(RhaiType::Range),
         "+" | "-" | "*" | "/" | "%" | "**" => {}
         _ => return None,
     }
 
     match (operator, left.value_type()?, right.value_type()) {
-        ("+", Type::String, _) => Some(Type::String),
-        (_, Type::Integer, Some(Type::Integer)) => Some(Type::Integer),
-        (_, left, Some(right)) if left.is_number() && right.is_number() => Some(Type::Float),
+        ("+", RhaiType::String, _) => Some(RhaiType::String),
+        (_, RhaiType::Integer, Some(RhaiType::Integer)) => Some(RhaiType::Integer),
+        (_, left, Some(right)) if left.is_number() && right.is_number() => Some(RhaiType::Float),
         _ => None,
     }
 }

@@ -1,6 +1,6 @@
 //! Where the values of statements and expressions go.
 
-use super::{Kind, Node};
+use super::{Node, NodeKind};
 
 /// Maximum number of calls through which a function result is traced. The limit also stops recursion.
 const MAX_CALLS: usize = 2;
@@ -19,11 +19,11 @@ impl Node<'_> {
         let is_first = self.is_first_child();
 
         match parent.kind() {
-            Kind::Block => parent.children().next_back() == Some(self) && parent.is_used_within(calls),
-            Kind::If | Kind::Switch | Kind::Case => is_first || parent.is_used_within(calls),
-            Kind::Loop | Kind::For => is_first,
-            Kind::Try => is_first && parent.is_used_within(calls),
-            Kind::Function { .. } => {
+            NodeKind::Block => parent.children().next_back() == Some(self) && parent.is_used_within(calls),
+            NodeKind::If | NodeKind::Switch | NodeKind::Case => is_first || parent.is_used_within(calls),
+            NodeKind::Loop | NodeKind::For => is_first,
+            NodeKind::Try => is_first && parent.is_used_within(calls),
+            NodeKind::Function { .. } => {
                 let collects = |call: &Self| call.method().is_some_and(|name| COLLECTING_METHODS.contains(&name));
                 let mut users = parent.callers().chain(parent.parent().filter(collects));
                 calls > 0 && users.any(|call| call.is_used_within(calls - 1))
@@ -36,11 +36,11 @@ impl Node<'_> {
     pub(crate) fn is_dropped(self) -> bool {
         let Some(parent) = self.parent() else { return false };
         match parent.kind() {
-            Kind::Block => parent.children().next_back() != Some(self) || parent.is_dropped(),
-            Kind::If | Kind::Switch | Kind::Case => !self.is_first_child() && parent.is_dropped(),
-            Kind::Loop | Kind::For => *self.kind() == Kind::Block && !self.is_first_child(),
-            Kind::Try => parent.is_dropped(),
-            Kind::Operator(name) if name == "&&" || name == "||" => {
+            NodeKind::Block => parent.children().next_back() != Some(self) || parent.is_dropped(),
+            NodeKind::If | NodeKind::Switch | NodeKind::Case => !self.is_first_child() && parent.is_dropped(),
+            NodeKind::Loop | NodeKind::For => *self.kind() == NodeKind::Block && !self.is_first_child(),
+            NodeKind::Try => parent.is_dropped(),
+            NodeKind::Operator(name) if name == "&&" || name == "||" => {
                 parent.children().next_back() == Some(self) && parent.is_dropped()
             }
             _ => false,
@@ -51,29 +51,29 @@ impl Node<'_> {
     pub(crate) fn is_expected_to_fail(self) -> bool {
         self.ancestors().any(|call| {
             let kind = call.arguments().nth(1).map(Self::kind);
-            matches!(call.kind(), Kind::Call { module: Some(_), name } if name == "throws")
-                && matches!(kind, Some(Kind::String(kind)) if kind.starts_with("script."))
+            matches!(call.kind(), NodeKind::Call { module: Some(_), name } if name == "throws")
+                && matches!(kind, Some(NodeKind::String(kind)) if kind.starts_with("script."))
         })
     }
 
     /// Returns the expressions and statements that may give this block or `if` its value.
     pub(crate) fn tails(self) -> Vec<Self> {
         match self.kind() {
-            Kind::Block => self.children().next_back().map(Self::tails).unwrap_or_default(),
-            Kind::If => self.children().skip(1).flat_map(Self::tails).collect(),
+            NodeKind::Block => self.children().next_back().map(Self::tails).unwrap_or_default(),
+            NodeKind::If => self.children().skip(1).flat_map(Self::tails).collect(),
             _ => vec![self],
         }
     }
 
     /// Returns the expressions that this function may return.
     pub(crate) fn results(self) -> Vec<Self> {
-        let returns = self.descendants().filter(|node| *node.kind() == Kind::Return);
+        let returns = self.descendants().filter(|node| *node.kind() == NodeKind::Return);
         let returned = returns
             .filter(|node| node.function() == Some(self))
             .flat_map(Self::children);
 
         let mut results = self.child(0).tails();
-        results.retain(|tail| !matches!(tail.kind(), Kind::Return | Kind::Throw));
+        results.retain(|tail| !matches!(tail.kind(), NodeKind::Return | NodeKind::Throw));
         results.extend(returned);
         results
     }
