@@ -1,4 +1,4 @@
-//! What the server offers to editors.
+//! The capabilities that the server announces to editors.
 
 use lsp_types::{
     CodeActionKind, CodeActionOptions, CompletionOptions, RenameOptions, SaveOptions, ServerCapabilities,

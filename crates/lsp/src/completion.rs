@@ -17,7 +17,7 @@ use crate::types::{Inference, map_keys};
 use crate::workspace::{Document, Workspace};
 
 /// A name that can be inserted.
-struct Candidate {
+struct CompletionCandidate {
     label: String,
     kind: CompletionItemKind,
     /// Signature and documentation of a function.
@@ -25,7 +25,7 @@ struct Candidate {
     sort_text: Option<String>,
 }
 
-impl Candidate {
+impl CompletionCandidate {
     /// Returns the item that replaces `range`. A function is inserted as a call, unless a parenthesis follows.
     fn into_item(self, range: Range, has_parenthesis: bool, has_snippets: bool) -> CompletionItem {
         let mut new_text = self.label.clone();
@@ -86,7 +86,7 @@ impl Workspace {
     }
 
     /// Functions and constants of a module or namespace.
-    fn module_items(&self, document: &Document, module: &str) -> Vec<Candidate> {
+    fn module_items(&self, document: &Document, module: &str) -> Vec<CompletionCandidate> {
         if let Some(imported) = self.imported(document, module) {
             let exports = imported.index.exports();
             return exports.map(|export| declared(export, module)).collect();
@@ -107,8 +107,8 @@ impl Workspace {
     }
 }
 
-fn plain(label: impl Into<String>, kind: CompletionItemKind) -> Candidate {
-    Candidate {
+fn plain(label: impl Into<String>, kind: CompletionItemKind) -> CompletionCandidate {
+    CompletionCandidate {
         label: label.into(),
         kind,
         function: None,
@@ -116,15 +116,15 @@ fn plain(label: impl Into<String>, kind: CompletionItemKind) -> Candidate {
     }
 }
 
-fn native(doc: &NativeDoc, kind: CompletionItemKind) -> Candidate {
-    Candidate {
+fn native(doc: &NativeDoc, kind: CompletionItemKind) -> CompletionCandidate {
+    CompletionCandidate {
         function: Some((doc.signature.clone(), doc.to_markdown())),
         ..plain(&doc.name, kind)
     }
 }
 
 /// A declaration of a script or of a module.
-fn declared(declaration: &Declaration, module: &str) -> Candidate {
+fn declared(declaration: &Declaration, module: &str) -> CompletionCandidate {
     let kind = match &declaration.kind {
         DeclarationKind::Function { .. } => {
             return native(&function_doc(declaration, module), CompletionItemKind::Function);
@@ -137,7 +137,7 @@ fn declared(declaration: &Declaration, module: &str) -> Candidate {
 }
 
 /// Methods and keys of the value before the dot.
-fn members(index: &ScriptIndex, receiver: &Receiver<'_>, start: usize) -> Vec<Candidate> {
+fn members(index: &ScriptIndex, receiver: &Receiver<'_>, start: usize) -> Vec<CompletionCandidate> {
     // The index just after the tokens that precede the dot.
     let end = index.code.partition_point(|token| token.end <= start).saturating_sub(1);
     let receiver_type = Inference::new(index).type_before(end);
@@ -150,18 +150,19 @@ fn members(index: &ScriptIndex, receiver: &Receiver<'_>, start: usize) -> Vec<Ca
 
     let mut keys: BTreeSet<&str> = BTreeSet::new();
     if receiver_type.as_deref().is_none_or(|name| name == "map") {
-        let own = variable
-            .filter(|variable| !variable.value.is_empty())
-            .map(|variable| map_keys(index, variable.value.start))
-            .unwrap_or_default();
+        let own = match variable {
+            Some(variable) if !variable.value.is_empty() => map_keys(index, variable.value.start),
+            _ => Vec::new(),
+        };
         // For other maps, offer every key that the script uses anywhere.
         let used = index.names.iter().filter_map(|name| match &name.target {
             Target::Key(key) if name.range.end != start && !name.range.contains(&start) => Some(key.as_str()),
             _ => None,
         });
-        keys.extend(own.iter().copied());
         if own.is_empty() {
             keys.extend(used);
+        } else {
+            keys.extend(own);
         }
     }
 
@@ -170,13 +171,13 @@ fn members(index: &ScriptIndex, receiver: &Receiver<'_>, start: usize) -> Vec<Ca
     }
 
     // Editors order by `sort_text`: keys come first, and the functions of the script come last.
-    let keys = keys.into_iter().map(|key| Candidate {
+    let keys = keys.into_iter().map(|key| CompletionCandidate {
         sort_text: Some(format!("0{key}")),
         ..plain(key, CompletionItemKind::Field)
     });
     let methods = REFERENCE.methods(receiver_type.as_deref()).into_iter();
     let methods = methods.map(|doc| native(doc, CompletionItemKind::Method));
-    let own = index.functions().map(|function| Candidate {
+    let own = index.functions().map(|function| CompletionCandidate {
         sort_text: Some(format!("~{}", function.name)),
         ..declared(function, "")
     });
@@ -184,17 +185,35 @@ fn members(index: &ScriptIndex, receiver: &Receiver<'_>, start: usize) -> Vec<Ca
 }
 
 /// Modules of the standard library, and scripts beside the document.
-fn modules(document: &Path) -> Vec<Candidate> {
-    let folder = document.parent().and_then(|folder| std::fs::read_dir(folder).ok());
-    let files = folder.into_iter().flatten().flatten().map(|entry| entry.path());
-    let files = files.filter(|path| path != document);
-    let names = files.filter_map(|path| Some(path.to_str()?.strip_suffix(".rhai")?.rsplit('/').next()?.to_owned()));
-    let names = stdlib::public_module_names().into_iter().chain(names);
+fn modules(document: &Path) -> Vec<CompletionCandidate> {
+    let names = stdlib::public_module_names()
+        .into_iter()
+        .chain(sibling_scripts(document));
     names.map(|name| plain(name, CompletionItemKind::Module)).collect()
 }
 
+/// The names of the other scripts in a document's directory, without their extension.
+fn sibling_scripts(document: &Path) -> Vec<String> {
+    let Some(Ok(entries)) = document.parent().map(std::fs::read_dir) else {
+        return Vec::new();
+    };
+
+    let mut names = Vec::new();
+    for entry in entries.flatten() {
+        let path = entry.path();
+        if path != document
+            && let Some(path) = path.to_str()
+            && let Some(stem) = path.strip_suffix(".rhai")
+            && let Some(name) = stem.rsplit('/').next()
+        {
+            names.push(name.to_owned());
+        }
+    }
+    names
+}
+
 /// Variables, functions, modules and keywords.
-fn names(index: &ScriptIndex, offset: usize) -> Vec<Candidate> {
+fn names(index: &ScriptIndex, offset: usize) -> Vec<CompletionCandidate> {
     let variables = index.visible_at(offset).map(|variable| declared(variable, ""));
     let functions = index.functions().map(|function| declared(function, ""));
     let native_functions = REFERENCE

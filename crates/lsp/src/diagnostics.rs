@@ -8,11 +8,11 @@ use agencysh_runtime::script::{Location, strip_bom_and_shebang};
 use agencysh_syntax::index::ScriptIndex;
 use lsp_types::{CodeAction, CodeActionKind, DiagnosticRelatedInformation, DiagnosticSeverity, Position, TextEdit};
 
-use crate::ScriptHost;
+use crate::ScriptChecker;
 use crate::protocol::{Positions, workspace_edit};
 use crate::workspace::{Document, uri_of};
 
-pub(crate) fn diagnostics(host: &dyn ScriptHost, path: &Path, index: &ScriptIndex) -> Vec<lsp_types::Diagnostic> {
+pub(crate) fn diagnostics(host: &dyn ScriptChecker, path: &Path, index: &ScriptIndex) -> Vec<lsp_types::Diagnostic> {
     check(host, path, index)
         .iter()
         .map(|diagnostic| lsp_diagnostic(path, index, diagnostic))
@@ -20,9 +20,10 @@ pub(crate) fn diagnostics(host: &dyn ScriptHost, path: &Path, index: &ScriptInde
 }
 
 /// Quick fixes for the diagnostics in a range of a document.
-pub(crate) fn quick_fixes(host: &dyn ScriptHost, document: &Document, wanted: lsp_types::Range) -> Vec<CodeAction> {
+pub(crate) fn quick_fixes(host: &dyn ScriptChecker, document: &Document, wanted: lsp_types::Range) -> Vec<CodeAction> {
     let Document { uri, path, index, .. } = document;
-    let (start, end) = (index.offset(wanted.start), index.offset(wanted.end));
+    let start = index.offset(wanted.start);
+    let end = index.offset(wanted.end);
 
     let mut actions = Vec::new();
     for diagnostic in check(host, path, index) {
@@ -48,7 +49,7 @@ pub(crate) fn quick_fixes(host: &dyn ScriptHost, document: &Document, wanted: ls
 }
 
 /// Checks the text as the engine would see it, and maps the ranges back to the text in the editor.
-fn check(host: &dyn ScriptHost, path: &Path, index: &ScriptIndex) -> Vec<Diagnostic> {
+fn check(host: &dyn ScriptChecker, path: &Path, index: &ScriptIndex) -> Vec<Diagnostic> {
     let text = strip_bom_and_shebang(index.text.clone());
     let mut diagnostics = host.check(path, &text);
 

@@ -32,11 +32,19 @@ impl Workspace {
         match target {
             Target::Local(declaration) => Some(self.variable(document, &index.declarations[*declaration])),
             Target::ModuleItem { module, name } if index.import_path(module).is_none() => {
-                constants(module)?.contains(name).then(|| format!("`{module}::{name}`"))
+                if constants(module)?.contains(name) {
+                    Some(format!("`{module}::{name}`"))
+                } else {
+                    None
+                }
             }
             Target::Namespace(namespace) => {
                 let names: Vec<String> = functions_of(namespace).map(|doc| format!("`{}`", doc.name)).collect();
-                (!names.is_empty()).then(|| format!("`{namespace}`: {}", names.join(" ")))
+                if names.is_empty() {
+                    None
+                } else {
+                    Some(format!("`{namespace}`: {}", names.join(" ")))
+                }
             }
             Target::ModulePath(path) => self.module_header(document, path),
             _ => None,
@@ -125,9 +133,15 @@ fn signature(doc: &NativeDoc) -> SignatureInformation {
         documentation: None,
     });
 
+    let documentation = if doc.summary.is_empty() {
+        None
+    } else {
+        Some(markdown(doc.summary.clone()).into())
+    };
+
     SignatureInformation {
         label: doc.signature.to_string(),
-        documentation: (!doc.summary.is_empty()).then(|| markdown(doc.summary.clone()).into()),
+        documentation,
         parameters: Some(parameters.collect()),
         active_parameter: None,
     }

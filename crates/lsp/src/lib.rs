@@ -29,7 +29,7 @@ pub use server::serve;
 pub use types::Inference;
 
 /// Checks scripts and finds their modules for the server.
-pub trait ScriptHost: Send + Sync {
+pub trait ScriptChecker: Send + Sync {
     /// Finds mistakes in a script, which need not be saved.
     fn check(&self, path: &Path, text: &str) -> Vec<Diagnostic>;
 

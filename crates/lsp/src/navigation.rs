@@ -13,7 +13,7 @@ use crate::workspace::{Document, ScriptRanges, Workspace, location};
 
 /// Why a name cannot be renamed.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum RenameError {
+pub(crate) enum RenameSymbolError {
     #[error("there is no name here")]
     NoName,
     #[error("'{0}' is not declared by your scripts, so it cannot be renamed")]
@@ -79,7 +79,7 @@ impl Workspace {
 
     pub(crate) fn references(&self, document: &Document, offset: usize) -> Vec<Location> {
         let mut locations = Vec::new();
-        for (uri, index, ranges) in self.script_references(document, offset) {
+        for ScriptRanges { uri, index, ranges } in self.script_references(document, offset) {
             locations.extend(ranges.iter().map(|range| location(&uri, &index, range)));
         }
         locations
@@ -99,13 +99,21 @@ impl Workspace {
                 let declared = declared.and_then(|export| imported.index.name_at(export.range.start));
                 if let (Some(declared), Some(uri)) = (declared, self.module_uri(&imported)) {
                     let own = imported.index.references(&declared.target).collect();
-                    uses.push((uri, Arc::clone(&imported.index), own));
+                    uses.push(ScriptRanges {
+                        uri,
+                        index: Arc::clone(&imported.index),
+                        ranges: own,
+                    });
                 }
                 (imported.name, item.as_str())
             }
             target => {
                 let own = index.references(target).collect();
-                uses.push((document.uri.clone(), Arc::clone(index), own));
+                uses.push(ScriptRanges {
+                    uri: document.uri.clone(),
+                    index: Arc::clone(index),
+                    ranges: own,
+                });
 
                 // Only an exported name can have uses in other scripts.
                 let Some(exported) = index.exports().find(|export| declares(index, export, target)) else {
@@ -123,9 +131,9 @@ impl Workspace {
     ///
     /// # Errors
     /// The name is not declared in one of the user's scripts.
-    pub(crate) fn prepare_rename(&self, document: &Document, offset: usize) -> Result<Range<usize>, RenameError> {
+    pub(crate) fn prepare_rename(&self, document: &Document, offset: usize) -> Result<Range<usize>, RenameSymbolError> {
         let index = &document.index;
-        let name = index.name_at(offset).ok_or(RenameError::NoName)?;
+        let name = index.name_at(offset).ok_or(RenameSymbolError::NoName)?;
         let text = &index.text[name.range.clone()];
         let is_declared = match &name.target {
             Target::Local(_) | Target::Function(_) => true,
@@ -135,7 +143,7 @@ impl Workspace {
             _ => false,
         };
         if !is_declared {
-            return Err(RenameError::NotDeclared(text.to_owned()));
+            return Err(RenameSymbolError::NotDeclared(text.to_owned()));
         }
         Ok(name.range.clone())
     }
@@ -149,17 +157,17 @@ impl Workspace {
         document: &Document,
         offset: usize,
         new_name: &str,
-    ) -> Result<WorkspaceEdit, RenameError> {
+    ) -> Result<WorkspaceEdit, RenameSymbolError> {
         self.prepare_rename(document, offset)?;
         if !is_valid_name(new_name) {
-            return Err(RenameError::InvalidName(new_name.to_owned()));
+            return Err(RenameSymbolError::InvalidName(new_name.to_owned()));
         }
 
         let mut edits = Vec::new();
-        for (uri, index, ranges) in self.script_references(document, offset) {
+        for ScriptRanges { uri, index, ranges } in self.script_references(document, offset) {
             if let Some(line) = conflict(&index, &ranges, new_name) {
                 let name = new_name.to_owned();
-                return Err(RenameError::Conflict { name, line });
+                return Err(RenameSymbolError::Conflict { name, line });
             }
 
             let replacements = ranges.iter().map(|range| TextEdit {

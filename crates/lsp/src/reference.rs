@@ -8,7 +8,7 @@ use agencysh_natives::language_reference::{language_reference, methods_by_type};
 use agencysh_natives::reference::{NativeDoc, Signature, module_reference, reference};
 use agencysh_syntax::index::{Declaration, DeclarationKind};
 
-pub(crate) static REFERENCE: LazyLock<Reference> = LazyLock::new(|| Reference {
+pub(crate) static REFERENCE: LazyLock<FunctionReference> = LazyLock::new(|| FunctionReference {
     functions: reference()
         .iter()
         .chain(
@@ -22,7 +22,7 @@ pub(crate) static REFERENCE: LazyLock<Reference> = LazyLock::new(|| Reference {
     methods: methods_by_type(),
 });
 
-pub(crate) struct Reference {
+pub(crate) struct FunctionReference {
     /// Built-in functions, and the methods of their values and of all handles.
     functions: Vec<&'static NativeDoc>,
     /// Rhai's own functions.
@@ -31,7 +31,7 @@ pub(crate) struct Reference {
     methods: BTreeMap<String, BTreeSet<String>>,
 }
 
-impl Reference {
+impl FunctionReference {
     /// Rhai's own functions that are called by their name.
     pub(crate) fn global_functions(&self) -> impl Iterator<Item = &NativeDoc> {
         self.language.iter().filter(|doc| doc.signature.receiver().is_none())
@@ -90,5 +90,8 @@ fn has_receiver(doc: &NativeDoc, value_type: &str) -> bool {
 /// Returns the result type of a signature: the first if it lists several, and `None` if it can be anything.
 pub(crate) fn result_type(signature: &Signature) -> Option<&str> {
     let first = signature.result.as_ref()?.split(" | ").next()?;
-    (!["any", "()", "never"].contains(&first)).then_some(first)
+    match first {
+        "any" | "()" | "never" => None,
+        _ => Some(first),
+    }
 }

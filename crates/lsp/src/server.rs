@@ -15,7 +15,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-use crate::ScriptHost;
+use crate::ScriptChecker;
 use crate::capabilities::server_capabilities;
 use crate::diagnostics::{diagnostics, quick_fixes};
 use crate::navigation::{folding_ranges, symbols};
@@ -30,11 +30,11 @@ type RequestResult<T = Value> = Result<T, (ErrorCode, String)>;
 /// Serves an editor until it sends `exit` or closes the input.
 /// Returns whether the editor requested a shutdown first, as the protocol demands.
 pub fn serve(
-    host: Arc<dyn ScriptHost>,
+    host: Arc<dyn ScriptChecker>,
     input: impl BufRead + Send + 'static,
     output: impl Write + Send + 'static,
 ) -> bool {
-    let output = Output(Arc::new(Mutex::new(Box::new(output))));
+    let output = MessageWriter(Arc::new(Mutex::new(Box::new(output))));
 
     // Reading ahead lets a cancellation overtake the request that it cancels.
     let (sender, messages) = mpsc::channel();
@@ -49,11 +49,11 @@ pub fn serve(
     // Load the reference in the background, since it would delay the first request too much.
     std::thread::spawn(|| LazyLock::force(&REFERENCE));
 
-    let mut server = Server {
+    let mut server = LanguageServer {
         workspace: Workspace::new(host),
         output,
         checks,
-        phase: Phase::Started,
+        phase: SessionPhase::Started,
         has_snippets: false,
     };
 
@@ -71,11 +71,11 @@ pub fn serve(
         }
     }
 
-    server.phase == Phase::ShutDown
+    server.phase == SessionPhase::ShutDown
 }
 
 /// Passes on the messages of the input, and reports invalid ones to the editor's log.
-fn read_messages(mut input: impl BufRead, sender: &Sender<Message>, output: &Output) {
+fn read_messages(mut input: impl BufRead, sender: &Sender<Message>, output: &MessageWriter) {
     while let Some(message) = next_message(&mut input) {
         match message {
             Ok(message) => {
@@ -96,7 +96,7 @@ fn read_messages(mut input: impl BufRead, sender: &Sender<Message>, output: &Out
 }
 
 /// The next message; `None` at the end of the input. Cancelled requests get their response at once.
-fn next(messages: &Receiver<Message>, queue: &mut VecDeque<Message>, output: &Output) -> Option<Message> {
+fn next(messages: &Receiver<Message>, queue: &mut VecDeque<Message>, output: &MessageWriter) -> Option<Message> {
     if queue.is_empty() {
         queue.push_back(messages.recv().ok()?);
     }
@@ -126,9 +126,9 @@ fn next(messages: &Receiver<Message>, queue: &mut VecDeque<Message>, output: &Ou
 
 /// The output, shared by threads.
 #[derive(Clone)]
-struct Output(Arc<Mutex<Box<dyn Write + Send>>>);
+struct MessageWriter(Arc<Mutex<Box<dyn Write + Send>>>);
 
-impl Output {
+impl MessageWriter {
     fn send(&self, message: impl Into<Message>) {
         let mut output = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         // Ignore write errors: an editor that has stopped reading also closes our input.
@@ -147,7 +147,7 @@ struct CheckJob {
 }
 
 /// Checks the newest version of each document.
-fn check_documents(host: &dyn ScriptHost, jobs: &Receiver<CheckJob>, output: &Output) {
+fn check_documents(host: &dyn ScriptChecker, jobs: &Receiver<CheckJob>, output: &MessageWriter) {
     while let Ok(first) = jobs.recv() {
         let newest: BTreeMap<String, CheckJob> = std::iter::once(first)
             .chain(jobs.try_iter())
@@ -174,22 +174,22 @@ fn check_documents(host: &dyn ScriptHost, jobs: &Receiver<CheckJob>, output: &Ou
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Phase {
+enum SessionPhase {
     Started,
     Initialized,
     ShutDown,
 }
 
-struct Server {
+struct LanguageServer {
     workspace: Workspace,
-    output: Output,
+    output: MessageWriter,
     checks: Sender<CheckJob>,
-    phase: Phase,
+    phase: SessionPhase,
     /// Whether the editor supports snippets, which place the cursor inside inserted text.
     has_snippets: bool,
 }
 
-impl Server {
+impl LanguageServer {
     /// Sends the response to a request, even if its handler panics.
     fn respond(&mut self, Request { id, method, params }: Request) {
         let result = catch_unwind(AssertUnwindSafe(|| self.request(&method, &params)))
@@ -204,20 +204,20 @@ impl Server {
 
     fn request(&mut self, method: &str, params: &Value) -> RequestResult {
         match (self.phase, method) {
-            (Phase::Started, "initialize") => self.initialize(params),
-            (Phase::Started, _) => {
+            (SessionPhase::Started, "initialize") => self.initialize(params),
+            (SessionPhase::Started, _) => {
                 let message = "the first request has to be 'initialize'".to_owned();
                 Err((ErrorCode::ServerNotInitialized, message))
             }
-            (_, "initialize") | (Phase::ShutDown, _) => {
+            (_, "initialize") | (SessionPhase::ShutDown, _) => {
                 let message = format!("'{method}' is not allowed after initialize or shutdown");
                 Err((ErrorCode::InvalidRequest, message))
             }
-            (Phase::Initialized, "shutdown") => {
-                self.phase = Phase::ShutDown;
+            (SessionPhase::Initialized, "shutdown") => {
+                self.phase = SessionPhase::ShutDown;
                 Ok(Value::Null)
             }
-            (Phase::Initialized, _) => self.document_request(method, params),
+            (SessionPhase::Initialized, _) => self.document_request(method, params),
         }
     }
 
@@ -275,7 +275,8 @@ impl Server {
                 }
             }
             "textDocument/codeAction" => {
-                let (document, range) = (self.document(params)?, parameter(params, "/range")?);
+                let document = self.document(params)?;
+                let range = parameter(params, "/range")?;
                 // Editors send this request at each movement of the cursor.
                 if parameter::<Vec<Value>>(params, "/context/diagnostics")?.is_empty() {
                     return Ok(Value::Null);
@@ -359,7 +360,7 @@ impl Server {
         }
 
         self.has_snippets = capabilities["textDocument"]["completion"]["completionItem"]["snippetSupport"] == true;
-        self.phase = Phase::Initialized;
+        self.phase = SessionPhase::Initialized;
 
         Ok(json!(InitializeResult {
             capabilities: server_capabilities(),

@@ -14,11 +14,11 @@ const MAX_STEPS: usize = 8;
 /// The type of one of arangosh's objects is the name of its module, which has this prefix.
 const ARANGOSH_PREFIX: &str = "arangosh/";
 
-/// Infers types from literals and from the signatures in the reference, and names them as those do.
+/// Infers types from literals and from the signatures in the reference. Types have the same names as there.
 pub struct Inference<'a> {
     /// The script, which may be unfinished.
     pub index: &'a ScriptIndex,
-    /// Returns the type of a variable that the script does not declare, or of a member of it. The REPL has such.
+    /// Returns the type of a variable that the script does not declare, or of a member of it. Used by the REPL.
     pub outer_type: &'a dyn Fn(&Receiver<'_>) -> Option<String>,
 }
 
@@ -57,7 +57,10 @@ impl<'a> Inference<'a> {
 
     fn value_type(&self, declaration: &Declaration, steps: usize) -> Option<String> {
         let value = declaration.value.clone();
-        let last = value.end.checked_sub(1).filter(|last| *last >= value.start)?;
+        let last = value.end.checked_sub(1)?;
+        if last < value.start {
+            return None;
+        }
 
         // An operator may change the type.
         if operand_start(self.index, last) != value.start {
@@ -179,27 +182,27 @@ pub(crate) fn map_keys(index: &ScriptIndex, open: usize) -> Vec<&str> {
         return Vec::new();
     }
 
-    // A bracket that is not closed extends to the end of the text.
-    let close = |open| {
-        index
-            .brackets
-            .iter()
-            .find(|pair| pair.0 == open)
-            .map_or(index.code.len(), |pair| pair.1)
-    };
-    let next = |at: &usize| {
-        Some(
-            if index.code.get(*at)?.kind == TokenKind::Open {
-                close(*at)
-            } else {
-                *at
-            } + 1,
-        )
-    };
+    let end = closing_bracket(index, open);
+    let mut keys = Vec::new();
+    let mut at = open + 1;
+    while at < end {
+        match index.code[at].kind {
+            // The keys of nested maps do not count.
+            TokenKind::Open => at = closing_bracket(index, at),
+            TokenKind::Word if index.token(at + 1) == ":" => keys.push(index.token(at)),
+            _ => {}
+        }
+        at += 1;
+    }
+    keys
+}
 
-    let outermost = std::iter::successors(Some(open + 1), next).take_while(|at| *at < close(open));
-    let keys = outermost.filter(|at| index.code[*at].kind == TokenKind::Word && index.token(at + 1) == ":");
-    keys.map(|at| index.token(at)).collect()
+/// Returns the index of the token that closes a bracket. An unclosed bracket extends to the end of the script.
+fn closing_bracket(index: &ScriptIndex, open: usize) -> usize {
+    match index.brackets.iter().find(|(start, _)| *start == open) {
+        Some((_, close)) => *close,
+        None => index.code.len(),
+    }
 }
 
 #[cfg(test)]

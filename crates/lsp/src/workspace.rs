@@ -12,7 +12,7 @@ use agencysh_syntax::index::{DeclarationKind, ScriptIndex, Target};
 use lsp_types::Location;
 use url::Url;
 
-use crate::ScriptHost;
+use crate::ScriptChecker;
 use crate::protocol::Positions;
 
 /// Maximum number of scripts in which references are searched.
@@ -27,24 +27,28 @@ pub(crate) struct Document {
     pub(crate) index: Arc<ScriptIndex>,
 }
 
-/// A script's URI, its index, and ranges in its text.
-pub(crate) type ScriptRanges = (String, Arc<ScriptIndex>, Vec<Range<usize>>);
+/// Byte ranges in one script.
+pub(crate) struct ScriptRanges {
+    pub(crate) uri: String,
+    pub(crate) index: Arc<ScriptIndex>,
+    pub(crate) ranges: Vec<Range<usize>>,
+}
 
 /// An imported module.
-pub(crate) struct Module {
+pub(crate) struct ImportedModule {
     /// Its file, or a name such as `<stdlib>/db.rhai`.
     pub(crate) name: String,
     pub(crate) index: Arc<ScriptIndex>,
 }
 
-impl Module {
+impl ImportedModule {
     pub(crate) fn is_library(&self) -> bool {
         self.name.starts_with('<')
     }
 }
 
 pub(crate) struct Workspace {
-    pub(crate) host: Arc<dyn ScriptHost>,
+    pub(crate) host: Arc<dyn ScriptChecker>,
     pub(crate) folders: Vec<PathBuf>,
     documents: HashMap<String, Document>,
     /// Indexes of imported modules by name.
@@ -52,7 +56,7 @@ pub(crate) struct Workspace {
 }
 
 impl Workspace {
-    pub(crate) fn new(host: Arc<dyn ScriptHost>) -> Self {
+    pub(crate) fn new(host: Arc<dyn ScriptChecker>) -> Self {
         Self {
             host,
             folders: Vec::new(),
@@ -87,11 +91,11 @@ impl Workspace {
     }
 
     /// The module that a script imports, with its unsaved changes.
-    pub(crate) fn module(&self, importer: &Path, path: &str) -> Option<Module> {
+    pub(crate) fn module(&self, importer: &Path, path: &str) -> Option<ImportedModule> {
         let (name, text) = self.host.module(importer, path)?;
         if name.starts_with('<') {
             let index = self.module_index(&name, text);
-            return Some(Module { name, index });
+            return Some(ImportedModule { name, index });
         }
 
         let file = canonical(Path::new(&name));
@@ -101,7 +105,7 @@ impl Workspace {
             Some(document) => Arc::clone(&document.index),
             None => self.module_index(&name, text),
         };
-        Some(Module { name, index })
+        Some(ImportedModule { name, index })
     }
 
     /// The index of a module that is not open.
@@ -117,7 +121,7 @@ impl Workspace {
     }
 
     /// The module behind an alias in a document.
-    pub(crate) fn imported(&self, document: &Document, alias: &str) -> Option<Module> {
+    pub(crate) fn imported(&self, document: &Document, alias: &str) -> Option<ImportedModule> {
         let path = document
             .index
             .import_path(alias)
@@ -130,7 +134,7 @@ impl Workspace {
     }
 
     /// Returns the URI of a module. Standard library modules are written to the user's cache, so editors can open them.
-    pub(crate) fn module_uri(&self, module: &Module) -> Option<String> {
+    pub(crate) fn module_uri(&self, module: &ImportedModule) -> Option<String> {
         let Some(name) = module.name.strip_prefix(stdlib::SOURCE_PREFIX) else {
             return uri_of(Path::new(&module.name));
         };
@@ -157,7 +161,11 @@ impl Workspace {
 
             let ranges: Vec<Range<usize>> = uses.map(|name| name.range.clone()).collect();
             if !ranges.is_empty() {
-                references.push((document.uri, document.index, ranges));
+                references.push(ScriptRanges {
+                    uri: document.uri,
+                    index: document.index,
+                    ranges,
+                });
             }
         }
 
@@ -179,7 +187,7 @@ impl Workspace {
         aliases
     }
 
-    /// Open documents and files of the workspace that contain a text.
+    /// Open documents and files of the workspace that contain `text`.
     fn scripts_with(&self, text: &str) -> Vec<Document> {
         let mut files = Vec::new();
         for folder in &self.folders {
@@ -202,7 +210,11 @@ impl Workspace {
 /// Reads and indexes a script that is not open, but only if it contains `text`.
 fn read_if_contains(path: PathBuf, text: &str) -> Option<Document> {
     let content = String::from_utf8(read_script_bytes(&path).ok()?).ok()?;
-    let uri = uri_of(&path).filter(|_| content.contains(text))?;
+    if !content.contains(text) {
+        return None;
+    }
+
+    let uri = uri_of(&path)?;
     Some(Document {
         uri,
         path,

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use agencysh_lint::Diagnostic;
-use agencysh_lsp::ScriptHost;
+use agencysh_lsp::ScriptChecker;
 
 use crate::cli::args::project::ProjectHosts;
 use crate::cli::{CommandResult, ExitCode, GlobalOptions};
@@ -23,7 +23,7 @@ pub(crate) fn run(options: &GlobalOptions) -> CommandResult {
 
 struct EditorHost(ProjectHosts);
 
-impl ScriptHost for EditorHost {
+impl ScriptChecker for EditorHost {
     fn check(&self, path: &Path, text: &str) -> Vec<Diagnostic> {
         match self.0.host_for(path) {
             Ok(host) => host.diagnostics(path, text).unwrap_or_default(),
