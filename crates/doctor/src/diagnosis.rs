@@ -9,7 +9,7 @@ use agencysh_model::{Change, Refusal, Snapshot, Step};
 use serde_json::Value as Json;
 
 use crate::Finding;
-use crate::checks::{self, Check, Keys, Scope};
+use crate::checks::{self, Check, CheckScope, EntryKeys};
 use crate::finding::Problem;
 
 /// The meaning of each finding, under its id as a heading.
@@ -21,7 +21,7 @@ const MAX_FIX_ROUNDS: usize = 4;
 /// A problem with the check and the entry that it comes from.
 struct TracedProblem {
     check: &'static Check,
-    keys: Keys,
+    keys: EntryKeys,
     problem: Problem,
 }
 
@@ -102,7 +102,7 @@ fn find(snapshot: &Snapshot, only: &[&str]) -> Vec<TracedProblem> {
     let was_uncertain = || watched.tree.take_reads().is_uncertain;
 
     // There may be thousands of entries, so each is looked up only once for all checks of its scope.
-    let mut by_scope: BTreeMap<Scope, Vec<(usize, &Check)>> = BTreeMap::new();
+    let mut by_scope: BTreeMap<CheckScope, Vec<(usize, &Check)>> = BTreeMap::new();
     for (rank, check) in checks::all().enumerate() {
         if only.is_empty() || only.contains(&check.id) {
             by_scope.entry(check.scope).or_default().push((rank, check));
@@ -126,11 +126,7 @@ fn find(snapshot: &Snapshot, only: &[&str]) -> Vec<TracedProblem> {
                 }
                 for mut problem in problems {
                     if is_starting && check.needs_started_cluster() {
-                        // The consequence of a problem without a subject is a whole sentence, which has to stay.
-                        if problem.has_subject() {
-                            problem = problem.in_progress_if(true);
-                        }
-                        problem = problem.downgraded().next("wait: the cluster is still starting");
+                        problem = downgrade_during_startup(problem);
                     }
                     let keys = keys.clone();
                     ranked.push((rank, TracedProblem { check, keys, problem }));
@@ -141,6 +137,15 @@ fn find(snapshot: &Snapshot, only: &[&str]) -> Vec<TracedProblem> {
 
     ranked.sort_by_key(|(rank, _)| *rank);
     ranked.into_iter().map(|(_, traced)| traced).collect()
+}
+
+/// Turns a problem into a notice, because the servers of a new cluster are still creating their keys.
+fn downgrade_during_startup(mut problem: Problem) -> Problem {
+    // The consequence of a problem without a subject is a whole sentence, which must not be replaced.
+    if problem.has_subject() {
+        problem = problem.in_progress_if(true);
+    }
+    problem.downgraded().next("wait: the cluster is still starting")
 }
 
 fn add_fixes<'a>(change: &mut Change, problems: impl Iterator<Item = &'a TracedProblem>) {

@@ -122,7 +122,7 @@ pub struct Finding {
     pub(crate) subjects: Vec<Subject>,
     /// All collections and shards that it is about.
     #[serde(skip)]
-    pub(crate) affected: Vec<Affected>,
+    pub(crate) affected: Vec<AffectedData>,
     /// The ids of the servers that its texts name.
     #[serde(skip)]
     pub(crate) servers: Vec<String>,
@@ -130,7 +130,7 @@ pub struct Finding {
 
 /// Identifies the data that a problem affects.
 #[derive(Clone, Debug)]
-pub(crate) enum Affected {
+pub(crate) enum AffectedData {
     /// A shard, or else the collection as a whole.
     Collection {
         database: String,
@@ -148,7 +148,7 @@ pub(crate) struct Problem {
     pub(crate) impact: Impact,
     path: String,
     subjects: Vec<Subject>,
-    affected: Vec<Affected>,
+    affected: Vec<AffectedData>,
     /// Printed after the names of the subjects, if any, so it must fit both singular and plural: `cannot be read`.
     pub(crate) consequence: String,
     pub(crate) cause: String,
@@ -202,7 +202,7 @@ impl Problem {
 
     /// Makes it a problem of every collection.
     pub(crate) fn of_cluster(mut self) -> Self {
-        self.affected.push(Affected::Cluster);
+        self.affected.push(AffectedData::Cluster);
         self
     }
 
@@ -216,7 +216,7 @@ impl Problem {
 
     pub(crate) fn affecting(mut self, collection: &Collection<'_>, shard: Option<&str>) -> Self {
         self.subjects.push(Subject::of(collection, shard));
-        self.affected.push(Affected::Collection {
+        self.affected.push(AffectedData::Collection {
             database: collection.database.to_owned(),
             id: collection.id.to_owned(),
             shard: shard.map(str::to_owned),

@@ -3,7 +3,7 @@
 //! * [`diagnose`] returns the [`Finding`]s of a snapshot; [`explain`] says what one means.
 //! * [`fix`] combines the fixes of findings into one [`Change`](agencysh_model::Change).
 //! * [`overview()`] assigns the findings to collections and shards, dates them, and says why jobs wait.
-//! * [`can_restart`] tells whether servers can go down without an outage.
+//! * [`can_restart`] decides whether servers can go down without an outage.
 
 mod checks;
 mod diagnosis;
@@ -19,7 +19,7 @@ pub use diagnosis::{diagnose, explain, finding_ids, fix};
 pub use events::{Event, EventFilter, EventKind, EventRecorder};
 pub use finding::{Finding, Impact, Severity};
 pub use overview::{
-    CollectionHealth, JobSummary, Overview, Problem, Replica, ReplicaCounts, ReplicaState, ServerHealth, ShardHealth,
-    Subtree, TreeSize, job_summaries, overview, server_health, tree_size,
+    CollectionHealth, DatedFinding, JobSummary, Overview, ReplicaCounts, ReplicaHealth, ReplicaState, ServerHealth,
+    ShardHealth, Subtree, TreeSize, job_summaries, overview, server_health, tree_size,
 };
-pub use restart::{Obstacle, Verdict, can_restart};
+pub use restart::{RestartObstacle, RestartVerdict, can_restart};

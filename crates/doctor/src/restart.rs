@@ -17,18 +17,18 @@ const JOBS_THAT_TAKE_REPLICAS: [JobKind; 4] = [
 
 /// The answer to the question whether servers can restart.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Verdict {
+pub enum RestartVerdict {
     /// Every shard and log on these servers keeps its leader or gets a new one, and remains writable.
     Yes,
     /// There would be an outage.
-    No(Vec<Obstacle>),
+    No(Vec<RestartObstacle>),
     /// There is not enough data for an answer. The string says what is missing.
     Unknown(String),
 }
 
 /// Something that would not work during a restart.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Obstacle {
+pub struct RestartObstacle {
     /// The entry in the agency, relative to `/arango` unless it begins with a slash.
     pub path: String,
     /// The consequence of the restart, and its cause.
@@ -46,7 +46,7 @@ struct Downtime<'a> {
 /// Decides whether servers can be down at the same time.
 ///
 /// `restarting` has ids of DB-servers, coordinators and agents.
-pub fn can_restart(snapshot: &Snapshot, restarting: &[&str]) -> Verdict {
+pub fn can_restart(snapshot: &Snapshot, restarting: &[&str]) -> RestartVerdict {
     let tree = &snapshot.tree;
     let queued: Vec<Job> = Job::all(tree, JobState::ToDo)
         .filter(|job| job.kind().is_some_and(|kind| JOBS_THAT_TAKE_REPLICAS.contains(&kind)))
@@ -68,9 +68,9 @@ pub fn can_restart(snapshot: &Snapshot, restarting: &[&str]) -> Verdict {
     // An obstacle in the agency settles the answer, however little is known about the other servers.
     if let Some(reason) = lack_of_data(snapshot, &members) {
         return if obstacles.is_empty() {
-            Verdict::Unknown(reason)
+            RestartVerdict::Unknown(reason)
         } else {
-            Verdict::No(obstacles)
+            RestartVerdict::No(obstacles)
         };
     }
 
@@ -85,9 +85,9 @@ pub fn can_restart(snapshot: &Snapshot, restarting: &[&str]) -> Verdict {
     obstacles.extend(downtime.log_obstacles());
 
     if obstacles.is_empty() {
-        Verdict::Yes
+        RestartVerdict::Yes
     } else {
-        Verdict::No(obstacles)
+        RestartVerdict::No(obstacles)
     }
 }
 
@@ -95,8 +95,8 @@ fn lacks_leader(outage: Option<Outage>) -> bool {
     outage.is_some_and(|outage| !outage.allows_reads())
 }
 
-fn shard_obstacle(group: &ShardGroup<'_>, reason: &str) -> Obstacle {
-    Obstacle {
+fn shard_obstacle(group: &ShardGroup<'_>, reason: &str) -> RestartObstacle {
+    RestartObstacle {
         path: group.prototype().plan().short_path(),
         explanation: format!("{}: {reason}", describe(group)),
     }
@@ -139,7 +139,7 @@ impl Downtime<'_> {
     }
 
     /// At most one obstacle for each group of shards, as they fail over together.
-    fn shard_obstacles(&self) -> Vec<Obstacle> {
+    fn shard_obstacles(&self) -> Vec<RestartObstacle> {
         let failover_obstacle = self.failover_obstacle();
         let shards = self.snapshot.tree.shards();
 
@@ -160,7 +160,7 @@ impl Downtime<'_> {
         obstacles
     }
 
-    fn log_obstacles(&self) -> Vec<Obstacle> {
+    fn log_obstacles(&self) -> Vec<RestartObstacle> {
         let mut obstacles = Vec::new();
         for log in self
             .snapshot
@@ -169,7 +169,7 @@ impl Downtime<'_> {
             .filter(|log| self.affects(&log.participants()))
         {
             if let Some(reason) = self.reason_for_log(&log) {
-                obstacles.push(Obstacle {
+                obstacles.push(RestartObstacle {
                     path: log.plan.short_path(),
                     explanation: format!("replicated log {}/{}: {reason}", log.database, log.id),
                 });
@@ -178,14 +178,15 @@ impl Downtime<'_> {
         obstacles
     }
 
-    fn agency_obstacle(&self) -> Option<Obstacle> {
+    fn agency_obstacle(&self) -> Option<RestartObstacle> {
         let agents = &self.snapshot.agents;
         let following = agents
             .agents
             .iter()
             .filter(|agent| agent.reachable && agent.leader_id == agents.leader_id);
         let left = following.filter(|agent| !self.restarting.contains(&&*agent.id)).count();
-        let (total, majority) = (agents.agents.len(), agents.agents.len() / 2 + 1);
+        let total = agents.agents.len();
+        let majority = total / 2 + 1;
 
         let is_affected = agents.agents.iter().any(|agent| self.restarting.contains(&&*agent.id));
         let explanation = if total > 0 && agents.leader_id.is_none() {
@@ -195,20 +196,24 @@ impl Downtime<'_> {
         } else {
             return None;
         };
-        Some(Obstacle {
+        Some(RestartObstacle {
             path: "/.agency".to_owned(),
             explanation,
         })
     }
 
-    fn coordinator_obstacle(&self) -> Option<Obstacle> {
+    fn coordinator_obstacle(&self) -> Option<RestartObstacle> {
         let tree = &self.snapshot.tree;
         let is_cut_off = |id: &str| tree.liveness().unreachable.values().any(|from| from.contains(id));
         let has_other = tree
             .planned_servers(Role::Coordinator)
             .any(|other| self.is_up(other.id) && !is_cut_off(other.id));
+        if has_other {
+            return None;
+        }
+
         let explanation = "no working coordinator would be left: clients could not use the cluster".to_owned();
-        (!has_other).then(|| Obstacle {
+        Some(RestartObstacle {
             path: "Plan/Coordinators".to_owned(),
             explanation,
         })
@@ -225,7 +230,10 @@ impl Downtime<'_> {
             .node("Supervision/State/Mode")
             .string()
             .is_some_and(|mode| mode != "Normal");
-        (is_stopped || tree.maintenance(*now).is_active()).then(|| "the supervision is in maintenance".to_owned())
+        if !is_stopped && !tree.maintenance(*now).is_active() {
+            return None;
+        }
+        Some("the supervision is in maintenance".to_owned())
     }
 
     /// The reason why no job can replace a leader.
@@ -239,7 +247,8 @@ impl Downtime<'_> {
     /// The reason why the failure of a DB-server would start no failover.
     fn leader_obstacle(&self, id: &str) -> Option<String> {
         let tree = &self.snapshot.tree;
-        let (server, name) = (tree.server(id), tree.server(id).name());
+        let server = tree.server(id);
+        let name = server.name();
         if server.has_maintenance(self.snapshot.now) {
             Some(format!(
                 "{name} is in maintenance; first: agencysh server resign {}",
@@ -304,12 +313,13 @@ impl Downtime<'_> {
                 return Some("no running copy with all writes could take over: reads and writes would fail".to_owned());
             }
 
-            let obstacle = failover_obstacle
-                .map(str::to_owned)
-                .or_else(|| self.leader_obstacle(leader))
-                .or_else(|| {
-                    (!group.has_failover()).then(|| "its replicationFactor or prototype allows none".to_owned())
-                });
+            let mut obstacle = match failover_obstacle {
+                Some(obstacle) => Some(obstacle.to_owned()),
+                None => self.leader_obstacle(leader),
+            };
+            if obstacle.is_none() && !group.has_failover() {
+                obstacle = Some("its replicationFactor or prototype allows none".to_owned());
+            }
             if let Some(obstacle) = obstacle {
                 return Some(format!("there would be no failover, as {obstacle}"));
             }
@@ -329,13 +339,19 @@ impl Downtime<'_> {
         }
 
         // After a failover, the other complete copies are in sync again at once.
-        let (mut left, in_sync) = (shard.complete_copies(), shard.in_sync());
+        let mut left = shard.complete_copies();
+        let in_sync = shard.in_sync();
         left.retain(|id| self.is_up(id) && (!keeps_leader || in_sync.contains(id)));
         let required = shard.collection.write_concern();
-        ((left.len() as u64) < required).then(|| {
-            let (name, left) = (shard.collection.user_facing().full_name(), count(left.len(), "replica"));
-            format!("{name} has writeConcern {required}, with {left} left in sync: writes would fail")
-        })
+        if (left.len() as u64) >= required {
+            return None;
+        }
+
+        let name = shard.collection.user_facing().full_name();
+        let left = count(left.len(), "replica");
+        Some(format!(
+            "{name} has writeConcern {required}, with {left} left in sync: writes would fail"
+        ))
     }
 
     fn reason_for_log(&self, log: &Log<'_>) -> Option<String> {
@@ -363,7 +379,9 @@ impl Downtime<'_> {
 
         let keeps_leader = log.leader().is_some_and(|leader| self.is_up(leader));
         let needs_supervision = !keeps_leader || log.effective_write_concern() > Some(left);
-        if let Some(obstacle) = self.supervision_obstacle().filter(|_| needs_supervision) {
+        if let Some(obstacle) = self.supervision_obstacle()
+            && needs_supervision
+        {
             return Some(format!(
                 "it would get no new leader or lower write concern, as {obstacle}"
             ));
@@ -371,11 +389,14 @@ impl Downtime<'_> {
 
         let votes = log.voters().iter().filter(|id| self.is_up(id)).count() as u64;
         let needed = log.required_votes();
-        (!keeps_leader && (votes < needed || needed == 0)).then(|| {
-            format!(
-                "the election of another leader needs {}, and would get {votes}",
-                count(needed, "vote")
-            )
-        })
+        let can_elect = needed > 0 && votes >= needed;
+        if keeps_leader || can_elect {
+            return None;
+        }
+
+        Some(format!(
+            "the election of another leader needs {}, and would get {votes}",
+            count(needed, "vote")
+        ))
     }
 }

@@ -8,13 +8,13 @@ use agencysh_model::words::{bring_back, count, duration, listed, names, plain, s
 use agencysh_model::{Job, JobKind, JobState, Lock, Shard, Snapshot, Tree, paths};
 
 #[derive(Debug)]
-pub(crate) struct Wait {
+pub(crate) struct WaitReason {
     pub(crate) reason: String,
     /// The action that the operator must take if the job is blocked.
     pub(crate) next_step: Option<String>,
 }
 
-impl Wait {
+impl WaitReason {
     fn new(reason: impl Into<String>) -> Self {
         Self {
             reason: reason.into(),
@@ -36,7 +36,7 @@ pub(crate) fn has_no_leader(snapshot: &Snapshot) -> bool {
 }
 
 /// Explains a job in `ToDo` or `Pending`. Records no reads in the snapshot's tree.
-pub(crate) fn why_waiting(snapshot: &Snapshot, job: &Job) -> Wait {
+pub(crate) fn why_waiting(snapshot: &Snapshot, job: &Job) -> WaitReason {
     // In an excerpt, a reason counts only if the excerpt covers everything that it is based on.
     let tree = &snapshot.tree;
     let tree = if tree.is_whole() {
@@ -57,16 +57,17 @@ pub(crate) fn why_waiting(snapshot: &Snapshot, job: &Job) -> Wait {
     watched.tree.take_reads();
     let wait = obstacle(&watched, job);
     if watched.tree.take_reads().is_uncertain {
-        return Wait::new("unknown, as only a part of the tree was read");
+        return WaitReason::new("unknown, as only a part of the tree was read");
     }
     wait.unwrap_or_else(|| {
-        Wait::new("the tree shows no obstacle").next("wait; if nothing changes, read the log of the agency's leader")
+        WaitReason::new("the tree shows no obstacle")
+            .next("wait; if nothing changes, read the log of the agency's leader")
     })
 }
 
 /// The reason why all open jobs wait when the supervision cannot read one of them.
-pub(crate) fn stopped_by(unreadable: &Job) -> Wait {
-    Wait::new(format!(
+pub(crate) fn stopped_by(unreadable: &Job) -> WaitReason {
+    WaitReason::new(format!(
         "the supervision stops at job {}, which it cannot read",
         unreadable.id
     ))
@@ -74,34 +75,34 @@ pub(crate) fn stopped_by(unreadable: &Job) -> Wait {
 }
 
 /// The obstacle that keeps all jobs from running.
-fn supervision_obstacle(snapshot: &Snapshot) -> Option<Wait> {
+fn supervision_obstacle(snapshot: &Snapshot) -> Option<WaitReason> {
     let tree = &snapshot.tree;
     if has_no_leader(snapshot) {
-        return Some(Wait::new("the agency has no leader").next("start the missing agents"));
+        return Some(WaitReason::new("the agency has no leader").next("start the missing agents"));
     }
     if snapshot.agents.is_supervision_disabled() {
-        let wait = Wait::new("the supervision is disabled");
+        let wait = WaitReason::new("the supervision is disabled");
         return Some(wait.next("restart the agents with --agency.supervision true"));
     }
     if tree.maintenance(snapshot.now).is_active() {
         return Some(if tree.hot_backup_lock(snapshot.now).is_active() {
-            Wait::new("a hot backup holds the supervision in maintenance")
+            WaitReason::new("a hot backup holds the supervision in maintenance")
         } else {
-            Wait::new("the supervision is in maintenance").next("agencysh maintenance off")
+            WaitReason::new("the supervision is in maintenance").next("agencysh maintenance off")
         });
     }
 
-    let mode = tree
-        .node("Supervision/State/Mode")
-        .string()
-        .filter(|mode| *mode != "Normal")?;
-    let wait = Wait::new(format!("the supervision does not run: its mode is {mode}"));
+    let mode = tree.node("Supervision/State/Mode").string()?;
+    if mode == "Normal" {
+        return None;
+    }
+    let wait = WaitReason::new(format!("the supervision does not run: its mode is {mode}"));
     Some(wait.next("agencysh doc supervision-stopped"))
 }
 
-fn obstacle(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
+fn obstacle(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
     match (own_obstacle(snapshot, job), failover_ahead(snapshot, job)) {
-        (Some(own), Some(failover)) => Some(Wait {
+        (Some(own), Some(failover)) => Some(WaitReason {
             reason: format!("{}; also, {}", own.reason, failover.reason),
             next_step: own.next_step.or(failover.next_step),
         }),
@@ -110,7 +111,7 @@ fn obstacle(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
 }
 
 /// As long as a failover is in `ToDo`, the supervision starts no job of another kind, even on unrelated servers.
-fn failover_ahead(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
+fn failover_ahead(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
     let is_failover = |job: &Job| job.type_name().starts_with("failed");
     if job.state != JobState::ToDo || is_failover(job) {
         return None;
@@ -125,20 +126,22 @@ fn failover_ahead(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
     if let Some(wait) = own_obstacle(snapshot, &failover) {
         reason = format!("{reason}: {}", wait.reason);
     }
-    Some(Wait::new(reason).next(format!("agencysh jobs {}", word(&failover.id))))
+    Some(WaitReason::new(reason).next(format!("agencysh jobs {}", word(&failover.id))))
 }
 
-fn own_obstacle(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
+fn own_obstacle(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
     if let Err(error) = job.check() {
-        return Some(Wait::new(error).next("agencysh doctor --only job-malformed"));
+        return Some(WaitReason::new(error).next("agencysh doctor --only job-malformed"));
     }
     if job.abort_requested() {
-        return Some(Wait::new("it is being aborted"));
+        return Some(WaitReason::new("it is being aborted"));
     }
 
     let Some(kind) = job.kind() else {
         let name = job.type_name();
-        return Some(Wait::new(format!("unknown, as agencysh does not know {name} jobs")));
+        return Some(WaitReason::new(format!(
+            "unknown, as agencysh does not know {name} jobs"
+        )));
     };
 
     let is_queued = job.state == JobState::ToDo;
@@ -173,33 +176,35 @@ fn shard_of<'a>(tree: &'a Tree, job: &'a Job) -> Option<Shard<'a>> {
 }
 
 /// Names the jobs that hold the lock of `subject`; `None` if it is free.
-fn wait_for_lock(tree: &Tree, subject: &str, lock: &Lock<'_>) -> Option<Wait> {
+fn wait_for_lock(tree: &Tree, subject: &str, lock: &Lock<'_>) -> Option<WaitReason> {
     let holder = *lock.holders().first()?;
     let reason = format!("{subject} is locked by job {}", listed(lock.holders()));
     if lock.holders().iter().any(|id| Job::find_open(tree, id).is_none()) {
-        let wait = Wait::new(format!("{reason}, which is not running"));
+        let wait = WaitReason::new(format!("{reason}, which is not running"));
         return Some(wait.next("agencysh doctor --fix lock-stale"));
     }
-    Some(Wait::new(reason).next(format!("agencysh jobs {}", word(holder))))
+    Some(WaitReason::new(reason).next(format!("agencysh jobs {}", word(holder))))
 }
 
-fn shard_lock(shard: &Shard<'_>) -> Option<Wait> {
+fn shard_lock(shard: &Shard<'_>) -> Option<WaitReason> {
     wait_for_lock(shard.tree(), "its shard", &shard.lock())
 }
 
-fn server_lock(tree: &Tree, id: &str) -> Option<Wait> {
+fn server_lock(tree: &Tree, id: &str) -> Option<WaitReason> {
     let server = tree.server(id);
     wait_for_lock(tree, server.name(), &server.lock())
 }
 
 /// Names a server that the job needs; `None` if its health is GOOD.
-fn wait_for_good_server(snapshot: &Snapshot, id: &str) -> Option<Wait> {
+fn wait_for_good_server(snapshot: &Snapshot, id: &str) -> Option<WaitReason> {
     let server = snapshot.tree.server(id);
-    (!server.is_good())
-        .then(|| Wait::new(format!("it needs {}", server_with_state(snapshot, id))).next(bring_back(snapshot, &[id])))
+    if server.is_good() {
+        return None;
+    }
+    Some(WaitReason::new(format!("it needs {}", server_with_state(snapshot, id))).next(bring_back(snapshot, &[id])))
 }
 
-fn open_subjobs(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
+fn open_subjobs(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
     let subjobs: Vec<Job> = Job::all_open(&snapshot.tree)
         .filter(|other| other.parent() == Some(&job.id))
         .collect();
@@ -213,40 +218,48 @@ fn open_subjobs(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
         number => format!("it waits for {}, such as {}", count(number, "sub-job"), example.id),
     };
 
-    // A sub-job has no sub-jobs, unless the tree is forged.
+    // A sub-job has no sub-jobs, unless the tree is corrupt. This check keeps such a tree from recursing endlessly.
     let has_subject = example.get("shard").or_else(|| example.get("logId")).is_some();
     let is_leaf = has_subject && example.get("server").is_none() && job.parent().is_none();
     let wait = if is_leaf { obstacle(snapshot, example) } else { None };
     Some(match wait {
-        Some(wait) => Wait {
+        Some(wait) => WaitReason {
             reason: format!("{reason}: {}", wait.reason),
             ..wait
         },
-        None => Wait::new(reason),
+        None => WaitReason::new(reason),
     })
 }
 
-fn queued_move(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
-    let (tree, destination) = (&snapshot.tree, job.string("toServer")?);
+fn queued_move(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
+    let tree = &snapshot.tree;
+    let destination = job.string("toServer")?;
     if job.string("fromServer") == Some(destination) {
-        let wait = Wait::new("its source and its destination are the same server");
+        let wait = WaitReason::new("its source and its destination are the same server");
         return Some(wait.next(format!("agencysh shard move --abort {}", word(&job.id))));
     }
 
     // Moves to the same server share its lock.
     let is_exclusive = matches!(tree.server(destination).lock(), Lock::Exclusive(_));
-    shard_lock(&shard_of(tree, job)?)
-        .or_else(|| server_lock(tree, destination).filter(|_| is_exclusive))
-        .or_else(|| wait_for_good_server(snapshot, destination))
+    if let Some(wait) = shard_lock(&shard_of(tree, job)?) {
+        return Some(wait);
+    }
+    if let Some(wait) = server_lock(tree, destination)
+        && is_exclusive
+    {
+        return Some(wait);
+    }
+    wait_for_good_server(snapshot, destination)
 }
 
-fn running_move(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
+fn running_move(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
     let shard = shard_of(&snapshot.tree, job)?;
     if let Some(log) = shard.log() {
         return wait_for_convergence(&snapshot.tree, job, &log.id, "expectedTargetVersion");
     }
 
-    let (leader, group) = (shard.leader()?, shard.group());
+    let leader = shard.leader()?;
+    let group = shard.group();
     let is_leader_confirmed = group
         .shards()
         .iter()
@@ -259,29 +272,33 @@ fn running_move(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
         }
         let name = snapshot.tree.server(leader).name();
         return wait_for_good_server(snapshot, leader).or_else(|| {
-            let wait = Wait::new(format!("the leader {name} has not resigned yet"));
+            let wait = WaitReason::new(format!("the leader {name} has not resigned yet"));
             Some(wait.next(format!("if this lasts, read the log of {name}")))
         });
     }
 
     let wait = wait_for_good_server(snapshot, leader).or_else(|| catching_up(snapshot, &shard))?;
     let abort = format!("to give up: agencysh shard move --abort {}", word(&job.id));
-    let steps: Vec<String> = wait.next_step.into_iter().chain([abort]).collect();
-    Some(Wait::new(wait.reason).next(steps.join("; ")))
+    let next_step = match wait.next_step {
+        Some(step) => format!("{step}; {abort}"),
+        None => abort,
+    };
+    Some(WaitReason::new(wait.reason).next(next_step))
 }
 
 /// Explains why the planned `leader` has not taken over. The caller knows that it has not.
-fn wait_for_takeover(snapshot: &Snapshot, leader: &str) -> Option<Wait> {
+fn wait_for_takeover(snapshot: &Snapshot, leader: &str) -> Option<WaitReason> {
     let name = snapshot.tree.server(leader).name();
     wait_for_good_server(snapshot, leader).or_else(|| {
-        let wait = Wait::new(format!("{name} has not taken over as the leader yet"));
+        let wait = WaitReason::new(format!("{name} has not taken over as the leader yet"));
         Some(wait.next(format!("if this lasts, read the log of {name}")))
     })
 }
 
 /// The planned followers that are not in sync for all shards that move together. Failed followers block no job.
-fn catching_up(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Wait> {
-    let (tree, group) = (&snapshot.tree, shard.group());
+fn catching_up(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<WaitReason> {
+    let tree = &snapshot.tree;
+    let group = shard.group();
     let mut behind = shard.planned();
     behind.retain(|id| {
         !tree.server(id).is_failed() && group.shards().iter().any(|member| !member.in_sync().contains(id))
@@ -289,20 +306,21 @@ fn catching_up(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Wait> {
 
     let first = *behind.first()?;
     wait_for_good_server(snapshot, first).or_else(|| {
-        let (followers, leader) = (names(snapshot, behind.clone()), names(snapshot, shard.leader()));
+        let followers = names(snapshot, behind.clone());
+        let leader = names(snapshot, shard.leader());
         let verb = if behind.len() == 1 { "is" } else { "are" };
         let reason = format!(
             "{followers} {verb} not in sync with the leader {leader} yet; \
              the agency cannot tell whether the copy advances"
         );
         let follower = tree.server(first).name();
-        Some(Wait::new(reason).next(format!(
+        Some(WaitReason::new(reason).next(format!(
             "wait if the shard is large; else read the log of {follower}, and check that it can reach {leader}"
         )))
     })
 }
 
-fn queued_failover(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
+fn queued_failover(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
     let shard = shard_of(&snapshot.tree, job)?;
     if let Some(wait) = shard_lock(&shard) {
         return Some(wait);
@@ -313,13 +331,13 @@ fn queued_failover(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
 
     let recovery = bring_back(snapshot, &[shard.leader()?]);
     let next_step = format!("{recovery}; if its data is lost for good: agencysh shard failover");
-    Some(Wait::new("no follower that can take over has all writes").next(next_step))
+    Some(WaitReason::new("no follower that can take over has all writes").next(next_step))
 }
 
 /// Explains why a job cannot add a follower yet: a delay, a locked shard, or no free DB-server.
-fn wait_for_new_follower(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
+fn wait_for_new_follower(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
     if let Some(left) = snapshot.until(job.string("notBefore").and_then(parse_timestamp)) {
-        return Some(Wait::new(format!(
+        return Some(WaitReason::new(format!(
             "it is delayed on purpose for {} more",
             duration(left)
         )));
@@ -338,17 +356,21 @@ fn wait_for_new_follower(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
         .find(|server| server.is_failed())
         .map(|server| format!("{}, or ", bring_back(snapshot, &[server.id])))
         .unwrap_or_default();
-    Some(Wait::new("no DB-server is free to take a new replica").next(format!("{restart}add a DB-server")))
+    Some(WaitReason::new("no DB-server is free to take a new replica").next(format!("{restart}add a DB-server")))
 }
 
 /// Reports a replicated log that has not yet reached the Target version that the job stores under `key`.
-fn wait_for_convergence(tree: &Tree, job: &Job, log: &str, key: &'static str) -> Option<Wait> {
+fn wait_for_convergence(tree: &Tree, job: &Job, log: &str, key: &'static str) -> Option<WaitReason> {
     let database = job.string("database")?;
     let expected = tree.node(job.path()).at(key).number()?;
-    (tree.target_version(&paths::current_log(database, log)) < Some(expected)).then(|| {
-        Wait::new(format!(
+    if tree.target_version(&paths::current_log(database, log)) >= Some(expected) {
+        return None;
+    }
+
+    Some(
+        WaitReason::new(format!(
             "replicated log {database}/{log} has not reached the requested state"
         ))
-        .next("if this lasts, see its findings: agencysh doctor")
-    })
+        .next("if this lasts, see its findings: agencysh doctor"),
+    )
 }

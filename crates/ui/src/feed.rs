@@ -11,8 +11,8 @@ use agencysh_model::Gap;
 use agencysh_os::lock;
 use tokio::sync::watch;
 
-use crate::history::Change;
-use crate::model::Model;
+use crate::history::HistoryEntry;
+use crate::model::PageModel;
 use crate::report::Report;
 
 /// Minimum time between two diagnoses of a running agency.
@@ -28,7 +28,7 @@ const BATCH_INTERVAL: Duration = Duration::from_millis(100);
 /// A model that changes; notifies the connected browsers.
 #[derive(Debug)]
 pub struct Feed {
-    model: Mutex<Model>,
+    model: Mutex<PageModel>,
     changed: watch::Sender<()>,
 }
 
@@ -46,7 +46,7 @@ pub(crate) struct Subscription {
 
 #[derive(Debug)]
 pub(crate) enum Update {
-    Entries(Vec<Arc<Change>>),
+    Entries(Vec<Arc<HistoryEntry>>),
     Events(Arc<Vec<Event>>),
     /// The number of a new diagnosis. The browser then requests the parts that it shows.
     Diagnosis(u64),
@@ -58,7 +58,7 @@ pub(crate) enum Update {
 
 impl Feed {
     /// A feed that begins with this model.
-    pub fn new(model: Model) -> Self {
+    pub fn new(model: PageModel) -> Self {
         Self {
             model: Mutex::new(model),
             changed: watch::Sender::new(()),
@@ -136,12 +136,12 @@ impl Feed {
         self.update(|model| model.outage = Some(gap));
     }
 
-    fn update(&self, change: impl FnOnce(&mut Model)) {
+    fn update(&self, change: impl FnOnce(&mut PageModel)) {
         change(&mut lock(&self.model));
         self.changed.send_replace(());
     }
 
-    pub(crate) fn model(&self) -> Model {
+    pub(crate) fn model(&self) -> PageModel {
         lock(&self.model).clone()
     }
 

@@ -15,13 +15,13 @@ const MAX_ENTRIES: usize = 20_000;
 
 /// The log entries that have changed something.
 #[derive(Debug, Clone, Serialize)]
-pub(crate) struct History {
+pub(crate) struct TreeHistory {
     /// Index of the last entry, or else of `oldest`.
     pub(crate) index: u64,
     /// The tree after that entry.
     pub(crate) tree: Value,
     /// Sorted by index.
-    pub(crate) entries: VecDeque<Arc<Change>>,
+    pub(crate) entries: VecDeque<Arc<HistoryEntry>>,
     /// The state before the first entry.
     #[serde(skip)]
     pub(crate) oldest: Revision,
@@ -29,7 +29,7 @@ pub(crate) struct History {
 
 /// The effect of a log entry.
 #[derive(Debug, Serialize)]
-pub(crate) struct Change {
+pub(crate) struct HistoryEntry {
     pub(crate) index: u64,
     /// In milliseconds since 1970.
     pub(crate) time: Option<u64>,
@@ -41,7 +41,7 @@ pub(crate) struct Change {
     revision: Revision,
 }
 
-impl History {
+impl TreeHistory {
     /// A history that begins with a state.
     pub(crate) fn new(oldest: Revision) -> Self {
         Self {
@@ -82,7 +82,7 @@ impl History {
         }
         self.index = revision.index.max(self.index.saturating_add(1));
         self.tree = revision.tree.clone();
-        self.entries.push_back(Arc::new(Change {
+        self.entries.push_back(Arc::new(HistoryEntry {
             index: self.index,
             time: unix_millis(revision.time),
             client: revision.client_id.clone(),
@@ -97,9 +97,10 @@ impl History {
     /// The state after the last entry up to an index, or the oldest known state if the index is earlier than that.
     pub(crate) fn revision_at(&self, index: u64) -> &Revision {
         let count = self.entries.partition_point(|entry| entry.index <= index);
-        count
-            .checked_sub(1)
-            .map_or(&self.oldest, |last| &self.entries[last].revision)
+        if count == 0 {
+            return &self.oldest;
+        }
+        &self.entries[count - 1].revision
     }
 
     /// Limits the history to the changes since the end of another history. If the log does not reach back that far, the
@@ -146,13 +147,13 @@ mod tests {
     }
 
     /// A log that sets `Version` to 1, 2, … up to `last`.
-    fn history(last: u64) -> History {
-        let mut history = History::starting_with(&revision(1, 1));
+    fn history(last: u64) -> TreeHistory {
+        let mut history = TreeHistory::starting_with(&revision(1, 1));
         (2..=last).for_each(|index| history.append(&revision(index, index)));
         history
     }
 
-    fn changes(history: &History) -> Json {
+    fn changes(history: &TreeHistory) -> Json {
         let changes = history.entries.iter().flat_map(|entry| &entry.changes);
         changes.map(|change| json!([change.before, change.after])).collect()
     }
@@ -183,7 +184,7 @@ mod tests {
     #[test]
     fn dumps_of_different_agencies_have_one_difference() {
         let mut later = history(4);
-        later.limit_to_changes_since(&History::new(revision(2, 9)));
+        later.limit_to_changes_since(&TreeHistory::new(revision(2, 9)));
         assert_eq!(changes(&later), json!([[9, 4]]));
     }
 }

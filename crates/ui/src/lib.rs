@@ -21,6 +21,6 @@ mod server;
 mod standalone;
 
 pub use feed::Feed;
-pub use model::Model;
+pub use model::PageModel;
 pub use server::WebServer;
 pub use standalone::standalone_page;

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::collections::HashMap;
 
-use agencysh_doctor::{Impact, Problem};
+use agencysh_doctor::{DatedFinding, Impact};
 use agencysh_model::{Log, Tree};
 use serde::Serialize;
 
@@ -23,18 +23,18 @@ pub(crate) struct LogRow<'a> {
     commit_index: Option<u64>,
     /// The name of the planned leader.
     leader: Option<&'a str>,
-    replicas: Vec<Participant<'a>>,
+    replicas: Vec<ParticipantRow<'a>>,
 }
 
 #[derive(Serialize)]
-struct Participant<'a> {
+struct ParticipantRow<'a> {
     server: &'a str,
     /// As for the replica of a shard, or `excluded`.
     state: &'static str,
 }
 
 /// All replicated logs, by database and id. `problems` are sorted, the worst first.
-pub(crate) fn log_rows<'a>(tree: &'a Tree, problems: &[Problem]) -> Vec<LogRow<'a>> {
+pub(crate) fn log_rows<'a>(tree: &'a Tree, problems: &[DatedFinding]) -> Vec<LogRow<'a>> {
     let mut worst = HashMap::new();
     for (index, problem) in problems.iter().enumerate().filter(|(_, problem)| problem.is_harmful()) {
         let paths = problem.finding.paths.iter();
@@ -62,7 +62,7 @@ pub(crate) fn log_rows<'a>(tree: &'a Tree, problems: &[Problem]) -> Vec<LogRow<'
     rows
 }
 
-fn participant<'a>(log: &Log<'a>, id: &'a str) -> Participant<'a> {
+fn participant<'a>(log: &Log<'a>, id: &'a str) -> ParticipantRow<'a> {
     let server = log.tree().server(id);
     let is_working = if log.leader() == Some(id) {
         log.is_established()
@@ -79,7 +79,7 @@ fn participant<'a>(log: &Log<'a>, id: &'a str) -> Participant<'a> {
         "behind"
     };
 
-    Participant {
+    ParticipantRow {
         server: server.name(),
         state,
     }

@@ -9,16 +9,16 @@ use agencysh_os::lock;
 use agencysh_store::Value;
 use serde::Serialize;
 
-use crate::history::History;
+use crate::history::TreeHistory;
 use crate::report::{Report, unix_millis};
 
 /// An agency with its history, its events and its diagnosis.
 #[derive(Debug, Clone)]
-pub struct Model {
+pub struct PageModel {
     /// Name of the dump, or endpoint of the agency.
     name: String,
     is_live: bool,
-    pub(crate) history: History,
+    pub(crate) history: TreeHistory,
     /// Why the history is missing or incomplete.
     history_gap: Option<Gap>,
     /// Has seen all revisions up to `last_read`.
@@ -37,7 +37,7 @@ pub struct Model {
 
 /// The data for the frame of the page: the source, the moments of the slider, and the events.
 #[derive(Serialize)]
-pub(crate) struct Timeline<'a> {
+pub(crate) struct PageTimeline<'a> {
     source: &'a str,
     live: bool,
     index: u64,
@@ -57,19 +57,19 @@ struct EntryTime {
     time: Option<u64>,
 }
 
-impl Model {
+impl PageModel {
     /// Reads the log and the state of a source, which the page calls `name`.
     ///
     /// # Errors
     /// The source has neither a state nor a log, or cannot be read.
     pub fn read(name: String, source: &Source) -> Result<Self, SourceError> {
-        let mut history: Option<History> = None;
+        let mut history: Option<TreeHistory> = None;
         let mut recorder = EventRecorder::default();
         let mut last_read = Revision::default();
         let history_gap = source.history(&mut |revision| {
             match &mut history {
                 Some(history) => history.append(revision),
-                None => history = Some(History::starting_with(revision)),
+                None => history = Some(TreeHistory::starting_with(revision)),
             }
             recorder.observe(revision);
             last_read = revision.clone();
@@ -99,7 +99,7 @@ impl Model {
             Some(history) => history,
             None => {
                 recorder = EventRecorder::from_timestamps(&snapshot.tree);
-                History::new(present)
+                TreeHistory::new(present)
             }
         };
 
@@ -130,13 +130,13 @@ impl Model {
         self
     }
 
-    pub(crate) fn timeline(&self) -> Timeline<'_> {
+    pub(crate) fn timeline(&self) -> PageTimeline<'_> {
         let entries = self.history.entries.iter().map(|entry| EntryTime {
             index: entry.index,
             time: entry.time,
         });
 
-        Timeline {
+        PageTimeline {
             source: &self.name,
             live: self.is_live,
             index: self.history.index,

@@ -35,12 +35,12 @@ const MODULES: [&str; 23] = [
 ];
 
 /// The page, and the content security policy that allows only its own scripts and styles.
-pub(crate) struct Page {
+pub(crate) struct HtmlPage {
     pub(crate) html: String,
     pub(crate) policy: String,
 }
 
-impl Page {
+impl HtmlPage {
     /// The page without data, which it requests from the server.
     pub(crate) fn new() -> Self {
         Self::with_head_and_data("", "")
@@ -127,7 +127,7 @@ mod tests {
 
     #[test]
     fn the_page_requests_nothing_and_keeps_its_placeholders_out() {
-        let page = Page::new();
+        let page = HtmlPage::new();
         assert!(!page.html.contains("<!--"), "a placeholder is left");
         for external in ["src=\"http", "href=\"http", "@import", "url("] {
             assert!(!page.html.contains(external), "{external}");

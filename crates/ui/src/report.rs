@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use agencysh_doctor::{CollectionHealth, Event, Impact, JobSummary, Overview, Problem, ServerHealth, overview};
+use agencysh_doctor::{CollectionHealth, DatedFinding, Event, Impact, JobSummary, Overview, ServerHealth, overview};
 use agencysh_model::{Agents, Gap, Snapshot, Tree};
 use serde::Serialize;
 
@@ -33,7 +33,7 @@ pub(crate) struct Report {
 
 /// The data of the first screen. Its size does not grow with the number of collections.
 #[derive(Serialize)]
-pub(crate) struct Summary<'a> {
+pub(crate) struct ReportSummary<'a> {
     index: Option<u64>,
     is_latest: bool,
     /// False if only part of the tree was read. Something without a problem is then not necessarily healthy.
@@ -56,7 +56,7 @@ pub(crate) struct Summary<'a> {
 #[derive(Serialize)]
 pub(crate) struct Details<'a> {
     #[serde(flatten)]
-    summary: Summary<'a>,
+    summary: ReportSummary<'a>,
     collections: Vec<CollectionRow<'a>>,
     logs: Vec<LogRow<'a>>,
     jobs: &'a [JobSummary],
@@ -94,7 +94,7 @@ struct HarmedCollection<'a> {
 struct ProblemRow<'a> {
     /// The problem, limited to its first paths.
     #[serde(flatten)]
-    problem: Problem,
+    problem: DatedFinding,
     path_count: usize,
     /// The collections that its texts name.
     collections: BTreeSet<&'a str>,
@@ -127,7 +127,7 @@ impl Report {
         }
     }
 
-    pub(crate) fn summary(&self) -> Summary<'_> {
+    pub(crate) fn summary(&self) -> ReportSummary<'_> {
         self.summary_with(MAX_PROBLEMS)
     }
 
@@ -146,7 +146,7 @@ impl Report {
         }
     }
 
-    fn summary_with(&self, max_problems: usize) -> Summary<'_> {
+    fn summary_with(&self, max_problems: usize) -> ReportSummary<'_> {
         let Self {
             snapshot,
             overview,
@@ -155,7 +155,7 @@ impl Report {
         let shards = || overview.collections.iter().flat_map(|collection| &collection.shards);
         let open_jobs = || overview.jobs.iter().filter(|job| job.waiting.is_some());
 
-        Summary {
+        ReportSummary {
             index: snapshot.index,
             is_latest: *is_latest,
             is_whole: snapshot.tree.is_whole(),

@@ -20,19 +20,19 @@ use serde::{Deserialize, Serialize};
 use tokio::runtime::Runtime;
 
 use super::feed::{Feed, Update};
-use super::model::Model;
-use super::page::Page;
+use super::model::PageModel;
+use super::page::HtmlPage;
 
 /// A running server; ends when it is dropped.
 #[derive(Debug)]
 pub struct WebServer {
     _runtime: Runtime,
-    access: Access,
+    access: AccessPolicy,
 }
 
 /// Decides which requests are answered.
 #[derive(Debug, Clone)]
-struct Access {
+struct AccessPolicy {
     address: SocketAddr,
     /// Required in the address, unless only this machine can connect.
     token: Option<String>,
@@ -40,7 +40,7 @@ struct Access {
 
 struct ServerState {
     feed: Arc<Feed>,
-    page: Page,
+    page: HtmlPage,
 }
 
 impl WebServer {
@@ -51,8 +51,12 @@ impl WebServer {
     pub fn start(listener: TcpListener, feed: Arc<Feed>) -> io::Result<Self> {
         let address = listener.local_addr()?;
         let is_local = address.ip().is_loopback();
-        let token = (!is_local).then(|| uuid::Uuid::new_v4().simple().to_string());
-        let access = Access { address, token };
+        let token = if is_local {
+            None
+        } else {
+            Some(uuid::Uuid::new_v4().simple().to_string())
+        };
+        let access = AccessPolicy { address, token };
 
         let router = Router::new()
             .route("/", get(page))
@@ -63,7 +67,7 @@ impl WebServer {
             .route("/updates", get(updates))
             .with_state(Arc::new(ServerState {
                 feed,
-                page: Page::new(),
+                page: HtmlPage::new(),
             }))
             .layer(from_fn_with_state(access.clone(), guard));
 
@@ -97,15 +101,15 @@ impl WebServer {
 }
 
 #[derive(Deserialize)]
-struct Credentials {
+struct TokenQuery {
     token: Option<String>,
 }
 
 /// Rejects requests from foreign pages, whose host name can resolve to this machine, and requests without the token.
-async fn guard(State(access): State<Access>, request: Request, next: Next) -> Response {
+async fn guard(State(access): State<AccessPolicy>, request: Request, next: Next) -> Response {
     let is_allowed = match &access.token {
         Some(token) => {
-            Query::<Credentials>::try_from_uri(request.uri()).is_ok_and(|query| query.token.as_ref() == Some(token))
+            Query::<TokenQuery>::try_from_uri(request.uri()).is_ok_and(|query| query.token.as_ref() == Some(token))
         }
         None => request.headers().get(HOST).is_some_and(is_this_machine),
     };
@@ -142,7 +146,7 @@ async fn page(State(state): State<Arc<ServerState>>) -> Response {
 }
 
 #[derive(Deserialize)]
-struct Moment {
+struct ReportQuery {
     /// A log index; without it, the latest state.
     at: Option<u64>,
 }
@@ -151,14 +155,14 @@ async fn timeline(State(state): State<Arc<ServerState>>) -> Response {
     document(&state, |model| serde_json::to_vec(&model.timeline())).await
 }
 
-async fn overview(State(state): State<Arc<ServerState>>, Query(moment): Query<Moment>) -> Response {
+async fn overview(State(state): State<Arc<ServerState>>, Query(moment): Query<ReportQuery>) -> Response {
     document(&state, move |model| {
         serde_json::to_vec(&model.report_at(moment.at).summary())
     })
     .await
 }
 
-async fn details(State(state): State<Arc<ServerState>>, Query(moment): Query<Moment>) -> Response {
+async fn details(State(state): State<Arc<ServerState>>, Query(moment): Query<ReportQuery>) -> Response {
     document(&state, move |model| {
         serde_json::to_vec(&model.report_at(moment.at).details())
     })
@@ -172,7 +176,7 @@ async fn history(State(state): State<Arc<ServerState>>) -> Response {
 /// Responds with a part of the model as JSON. A large tree or a diagnosis takes a while, and gets its own thread.
 async fn document(
     state: &ServerState,
-    write: impl FnOnce(&Model) -> serde_json::Result<Vec<u8>> + Send + 'static,
+    write: impl FnOnce(&PageModel) -> serde_json::Result<Vec<u8>> + Send + 'static,
 ) -> Response {
     let feed = Arc::clone(&state.feed);
     match tokio::task::spawn_blocking(move || write(&feed.model())).await {
@@ -182,7 +186,7 @@ async fn document(
 }
 
 #[derive(Deserialize)]
-struct Position {
+struct UpdatesQuery {
     /// Log index of the browser's tree.
     #[serde(default)]
     after: u64,
@@ -191,7 +195,7 @@ struct Position {
 /// Changes after a log index. A browser that connects again sends the last index that it has received.
 async fn updates(
     State(state): State<Arc<ServerState>>,
-    Query(position): Query<Position>,
+    Query(position): Query<UpdatesQuery>,
     headers: HeaderMap,
 ) -> Sse<impl Stream<Item = Result<Event, Infallible>>> {
     let received = headers

@@ -10,8 +10,8 @@ use flate2::Compression;
 use flate2::write::GzEncoder;
 use serde::Serialize;
 
-use crate::model::Model;
-use crate::page::Page;
+use crate::model::PageModel;
+use crate::page::HtmlPage;
 
 /// Space in the file for the reports of past moments.
 const MAX_MOMENTS_BYTES: usize = 2_000_000;
@@ -21,7 +21,7 @@ const MAX_MOMENTS_BYTES: usize = 2_000_000;
 ///
 /// # Errors
 /// The data cannot be written as JSON.
-pub fn standalone_page(model: &Model) -> io::Result<String> {
+pub fn standalone_page(model: &PageModel) -> io::Result<String> {
     // The history takes as long as all the other documents together.
     let (history, reports) = std::thread::scope(|scope| {
         let history = scope.spawn(|| document("history", &model.history));
@@ -29,11 +29,11 @@ pub fn standalone_page(model: &Model) -> io::Result<String> {
         let history = history.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
         (history, reports)
     });
-    Ok(Page::with_data(&(reports? + &history?)))
+    Ok(HtmlPage::with_data(&(reports? + &history?)))
 }
 
 /// All documents but the history.
-fn reports(model: &Model, max_moments_bytes: usize) -> io::Result<String> {
+fn reports(model: &PageModel, max_moments_bytes: usize) -> io::Result<String> {
     let mut documents = String::new();
     let mut moments = BTreeSet::new();
     for index in wanted_moments(model) {
@@ -59,7 +59,7 @@ fn reports(model: &Model, max_moments_bytes: usize) -> io::Result<String> {
 
 /// The log indexes of past moments, the most important first. Moments after events rank above moments before them, and
 /// within each group the more severe and then the later event comes first.
-fn wanted_moments(model: &Model) -> Vec<u64> {
+fn wanted_moments(model: &PageModel) -> Vec<u64> {
     let history = &model.history;
     let mut events: Vec<_> = model.events.iter().collect();
     events.sort_by_key(|event| (event.severity, Reverse(event.last_index)));
@@ -114,7 +114,7 @@ mod tests {
         std::fs::write(&path, json!({ "log": log.collect::<Vec<_>>() }).to_string()).unwrap();
         let dump = Dump::open(&path, &|| ControlFlow::Continue(())).unwrap();
         let source = Source::of_dump(dump, None, RunControl::after(None));
-        let model = Model::read("log.json".to_owned(), &source).unwrap();
+        let model = PageModel::read("log.json".to_owned(), &source).unwrap();
 
         let carried = |budget| {
             let documents = reports(&model, budget).unwrap();

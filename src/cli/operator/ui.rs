@@ -11,7 +11,7 @@ use agencysh_control::{RunControl, Stop};
 use agencysh_dump::source::Source;
 use agencysh_natives::{self as natives, NativeResult, source_error};
 use agencysh_os::atomic_file;
-use agencysh_ui::{Feed, Model, WebServer, standalone_page};
+use agencysh_ui::{Feed, PageModel, WebServer, standalone_page};
 use clap::Args;
 
 use super::command_context::CommandContext;
@@ -105,13 +105,13 @@ fn show(options: &GlobalOptions, args: &UiArgs, host: &Host) -> Result<ExitCode,
 }
 
 /// Reads the running agency, or the last dump. With two dumps, the history starts where the first one ends.
-fn read(context: &CommandContext<'_>, dumps: &[PathBuf], control: &RunControl) -> NativeResult<(Source, Model)> {
+fn read(context: &CommandContext<'_>, dumps: &[PathBuf], control: &RunControl) -> NativeResult<(Source, PageModel)> {
     let Some((last, earlier)) = dumps.split_last() else {
         // The page outlives the run that has opened it.
         let client = context.client()?.with_control(control.clone());
         let name = client.endpoints().join(", ");
         let source = Source::Live(client);
-        let model = Model::read(name, &source).map_err(source_error)?;
+        let model = PageModel::read(name, &source).map_err(source_error)?;
         return Ok((source, model));
     };
 
@@ -122,14 +122,14 @@ fn read(context: &CommandContext<'_>, dumps: &[PathBuf], control: &RunControl) -
     Ok((source, model))
 }
 
-fn read_dump(context: &CommandContext<'_>, path: &Path) -> NativeResult<(Source, Model)> {
+fn read_dump(context: &CommandContext<'_>, path: &Path) -> NativeResult<(Source, PageModel)> {
     let source = natives::open_source(context.run, Some(&path.to_string_lossy()), None)?;
     let name = path
         .file_name()
         .unwrap_or(path.as_os_str())
         .to_string_lossy()
         .into_owned();
-    let model = Model::read(name, &source).map_err(source_error)?;
+    let model = PageModel::read(name, &source).map_err(source_error)?;
     Ok((source, model))
 }
 

@@ -7,7 +7,7 @@ use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
 use agencysh_control::RunControl;
-use agencysh_doctor::{Impact, Problem, Severity, diagnose, overview};
+use agencysh_doctor::{DatedFinding, Impact, Severity, diagnose, overview};
 use agencysh_dump::replay::RecordedLog;
 use agencysh_dump::source::Source;
 use agencysh_dump::{Dump, dump_log_entries};
@@ -87,7 +87,7 @@ fn wrong_verdicts(dump: &Path, truth: &Truth) -> Vec<String> {
         }
     }
     let is_complete = snapshot.tree.is_whole() && snapshot.gaps.is_empty();
-    if truth.healthy != (is_complete && !report.problems.iter().any(Problem::is_harmful)) {
+    if truth.healthy != (is_complete && !report.problems.iter().any(DatedFinding::is_harmful)) {
         faults.push(format!("healthy should be {}: {headline}", truth.healthy));
     }
 

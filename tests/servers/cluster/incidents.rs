@@ -5,7 +5,7 @@ use std::time::Duration;
 use agencysh::Role;
 use agencysh_client::http::Endpoint;
 use agencysh_client::{AgencyClient, ClientOptions};
-use agencysh_doctor::{Verdict, can_restart, overview};
+use agencysh_doctor::{RestartVerdict, can_restart, overview};
 use agencysh_dump::source::Source;
 use agencysh_dump::{Dump, DumpDestination, DumpOptions, discover_agents, dump_agency};
 use agencysh_logging::secrets;
@@ -171,7 +171,7 @@ fn a_server_keeps_restarting() {
         let snapshot = Source::Live(shop.cluster.client.clone()).checked_snapshot().unwrap();
         let others = shop.cluster.dbservers().into_iter().filter(|id| *id != shop.holder);
         let others: Vec<String> = others.collect();
-        can_restart(&snapshot, &[&others[0], &others[1]]) == Verdict::Yes
+        can_restart(&snapshot, &[&others[0], &others[1]]) == RestartVerdict::Yes
     };
 
     restart();

@@ -2,7 +2,7 @@
 //! a leader get one again. `AGENCYSH_RESTART_SEED` is the first seed, `AGENCYSH_RESTART_RUNS` the number of clusters.
 
 use agencysh_cluster::LaunchOptions;
-use agencysh_doctor::{Impact, Verdict, can_restart, overview};
+use agencysh_doctor::{Impact, RestartVerdict, can_restart, overview};
 use agencysh_dump::source::Source;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
@@ -131,7 +131,7 @@ fn run(seed: u64) -> Option<usize> {
     let servers = cluster.dbservers();
     let running = || servers.iter().filter(|id| !down.contains(id));
     let sets = running().flat_map(|first| running().map(move |second| [first.clone(), second.clone()]));
-    let allowed = sets.filter(|set| can_restart(&snapshot, &set.each_ref().map(|id| &**id)) == Verdict::Yes);
+    let allowed = sets.filter(|set| can_restart(&snapshot, &set.each_ref().map(|id| &**id)) == RestartVerdict::Yes);
     let restarting = allowed.min_by_key(|set| with_leader(&tree, set).len())?;
 
     for id in restarting {

@@ -153,7 +153,11 @@ fn agent_lagging(snapshot: &Snapshot, agent: &AgentState) -> Option<Problem> {
     let acknowledged = leader.config.node("/lastAcked").child(&agent.id).at("lastAckedIndex");
 
     // The leader and the agent each have a view of its progress; the lower one counts.
-    let index = acknowledged.number().into_iter().chain(agent.commit_index).min()?;
+    let index = match (acknowledged.number(), agent.commit_index) {
+        (Some(acknowledged), Some(committed)) => acknowledged.min(committed),
+        (Some(index), None) | (None, Some(index)) => index,
+        (None, None) => return None,
+    };
     let behind = leader.commit_index?.checked_sub(index)?;
     if behind <= MAX_LAG {
         return None;
@@ -169,8 +173,15 @@ fn agent_lagging(snapshot: &Snapshot, agent: &AgentState) -> Option<Problem> {
 
 fn agent_term_mismatch(snapshot: &Snapshot, agent: &AgentState) -> Option<Problem> {
     // An agent that follows another leader is reported by another check.
-    let leader = reference(snapshot).filter(|leader| leader.leader_id == agent.leader_id)?;
-    let (term, leaders_term) = agent.term.zip(leader.term).filter(|(own, leaders)| own != leaders)?;
+    let leader = reference(snapshot)?;
+    if leader.leader_id != agent.leader_id {
+        return None;
+    }
+    let term = agent.term?;
+    let leaders_term = leader.term?;
+    if term == leaders_term {
+        return None;
+    }
 
     let cause = format!("the term of {} is {term}, that of the leader {leaders_term}", agent.id);
     Some(Note.at(&location(&snapshot.tree, agent), ONE_AGENT_LESS, cause))
@@ -206,17 +217,20 @@ fn agent_settings_mismatch(snapshot: &Snapshot, agent: &AgentState) -> Option<Pr
 
 /// The settings in which an agent differs from the leader, each as `key value (value of the leader)`.
 fn differing_settings(agent: &AgentState, leader: &AgentState) -> Vec<String> {
-    let mut pairs = vec![("version", agent.config.get("/version"), leader.config.get("/version"))];
-    let compared = settings(agent)
-        .children()
-        .filter(|(key, _)| !OWN_SETTINGS.contains(key));
-    pairs.extend(compared.map(|(key, own)| (key, own.value(), settings(leader).child(key).value())));
+    let mut differing = Vec::new();
+    let mut compare = |key: &str, own, leaders| {
+        if own != leaders {
+            differing.push(format!("{key} {} ({})", shown(own), shown(leaders)));
+        }
+    };
 
-    pairs
-        .into_iter()
-        .filter(|(_, own, leaders)| own != leaders)
-        .map(|(key, own, leaders)| format!("{key} {} ({})", shown(own), shown(leaders)))
-        .collect()
+    compare("version", agent.config.get("/version"), leader.config.get("/version"));
+    for (key, own) in settings(agent).children() {
+        if !OWN_SETTINGS.contains(&key) {
+            compare(key, own.value(), settings(leader).child(key).value());
+        }
+    }
+    differing
 }
 
 fn agent_pool_mismatch(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
@@ -248,19 +262,25 @@ fn agent_pool_mismatch(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
         let differences = pool_differences(agent, &endpoints).into_iter();
         problems.extend(differences.map(|cause| Note.at(&location(tree, agent), &consequence, cause)));
 
-        let known = pool(agent).len() as u64;
-        let active = settings(agent).at("active").strings().len() as u64;
-        let size = settings(agent).at("agency size").number();
-        if let Some(size) = size.filter(|size| known != *size || active != 0 && active != *size) {
-            let known = count(known, "agent");
-            let cause = format!(
-                "the agency size is {size}, but {} has {known} in its pool, {active} active",
-                agent.id
-            );
-            problems.push(Note.at(&location(tree, agent), "the agency may tolerate fewer failures", cause));
-        }
+        problems.extend(pool_size_mismatch(tree, agent));
     }
     problems
+}
+
+fn pool_size_mismatch(tree: &Tree, agent: &AgentState) -> Option<Problem> {
+    let known = pool(agent).len() as u64;
+    let active = settings(agent).at("active").strings().len() as u64;
+    let size = settings(agent).at("agency size").number()?;
+    if known == size && (active == 0 || active == size) {
+        return None;
+    }
+
+    let known = count(known, "agent");
+    let cause = format!(
+        "the agency size is {size}, but {} has {known} in its pool, {active} active",
+        agent.id
+    );
+    Some(Note.at(&location(tree, agent), "the agency may tolerate fewer failures", cause))
 }
 
 /// The endpoints of the agents that an agent knows, by id.
@@ -303,9 +323,11 @@ fn pool_differences(agent: &AgentState, endpoints: &BTreeMap<&str, &str>) -> Vec
 
 fn agent_timeouts_invalid(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
     let leader = reference(snapshot)?;
-    let min = seconds_setting(leader, "min ping");
-    let max = seconds_setting(leader, "max ping");
-    let (min, max) = min.zip(max).filter(|(min, max)| min >= max)?;
+    let min = seconds_setting(leader, "min ping")?;
+    let max = seconds_setting(leader, "max ping")?;
+    if min < max {
+        return None;
+    }
 
     let consequence = "an election of the agency's leader may never end";
     let cause = format!("\"min ping\" of {} is {min} s, \"max ping\" {max} s", leader.id);

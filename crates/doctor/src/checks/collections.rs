@@ -6,7 +6,7 @@ use agencysh_model::words::{count, plain, shown, word};
 use agencysh_model::{Collection, Node, Shard, Snapshot, Step, Tree, is_creator_running};
 use agencysh_store::Value;
 
-use super::{Entry, IN_USE_AT_ONCE, NO_ACCESS};
+use super::{IN_USE_AT_ONCE, NO_ACCESS, TreeEntry};
 use crate::Impact::{self, Blocked, Degraded, Leftover, Note, Unavailable};
 use crate::finding::Problem;
 
@@ -46,11 +46,14 @@ pub(super) fn abandoned_creation(tree: &Tree, entry: &Node<'_>) -> Option<Proble
     Some(Note.at(entry, "can neither be used nor be created again for now", cause))
 }
 
-fn creation_stuck(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+fn creation_stuck(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
     let problem = abandoned_creation(&snapshot.tree, &entry.node)?;
     let collection = snapshot.tree.collection(entry.database, entry.key)?;
     // With replication version 2, the supervision creates collections.
-    (!collection.has_logs()).then(|| problem.of_collection(&collection))
+    if collection.has_logs() {
+        return None;
+    }
+    Some(problem.of_collection(&collection))
 }
 
 fn member_missing(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
@@ -133,19 +136,14 @@ fn without_shards(snapshot: &Snapshot, collection: &Collection<'_>) -> Option<Pr
     // The servers may still have the shards.
     let reported = reported_shards(&snapshot.tree, collection);
     let is_complete = collection.plan.at("numberOfShards").number() == Some(reported.len() as u64);
-    let fix = (is_complete && !reported.is_empty() && !collection.has_logs()).then(|| {
-        let step = Step::new(
-            "restore",
-            format!("the shards of {} from Current", collection.full_name()),
-        );
-        step.set(&node, reported).irreversible(IN_USE_AT_ONCE)
-    });
+    let problem = Unavailable.at(&collection.plan, NO_ACCESS, "the Plan has no shards");
+    if !is_complete || reported.is_empty() || collection.has_logs() {
+        return Some(problem);
+    }
 
-    Some(
-        Unavailable
-            .at(&collection.plan, NO_ACCESS, "the Plan has no shards")
-            .fix(fix),
-    )
+    let object = format!("the shards of {} from Current", collection.full_name());
+    let fix = Step::new("restore", object).set(&node, reported);
+    Some(problem.fix(fix.irreversible(IN_USE_AT_ONCE)))
 }
 
 fn part_missing(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
@@ -163,13 +161,20 @@ fn part_missing(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem
 
 fn deleted(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
     let node = collection.plan.at("deleted");
+    if !node.is_true() {
+        return None;
+    }
+
     let cause = "the collection is marked as deleted, but still planned";
-    node.is_true().then(|| Note.at(&node, "may be invisible", cause))
+    Some(Note.at(&node, "may be invisible", cause))
 }
 
 fn id_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
     let node = collection.plan.at("id");
-    let id = node.non_null().filter(|id| id.as_str() != Some(collection.id))?;
+    let id = node.non_null()?;
+    if id.as_str() == Some(collection.id) {
+        return None;
+    }
     let cause = format!("its id is {}, but its key {}", shown(Some(id)), collection.id);
     Some(Note.at(&node, NOT_LOADED, cause))
 }
@@ -209,7 +214,7 @@ fn id_not_unique(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
     problems
 }
 
-fn name_not_unique(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
+fn name_not_unique(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Vec<Problem> {
     // Collections and views share one namespace.
     let views = snapshot.tree.node("Plan/Views").unrecorded().child(entry.key);
     let visible = views
@@ -218,14 +223,17 @@ fn name_not_unique(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
         .filter(|(_, plan)| !plan.at("isBuilding").is_true());
 
     let mut owners = HashMap::new();
-    let problems = visible.filter_map(|(id, plan)| {
-        let name = plan.at("name").string()?;
-        let earlier = owners.insert(name, id)?;
-        let cause = format!("the collections or views {earlier} and {id} have the same name");
-        let consequence = format!("requests to {}/{name} may reach the wrong data", entry.key);
-        Some(Degraded.at(&plan.at("name"), consequence, cause))
-    });
-    problems.collect()
+    let mut problems = Vec::new();
+    for (id, plan) in visible {
+        if let Some(name) = plan.at("name").string()
+            && let Some(earlier) = owners.insert(name, id)
+        {
+            let cause = format!("the collections or views {earlier} and {id} have the same name");
+            let consequence = format!("requests to {}/{name} may reach the wrong data", entry.key);
+            problems.push(Degraded.at(&plan.at("name"), consequence, cause));
+        }
+    }
+    problems
 }
 
 fn number_of_shards_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
@@ -259,74 +267,73 @@ fn satellite_replication_factor(_: &Snapshot, collection: &Collection<'_>) -> Op
 }
 
 fn write_concern_too_high(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
-    let (write_concern, factor) = (collection.write_concern(), collection.replication_factor()?);
-    if !(1..write_concern).contains(&factor) {
+    let write_concern = collection.write_concern();
+    let factor = collection.replication_factor()?;
+    if factor == 0 || factor >= write_concern {
         return None;
     }
 
-    let [node, former] = ["writeConcern", "minReplicationFactor"].map(|key| collection.plan.at(key));
-    let fix = (!collection.has_logs()).then(|| {
-        let step = Step::new(
-            "lower",
-            format!("the writeConcern of {} to {factor}", collection.full_name()),
-        );
-        [&node, &former]
-            .into_iter()
-            .filter(|key| key.exists())
-            .fold(step, |step, key| step.set(key, factor))
-    });
-
     let cause = format!("writeConcern {write_concern} is higher than replicationFactor {factor}");
-    Some(Degraded.at(&node, "may be read-only, or become so", cause).fix(fix))
+    let problem = Degraded.at(
+        &collection.plan.at("writeConcern"),
+        "may be read-only, or become so",
+        cause,
+    );
+    if collection.has_logs() {
+        return Some(problem);
+    }
+
+    let object = format!("the writeConcern of {} to {factor}", collection.full_name());
+    let mut fix = Step::new("lower", object);
+    for key in ["writeConcern", "minReplicationFactor"] {
+        let node = collection.plan.at(key);
+        if node.exists() {
+            fix = fix.set(&node, factor);
+        }
+    }
+    Some(problem.fix(fix))
 }
 
 fn write_concern_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
     let node = collection.plan.at("minReplicationFactor");
-    let (former, present) = (node.non_null()?, collection.plan.at("writeConcern").non_null()?);
+    let former = node.non_null()?;
+    let present = collection.plan.at("writeConcern").non_null()?;
     if former == present || collection.has_logs() {
         return None;
     }
 
-    let [former_text, present_text] = [former, present].map(|value| shown(Some(value)));
+    let former_text = shown(Some(former));
+    let present_text = shown(Some(present));
     let cause = format!("writeConcern is {present_text}, but minReplicationFactor, its former name, {former_text}");
     Some(Note.at(&node, "may be written with either write concern", cause))
 }
 
 fn unlike_prototype(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
-    // With replication version 2, the collection group decides on the servers.
-    let Some(id) = collection
-        .distribute_shards_like()
-        .filter(|_| parts(collection).is_empty() && !collection.has_logs())
-    else {
+    let Some(id) = collection.distribute_shards_like() else {
         return Vec::new();
     };
+    // With replication version 2, the collection group decides on the servers.
+    if !parts(collection).is_empty() || collection.has_logs() {
+        return Vec::new();
+    }
 
     let link = collection.plan.at("distributeShardsLike");
     let stuck = |impact: Impact, cause: String| impact.at(&link, "may neither move nor fail over", cause);
 
     let Some(prototype) = snapshot.tree.collection(collection.database, id) else {
         let fix = Step::removal(format!("distributeShardsLike of {}", collection.full_name()), &link);
-        return vec![
-            stuck(
-                Blocked,
-                format!("the prototype {id} in distributeShardsLike does not exist"),
-            )
-            .fix(fix),
-        ];
+        let cause = format!("the prototype {id} in distributeShardsLike does not exist");
+        return vec![stuck(Blocked, cause).fix(fix)];
     };
     if let Some(next_id) = prototype.distribute_shards_like() {
         // The supervision overwrites the servers of a collection with those of its prototype, so they must be the same.
         let root = snapshot.tree.collection(collection.database, next_id);
-        let fix = root
-            .filter(|root| can_follow(collection, root))
-            .map(|_| Step::replacement(&link, next_id));
-        return vec![
-            stuck(
-                Note,
-                format!("the prototype {id} has distributeShardsLike itself, on {next_id}"),
-            )
-            .fix(fix),
-        ];
+        let fix = match root {
+            Some(root) if can_follow(collection, &root) => Some(Step::replacement(&link, next_id)),
+            _ => None,
+        };
+        let cause = format!("the prototype {id} has distributeShardsLike itself, on {next_id}");
+        return vec![stuck(Note, cause).fix(fix)];
     }
 
     let mut problems = differing_attributes(collection, &prototype);
@@ -353,7 +360,8 @@ fn differing_attributes(collection: &Collection<'_>, prototype: &Collection<'_>)
 
     let mut problems = Vec::new();
     for key in ["numberOfShards", "shardKeys", "shardingStrategy"] {
-        let (own, theirs) = (collection.plan.at(key), prototype.plan.at(key));
+        let own = collection.plan.at(key);
+        let theirs = prototype.plan.at(key);
         let differs = match key {
             _ if own.value() == theirs.value() => false,
             "shardKeys" => own.elements().len() != theirs.elements().len(),
@@ -364,7 +372,8 @@ fn differing_attributes(collection: &Collection<'_>, prototype: &Collection<'_>)
             continue;
         }
 
-        let [own_text, their_text] = [&own, &theirs].map(|node| shown(node.value()));
+        let own_text = shown(own.value());
+        let their_text = shown(theirs.value());
         let cause = format!(
             "{key} is {own_text}, but {their_text} in the prototype {} in distributeShardsLike",
             prototype.id

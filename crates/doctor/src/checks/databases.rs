@@ -9,7 +9,7 @@ use agencysh_store::Value;
 use serde_json::json;
 
 use super::collections::abandoned_creation;
-use super::{Entry, IN_USE_AT_ONCE};
+use super::{IN_USE_AT_ONCE, TreeEntry};
 use crate::Impact::{self, Blocked, Degraded, Leftover, Note};
 use crate::finding::Problem;
 
@@ -73,11 +73,13 @@ fn reported_id<'a>(tree: &'a Tree, name: &'a str) -> Option<&'a Value> {
         .child(name)
         .children()
         .filter_map(|(_, report)| report.at("id").value());
-    ids.next().filter(|first| ids.all(|id| id == *first))
+    let first = ids.next()?;
+    if ids.all(|id| id == first) { Some(first) } else { None }
 }
 
-fn missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
-    let (tree, name) = (&snapshot.tree, entry.key);
+fn missing(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
+    let tree = &snapshot.tree;
+    let name = entry.key;
     if !is_lost(tree, name) {
         return None;
     }
@@ -98,7 +100,7 @@ fn missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
 }
 
 /// The step that drops a database whose creation did not end; `None` unless it is certain to have no data.
-fn deletion(tree: &Tree, entry: &Entry<'_>) -> Option<Step> {
+fn deletion(tree: &Tree, entry: &TreeEntry<'_>) -> Option<Step> {
     let parents = [
         "Plan/Collections",
         "Current/Collections",
@@ -122,7 +124,7 @@ fn deletion(tree: &Tree, entry: &Entry<'_>) -> Option<Step> {
     Some(nodes.iter().fold(step, Step::delete))
 }
 
-fn creation_stuck(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+fn creation_stuck(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
     Some(abandoned_creation(&snapshot.tree, &entry.node)?.about(subject(entry.key)))
 }
 
@@ -132,7 +134,7 @@ fn has_any_collection(tree: &Tree) -> bool {
     databases.any(|(_, collections)| !collections.is_empty())
 }
 
-fn without_collections(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+fn without_collections(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
     let tree = &snapshot.tree;
     if entry.key == SYSTEM_DATABASE || has_entries(tree, "Plan/Collections", entry.key) || !has_any_collection(tree) {
         return None;
@@ -146,8 +148,9 @@ fn without_collections(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem
     Some(Degraded.at(&entry.node, UNUSABLE, cause).fix(deletion(tree, entry)))
 }
 
-fn system_collection_missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
-    let (tree, name) = (&snapshot.tree, entry.key);
+fn system_collection_missing(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
+    let tree = &snapshot.tree;
+    let name = entry.key;
     let present: Vec<_> = tree.collections_of(name).map(|collection| collection.name()).collect();
     // `_frontend` only keeps the settings of the web interface.
     let required = system_collection_names(name).filter(|required| *required != "_frontend");
@@ -174,7 +177,7 @@ fn reports<'a>(tree: &'a Tree, name: &'a str) -> impl Iterator<Item = (Server<'a
         .map(move |server| (server, reports.child(server.id)))
 }
 
-fn missing_on_server(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
+fn missing_on_server(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Vec<Problem> {
     let tree = &snapshot.tree;
     if tree.node("Current/Databases").is_empty() {
         return Vec::new();
@@ -195,20 +198,22 @@ fn unusable_on(impact: Impact, server: &Server<'_>, report: &Node<'_>, cause: &s
     impact.at(report, format!("cannot have shards on {}", server.name()), cause)
 }
 
-fn error(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
+fn error(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Vec<Problem> {
     let failed = reports(&snapshot.tree, entry.key).filter(|(_, report)| report.at("error").is_true());
 
     let mut problems = Vec::new();
     for (server, report) in failed {
-        let [number, message] = ["errorNum", "errorMessage"].map(|key| plain(report.at(key).value()));
+        let number = plain(report.at("errorNum").value());
+        let message = plain(report.at("errorMessage").value());
         let cause = format!("the server could not create the database: error {number}, {message}");
         problems.push(unusable_on(Blocked, &server, &report, &cause));
     }
     problems
 }
 
-fn id_mismatch(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
-    let (tree, name) = (&snapshot.tree, entry.key);
+fn id_mismatch(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Vec<Problem> {
+    let tree = &snapshot.tree;
+    let name = entry.key;
     let id = entry.node.at("id").non_null();
     let mut problems = Vec::new();
 
@@ -237,20 +242,24 @@ fn id_mismatch(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
 
 fn id_not_unique(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
     let mut owners = BTreeMap::new();
-    let problems = tree.node("Plan/Databases").children().filter_map(|(name, plan)| {
-        let id = plain(Some(plan.at("id").non_null()?));
-        let earlier = owners.insert(id.clone(), name)?;
-        let cause = format!("databases {earlier} and {name} have the same id, {id}");
-        Some(Degraded.at(&plan.at("id"), "requests may reach the wrong database", cause))
-    });
-    problems.collect()
+    let mut problems = Vec::new();
+    for (name, plan) in tree.node("Plan/Databases").children() {
+        let Some(id) = plan.at("id").non_null() else { continue };
+        let id = plain(Some(id));
+        if let Some(earlier) = owners.insert(id.clone(), name) {
+            let cause = format!("databases {earlier} and {name} have the same id, {id}");
+            problems.push(Degraded.at(&plan.at("id"), "requests may reach the wrong database", cause));
+        }
+    }
+    problems
 }
 
-fn write_concern_too_high(_: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+fn write_concern_too_high(_: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
     let node = entry.node.at("writeConcern");
-    let (write_concern, factor) = (node.number()?, entry.node.at("replicationFactor").number()?);
+    let write_concern = node.number()?;
+    let factor = entry.node.at("replicationFactor").number()?;
     // A factor of 0 stands for satellite collections.
-    if !(1..write_concern).contains(&factor) {
+    if factor == 0 || factor >= write_concern {
         return None;
     }
 
@@ -259,11 +268,11 @@ fn write_concern_too_high(_: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     Some(problem.fix(Step::replacement(&node, factor)))
 }
 
-fn replication_factor_too_high(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+fn replication_factor_too_high(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
     let node = entry.node.at("replicationFactor");
     let factor = node.number()?;
     let servers = snapshot.tree.planned_servers(Role::DbServer).count() as u64;
-    if !(1..factor).contains(&servers) {
+    if servers == 0 || servers >= factor {
         return None;
     }
 
@@ -271,7 +280,7 @@ fn replication_factor_too_high(snapshot: &Snapshot, entry: &Entry<'_>) -> Option
     Some(Degraded.at(&node, "cannot get new collections with default settings", cause))
 }
 
-fn analyzer_revision_missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+fn analyzer_revision_missing(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
     // Versions before 3.7 have no revisions.
     let revisions = snapshot.tree.node("Plan/Analyzers");
     let node = revisions.child(entry.key);
@@ -286,9 +295,10 @@ fn analyzer_revision_missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<P
     ))
 }
 
-fn analyzer_revision_stuck(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+fn analyzer_revision_stuck(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
     let node = snapshot.tree.node("Plan/Analyzers").child(entry.key);
-    let [revision, building] = ["revision", "buildingRevision"].map(|key| node.at(key).value());
+    let revision = node.at("revision").value();
+    let building = node.at("buildingRevision").value();
     if revision == building || is_creator_running(&snapshot.tree, node.value()?) {
         return None;
     }
@@ -300,20 +310,23 @@ fn analyzer_revision_stuck(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Pro
     Some(Note.at(&node, "cannot get or lose analyzers for now", cause))
 }
 
-fn view_without_name(_: &Snapshot, view: &Entry<'_>) -> Option<Problem> {
+fn view_without_name(_: &Snapshot, view: &TreeEntry<'_>) -> Option<Problem> {
     let name = view.node.at("name");
+    if name.string().is_some() {
+        return None;
+    }
+
     let subject = format!("view {}/{}", view.database, view.key);
-    name.string()
-        .is_none()
-        .then(|| Note.at(&name, UNUSABLE, "it has no name").about(subject))
+    Some(Note.at(&name, UNUSABLE, "it has no name").about(subject))
 }
 
-fn view_index_missing(snapshot: &Snapshot, view: &Entry<'_>) -> Vec<Problem> {
+fn view_index_missing(snapshot: &Snapshot, view: &TreeEntry<'_>) -> Vec<Problem> {
     let node = view.node.at("indexes");
 
     let mut problems = Vec::new();
     for used in node.elements() {
-        let [collection, index] = ["collection", "index"].map(|key| child_str(used, key).unwrap_or_default());
+        let collection = child_str(used, "collection").unwrap_or_default();
+        let index = child_str(used, "index").unwrap_or_default();
         if has_index(&snapshot.tree, view.database, collection, index) {
             continue;
         }
@@ -337,8 +350,9 @@ fn has_index(tree: &Tree, database: &str, collection: &str, index: &str) -> bool
     indexes.any(|planned| child_str(planned, "name") == Some(index) || child_str(planned, "id") == Some(index))
 }
 
-fn leftover(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
-    let (tree, name) = (&snapshot.tree, entry.key);
+fn leftover(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
+    let tree = &snapshot.tree;
+    let name = entry.key;
     if name == SYSTEM_DATABASE || tree.node("Plan/Databases").child(name).exists() || is_lost(tree, name) {
         return None;
     }
@@ -350,9 +364,13 @@ fn leftover(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     }
 
     // A drop removes these entries together with the database. The other entries are removed later, one by one.
-    let stays = entry.parent == "Plan/Analyzers" || entry.parent == "Plan/Collections" && !entry.node.is_empty();
+    let is_removed_with_database = match entry.parent {
+        "Plan/Analyzers" => true,
+        "Plan/Collections" => !entry.node.is_empty(),
+        _ => false,
+    };
     let cause = format!("{} does not exist, but has entries", subject(name));
-    if !stays {
+    if !is_removed_with_database {
         return Some(Leftover.at(
             &entry.node,
             "data of a dropped database may still use disk space",
@@ -368,7 +386,7 @@ fn leftover(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     Some(problem.fix(Step::removal(entry.node.short_path(), &entry.node).irreversible(DROPPED)))
 }
 
-fn collection_leftover(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+fn collection_leftover(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
     let tree = &snapshot.tree;
     // A database that has lost all its collections is a finding of its own.
     let planned = tree.node("Plan/Collections").child(entry.database);

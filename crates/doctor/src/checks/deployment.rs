@@ -21,8 +21,11 @@ checks! {
 const KNOWN_VERSIONS: RangeInclusive<Release> = Release { major: 3, minor: 6 }..=Release { major: 3, minor: 12 };
 
 fn tree_incomplete(_: &Snapshot, tree: &Tree) -> Option<Problem> {
+    if tree.is_whole() {
+        return None;
+    }
+
     let cause = match tree.missing_parts() {
-        _ if tree.is_whole() => return None,
         [] => "the keys directly below /arango, such as Readonly, are missing in what was read".to_owned(),
         parts => format!(
             "what was read is only a part of the tree; missing: {}",
@@ -40,8 +43,12 @@ fn tree_incomplete(_: &Snapshot, tree: &Tree) -> Option<Problem> {
 
 fn deployment_unsupported(_: &Snapshot, tree: &Tree) -> Option<Problem> {
     let singles = tree.node("Plan/Singles");
+    if singles.is_empty() {
+        return None;
+    }
+
     let cause = "this is an Active Failover deployment, of which only the health of the leader is checked";
-    (!singles.is_empty()).then(|| Note.at(&singles, "the replication between the servers cannot be judged", cause))
+    Some(Note.at(&singles, "the replication between the servers cannot be judged", cause))
 }
 
 fn active_failover_leader_failed(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {

@@ -9,7 +9,7 @@ use agencysh_model::words::{count, listed, names, plain};
 use agencysh_model::{Collection, Log, Node, Outage, Shard, Snapshot, Step, Tree};
 use serde_json::json;
 
-use super::{Entry, NO_ACCESS, NOT_AS_REQUESTED};
+use super::{NO_ACCESS, NOT_AS_REQUESTED, TreeEntry};
 use crate::Impact::{Leftover, Note, Unavailable};
 use crate::finding::Problem;
 
@@ -28,12 +28,12 @@ checks! {
     "log-leftover": Logs => log_unused;
 }
 
-fn subject(group: &Entry<'_>) -> String {
+fn subject(group: &TreeEntry<'_>) -> String {
     format!("collection group {}/{}", group.database, group.key)
 }
 
 /// The entry with the same database and key below another path.
-pub(super) fn counterpart<'a>(parent: &'static str, entry: &Entry<'a>) -> Node<'a> {
+pub(super) fn counterpart<'a>(parent: &'static str, entry: &TreeEntry<'a>) -> Node<'a> {
     entry.node.tree().node(parent).child(entry.database).child(entry.key)
 }
 
@@ -51,7 +51,8 @@ fn lacks_log(shard: &Shard<'_>) -> bool {
     shard.outage() == Some(Outage::NoLog)
 }
 
-fn misfit(collection: &Collection<'_>, node: &Node<'_>, cause: String) -> Problem {
+/// A mismatch between a collection and its group. It is an outage only if it leaves a shard without a log.
+fn group_mismatch(collection: &Collection<'_>, node: &Node<'_>, cause: String) -> Problem {
     let shards: Vec<_> = collection.shards().filter(lacks_log).collect();
     if shards.is_empty() {
         return Note.at(node, NOT_AS_REQUESTED, cause);
@@ -61,7 +62,7 @@ fn misfit(collection: &Collection<'_>, node: &Node<'_>, cause: String) -> Proble
         .fold(Unavailable.at(node, NO_ACCESS, cause), Problem::of_shard)
 }
 
-fn log_missing(snapshot: &Snapshot, group: &Entry<'_>) -> Vec<Problem> {
+fn log_missing(snapshot: &Snapshot, group: &TreeEntry<'_>) -> Vec<Problem> {
     let tree = &snapshot.tree;
     let member_ids = group.node.at("collections").keys().into_iter();
     let members: Vec<_> = member_ids
@@ -76,21 +77,27 @@ fn log_missing(snapshot: &Snapshot, group: &Entry<'_>) -> Vec<Problem> {
         }
 
         let cause = format!("the replicated log {id} does not exist");
-        let shards = members.iter().filter_map(|member| {
-            let shard = member.shard(member.plan.at("shardsR2").strings().get(index)?)?;
+        let problems_before = problems.len();
+        for member in &members {
+            let shard_names = member.plan.at("shardsR2").strings();
+            let Some(shard) = shard_names.get(index).and_then(|name| member.shard(name)) else {
+                continue;
+            };
             let problem = Unavailable.at(&node, NO_ACCESS, &cause).of_shard(&shard);
-            lacks_log(&shard).then(|| problem.in_progress_if(shard.is_in_transition(snapshot)))
-        });
-        let shards: Vec<_> = shards.collect();
-        if shards.is_empty() {
+            if lacks_log(&shard) {
+                problems.push(problem.in_progress_if(shard.is_in_transition(snapshot)));
+            }
+        }
+
+        // If no shard is affected, the missing log is only a notice about the group.
+        if problems.len() == problems_before {
             problems.push(Note.at(&node, NOT_AS_REQUESTED, cause).about(subject(group)));
         }
-        problems.extend(shards);
     }
     problems
 }
 
-fn member_missing(snapshot: &Snapshot, group: &Entry<'_>) -> Vec<Problem> {
+fn member_missing(snapshot: &Snapshot, group: &TreeEntry<'_>) -> Vec<Problem> {
     let members = group.node.at("collections");
     let mut problems = Vec::new();
 
@@ -148,11 +155,12 @@ fn group_missing(snapshot: &Snapshot, collection: &Collection<'_>) -> Option<Pro
         Some(group) if group.at("collections").child(collection.id).exists() => return None,
         Some(_) => format!("the collection group {id}, with the replicated logs, does not list the collection"),
     };
-    Some(misfit(collection, &node, cause))
+    Some(group_mismatch(collection, &node, cause))
 }
 
-fn logs_mismatch(snapshot: &Snapshot, group: &Entry<'_>) -> Vec<Problem> {
-    let (node, ids) = (group.node.at("shardSheaves"), log_ids(&group.node));
+fn logs_mismatch(snapshot: &Snapshot, group: &TreeEntry<'_>) -> Vec<Problem> {
+    let node = group.node.at("shardSheaves");
+    let ids = log_ids(&group.node);
     let mut causes = Vec::new();
 
     let shards = group.node.at("attributes/immutable/numberOfShards").number();
@@ -183,20 +191,23 @@ fn logs_mismatch(snapshot: &Snapshot, group: &Entry<'_>) -> Vec<Problem> {
         .collect()
 }
 
-fn target_mismatch(snapshot: &Snapshot, group: &Entry<'_>) -> Option<Problem> {
+fn target_mismatch(snapshot: &Snapshot, group: &TreeEntry<'_>) -> Option<Problem> {
     let target = counterpart("Target/CollectionGroups", group);
     let version = counterpart("Current/CollectionGroups", group).at("supervision/targetVersion");
     let mut differing = vec!["attributes", "collections", "leader"];
     differing.retain(|key| target.at(key).value() != group.node.at(key).value());
 
-    let cause = if !snapshot.tree.node("Target/CollectionGroups").exists() {
+    if !snapshot.tree.node("Target/CollectionGroups").exists() {
         return None;
-    } else if !target.exists() {
+    }
+
+    let cause = if !target.exists() {
         "it is planned, but not in Target, so that the supervision does not maintain it".to_owned()
     } else if !differing.is_empty() {
         format!("the Plan differs from Target in {}", listed(differing))
     } else if version.value() != target.at("version").value() {
-        let [version, wanted] = [version, target.at("version")].map(|node| plain(node.value()));
+        let version = plain(version.value());
+        let wanted = plain(target.at("version").value());
         format!("the established version is {version}, requested is {wanted}")
     } else {
         return None;
@@ -204,7 +215,7 @@ fn target_mismatch(snapshot: &Snapshot, group: &Entry<'_>) -> Option<Problem> {
     Some(Note.at(&group.node, NOT_AS_REQUESTED, cause).about(subject(group)))
 }
 
-fn version_mismatch(snapshot: &Snapshot, database: &Entry<'_>) -> Option<Problem> {
+fn version_mismatch(snapshot: &Snapshot, database: &TreeEntry<'_>) -> Option<Problem> {
     let tree = &snapshot.tree;
     if tree.uses_replication2(database.key) || tree.node("Plan/CollectionGroups").child(database.key).is_empty() {
         return None;
@@ -216,12 +227,12 @@ fn version_mismatch(snapshot: &Snapshot, database: &Entry<'_>) -> Option<Problem
 
 fn collection_mismatch(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
     let tree = &snapshot.tree;
-    let Some(group) = collection
-        .collection_group()
-        .filter(|_| uses_groups(tree, collection.database))
-    else {
+    let Some(group) = collection.collection_group() else {
         return Vec::new();
     };
+    if !uses_groups(tree, collection.database) {
+        return Vec::new();
+    }
     let mut problems = Vec::new();
 
     let targets = tree.node("Target/Collections");
@@ -236,15 +247,17 @@ fn collection_mismatch(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<
         return problems;
     }
 
-    let (order, logs) = (collection.plan.at("shardsR2"), log_ids(&group));
-    let (mut ordered, planned) = (order.strings(), collection.plan.at("shards").keys());
+    let order = collection.plan.at("shardsR2");
+    let logs = log_ids(&group);
+    let mut ordered = order.strings();
+    let planned = collection.plan.at("shards").keys();
     ordered.sort_unstable();
     if ordered != planned || ordered.len() != logs.len() {
         let ordered = count(ordered.len(), "shard");
         let planned = planned.len();
         let logs = count(logs.len(), "replicated log");
         let cause = format!("shardsR2 ({ordered}), shards ({planned}) and the group ({logs}) do not agree");
-        problems.push(misfit(collection, &order, cause));
+        problems.push(group_mismatch(collection, &order, cause));
         return problems;
     }
 
@@ -275,14 +288,16 @@ fn outdated_lists(snapshot: &Snapshot, shard: &Shard<'_>, log: &Log<'_>) -> Opti
         return None;
     };
 
-    let [servers, leader, participants] = [servers, vec![leader], log.participants()].map(|ids| names(snapshot, ids));
+    let servers = names(snapshot, servers);
+    let leader = names(snapshot, [leader]);
+    let participants = names(snapshot, log.participants());
     let id = &log.id;
     let cause = format!("the {role} are {servers}, but log {id} has leader {leader} and participants {participants}");
     let problem = Note.at(&node, "may have an outdated list of servers", cause);
     Some(problem.of_shard(shard).servers(log.participants()))
 }
 
-fn not_planned(_: &Snapshot, group: &Entry<'_>) -> Option<Problem> {
+fn not_planned(_: &Snapshot, group: &TreeEntry<'_>) -> Option<Problem> {
     if counterpart("Plan/CollectionGroups", group).exists() {
         return None;
     }
@@ -291,7 +306,7 @@ fn not_planned(_: &Snapshot, group: &Entry<'_>) -> Option<Problem> {
     Some(problem.about(subject(group)))
 }
 
-fn collection_not_planned(_: &Snapshot, target: &Entry<'_>) -> Option<Problem> {
+fn collection_not_planned(_: &Snapshot, target: &TreeEntry<'_>) -> Option<Problem> {
     let plan = counterpart("Plan/Collections", target);
     // While an index is being built, its Plan entry has extra attributes.
     let compared = target.node.children().filter(|(key, _)| *key != "indexes");
@@ -316,7 +331,7 @@ fn collection_not_planned(_: &Snapshot, target: &Entry<'_>) -> Option<Problem> {
     )
 }
 
-fn name_not_reserved(snapshot: &Snapshot, target: &Entry<'_>) -> Option<Problem> {
+fn name_not_reserved(snapshot: &Snapshot, target: &TreeEntry<'_>) -> Option<Problem> {
     let name = target.node.at("name").string()?;
     let node = snapshot
         .tree
@@ -332,7 +347,7 @@ fn name_not_reserved(snapshot: &Snapshot, target: &Entry<'_>) -> Option<Problem>
     Some(problem.fix(Step::replacement(&node, json!({}))))
 }
 
-fn name_unused(snapshot: &Snapshot, names: &Entry<'_>) -> Vec<Problem> {
+fn name_unused(snapshot: &Snapshot, names: &TreeEntry<'_>) -> Vec<Problem> {
     let collections = snapshot.tree.node("Target/Collections").child(names.key).children();
     let used: HashSet<&str> = collections
         .filter_map(|(_, target)| target.at("name").string())

@@ -72,8 +72,10 @@ fn edge_index_broken(_: &Snapshot, collection: &Collection<'_>) -> Option<Proble
     }
     let (_, field) = EDGE_INDEXES
         .into_iter()
-        .find(|(_, field)| find_index(collection, "edge", field).is_none())
-        .filter(|_| has_shards(collection))?;
+        .find(|(_, field)| find_index(collection, "edge", field).is_none())?;
+    if !has_shards(collection) {
+        return None;
+    }
 
     let edge_indexes = EDGE_INDEXES.into_iter().map(|(id, field)| {
         json!({ "id": id, "type": "edge", "name": "edge", "fields": [field], "unique": false, "sparse": false }).into()
@@ -86,7 +88,10 @@ fn edge_index_broken(_: &Snapshot, collection: &Collection<'_>) -> Option<Proble
     let fix = Step::new("restore", format!("the edge index of {}", collection.full_name())).set(&node, repaired);
     let cause = format!("there is no edge index on {field}");
     let problem = Degraded.at(&node, "may fail in graph queries", cause);
-    Some(problem.fix((!collection.has_logs()).then_some(fix)))
+    if collection.has_logs() {
+        return Some(problem);
+    }
+    Some(problem.fix(fix))
 }
 
 fn type_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
@@ -116,15 +121,18 @@ fn not_unique(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
 
 /// The first attribute value that occurs in two indexes. The two edge indexes may have the same name.
 fn first_repeated<'a>(indexes: &'a [Value], key: &str) -> Option<&'a Value> {
-    indexes.iter().enumerate().find_map(|(position, index)| {
-        let value = index
-            .get(key)
-            .filter(|_| key != "name" || kind(index) != Some("edge"))?;
-        let is_repeated = indexes[..position]
-            .iter()
-            .any(|earlier| earlier.get(key) == Some(value));
-        is_repeated.then_some(value)
-    })
+    for (position, index) in indexes.iter().enumerate() {
+        let Some(value) = index.get(key) else { continue };
+        if key == "name" && kind(index) == Some("edge") {
+            continue;
+        }
+
+        let earlier = &indexes[..position];
+        if earlier.iter().any(|other| other.get(key) == Some(value)) {
+            return Some(value);
+        }
+    }
+    None
 }
 
 fn view_missing(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
@@ -181,19 +189,16 @@ fn compare_reports(
     compare: impl Fn(Option<&Value>, Option<&Value>) -> Option<(String, String)>,
 ) -> Vec<Problem> {
     let planned = planned(collection);
-    let reports = collection
-        .current
-        .value()
-        .and_then(Value::as_object)
-        .into_iter()
-        .flat_map(|all| all.iter());
+    let Some(reports) = collection.current.value().and_then(Value::as_object) else {
+        return Vec::new();
+    };
 
     let mut problems = Vec::new();
-    // The shards of a collection usually report the same indexes.
-    let mut faultless: &[Value] = &[];
-    for (shard, report) in reports {
+    // The shards of a collection usually report the same indexes, so a list that has passed is not compared again.
+    let mut last_correct: &[Value] = &[];
+    for (shard, report) in reports.iter() {
         let reported = indexes(report);
-        if reported.is_empty() || reported == faultless {
+        if reported.is_empty() || reported == last_correct {
             continue;
         }
 
@@ -213,7 +218,7 @@ fn compare_reports(
             problems.push(problem.affecting(collection, Some(shard.as_ref())));
         }
         if problems.len() == known {
-            faultless = reported;
+            last_correct = reported;
         }
     }
     problems
@@ -224,7 +229,9 @@ fn creation_failed(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
         // If building an index fails, the client gets the error and the coordinator removes the index again.
         let planned = planned.filter(|index| !is_true(index, "isBuilding"))?;
         let failed = reported.filter(|index| is_true(index, "error") && training_state(index).is_none())?;
-        let [id, number, message] = ["id", "errorNum", "errorMessage"].map(|key| plain(failed.get(key)));
+        let id = plain(failed.get("id"));
+        let number = plain(failed.get("errorNum"));
+        let message = plain(failed.get("errorMessage"));
         let consequence = format!("may fail in queries that use the index {}", label(planned));
         Some((
             consequence,
@@ -257,7 +264,8 @@ fn missing(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
 
 fn mismatch(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
     compare_reports(collection, Note, |planned, reported| {
-        let (planned, reported) = (planned?, reported?);
+        let planned = planned?;
+        let reported = reported?;
         let differs = |key: &str| {
             planned
                 .get(key)
@@ -266,8 +274,10 @@ fn mismatch(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
         };
 
         // The fields of views and inverted indexes are objects, to which the servers add attributes.
-        let has_plain_fields = || planned.get("fields")?.as_array()?.first()?.as_str();
-        if !(differs("unique") || differs("fields") && has_plain_fields().is_some()) || is_true(planned, "isBuilding") {
+        let first_field_name = || planned.get("fields")?.as_array()?.first()?.as_str();
+        let has_other_fields = differs("fields") && first_field_name().is_some();
+        let is_different = differs("unique") || has_other_fields;
+        if !is_different || is_true(planned, "isBuilding") {
             return None;
         }
 

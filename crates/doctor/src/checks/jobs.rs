@@ -7,7 +7,7 @@ use agencysh_model::words::{collection_of_job, count, duration, listed, names, p
 use agencysh_model::{Job, JobKind, JobState, Lock, Node, Role, Server, Snapshot, Step, Tree, child_str, repair};
 use agencysh_store::Value;
 
-use super::Entry;
+use super::TreeEntry;
 use crate::Impact::{self, Degraded, Leftover, Note};
 use crate::finding::Problem;
 use crate::waiting::why_waiting;
@@ -44,18 +44,18 @@ fn problem(tree: &Tree, impact: Impact, job: &Job, consequence: &str, cause: imp
 
 /// The servers that a job needs.
 pub(crate) fn named_servers(job: &Job) -> Vec<&str> {
-    let operations = job
-        .get("operations")
-        .and_then(Value::as_array)
-        .unwrap_or_default()
-        .iter();
-    let added = operations.filter(|operation| child_str(operation, "operation") != Some("remove-participant"));
-    let named = ["server", "fromServer", "toServer"]
-        .into_iter()
-        .filter_map(|key| job.string(key));
-    named
-        .chain(added.filter_map(|operation| child_str(operation, "participant")))
-        .collect()
+    let mut servers = Vec::new();
+    for key in ["server", "fromServer", "toServer"] {
+        servers.extend(job.string(key));
+    }
+
+    let operations = job.get("operations").and_then(Value::as_array).unwrap_or_default();
+    for operation in operations {
+        if child_str(operation, "operation") != Some("remove-participant") {
+            servers.extend(child_str(operation, "participant"));
+        }
+    }
+    servers
 }
 
 /// The planned servers of the shard that a job names.
@@ -73,13 +73,10 @@ fn removal(tree: &Tree, job: &Job) -> Step {
     let id = Value::from(&*job.id);
     for table in ["Supervision/DBServers", "Supervision/Shards"].map(|table| tree.node(table)) {
         // Only the job itself adds locks. Doing so changes the job's entry, which is a precondition.
-        let locks = table
-            .unrecorded()
-            .value()
-            .and_then(Value::as_object)
-            .into_iter()
-            .flat_map(|locks| locks.iter());
-        for (name, holders) in locks {
+        let Some(locks) = table.unrecorded().value().and_then(Value::as_object) else {
+            continue;
+        };
+        for (name, holders) in locks.iter() {
             match holders.as_array().unwrap_or(std::slice::from_ref(holders)) {
                 [only] if *only == id => step = step.delete(&table.child(&**name)),
                 shared if shared.contains(&id) => step = step.erase(&table.child(&**name), &id),
@@ -129,7 +126,11 @@ fn malformed(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
     } else if required.is_none() {
         // A newer version may know the type.
         let cause = format!("its type {} is unknown", job.type_name());
-        let fix = (job.state == JobState::ToDo).then(|| removal(tree, job));
+        let fix = if job.state == JobState::ToDo {
+            Some(removal(tree, job))
+        } else {
+            None
+        };
         return Some(problem(tree, Note, job, "may never start", cause).fix(fix));
     } else if !missing.is_empty() {
         format!("a {} job needs {}", job.type_name(), listed(missing))
@@ -152,7 +153,8 @@ fn of_unknown_server(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
 }
 
 fn subject_missing(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
-    let (tree, database) = (&snapshot.tree, job.string("database")?);
+    let tree = &snapshot.tree;
+    let database = job.string("database")?;
     let log_id = job.get("logId").filter(|id| matches!(id, Value::Int(_)));
     let subjects = [
         log_id.map(|id| {
@@ -168,8 +170,11 @@ fn subject_missing(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
     let cause = if let Some(missing) = subjects.iter().flatten().find(|subject| !subject.exists()) {
         format!("{} does not exist", missing.short_path())
     } else {
+        let from = job.string("fromServer")?;
         // A running job has changed the servers already.
-        let from = job.string("fromServer").filter(|_| job.state == JobState::ToDo)?;
+        if job.state != JobState::ToDo {
+            return None;
+        }
         let shard = tree
             .collection(database, job.string("collection")?)?
             .shard(job.string("shard")?)?;
@@ -186,8 +191,9 @@ fn subject_missing(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
     Some(problem(tree, Note, job, CANNOT_SUCCEED, cause).servers(job.string("fromServer")))
 }
 
-fn return_subject_missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
-    let (tree, shard_move) = (&snapshot.tree, entry.node.at("moveShard"));
+fn return_subject_missing(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
+    let tree = &snapshot.tree;
+    let shard_move = entry.node.at("moveShard");
     let subject = if shard_move.is_empty() {
         tree.node("Target/ReplicatedLogs")
             .child(string_or_empty(&entry.node.at("reconfigureReplicatedLog"), "database"))
@@ -221,8 +227,12 @@ fn in_several_states(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
         .into_iter()
         .filter(|state| tree.node(state.path()).child(&job.id).exists());
     let states: Vec<String> = states.map(|state| state.to_string()).collect();
+    if states.len() <= 1 {
+        return None;
+    }
+
     let cause = format!("it is in {} at the same time", listed(&states));
-    (states.len() > 1).then(|| problem(tree, Note, job, "may run twice", cause))
+    Some(problem(tree, Note, job, "may run twice", cause))
 }
 
 fn without_parent(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
@@ -234,8 +244,11 @@ fn without_parent(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
 
 fn without_lock(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
     let tree = &snapshot.tree;
+    if job.state != JobState::Pending {
+        return None;
+    }
+
     let lock = match job.kind()? {
-        _ if job.state != JobState::Pending => return None,
         JobKind::CleanOutServer | JobKind::ResignLeadership | JobKind::FailedServer => {
             tree.node("Supervision/DBServers").child(job.string("server")?)
         }
@@ -251,14 +264,17 @@ fn without_lock(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
         lock.short_path()
     );
     let is_held = Lock::read(&lock).holders().contains(&&*job.id);
-    (!is_held).then(|| problem(tree, Note, job, "may collide with another job", cause))
+    if is_held {
+        return None;
+    }
+    Some(problem(tree, Note, job, "may collide with another job", cause))
 }
 
 fn running_parent(tree: &Tree, job: &Job) -> Option<Job> {
     Job::find(tree, JobState::Pending, job.parent()?)
 }
 
-fn part_failed(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+fn part_failed(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
     let tree = &snapshot.tree;
     let job = Job::find(tree, JobState::Failed, entry.key)?;
     let parent = running_parent(tree, &job)?;
@@ -291,10 +307,14 @@ fn slow(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
     let tree = &snapshot.tree;
     let is_running = job.state == JobState::Pending;
     let node = tree.node(job.path());
-    let started = node.at("timeStarted").time().filter(|_| is_running);
-    let age = snapshot
-        .since(started.or_else(|| node.at("timeCreated").time()))
-        .filter(|age| *age > MAX_JOB_DURATION)?;
+    let entered_state = match node.at("timeStarted").time() {
+        Some(started) if is_running => Some(started),
+        _ => node.at("timeCreated").time(),
+    };
+    let age = snapshot.since(entered_state)?;
+    if age <= MAX_JOB_DURATION {
+        return None;
+    }
 
     let state = if is_running { "running" } else { "queued" };
     let wait = why_waiting(snapshot, job);
@@ -309,7 +329,10 @@ fn slow(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
     if let Some(collection) = collection_of_job(&tree.without_recording(), job) {
         problem = problem.about(format!("job {} ({collection})", job.id));
     }
-    Some(wait.next_step.into_iter().fold(problem, Problem::next))
+    if let Some(next_step) = wait.next_step {
+        problem = problem.next(next_step);
+    }
+    Some(problem)
 }
 
 fn cleanout_failed(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
@@ -318,19 +341,20 @@ fn cleanout_failed(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> 
     let attempts =
         jobs.filter(|job| job.kind() == Some(JobKind::CleanOutServer) && job.string("server") == Some(server.id));
     // Of two jobs in the same second, the one that has not failed counts as the later one.
-    let job = attempts
-        .max_by_key(|job| {
-            (
-                job.string("timeCreated").map(str::to_owned),
-                job.state != JobState::Failed,
-            )
-        })
-        .filter(|job| job.state == JobState::Failed)?;
+    let job = attempts.max_by_key(|job| {
+        (
+            job.string("timeCreated").map(str::to_owned),
+            job.state != JobState::Failed,
+        )
+    })?;
+    if job.state != JobState::Failed {
+        return None;
+    }
 
     let node = tree.node(job.path());
     let reason = job.string("reason").unwrap_or(NO_REASON);
     let age = snapshot.since(node.at("timeFinished").time())?;
-    // Whoever aborts a clean-out knows that it is incomplete.
+    // An operator who aborts a clean-out knows that it is incomplete.
     if age > MAX_CLEANOUT_AGE || reason.contains("abort") || server.is_cleaned() || server.is_lost() {
         return None;
     }

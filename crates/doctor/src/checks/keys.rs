@@ -5,7 +5,7 @@ use agencysh_model::words::{plain, shown};
 use agencysh_model::{JobState, Node, Role, SECTIONS, Snapshot, Step, Tree, is_valid_key};
 use agencysh_store::Value;
 
-use super::Entry;
+use super::TreeEntry;
 use crate::Impact::{Blocked, Degraded, Note};
 use crate::finding::Problem;
 
@@ -123,8 +123,10 @@ fn key_missing(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
 fn highest_id(tree: &Tree) -> Option<(u64, Node<'_>)> {
     let mut highest: Option<(u64, Node<'_>)> = None;
     let mut consider = |id: Option<&str>, node| {
-        let id = id.and_then(|id| id.parse::<u64>().ok());
-        if let Some(id) = id.filter(|id| highest.as_ref().is_none_or(|(known, _)| id > known)) {
+        if let Some(id) = id
+            && let Ok(id) = id.parse::<u64>()
+            && highest.as_ref().is_none_or(|(known, _)| id > *known)
+        {
             highest = Some((id, node));
         }
     };
@@ -215,7 +217,10 @@ fn short_id_counter_too_low(tree: &Tree, role: Role, path: &'static str) -> Opti
         .filter(|(id, _)| Role::of_id(id) == Some(role))
         .filter_map(|(_, entry)| entry.at("TransactionID").number())
         .max()?;
-    let latest = counter.number().filter(|latest| *latest < highest)?;
+    let latest = counter.number()?;
+    if latest >= highest {
+        return None;
+    }
 
     let cause = format!("a server has number {highest}, but {path} is {latest}");
     let problem = Note.at(&counter, "a new server would get the short name of another", cause);
@@ -229,9 +234,10 @@ fn ill_typed(node: &Node<'_>, expected: &str) -> Problem {
 
 /// Reports a key that exists but has an invalid value.
 fn expect_value(node: &Node<'_>, expected: &str, is_valid: impl FnOnce(&Value) -> bool) -> Option<Problem> {
-    node.non_null()
-        .filter(|value| !is_valid(value))
-        .map(|_| ill_typed(node, expected))
+    if is_valid(node.non_null()?) {
+        return None;
+    }
+    Some(ill_typed(node, expected))
 }
 
 fn expect_integer(node: &Node<'_>) -> Option<Problem> {
@@ -254,11 +260,9 @@ fn ill_typed_key(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
         KeyType::List => expect_value(&key.unrecorded(), "an array", |value| value.as_array().is_some()),
         KeyType::Object => expect_object(&key.unrecorded()),
     }));
-    problems.extend(
-        ["Target/LatestDBServerId", "Target/LatestCoordinatorId"]
-            .iter()
-            .filter_map(|path| expect_integer(&node(path))),
-    );
+    for path in ["Target/LatestDBServerId", "Target/LatestCoordinatorId"] {
+        problems.extend(expect_integer(&node(path)));
+    }
 
     let interval = node("Sync/HeartbeatIntervalMs");
     let expected = format!("1 to {MAX_HEARTBEAT_INTERVAL_MS}, or the supervision takes servers for failed");
@@ -269,12 +273,12 @@ fn ill_typed_key(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
     problems
 }
 
-fn ill_typed_database(_: &Snapshot, database: &Entry<'_>) -> Option<Problem> {
+fn ill_typed_database(_: &Snapshot, database: &TreeEntry<'_>) -> Option<Problem> {
     let version = database.node.at("replicationVersion");
     expect_object(&database.node).or_else(|| expect_value(&version, "a string", |value| value.as_str().is_some()))
 }
 
-fn ill_typed_collection(_: &Snapshot, collection: &Entry<'_>) -> Vec<Problem> {
+fn ill_typed_collection(_: &Snapshot, collection: &TreeEntry<'_>) -> Vec<Problem> {
     let plan = &collection.node;
     let mut problems = vec![
         expect_object(plan),
@@ -304,19 +308,23 @@ fn is_server_list(node: &Node<'_>) -> bool {
     servers.is_some_and(|servers| servers.iter().all(|id| id.as_str().is_some_and(is_valid_key)))
 }
 
-fn ill_typed_reboot_id(_: &Snapshot, server: &Entry<'_>) -> Option<Problem> {
+fn ill_typed_reboot_id(_: &Snapshot, server: &TreeEntry<'_>) -> Option<Problem> {
     let node = server.node.at("rebootId");
-    (!matches!(node.value(), Some(Value::Int(0..)))).then(|| ill_typed(&node, "an integer"))
+    if matches!(node.value(), Some(Value::Int(0..))) {
+        return None;
+    }
+    Some(ill_typed(&node, "an integer"))
 }
 
-fn ill_typed_status(snapshot: &Snapshot, server: &Entry<'_>) -> Option<Problem> {
+fn ill_typed_status(snapshot: &Snapshot, server: &TreeEntry<'_>) -> Option<Problem> {
     let status = snapshot.tree.server(server.key).status();
-    status
-        .is_none()
-        .then(|| ill_typed(&server.node.at("Status"), "GOOD, BAD or FAILED"))
+    if status.is_some() {
+        return None;
+    }
+    Some(ill_typed(&server.node.at("Status"), "GOOD, BAD or FAILED"))
 }
 
-fn ill_typed_id(_: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+fn ill_typed_id(_: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
     let node = entry.node.at("id");
     let (kind, has_type) = match entry.parent {
         "Plan/Views" => ("string", node.string().is_some()),
@@ -354,7 +362,7 @@ fn attributes(object: &Node<'_>, required: &[&'static str], optional: &[&str]) -
     problems
 }
 
-fn unreadable_log_plan(snapshot: &Snapshot, log: &Entry<'_>) -> Option<Problem> {
+fn unreadable_log_plan(snapshot: &Snapshot, log: &TreeEntry<'_>) -> Option<Problem> {
     let version = snapshot.tree.node("ClusterUpgradeVersion").unrecorded().number();
     if version.is_some_and(|version| version < LOG_FORMAT_VERSION) {
         return None;
@@ -384,7 +392,7 @@ fn unreadable_log_plan(snapshot: &Snapshot, log: &Entry<'_>) -> Option<Problem> 
     Some(Blocked.at(&log.node, consequence, cause))
 }
 
-fn unreadable_log_target(_: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
+fn unreadable_log_target(_: &Snapshot, entry: &TreeEntry<'_>) -> Vec<Problem> {
     let target = &entry.node;
     let mut problems = vec![
         attributes(

@@ -7,7 +7,7 @@ use agencysh_model::words::{bring_back, duration, listed, plain, shown, word};
 use agencysh_model::{Job, Lease, Node, Snapshot, Step, Tree, paths};
 use agencysh_store::Value;
 
-use super::Entry;
+use super::TreeEntry;
 use crate::Impact::{Blocked, Degraded, Leftover, Note, Unavailable};
 use crate::finding::Problem;
 
@@ -67,7 +67,10 @@ fn read_only(_: &Snapshot, tree: &Tree) -> Option<Problem> {
 
 fn licence_expired(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
     let node = tree.node(".license/features/expires");
-    let seconds = node.number().filter(|seconds| *seconds > 0)?;
+    let seconds = node.number()?;
+    if seconds == 0 {
+        return None;
+    }
     let ago = snapshot.since(SystemTime::UNIX_EPOCH.checked_add(Duration::from_secs(seconds)))?;
 
     let cause = format!("the licence expired {} ago", duration(ago));
@@ -125,9 +128,10 @@ fn supervision_maintenance(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> 
 
 fn supervision_stopped(_: &Snapshot, tree: &Tree) -> Option<Problem> {
     let node = tree.node("Supervision/State/Mode");
-    let mode = node
-        .value()
-        .filter(|mode| mode.as_str() != Some("Normal") && !tree.has(paths::MAINTENANCE))?;
+    let mode = node.value()?;
+    if mode.as_str() == Some("Normal") || tree.has(paths::MAINTENANCE) {
+        return None;
+    }
     let cause = format!(
         "the supervision has not resumed yet: its mode is {}, but there is no maintenance",
         shown(Some(mode))
@@ -135,14 +139,15 @@ fn supervision_stopped(_: &Snapshot, tree: &Tree) -> Option<Problem> {
     Some(Note.at(&node, NO_FAILOVER, cause))
 }
 
-fn server_maintenance(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+fn server_maintenance(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
     let server = snapshot.tree.server(entry.key);
     // A maintenance with entries in both sections is reported once, for Target.
     if entry.parent.starts_with("Current") && server.entry("Target/MaintenanceDBServers").exists() {
         return None;
     }
 
-    let (name, end) = (server.name(), entry.node.at("Until"));
+    let name = server.name();
+    let end = entry.node.at("Until");
     let is_requested = entry.parent.starts_with("Target");
     if !is_requested || snapshot.since(end.time()).is_some() {
         let cause = format!("the maintenance of {name} has ended or expired, and its entry still exists");
@@ -159,11 +164,13 @@ fn server_maintenance(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem>
     let problem = Degraded.at(&entry.node, format!("the shards of {name} do not fail over"), cause);
     // While the server is down, only its operator knows whether it is about to return.
     let fix = Step::new("end", format!("the maintenance of {name}")).delete(&entry.node);
-    Some(problem.fix(server.is_good().then_some(fix)).next(next_step))
+    let fix = if server.is_good() { Some(fix) } else { None };
+    Some(problem.fix(fix).next(next_step))
 }
 
-fn stale(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
-    let (tree, value) = (&snapshot.tree, entry.node.value()?);
+fn stale(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
+    let tree = &snapshot.tree;
+    let value = entry.node.value()?;
     let holders = match value {
         Value::Array(holders) => holders.as_slice(),
         Value::Object(object) if object.is_empty() => &[],
@@ -204,7 +211,7 @@ fn stale(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
 }
 
 /// Returns whether a job has a reason to lock a server or shard. If in doubt, it returns true.
-fn may_hold(tree: &Tree, job: &Job, lock: &Entry<'_>) -> bool {
+fn may_hold(tree: &Tree, job: &Job, lock: &TreeEntry<'_>) -> bool {
     if lock.parent.ends_with("Shards") {
         let Some(job_shard) = job.string("shard") else {
             return job.string("server").is_none();
@@ -229,7 +236,10 @@ fn held(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
 
 fn section_lock(tree: &Tree, section: &'static str) -> Option<Problem> {
     let node = tree.node(section).at("Lock");
-    let lock = node.non_null().filter(|lock| lock.as_str() != Some("UNLOCKED"))?;
+    let lock = node.non_null()?;
+    if lock.as_str() == Some("UNLOCKED") {
+        return None;
+    }
 
     let cause = format!("its lock is {}, expected UNLOCKED", shown(Some(lock)));
     let problem = Leftover.at(&node, format!("old tools cannot change {section}"), cause);
@@ -242,7 +252,10 @@ fn hot_backup_lock(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
     let (cause, is_stale) = match tree.hot_backup_lock(snapshot.now) {
         Lease::Absent => return None,
         Lease::Expired { since } => {
-            let ago = snapshot.since(since).filter(|ago| *ago > CLEANUP_DELAY)?;
+            let ago = snapshot.since(since)?;
+            if ago <= CLEANUP_DELAY {
+                return None;
+            }
             let cause = format!(
                 "the lock of a hot backup expired {} ago, but still exists",
                 duration(ago)
@@ -255,7 +268,10 @@ fn hot_backup_lock(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
             true,
         ),
         Lease::Active { until } => {
-            let left = snapshot.until(until).filter(|left| *left > MAX_BACKUP_DURATION)?;
+            let left = snapshot.until(until)?;
+            if left <= MAX_BACKUP_DURATION {
+                return None;
+            }
             let cause = format!("the lock of a hot backup lasts for {} more", duration(left));
             (cause, !may_be_running())
         }
@@ -264,7 +280,10 @@ fn hot_backup_lock(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
     let node = tree.node(paths::HOT_BACKUP_LOCK);
     let problem = Degraded.at(&node, "no hot backup can be created", cause);
     let problem = problem.next("if no backup is running: agencysh maintenance off --force");
-    Some(problem.fix(is_stale.then(|| Step::removal("the lock of the hot backup", &node))))
+    if !is_stale {
+        return Some(problem);
+    }
+    Some(problem.fix(Step::removal("the lock of the hot backup", &node)))
 }
 
 /// One server's part of an upload or download.
@@ -280,7 +299,8 @@ fn open_parts<'a>(transfer: &Node<'a>) -> Vec<TransferPart<'a>> {
     let has_ended = |part: &Node<'_>| matches!(part.at("Status").string(), Some("COMPLETED" | "FAILED" | "CANCELLED"));
     let open = transfer.at("DBServers").children().filter(|(_, part)| !has_ended(part));
     let with_state = open.map(|(id, part)| {
-        let (server, began_with) = (transfer.tree().server(id), part.at("rebootId").number());
+        let server = transfer.tree().server(id);
+        let began_with = part.at("rebootId").number();
         let has_restarted = began_with
             .zip(server.reboot_id())
             .is_some_and(|(then, now)| then != now);
@@ -293,7 +313,7 @@ fn open_parts<'a>(transfer: &Node<'a>) -> Vec<TransferPart<'a>> {
     with_state.collect()
 }
 
-fn transfer_stale(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
+fn transfer_stale(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Vec<Problem> {
     // The keys at the second level of `Target/HotBackup` are not database names.
     if entry.database != "TransferJobs" {
         return Vec::new();

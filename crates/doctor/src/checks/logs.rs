@@ -4,7 +4,7 @@ use agencysh_model::words::{bring_back, count, listed, names, plain, server_with
 use agencysh_model::{Log, Node, Outage, ParticipantFlags, Snapshot, Step, child_str};
 
 use super::groups::counterpart;
-use super::{Entry, NO_ACCESS, NO_WRITES, NOT_AS_REQUESTED, REPLICA_LESS};
+use super::{NO_ACCESS, NO_WRITES, NOT_AS_REQUESTED, REDUCED_REDUNDANCY, TreeEntry};
 use crate::Impact::{Degraded, Leftover, Note, Unavailable};
 use crate::finding::Problem;
 
@@ -60,7 +60,8 @@ fn without_leader(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
         return None;
     }
 
-    let (down, needed) = (log.down_participants().len(), log.required_votes());
+    let down = log.down_participants().len();
+    let needed = log.required_votes();
     let left = (log.participants().len() - down) as u64;
     let cause = match (log.term(), status_report(log).first()) {
         _ if down > 0 && left < needed => {
@@ -79,7 +80,8 @@ fn without_leader(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
 }
 
 fn leader_gone(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
-    let (node, leader) = (log.plan.at("currentTerm/leader"), snapshot.tree.server(log.leader()?));
+    let node = log.plan.at("currentTerm/leader");
+    let leader = snapshot.tree.server(log.leader()?);
     if let Outage::LeaderDown(_) = log.outage()? {
         let cause = format!("the leader is {}", server_with_state(snapshot, leader.id));
         let problem = Unavailable.at(&node, NO_ACCESS, cause).servers([leader.id]);
@@ -129,10 +131,10 @@ fn cannot_commit(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     }
 
     // Enough participants are running, so the report may be about a write that was still in progress.
-    let reason = status
-        .at("reason")
-        .string()
-        .filter(|reason| *reason != "NothingToCommit")?;
+    let reason = status.at("reason").string()?;
+    if reason == "NothingToCommit" {
+        return None;
+    }
     let servers = [status.at("who").keys(), status.at("candidates").keys()].concat();
 
     let mut cause = format!("the leader gets no quorum to commit: {reason}");
@@ -218,7 +220,8 @@ fn leader_invalid(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
     }
 
     if let Some(wanted) = invalid_requested_leader(log) {
-        let (node, name) = (log.target.at("leader"), names(snapshot, [wanted]));
+        let node = log.target.at("leader");
+        let name = names(snapshot, [wanted]);
         let fix = Step::removal(
             format!("the request that {name} leads log {}/{}", log.database, log.id),
             &node,
@@ -234,19 +237,22 @@ fn leader_invalid(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
 }
 
 fn leader_mismatch(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
-    let (planned, report) = (log.leader()?, log.current.at("leader"));
+    let planned = log.leader()?;
+    let report = log.current.at("leader");
     let name = |id| snapshot.tree.server(id).name();
 
-    let reported = report
-        .at("serverId")
-        .string()
-        .filter(|_| report.at("term").number() == log.term());
-    if let Some(reported) = reported.filter(|reported| *reported != planned) {
+    if let Some(reported) = report.at("serverId").string()
+        && report.at("term").number() == log.term()
+        && reported != planned
+    {
         let cause = format!("the leader is {}, but {} is planned", name(reported), name(planned));
         return Some(Note.at(&report, CONTRADICTORY, cause).servers([reported, planned]));
     }
 
-    let wanted = log.target.at("leader").string().filter(|wanted| *wanted != planned)?;
+    let wanted = log.target.at("leader").string()?;
+    if wanted == planned {
+        return None;
+    }
     // `log-leader-invalid` and `log-not-converged` report these
     if invalid_requested_leader(log).is_some() || !status_report(log).is_empty() {
         return None;
@@ -282,17 +288,19 @@ fn unknown_participant(snapshot: &Snapshot, log: &Log<'_>, id: &str) -> Problem 
             .is_some_and(|leader| leader != id && snapshot.tree.server(leader).is_good())
         && log.target.at("leader").string() != Some(id)
         && wanted.len() as u64 > log.write_concern();
-    let fix = is_safe.then(|| {
+    let fix = if is_safe {
         let object = format!(
             "{id} from the requested participants of log {}/{}",
             log.database, log.id
         );
-        retarget(Step::removal(object, &requested), log)
-    });
+        Some(retarget(Step::removal(object, &requested), log))
+    } else {
+        None
+    };
 
     let node = log.plan.at("participantsConfig/participants").child(id);
     let cause = format!("the participant {id} is not a DB-server of this cluster");
-    Degraded.at(&node, REPLICA_LESS, cause).fix(fix)
+    Degraded.at(&node, REDUCED_REDUNDANCY, cause).fix(fix)
 }
 
 fn participant_not_ready(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
@@ -318,7 +326,7 @@ fn unready_participant(snapshot: &Snapshot, log: &Log<'_>, id: &str) -> Option<P
     }
     if server.is_down() {
         let cause = format!("a participant is {}", server_with_state(snapshot, id));
-        let problem = Degraded.at(&status, REPLICA_LESS, cause).servers([id]);
+        let problem = Degraded.at(&status, REDUCED_REDUNDANCY, cause).servers([id]);
         return Some(problem.next(bring_back(snapshot, &[id])));
     }
 
@@ -329,22 +337,23 @@ fn unready_participant(snapshot: &Snapshot, log: &Log<'_>, id: &str) -> Option<P
     } else if status.at("snapshotAvailable").boolean() == Some(false) {
         "has no snapshot".to_owned()
     } else {
-        let state = status
-            .at("state")
-            .string()
-            .filter(|state| *state != "ServiceOperational")?;
+        let state = status.at("state").string()?;
+        if state == "ServiceOperational" {
+            return None;
+        }
         format!("is in state {state}")
     };
 
     let cause = format!("the participant {} {reason}, and cannot take over", server.name());
     // A participant that a move adds may take a long time to get its snapshot.
     let is_joining = log.has_pending_request() && server.is_good();
-    let problem = Degraded.at(&status, REPLICA_LESS, cause);
+    let problem = Degraded.at(&status, REDUCED_REDUNDANCY, cause);
     Some(problem.in_progress_if(is_joining || log.is_in_transition(snapshot)))
 }
 
 fn participants_mismatch(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
-    let (wanted, mut planned) = (log.target.at("participants").keys(), log.participants());
+    let wanted = log.target.at("participants").keys();
+    let mut planned = log.participants();
     // Servers that have left the cluster are a finding of their own.
     planned.retain(|id| wanted.contains(id) || snapshot.tree.server(id).is_planned());
     if !log.target.is_object() || wanted == planned {
@@ -369,15 +378,22 @@ fn unapplied_settings(log: &Log<'_>) -> Vec<String> {
     let mut differing = Vec::new();
     for id in log.participants() {
         let entry = log.target.at("participants").child(id);
-        let (wanted, planned) = (ParticipantFlags::read(&entry), log.flags(id));
-        let flags = [
-            ("forced", wanted.forced != planned.forced),
-            ("allowedAsLeader", wanted.allowed_as_leader != planned.allowed_as_leader),
-            ("allowedInQuorum", wanted.allowed_in_quorum != planned.allowed_in_quorum),
-        ];
-        let flags = flags.into_iter().filter(|(_, differs)| *differs && entry.exists());
+        let wanted = ParticipantFlags::read(&entry);
+        let planned = log.flags(id);
         let name = entry.tree().server(id).name();
-        differing.extend(flags.map(|(flag, _)| format!("{flag} of {name}")));
+        if wanted == planned || !entry.exists() {
+            continue;
+        }
+
+        if wanted.forced != planned.forced {
+            differing.push(format!("forced of {name}"));
+        }
+        if wanted.allowed_as_leader != planned.allowed_as_leader {
+            differing.push(format!("allowedAsLeader of {name}"));
+        }
+        if wanted.allowed_in_quorum != planned.allowed_in_quorum {
+            differing.push(format!("allowedInQuorum of {name}"));
+        }
     }
 
     if both_exist_and_differ(
@@ -408,7 +424,8 @@ fn not_converged(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     reasons.retain(|reason| log.target.at("leader").exists() || !reason.starts_with("TargetLeader"));
     let committed = log.current.at("leader/committedParticipantsConfig/generation");
     let generation = log.plan.at("participantsConfig/generation");
-    let (version, wanted) = (log.current.at("supervision/targetVersion"), log.target.at("version"));
+    let version = log.current.at("supervision/targetVersion");
+    let wanted = log.target.at("version");
 
     let (node, cause) = if !settings.is_empty() {
         (
@@ -423,13 +440,15 @@ fn not_converged(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
             format!("the supervision reports {}", listed(reasons)),
         )
     } else if committed.exists() && log.is_established() && committed.value() != generation.value() {
-        let [committed_text, planned] = [&committed, &generation].map(|node| plain(node.value()));
+        let committed_text = plain(committed.value());
+        let planned = plain(generation.value());
         (
             committed,
             format!("generation {committed_text} of the configuration is committed, planned is {planned}"),
         )
     } else if wanted.exists() && wanted.value() != version.value() && participants_mismatch(snapshot, log).is_none() {
-        let [version, wanted] = [&version, &wanted].map(|node| plain(node.value()));
+        let version = plain(version.value());
+        let wanted = plain(wanted.value());
         (
             log.plan.clone(),
             format!("the established version is {version}, requested is {wanted}"),
@@ -440,7 +459,7 @@ fn not_converged(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     Some(Note.at(&node, NOT_AS_REQUESTED, cause))
 }
 
-fn not_planned(_: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+fn not_planned(_: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
     if counterpart("Plan/ReplicatedLogs", entry).exists() {
         return None;
     }
@@ -451,12 +470,15 @@ fn not_planned(_: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
 }
 
 fn leftover_plan(_: &Snapshot, log: &Log<'_>) -> Option<Problem> {
+    if log.target.exists() || log.plan.at("owner").string() != Some("target") {
+        return None;
+    }
+
     let cause = "it is planned, but not in Target: the supervision has not deleted it";
-    let is_left = !log.target.exists() && log.plan.at("owner").string() == Some("target");
-    is_left.then(|| Leftover.at(&log.plan, "may still use disk space", cause))
+    Some(Leftover.at(&log.plan, "may still use disk space", cause))
 }
 
-fn leftover_report(_: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+fn leftover_report(_: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
     if counterpart("Plan/ReplicatedLogs", entry).exists() || counterpart("Target/ReplicatedLogs", entry).exists() {
         return None;
     }

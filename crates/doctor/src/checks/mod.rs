@@ -4,7 +4,7 @@
 //! A warning or an error needs evidence of harm, which that page names. A state that is transient, or that ArangoDB
 //! fixes by itself, is a notice without a fix.
 
-/// Builds a table of checks: the id of the finding, its [`Scope`] with an optional condition, a function that
+/// Builds a table of checks: the id of the finding, its [`CheckScope`] with an optional condition, a function that
 /// returns any number of problems, and its [`Tag`]s.
 macro_rules! checks {
     ($(
@@ -13,9 +13,9 @@ macro_rules! checks {
         pub(super) const CHECKS: &[super::Check] = &[$(super::Check {
             id: $id,
             tags: &[$(super::Tag::$tag),*],
-            scope: super::Scope::$scope $((&[$($parent),+]))?,
+            scope: super::CheckScope::$scope $((&[$($parent),+]))?,
             function: |snapshot, subject| match subject {
-                super::Subject::$scope(subject) $(if $condition(subject))? => {
+                super::CheckSubject::$scope(subject) $(if $condition(subject))? => {
                     $function(snapshot, subject).into_iter().collect()
                 }
                 _ => Vec::new(),
@@ -68,22 +68,22 @@ pub(crate) struct Check {
     /// The id of its finding.
     pub(crate) id: &'static str,
     pub(crate) tags: &'static [Tag],
-    pub(crate) scope: Scope,
+    pub(crate) scope: CheckScope,
     /// Returns the problems of one entry in the check's scope.
-    function: fn(&Snapshot, &Subject<'_>) -> Vec<Problem>,
+    function: fn(&Snapshot, &CheckSubject<'_>) -> Vec<Problem>,
 }
 
 impl Check {
     /// Runs the check on an entry. Unless a problem names its own subject, it is about the database, collection, shard
     /// or log that was examined.
-    pub(crate) fn examine(&self, snapshot: &Snapshot, subject: &Subject<'_>) -> Vec<Problem> {
+    pub(crate) fn examine(&self, snapshot: &Snapshot, subject: &CheckSubject<'_>) -> Vec<Problem> {
         let problems = (self.function)(snapshot, subject).into_iter();
         let named = problems.map(|problem| match subject {
             _ if problem.has_subject() => problem,
-            Subject::Databases(database) => problem.about(databases::subject(database.key)),
-            Subject::Collections(collection) => problem.of_collection(collection),
-            Subject::Shards(shard) => problem.of_shard(shard),
-            Subject::Logs(log) => problem.of_log(log),
+            CheckSubject::Databases(database) => problem.about(databases::subject(database.key)),
+            CheckSubject::Collections(collection) => problem.of_collection(collection),
+            CheckSubject::Shards(shard) => problem.of_shard(shard),
+            CheckSubject::Logs(log) => problem.of_log(log),
             _ => problem,
         });
         named.collect()
@@ -107,7 +107,7 @@ pub(crate) enum Tag {
 
 /// The entries that a check examines, one at a time.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Scope {
+pub(crate) enum CheckScope {
     Cluster,
     /// The agents, by position, as their ids may not be unique.
     Agents,
@@ -129,14 +129,14 @@ pub(crate) enum Scope {
     OpenJobs,
 }
 
-/// One entry of the [`Scope`] with the same name.
-pub(crate) enum Subject<'a> {
+/// One entry of the [`CheckScope`] with the same name.
+pub(crate) enum CheckSubject<'a> {
     Cluster(&'a Tree),
     Agents(&'a AgentState),
-    Entries(Entry<'a>),
-    DatabaseEntries(Entry<'a>),
+    Entries(TreeEntry<'a>),
+    DatabaseEntries(TreeEntry<'a>),
     Servers(Server<'a>),
-    Databases(Entry<'a>),
+    Databases(TreeEntry<'a>),
     Collections(Collection<'a>),
     Shards(Shard<'a>),
     Logs(Log<'a>),
@@ -144,23 +144,23 @@ pub(crate) enum Subject<'a> {
 }
 
 /// A child of a path.
-pub(crate) struct Entry<'a> {
+pub(crate) struct TreeEntry<'a> {
     /// The path that the check has asked for.
     parent: &'a str,
-    /// The name of the database, for [`Scope::DatabaseEntries`].
+    /// The name of the database, for [`CheckScope::DatabaseEntries`].
     database: &'a str,
     key: &'a str,
     node: Node<'a>,
 }
 
 /// The keys that identify an entry in any version of the tree. Keys that the scope does not need are empty.
-pub(crate) type Keys = [String; 3];
+pub(crate) type EntryKeys = [String; 3];
 
-fn keys(first: &str, second: &str, third: &str) -> Keys {
+fn keys(first: &str, second: &str, third: &str) -> EntryKeys {
     [first, second, third].map(str::to_owned)
 }
 
-fn child_keys(tree: &Tree, parents: &[&'static str]) -> Vec<Keys> {
+fn child_keys(tree: &Tree, parents: &[&'static str]) -> Vec<EntryKeys> {
     let mut entries = Vec::new();
     for &parent in parents {
         let children = tree.node(parent).keys();
@@ -169,7 +169,7 @@ fn child_keys(tree: &Tree, parents: &[&'static str]) -> Vec<Keys> {
     entries
 }
 
-fn database_entry_keys(tree: &Tree, parents: &[&'static str]) -> Vec<Keys> {
+fn database_entry_keys(tree: &Tree, parents: &[&'static str]) -> Vec<EntryKeys> {
     let mut entries = Vec::new();
     for [parent, database, _] in &child_keys(tree, parents) {
         let ids = tree.node(parent).child(database).keys();
@@ -178,11 +178,15 @@ fn database_entry_keys(tree: &Tree, parents: &[&'static str]) -> Vec<Keys> {
     entries
 }
 
-impl<'a> Entry<'a> {
+impl<'a> TreeEntry<'a> {
     /// The child of `parent` with this key, if it exists.
     fn find(tree: &'a Tree, parent: &'a str, key: &'a str) -> Option<Self> {
         let node = tree.node(parent).child(key);
-        node.exists().then_some(Self {
+        if !node.exists() {
+            return None;
+        }
+
+        Some(Self {
             parent,
             database: key,
             key,
@@ -191,12 +195,13 @@ impl<'a> Entry<'a> {
     }
 }
 
-impl Scope {
+impl CheckScope {
     /// The keys of all entries that may be in this scope.
-    pub(crate) fn keys(self, snapshot: &Snapshot) -> Vec<Keys> {
-        let (tree, agents) = (&snapshot.tree, &snapshot.agents.agents);
+    pub(crate) fn keys(self, snapshot: &Snapshot) -> Vec<EntryKeys> {
+        let tree = &snapshot.tree;
+        let agents = &snapshot.agents.agents;
         match self {
-            Self::Cluster => vec![Keys::default()],
+            Self::Cluster => vec![EntryKeys::default()],
             Self::Agents => (0..agents.len()).map(|at| keys(&at.to_string(), "", "")).collect(),
             Self::Entries(parents) => child_keys(tree, parents),
             Self::DatabaseEntries(parents) => database_entry_keys(tree, parents),
@@ -212,42 +217,51 @@ impl Scope {
     }
 
     /// The entry with these keys, if it exists and is in this scope.
-    pub(crate) fn subject<'a>(self, snapshot: &'a Snapshot, [first, second, third]: &'a Keys) -> Option<Subject<'a>> {
-        let (tree, agents) = (&snapshot.tree, &snapshot.agents.agents);
-        let entry = || Entry::find(tree, first, second);
+    pub(crate) fn subject<'a>(
+        self,
+        snapshot: &'a Snapshot,
+        [first, second, third]: &'a EntryKeys,
+    ) -> Option<CheckSubject<'a>> {
+        let tree = &snapshot.tree;
+        let agents = &snapshot.agents.agents;
+        let entry = || TreeEntry::find(tree, first, second);
         let collection = |database, id| {
             tree.collection(database, id)
                 .filter(|collection| !collection.is_building())
         };
 
         match self {
-            Self::Cluster => Some(Subject::Cluster(tree)),
-            Self::Agents => agents.get(first.parse::<usize>().ok()?).map(Subject::Agents),
-            Self::Entries(_) => entry().map(Subject::Entries),
+            Self::Cluster => Some(CheckSubject::Cluster(tree)),
+            Self::Agents => agents.get(first.parse::<usize>().ok()?).map(CheckSubject::Agents),
+            Self::Entries(_) => entry().map(CheckSubject::Entries),
             Self::DatabaseEntries(_) => {
                 let node = tree.node(first).child(second).child(third);
-                let entry = Entry {
+                let entry = TreeEntry {
                     parent: first,
                     database: second,
                     key: third,
                     node,
                 };
-                entry.node.exists().then_some(Subject::DatabaseEntries(entry))
+                if entry.node.exists() {
+                    Some(CheckSubject::DatabaseEntries(entry))
+                } else {
+                    None
+                }
             }
-            Self::Servers => entry().map(|entry| Subject::Servers(tree.server(entry.key))),
+            Self::Servers => entry().map(|entry| CheckSubject::Servers(tree.server(entry.key))),
             Self::Databases => entry()
                 .filter(|entry| entry.node.is_object() && !entry.node.at("isBuilding").is_true())
-                .map(Subject::Databases),
-            Self::Collections => collection(second, third).map(Subject::Collections),
-            Self::Shards => collection(first, second)?.shard(third).map(Subject::Shards),
-            Self::Logs => tree.log(first, second.into()).map(Subject::Logs),
+                .map(CheckSubject::Databases),
+            Self::Collections => collection(second, third).map(CheckSubject::Collections),
+            Self::Shards => collection(first, second)?.shard(third).map(CheckSubject::Shards),
+            Self::Logs => tree.log(first, second.into()).map(CheckSubject::Logs),
             Self::OpenJobs => {
                 let state = if first.ends_with("ToDo") {
                     JobState::ToDo
                 } else {
                     JobState::Pending
                 };
-                Job::find(tree, state, second).map(|job| Subject::OpenJobs(Box::new(job)))
+                Job::find(tree, state, second).map(|job| CheckSubject::OpenJobs(Box::new(job)))
             }
         }
     }
@@ -264,7 +278,7 @@ fn satellite_replicas(tree: &Tree) -> u64 {
 pub(crate) const NO_ACCESS: &str = "cannot be read or written";
 pub(crate) const NO_WRITES: &str = "cannot be written";
 const NOT_AS_REQUESTED: &str = "may not be in the requested state yet";
-const REPLICA_LESS: &str = "can tolerate fewer server failures than intended";
+const REDUCED_REDUNDANCY: &str = "can tolerate fewer server failures than intended";
 
 /// The reason why the restoration of a database or collection cannot be undone.
 const IN_USE_AT_ONCE: &str = "clients may write to it at once, and taking it back deletes their data";

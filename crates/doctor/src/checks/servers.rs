@@ -12,7 +12,7 @@ use agencysh_model::{
 };
 use agencysh_store::Value;
 
-use super::Entry;
+use super::TreeEntry;
 use crate::Impact::{Blocked, Degraded, Leftover, Note, Unavailable};
 use crate::finding::Problem;
 
@@ -147,7 +147,8 @@ fn restarting(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
 
 fn unreachable(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
     let coordinators = snapshot.tree.liveness().unreachable.get(server.id)?;
-    let (name, coordinators) = (server.name(), names(snapshot, coordinators.iter().map(String::as_str)));
+    let name = server.name();
+    let coordinators = names(snapshot, coordinators.iter().map(String::as_str));
 
     let consequence = format!("the shards that {name} leads cannot be used through {coordinators}");
     let cause = format!("{name} is running, but does not respond to requests from {coordinators}");
@@ -159,9 +160,14 @@ fn unreachable(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
 }
 
 fn without_health(_: &Snapshot, server: &Server<'_>) -> Option<Problem> {
-    let (node, name) = (server.plan_entry(server.role()?), server.name());
+    let node = server.plan_entry(server.role()?);
+    let name = server.name();
+    if server.health().at("Status").exists() {
+        return None;
+    }
+
     let consequence = format!("{name} is not monitored yet");
-    (!server.health().at("Status").exists()).then(|| Note.at(&node, consequence, "it has no health record"))
+    Some(Note.at(&node, consequence, "it has no health record"))
 }
 
 fn coordinator_zombie(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
@@ -178,7 +184,7 @@ fn coordinator_zombie(snapshot: &Snapshot, server: &Server<'_>) -> Option<Proble
     Some(problem.fix(repair::server::removal(snapshot, server).ok()))
 }
 
-fn not_planned(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+fn not_planned(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
     let server = snapshot.tree.server(entry.key);
     let role = server.role()?;
     let node = server.plan_entry(role);
@@ -201,7 +207,10 @@ fn not_registered(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
         server.entry("Current/ServersRegistered"),
     ];
     let missing: Vec<&Node<'_>> = entries.iter().filter(|entry| !entry.is_set()).collect();
-    let first = missing.first().filter(|_| !server.is_failed())?;
+    let first = missing.first()?;
+    if server.is_failed() {
+        return None;
+    }
 
     let paths = listed(missing.iter().map(|entry| entry.short_path()));
     let cause = format!("it was shut down, or its registration is incomplete; missing: {paths}");
@@ -212,9 +221,10 @@ fn not_registered(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
 
 fn not_serving(_: &Snapshot, server: &Server<'_>) -> Option<Problem> {
     let node = server.health().at("SyncStatus");
-    let state = node
-        .string()
-        .filter(|state| *state != STATUS_SERVING && server.is_good())?;
+    let state = node.string()?;
+    if state == STATUS_SERVING || !server.is_good() {
+        return None;
+    }
     let cause = format!("it sends heartbeats, but its state is {state}");
     Some(Note.at(&node, format!("{} does not serve requests", server.name()), cause))
 }
@@ -246,14 +256,22 @@ fn record_mismatch(_: &Snapshot, server: &Server<'_>) -> Vec<Problem> {
     let mut problems = Vec::new();
     for (key, registered) in pairs {
         let recorded = server.health().at(key);
-        // A shutdown empties the strings of the record, and a coordinator gets a new short name at each start.
-        if recorded.string() == Some("") || key == "ShortName" && server.role() == Some(Role::Coordinator) {
+        // A shutdown empties the strings of the record.
+        if recorded.string() == Some("") {
+            continue;
+        }
+        // A coordinator gets a new short name at each start.
+        if key == "ShortName" && server.role() == Some(Role::Coordinator) {
             continue;
         }
 
-        let is_expected = registered.exists() || key == "Endpoint" && registration.exists();
+        let is_expected = match key {
+            "Endpoint" => registered.exists() || registration.exists(),
+            _ => registered.exists(),
+        };
         if is_expected && recorded.exists() && recorded.value() != registered.value() {
-            let [recorded_value, registered] = [&recorded, &registered].map(|node| shown(node.value()));
+            let recorded_value = shown(recorded.value());
+            let registered = shown(registered.value());
             let cause = format!("its {key} is {recorded_value}, but the server has registered {registered}");
             let consequence = format!("the health record of {} is out of date", server.name());
             problems.push(Note.at(&recorded, consequence, cause));
@@ -323,7 +341,7 @@ fn short_name_not_unique(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
     repeated(tree, "Target/MapUniqueToShortID", "ShortName")
 }
 
-fn not_failed(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+fn not_failed(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
     let server = snapshot.tree.server(entry.key);
     if !server.is_good() {
         return None;
@@ -355,7 +373,8 @@ fn cleanout_abandoned(snapshot: &Snapshot, server: &Server<'_>) -> Option<Proble
         return None;
     }
 
-    let (list, name) = (snapshot.tree.node("Target/ToBeCleanedServers"), server.name());
+    let list = snapshot.tree.node("Target/ToBeCleanedServers");
+    let name = server.name();
     let fix = Step::new("remove", format!("{name} from Target/ToBeCleanedServers")).erase(&list, &server.id.into());
     let consequence = format!("{name} gets no shards, and keeps those that it has");
     Some(
@@ -409,15 +428,24 @@ fn version_mismatch(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
     problems
 }
 
-/// The version that the cluster was upgraded to, and the lowest and highest server version, such as 31206.
-fn upgraded_and_running(tree: &Tree) -> Option<[u64; 3]> {
+/// Version numbers such as 31206.
+struct ClusterVersions {
+    /// The version that the cluster was last upgraded to.
+    upgraded: u64,
+    /// The lowest version that a server runs.
+    lowest: u64,
+    /// The highest version that a server runs.
+    highest: u64,
+}
+
+fn cluster_versions(tree: &Tree) -> Option<ClusterVersions> {
     let running =
         || all_planned(tree).filter_map(|server| server.entry("Current/ServersRegistered").at("version").number());
-    Some([
-        tree.node("ClusterUpgradeVersion").number()?,
-        running().min()?,
-        running().max()?,
-    ])
+    Some(ClusterVersions {
+        upgraded: tree.node("ClusterUpgradeVersion").number()?,
+        lowest: running().min()?,
+        highest: running().max()?,
+    })
 }
 
 /// A version number without its patch level: 312 for 31206.
@@ -426,7 +454,7 @@ fn minor_release(version: u64) -> u64 {
 }
 
 fn upgrade_missing(_: &Snapshot, tree: &Tree) -> Option<Problem> {
-    let [upgraded, lowest, _] = upgraded_and_running(tree)?;
+    let ClusterVersions { upgraded, lowest, .. } = cluster_versions(tree)?;
     if minor_release(upgraded) >= minor_release(lowest) {
         return None;
     }
@@ -441,7 +469,7 @@ fn upgrade_missing(_: &Snapshot, tree: &Tree) -> Option<Problem> {
 }
 
 fn downgraded(_: &Snapshot, tree: &Tree) -> Option<Problem> {
-    let [upgraded, _, highest] = upgraded_and_running(tree)?;
+    let ClusterVersions { upgraded, highest, .. } = cluster_versions(tree)?;
     if minor_release(upgraded) <= minor_release(highest) {
         return None;
     }
@@ -480,17 +508,21 @@ fn role_vacant(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
 fn clock_skew(_: &Snapshot, server: &Server<'_>) -> Option<Problem> {
     // The time of the last heartbeat according to the server, and to the agency.
     let node = server.health().at("SyncTime");
-    let (sent, received) = (node.time()?, server.health().at("LastAckedTime").time()?);
+    let sent = node.time()?;
+    let received = server.health().at("LastAckedTime").time()?;
     let skew = sent
         .duration_since(received)
         .unwrap_or_else(|earlier| earlier.duration());
+    if skew < MAX_CLOCK_SKEW || !server.is_good() {
+        return None;
+    }
 
     let cause = format!(
         "the clock of {} differs by {} from that of the agency",
         server.name(),
         duration(skew)
     );
-    (skew >= MAX_CLOCK_SKEW && server.is_good()).then(|| Note.at(&node, CLOCK_CONSEQUENCE, cause))
+    Some(Note.at(&node, CLOCK_CONSEQUENCE, cause))
 }
 
 fn local_clock_skew(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
@@ -513,7 +545,7 @@ fn local_clock_skew(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
     ))
 }
 
-fn timestamp_ahead(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
+fn timestamp_ahead(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Vec<Problem> {
     let mut problems = Vec::new();
     for key in ["timestamp", "Timestamp", "timeCreated"] {
         let node = entry.node.at(key);
@@ -546,7 +578,7 @@ fn leftover(tree: &Tree, id: &str, node: &Node<'_>, edit: impl FnOnce(Step) -> S
     )
 }
 
-fn leftover_entry(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+fn leftover_entry(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
     leftover(&snapshot.tree, entry.key, &entry.node, |step| step.delete(&entry.node))
 }
 

@@ -11,7 +11,7 @@ use agencysh_model::words::{
 };
 use agencysh_model::{Job, JobState, Outage, Role, Shard, ShardGroup, Snapshot, Step, Tree};
 
-use super::{NO_ACCESS, NO_WRITES, REPLICA_LESS, satellite_replicas};
+use super::{NO_ACCESS, NO_WRITES, REDUCED_REDUNDANCY, satellite_replicas};
 use crate::Impact::{Degraded, Note, Unavailable};
 use crate::finding::Problem;
 use crate::waiting::why_waiting;
@@ -41,20 +41,28 @@ pub(super) fn suspects(tree: &Tree) -> impl Iterator<Item = Shard<'_>> {
         .filter(|server| server.is_good() && !server.is_down() && !server.is_cleaned());
     let healthy: HashSet<&str> = healthy.map(|server| server.id).collect();
 
-    tree.shards().filter(move |shard| {
-        let (servers, report) = (&shard.servers, shard.current());
-        let planned = shard.plan().value();
-        let is_as_planned = report.at("servers").value() == planned
-            && report.at("failoverCandidates").value() == planned
-            && !report.at("error").is_true()
-            && servers
-                .iter()
-                .enumerate()
-                .all(|(at, id)| healthy.contains(id) && !servers[..at].contains(id))
-            && shard.collection.replication_factor() == Some(servers.len() as u64)
-            && shard.collection.write_concern().max(1) <= servers.len() as u64;
-        !is_as_planned
-    })
+    tree.shards().filter(move |shard| !is_as_planned(shard, &healthy))
+}
+
+/// Returns whether Current agrees with the Plan, and the shard has the right number of distinct, healthy servers.
+fn is_as_planned(shard: &Shard<'_>, healthy: &HashSet<&str>) -> bool {
+    let report = shard.current();
+    let planned = shard.plan().value();
+    let is_reported_as_planned = report.at("servers").value() == planned
+        && report.at("failoverCandidates").value() == planned
+        && !report.at("error").is_true();
+    if !is_reported_as_planned {
+        return false;
+    }
+
+    for (position, id) in shard.servers.iter().enumerate() {
+        if !healthy.contains(id) || shard.servers[..position].contains(id) {
+            return false;
+        }
+    }
+
+    let replicas = shard.servers.len() as u64;
+    shard.collection.replication_factor() == Some(replicas) && shard.collection.write_concern().max(1) <= replicas
 }
 
 /// Returns whether no job is changing the shard.
@@ -112,9 +120,14 @@ fn has_only_copy(shard: &Shard<'_>, server: &str) -> bool {
 /// The problem of a shard with a planned server that is down.
 fn lost_server(snapshot: &Snapshot, shard: &Shard<'_>, lost: &str) -> Problem {
     let tree = &snapshot.tree;
-    let (recovery, state) = (bring_back(snapshot, &[lost]), server_with_state(snapshot, lost));
+    let recovery = bring_back(snapshot, &[lost]);
+    let state = server_with_state(snapshot, lost);
     if shard.leader() != Some(lost) {
-        let problem = Degraded.at(&shard.plan(), REPLICA_LESS, format!("a follower is planned on {state}"));
+        let problem = Degraded.at(
+            &shard.plan(),
+            REDUCED_REDUNDANCY,
+            format!("a follower is planned on {state}"),
+        );
         return problem.servers([lost]).next(format!("{recovery}, or add a DB-server"));
     }
 
@@ -155,8 +168,11 @@ fn lost_server(snapshot: &Snapshot, shard: &Shard<'_>, lost: &str) -> Problem {
 /// The advice for a server that is down, if there is a reason why its failover has not begun.
 fn missed_failover_advice(snapshot: &Snapshot, id: &str) -> Option<String> {
     let server = snapshot.tree.server(id);
-    if let Some(left) = snapshot.supervision_pause().filter(|_| !server.is_failed()) {
-        let (recovery, left) = (bring_back(snapshot, &[id]), duration(left));
+    if let Some(left) = snapshot.supervision_pause()
+        && !server.is_failed()
+    {
+        let recovery = bring_back(snapshot, &[id]);
+        let left = duration(left);
         return Some(format!(
             "{recovery}, or wait {left} until the agency's new leader checks the servers"
         ));
@@ -165,7 +181,8 @@ fn missed_failover_advice(snapshot: &Snapshot, id: &str) -> Option<String> {
         return None;
     }
 
-    let (name, recovery) = (word(server.name()), bring_back(snapshot, &[id]));
+    let name = word(server.name());
+    let recovery = bring_back(snapshot, &[id]);
     Some(if server.has_maintenance(snapshot.now) {
         format!("{recovery}; or agencysh server maintenance {name} off, then {START_FAILOVER}")
     } else {
@@ -250,7 +267,10 @@ fn replica_removal(snapshot: &Snapshot, shard: &Shard<'_>, removed: &str) -> Opt
         let is_safe = group
             .visible_shards()
             .all(|shard| shard.is_led_as_planned() && !is_leader_down(shard));
-        return is_safe.then(|| replan(Step::new("remove", object), &group, None, |id| id != removed));
+        if !is_safe {
+            return None;
+        }
+        return Some(replan(Step::new("remove", object), &group, None, |id| id != removed));
     }
 
     let mut successors = group.successors().into_iter();
@@ -266,7 +286,10 @@ fn replica_removal(snapshot: &Snapshot, shard: &Shard<'_>, removed: &str) -> Opt
 
 fn on_cleaned_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
     // With replication version 2, a shard's list in the Plan follows its log only some time after a clean-out.
-    let replicas = shard.log().map_or_else(|| distinct(shard), |log| log.participants());
+    let replicas = match shard.log() {
+        Some(log) => log.participants(),
+        None => distinct(shard),
+    };
     let servers = replicas.into_iter().map(|id| snapshot.tree.server(id));
     let cleaned = servers.filter(|server| server.is_cleaned() && !server.is_down());
 
@@ -286,10 +309,10 @@ fn on_cleaned_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
 }
 
 fn without_servers(_: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
-    shard
-        .servers
-        .is_empty()
-        .then(|| Unavailable.at(&shard.plan(), NO_ACCESS, "no server is planned"))
+    if !shard.servers.is_empty() {
+        return None;
+    }
+    Some(Unavailable.at(&shard.plan(), NO_ACCESS, "no server is planned"))
 }
 
 fn leader_resigned(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
@@ -357,7 +380,7 @@ fn server_repeated(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
         replan(step, &group, None, |_| true)
     });
 
-    let problem = Degraded.at(&shard.plan(), REPLICA_LESS, format!("{name} is planned twice"));
+    let problem = Degraded.at(&shard.plan(), REDUCED_REDUNDANCY, format!("{name} is planned twice"));
     Some(problem.servers([*repeated]).fix(fix))
 }
 
@@ -381,18 +404,21 @@ fn error(_: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
         return None;
     }
 
-    let [number, message] = ["errorNum", "errorMessage"].map(|key| plain(report.at(key).value()));
+    let number = plain(report.at("errorNum").value());
+    let message = plain(report.at("errorMessage").value());
     let cause = format!("the leader reports error {number}: {message}");
     Some(Unavailable.at(&report, NO_ACCESS, cause))
 }
 
 fn leader_mismatch(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
-    let (planned, reported) = (shard.leader()?, *shard.in_sync().first()?);
+    let planned = shard.leader()?;
+    let reported = *shard.in_sync().first()?;
     if is_asked_to_resign(shard) || !is_not_leading(shard) {
         return None;
     }
 
-    let [leader, former] = [planned, reported].map(|id| snapshot.tree.server(id).name());
+    let leader = snapshot.tree.server(planned).name();
+    let former = snapshot.tree.server(reported).name();
     let cause = if planned == reported {
         format!("the leader {leader} has resigned, and has not yet taken over again")
     } else if shard.is_resigned() {
@@ -404,10 +430,10 @@ fn leader_mismatch(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
         )
     };
 
-    let problem = Unavailable.at(&shard.current(), NO_ACCESS, cause);
-    let problem = problem
-        .servers([planned])
-        .servers((planned != reported).then_some(reported));
+    let mut problem = Unavailable.at(&shard.current(), NO_ACCESS, cause).servers([planned]);
+    if planned != reported {
+        problem = problem.servers([reported]);
+    }
     Some(problem.in_progress_if(shard.is_in_transition(snapshot)))
 }
 
@@ -479,7 +505,9 @@ fn follower_not_in_sync(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> 
     for server in behind {
         let cause = format!("the follower {} is planned, but not in sync", server.name());
         let resync = format!("agencysh shard resync {} {}", word(shard.name), word(server.name()));
-        let problem = Degraded.at(&shard.current(), REPLICA_LESS, cause).servers([server.id]);
+        let problem = Degraded
+            .at(&shard.current(), REDUCED_REDUNDANCY, cause)
+            .servers([server.id]);
         let next_step = if shard.complete_copies().contains(&server.id) {
             format!(
                 "wait: it has all writes so far; if it does not return, read the log of {}",
@@ -495,7 +523,8 @@ fn follower_not_in_sync(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> 
 
 fn replication_factor_unmet(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
     let tree = &snapshot.tree;
-    let (factor, required) = (shard.collection.replication_factor()?, required_replicas(shard)?);
+    let factor = shard.collection.replication_factor()?;
+    let required = required_replicas(shard)?;
     let planned = shard.servers.len() as u64;
     let running = shard.planned().iter().filter(|id| !tree.server(id).is_failed()).count() as u64;
 
@@ -535,7 +564,8 @@ fn may_edit_report(shard: &Shard<'_>) -> bool {
 
 fn failover_candidate_missing(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
     let node = shard.current().at("failoverCandidates");
-    let (candidates, planned) = (shard.failover_candidates(), shard.planned());
+    let candidates = shard.failover_candidates();
+    let planned = shard.planned();
     let mut missing = shard.in_sync();
     missing.retain(|id| planned.contains(id) && !candidates.contains(id));
     if missing.is_empty() || !node.exists() || !is_reported(shard) {
@@ -567,10 +597,12 @@ fn unplanned_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
 
         let node = shard.current().at(key);
         let servers = names(snapshot, unplanned.iter().copied());
-        let fix = may_edit_report(shard).then(|| {
+        let fix = if may_edit_report(shard) {
             let step = Step::new("remove", format!("{servers} from the {key} of {}", shard.name)).set(&node, kept);
-            step.irreversible("a server that misses writes meanwhile must not count as complete again")
-        });
+            Some(step.irreversible("a server that misses writes meanwhile must not count as complete again"))
+        } else {
+            None
+        };
 
         let cause = format!("Current lists {servers} as {role}, but the Plan has no replica there");
         let problem = Degraded.at(&node, format!("cannot be moved to {servers}"), cause);

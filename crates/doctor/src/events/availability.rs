@@ -5,27 +5,27 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use agencysh_model::{Collection, Log, Outage, Tree, paths, server_id};
 use agencysh_store::Value;
 
-use super::entry::{Changed, LogEntry};
+use super::entry::{Changed, EntryDiff};
 use super::harm::{Harm, LostServers};
 use super::occurrence::{Affected, Occurrence};
 use super::servers::ServerChanges;
-use super::timeline::{OccurrenceId, Timeline};
+use super::timeline::{EventTimeline, OccurrenceId};
 use super::{EventKind, collections};
 
 /// The name of a database, and the id of a collection or log.
-type Key = (String, String);
+type EntityKey = (String, String);
 
 /// The collections and logs that are currently unavailable or degraded.
 #[derive(Debug, Default)]
 pub(super) struct Availability {
-    collections: HashMap<Key, Incident>,
-    logs: HashMap<Key, Incident>,
+    collections: HashMap<EntityKey, AvailabilityIncident>,
+    logs: HashMap<EntityKey, AvailabilityIncident>,
     lost: LostServers,
 }
 
 /// The period from the first problem of a collection or log until it is fully in sync again.
 #[derive(Debug, Default)]
-struct Incident {
+struct AvailabilityIncident {
     /// The affected shards by name. A log has a single entry.
     harmed: HashMap<String, Harmed>,
     /// True if a reported problem has ended. The end of the incident then has to be reported as well.
@@ -37,44 +37,63 @@ struct Incident {
 #[derive(Debug)]
 struct Harmed {
     harm: Harm,
-    /// The occurrence of this harm while it can still be withdrawn, and the harm that was reported before it.
-    passing: Option<(OccurrenceId, Option<Harm>)>,
+    provisional: Option<ProvisionalReport>,
+}
+
+/// The report of a state that may be transient. It is withdrawn if the state ends within seconds.
+#[derive(Debug)]
+struct ProvisionalReport {
+    occurrence: OccurrenceId,
+    /// The harm that was reported before, which counts as the latest again after a withdrawal.
+    previous: Option<Harm>,
 }
 
 /// The shards of a collection to look at.
-enum Shards<'a> {
+enum ShardSelection<'a> {
     All,
     Named(BTreeSet<&'a str>),
 }
 
 /// The shards whose harm may have changed, by database and collection id.
-type ChangedShards<'a> = BTreeMap<(&'a str, &'a str), Shards<'a>>;
+type ChangedShards<'a> = BTreeMap<(&'a str, &'a str), ShardSelection<'a>>;
 
 impl Availability {
     /// `reconfigured` lists the collections in which something other than the servers of their shards has changed.
     pub(super) fn observe<'a>(
         &mut self,
-        entry: &LogEntry<'a>,
+        entry: &EntryDiff<'a>,
         servers: &ServerChanges<'_>,
         reconfigured: &BTreeSet<(&'a str, &'a str)>,
-        timeline: &mut Timeline,
+        timeline: &mut EventTimeline,
     ) {
         if !servers.lost_or_back.is_empty() {
             self.lost = LostServers::default();
         }
 
         let mut changed = changed_shards(entry, &servers.lost_or_back);
-        changed.extend(reconfigured.iter().map(|key| (*key, Shards::All)));
+        changed.extend(reconfigured.iter().map(|key| (*key, ShardSelection::All)));
 
         // Unlike a shard, a log loses its leader when that server restarts.
         let concerned = [&servers.lost_or_back[..], &servers.rebooted].concat();
-        for (database, id) in changed_logs(entry, &concerned) {
+        self.observe_logs(entry, &concerned, &mut changed, timeline);
+        self.observe_shards(entry, changed, timeline);
+    }
+
+    /// Updates the incidents of logs. The shards of each log whose state has changed are added to `changed`.
+    fn observe_logs<'a>(
+        &mut self,
+        entry: &EntryDiff<'a>,
+        changed_servers: &[&str],
+        changed: &mut ChangedShards<'a>,
+        timeline: &mut EventTimeline,
+    ) {
+        for (database, id) in changed_logs(entry, changed_servers) {
             let key = (database.to_owned(), id.to_owned());
             let mut incident = self.logs.remove(&key).unwrap_or_default();
             let Some(log) = entry.after.log(database, id.into()) else {
                 incident.abandon(timeline);
                 if let Some(removed) = entry.before.log(database, id.into()) {
-                    add_shards_of(&removed, &mut changed);
+                    add_shards_of(&removed, changed);
                 }
                 continue;
             };
@@ -82,14 +101,16 @@ impl Availability {
             let harm = Harm::of_log(&log, &mut self.lost);
             let is_added = entry.before.log(database, id.into()).is_none();
             if is_added || incident.harmed.get(id).map(|harmed| &harmed.harm) != harm.as_ref() {
-                add_shards_of(&log, &mut changed);
+                add_shards_of(&log, changed);
             }
             incident.update(entry, id, harm, || Affected::log(&log), timeline);
             if !incident.has_ended(|| Affected::log(&log), timeline) {
                 self.logs.insert(key, incident);
             }
         }
+    }
 
+    fn observe_shards(&mut self, entry: &EntryDiff<'_>, changed: ChangedShards<'_>, timeline: &mut EventTimeline) {
         for ((database, id), shards) in changed {
             let key = (database.to_owned(), id.to_owned());
             let mut incident = self.collections.remove(&key).unwrap_or_default();
@@ -106,18 +127,18 @@ impl Availability {
     }
 }
 
-impl Incident {
+impl AvailabilityIncident {
     fn update_shards(
         &mut self,
-        entry: &LogEntry<'_>,
+        entry: &EntryDiff<'_>,
         collection: &Collection<'_>,
-        shards: Shards<'_>,
+        shards: ShardSelection<'_>,
         lost: &mut LostServers,
-        timeline: &mut Timeline,
+        timeline: &mut EventTimeline,
     ) {
         let names: Vec<&str> = match shards {
-            Shards::Named(names) => names.into_iter().collect(),
-            Shards::All => {
+            ShardSelection::Named(names) => names.into_iter().collect(),
+            ShardSelection::All => {
                 self.harmed
                     .retain(|name, _| collection.plan.at("shards").child(name).exists());
                 collection.shard_names()
@@ -128,18 +149,13 @@ impl Incident {
             let shard = collection.shard(name);
             let harm = match &shard {
                 Some(shard) => Harm::of_shard(shard, lost),
-                None => collection
-                    .plan
-                    .at("shards")
-                    .child(name)
-                    .exists()
-                    .then_some(Harm::Outage(Outage::NoServer)),
+                None if collection.plan.at("shards").child(name).exists() => Some(Harm::Outage(Outage::NoServer)),
+                None => None,
             };
 
-            let affected = || {
-                shard
-                    .as_ref()
-                    .map_or_else(|| Affected::collection(collection), Affected::shard)
+            let affected = || match &shard {
+                Some(shard) => Affected::shard(shard),
+                None => Affected::collection(collection),
             };
             self.update(entry, name, harm, affected, timeline);
         }
@@ -148,18 +164,18 @@ impl Incident {
     /// Reports how the harm of a shard or log differs from what was reported last.
     fn update(
         &mut self,
-        entry: &LogEntry<'_>,
+        entry: &EntryDiff<'_>,
         name: &str,
         harm: Option<Harm>,
         affected: impl Fn() -> Affected,
-        timeline: &mut Timeline,
+        timeline: &mut EventTimeline,
     ) {
         if self.harmed.get(name).map(|harmed| &harmed.harm) == harm.as_ref() {
             return;
         }
 
-        let reported = self.harmed.remove(name).and_then(|harmed| match harmed.passing {
-            Some((occurrence, earlier)) if timeline.withdraw(occurrence) => earlier,
+        let reported = self.harmed.remove(name).and_then(|harmed| match harmed.provisional {
+            Some(report) if timeline.withdraw(report.occurrence) => report.previous,
             _ => Some(harmed.harm),
         });
         self.is_reported |= reported.is_some();
@@ -173,18 +189,23 @@ impl Incident {
         }
 
         let Some(harm) = harm else { return };
-        let is_news = self.is_news(reported.as_ref(), &harm);
+        let needs_report = self.needs_report(reported.as_ref(), &harm);
 
-        let mut passing = None;
-        if is_news {
+        let mut provisional = None;
+        if needs_report {
             let added = timeline.add(harm.occurrence(affected(), |id| server_name(entry, id)));
-            passing = (harm.may_pass() || was_outage).then_some((added, reported));
+            if harm.may_be_transient() || was_outage {
+                provisional = Some(ProvisionalReport {
+                    occurrence: added,
+                    previous: reported,
+                });
+            }
         }
-        self.harmed.insert(name.to_owned(), Harmed { harm, passing });
+        self.harmed.insert(name.to_owned(), Harmed { harm, provisional });
     }
 
     /// Returns whether a harm deserves a line of its own after the one that was `reported` last.
-    fn is_news(&self, reported: Option<&Harm>, harm: &Harm) -> bool {
+    fn needs_report(&self, reported: Option<&Harm>, harm: &Harm) -> bool {
         let Some(reported) = reported else { return true };
         match (reported, harm) {
             // A follower that is added during the outage has no leader to copy the data from.
@@ -197,7 +218,7 @@ impl Incident {
     }
 
     /// Returns whether no harm is left, and reports the recovery if the harm was reported.
-    fn has_ended(&self, affected: impl Fn() -> Affected, timeline: &mut Timeline) -> bool {
+    fn has_ended(&self, affected: impl Fn() -> Affected, timeline: &mut EventTimeline) -> bool {
         if self.harmed.is_empty() && self.is_reported {
             let in_sync = Occurrence::notice(EventKind::InSync, "all replicas of ");
             timeline.add(in_sync.of(affected(), " are in sync again").servers(&self.servers));
@@ -206,15 +227,15 @@ impl Incident {
     }
 
     /// Ends the incident of a dropped collection or log. What looked like harm was only a step of the drop.
-    fn abandon(self, timeline: &mut Timeline) {
-        for (occurrence, _) in self.harmed.into_values().filter_map(|harmed| harmed.passing) {
-            timeline.withdraw(occurrence);
+    fn abandon(self, timeline: &mut EventTimeline) {
+        for report in self.harmed.into_values().filter_map(|harmed| harmed.provisional) {
+            timeline.withdraw(report.occurrence);
         }
     }
 }
 
 /// The short name of a server. If this log entry removes the server, only the previous tree has the name.
-fn server_name(entry: &LogEntry<'_>, id: &str) -> String {
+fn server_name(entry: &EntryDiff<'_>, id: &str) -> String {
     let name = entry.after.server(id).short_name();
     name.unwrap_or_else(|| entry.before.server(id).name()).to_owned()
 }
@@ -226,7 +247,10 @@ fn may_change_harm(report: &Changed<'_>) -> bool {
 }
 
 fn add_shard<'a>(changed: &mut ChangedShards<'a>, database: &'a str, id: &'a str, name: &'a str) {
-    if let Shards::Named(names) = changed.entry((database, id)).or_insert(Shards::Named(BTreeSet::new())) {
+    if let ShardSelection::Named(names) = changed
+        .entry((database, id))
+        .or_insert(ShardSelection::Named(BTreeSet::new()))
+    {
         names.insert(name);
     }
 }
@@ -237,7 +261,7 @@ fn add_shards_of<'a>(log: &Log<'a>, changed: &mut ChangedShards<'a>) {
     }
 }
 
-fn changed_shards<'a>(entry: &LogEntry<'a>, servers: &[&str]) -> ChangedShards<'a> {
+fn changed_shards<'a>(entry: &EntryDiff<'a>, servers: &[&str]) -> ChangedShards<'a> {
     let mut changed = BTreeMap::new();
     let mut add = |database, id, name| add_shard(&mut changed, database, id, name);
 
@@ -252,39 +276,35 @@ fn changed_shards<'a>(entry: &LogEntry<'a>, servers: &[&str]) -> ChangedShards<'
         }
     }
     if !servers.is_empty() {
-        for (database, id, name) in shards_on(entry.after, servers) {
-            add(database, id, name);
-        }
+        add_shards_on(entry.after, servers, &mut changed);
     }
     changed
 }
 
-/// The shards that are planned on any of these servers, each as its database, collection and name. There is no index
-/// for this, as servers fail far more rarely than the Plan changes.
-fn shards_on<'a>(tree: &'a Tree, servers: &[&str]) -> Vec<(&'a str, &'a str, &'a str)> {
+/// Adds the shards that are planned on any of these servers. There is no index for this, as servers fail far more
+/// rarely than the Plan changes.
+fn add_shards_on<'a>(tree: &'a Tree, servers: &[&str], changed: &mut ChangedShards<'a>) {
     let is_concerned = |planned: &Value| planned.as_str().is_some_and(|id| servers.contains(&server_id(id)));
 
-    let mut concerned = Vec::new();
     for (database, id, plan) in tree.database_entries(paths::PLAN_COLLECTIONS) {
         let Some(shards) = plan.get("shards").and_then(|shards| shards.as_object()) else {
             continue;
         };
         for (name, planned) in shards.iter() {
             if planned.as_array().unwrap_or_default().iter().any(is_concerned) {
-                concerned.push((database, id, &**name));
+                add_shard(changed, database, id, name);
             }
         }
     }
-    concerned
 }
 
-fn changed_logs<'a>(entry: &LogEntry<'a>, servers: &[&str]) -> BTreeSet<(&'a str, &'a str)> {
-    let entries = ["Plan", "Current"].map(|section| entry.database_entries(section, "ReplicatedLogs"));
-    let mut changed: BTreeSet<_> = entries
-        .into_iter()
-        .flatten()
-        .map(|(database, log)| (database, log.key))
-        .collect();
+fn changed_logs<'a>(entry: &EntryDiff<'a>, servers: &[&str]) -> BTreeSet<(&'a str, &'a str)> {
+    let mut changed = BTreeSet::new();
+    for section in ["Plan", "Current"] {
+        for (database, log) in entry.database_entries(section, "ReplicatedLogs") {
+            changed.insert((database, log.key));
+        }
+    }
 
     if !servers.is_empty() {
         for (database, id, plan) in entry.after.database_entries(paths::PLAN_LOGS) {

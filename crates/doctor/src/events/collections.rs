@@ -7,12 +7,29 @@ use agencysh_model::{Collection, Tree, child_str};
 use agencysh_store::Value;
 
 use super::EventKind;
-use super::entry::LogEntry;
+use super::entry::EntryDiff;
 use super::occurrence::{Affected, Occurrence};
-use super::timeline::Timeline;
+use super::timeline::EventTimeline;
 
 /// Returns the database and id of each collection in which more than the servers of its shards may have changed.
-pub(super) fn observe<'a>(entry: &LogEntry<'a>, timeline: &mut Timeline) -> BTreeSet<(&'a str, &'a str)> {
+pub(super) fn observe<'a>(entry: &EntryDiff<'a>, timeline: &mut EventTimeline) -> BTreeSet<(&'a str, &'a str)> {
+    let reported_databases = observe_databases(entry, timeline);
+
+    let changed = reconfigured(entry);
+    for &(database, id) in &changed {
+        // The event of its database names the collection already.
+        if reported_databases.contains(&database) {
+            continue;
+        }
+        if let Some(occurrence) = collection_occurrence(entry, database, id) {
+            timeline.add(occurrence);
+        }
+    }
+    changed
+}
+
+/// Reports the databases that were created or dropped, and returns their names.
+fn observe_databases<'a>(entry: &EntryDiff<'a>, timeline: &mut EventTimeline) -> Vec<&'a str> {
     let mut reported_databases = Vec::new();
     for name in entry.keys(&[("Plan", "Databases")]) {
         let (tree, kind, verb) = match (has_database(entry.before, name), has_database(entry.after, name)) {
@@ -35,35 +52,31 @@ pub(super) fn observe<'a>(entry: &LogEntry<'a>, timeline: &mut Timeline) -> BTre
             timeline.add(occurrence.of(Affected::collection(&collection), ""));
         }
     }
+    reported_databases
+}
 
-    let changed = reconfigured(entry);
-    for &(database, id) in &changed {
-        // The event of its database names the collection already.
-        if reported_databases.contains(&database) {
-            continue;
+fn collection_occurrence(entry: &EntryDiff<'_>, database: &str, id: &str) -> Option<Occurrence> {
+    let before = visible(entry.before, database, id);
+    let after = visible(entry.after, database, id);
+
+    let occurrence = match (before, after) {
+        (None, Some(new)) => {
+            Occurrence::notice(EventKind::CollectionCreated, "created ").of(Affected::collection(&new), "")
         }
-
-        let (before, after) = (visible(entry.before, database, id), visible(entry.after, database, id));
-        let (collection, kind, start, end) = match (before, after) {
-            (None, Some(new)) => (new, EventKind::CollectionCreated, "created ", String::new()),
-            (Some(old), None) => (old, EventKind::CollectionDropped, "dropped ", String::new()),
-            (Some(old), Some(new)) => {
-                let changes = changes(&old, &new);
-                if changes.is_empty() {
-                    continue;
-                }
-                (
-                    new,
-                    EventKind::CollectionChanged,
-                    "changed ",
-                    format!(": {}", changes.join(", ")),
-                )
+        (Some(old), None) => {
+            Occurrence::notice(EventKind::CollectionDropped, "dropped ").of(Affected::collection(&old), "")
+        }
+        (Some(old), Some(new)) => {
+            let changes = changes(&old, &new);
+            if changes.is_empty() {
+                return None;
             }
-            (None, None) => continue,
-        };
-        timeline.add(Occurrence::notice(kind, start).of(Affected::collection(&collection), end));
-    }
-    changed
+            let details = format!(": {}", changes.join(", "));
+            Occurrence::notice(EventKind::CollectionChanged, "changed ").of(Affected::collection(&new), details)
+        }
+        (None, None) => return None,
+    };
+    Some(occurrence)
 }
 
 fn has_database(tree: &Tree, name: &str) -> bool {
@@ -74,10 +87,13 @@ fn has_database(tree: &Tree, name: &str) -> bool {
 /// A collection that clients can use.
 pub(super) fn visible<'a>(tree: &'a Tree, database: &'a str, id: &'a str) -> Option<Collection<'a>> {
     let collection = tree.collection(database, id)?;
-    (!collection.is_building() && has_database(tree, database)).then_some(collection)
+    if collection.is_building() || !has_database(tree, database) {
+        return None;
+    }
+    Some(collection)
 }
 
-fn reconfigured<'a>(entry: &LogEntry<'a>) -> BTreeSet<(&'a str, &'a str)> {
+fn reconfigured<'a>(entry: &EntryDiff<'a>) -> BTreeSet<(&'a str, &'a str)> {
     let mut changed = BTreeSet::new();
     for (database, plan) in entry.database_entries("Plan", "Collections") {
         if plan.before.is_none() || plan.children().any(|attribute| attribute.key != "shards") {
@@ -86,25 +102,18 @@ fn reconfigured<'a>(entry: &LogEntry<'a>) -> BTreeSet<(&'a str, &'a str)> {
     }
 
     for (database, group) in entry.database_entries("Plan", "CollectionGroups") {
-        if group.child("attributes").children().next().is_some() {
-            let members = group.child("collections").after.and_then(Value::as_object);
-            changed.extend(
-                members
-                    .into_iter()
-                    .flat_map(|all| all.keys())
-                    .map(|id| (database, &**id)),
-            );
+        if group.child("attributes").children().next().is_some()
+            && let Some(members) = group.child("collections").after.and_then(Value::as_object)
+        {
+            changed.extend(members.keys().map(|id| (database, &**id)));
         }
     }
 
     for database in entry.keys(&[("Plan", "Databases")]) {
         if has_database(entry.before, database) != has_database(entry.after, database) {
-            changed.extend(
-                entry
-                    .after
-                    .collections_of(database)
-                    .map(|collection| (database, collection.id)),
-            );
+            for collection in entry.after.collections_of(database) {
+                changed.insert((database, collection.id));
+            }
         }
     }
     changed
@@ -128,21 +137,31 @@ fn changes(old: &Collection<'_>, new: &Collection<'_>) -> Vec<String> {
     if new.is_system() {
         return changes;
     }
-    let (before, after) = (indexes(old), indexes(new));
-    for (verb, these, others) in [("added", &after, &before), ("dropped", &before, &after)] {
-        for (_, index) in these.iter().filter(|(id, _)| !others.contains_key(*id)) {
-            let fields = index.get("fields").and_then(Value::as_array).unwrap_or_default();
-            // The link to a view is an index, too, but has no list of fields.
-            if fields.is_empty() {
-                changes.push(format!("{verb} an index of type {}", plain(index.get("type"))));
-                continue;
-            }
-
-            let fields = listed(fields.iter().map(|field| plain(field.get("name").or(Some(field)))));
-            changes.push(format!("{verb} the {} index on {fields}", plain(index.get("type"))));
+    let before = indexes(old);
+    let after = indexes(new);
+    for (id, index) in &after {
+        if !before.contains_key(id) {
+            changes.push(format!("added {}", describe_index(index)));
+        }
+    }
+    for (id, index) in &before {
+        if !after.contains_key(id) {
+            changes.push(format!("dropped {}", describe_index(index)));
         }
     }
     changes
+}
+
+fn describe_index(index: &Value) -> String {
+    let index_type = plain(index.get("type"));
+    let fields = index.get("fields").and_then(Value::as_array).unwrap_or_default();
+    // The link to a view is an index, too, but has no list of fields.
+    if fields.is_empty() {
+        return format!("an index of type {index_type}");
+    }
+
+    let fields = listed(fields.iter().map(|field| plain(field.get("name").or(Some(field)))));
+    format!("the {index_type} index on {fields}")
 }
 
 fn settings<'a>(collection: &Collection<'a>) -> [(&'static str, Option<&'a Value>); 5] {

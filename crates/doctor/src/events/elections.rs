@@ -4,7 +4,7 @@ use agencysh_model::Tree;
 
 use super::EventKind;
 use super::occurrence::Occurrence;
-use super::timeline::Timeline;
+use super::timeline::EventTimeline;
 use crate::Severity;
 
 /// The agency's latest term.
@@ -16,12 +16,19 @@ pub(super) struct Elections {
 
 impl Elections {
     /// A leader begins its term with an entry that writes its id and the term to `/.agency`.
-    pub(super) fn observe(&mut self, tree: &Tree, term: Option<u64>, timeline: &mut Timeline) {
+    pub(super) fn observe(&mut self, tree: &Tree, term: Option<u64>, timeline: &mut EventTimeline) {
         let announced = tree.number("/.agency/term");
-        let Some(term) = term.max(announced).filter(|term| Some(*term) > self.term) else {
+        let Some(term) = term.max(announced) else { return };
+        if self.term.is_some_and(|known| term <= known) {
             return;
+        }
+
+        // Until the new leader has written that entry, the tree still names the previous one.
+        let leader = if announced == Some(term) {
+            tree.string("/.agency/id")
+        } else {
+            None
         };
-        let leader = tree.string("/.agency/id").filter(|_| announced == Some(term));
         let former = std::mem::replace(&mut self.leader, leader.map(str::to_owned));
 
         // The first term that the log shows was started before the log's first entry.

@@ -34,7 +34,7 @@ impl<'a> Changed<'a> {
 
 /// A changed key two levels below `/arango`, such as `Plan/Collections`. Several observers look at the same part, so
 /// its differences are cached.
-struct Part<'a> {
+struct ChangedPart<'a> {
     section: &'a str,
     change: Changed<'a>,
     children: OnceCell<Vec<Changed<'a>>>,
@@ -42,14 +42,14 @@ struct Part<'a> {
 }
 
 /// The trees before and after an entry of the log.
-pub(super) struct LogEntry<'a> {
+pub(super) struct EntryDiff<'a> {
     pub(super) before: &'a Tree,
     pub(super) after: &'a Tree,
     /// The changed parts. Most log entries change only one or two.
-    parts: Vec<Part<'a>>,
+    parts: Vec<ChangedPart<'a>>,
 }
 
-impl<'a> LogEntry<'a> {
+impl<'a> EntryDiff<'a> {
     pub(super) fn new(before: &'a Tree, after: &'a Tree) -> Self {
         let root = Changed {
             key: "",
@@ -59,7 +59,7 @@ impl<'a> LogEntry<'a> {
 
         let mut parts = Vec::new();
         for section in root.child("arango").children() {
-            parts.extend(section.children().map(|change| Part {
+            parts.extend(section.children().map(|change| ChangedPart {
                 section: section.key,
                 change,
                 children: OnceCell::new(),
@@ -70,7 +70,7 @@ impl<'a> LogEntry<'a> {
         Self { before, after, parts }
     }
 
-    fn part(&self, section: &str, key: &str) -> Option<&Part<'a>> {
+    fn part(&self, section: &str, key: &str) -> Option<&ChangedPart<'a>> {
         self.parts
             .iter()
             .find(|part| part.change.key == key && part.section == section)

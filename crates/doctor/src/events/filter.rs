@@ -32,12 +32,25 @@ impl Default for EventFilter {
 
 impl EventFilter {
     pub(super) fn matches(&self, index: u64, time: Option<SystemTime>, occurrence: &Occurrence) -> bool {
-        let has_time_limit = self.times != (Bound::Unbounded, Bound::Unbounded);
-        let collection = occurrence.affected.as_ref().and_then(Affected::collection_name);
-
         self.indexes.contains(&index)
-            && time.map_or(!has_time_limit, |time| self.times.contains(&time))
-            && (self.servers.is_empty() || self.servers.iter().any(|id| occurrence.servers.contains(id)))
-            && (self.collections.is_empty() || self.collections.iter().any(|name| collection == Some(name)))
+            && self.matches_time(time)
+            && self.matches_servers(occurrence)
+            && self.matches_collections(occurrence)
+    }
+
+    fn matches_time(&self, time: Option<SystemTime>) -> bool {
+        match time {
+            Some(time) => self.times.contains(&time),
+            None => self.times == (Bound::Unbounded, Bound::Unbounded),
+        }
+    }
+
+    fn matches_servers(&self, occurrence: &Occurrence) -> bool {
+        self.servers.is_empty() || self.servers.iter().any(|id| occurrence.servers.contains(id))
+    }
+
+    fn matches_collections(&self, occurrence: &Occurrence) -> bool {
+        let collection = occurrence.affected.as_ref().and_then(Affected::collection_name);
+        self.collections.is_empty() || self.collections.iter().any(|name| collection == Some(name))
     }
 }

@@ -31,7 +31,8 @@ impl Harm {
         if shard.is_replicated_by_log() && !matches!(outage, Some(Outage::Error(_))) {
             return match shard.log() {
                 Some(log) => Self::of_log(&log, servers),
-                None => outage.filter(|_| !shard.collection.is_group_new()).map(Self::Outage),
+                None if shard.collection.is_group_new() => None,
+                None => outage.map(Self::Outage),
             };
         }
 
@@ -85,7 +86,7 @@ impl Harm {
     }
 
     /// Returns whether ordinary work, such as a move, goes through this state for a moment.
-    pub(super) fn may_pass(&self) -> bool {
+    pub(super) fn may_be_transient(&self) -> bool {
         matches!(
             self,
             Self::Outage(Outage::NoLeader | Outage::NotLeading(_) | Outage::WriteConcernUnmet(_))
@@ -149,8 +150,13 @@ pub(super) struct LostServers(HashMap<String, bool>);
 
 impl LostServers {
     fn contains(&mut self, tree: &Tree, id: &str) -> bool {
-        let known = self.0.get(id).copied();
-        known.unwrap_or_else(|| *self.0.entry(id.to_owned()).or_insert(tree.server(id).is_down()))
+        if let Some(&is_down) = self.0.get(id) {
+            return is_down;
+        }
+
+        let is_down = tree.server(id).is_down();
+        self.0.insert(id.to_owned(), is_down);
+        is_down
     }
 
     fn among<'a>(&mut self, tree: &Tree, ids: &[&'a str]) -> Vec<&'a str> {

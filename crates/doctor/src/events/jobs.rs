@@ -10,9 +10,9 @@ use agencysh_model::words::plain;
 use agencysh_model::{Job, JobKind, JobState, Tree};
 
 use super::EventKind;
-use super::entry::LogEntry;
+use super::entry::EntryDiff;
 use super::occurrence::{Affected, Occurrence};
-use super::timeline::{OccurrenceId, Timeline};
+use super::timeline::{EventTimeline, OccurrenceId};
 use crate::Severity;
 use crate::checks::named_servers;
 
@@ -41,29 +41,15 @@ struct Transition {
 
 impl Jobs {
     /// Returns the jobs that have changed their state, or were deleted while they were open.
-    pub(super) fn observe(&mut self, entry: &LogEntry<'_>, timeline: &mut Timeline) -> Vec<Job> {
-        let mut transitions: BTreeMap<&str, Transition> = BTreeMap::new();
-        for (state, key) in STATE_KEYS {
-            for job in entry.children("Target", key) {
-                match (job.before, job.after) {
-                    (Some(value), None) if JobState::OPEN.contains(&state) => {
-                        transitions.entry(job.key).or_default().from = Some(Job::read(state, job.key, value));
-                    }
-                    (None, Some(value)) => {
-                        transitions.entry(job.key).or_default().to = Some(Job::read(state, job.key, value));
-                    }
-                    _ => {}
-                }
-            }
-        }
-
+    pub(super) fn observe(&mut self, entry: &EntryDiff<'_>, timeline: &mut EventTimeline) -> Vec<Job> {
         let mut changed = Vec::new();
-        for (id, Transition { from, to }) in transitions {
+        for (id, Transition { from, to }) in transitions(entry) {
             let (job, occurrence) = match (from, to) {
-                (_, Some(job)) => {
-                    let occurrence = is_reported(entry.after, &job).then(|| describe_state(entry.after, &job));
-                    (job, occurrence)
+                (_, Some(job)) if is_reported(entry.after, &job) => {
+                    let occurrence = describe_state(entry.after, &job);
+                    (job, Some(occurrence))
                 }
+                (_, Some(job)) => (job, None),
                 (Some(job), None) if !exists(entry.after, id) => {
                     let verb = "disappeared unfinished";
                     let deletion = describe(entry.before, &job, EventKind::JobFailed, Severity::Warning, verb);
@@ -93,6 +79,25 @@ impl Jobs {
     }
 }
 
+/// The state changes in a log entry, by job id.
+fn transitions<'a>(entry: &EntryDiff<'a>) -> BTreeMap<&'a str, Transition> {
+    let mut transitions: BTreeMap<&str, Transition> = BTreeMap::new();
+    for (state, key) in STATE_KEYS {
+        for job in entry.children("Target", key) {
+            match (job.before, job.after) {
+                (Some(value), None) if JobState::OPEN.contains(&state) => {
+                    transitions.entry(job.key).or_default().from = Some(Job::read(state, job.key, value));
+                }
+                (None, Some(value)) => {
+                    transitions.entry(job.key).or_default().to = Some(Job::read(state, job.key, value));
+                }
+                _ => {}
+            }
+        }
+    }
+    transitions
+}
+
 fn exists(tree: &Tree, id: &str) -> bool {
     let target = tree.root().get("arango").and_then(|arango| arango.get("Target"));
     STATE_KEYS
@@ -110,7 +115,10 @@ fn is_reported(tree: &Tree, job: &Job) -> bool {
 
 /// The id under which the work of a job is reported. For a sub-job, this is the parent's id.
 pub(super) fn reported_id<'a>(tree: &Tree, job: &'a Job) -> &'a str {
-    job.parent().filter(|_| is_sub_job(tree, job)).unwrap_or(&job.id)
+    match job.parent() {
+        Some(parent) if exists(tree, parent) => parent,
+        _ => &job.id,
+    }
 }
 
 /// The occurrence for the state that a job has entered.
@@ -137,18 +145,14 @@ fn describe_state(tree: &Tree, job: &Job) -> Occurrence {
 /// Such as `job 7 started (move shop/orders from DBServer0001 to DBServer0002)`.
 fn describe(tree: &Tree, job: &Job, kind: EventKind, severity: Severity, verb: &str) -> Occurrence {
     let name = |key: &str| job.string(key).map_or("an unknown server", |id| tree.server(id).name());
-    let (server, from) = (name("server"), name("fromServer"));
+    let server = name("server");
+    let from = name("fromServer");
 
     let affected = affected(tree, job);
-    let unknown = match (&affected, job.string("shard"), log_id(job)) {
-        (None, Some(shard), _) => format!("shard {shard}"),
-        (None, None, Some(log)) => format!("replicated log {log}"),
-        (None, None, None) => match job.kind() {
-            None | Some(JobKind::FailedServer | JobKind::CleanOutServer | JobKind::ResignLeadership) => String::new(),
-            Some(JobKind::ReconfigureReplicatedLog) => "an unknown replicated log".to_owned(),
-            Some(_) => "an unknown shard".to_owned(),
-        },
-        _ => String::new(),
+    let unknown = if affected.is_none() {
+        describe_missing_subject(job)
+    } else {
+        String::new()
     };
     let (task, rest) = match job.kind() {
         Some(JobKind::FailedServer) => (format!("fail over {server}"), String::new()),
@@ -170,6 +174,22 @@ fn describe(tree: &Tree, job: &Job, kind: EventKind, severity: Severity, verb: &
         .of(affected, format!("{rest})"))
         .by_job(&job.id)
         .servers(named_servers(job))
+}
+
+/// Names the shard or log of a job when the tree does not have it. Empty for a job that needs neither.
+fn describe_missing_subject(job: &Job) -> String {
+    if let Some(shard) = job.string("shard") {
+        return format!("shard {shard}");
+    }
+    if let Some(log) = log_id(job) {
+        return format!("replicated log {log}");
+    }
+
+    match job.kind() {
+        None | Some(JobKind::FailedServer | JobKind::CleanOutServer | JobKind::ResignLeadership) => String::new(),
+        Some(JobKind::ReconfigureReplicatedLog) => "an unknown replicated log".to_owned(),
+        Some(_) => "an unknown shard".to_owned(),
+    }
 }
 
 fn log_id(job: &Job) -> Option<String> {
@@ -198,5 +218,8 @@ fn dated_state(tree: &Tree, job: &Job) -> Option<(SystemTime, Occurrence)> {
         JobState::Finished | JobState::Failed => "timeFinished",
     };
     let time = parse_timestamp(job.string(key)?)?;
-    is_reported(tree, job).then(|| (time, describe_state(tree, job)))
+    if !is_reported(tree, job) {
+        return None;
+    }
+    Some((time, describe_state(tree, job)))
 }

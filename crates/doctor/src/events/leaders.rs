@@ -4,9 +4,9 @@ use std::collections::HashMap;
 
 use agencysh_model::{Job, Log, Shard};
 
-use super::entry::LogEntry;
+use super::entry::{Changed, EntryDiff};
 use super::occurrence::{Affected, Occurrence};
-use super::timeline::Timeline;
+use super::timeline::EventTimeline;
 use super::{EventKind, collections, jobs, logs};
 
 #[derive(Debug, Default)]
@@ -17,23 +17,12 @@ pub(super) struct Leaders {
 
 impl Leaders {
     /// `jobs` are the jobs whose state this log entry changes.
-    pub(super) fn observe(&mut self, entry: &LogEntry<'_>, jobs: &[Job], timeline: &mut Timeline) {
-        for (database, plan) in entry.database_entries("Plan", "Collections") {
-            for servers in plan.child("shards").children() {
-                // Most changes of the Plan concern only followers, and this cheap test rules them out.
-                let [old, new] = [servers.before, servers.after].map(|list| list?.as_array()?.first());
-                let shard = |tree| collections::visible(tree, database, plan.key)?.shard(servers.key);
-                if old.zip(new).is_some_and(|(old, new)| old != new)
-                    && let Some((old, new)) = shard(entry.before).zip(shard(entry.after))
-                    && let Some((former, leader)) = old.leader().zip(new.leader())
-                    && former != leader
-                    && !new.is_replicated_by_log()
-                {
-                    timeline.add(new_shard_leader(entry, &new, former, leader, jobs));
-                }
-            }
-        }
+    pub(super) fn observe(&mut self, entry: &EntryDiff<'_>, jobs: &[Job], timeline: &mut EventTimeline) {
+        observe_shards(entry, jobs, timeline);
+        self.observe_logs(entry, jobs, timeline);
+    }
 
+    fn observe_logs(&mut self, entry: &EntryDiff<'_>, jobs: &[Job], timeline: &mut EventTimeline) {
         for (database, plan) in entry.database_entries("Plan", "ReplicatedLogs") {
             let key = (database.to_owned(), plan.key.to_owned());
             let remembered = self.former_log_leaders.remove(&key);
@@ -65,6 +54,36 @@ impl Leaders {
     }
 }
 
+/// Reports the new leaders of shards with replication version 1.
+fn observe_shards(entry: &EntryDiff<'_>, jobs: &[Job], timeline: &mut EventTimeline) {
+    for (database, plan) in entry.database_entries("Plan", "Collections") {
+        for servers in plan.child("shards").children() {
+            // Most changes of the Plan concern only followers, and this cheap test rules them out.
+            if !is_first_server_replaced(servers) {
+                continue;
+            }
+
+            let shard = |tree| collections::visible(tree, database, plan.key)?.shard(servers.key);
+            let (Some(old), Some(new)) = (shard(entry.before), shard(entry.after)) else {
+                continue;
+            };
+            if let Some(former) = old.leader()
+                && let Some(leader) = new.leader()
+                && former != leader
+                && !new.is_replicated_by_log()
+            {
+                timeline.add(new_shard_leader(entry, &new, former, leader, jobs));
+            }
+        }
+    }
+}
+
+fn is_first_server_replaced(servers: Changed<'_>) -> bool {
+    let old = servers.before.and_then(|list| list.as_array()?.first());
+    let new = servers.after.and_then(|list| list.as_array()?.first());
+    old.is_some() && new.is_some() && old != new
+}
+
 /// The job that has changed the leader of a shard. Jobs name and lock the shard of the prototype.
 fn responsible_job(shard: &Shard<'_>, changed_jobs: &[Job]) -> Option<Job> {
     let prototype = shard.prototype();
@@ -76,14 +95,14 @@ fn responsible_job(shard: &Shard<'_>, changed_jobs: &[Job]) -> Option<Job> {
         .or_else(|| Job::find_open(shard.tree(), prototype.lock().holders().first()?))
 }
 
-fn new_shard_leader(entry: &LogEntry<'_>, shard: &Shard<'_>, former: &str, leader: &str, jobs: &[Job]) -> Occurrence {
+fn new_shard_leader(entry: &EntryDiff<'_>, shard: &Shard<'_>, former: &str, leader: &str, jobs: &[Job]) -> Occurrence {
     let job = responsible_job(shard, jobs);
     let job = job.as_ref().map(|job| jobs::reported_id(entry.after, job));
     new_leader(entry, Affected::shard(shard), former, leader, job)
 }
 
 /// Clients of a log see its terms, so every new term is reported, even if the leader stays the same.
-fn new_log_term(entry: &LogEntry<'_>, log: &Log<'_>, former: Option<&str>, leader: &str) -> Occurrence {
+fn new_log_term(entry: &EntryDiff<'_>, log: &Log<'_>, former: Option<&str>, leader: &str) -> Occurrence {
     let term = log.term().unwrap_or_default();
     let end = match former {
         None => format!(" for term {term}"),
@@ -98,7 +117,7 @@ fn new_log_term(entry: &LogEntry<'_>, log: &Log<'_>, former: Option<&str>, leade
         .servers(former)
 }
 
-fn new_leader(entry: &LogEntry<'_>, affected: Affected, former: &str, leader: &str, job: Option<&str>) -> Occurrence {
+fn new_leader(entry: &EntryDiff<'_>, affected: Affected, former: &str, leader: &str, job: Option<&str>) -> Occurrence {
     let name = entry.after.server(leader).name();
     let former_name = entry.before.server(former).name();
 

@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use agencysh_model::{Job, Lease, Lock, Tree};
 
 use super::EventKind::{LockReleased, LockStale, LockTaken};
-use super::entry::LogEntry;
+use super::entry::EntryDiff;
 use super::maintenance::limit;
 use super::occurrence::Occurrence;
-use super::timeline::{OccurrenceId, Timeline};
+use super::timeline::{EventTimeline, OccurrenceId};
 use crate::Severity;
 
 const SERVERS: &str = "DBServers";
@@ -25,7 +25,7 @@ pub(super) struct Locks {
 
 impl Locks {
     /// `jobs` are the jobs whose state this log entry changes.
-    pub(super) fn observe(&mut self, entry: &LogEntry<'_>, jobs: &[Job], timeline: &mut Timeline) {
+    pub(super) fn observe(&mut self, entry: &EntryDiff<'_>, jobs: &[Job], timeline: &mut EventTimeline) {
         hot_backup(entry, timeline);
 
         // A lock becomes stale when its job ends, or when it is taken for a job that is not open.
@@ -33,7 +33,8 @@ impl Locks {
         for table in [SERVERS, SHARDS] {
             for name in entry.keys(&[("Supervision", table)]) {
                 let key = (table, name.to_owned());
-                let (before, after) = (lock(entry.before, table, name), lock(entry.after, table, name));
+                let before = lock(entry.before, table, name);
+                let after = lock(entry.after, table, name);
                 for job in before.holders().iter().filter(|job| !after.holders().contains(job)) {
                     self.release(entry.before, job, &key, timeline);
                 }
@@ -48,7 +49,12 @@ impl Locks {
             }
         }
 
-        for job in suspects {
+        self.report_stale(entry, suspects, timeline);
+    }
+
+    /// Reports each lock of these jobs once, if its job is not open.
+    fn report_stale(&mut self, entry: &EntryDiff<'_>, jobs: BTreeSet<&str>, timeline: &mut EventTimeline) {
+        for job in jobs {
             let Some(locks) = self.held.get_mut(job) else { continue };
             if Job::find_open(entry.after, job).is_some() {
                 continue;
@@ -65,7 +71,7 @@ impl Locks {
         }
     }
 
-    fn release(&mut self, tree: &Tree, job: &str, key: &LockKey, timeline: &mut Timeline) {
+    fn release(&mut self, tree: &Tree, job: &str, key: &LockKey, timeline: &mut EventTimeline) {
         let Some(locks) = self.held.get_mut(job) else { return };
         let stale = locks.remove(key).flatten();
         if locks.is_empty() {
@@ -93,16 +99,17 @@ fn locked_name(tree: &Tree, (table, name): &LockKey) -> String {
 }
 
 /// Adds the server and the job that a lock concerns to an occurrence.
-fn about(occurrence: Occurrence, (table, name): &LockKey, job: &str) -> Occurrence {
-    let occurrence = occurrence.servers((*table == SERVERS).then_some(name));
-    if job.is_empty() {
-        occurrence
-    } else {
-        occurrence.job(job)
+fn about(mut occurrence: Occurrence, (table, name): &LockKey, job: &str) -> Occurrence {
+    if *table == SERVERS {
+        occurrence = occurrence.servers([name]);
     }
+    if !job.is_empty() {
+        occurrence = occurrence.job(job);
+    }
+    occurrence
 }
 
-fn hot_backup(entry: &LogEntry<'_>, timeline: &mut Timeline) {
+fn hot_backup(entry: &EntryDiff<'_>, timeline: &mut EventTimeline) {
     if !entry.touches("Target", "HotBackup") {
         return;
     }

@@ -6,11 +6,11 @@ use agencysh_model::{Log, ParticipantFlags};
 use agencysh_store::Value;
 
 use super::EventKind;
-use super::entry::LogEntry;
+use super::entry::EntryDiff;
 use super::occurrence::{Affected, Occurrence};
-use super::timeline::Timeline;
+use super::timeline::EventTimeline;
 
-pub(super) fn observe(entry: &LogEntry<'_>, timeline: &mut Timeline) {
+pub(super) fn observe(entry: &EntryDiff<'_>, timeline: &mut EventTimeline) {
     for (database, target) in entry.database_entries("Target", "ReplicatedLogs") {
         let leader = target.child("leader");
         if leader.before != leader.after
@@ -24,8 +24,8 @@ pub(super) fn observe(entry: &LogEntry<'_>, timeline: &mut Timeline) {
     }
 
     for (database, plan) in entry.database_entries("Plan", "ReplicatedLogs") {
-        let [before, after] =
-            [entry.before, entry.after].map(|tree| tree.log(database, plan.key.into()).filter(is_standalone));
+        let before = entry.before.log(database, plan.key.into()).filter(is_standalone);
+        let after = entry.after.log(database, plan.key.into()).filter(is_standalone);
 
         let occurrence = match (before, after) {
             (None, Some(new)) => {
@@ -57,10 +57,12 @@ pub(super) fn is_standalone(log: &Log<'_>) -> bool {
 
 /// Returns the event for a change of the participants or the write concern, if there was one.
 fn changed(old: &Log<'_>, new: &Log<'_>) -> Option<Occurrence> {
-    let (before, after) = (old.participants(), new.participants());
+    let before = old.participants();
+    let after = new.participants();
     let removed = before.iter().filter(|id| !after.contains(id));
 
-    let (mut changes, mut servers) = (Vec::new(), Vec::new());
+    let mut changes = Vec::new();
+    let mut servers = Vec::new();
     for &id in after.iter().chain(removed) {
         let name = new.tree().server(id).name();
         if !before.contains(&id) {
@@ -81,20 +83,26 @@ fn changed(old: &Log<'_>, new: &Log<'_>) -> Option<Occurrence> {
         changes.push(format!("effectiveWriteConcern from {from} to {to}"));
     }
 
-    (!changes.is_empty()).then(|| {
-        Occurrence::notice(EventKind::LogChanged, "changed ")
-            .of(Affected::log(new), format!(": {}", changes.join(", ")))
-            .servers(servers)
-    })
+    if changes.is_empty() {
+        return None;
+    }
+
+    let details = format!(": {}", changes.join(", "));
+    let occurrence = Occurrence::notice(EventKind::LogChanged, "changed ");
+    Some(occurrence.of(Affected::log(new), details).servers(servers))
 }
 
 /// Such as `allowedInQuorum false and forced true`.
 fn flag_changes(old: ParticipantFlags, new: ParticipantFlags) -> String {
-    let flags = [
-        ("allowedAsLeader", old.allowed_as_leader, new.allowed_as_leader),
-        ("allowedInQuorum", old.allowed_in_quorum, new.allowed_in_quorum),
-        ("forced", old.forced, new.forced),
-    ];
-    let changed = flags.into_iter().filter(|(_, before, after)| before != after);
-    listed(changed.map(|(name, _, value)| format!("{name} {value}")))
+    let mut changes = Vec::new();
+    if old.allowed_as_leader != new.allowed_as_leader {
+        changes.push(format!("allowedAsLeader {}", new.allowed_as_leader));
+    }
+    if old.allowed_in_quorum != new.allowed_in_quorum {
+        changes.push(format!("allowedInQuorum {}", new.allowed_in_quorum));
+    }
+    if old.forced != new.forced {
+        changes.push(format!("forced {}", new.forced));
+    }
+    listed(changes)
 }

@@ -6,12 +6,12 @@ use agencysh_model::timestamp::timestamp;
 use agencysh_model::{Lease, paths};
 
 use super::EventKind::{MaintenanceOff, MaintenanceOn};
-use super::entry::LogEntry;
+use super::entry::EntryDiff;
 use super::occurrence::Occurrence;
-use super::timeline::Timeline;
+use super::timeline::EventTimeline;
 use crate::Severity;
 
-pub(super) fn observe(entry: &LogEntry<'_>, timeline: &mut Timeline) {
+pub(super) fn observe(entry: &EntryDiff<'_>, timeline: &mut EventTimeline) {
     supervision(entry, timeline);
     servers(entry, timeline);
     read_only_mode(entry, timeline);
@@ -21,12 +21,13 @@ fn maintenance_on(text: impl Into<String>) -> Occurrence {
     Occurrence::new(MaintenanceOn, Severity::Warning, text)
 }
 
-fn supervision(entry: &LogEntry<'_>, timeline: &mut Timeline) {
+fn supervision(entry: &EntryDiff<'_>, timeline: &mut EventTimeline) {
     if !entry.touches("Supervision", "Maintenance") {
         return;
     }
 
-    let (before, after) = (entry.before.maintenance(None), entry.after.maintenance(None));
+    let before = entry.before.maintenance(None);
+    let after = entry.after.maintenance(None);
     let occurrence = match after {
         Lease::Active { until } if before != after => {
             let verb = if before.is_active() { "stays" } else { "is" };
@@ -44,9 +45,10 @@ fn supervision(entry: &LogEntry<'_>, timeline: &mut Timeline) {
     timeline.add(occurrence);
 }
 
-fn servers(entry: &LogEntry<'_>, timeline: &mut Timeline) {
+fn servers(entry: &EntryDiff<'_>, timeline: &mut EventTimeline) {
     for id in entry.keys(&[("Target", "MaintenanceDBServers"), ("Current", "MaintenanceDBServers")]) {
-        let (before, after) = (entry.before.server(id), entry.after.server(id));
+        let before = entry.before.server(id);
+        let after = entry.after.server(id);
         let occurrence = match (before.has_maintenance(None), after.has_maintenance(None)) {
             (false, true) => {
                 let until = after.entry("Target/MaintenanceDBServers").at("Until").time();
@@ -64,7 +66,7 @@ fn servers(entry: &LogEntry<'_>, timeline: &mut Timeline) {
     }
 }
 
-fn read_only_mode(entry: &LogEntry<'_>, timeline: &mut Timeline) {
+fn read_only_mode(entry: &EntryDiff<'_>, timeline: &mut EventTimeline) {
     if entry.before.is_same_at(entry.after, &[paths::READ_ONLY])
         || entry.before.is_read_only() == entry.after.is_read_only()
     {
@@ -81,7 +83,8 @@ fn read_only_mode(entry: &LogEntry<'_>, timeline: &mut Timeline) {
 
 /// The end of a lease, in words.
 pub(super) fn limit(until: Option<SystemTime>) -> String {
-    until.map_or("without a time limit".to_owned(), |end| {
-        format!("until {}", timestamp(end))
-    })
+    match until {
+        Some(end) => format!("until {}", timestamp(end)),
+        None => "without a time limit".to_owned(),
+    }
 }

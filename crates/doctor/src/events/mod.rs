@@ -27,19 +27,19 @@ use std::time::Duration;
 
 use agencysh_model::{Revision, Tree};
 
-use entry::LogEntry;
+use entry::EntryDiff;
 pub use event::{Event, EventKind};
 pub use filter::EventFilter;
-use timeline::Timeline;
+use timeline::EventTimeline;
 
 /// Finds the events in a sequence of revisions. The work for a revision depends on what it has changed.
 #[derive(Debug, Default)]
 pub struct EventRecorder {
     /// The index and the tree of the latest revision.
     latest: Option<(u64, Tree)>,
-    timeline: Timeline,
+    timeline: EventTimeline,
     elections: elections::Elections,
-    servers: servers::Servers,
+    servers: servers::ServerObserver,
     jobs: jobs::Jobs,
     leaders: leaders::Leaders,
     availability: availability::Availability,
@@ -77,7 +77,7 @@ impl EventRecorder {
         let previous = self.latest.replace((revision.index, after.clone()));
         let is_first = previous.is_none();
         let before = previous.map_or_else(Tree::default, |(_, tree)| tree);
-        let entry = LogEntry::new(&before, &after);
+        let entry = EntryDiff::new(&before, &after);
 
         // Causes come before their consequences.
         let timeline = &mut self.timeline;

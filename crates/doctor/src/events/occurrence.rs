@@ -37,7 +37,10 @@ impl Affected {
     }
 
     pub(super) fn collection_name(&self) -> Option<&str> {
-        matches!(self, Self::Collection(_)).then(|| self.name())
+        match self {
+            Self::Collection(subject) => Some(&subject.name),
+            Self::Log(_) => None,
+        }
     }
 }
 

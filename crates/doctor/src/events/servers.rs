@@ -6,9 +6,9 @@ use std::time::SystemTime;
 use agencysh_model::{HealthStatus, Role, Server, Tree};
 
 use super::EventKind;
-use super::entry::LogEntry;
+use super::entry::EntryDiff;
 use super::occurrence::Occurrence;
-use super::timeline::Timeline;
+use super::timeline::EventTimeline;
 use crate::Severity;
 
 /// The parts of the tree that have an entry for each server.
@@ -31,19 +31,21 @@ pub(super) struct ServerChanges<'a> {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Servers {
+pub(super) struct ServerObserver {
     members: BTreeSet<String>,
     /// All names and endpoints that each server or agent has had, by id.
     pub(super) names: BTreeMap<String, BTreeSet<String>>,
 }
 
-impl Servers {
-    pub(super) fn observe<'a>(&mut self, entry: &LogEntry<'a>, timeline: &mut Timeline) -> ServerChanges<'a> {
+impl ServerObserver {
+    pub(super) fn observe<'a>(&mut self, entry: &EntryDiff<'a>, timeline: &mut EventTimeline) -> ServerChanges<'a> {
         let mut changes = ServerChanges::default();
         for id in entry.keys(&SERVER_PARTS) {
-            let (before, after) = (entry.before.server(id), entry.after.server(id));
+            let before = entry.before.server(id);
+            let after = entry.after.server(id);
             if after.role().is_some() {
-                self.remember(id, after.short_name().into_iter().chain(after.endpoint()));
+                self.remember(id, after.short_name());
+                self.remember(id, after.endpoint());
             }
 
             let occurrences = [
@@ -79,11 +81,11 @@ impl Servers {
         changes
     }
 
-    fn remember<'a>(&mut self, id: &str, names: impl IntoIterator<Item = &'a str>) {
-        self.names
-            .entry(id.to_owned())
-            .or_default()
-            .extend(names.into_iter().map(str::to_owned));
+    fn remember(&mut self, id: &str, name: Option<&str>) {
+        let names = self.names.entry(id.to_owned()).or_default();
+        if let Some(name) = name {
+            names.insert(name.to_owned());
+        }
     }
 
     fn membership(&mut self, before: Server<'_>, after: Server<'_>) -> Option<Occurrence> {
@@ -98,26 +100,36 @@ impl Servers {
         // A server registers in several steps; its names come last.
         let (name, endpoint) = after.short_name().zip(after.endpoint())?;
         let is_new = self.members.insert(after.id.to_owned());
-        is_new.then(|| {
-            Occurrence::notice(
-                EventKind::ServerJoined,
-                format!("{name} joined the cluster at {endpoint}"),
-            )
-        })
+        if !is_new {
+            return None;
+        }
+
+        Some(Occurrence::notice(
+            EventKind::ServerJoined,
+            format!("{name} joined the cluster at {endpoint}"),
+        ))
     }
 }
 
 fn restart(before: Server<'_>, after: Server<'_>) -> Option<Occurrence> {
-    after.has_restarted_since(&before).then(|| {
-        let text = format!("{} restarted", after.name());
-        Occurrence::new(EventKind::ServerRestarted, Severity::Warning, text)
-    })
+    if !after.has_restarted_since(&before) {
+        return None;
+    }
+
+    let text = format!("{} restarted", after.name());
+    Some(Occurrence::new(EventKind::ServerRestarted, Severity::Warning, text))
 }
 
 fn health(before: Server<'_>, after: Server<'_>) -> Option<Occurrence> {
-    let status = after.status().filter(|status| before.status() != Some(*status))?;
+    let status = after.status()?;
+    if before.status() == Some(status) {
+        return None;
+    }
     let is_first_sign_of_life = before.status().is_none() && status == HealthStatus::Good;
-    (!is_first_sign_of_life).then(|| new_status(after, status))
+    if is_first_sign_of_life {
+        return None;
+    }
+    Some(new_status(after, status))
 }
 
 fn new_status(server: Server<'_>, status: HealthStatus) -> Occurrence {
@@ -132,7 +144,10 @@ fn new_status(server: Server<'_>, status: HealthStatus) -> Occurrence {
 /// The servers that are not `GOOD`, with the times of their health records.
 pub(super) fn from_timestamps(tree: &Tree) -> Vec<(SystemTime, Occurrence)> {
     let unhealthy = tree.known_servers().into_iter().filter_map(|server| {
-        let status = server.status().filter(|status| *status != HealthStatus::Good)?;
+        let status = server.status()?;
+        if status == HealthStatus::Good {
+            return None;
+        }
         let time = server.health().at("Timestamp").time()?;
         Some((time, new_status(server, status).servers([server.id])))
     });

@@ -26,7 +26,7 @@ const MAX_NAMED_JOBS: usize = 2;
 
 /// The position of an entry in the log.
 #[derive(Clone, Copy, Debug, Default)]
-struct Position {
+struct EntryPosition {
     index: u64,
     time: Option<SystemTime>,
     /// Time since the first entry. Unlike the clocks of successive leaders, it never goes back.
@@ -35,7 +35,7 @@ struct Position {
 
 #[derive(Debug)]
 struct Recorded {
-    position: Position,
+    position: EntryPosition,
     occurrence: Occurrence,
     is_withdrawn: bool,
 }
@@ -45,14 +45,14 @@ struct Recorded {
 pub(super) struct OccurrenceId(usize);
 
 #[derive(Debug, Default)]
-pub(super) struct Timeline {
+pub(super) struct EventTimeline {
     recorded: Vec<Recorded>,
     /// Number of occurrences that were taken from the front of `recorded`.
     taken: usize,
-    present: Position,
+    present: EntryPosition,
 }
 
-impl Timeline {
+impl EventTimeline {
     /// Goes to the next entry of the log.
     pub(super) fn advance(&mut self, index: u64, time: Option<SystemTime>) {
         let interval = match time.zip(self.present.time) {
@@ -60,7 +60,7 @@ impl Timeline {
             None => UNTIMED_ENTRY_INTERVAL,
         };
         let elapsed = self.present.elapsed.saturating_add(interval);
-        self.present = Position { index, time, elapsed };
+        self.present = EntryPosition { index, time, elapsed };
     }
 
     pub(super) fn add(&mut self, occurrence: Occurrence) -> OccurrenceId {
@@ -122,7 +122,8 @@ fn bursts(mut rest: &[Recorded]) -> impl Iterator<Item = &[Recorded]> {
     std::iter::from_fn(move || {
         let start = rest.first()?.position.elapsed;
         let continuations = rest.windows(2).take_while(|pair| {
-            let (previous, next) = (pair[0].position.elapsed, pair[1].position.elapsed);
+            let previous = pair[0].position.elapsed;
+            let next = pair[1].position.elapsed;
             next - previous < SETTLE_TIME && next - start <= MAX_BURST_DURATION
         });
 
@@ -141,11 +142,11 @@ fn is_ending(kind: EventKind) -> bool {
 /// The events of one burst. Occurrences with the same wording are merged into one event.
 fn group(burst: &[Recorded], filter: &EventFilter) -> Vec<Event> {
     let selected = burst.iter().filter(|recorded| {
-        let Position { index, time, .. } = recorded.position;
+        let EntryPosition { index, time, .. } = recorded.position;
         !recorded.is_withdrawn && filter.matches(index, time, &recorded.occurrence)
     });
 
-    let mut groups: Vec<Group<'_>> = Vec::new();
+    let mut groups: Vec<OccurrenceGroup<'_>> = Vec::new();
     let mut open = HashMap::new();
     let mut order = OrderGuard::default();
     for (number, recorded) in selected.enumerate() {
@@ -156,11 +157,14 @@ fn group(burst: &[Recorded], filter: &EventFilter) -> Vec<Event> {
             affected,
             ..
         } = &recorded.occurrence;
-        let place = (number, recorded.position);
+        let anchor = EventAnchor {
+            number,
+            position: recorded.position,
+        };
         let Some(affected) = affected else {
-            groups.push(Group {
+            groups.push(OccurrenceGroup {
                 kind: *kind,
-                place,
+                anchor,
                 members: vec![recorded],
             });
             continue;
@@ -170,41 +174,50 @@ fn group(burst: &[Recorded], filter: &EventFilter) -> Vec<Event> {
         }
 
         let slot = *open.entry((*kind, start, end)).or_insert_with(|| {
-            groups.push(Group {
+            groups.push(OccurrenceGroup {
                 kind: *kind,
-                place,
+                anchor,
                 members: Vec::new(),
             });
             groups.len() - 1
         });
         groups[slot].members.push(recorded);
         if is_ending(*kind) {
-            groups[slot].place = place;
+            groups[slot].anchor = anchor;
         }
 
         // A collection must be reported as available before it is reported as in sync.
         if *kind == EventKind::Available && groups[slot].members.len() > 1 {
             for (_, slot) in open.iter().filter(|((kind, ..), _)| *kind == EventKind::InSync) {
-                groups[*slot].place = place;
+                groups[*slot].anchor = anchor;
             }
         }
     }
 
-    groups.sort_by_key(|group| (group.place.0, group.kind));
-    groups.iter().filter_map(Group::event).collect()
+    groups.sort_by_key(|group| (group.anchor.number, group.kind));
+    groups.iter().filter_map(OccurrenceGroup::event).collect()
 }
 
-struct Group<'a> {
+/// The occurrence that orders and dates an event.
+#[derive(Clone, Copy)]
+struct EventAnchor {
+    /// Its number within the burst.
+    number: usize,
+    position: EntryPosition,
+}
+
+/// The occurrences that are merged into one event.
+struct OccurrenceGroup<'a> {
     kind: EventKind,
-    /// The occurrence that orders and dates the event: its number within the burst, and its position in the log.
-    place: (usize, Position),
+    anchor: EventAnchor,
     members: Vec<&'a Recorded>,
 }
 
-impl Group<'_> {
+impl OccurrenceGroup<'_> {
     fn event(&self) -> Option<Event> {
         let members = &self.members;
-        let (first, last) = (members.first()?, members.last()?);
+        let first = members.first()?;
+        let last = members.last()?;
         let Occurrence {
             kind,
             severity,
@@ -226,7 +239,7 @@ impl Group<'_> {
         };
         let text = format!("{actor}{start}{}{end}", affected_phrase(&affected));
 
-        let Position { index, time, .. } = self.place.1;
+        let EntryPosition { index, time, .. } = self.anchor.position;
         Some(Event {
             index,
             last_index: last.position.index.max(index),
@@ -283,7 +296,8 @@ fn distinct(names: impl Iterator<Item = impl Ord + Into<String>>) -> Vec<String>
 
 /// Such as `shop/orders (2 of 9 shards) and 8 system collections, and 3 replicated logs`.
 fn affected_phrase(affected: &BTreeSet<&Affected>) -> String {
-    let (mut subjects, mut logs) = (Vec::new(), Vec::new());
+    let mut subjects = Vec::new();
+    let mut logs = Vec::new();
     for entry in affected {
         match entry {
             Affected::Collection(subject) => subjects.push(subject),
@@ -291,13 +305,16 @@ fn affected_phrase(affected: &BTreeSet<&Affected>) -> String {
         }
     }
 
-    let logs = match logs[..] {
-        [] => None,
-        [name] => Some(format!("replicated log {name}")),
-        _ => Some(count(logs.len(), "replicated log")),
-    };
-    let collections = (!subjects.is_empty()).then(|| subject_phrase(&subjects));
-    collections.into_iter().chain(logs).collect::<Vec<_>>().join(", and ")
+    let mut phrases = Vec::new();
+    if !subjects.is_empty() {
+        phrases.push(subject_phrase(&subjects));
+    }
+    match logs[..] {
+        [] => {}
+        [name] => phrases.push(format!("replicated log {name}")),
+        _ => phrases.push(count(logs.len(), "replicated log")),
+    }
+    phrases.join(", and ")
 }
 
 fn without_control_characters(text: String) -> String {

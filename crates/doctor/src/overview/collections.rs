@@ -4,9 +4,9 @@ use std::collections::HashMap;
 
 use agencysh_model::{Collection, Log, Shard, Snapshot, Tree};
 
-use super::{CollectionHealth, Problem, Replica, ReplicaState, ShardHealth};
+use super::{CollectionHealth, DatedFinding, ReplicaHealth, ReplicaState, ShardHealth};
 use crate::Impact;
-use crate::finding::Affected;
+use crate::finding::AffectedData;
 
 /// For each harmed thing, the index of its worst problem. Problems are sorted, so that a lower index is worse.
 #[derive(Default)]
@@ -18,18 +18,18 @@ struct Harms<'a> {
 }
 
 impl<'a> Harms<'a> {
-    fn of(problems: &'a [Problem]) -> Self {
+    fn of(problems: &'a [DatedFinding]) -> Self {
         let mut harms = Self::default();
         for (index, problem) in problems.iter().enumerate().filter(|(_, problem)| problem.is_harmful()) {
             for affected in &problem.finding.affected {
                 match affected {
-                    Affected::Collection { database, id, shard } => {
+                    AffectedData::Collection { database, id, shard } => {
                         harms
                             .collections
                             .entry((database, id, shard.as_deref()))
                             .or_insert(index);
                     }
-                    Affected::Cluster => {
+                    AffectedData::Cluster => {
                         harms.cluster.get_or_insert(index);
                     }
                 }
@@ -43,7 +43,7 @@ impl<'a> Harms<'a> {
 /// The context that all shards of a tree share.
 struct ShardReader<'a> {
     tree: &'a Tree,
-    problems: &'a [Problem],
+    problems: &'a [DatedFinding],
     harms: Harms<'a>,
     /// The name of each server and whether it is down, by id.
     servers: HashMap<&'a str, (&'a str, bool)>,
@@ -51,7 +51,7 @@ struct ShardReader<'a> {
     has_running_jobs: bool,
 }
 
-pub(super) fn collections(snapshot: &Snapshot, problems: &[Problem]) -> Vec<CollectionHealth> {
+pub(super) fn collections(snapshot: &Snapshot, problems: &[DatedFinding]) -> Vec<CollectionHealth> {
     let tree = &snapshot.tree;
     let mut reader = ShardReader {
         tree,
@@ -153,7 +153,7 @@ impl<'a> ShardReader<'a> {
         }
     }
 
-    fn replica(&mut self, id: &'a str, in_sync: &[&str]) -> Replica {
+    fn replica(&mut self, id: &'a str, in_sync: &[&str]) -> ReplicaHealth {
         let server = self.tree.server(id);
         let (name, is_down) = *self
             .servers
@@ -169,7 +169,7 @@ impl<'a> ShardReader<'a> {
         } else {
             ReplicaState::Behind
         };
-        Replica {
+        ReplicaHealth {
             server: name.to_owned(),
             state,
         }

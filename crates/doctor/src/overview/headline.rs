@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use agencysh_model::Snapshot;
 use agencysh_model::words::{count, listed};
 
-use super::{CollectionHealth, Problem, ReplicaState};
+use super::{CollectionHealth, DatedFinding, ReplicaState};
 use crate::checks::{SUPERVISION_MAINTENANCE, Tag};
 use crate::finding::{Subject, subject_phrase};
 use crate::waiting::has_no_leader;
@@ -16,22 +16,20 @@ const MAX_CONSEQUENCES: usize = 2;
 
 const NO_LEADER: &str = "the agency has no leader";
 
-pub(super) fn headline(snapshot: &Snapshot, problems: &[Problem], collections: &[CollectionHealth]) -> String {
+pub(super) fn headline(snapshot: &Snapshot, problems: &[DatedFinding], collections: &[CollectionHealth]) -> String {
     let findings: Vec<&Finding> = problems.iter().map(|problem| &problem.finding).collect();
     let degraded = degraded_collections(collections);
     let unverified = &snapshot.tree.liveness().unverified;
 
     if findings.iter().any(|finding| finding.impact == Impact::Unavailable) {
-        let parts = [
-            outages(&findings),
-            down_servers(snapshot, collections),
-            Vec::from_iter(degraded),
-        ];
-        format!("Unavailable: {}", parts.concat().join("; "))
+        let mut parts = outages(&findings);
+        parts.extend(down_servers(snapshot, collections));
+        parts.extend(degraded);
+        format!("Unavailable: {}", parts.join("; "))
     } else if !unverified.is_empty() {
         let servers = count(unverified.len(), "server");
         format!("Cannot tell whether anything is unavailable: nothing confirms the health of {servers}")
-    } else if snapshot.is_starting() && !problems.iter().any(Problem::is_harmful) {
+    } else if snapshot.is_starting() && !problems.iter().any(DatedFinding::is_harmful) {
         "The cluster is still starting".to_owned()
     } else if snapshot.tree.is_whole() {
         no_outage_headline(snapshot, &findings, degraded)
@@ -67,15 +65,18 @@ fn outages(findings: &[&Finding]) -> Vec<String> {
     }
 
     let omitted = outages.len().saturating_sub(MAX_CONSEQUENCES);
-    let named = outages.into_iter().take(MAX_CONSEQUENCES).map(|(predicate, subjects)| {
+    let mut phrases = Vec::new();
+    for (predicate, subjects) in outages.into_iter().take(MAX_CONSEQUENCES) {
         if subjects.is_empty() {
-            return predicate.to_owned();
+            phrases.push(predicate.to_owned());
+        } else {
+            phrases.push(format!("{} {predicate}", subject_phrase(&Vec::from_iter(subjects))));
         }
-        format!("{} {predicate}", subject_phrase(&Vec::from_iter(subjects)))
-    });
-    named
-        .chain((omitted > 0).then(|| count(omitted, "more outage")))
-        .collect()
+    }
+    if omitted > 0 {
+        phrases.push(count(omitted, "more outage"));
+    }
+    phrases
 }
 
 /// Phrases such as "DBServer0002 and DBServer0003 have FAILED", about the servers of the unavailable shards.
@@ -140,5 +141,8 @@ fn no_outage_headline(snapshot: &Snapshot, findings: &[&Finding], degraded: Opti
     } else {
         degraded.or_else(|| Some(first_with(Impact::Degraded)?.consequence.clone()))
     };
-    objection.map_or_else(|| answer.to_owned(), |objection| format!("{answer}, but {objection}"))
+    match objection {
+        Some(objection) => format!("{answer}, but {objection}"),
+        None => answer.to_owned(),
+    }
 }

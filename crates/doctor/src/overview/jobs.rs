@@ -27,9 +27,13 @@ pub fn job_summaries(snapshot: &Snapshot) -> Vec<JobSummary> {
 fn summary(snapshot: &Snapshot, job: &Job, unreadable: Option<&Job>) -> JobSummary {
     let tree = &snapshot.tree;
     let time = |key| job.string(key).and_then(parse_timestamp);
-    let wait = JobState::OPEN
-        .contains(&job.state)
-        .then(|| unreadable.map_or_else(|| why_waiting(snapshot, job), stopped_by));
+    let wait = if !JobState::OPEN.contains(&job.state) {
+        None
+    } else if let Some(unreadable) = unreadable {
+        Some(stopped_by(unreadable))
+    } else {
+        Some(why_waiting(snapshot, job))
+    };
 
     let named = ["server", "fromServer", "toServer"]
         .into_iter()

@@ -15,7 +15,8 @@ use agencysh_model::{Lease, Snapshot};
 
 pub use jobs::job_summaries;
 pub use report::{
-    CollectionHealth, JobSummary, Overview, Problem, Replica, ReplicaCounts, ReplicaState, ServerHealth, ShardHealth,
+    CollectionHealth, DatedFinding, JobSummary, Overview, ReplicaCounts, ReplicaHealth, ReplicaState, ServerHealth,
+    ShardHealth,
 };
 pub use servers::server_health;
 pub use size::{Subtree, TreeSize, tree_size};
@@ -27,8 +28,8 @@ use crate::{Event, Impact, diagnose};
 /// date the problems for which the tree has no timestamp.
 pub fn overview(snapshot: &Snapshot, events: &[Event]) -> Overview {
     let findings = diagnose(snapshot, &[]).into_iter();
-    let problems: Vec<Problem> = findings
-        .map(|finding| Problem {
+    let problems: Vec<DatedFinding> = findings
+        .map(|finding| DatedFinding {
             finding,
             since: None,
             after: None,
@@ -62,7 +63,7 @@ impl Overview {
     }
 }
 
-impl Problem {
+impl DatedFinding {
     /// Returns whether something does not work, or is less safe than intended.
     pub fn is_harmful(&self) -> bool {
         self.finding.impact <= Impact::Degraded

@@ -20,7 +20,7 @@ pub struct Overview {
     /// What the supervision does, such as `running` or `in maintenance`; `None` if the tree does not say.
     pub supervision: Option<String>,
     /// All findings, the worst first.
-    pub problems: Vec<Problem>,
+    pub problems: Vec<DatedFinding>,
     /// All collections that clients can see: the worst first, then user collections, then by name.
     pub collections: Vec<CollectionHealth>,
     /// DB-servers, then coordinators, each by name. The agents are in the snapshot.
@@ -31,8 +31,8 @@ pub struct Overview {
 
 /// A finding with its start time.
 #[derive(Clone, Debug, Serialize)]
-pub struct Problem {
-    /// What, why, and what to do.
+pub struct DatedFinding {
+    /// The consequence, the cause and the next step.
     #[serde(flatten)]
     pub finding: Finding,
     /// When the problem started, or `None` if neither the tree nor the log shows it.
@@ -78,14 +78,14 @@ pub struct ShardHealth {
     /// False if no replica is the leader, as during the election of a replicated log.
     pub has_leader: bool,
     /// The planned replicas, the leader first.
-    pub replicas: Vec<Replica>,
+    pub replicas: Vec<ReplicaHealth>,
     /// The id of a running job that changes it.
     pub job: Option<String>,
 }
 
 /// A planned copy of a shard.
 #[derive(Clone, Debug, Serialize)]
-pub struct Replica {
+pub struct ReplicaHealth {
     /// The short name of its server, or else the id.
     pub server: String,
     /// Whether it can be used.

@@ -29,10 +29,10 @@ pub fn server_health(snapshot: &Snapshot) -> Vec<ServerHealth> {
             id: server.id.to_owned(),
             name: server.name().to_owned(),
             role,
-            status: server
-                .status()
-                .filter(|_| !tree.liveness().unverified.contains(server.id))
-                .map_or_else(|| "UNCLEAR".to_owned(), |status| status.to_string()),
+            status: match server.status() {
+                Some(status) if !tree.liveness().unverified.contains(server.id) => status.to_string(),
+                _ => "UNCLEAR".to_owned(),
+            },
             since: unhealthy_since(&server),
             endpoint: server.endpoint().map(str::to_owned),
             version: version.map(str::to_owned),
@@ -49,11 +49,11 @@ pub fn server_health(snapshot: &Snapshot) -> Vec<ServerHealth> {
 
 /// When a server became `BAD` or `FAILED` according to its health record.
 pub(super) fn unhealthy_since(server: &Server<'_>) -> Option<SystemTime> {
-    server
-        .health()
-        .at("Timestamp")
-        .time()
-        .filter(|_| matches!(server.health().at("Status").string(), Some("BAD" | "FAILED")))
+    let time = server.health().at("Timestamp").time()?;
+    match server.health().at("Status").string() {
+        Some("BAD" | "FAILED") => Some(time),
+        _ => None,
+    }
 }
 
 /// Counts the replicas on each server. Each item consists of a leader and all servers, including that leader.
@@ -86,7 +86,10 @@ fn notes(server: &Server<'_>, snapshot: &Snapshot) -> Vec<String> {
     }
 
     let state = server.health().at("SyncStatus").string();
-    if let Some(state) = state.filter(|_| server.is_good() && !server.is_serving()) {
+    if let Some(state) = state
+        && server.is_good()
+        && !server.is_serving()
+    {
         notes.push(state.to_owned());
     }
 
@@ -109,8 +112,10 @@ fn notes(server: &Server<'_>, snapshot: &Snapshot) -> Vec<String> {
     }
 
     // A dump without the list says nothing about its members.
-    let entry = server.role().map(|role| (role, server.plan_entry(role)));
-    if entry.is_some_and(|(role, entry)| !entry.exists() && entry.tree().node("Plan").at(role.key()).exists()) {
+    if let Some(role) = server.role()
+        && !server.plan_entry(role).exists()
+        && snapshot.tree.node("Plan").at(role.key()).exists()
+    {
         notes.push("not in the Plan".to_owned());
     }
     notes

@@ -5,10 +5,10 @@ use std::time::SystemTime;
 
 use agencysh_model::{Snapshot, Tree};
 
-use super::Problem;
+use super::DatedFinding;
 use super::servers::unhealthy_since;
 use crate::checks::{AGENCY_WITHOUT_LEADER, LOCK_STALE, SERVER_MAINTENANCE, Tag};
-use crate::finding::Affected;
+use crate::finding::AffectedData;
 use crate::{Event, EventKind, Finding, Impact};
 
 /// The time since which each collection has been harmed without interruption, by its full name.
@@ -54,7 +54,7 @@ impl<'a> Onsets<'a> {
         }
 
         let times = finding.affected.iter().filter_map(|affected| {
-            let Affected::Collection { database, id, .. } = affected else {
+            let AffectedData::Collection { database, id, .. } = affected else {
                 return None;
             };
             onsets
@@ -65,7 +65,7 @@ impl<'a> Onsets<'a> {
     }
 }
 
-pub(super) fn needs_events(problem: &Problem) -> bool {
+pub(super) fn needs_events(problem: &DatedFinding) -> bool {
     let finding = &problem.finding;
     let has_events = finding.tags.contains(&Tag::Replicas)
         || matches!(finding.id, SERVER_MAINTENANCE | LOCK_STALE | AGENCY_WITHOUT_LEADER);
@@ -73,8 +73,9 @@ pub(super) fn needs_events(problem: &Problem) -> bool {
 }
 
 /// Sets when each problem began, from timestamps in the tree or else from `events`.
-pub(super) fn set_onsets(problems: &mut [Problem], snapshot: &Snapshot, events: &[Event]) {
-    let (tree, onsets) = (&snapshot.tree, Onsets::of(events));
+pub(super) fn set_onsets(problems: &mut [DatedFinding], snapshot: &Snapshot, events: &[Event]) {
+    let tree = &snapshot.tree;
+    let onsets = Onsets::of(events);
     for problem in problems {
         let finding = &problem.finding;
         problem.since = by_timestamp(tree, finding)
@@ -107,10 +108,10 @@ fn timestamp_at(tree: &Tree, path: &str) -> Option<SystemTime> {
         ["Supervision", "Health", id] | ["Plan", "Coordinators", id] => unhealthy_since(&tree.server(id)),
         ["Supervision", "Maintenance"] | ["Supervision", "State", "Mode"] => {
             let state = tree.node("Supervision/State");
-            state
-                .at("Timestamp")
-                .time()
-                .filter(|_| state.at("Mode").string() != Some("Normal"))
+            if state.at("Mode").string() == Some("Normal") {
+                return None;
+            }
+            state.at("Timestamp").time()
         }
         ["Target", "ToDo" | "Pending" | "Failed", _] => {
             let keys = ["timeFinished", "timeStarted", "timeCreated"];

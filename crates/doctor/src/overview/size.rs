@@ -1,4 +1,4 @@
-//! What makes an agency large.
+//! Measures the agency's tree to find its largest parts.
 
 use std::cmp::Reverse;
 
@@ -7,7 +7,7 @@ use agencysh_store::{Value, json};
 use serde::Serialize;
 
 /// A subtree that is known to grow.
-struct Culprit {
+struct GrowingSubtree {
     paths: &'static [&'static str],
     noun: &'static str,
     /// True if it has an object for each database, with the entries below that.
@@ -15,47 +15,47 @@ struct Culprit {
     advice: &'static str,
 }
 
-const CULPRITS: [Culprit; 8] = [
-    Culprit {
+const GROWING_SUBTREES: [GrowingSubtree; 8] = [
+    GrowingSubtree {
         paths: &["Plan/Collections", "Current/Collections", "Target/Collections"],
         noun: "collection",
         is_by_database: true,
         advice: "grows with collections, shards and indexes: drop unused databases and collections, and give small \
             collections one shard; `agencysh doctor` finds the remains of dropped ones",
     },
-    Culprit {
+    GrowingSubtree {
         paths: &["Plan/ReplicatedLogs", "Current/ReplicatedLogs", "Target/ReplicatedLogs"],
         noun: "log",
         is_by_database: true,
         advice: "grows with the shards of replication version 2; collections with distributeShardsLike share logs",
     },
-    Culprit {
+    GrowingSubtree {
         paths: &["Target/Finished"],
         noun: "job",
         is_by_database: false,
         advice: "the supervision removes old records; many recent ones mean that a server fails again and again, or \
             that shards are being moved: agencysh jobs --state Finished",
     },
-    Culprit {
+    GrowingSubtree {
         paths: &["Target/Failed"],
         noun: "job",
         is_by_database: false,
         advice: "see why they fail with `agencysh jobs --state Failed`; `agencysh doctor --fix jobs-failed` \
             removes them",
     },
-    Culprit {
+    GrowingSubtree {
         paths: &["Target/ToDo", "Target/Pending"],
         noun: "job",
         is_by_database: false,
         advice: "`agencysh jobs` says why they wait",
     },
-    Culprit {
+    GrowingSubtree {
         paths: &["Target/HotBackup"],
         noun: "key",
         is_by_database: false,
         advice: "keeps a record of each upload and download: agencysh size --path Target/HotBackup",
     },
-    Culprit {
+    GrowingSubtree {
         paths: &[
             "Supervision/Health",
             "Current/ServersRegistered",
@@ -66,7 +66,7 @@ const CULPRITS: [Culprit; 8] = [
         advice: "replaced servers leave their entries behind: agencysh doctor --only server-leftover \
             --only coordinator-zombie",
     },
-    Culprit {
+    GrowingSubtree {
         paths: &["Plan/Databases", "Current/Databases", "Plan/Analyzers", "Plan/Views"],
         noun: "database",
         is_by_database: false,
@@ -128,23 +128,24 @@ pub fn tree_size(tree: &Tree, path: Option<&str>) -> Option<TreeSize> {
 }
 
 fn subtree(node: &Node<'_>, buffer: &mut Vec<u8>) -> Option<Subtree> {
-    let (path, value) = (node.short_path(), node.value()?);
-    let culprit = CULPRITS.iter().find(|culprit| culprit.paths.contains(&&*path));
+    let path = node.short_path();
+    let value = node.value()?;
+    let known = GROWING_SUBTREES.iter().find(|known| known.paths.contains(&&*path));
 
     let children = || value.as_object().into_iter().flat_map(|object| object.iter());
-    let (entries, noun) = match (culprit, value.as_array()) {
+    let (entries, noun) = match (known, value.as_array()) {
         (_, Some(elements)) => (elements.len(), "element"),
-        (Some(culprit), None) if culprit.is_by_database => {
-            (children().map(|(_, database)| key_count(database)).sum(), culprit.noun)
+        (Some(known), None) if known.is_by_database => {
+            (children().map(|(_, database)| key_count(database)).sum(), known.noun)
         }
-        (culprit, None) => (key_count(value), culprit.map_or("key", |culprit| culprit.noun)),
+        (known, None) => (key_count(value), known.map_or("key", |known| known.noun)),
     };
 
     let sizes = children().map(|(key, child)| (key, json_bytes(child, buffer)));
     let largest = sizes
         .max_by_key(|(_, bytes)| *bytes)
         .map(|(key, bytes)| (key.to_string(), bytes));
-    let advice = culprit.map(|culprit| culprit.advice);
+    let advice = known.map(|known| known.advice);
     Some(Subtree {
         path,
         bytes: json_bytes(value, buffer),

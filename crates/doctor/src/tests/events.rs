@@ -99,7 +99,7 @@ fn failover() -> Story {
 }
 
 #[test]
-fn a_failover_is_told_with_its_cause_its_harm_and_its_end() {
+fn a_failover_is_reported_with_its_cause_its_harm_and_its_end() {
     assert_eq!(
         failover().texts(),
         [
@@ -183,7 +183,7 @@ fn a_change_of_the_leader_is_an_outage_only_if_it_takes_long() {
 }
 
 #[test]
-fn a_job_that_lacks_its_shard_is_told_in_a_whole_sentence() {
+fn a_job_that_lacks_its_shard_is_reported_in_a_whole_sentence() {
     let mut story = Story::new(|cluster| cluster);
     story.set(10, json!({"Target/Failed/9": {"type": "addFollower", "jobId": "9"}}));
     assert_eq!(
@@ -193,7 +193,7 @@ fn a_job_that_lacks_its_shard_is_told_in_a_whole_sentence() {
 }
 
 #[test]
-fn jobs_settings_maintenance_and_locks_are_told() {
+fn jobs_settings_maintenance_and_locks_are_reported() {
     let job = json!({"type": "moveShard", "jobId": "8", "database": "d", "collection": "10",
         "shard": "s11", "fromServer": "PRMR-B", "toServer": "PRMR-C"});
     let mut failed = job.clone();
@@ -263,7 +263,8 @@ fn jobs_settings_maintenance_and_locks_are_told() {
 #[test]
 fn the_election_of_a_log_is_an_outage_and_a_change_of_its_leader() {
     let mut story = Story::new(TestCluster::replication2);
-    let (plan, current) = ("Plan/ReplicatedLogs/r/53/currentTerm", "Current/ReplicatedLogs/r/53");
+    let plan = "Plan/ReplicatedLogs/r/53/currentTerm";
+    let current = "Current/ReplicatedLogs/r/53";
     story.set(10, json!({plan: {"term": 4}})).set(
         10,
         json!({plan: {"term": 3, "leader": {"serverId": "PRMR-B", "rebootId": 1}},
@@ -281,13 +282,11 @@ fn the_election_of_a_log_is_an_outage_and_a_change_of_its_leader() {
 }
 
 #[test]
-fn a_log_without_a_collection_is_told_from_its_creation_to_its_end() {
+fn a_log_without_a_collection_is_reported_from_its_creation_to_its_end() {
     let mut story = Story::new(TestCluster::replication2);
     let plan = "Plan/ReplicatedLogs/r/60";
-    let (term, participants) = (
-        format!("{plan}/currentTerm"),
-        format!("{plan}/participantsConfig/participants"),
-    );
+    let term = format!("{plan}/currentTerm");
+    let participants = format!("{plan}/participantsConfig/participants");
     let led_by = |term: u64, id: &str| json!({"term": term, "leader": {"serverId": id, "rebootId": 1}});
     story
         .set(10, json!({&participants: {"PRMR-A": {}, "PRMR-B": {}}}))
@@ -348,9 +347,11 @@ fn random_story(seed: u64) -> Story {
 fn the_last_event_of_a_collection_agrees_with_the_diagnosis() {
     for seed in 0..40 {
         let story = random_story(seed);
-        let (events, findings) = (story.recorder().events(), diagnose(&story.cluster.snapshot(), &[]));
+        let events = story.recorder().events();
+        let findings = diagnose(&story.cluster.snapshot(), &[]);
         for id in [10, 20, 30, 40] {
-            let (name, path) = (format!("d/c{id}"), format!("/Collections/d/{id}/"));
+            let name = format!("d/c{id}");
+            let path = format!("/Collections/d/{id}/");
 
             let last = events.iter().rfind(|event| event.collections.contains(&name));
             let reported = match last.map(|event| event.kind) {
@@ -376,7 +377,8 @@ fn the_last_event_of_a_collection_agrees_with_the_diagnosis() {
 fn following_a_log_gives_the_same_events_as_reading_it() {
     let all = EventFilter::default();
     for story in (0..20).map(random_story).chain([failover()]) {
-        let (mut recorder, mut followed) = (EventRecorder::default(), Vec::new());
+        let mut recorder = EventRecorder::default();
+        let mut followed = Vec::new();
         for revision in &story.revisions {
             recorder.observe(revision);
             recorder.observe(revision);

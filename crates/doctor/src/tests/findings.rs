@@ -48,8 +48,10 @@ fn faults() -> Vec<(&'static str, bool, Json)> {
     let index = json!({"id": "9", "type": "persistent", "name": "i", "fields": ["a"]});
     let clean_out = job("cleanOutServer", json!({"server": "PRMR-D"}));
     let log = "Plan/ReplicatedLogs/r/53";
-    let (target, current) = ("Target/ReplicatedLogs/r/53", "Current/ReplicatedLogs/r/53");
-    let (plan, report) = ("Plan/Collections/d/30", "Current/Collections/d/30/s31");
+    let target = "Target/ReplicatedLogs/r/53";
+let current = "Current/ReplicatedLogs/r/53";
+    let plan = "Plan/Collections/d/30";
+let report = "Current/Collections/d/30/s31";
     let at = |parent: &str, key: &str, value: Json| json!({format!("{parent}/{key}"): value});
 
     vec![
@@ -328,7 +330,7 @@ fn both_edge_indexes_are_named_edge() {
 }
 
 #[test]
-fn states_that_are_intended_or_pass_are_no_problems() {
+fn states_that_are_intended_or_transient_are_not_problems() {
     let link = json!({"id": "8", "type": "arangosearch", "view": "h5F4E/77"});
     let indexes = json!([{"id": "0", "type": "primary", "fields": ["_key"]}, link]);
     for changes in [
@@ -366,7 +368,7 @@ fn an_empty_follower_of_a_shard_with_one_replica_is_no_copy() {
 }
 
 #[test]
-fn a_missing_attribute_of_a_job_is_told_from_one_of_another_type() {
+fn a_missing_attribute_of_a_job_is_distinguished_from_one_of_another_type() {
     for (job, expected) in [
         (json!({"type": "moveShard"}), "the jobId of a job is missing"),
         (json!({"type": 1, "jobId": "7"}), "the type of a job is not a string"),
@@ -378,7 +380,7 @@ fn a_missing_attribute_of_a_job_is_told_from_one_of_another_type() {
 }
 
 #[test]
-fn the_consequence_comes_first_and_tells_unavailable_from_degraded() {
+fn the_consequence_comes_first_and_distinguishes_unavailable_from_degraded() {
     let mut cluster = TestCluster::new();
     cluster
         .system_collections()

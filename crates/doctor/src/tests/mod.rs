@@ -207,9 +207,10 @@ impl TestCluster {
 
     fn snapshot(&self) -> Snapshot {
         let agent = |(id, config): (&String, &Json)| {
-            let config = config
-                .as_str()
-                .map_or_else(|| Ok(config.clone().into()), |error| Err(error.to_owned()));
+            let config = match config.as_str() {
+                Some(error) => Err(error.to_owned()),
+                None => Ok(config.clone().into()),
+            };
             AgentState::new(id.clone(), "tcp://agent:1".to_owned(), config)
         };
 

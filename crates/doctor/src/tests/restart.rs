@@ -4,7 +4,7 @@ use agencysh_model::{Agents, LivenessReport, Snapshot};
 use serde_json::{Value as Json, json};
 
 use super::{FUTURE, TestCluster, ids};
-use crate::{Verdict, can_restart};
+use crate::{RestartVerdict, can_restart};
 
 /// The collections 10 and 20 on A and B, and a log on A, B and C.
 fn cluster(changes: Json) -> Snapshot {
@@ -28,8 +28,8 @@ fn with_silent(snapshot: &Snapshot, id: &str) -> Snapshot {
 }
 
 #[track_caller]
-fn assert_no(verdict: Verdict, reason: &str) {
-    let Verdict::No(obstacles) = &verdict else {
+fn assert_no(verdict: RestartVerdict, reason: &str) {
+    let RestartVerdict::No(obstacles) = &verdict else {
         panic!("expected '{reason}': {verdict:?}")
     };
     let has_reason = obstacles.iter().any(|obstacle| obstacle.explanation.contains(reason));
@@ -39,22 +39,27 @@ fn assert_no(verdict: Verdict, reason: &str) {
 #[test]
 fn a_server_can_restart_if_others_take_over() {
     for server in ["PRMR-A", "PRMR-B", "PRMR-D", "AGNT-1"] {
-        assert_eq!(can_restart(&cluster(json!({})), &[server]), Verdict::Yes, "{server}");
+        assert_eq!(
+            can_restart(&cluster(json!({})), &[server]),
+            RestartVerdict::Yes,
+            "{server}"
+        );
     }
 
     let candidate = json!({"Current/Collections/d/10/s11/servers": ids("A")});
     assert_eq!(
         can_restart(&with_silent(&cluster(candidate), "PRMR-D"), &["PRMR-A", "AGNT-1"]),
-        Verdict::Yes
+        RestartVerdict::Yes
     );
 
     let maintenance = json!({"Supervision/Maintenance": FUTURE});
-    assert_eq!(can_restart(&cluster(maintenance), &["PRMR-B"]), Verdict::Yes);
+    assert_eq!(can_restart(&cluster(maintenance), &["PRMR-B"]), RestartVerdict::Yes);
 }
 
 #[test]
 fn a_leader_cannot_restart_unless_the_failover_is_certain() {
-    let (no_copy, no_failover) = ("no running copy with all writes", "there would be no failover");
+    let no_copy = "no running copy with all writes";
+    let no_failover = "there would be no failover";
     let log = "Current/ReplicatedLogs/r/53";
 
     for (changes, reason) in [
@@ -134,7 +139,7 @@ fn the_servers_of_a_machine_and_those_that_do_not_respond_are_down_together() {
 fn a_coordinator_that_cannot_reach_a_leader_replaces_no_other() {
     let second = json!({"Plan/Coordinators/CRDN-2": "none", "Supervision/Health/CRDN-2": {"Status": "GOOD"}});
     let mut snapshot = cluster(second);
-    assert_eq!(can_restart(&snapshot, &["CRDN-1"]), Verdict::Yes);
+    assert_eq!(can_restart(&snapshot, &["CRDN-1"]), RestartVerdict::Yes);
 
     snapshot.tree = snapshot.tree.with_liveness(LivenessReport {
         unreachable: [("PRMR-A".to_owned(), ["CRDN-2".to_owned()].into())].into(),
@@ -153,7 +158,7 @@ fn a_dead_follower_that_blocks_writes_has_to_restart_first() {
         can_restart(&cluster.snapshot(), &["PRMR-B"]),
         "writes wait for DBServer0003",
     );
-    assert_eq!(can_restart(&cluster.snapshot(), &["PRMR-C"]), Verdict::Yes);
+    assert_eq!(can_restart(&cluster.snapshot(), &["PRMR-C"]), RestartVerdict::Yes);
 }
 
 #[test]
@@ -162,6 +167,9 @@ fn there_is_no_verdict_on_too_little_data() {
     let part = Snapshot::of_dump(root.into(), None, Agents::default());
     let invalid = cluster(json!({"Plan/Collections/d/10/shards/s11": "PRMR-A"}));
     for snapshot in [part, invalid, cluster(json!({"Plan/Collections/d": []}))] {
-        assert!(matches!(can_restart(&snapshot, &["PRMR-A"]), Verdict::Unknown(_)));
+        assert!(matches!(
+            can_restart(&snapshot, &["PRMR-A"]),
+            RestartVerdict::Unknown(_)
+        ));
     }
 }

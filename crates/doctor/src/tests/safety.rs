@@ -98,8 +98,10 @@ impl Generator {
 
     /// Something that a server, the supervision or another operator does.
     fn event(&mut self, cluster: &mut TestCluster) {
-        let (id, letter) = (self.one_of(&COLLECTIONS), self.one_of(&SERVERS[..4]));
-        let (plan, name) = (format!("Plan/Collections/d/{id}"), format!("s{}", id + 1));
+        let id = self.one_of(&COLLECTIONS);
+        let letter = self.one_of(&SERVERS[..4]);
+        let plan = format!("Plan/Collections/d/{id}");
+        let name = format!("s{}", id + 1);
         if !cluster.get(&format!("{plan}/shards/{name}")).is_array() {
             return;
         }
@@ -137,10 +139,11 @@ impl Generator {
                 json!({"Plan/Databases/d": null, "Plan/Collections/d": null, "Plan/Analyzers/d": null})
             }
             _ => {
-                let planned = cluster
-                    .get("Plan/Collections/d/10/shards/s11")
-                    .is_array()
-                    .then(|| cluster.planned(10));
+                let planned = if cluster.get("Plan/Collections/d/10/shards/s11").is_array() {
+                    Some(cluster.planned(10))
+                } else {
+                    None
+                };
                 let planned = planned.unwrap_or_else(|| self.servers()).replace('_', "");
                 self.report(cluster.clone_of_10(40, &planned), 40, &planned);
                 json!({})
@@ -182,7 +185,8 @@ impl Generator {
         let change = match kind {
             "fix" => Ok(fix(snapshot, &[])),
             "failover" => Change::of(snapshot, |snapshot| {
-                shard::failover(snapshot, &name, self.chance(0.8).then_some(&first))
+                let requested = if self.chance(0.8) { Some(first.as_str()) } else { None };
+                shard::failover(snapshot, &name, requested)
             }),
             "resync" => Change::of(snapshot, |snapshot| {
                 shard::resync(snapshot, &name, &first, &agencysh_model::Comparison::default())
@@ -258,7 +262,8 @@ fn apply_safely(cluster: &mut TestCluster, transaction: &Transaction, warning: &
     }
 
     let status = |id: &String| before.get(&format!("Supervision/Health/{id}/Status"));
-    let (old_shards, new_shards) = (shards(&before), shards(cluster));
+    let old_shards = shards(&before);
+    let new_shards = shards(cluster);
 
     ensure(
         before.get("Cluster") == "one",
@@ -373,13 +378,17 @@ fn run(seed: u64) -> Option<(&'static str, bool)> {
         })
     };
     let is_applied = send(&change.transaction()?, &warning);
-    is_applied.then(|| (kind, change.undo().is_ok_and(|undo| send(&undo, ""))))
+    if !is_applied {
+        return None;
+    }
+    Some((kind, change.undo().is_ok_and(|undo| send(&undo, ""))))
 }
 
 #[test]
 fn no_repair_and_no_undo_loses_anything_whatever_happens_meanwhile() {
     let setting = |name, default| std::env::var(name).map_or(default, |value| value.parse::<u64>().unwrap());
-    let (first, runs) = (setting("AGENCYSH_REPAIR_SEED", 0), setting("AGENCYSH_REPAIR_RUNS", 800));
+    let first = setting("AGENCYSH_REPAIR_SEED", 0);
+    let runs = setting("AGENCYSH_REPAIR_RUNS", 800);
     let mut applied: BTreeMap<&str, [u64; 2]> = BTreeMap::new();
     for (kind, is_undone) in (first..first + runs).filter_map(run) {
         applied.entry(kind).or_default()[0] += 1;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use agencysh_client::AgencyClient;
-use agencysh_doctor::{Verdict, can_restart};
+use agencysh_doctor::{RestartVerdict, can_restart};
 use agencysh_dump::source::Source;
 use agencysh_model::Snapshot;
 use agencysh_model::words::{listed, names};
@@ -72,7 +72,7 @@ pub(super) fn run(context: &CommandContext<'_>, args: &CanRestartArgs) -> Native
     };
     report(context, &listed(given), &ids, &verdict)?;
 
-    let code = if verdict == Verdict::Yes {
+    let code = if verdict == RestartVerdict::Yes {
         ExitCode::OK
     } else {
         ExitCode::FINDINGS
@@ -112,14 +112,14 @@ fn known_names(snapshot: &Snapshot) -> Vec<&str> {
 }
 
 /// Decides from the snapshot alone. If it may be stale, no restart is allowed.
-fn recorded_verdict(snapshot: &Snapshot, ids: &[&str]) -> Verdict {
+fn recorded_verdict(snapshot: &Snapshot, ids: &[&str]) -> RestartVerdict {
     // The server has only just died, so its failover has not happened yet.
     if let Some(id) = ids.iter().find(|id| snapshot.tree.server(id).probe_failure().is_some()) {
-        return Verdict::Unknown(format!("{} itself is down", names(snapshot, [*id])));
+        return RestartVerdict::Unknown(format!("{} itself is down", names(snapshot, [*id])));
     }
 
     match (can_restart(snapshot, ids), snapshot.gaps.first()) {
-        (Verdict::Yes, Some(gap)) => Verdict::Unknown(format!("{} cannot be read", gap.what)),
+        (RestartVerdict::Yes, Some(gap)) => RestartVerdict::Unknown(format!("{} cannot be read", gap.what)),
         (verdict, _) => verdict,
     }
 }
@@ -131,7 +131,7 @@ fn live_verdict(
     snapshot: &Snapshot,
     ids: &[&str],
     unchecked: &[String],
-) -> NativeResult<Verdict> {
+) -> NativeResult<RestartVerdict> {
     let agents = &snapshot.agents;
     let is_agent = |id: &&str| agents.agents.iter().any(|agent| agent.id == *id);
     let by_records = recorded_verdict(snapshot, ids);
@@ -149,9 +149,9 @@ fn live_verdict(
             "{} cannot be asked from here; give an --endpoint for each agent",
             agent.id
         );
-        return Ok(Verdict::Unknown(reason));
+        return Ok(RestartVerdict::Unknown(reason));
     }
-    if by_records != Verdict::Yes || ids.iter().all(is_agent) || unchecked.is_empty() {
+    if by_records != RestartVerdict::Yes || ids.iter().all(is_agent) || unchecked.is_empty() {
         return Ok(by_records);
     }
 
@@ -159,7 +159,7 @@ fn live_verdict(
     if agents.is_indirect && silent.is_empty() && !snapshot.tree.maintenance(snapshot.now).is_active() {
         return verdict_of_supervision(context, client, snapshot, ids);
     }
-    Ok(Verdict::Unknown(format!(
+    Ok(RestartVerdict::Unknown(format!(
         "{} cannot be asked from here, and no heartbeats can be read; try again at the leading agent",
         names(snapshot, unchecked.iter().map(String::as_str))
     )))
@@ -171,7 +171,7 @@ fn verdict_of_supervision(
     client: &AgencyClient,
     snapshot: &Snapshot,
     ids: &[&str],
-) -> NativeResult<Verdict> {
+) -> NativeResult<RestartVerdict> {
     let wait = detection_time(snapshot).unwrap_or(DEFAULT_DETECTION_TIME);
     context.note(&format!(
         "not all servers can be asked from here; waiting {:.0} s for the supervision to check them",
@@ -181,7 +181,7 @@ fn verdict_of_supervision(
 
     let later = Source::Live(client.clone()).snapshot().map_err(source_error)?;
     Ok(match later.gaps.first() {
-        Some(gap) => Verdict::Unknown(gap.to_string()),
+        Some(gap) => RestartVerdict::Unknown(gap.to_string()),
         None => can_restart(&later, ids),
     })
 }
@@ -201,11 +201,12 @@ fn supervision_setting(snapshot: &Snapshot, key: &str) -> Option<Duration> {
     Duration::try_from_secs_f64(seconds).ok()
 }
 
-fn report(context: &CommandContext<'_>, subject: &str, ids: &[&str], verdict: &Verdict) -> NativeResult<()> {
-    let mut result = json!({ "servers": ids, "can_restart": *verdict == Verdict::Yes, "losses": [], "unknown": null });
+fn report(context: &CommandContext<'_>, subject: &str, ids: &[&str], verdict: &RestartVerdict) -> NativeResult<()> {
+    let mut result =
+        json!({ "servers": ids, "can_restart": *verdict == RestartVerdict::Yes, "losses": [], "unknown": null });
     match verdict {
-        Verdict::Yes => context.say(&format!("{subject} can restart")),
-        Verdict::No(obstacles) => {
+        RestartVerdict::Yes => context.say(&format!("{subject} can restart")),
+        RestartVerdict::No(obstacles) => {
             context.say(&format!("{subject} cannot restart without an outage:"));
             context.say_some(
                 obstacles.iter().map(|obstacle| format!("  {}", obstacle.explanation)),
@@ -214,7 +215,7 @@ fn report(context: &CommandContext<'_>, subject: &str, ids: &[&str], verdict: &V
             result["losses"] = json!(obstacles);
         }
 
-        Verdict::Unknown(reason) => {
+        RestartVerdict::Unknown(reason) => {
             context.say_wrapped(&format!("no verdict about a restart of {subject}: {reason}"), 4);
             result["unknown"] = json!(reason);
         }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use agencysh_doctor::{CollectionHealth, Impact, Overview, Replica, ReplicaState, ShardHealth, overview};
+use agencysh_doctor::{CollectionHealth, Impact, Overview, ReplicaHealth, ReplicaState, ShardHealth, overview};
 use agencysh_model::words::{count, listed, word};
 use agencysh_model::{Comparison, Role, Snapshot};
 use agencysh_natives::{NativeResult, source_error};
@@ -456,7 +456,7 @@ fn server_loads(overview: &Overview) -> Vec<ServerReplicas<'_>> {
         .collect();
 
     for shard in overview.collections.iter().flat_map(|collection| &collection.shards) {
-        for (position, Replica { server, state }) in shard.replicas.iter().enumerate() {
+        for (position, ReplicaHealth { server, state }) in shard.replicas.iter().enumerate() {
             let load = loads
                 .entry(server)
                 .or_insert_with(|| ServerReplicas::new(server, "removed"));
@@ -489,7 +489,7 @@ fn server_loads(overview: &Overview) -> Vec<ServerReplicas<'_>> {
     loads
 }
 
-fn describe(replica: &Replica) -> String {
+fn describe(replica: &ReplicaHealth) -> String {
     match replica.state {
         ReplicaState::InSync | ReplicaState::Unknown => replica.server.clone(),
         ReplicaState::Behind => format!("{} (not in sync)", replica.server),

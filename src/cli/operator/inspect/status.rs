@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashSet};
 use std::io::IsTerminal;
 use std::time::Duration;
 
-use agencysh_doctor::{EventRecorder, Impact, JobSummary, Overview, Problem, overview};
+use agencysh_doctor::{DatedFinding, EventRecorder, Impact, JobSummary, Overview, overview};
 use agencysh_dump::source::Source;
 use agencysh_model::words::{count, listed, names};
 use agencysh_model::{Role, Snapshot, paths};
@@ -76,7 +76,7 @@ pub(super) fn run(context: &CommandContext<'_>, args: &StatusArgs) -> NativeResu
 }
 
 fn has_problems(snapshot: &Snapshot, overview: &Overview) -> bool {
-    overview.problems.iter().any(Problem::is_harmful) || !snapshot.tree.is_whole()
+    overview.problems.iter().any(DatedFinding::is_harmful) || !snapshot.tree.is_whole()
 }
 
 /// Reads the log. If that fails, the start of some problems is shown as unknown, but the report is still valid.
@@ -177,7 +177,7 @@ fn show(context: &CommandContext<'_>, snapshot: &Snapshot, overview: &Overview) 
     context.say(&overview.headline);
 
     let harmful = overview.problems.iter().filter(|problem| problem.is_harmful());
-    let shown: Vec<&Problem> = harmful.clone().take(MAX_PROBLEMS).collect();
+    let shown: Vec<&DatedFinding> = harmful.clone().take(MAX_PROBLEMS).collect();
     for problem in &shown {
         context.say("");
         show_problem(context, snapshot, problem);
@@ -203,7 +203,7 @@ fn show(context: &CommandContext<'_>, snapshot: &Snapshot, overview: &Overview) 
     Ok(())
 }
 
-fn show_problem(context: &CommandContext<'_>, snapshot: &Snapshot, problem: &Problem) {
+fn show_problem(context: &CommandContext<'_>, snapshot: &Snapshot, problem: &DatedFinding) {
     let since = match (problem.since, problem.after) {
         (Some(since), _) => time_and_age(snapshot, since),
         (None, Some(after)) => {
