@@ -1,4 +1,4 @@
-//! Runs a translation on a thread with a large stack, and ends it when the run has to end.
+//! Runs a translation on a thread with a large stack, and cancels it when the run is stopped.
 //!
 //! The passes have no results that could carry an error. Like rust-analyzer, they call [`check`] now and then, which
 //! unwinds the thread.
@@ -44,7 +44,11 @@ pub(crate) fn run<T: Send>(control: &RunControl, translate: impl Fn() -> T + Sen
             return Ok(translate());
         };
 
-        while ended.recv_timeout(POLL_INTERVAL) == Err(RecvTimeoutError::Timeout) && control.check_run().is_ok() {}
+        while ended.recv_timeout(POLL_INTERVAL) == Err(RecvTimeoutError::Timeout) {
+            if control.check_run().is_err() {
+                break;
+            }
+        }
         thread.join().map_err(|payload| match control.check_run() {
             Err(stop) if payload.is::<Cancelled>() => stop,
             // In the REPL, the interrupt may have been cleared meanwhile.

@@ -10,7 +10,7 @@ use crate::names::rhai_name;
 use crate::paths::Path;
 use crate::rhai::{self, js};
 use crate::scopes::Scopes;
-use crate::source::{Edit, Source};
+use crate::source::{JsSource, SourceEdit};
 use crate::syntax::{ExprKind, Name, Pattern, Program, Span, Stmt, StmtKind, for_each_child};
 use crate::{Finding, SessionNames, TranslateError, parser, wrapper};
 
@@ -21,21 +21,26 @@ impl SessionNames {
 }
 
 /// Reports variables that would have to be renamed in Rhai, since later entries could not find them.
-pub(crate) fn renamed_variables(source: &Source, scopes: &Scopes<'_>) -> Vec<Finding> {
-    let bindings = scopes.bindings.iter().enumerate();
-    let shared = bindings.filter(|(id, _)| scopes.session.is_some() && scopes.is_top_level(*id));
-    let renamed = shared.filter(|(_, binding)| rhai_name(&binding.name) != binding.name);
-    renamed
-        .map(|(_, binding)| Finding {
-            line: source.line_of(binding.at),
-            construct: format!("the variable {}", binding.name),
-            advice: "Rhai does not accept this name; give the variable another one".to_owned(),
-        })
-        .collect()
+pub(crate) fn renamed_variables(source: &JsSource, scopes: &Scopes<'_>) -> Vec<Finding> {
+    if scopes.session.is_none() {
+        return Vec::new();
+    }
+
+    let mut findings = Vec::new();
+    for (id, binding) in scopes.bindings.iter().enumerate() {
+        if scopes.is_top_level(id) && rhai_name(&binding.name) != binding.name {
+            findings.push(Finding {
+                line: source.line_of(binding.at),
+                construct: format!("the variable {}", binding.name),
+                advice: "Rhai does not accept this name; give the variable another one".to_owned(),
+            });
+        }
+    }
+    findings
 }
 
 /// Declares the variables that an entry shares with its session.
-pub(crate) fn in_session(source: &Source, session: &SessionNames) -> Result<Source, TranslateError> {
+pub(crate) fn in_session(source: &JsSource, session: &SessionNames) -> Result<JsSource, TranslateError> {
     let source = with_last_value(source)?;
     let program = as_written(&source.text);
     let mut edits = declarations(&program, session);
@@ -52,8 +57,8 @@ pub(crate) fn in_session(source: &Source, session: &SessionNames) -> Result<Sour
     source.edited(edits)
 }
 
-/// Lets a text return the value of its last statement, and declares the `outer` variables that it uses.
-pub(crate) fn with_value(source: Source, outer: &[String]) -> Result<Source, TranslateError> {
+/// Lets a script return the value of its last statement, and declares the `outer` variables that it uses.
+pub(crate) fn with_value(source: JsSource, outer: &[String]) -> Result<JsSource, TranslateError> {
     let mut edits = Vec::new();
     if !outer.is_empty() {
         let scopes = Scopes::of(&source.program.body);
@@ -77,7 +82,7 @@ pub(crate) fn with_value(source: Source, outer: &[String]) -> Result<Source, Tra
 }
 
 /// Puts `return` before each expression whose value may be that of `body`.
-fn return_last_value(body: &[Stmt], edits: &mut Vec<Edit>) {
+fn return_last_value(body: &[Stmt], edits: &mut Vec<SourceEdit>) {
     let Some(last) = body
         .iter()
         .rfind(|stmt| !stmt.is_empty() && !matches!(stmt.kind, StmtKind::Function(_)))
@@ -107,7 +112,7 @@ fn return_last_value(body: &[Stmt], edits: &mut Vec<Edit>) {
 }
 
 /// Returns the value of the statement before a final `debugger`, which has no value but must still pause.
-fn return_after_pause(body: &[Stmt], debugger: &Stmt, edits: &mut Vec<Edit>) {
+fn return_after_pause(body: &[Stmt], debugger: &Stmt, edits: &mut Vec<SourceEdit>) {
     let mut earlier = body.iter().filter(|stmt| stmt.span.start < debugger.span.start);
     let Some(last) = earlier.rfind(|stmt| !matches!(stmt.kind, StmtKind::Empty | StmtKind::Debugger)) else {
         return;
@@ -124,7 +129,7 @@ fn return_after_pause(body: &[Stmt], debugger: &Stmt, edits: &mut Vec<Edit>) {
 }
 
 /// Stores the value of each expression that is a statement of a loop.
-fn keep_values(stmt: &Stmt, edits: &mut Vec<Edit>) {
+fn keep_values(stmt: &Stmt, edits: &mut Vec<SourceEdit>) {
     if let StmtKind::Expr(value) = &stmt.kind {
         edits.push(insertion(stmt.span.start, "last_value__ = (".to_owned()));
         edits.push(insertion(value.span.end, ")".to_owned()));
@@ -142,7 +147,7 @@ pub fn global_entry(name: &str, text: &str) -> String {
     rhai::print(&[rhai::Stmt::new(kind, 1)], false, false).0
 }
 
-/// Returns whether a text is JavaScript without a syntax error.
+/// Returns whether `text` is JavaScript without a syntax error.
 pub fn is_valid(text: &str) -> bool {
     crate::parser::parse(text).is_ok()
 }
@@ -162,7 +167,9 @@ pub fn split_entries(text: &str) -> Vec<&str> {
     for (stmt, next) in body.iter().zip(body.iter().skip(1)) {
         let line_end =
             (stmt.span.end..next.span.start).rfind(|at| text.as_bytes()[*at] == b'\n' && !is_in_comment(*at));
-        if let Some(end) = line_end.filter(|_| !declares_function(stmt)) {
+        if let Some(end) = line_end
+            && !declares_function(stmt)
+        {
             entries.push(text[start..end].trim());
             start = end;
         }
@@ -188,11 +195,15 @@ pub fn join_entries(entries: &[String]) -> Option<String> {
 
     let program = parser::parse(&text).ok()?;
     let mut names = std::collections::HashSet::new();
-    let mut functions = program.body.iter().filter_map(|stmt| match &stmt.kind {
-        StmtKind::Function(function) => function.name.as_ref(),
-        _ => None,
-    });
-    functions.all(|name| names.insert(&name.text)).then_some(text)
+    for stmt in &program.body {
+        if let StmtKind::Function(function) = &stmt.kind
+            && let Some(name) = &function.name
+            && !names.insert(&name.text)
+        {
+            return None;
+        }
+    }
+    Some(text)
 }
 
 fn declares_function(stmt: &Stmt) -> bool {
@@ -207,20 +218,20 @@ fn declares_function(stmt: &Stmt) -> bool {
 }
 
 /// Lets `_` mean the last value, as it does in the session's Rhai. In a file it would be lodash.
-fn with_last_value(source: &Source) -> Result<Source, TranslateError> {
+fn with_last_value(source: &JsSource) -> Result<JsSource, TranslateError> {
     let scopes = Scopes::of(&source.program.body);
     let uses = scopes.globals.get("_").into_iter().flatten();
     let names = uses.filter_map(|usage| usage.expr);
     source.edited(names.map(|name| (name.span, LAST_VALUE_VARIABLE.to_owned())).collect())
 }
 
-/// Parses a text without the changes that [`Source`] makes to its tree.
+/// Parses a script without the changes that [`JsSource`] makes to its tree.
 fn as_written(text: &str) -> Program {
     parser::parse(text).unwrap_or_default()
 }
 
 /// Declares the session variables that the entry uses, and the variables that it creates by assigning to them.
-fn declarations(program: &Program, session: &SessionNames) -> Vec<Edit> {
+fn declarations(program: &Program, session: &SessionNames) -> Vec<SourceEdit> {
     let scopes = Scopes::of(&program.body);
     let mentioned = scopes
         .globals
@@ -243,7 +254,9 @@ fn declarations(program: &Program, session: &SessionNames) -> Vec<Edit> {
     }
 
     names.sort();
-    if let Some(first) = program.body.first().filter(|_| !names.is_empty()) {
+    if let Some(first) = program.body.first()
+        && !names.is_empty()
+    {
         edits.insert(0, insertion(first.span.start, format!("var {}; ", names.join(", "))));
     }
     edits
@@ -267,6 +280,6 @@ fn has_value(stmt: &Stmt) -> bool {
     !matches!(&expr.kind, ExprKind::Call { callee, .. } if matches!(callee.member(), Some((_, "forEach"))))
 }
 
-fn insertion(at: usize, text: String) -> Edit {
+fn insertion(at: usize, text: String) -> SourceEdit {
     (Span::at(at), text)
 }

@@ -7,11 +7,11 @@ use std::collections::BTreeMap;
 
 use crate::TranslateError;
 use crate::scopes::{BindingKind, FILE, Scopes};
-use crate::source::Source;
-use crate::syntax::{ExprKind, Span};
+use crate::source::JsSource;
+use crate::syntax::Span;
 
 /// Adds the argument to each direct `eval`. If the top level of the file `is_global`, the calls there need none.
-pub(crate) fn pass_variables(source: Source, is_global: bool) -> Result<Source, TranslateError> {
+pub(crate) fn pass_variables(source: JsSource, is_global: bool) -> Result<JsSource, TranslateError> {
     if !source.text.contains("eval") {
         return Ok(source);
     }
@@ -27,7 +27,8 @@ pub(crate) fn pass_variables(source: Source, is_global: bool) -> Result<Source, 
             .filter(|id| scopes.scope_of(*id).contains(usage.at))
             .collect();
         let are_global = is_global && visible.iter().all(|id| source.is_outermost(&scopes, *id));
-        if usage.function == FILE && are_global || matches!(text.kind, ExprKind::Spread(_)) {
+        let is_in_global_scope = usage.function == FILE && are_global;
+        if is_in_global_scope || text.is_spread() {
             continue;
         }
 

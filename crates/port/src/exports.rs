@@ -9,7 +9,7 @@ use foldhash::HashSet;
 use crate::TranslateError;
 use crate::names::export_name;
 use crate::scopes::{BindingId, FILE, Scopes};
-use crate::source::{Edit, Source};
+use crate::source::{JsSource, SourceEdit};
 use crate::syntax::{Expr, ExprKind, Pattern, Span, Stmt, StmtKind};
 
 #[derive(Debug, Clone)]
@@ -49,7 +49,7 @@ pub(crate) enum Cycle {
 }
 
 /// Rewrites the exports of a file.
-pub(crate) fn rewrite(source: Source, cycle: Cycle) -> Result<(Source, Exports), TranslateError> {
+pub(crate) fn rewrite(source: JsSource, cycle: Cycle) -> Result<(JsSource, Exports), TranslateError> {
     let scopes = Scopes::of(&source.program.body);
     let mut rewriter = Rewriter {
         scopes: &scopes,
@@ -64,7 +64,7 @@ pub(crate) fn rewrite(source: Source, cycle: Cycle) -> Result<(Source, Exports),
         // `exports` is then `module.exports`, unless the file assigns to one of them.
         None if cycle == Cycle::Unknown && !replaces_object(&scopes) => (Vec::new(), Exports::Object),
         None => {
-            // A script in arangosh has no `module`, and must not fail at a use that we have added. A reader is spared
+            // A script in arangosh has no `module`, and must not fail at a use that we have added. A ported file omits
             // the test if the file exports unconditionally, since it then cannot be such a script.
             let mut assignments = source.program.body.iter().filter_map(assignment);
             let value = if cycle != Cycle::Unknown && assignments.any(|(target, _)| rewriter.is_export(target)) {
@@ -88,10 +88,14 @@ fn replaces_object(scopes: &Scopes<'_>) -> bool {
 }
 
 /// Returns an edit that adds an early use of `module`, which tells `js::require` to ignore the file's functions.
-fn object_declaration(source: &Source, scopes: &Scopes<'_>, cycle: Cycle, value: &str) -> Option<Edit> {
+fn object_declaration(source: &JsSource, scopes: &Scopes<'_>, cycle: Cycle, value: &str) -> Option<SourceEdit> {
     let is_needed = scopes.globals.contains_key("exports") || !matches!(cycle, Cycle::None | Cycle::Unknown);
+    if !is_needed {
+        return None;
+    }
+
     // The heading of the file may come after "use strict".
-    let mut statements = source.program.body.iter().filter(|_| is_needed);
+    let mut statements = source.program.body.iter();
     let first = statements.find(|stmt| !matches!(&stmt.kind, StmtKind::Expr(expr) if expr.is_literal()))?;
 
     let is_declared = scopes.bindings_named("exports").any(|binding| binding.function == FILE);
@@ -103,7 +107,7 @@ fn object_declaration(source: &Source, scopes: &Scopes<'_>, cycle: Cycle, value:
 struct Rewriter<'a> {
     scopes: &'a Scopes<'a>,
     names: Vec<(String, String)>,
-    edits: Vec<Edit>,
+    edits: Vec<SourceEdit>,
     /// Offsets of the uses of `exports` and `module` that have been rewritten.
     seen: HashSet<usize>,
     /// Whether the file still fills `module.exports`.
@@ -161,7 +165,10 @@ impl<'a> Rewriter<'a> {
         }
 
         self.rename_reads(&functions)?;
-        (!self.scopes.functions[FILE].uses_this).then_some(())
+        if self.scopes.functions[FILE].uses_this {
+            return None;
+        }
+        Some(())
     }
 
     /// Replaces a statement with a declaration for each exported value that is not already a top-level constant.
@@ -174,7 +181,8 @@ impl<'a> Rewriter<'a> {
                 .scopes
                 .function_in(value)
                 .is_some_and(|function| self.scopes.info(function).uses_this);
-            if self.local_of(name).is_some() || uses_this && name.starts_with(char::is_lowercase) {
+            let is_method = uses_this && name.starts_with(char::is_lowercase);
+            if self.local_of(name).is_some() || is_method {
                 return None;
             }
 
@@ -194,7 +202,8 @@ impl<'a> Rewriter<'a> {
                     end: value.span.start,
                 };
                 self.edits.push((before, format!("{separator}const {local} = (")));
-                (end, separator) = (value.span.end, "); ");
+                end = value.span.end;
+                separator = "); ";
             }
             self.names.push(((*name).to_owned(), local));
         }
@@ -232,7 +241,10 @@ impl<'a> Rewriter<'a> {
                 read
             };
             let (object, name) = read.member()?;
-            let local = self.local_of(name).filter(|_| functions.contains(name))?.to_owned();
+            if !functions.contains(name) {
+                return None;
+            }
+            let local = self.local_of(name)?.to_owned();
 
             let is_hidden = self
                 .scopes

@@ -25,21 +25,21 @@ pub(crate) struct Module {
 #[derive(Debug, Default)]
 pub(crate) struct Interface {
     /// The members, keyed by their JavaScript names.
-    pub(crate) members: BTreeMap<String, Member>,
+    pub(crate) members: BTreeMap<String, ModuleMember>,
     /// The function that runs when the module itself is called.
-    pub(crate) call: Option<Function>,
+    pub(crate) call: Option<ModuleFunction>,
     /// The function that looks up any other member by name.
-    pub(crate) other_members: Option<Function>,
+    pub(crate) other_members: Option<ModuleFunction>,
     pub(crate) is_library: bool,
     /// Whether the module object lists its members in declaration order, while the original has a different order.
     pub(crate) is_reordered: bool,
 }
 
 #[derive(Debug, Clone)]
-pub(crate) enum Member {
-    Function(Function),
+pub(crate) enum ModuleMember {
+    Function(ModuleFunction),
     /// A property that a function computes.
-    Getter(Function),
+    Getter(ModuleFunction),
     /// An exported variable, with its name in Rhai.
     Value(String),
     /// Another module of arangosh, with its path.
@@ -49,7 +49,7 @@ pub(crate) enum Member {
 }
 
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Function {
+pub(crate) struct ModuleFunction {
     /// Its name in Rhai.
     pub(crate) name: String,
     /// The parameter count of each overload.
@@ -60,7 +60,7 @@ pub(crate) struct Function {
     pub(crate) result: String,
 }
 
-impl Function {
+impl ModuleFunction {
     /// The first of the documented result types, such as `server` for `server | ()`.
     pub(crate) fn main_result(&self) -> &str {
         self.result.split(' ').next().unwrap_or_default()
@@ -96,7 +96,7 @@ impl Module {
         Some(Self { path, interface })
     }
 
-    /// The path under which a script finds it. That of an internal module has a prefix.
+    /// The path with which a script imports the module. Internal modules need a prefix.
     pub(crate) fn import_path(&self) -> String {
         let is_internal = self.interface.is_library && stdlib::is_internal(&self.path);
         format!("{}{}", if is_internal { stdlib::SOURCE_PREFIX } else { "" }, self.path)
@@ -107,7 +107,7 @@ impl Module {
         self.path.rsplit('/').next().unwrap_or_default()
     }
 
-    pub(crate) fn member(&self, name: &str) -> Option<&Member> {
+    pub(crate) fn member(&self, name: &str) -> Option<&ModuleMember> {
         self.interface.members.get(name)
     }
 }
@@ -129,16 +129,19 @@ impl Interface {
 
         for (name, member) in std::mem::take(&mut interface.members) {
             let (name, member) = match (member, name.strip_prefix("get_")) {
-                (Member::Function(function), Some(property)) => (property.to_owned(), Member::Getter(function)),
-                (Member::Function(function), None) if name == "member" => {
+                (ModuleMember::Function(function), Some(property)) => {
+                    (property.to_owned(), ModuleMember::Getter(function))
+                }
+                (ModuleMember::Function(function), None) if name == "member" => {
                     // Other `member` functions know only a few names, and would keep us from reporting missing ones.
-                    interface.other_members =
-                        Some(function).filter(|function| function.main_result().ends_with("collection"));
+                    if function.main_result().ends_with("collection") {
+                        interface.other_members = Some(function);
+                    }
                     continue;
                 }
-                (Member::Function(function), None) if path.rsplit('/').next() == Some(&name) => {
+                (ModuleMember::Function(function), None) if path.rsplit('/').next() == Some(&name) => {
                     interface.call = Some(function.clone());
-                    (name, Member::Function(function))
+                    (name, ModuleMember::Function(function))
                 }
                 (member, _) => (name, member),
             };
@@ -149,9 +152,9 @@ impl Interface {
             let tokens: Vec<&str> = constant.value.clone().map(|at| index.token(at)).collect();
             let member = match tokens[..] {
                 ["js", "::", "require", "(", path, ")"] => {
-                    Member::Module(stdlib::module_name(path.trim_matches('"')).to_owned())
+                    ModuleMember::Module(stdlib::module_name(path.trim_matches('"')).to_owned())
                 }
-                ["js", "::", "builtin", "(", path, ")"] => Member::Builtin(path.trim_matches('"').to_owned()),
+                ["js", "::", "builtin", "(", path, ")"] => ModuleMember::Builtin(path.trim_matches('"').to_owned()),
                 _ => continue,
             };
             interface.members.insert(member_name(&constant.name).to_owned(), member);
@@ -161,8 +164,8 @@ impl Interface {
 
     fn of_index(index: &ScriptIndex, is_library: bool) -> Self {
         let variables = index.exported_variables();
-        let mut members: BTreeMap<String, Member> = variables
-            .map(|name| (member_name(name).to_owned(), Member::Value(name.to_owned())))
+        let mut members: BTreeMap<String, ModuleMember> = variables
+            .map(|name| (member_name(name).to_owned(), ModuleMember::Value(name.to_owned())))
             .collect();
 
         for declaration in index.exports() {
@@ -173,12 +176,12 @@ impl Interface {
             let member = members
                 .entry(member_name(&declaration.name).to_owned())
                 .or_insert_with(|| {
-                    Member::Function(Function {
+                    ModuleMember::Function(ModuleFunction {
                         name: declaration.name.clone(),
-                        ..Function::default()
+                        ..ModuleFunction::default()
                     })
                 });
-            if let Member::Function(function) = member {
+            if let ModuleMember::Function(function) = member {
                 function.counts.push(parameters.len());
                 function.has_rest |= is_library && parameters.last().is_some_and(|last| last == "rest");
                 // A user's comment may be wrong, and must not change what the callers do.

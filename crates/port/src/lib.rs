@@ -1,16 +1,16 @@
 //! Translates arangosh JavaScript into Rhai. [`translate_text`] is for running, and [`translate`] for `port`.
 //!
-//! `unit` takes a text through these steps:
+//! `unit` takes a script through these steps:
 //!
 //! 1. `parser` reads it into the tree of `syntax`.
 //!    `origins` records the source of each function.
-//!    `entry` gives a text its value and the variables of its session, and `eval` the variables around a call.
+//!    `entry` gives a script its value and the variables of its session, and `eval` the variables around a call.
 //! 2. `wrapper`, `specs`, `exports` and `suites` give the file the shape that Rhai needs: top-level declarations.
 //! 3. `scopes`, `paths`, `types` and `plan` find out what each name is, and what is certain about it. `interface`
-//!    tells what other modules offer, those of arangosh included.
+//!    describes the exports of other modules, including arangosh's.
 //! 4. `emit` builds the tree of `rhai`, which prints it. For a reader, `rhai::shorten` simplifies it first.
 //!
-//! A text has the same meaning for every command. For running, no other code is read. For `port`, `project` also
+//! A script has the same meaning for every command. For running, no other code is read. For `port`, `project` also
 //! follows the `requires` to the other files, and links those that are ported with imports, which read better.
 
 mod cancel;
@@ -91,7 +91,7 @@ pub struct SessionNames {
 pub struct FileToPort {
     /// The JavaScript file.
     pub source: PathBuf,
-    /// The directory of its script, from which that has to reach the modules that are not ported with it.
+    /// The directory of the generated script. Paths of modules that are not ported with it are relative to this.
     pub script_directory: PathBuf,
     /// Whether `internal.load` is known to run it, even if no file that is ported with it does.
     pub is_loaded: bool,
@@ -171,7 +171,7 @@ pub fn translate(
     cancel::run(control, || project::translate(roots, search, files))
 }
 
-/// Translates one text. `lookup` only tells which of its modules are missing, and which are ours.
+/// Translates one script. `lookup` is only used to find out which of its modules are missing, and which are ours.
 ///
 /// # Errors
 /// The text is not JavaScript, or the run has ended.

@@ -10,6 +10,9 @@ pub(crate) const BREAKPOINT: &str = "breakpoint";
 /// Words that translations avoid as names, although Rhai accepts them.
 const ALSO_RESERVED: [&str; 5] = ["exit", "extern", "global", "pub", "undefined"];
 
+/// A shorter name that ends in `s`, such as `res`, is not treated as a plural.
+const MIN_PLURAL_LENGTH: usize = 4;
+
 pub(crate) fn is_reserved(word: &str) -> bool {
     agencysh_js::loader::modules::is_reserved(word) || ALSO_RESERVED.contains(&word)
 }
@@ -43,7 +46,11 @@ pub(crate) fn rhai_name(name: &str) -> String {
 
 /// Returns the Rhai name of an export, adding `_` to a reserved word. `None` if `js::require` could not map it back.
 pub(crate) fn export_name(name: &str) -> Option<String> {
-    Some(rhai_name(name)).filter(|written| member_name(written) == name)
+    let written = rhai_name(name);
+    if member_name(&written) != name {
+        return None;
+    }
+    Some(written)
 }
 
 /// Returns the singular: `servers` becomes `server`.
@@ -62,11 +69,14 @@ pub(crate) fn singular(list: &Expr) -> Option<String> {
         _ => return None,
     };
 
-    let stem = match name.as_str() {
-        name if name.ends_with("ies") => format!("{}y", &name[..name.len() - 3]),
-        name if name.ends_with("sses") => name[..name.len() - 2].to_owned(),
-        name if name.ends_with('s') && !name.ends_with("ss") && name.len() > 3 => name[..name.len() - 1].to_owned(),
-        _ => return None,
-    };
-    Some(stem)
+    if let Some(stem) = name.strip_suffix("ies") {
+        return Some(format!("{stem}y"));
+    }
+    if let Some(stem) = name.strip_suffix("sses") {
+        return Some(format!("{stem}ss"));
+    }
+    if name.ends_with("ss") || name.len() < MIN_PLURAL_LENGTH {
+        return None;
+    }
+    name.strip_suffix('s').map(str::to_owned)
 }

@@ -7,7 +7,7 @@ use agencysh_js::loader::translation::FunctionOrigin;
 use agencysh_js::objects::private_members;
 
 use crate::operator::BinaryOp;
-use crate::source::Edit;
+use crate::source::SourceEdit;
 use crate::syntax::{
     Body, Class, Expr, ExprKind, Function, Key, MemberKind, Pattern, Program, Property, Span, Stmt, StmtKind,
 };
@@ -38,9 +38,10 @@ impl Origins {
     }
 
     /// Returns the origins for the text that results from applying the sorted `edits` to `text`.
-    pub(crate) fn edited(&self, text: &str, edits: &[Edit]) -> Self {
+    pub(crate) fn edited(&self, text: &str, edits: &[SourceEdit]) -> Self {
         let mut edits = edits.iter().peekable();
-        let (mut added, mut removed) = (0, 0);
+        let mut added = 0;
+        let mut removed = 0;
 
         let mut by_offset = BTreeMap::new();
         for (offset, origin) in &self.by_offset {
@@ -106,7 +107,9 @@ impl Origins {
         if let Key::Name(name) = key {
             self.infer_name(value, private_members::name_of(name).unwrap_or(name));
         }
-        if let Some(origin) = self.of_value(value).filter(|_| kind != MemberKind::Field) {
+        if kind != MemberKind::Field
+            && let Some(origin) = self.of_value(value)
+        {
             origin.is_constructor = false;
             if let Some(method) = origin.text().strip_prefix("static ") {
                 origin.range.start = origin.range.end - method.trim_start().len();

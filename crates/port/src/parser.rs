@@ -10,7 +10,7 @@ use std::ops::ControlFlow;
 use agencysh_js::ITERATOR_KEY;
 use errors::SyntaxError;
 use expressions::with_holes;
-use tree::{FlatTree, Node};
+use tree::{FlatNode, FlatTree};
 use tree_sitter::{ParseOptions, ParseState, Parser, Tree};
 
 use crate::syntax::{
@@ -36,16 +36,17 @@ pub(crate) fn parse_again(source: &str, edited: Option<&Tree>) -> Result<(Progra
         }
         // The grammar accepts a `try` that has neither `catch` nor `finally`.
         if node.kind() == "try_statement" && named(node).len() < 2 {
-            let (offset, message) = (node.byte_range().end, "Missing catch or finally after try".to_owned());
+            let offset = node.byte_range().end;
+            let message = "Missing catch or finally after try".to_owned();
             return Err(SyntaxError { offset, message });
         }
     }
 
-    let reader = Reader {
+    let builder = AstBuilder {
         source,
         comments: &comments,
     };
-    let body = reader.statements(flat.root());
+    let body = builder.statements(flat.root());
     Ok((Program { body, comments }, tree))
 }
 
@@ -72,12 +73,13 @@ fn tree_of(source: &str, edited: Option<&Tree>) -> Tree {
     tree.unwrap_or_else(|| cancel::unwind())
 }
 
-/// Returns whether a text ends inside brackets or a template, so that it continues on the next line.
+/// Returns whether source code ends inside brackets or a template, so that it continues on the next line.
 pub fn has_open_end(source: &str) -> bool {
     // Without this line, the words of an unfinished comment would count as tokens.
     let tree = tree_of(&format!("{source}\n/**/"), None);
 
-    let (mut depth, mut is_in_string) = (0, false);
+    let mut depth = 0;
+    let mut is_in_string = false;
     let mut is_in_template = false;
     let mut pending = vec![tree.root_node()];
     while let Some(node) = pending.pop() {
@@ -85,8 +87,8 @@ pub fn has_open_end(source: &str) -> bool {
             _ if node.is_missing() => {}
             "(" | "[" | "{" | "${" => depth += 1,
             ")" | "]" | "}" => depth -= 1,
-            "`" => is_in_template ^= true,
-            "\"" | "'" => is_in_string ^= true,
+            "`" => is_in_template = !is_in_template,
+            "\"" | "'" => is_in_string = !is_in_string,
             _ if node.has_error() => pending.extend(node.children(&mut node.walk())),
             _ => {}
         }
@@ -99,7 +101,7 @@ pub fn has_open_end(source: &str) -> bool {
     depth > 0 || is_in_template
 }
 
-fn span(node: Node<'_>) -> Span {
+fn span(node: FlatNode<'_>) -> Span {
     cancel::check();
     Span {
         start: node.byte_range().start,
@@ -108,39 +110,39 @@ fn span(node: Node<'_>) -> Span {
 }
 
 /// Returns the named children, without comments.
-fn named<'t>(node: Node<'t>) -> Vec<Node<'t>> {
+fn named<'t>(node: FlatNode<'t>) -> Vec<FlatNode<'t>> {
     node.children()
         .filter(|child| child.is_named() && !is_comment(*child))
         .collect()
 }
 
-fn first_named(node: Node<'_>) -> Option<Node<'_>> {
+fn first_named(node: FlatNode<'_>) -> Option<FlatNode<'_>> {
     named(node).into_iter().next()
 }
 
-fn is_comment(node: Node<'_>) -> bool {
+fn is_comment(node: FlatNode<'_>) -> bool {
     matches!(node.kind(), "comment" | "html_comment")
 }
 
 /// Converts the nodes of a tree without errors.
-struct Reader<'s> {
+struct AstBuilder<'s> {
     source: &'s str,
     comments: &'s [Comment],
 }
 
-impl Reader<'_> {
-    fn text(&self, node: Node<'_>) -> String {
+impl AstBuilder<'_> {
+    fn text(&self, node: FlatNode<'_>) -> String {
         self.source[node.byte_range()].to_owned()
     }
 
-    fn name(&self, node: Node<'_>) -> Name {
+    fn name(&self, node: FlatNode<'_>) -> Name {
         Name {
             text: self.identifier(node),
             span: span(node),
         }
     }
 
-    fn statements(&self, node: Node<'_>) -> Vec<Stmt> {
+    fn statements(&self, node: FlatNode<'_>) -> Vec<Stmt> {
         named(node)
             .into_iter()
             .filter(|child| child.kind() != "hash_bang_line")
@@ -148,7 +150,7 @@ impl Reader<'_> {
             .collect()
     }
 
-    fn statement(&self, node: Node<'_>) -> Stmt {
+    fn statement(&self, node: FlatNode<'_>) -> Stmt {
         // The node of a statement that lacks its semicolon includes the comments after it.
         let mut span = span(node);
         while let Ok(last) = self
@@ -162,11 +164,11 @@ impl Reader<'_> {
         Stmt { kind, span }
     }
 
-    fn boxed(&self, node: Node<'_>) -> Box<Stmt> {
+    fn boxed(&self, node: FlatNode<'_>) -> Box<Stmt> {
         Box::new(self.statement(node))
     }
 
-    fn statement_kind(&self, node: Node<'_>) -> StmtKind {
+    fn statement_kind(&self, node: FlatNode<'_>) -> StmtKind {
         let field = |name| node.child_by_field_name(name);
 
         match node.kind() {
@@ -223,7 +225,7 @@ impl Reader<'_> {
     }
 
     /// The statement in a field of a node; an empty one if the field is missing.
-    fn statement_field(&self, node: Node<'_>, field: &str) -> Box<Stmt> {
+    fn statement_field(&self, node: FlatNode<'_>, field: &str) -> Box<Stmt> {
         match node.child_by_field_name(field) {
             Some(child) => self.boxed(child),
             None => Box::new(Stmt {
@@ -233,7 +235,7 @@ impl Reader<'_> {
         }
     }
 
-    fn for_statement(&self, node: Node<'_>) -> StmtKind {
+    fn for_statement(&self, node: FlatNode<'_>) -> StmtKind {
         // The grammar has an empty statement for a part that is left out.
         let init = node
             .child_by_field_name("initializer")
@@ -250,7 +252,7 @@ impl Reader<'_> {
         }
     }
 
-    fn loop_initializer(&self, node: Node<'_>) -> Box<Stmt> {
+    fn loop_initializer(&self, node: FlatNode<'_>) -> Box<Stmt> {
         if node.kind().ends_with("_declaration") {
             return self.boxed(node);
         }
@@ -260,8 +262,8 @@ impl Reader<'_> {
         })
     }
 
-    fn try_statement(&self, node: Node<'_>) -> StmtKind {
-        let block_of = |clause: Node<'_>| {
+    fn try_statement(&self, node: FlatNode<'_>) -> StmtKind {
+        let block_of = |clause: FlatNode<'_>| {
             let block = clause.child_by_field_name("body");
             Box::new(Stmt {
                 kind: block.map_or(StmtKind::Empty, |block| self.statement_kind(block)),
@@ -279,7 +281,7 @@ impl Reader<'_> {
         }
     }
 
-    fn declaration(&self, node: Node<'_>) -> StmtKind {
+    fn declaration(&self, node: FlatNode<'_>) -> StmtKind {
         let kind = node
             .child_by_field_name("kind")
             .map_or(DeclKind::Var, |kind| decl_kind(&self.text(kind)));
@@ -289,7 +291,7 @@ impl Reader<'_> {
         StmtKind::Declare(kind, declarators.map(|child| self.declarator(child)).collect())
     }
 
-    fn declarator(&self, node: Node<'_>) -> Declarator {
+    fn declarator(&self, node: FlatNode<'_>) -> Declarator {
         Declarator {
             pattern: self.pattern_field(node, "name"),
             init: node.child_by_field_name("value").map(|value| self.expr(value)),
@@ -297,7 +299,7 @@ impl Reader<'_> {
         }
     }
 
-    fn case(&self, node: Node<'_>) -> Case {
+    fn case(&self, node: FlatNode<'_>) -> Case {
         let body = node
             .children()
             .filter(|child| child.field_name() == "body" && child.is_named() && !is_comment(*child));
@@ -308,20 +310,20 @@ impl Reader<'_> {
         }
     }
 
-    fn no_pattern(&self, node: Node<'_>) -> Pattern {
+    fn no_pattern(&self, node: FlatNode<'_>) -> Pattern {
         let kind = ExprKind::Unsupported("this pattern");
         Pattern::Target(Box::new(Expr { kind, span: span(node) }))
     }
 
     /// The pattern in a field of a node; an unsupported one if the field is missing.
-    fn pattern_field(&self, node: Node<'_>, field: &str) -> Pattern {
+    fn pattern_field(&self, node: FlatNode<'_>, field: &str) -> Pattern {
         match node.child_by_field_name(field) {
             Some(child) => self.pattern(child),
             None => self.no_pattern(node),
         }
     }
 
-    fn pattern(&self, node: Node<'_>) -> Pattern {
+    fn pattern(&self, node: FlatNode<'_>) -> Pattern {
         match node.kind() {
             "identifier" | "shorthand_property_identifier_pattern" => Pattern::Name(self.name(node)),
             "assignment_pattern" | "object_assignment_pattern" => {
@@ -339,7 +341,7 @@ impl Reader<'_> {
         }
     }
 
-    fn object_pattern(&self, node: Node<'_>) -> Pattern {
+    fn object_pattern(&self, node: FlatNode<'_>) -> Pattern {
         let mut entries = Vec::new();
         let mut rest = None;
         for child in named(node) {
@@ -361,7 +363,7 @@ impl Reader<'_> {
         Pattern::Object { entries, rest }
     }
 
-    fn array_pattern(&self, node: Node<'_>) -> Pattern {
+    fn array_pattern(&self, node: FlatNode<'_>) -> Pattern {
         let mut items = Vec::new();
         let mut rest = None;
         for child in with_holes(node) {
@@ -376,17 +378,17 @@ impl Reader<'_> {
     }
 
     /// The pattern after `...`.
-    fn rest_pattern(&self, node: Node<'_>) -> Option<Box<Pattern>> {
+    fn rest_pattern(&self, node: FlatNode<'_>) -> Option<Box<Pattern>> {
         first_named(node).map(|inner| Box::new(self.pattern(inner)))
     }
 
     /// The key in a field of a node; an empty name if the field is missing.
-    fn key_field(&self, node: Node<'_>, field: &str) -> Key {
+    fn key_field(&self, node: FlatNode<'_>, field: &str) -> Key {
         node.child_by_field_name(field)
             .map_or(Key::Name(String::new()), |key| self.key(key))
     }
 
-    fn key(&self, node: Node<'_>) -> Key {
+    fn key(&self, node: FlatNode<'_>) -> Key {
         match node.kind() {
             "string" => Key::Name(self.string(node)),
             "computed_property_name" => match first_named(node).map(|inner| self.expr(inner)) {
@@ -404,7 +406,7 @@ impl Reader<'_> {
         }
     }
 
-    fn function(&self, node: Node<'_>) -> Function {
+    fn function(&self, node: FlatNode<'_>) -> Function {
         let mut params = Vec::new();
         let mut rest = None;
         if let Some(single) = node.child_by_field_name("parameter") {
@@ -424,8 +426,13 @@ impl Reader<'_> {
             body => Body::Expr(Box::new(self.optional(body))),
         };
         let has_word = |word| node.children().any(|child| child.kind() == word);
-        let mut unsupported = has_word("async").then_some("an async function");
-        if let (true, Body::Block(statements, span)) = (has_word("*"), &body) {
+        let mut unsupported = None;
+        if has_word("async") {
+            unsupported = Some("an async function");
+        }
+        if has_word("*")
+            && let Body::Block(statements, span) = &body
+        {
             let variables = wrapper::top_level_names(statements);
             if params
                 .iter()
@@ -453,7 +460,7 @@ impl Reader<'_> {
         }
     }
 
-    fn class(&self, node: Node<'_>) -> Class {
+    fn class(&self, node: FlatNode<'_>) -> Class {
         let heritage = named(node).into_iter().find(|child| child.kind() == "class_heritage");
         let parent = heritage.and_then(first_named);
         let members = node.child_by_field_name("body").map(named).unwrap_or_default();
@@ -465,7 +472,7 @@ impl Reader<'_> {
         }
     }
 
-    fn member(&self, node: Node<'_>) -> Option<Member> {
+    fn member(&self, node: FlatNode<'_>) -> Option<Member> {
         match node.kind() {
             "method_definition" => {
                 let (kind, is_static) = method_kind(node);
@@ -579,7 +586,7 @@ fn decl_kind(word: &str) -> DeclKind {
 }
 
 /// The kind of a member, and whether it is static, from the keywords before its name.
-fn method_kind(node: Node<'_>) -> (MemberKind, bool) {
+fn method_kind(node: FlatNode<'_>) -> (MemberKind, bool) {
     let words: Vec<&str> = node
         .children()
         .take_while(|child| !child.is_named())

@@ -7,9 +7,9 @@ use agencysh_js::loader::globals;
 use agencysh_js::loader::lookup::ShellModule;
 use agencysh_js::{Builtin, builtin, lodash_name};
 
-use crate::interface::{Member, Module};
+use crate::interface::{Module, ModuleMember};
 use crate::requires::Required;
-use crate::scopes::{BindingId, BindingKind, Parent, Scopes, Source};
+use crate::scopes::{BindingId, BindingKind, Parent, Scopes, ValueSource};
 use crate::syntax::{Expr, ExprKind};
 
 /// Maximum length of a chain of aliases. The limit breaks cycles such as `var a = b, b = a`.
@@ -105,8 +105,8 @@ impl Path {
                 builtin_member(&format!("errors.{name}"), "code")
             }
             Self::Module(module) => Some(match module.member(name) {
-                Some(Member::Module(path)) => Self::Module(Module::library(path)?),
-                Some(Member::Builtin(path)) => Self::Builtin(path.clone()),
+                Some(ModuleMember::Module(path)) => Self::Module(Module::library(path)?),
+                Some(ModuleMember::Builtin(path)) => Self::Builtin(path.clone()),
                 None if is_inherited(name) => return None,
                 _ => Self::Member(module.clone(), name.to_owned()),
             }),
@@ -127,7 +127,7 @@ impl Path {
     fn is_constant(&self) -> bool {
         match self {
             Self::Builtin(path) => !matches!(builtin(path), Some(Builtin::Value)) || path.starts_with("errors."),
-            Self::Member(module, name) => matches!(module.member(name), Some(Member::Function(_))),
+            Self::Member(module, name) => matches!(module.member(name), Some(ModuleMember::Function(_))),
             _ => true,
         }
     }
@@ -153,7 +153,10 @@ fn builtin_member(path: &str, name: &str) -> Option<Path> {
     }
 
     let is_value = matches!(builtin(path), Some(Builtin::Value));
-    (!is_value && !is_inherited(name) && name != "name").then_some(Path::Missing(Missing::Builtin(member)))
+    if is_value || is_inherited(name) || name == "name" {
+        return None;
+    }
+    Some(Path::Missing(Missing::Builtin(member)))
 }
 
 /// Calls of jsunity and mocha always stay visible, because the test runner recognizes a suite by them.
@@ -208,10 +211,11 @@ impl Scopes<'_> {
             return self.global_path(name);
         }
         let member = object.member(name)?;
-        let is_assigned = [&member, object]
-            .iter()
-            .any(|path| self.assigned_members.contains(path));
-        (!is_assigned || !matches!(member, Path::Member(..))).then_some(member)
+        let is_assigned = self.assigned_members.contains(&member) || self.assigned_members.contains(object);
+        if is_assigned && matches!(member, Path::Member(..)) {
+            return None;
+        }
+        Some(member)
     }
 
     /// Returns the path of an undeclared name, unless its value is only known at run time.
@@ -270,8 +274,15 @@ impl Scopes<'_> {
 
     fn alias_within(&self, id: BindingId, aliases: usize) -> Option<Path> {
         let path = self.initial_path_within(id, aliases)?;
+        if path.is_missing() {
+            return Some(path);
+        }
+
         let may_be_replaced = matches!(&path, Path::Member(module, _) if self.is_bound_late(module));
-        (path.is_missing() || path.is_constant() && !may_be_replaced).then_some(path)
+        if may_be_replaced || !path.is_constant() {
+            return None;
+        }
+        Some(path)
     }
 
     fn initial_path_within(&self, id: BindingId, aliases: usize) -> Option<Path> {
@@ -281,8 +292,8 @@ impl Scopes<'_> {
         }
 
         Some(match binding.sources[0] {
-            Source::Value(value) => self.path_within(value, aliases)?,
-            Source::Part(value) => {
+            ValueSource::Value(value) => self.path_within(value, aliases)?,
+            ValueSource::Part(value) => {
                 let whole = self.path_within(value, aliases)?;
                 self.part_keys
                     .get(&id)?

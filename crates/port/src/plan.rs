@@ -9,12 +9,12 @@ use std::collections::BTreeSet;
 use foldhash::{HashMap, HashSet};
 
 use crate::exports::Exports;
-use crate::interface::{self, Interface, Member};
+use crate::interface::{Interface, ModuleFunction, ModuleMember};
 use crate::names::{export_name, rhai_name};
 use crate::operator::{BinaryOp, UnaryOp};
 use crate::recursion;
-use crate::scopes::{BindingId, BindingKind, FILE, Parent, Scopes, Source};
-use crate::suites::{Suite, is_called_by_runner};
+use crate::scopes::{BindingId, BindingKind, FILE, Parent, Scopes, ValueSource};
+use crate::suites::{FlattenedSuite, is_called_by_runner};
 use crate::syntax::{Expr, ExprKind, Function, Pattern, StmtKind};
 
 /// Functions that Rhai or the translation call without a namespace. A `fn` of that name would be called instead.
@@ -48,7 +48,7 @@ pub(crate) struct Plan {
 }
 
 impl Plan {
-    pub(crate) fn of(scopes: &Scopes<'_>, exports: &Exports, suite: Option<&Suite>) -> Self {
+    pub(crate) fn of(scopes: &Scopes<'_>, exports: &Exports, suite: Option<&FlattenedSuite>) -> Self {
         let mut plan = Self::default();
         for id in 0..scopes.bindings.len() {
             if let Some(function) = plain_function(scopes, exports, id) {
@@ -125,7 +125,7 @@ impl Plan {
     }
 
     /// Chooses the Rhai names. A name is kept unless Rhai would misread it, and distinct names stay distinct.
-    fn choose_names(&mut self, scopes: &Scopes<'_>, suite: Option<&Suite>) {
+    fn choose_names(&mut self, scopes: &Scopes<'_>, suite: Option<&FlattenedSuite>) {
         self.taken = scopes.bindings.iter().map(|binding| binding.name.clone()).collect();
         let mut renamed: HashMap<(&str, bool), String> = HashMap::default();
         let function_names: HashSet<&str> = self
@@ -198,9 +198,13 @@ impl Plan {
     /// The members that other files can import; `None` if they have to use the module as an object.
     pub(crate) fn interface(&self, scopes: &Scopes<'_>, exports: &Exports) -> Option<Interface> {
         let Exports::Declared(names) = exports else { return None };
-        let is_reordered = !names.iter().map(|(_, local)| top_level_offset(scopes, local)).is_sorted()
-            // A file without exports is treated as a script, all of whose functions are public.
-            || names.is_empty() && !self.functions.is_empty();
+        let is_in_declaration_order = names
+            .iter()
+            .map(|(_, local)| top_level_offset(scopes, local))
+            .is_sorted();
+        // A file without exports is treated as a script, all of whose functions are public.
+        let has_implicit_exports = names.is_empty() && !self.functions.is_empty();
+        let is_reordered = !is_in_declaration_order || has_implicit_exports;
 
         let mut interface = Interface {
             is_reordered,
@@ -210,12 +214,12 @@ impl Plan {
             for name in exports.names_of(&scopes.bindings[id].name) {
                 let written = export_name(name)?;
                 let member = match self.functions.get(&id) {
-                    Some(counts) => Member::Function(interface::Function {
+                    Some(counts) => ModuleMember::Function(ModuleFunction {
                         name: written,
                         counts: counts.iter().copied().collect(),
-                        ..interface::Function::default()
+                        ..ModuleFunction::default()
                     }),
-                    None => Member::Value(written),
+                    None => ModuleMember::Value(written),
                 };
                 interface.members.insert(name.to_owned(), member);
             }
@@ -232,24 +236,30 @@ fn top_level_offset(scopes: &Scopes<'_>, name: &str) -> Option<usize> {
 
 fn is_literal(scopes: &Scopes<'_>, id: BindingId) -> bool {
     let binding = &scopes.bindings[id];
-    binding.kind == BindingKind::Const && matches!(binding.sources[0], Source::Value(value) if value.is_literal())
+    binding.kind == BindingKind::Const && matches!(binding.sources[0], ValueSource::Value(value) if value.is_literal())
 }
 
 /// The function of a declaration, if it can be a `fn`.
 fn plain_function<'a>(scopes: &Scopes<'a>, exports: &Exports, id: BindingId) -> Option<&'a Function> {
-    let function = scopes.function_of(id).filter(|_| scopes.is_top_level(id))?;
+    let function = scopes.function_of(id)?;
+    if !scopes.is_top_level(id) || !scopes.is_called_plainly(id) {
+        return None;
+    }
     let name = &scopes.bindings[id].name;
 
     // A `fn` is exported under its own name.
     let keeps_name = exports.names_of(name).all(|export| is_written_as(scopes, name, export));
-    (scopes.is_called_plainly(id) && keeps_name).then_some(function)
+    if keeps_name { Some(function) } else { None }
 }
 
 /// Returns the inner function that `id` declares, if it is a candidate for lifting. The caller still has to check the
 /// function's free variables.
 fn inner_helper<'a>(scopes: &Scopes<'a>, id: BindingId) -> Option<&'a Function> {
     let binding = &scopes.bindings[id];
-    let function = scopes.function_of(id).filter(|_| binding.function != FILE)?;
+    let function = scopes.function_of(id)?;
+    if binding.function == FILE || !scopes.is_called_plainly(id) {
+        return None;
+    }
 
     // If it is used as a value, each call of the outer function has to create a distinct function object.
     let is_only_called = scopes.name_of(function) == Some(id) && scopes.call_exprs(function).is_some();
@@ -257,7 +267,10 @@ fn inner_helper<'a>(scopes: &Scopes<'a>, id: BindingId) -> Option<&'a Function> 
     let mut outer = scopes.functions_between(binding.function, FILE);
     let may_share_arguments = function.arrow && outer.any(|outer| scopes.functions[outer].uses_arguments);
 
-    (is_only_called && has_good_name && !may_share_arguments && scopes.is_called_plainly(id)).then_some(function)
+    if !is_only_called || !has_good_name || may_share_arguments {
+        return None;
+    }
+    Some(function)
 }
 
 /// Returns whether an inner function shares its name with another declaration, and so cannot keep it as a `fn`.

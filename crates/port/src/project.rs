@@ -17,9 +17,9 @@ use crate::emit::{self, Audience};
 use crate::exports::Cycle;
 use crate::interface::{Interface, Module};
 use crate::plan::Plan;
-use crate::requires::{self, Request, Required, Target};
+use crate::requires::{self, RequireCall, RequireTarget, Required};
 use crate::scopes::Scopes;
-use crate::source::Source;
+use crate::source::JsSource;
 use crate::unit::{Assignments, Unit};
 use crate::{FileToPort, Finding, TranslateError, TranslatedFile, Translation};
 
@@ -49,7 +49,7 @@ pub(crate) fn translate(roots: &[FileToPort], search: &Search, files: &dyn Files
         .enumerate()
         .map(|(id, source)| LinkedUnit::new(source?, id, &graph))
         .collect();
-    let mut project = Project {
+    let mut project = PortProject {
         roots,
         finder,
         graph,
@@ -91,13 +91,13 @@ impl Finder<'_> {
         }
     }
 
-    fn requests<'a>(&self, graph: &Graph, id: FileId, scopes: &Scopes<'a>) -> Vec<Request<'a>> {
+    fn requests<'a>(&self, graph: &Graph, id: FileId, scopes: &Scopes<'a>) -> Vec<RequireCall<'a>> {
         let mut requests = requires::requests(&self.lookup(graph, id), scopes);
 
-        // Ours can be imported, while the tree's test support loads most of ArangoDB's test framework.
+        // Prefer our test support, which can be imported. ArangoDB's own loads most of its test framework.
         for request in &mut requests {
             if let Some(module) = request.sufficient_fallback(scopes) {
-                request.target = Target::Library(module);
+                request.target = RequireTarget::Library(module);
             }
         }
         requests
@@ -125,11 +125,11 @@ impl Graph {
     }
 
     /// Reads the files that have been added, and adds their dependencies.
-    fn discover(&mut self, finder: &Finder<'_>) -> Vec<Result<Source, TranslateError>> {
+    fn discover(&mut self, finder: &Finder<'_>) -> Vec<Result<JsSource, TranslateError>> {
         let mut sources = Vec::new();
         while let Some(path) = self.paths.get(sources.len()).cloned() {
             let text = finder.files.read(&path).map_err(TranslateError::Read);
-            let source = text.and_then(|text| Source::parse(&text));
+            let source = text.and_then(|text| JsSource::parse(&text));
 
             let mut needs = Vec::new();
             if let Ok(source) = &source {
@@ -137,15 +137,20 @@ impl Graph {
                 for request in finder.requests(self, sources.len(), &scopes) {
                     let is_early = request.is_used_at_once(&scopes);
                     let files = match request.target {
-                        Target::File { file, .. } => vec![file],
-                        Target::AtRunTime(files) => files,
+                        RequireTarget::File { file, .. } => vec![file],
+                        RequireTarget::AtRunTime(files) => files,
                         _ => continue,
                     };
-                    let ids: Vec<FileId> = files.into_iter().map(|file| self.add(file)).collect();
-                    self.loaded.extend(ids.iter().filter(|_| request.is_load));
-                    self.early_uses
-                        .extend(ids.iter().filter(|_| is_early).map(|id| (sources.len(), *id)));
-                    needs.extend(ids);
+                    for file in files {
+                        let id = self.add(file);
+                        if request.is_load {
+                            self.loaded.insert(id);
+                        }
+                        if is_early {
+                            self.early_uses.push((sources.len(), id));
+                        }
+                        needs.push(id);
+                    }
                 }
             }
             self.needs.push(needs);
@@ -200,7 +205,7 @@ struct LinkedUnit {
 }
 
 impl LinkedUnit {
-    fn new(source: Source, id: FileId, graph: &Graph) -> Result<Self, TranslateError> {
+    fn new(source: JsSource, id: FileId, graph: &Graph) -> Result<Self, TranslateError> {
         let unit = Unit::new(source, graph.form(id), &graph.paths[id], graph.cycle(id))?;
         let scopes = unit.scopes();
         let interface = Plan::of(&scopes, &unit.exports, unit.suite.as_ref())
@@ -210,8 +215,8 @@ impl LinkedUnit {
     }
 }
 
-struct Project<'a> {
-    /// They have the first ids.
+struct PortProject<'a> {
+    /// The files to port. The index of each is also its `FileId`.
     roots: &'a [FileToPort],
     finder: Finder<'a>,
     graph: Graph,
@@ -219,7 +224,7 @@ struct Project<'a> {
     assignments: Assignments,
 }
 
-impl Project<'_> {
+impl PortProject<'_> {
     fn find_assignments(&mut self) {
         let mut all = Assignments::default();
         for (_, scopes) in (0..self.units.len()).filter_map(|id| self.scopes(id)) {
@@ -246,33 +251,37 @@ impl Project<'_> {
         Some((unit, scopes))
     }
 
-    fn required(&self, id: FileId, request: &Request<'_>, scopes: &Scopes<'_>) -> Option<Required> {
+    fn required(&self, id: FileId, request: &RequireCall<'_>, scopes: &Scopes<'_>) -> Option<Required> {
         let (interface, path) = match &request.target {
-            Target::File { file, import_path } if self.is_root(file) => {
+            RequireTarget::File { file, import_path } if self.is_root(file) => {
                 (self.importable(id, file), import_path.clone())
             }
             // Ported by itself, a file may keep its names to itself. With the extension, `load` takes the original.
-            Target::File { file, import_path } if request.is_load => {
+            RequireTarget::File { file, import_path } if request.is_load => {
                 (None, self.path_from_script(id, file, import_path))
             }
-            Target::File { file, import_path } => (
+            RequireTarget::File { file, import_path } => (
                 self.importable(id, file),
                 self.path_from_script(id, &without_js(file), import_path),
             ),
-            Target::Script { file, import_path } => {
+            RequireTarget::Script { file, import_path } => {
                 let interface = self.script_interface(file).map(Arc::new);
                 (
                     interface,
                     self.path_from_script(id, &file.with_extension(""), import_path),
                 )
             }
-            Target::Library(module) => return Some(Required::Module(module.clone())),
-            Target::AtRunTime(_) => return None,
-            Target::Missing(name) => return Some(Required::Missing(name.clone())),
+            RequireTarget::Library(module) => return Some(Required::Module(module.clone())),
+            RequireTarget::AtRunTime(_) => return None,
+            RequireTarget::Missing(name) => return Some(Required::Missing(name.clone())),
         };
 
-        // An import runs the module at once, so it can only stand where the `require` is certain to be reached.
-        Some(match interface.filter(|_| !request.is_load) {
+        if request.is_load {
+            return Some(Required::Object(path, None));
+        }
+
+        // An import runs the module at once, so it can only replace a `require` that is certain to be reached.
+        Some(match interface {
             Some(interface) if request.is_top_level(scopes) => Required::Module(Module { path, interface }),
             interface => Required::Object(path, interface),
         })
@@ -318,7 +327,7 @@ impl Project<'_> {
 
         let mut findings = Vec::new();
         for request in self.finder.requests(&self.graph, id, &scopes) {
-            if let Target::File { file, import_path } = &request.target
+            if let RequireTarget::File { file, import_path } = &request.target
                 && self.interface_of(file).is_some_and(|interface| interface.is_reordered)
                 && request.is_enumerated(&scopes)
                 && self.is_ported(file)

@@ -24,7 +24,11 @@ pub(crate) fn groups(scopes: &Scopes<'_>, closures: impl Iterator<Item = Binding
         // The own name of a function expression is declared inside of it, and so is no free variable.
         let uses_own_name = binding.function == scopes.id_of(function) && !binding.references.is_empty();
         let first = used[id].iter().find(|other| used[*other].contains(id));
-        groups.extend(first.or(uses_own_name.then_some(id)).map(|first| (*id, *first)));
+        if let Some(first) = first {
+            groups.insert(*id, *first);
+        } else if uses_own_name {
+            groups.insert(*id, *id);
+        }
     }
     groups
 }
@@ -40,10 +44,13 @@ fn possible_member<'a>(scopes: &Scopes<'a>, id: BindingId) -> Option<&'a Functio
         .function
         .is_some_and(|outer| outer.span == binding.block)
         || scopes.blocks.contains(&binding.block);
-    // A variadic function is a new object each time it is read from its group, which only a call does not notice.
+    // A variadic function is a new object each time it is read from its group, so it may only be called.
     let is_variadic = function.rest.is_some() || scopes.info(function).uses_arguments;
     let keeps_identity = !is_variadic || scopes.call_exprs(function).is_some();
-    (is_in_block && keeps_identity && !scopes.is_class_like(id)).then_some(function)
+    if !is_in_block || !keeps_identity || scopes.is_class_like(id) {
+        return None;
+    }
+    Some(function)
 }
 
 /// The functions of its own block that a function uses, directly or indirectly.

@@ -27,14 +27,14 @@ pub(crate) enum Required {
 }
 
 /// A call of `require` or `internal.load`.
-pub(crate) struct Request<'a> {
+pub(crate) struct RequireCall<'a> {
     pub(crate) call: &'a Expr,
     pub(crate) is_load: bool,
-    pub(crate) target: Target,
+    pub(crate) target: RequireTarget,
 }
 
 /// The module or file that a request names.
-pub(crate) enum Target {
+pub(crate) enum RequireTarget {
     /// A JavaScript file. `import_path` is the path under which its translation is imported.
     File {
         file: PathBuf,
@@ -77,14 +77,14 @@ impl Prefix {
 }
 
 /// All requests of a file, except those for modules of arangosh.
-pub(crate) fn requests<'a>(lookup: &Lookup<'_>, scopes: &Scopes<'a>) -> Vec<Request<'a>> {
+pub(crate) fn requests<'a>(lookup: &Lookup<'_>, scopes: &Scopes<'a>) -> Vec<RequireCall<'a>> {
     scopes
         .all_calls()
         .filter_map(|call| request(call, lookup, scopes))
         .collect()
 }
 
-fn request<'a>(call: &'a Expr, lookup: &Lookup<'_>, scopes: &Scopes<'a>) -> Option<Request<'a>> {
+fn request<'a>(call: &'a Expr, lookup: &Lookup<'_>, scopes: &Scopes<'a>) -> Option<RequireCall<'a>> {
     let (callee, args) = call.call()?;
     let is_load = match scopes.path(callee)? {
         Path::Require if scopes.path(call).is_none() => false,
@@ -99,18 +99,20 @@ fn request<'a>(call: &'a Expr, lookup: &Lookup<'_>, scopes: &Scopes<'a>) -> Opti
     let target = if !name.is_open {
         named_target(&name.text, lookup, is_load)
     } else if is_load {
-        Target::AtRunTime(Vec::new())
+        RequireTarget::AtRunTime(Vec::new())
     } else {
-        Target::AtRunTime(candidates(&name.text, lookup))
+        RequireTarget::AtRunTime(candidates(&name.text, lookup))
     };
 
     // A script may try a module that is optional.
     let is_in_try = scopes.tried.iter().any(|block| block.contains(call.span.start));
     let target = match target {
-        Target::Missing(name) if is_in_try && !comes_with_arangosh(&name) => Target::AtRunTime(Vec::new()),
+        RequireTarget::Missing(name) if is_in_try && !comes_with_arangosh(&name) => {
+            RequireTarget::AtRunTime(Vec::new())
+        }
         target => target,
     };
-    Some(Request { call, is_load, target })
+    Some(RequireCall { call, is_load, target })
 }
 
 /// The files that a name may mean if only its beginning is known: those of the first matching directory that has any.
@@ -130,15 +132,15 @@ fn candidates(beginning: &str, lookup: &Lookup<'_>) -> Vec<PathBuf> {
     Vec::new()
 }
 
-fn named_target(name: &str, lookup: &Lookup<'_>, is_load: bool) -> Target {
+fn named_target(name: &str, lookup: &Lookup<'_>, is_load: bool) -> RequireTarget {
     let inclusion = if is_load { Inclusion::Load } else { Inclusion::Require };
     let file = match lookup.find(inclusion, name) {
         Some(Found::Shell(ShellModule::Library(path))) if let Some(module) = Module::library(&path) => {
-            return Target::Library(module);
+            return RequireTarget::Library(module);
         }
         Some(Found::File(file)) if !has_extension(&file, "json") => file,
-        Some(_) => return Target::AtRunTime(Vec::new()),
-        None => return Target::Missing(name.to_owned()),
+        Some(_) => return RequireTarget::AtRunTime(Vec::new()),
+        None => return RequireTarget::Missing(name.to_owned()),
     };
 
     let is_by_name = !is_load && !is_file_path(name);
@@ -150,17 +152,17 @@ fn named_target(name: &str, lookup: &Lookup<'_>, is_load: bool) -> Target {
     let module_folder = folders.max_by_key(|folder| folder.as_os_str().len());
     if has_extension(&file, "rhai") {
         let import_path = import_path(&file.with_extension(""), lookup.folder, module_folder);
-        Target::Script { file, import_path }
+        RequireTarget::Script { file, import_path }
     } else {
         let import_path = import_path(&file, lookup.folder, module_folder);
-        Target::File { file, import_path }
+        RequireTarget::File { file, import_path }
     }
 }
 
-impl<'a> Request<'a> {
+impl<'a> RequireCall<'a> {
     /// Returns whether the request runs code other than that of our modules.
     pub(crate) fn runs_file(&self) -> bool {
-        !matches!(self.target, Target::Library(_))
+        !matches!(self.target, RequireTarget::Library(_))
     }
 
     /// The call itself, or the uses of the variable that it initializes.
@@ -179,11 +181,13 @@ impl<'a> Request<'a> {
         };
         let module = Module::library(&ShellModule::fallback(name)?)?;
 
-        let mut members = self
-            .uses(scopes)
-            .into_iter()
-            .flat_map(|usage| used_members(usage, scopes));
-        members.all(|name| module.member(name).is_some()).then_some(module)
+        for usage in self.uses(scopes) {
+            let members = used_members(usage, scopes);
+            if members.iter().any(|name| module.member(name).is_none()) {
+                return None;
+            }
+        }
+        Some(module)
     }
 
     /// Returns whether the result is used outside of functions, and so while the file is being loaded.

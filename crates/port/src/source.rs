@@ -3,11 +3,11 @@
 use tree_sitter::{InputEdit, Point, Tree};
 
 use crate::origins::Origins;
-use crate::scopes::{BindingId, BindingKind, FILE, Scopes};
+use crate::scopes::{BindingId, Scopes};
 use crate::syntax::{Program, Span};
 use crate::{Line, TranslateError, parser, wrapper};
 
-pub(crate) struct Source {
+pub(crate) struct JsSource {
     pub(crate) text: String,
     pub(crate) program: Program,
     pub(crate) origins: Origins,
@@ -19,9 +19,9 @@ pub(crate) struct Source {
 }
 
 /// A part of the source, and the JavaScript that replaces it.
-pub(crate) type Edit = (Span, String);
+pub(crate) type SourceEdit = (Span, String);
 
-impl Source {
+impl JsSource {
     pub(crate) fn parse(text: &str) -> Result<Self, TranslateError> {
         Self::parse_again(text.trim_start_matches('\u{feff}').replace("\r\n", "\n"), None)
     }
@@ -55,7 +55,7 @@ impl Source {
     }
 
     /// Returns the file with `edits` applied. The edits must not overlap. All other code stays on its line.
-    pub(crate) fn edited(&self, mut edits: Vec<Edit>) -> Result<Self, TranslateError> {
+    pub(crate) fn edited(&self, mut edits: Vec<SourceEdit>) -> Result<Self, TranslateError> {
         edits.sort_by_key(|(span, _)| (span.start, span.end));
         let origins = self.origins.edited(&self.text, &edits);
 
@@ -81,12 +81,13 @@ impl Source {
     }
 
     /// Describes an edit to the parser.
-    fn input_edit(&self, (span, replacement): &Edit) -> InputEdit {
+    fn input_edit(&self, (span, replacement): &SourceEdit) -> InputEdit {
         let point = |offset: usize| {
             let row = self.line_of(offset) - 1;
             Point::new(row, offset - self.line_starts[row])
         };
-        let (start, old_end) = (point(span.start), point(span.end));
+        let start = point(span.start);
+        let old_end = point(span.end);
 
         let inserted = "\n".repeat(old_end.row - start.row) + replacement.as_str();
         let new_end = match inserted.rsplit_once('\n') {
@@ -106,8 +107,7 @@ impl Source {
     /// Returns whether a name belongs to the outermost scope of the text as it was written.
     pub(crate) fn is_outermost(&self, scopes: &Scopes<'_>, id: BindingId) -> bool {
         let binding = &scopes.bindings[id];
-        let is_of_file = scopes.is_top_level(id) || binding.function == FILE && binding.kind == BindingKind::Var;
-        is_of_file && self.wrapper.is_none_or(|wrapper| !wrapper.contains(binding.at))
+        scopes.has_file_scope(id) && self.wrapper.is_none_or(|wrapper| !wrapper.contains(binding.at))
     }
 
     pub(crate) fn of(&self, span: Span) -> &str {

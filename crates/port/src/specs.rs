@@ -4,7 +4,7 @@ use std::path::Path;
 
 use crate::TranslateError;
 use crate::scopes::Scopes;
-use crate::source::Source;
+use crate::source::JsSource;
 use crate::syntax::{Span, has_return};
 
 const MOCHA_GLOBALS: [&str; 8] = [
@@ -19,7 +19,7 @@ const MOCHA_GLOBALS: [&str; 8] = [
 ];
 
 /// Adds the code that arangosh runs around a spec. Returns any other file unchanged.
-pub(crate) fn complete(source: Source, file: &Path) -> Result<Source, TranslateError> {
+pub(crate) fn complete(source: JsSource, file: &Path) -> Result<JsSource, TranslateError> {
     let is_spec = file
         .file_stem()
         .is_some_and(|name| name.to_string_lossy().contains("-spec"));

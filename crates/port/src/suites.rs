@@ -20,12 +20,12 @@ const HOOKS: &[(&str, &str)] = &[
 pub(crate) const PHASE_NAMES: [&str; 2] = ["getOptions", "runSetup"];
 
 /// A suite whose members have become functions of the file.
-pub(crate) struct Suite {
+pub(crate) struct FlattenedSuite {
     /// Maps each function name to the test's name in arangosh, unless the one can be derived from the other.
     pub(crate) functions: BTreeMap<String, Option<String>>,
 }
 
-impl Suite {
+impl FlattenedSuite {
     /// Returns whether the test runner would call this function although it is not a member of the suite.
     pub(crate) fn would_run(&self, name: &str) -> bool {
         is_called_by_runner(name) && !self.functions.contains_key(name)
@@ -40,14 +40,14 @@ pub(crate) fn is_called_by_runner(name: &str) -> bool {
 /// Replaces a file's suite with the suite's statements and one function for each member.
 ///
 /// `None` if the file has no suite, or several, or one whose tests are not listed in an object literal.
-pub(crate) fn flatten(program: &mut Program) -> Option<Suite> {
+pub(crate) fn flatten(program: &mut Program) -> Option<FlattenedSuite> {
     let mut body = program.body.clone();
     let mut runs = RunCallCounter::default();
     walk::all(&body, &mut runs);
-    let run_at = body
-        .iter()
-        .position(|stmt| run_argument(stmt).is_some())
-        .filter(|_| runs.0 == 1)?;
+    if runs.0 != 1 {
+        return None;
+    }
+    let run_at = body.iter().position(|stmt| run_argument(stmt).is_some())?;
 
     let argument = run_argument(&body[run_at])?;
     let name = argument.name().map(str::to_owned);
@@ -67,7 +67,7 @@ pub(crate) fn flatten(program: &mut Program) -> Option<Suite> {
     let declared = top_level_names(&moved);
     let mut functions = BTreeMap::new();
     for member in members {
-        let (name, title, stmt) = member_function(member.clone())?;
+        let MemberFunction { name, title, stmt } = member_function(member.clone())?;
         if functions.insert(name, title).is_some() {
             return None;
         }
@@ -100,13 +100,13 @@ pub(crate) fn flatten(program: &mut Program) -> Option<Suite> {
     }
     body.splice(suite_at..=suite_at, moved);
     program.body = body;
-    Some(Suite { functions })
+    Some(FlattenedSuite { functions })
 }
 
 /// `function name () { … }` or `const name = function () { … };`
 fn declared_function<'s>(stmt: &'s Stmt, name: &str) -> Option<&'s Function> {
     match &stmt.kind {
-        StmtKind::Function(function) => function.name.as_ref().filter(|own| own.text == name).map(|_| function),
+        StmtKind::Function(function) if function.name.as_ref()?.text == name => Some(function),
         StmtKind::Declare(_, declarators) => match declarators.as_slice() {
             [
                 Declarator {
@@ -137,7 +137,10 @@ fn statements_and_members(function: &Function) -> Option<(Vec<Stmt>, &[Property]
 
     let is_plain = function.params.is_empty() && function.unsupported.is_none() && !statements.iter().any(has_return);
     let uses_this = uses_own_this(body) || members.iter().any(member_uses_this);
-    (is_plain && !uses_this).then(|| (statements.to_vec(), &members[..]))
+    if !is_plain || uses_this {
+        return None;
+    }
+    Some((statements.to_vec(), &members[..]))
 }
 
 fn member_uses_this(member: &Property) -> bool {
@@ -180,8 +183,21 @@ fn run_tests(stmt: &Stmt) -> Stmt {
     stmt
 }
 
-/// Turns a suite member into a function. Returns its name, the test's name if different, and the declaration.
-fn member_function(member: Property) -> Option<(String, Option<String>, Stmt)> {
+/// A test or hook that has become a function declaration.
+struct MemberFunction {
+    name: String,
+    /// The name of the test in arangosh, if it cannot be derived from `name`.
+    title: Option<String>,
+    stmt: Stmt,
+}
+
+/// Returns whether jsunity passes the name of the current test to this member.
+fn takes_test_name(key: &str) -> bool {
+    matches!(key, "setUp" | "tearDown")
+}
+
+/// Turns a suite member into a function.
+fn member_function(member: Property) -> Option<MemberFunction> {
     let Property::Value {
         key: Key::Name(key),
         value,
@@ -203,20 +219,22 @@ fn member_function(member: Property) -> Option<(String, Option<String>, Stmt)> {
         .iter()
         .find(|(name, _)| *name == key)
         .map(|(_, hook)| (*hook).to_owned());
-    let max_params = usize::from(matches!(key.as_str(), "setUp" | "tearDown"));
+    if hook.is_none() && !key.starts_with("test") {
+        return None;
+    }
 
-    if function.params.len() > max_params
-        || function.unsupported.is_some()
-        || function.name.as_ref().is_some_and(|own| own.text != key)
-        || function.rest.is_some()
-        || function.params.iter().any(|param| !matches!(param, Pattern::Name(_)))
-        || hook.is_none() && !key.starts_with("test")
-    {
+    let max_params = if takes_test_name(&key) { 1 } else { 0 };
+    let has_plain_params = function.params.len() <= max_params
+        && function.rest.is_none()
+        && function.params.iter().all(|param| matches!(param, Pattern::Name(_)));
+    let has_other_name = function.name.as_ref().is_some_and(|own| own.text != key);
+    if !has_plain_params || has_other_name || function.unsupported.is_some() {
         return None;
     }
 
     let name = hook.clone().unwrap_or_else(|| function_name(&key));
-    let title = (hook.is_none() && camel_case(&name) != key).then_some(key);
+    let needs_title = hook.is_none() && camel_case(&name) != key;
+    let title = if needs_title { Some(key) } else { None };
 
     // Names are identified by offset. Use the end of the member, since a variable may be at its start.
     let at = Span {
@@ -232,7 +250,7 @@ fn member_function(member: Property) -> Option<(String, Option<String>, Stmt)> {
         kind: StmtKind::Function(function),
         span,
     };
-    Some((name, title, stmt))
+    Some(MemberFunction { name, title, stmt })
 }
 
 /// Builds a function that calls `callee`. For `setUp` and `tearDown`, it passes on the name of the test.
@@ -242,16 +260,20 @@ fn call_of(callee: Expr, key: &str, span: Span) -> Function {
         start: span.end - 2,
         end: span.end - 1,
     };
-    let name = "name".to_owned();
-    let takes_name = matches!(key, "setUp" | "tearDown");
+    let mut params = Vec::new();
+    let mut args = Vec::new();
+    if takes_test_name(key) {
+        let name = "name".to_owned();
+        args.push(Expr {
+            kind: ExprKind::Name(name.clone()),
+            span: at,
+        });
+        params.push(Pattern::Name(Name { text: name, span: at }));
+    }
 
-    let args = takes_name.then(|| Expr {
-        kind: ExprKind::Name(name.clone()),
-        span: at,
-    });
     let call = ExprKind::Call {
         callee: Box::new(callee),
-        args: args.into_iter().collect(),
+        args,
         optional: false,
     };
     let call = Stmt {
@@ -261,10 +283,7 @@ fn call_of(callee: Expr, key: &str, span: Span) -> Function {
 
     Function {
         name: None,
-        params: takes_name
-            .then_some(Pattern::Name(Name { text: name, span: at }))
-            .into_iter()
-            .collect(),
+        params,
         rest: None,
         body: Body::Block(vec![call], span),
         arrow: false,
@@ -280,9 +299,8 @@ fn function_name(test: &str) -> String {
     for (at, letter) in letters.iter().enumerate() {
         let before = at.checked_sub(1).map(|at| letters[at]);
         let ends_word = before.is_some_and(|before| {
-            before.is_lowercase()
-                || before.is_ascii_digit()
-                || before.is_uppercase() && letters.get(at + 1).is_some_and(|next| next.is_lowercase())
+            let ends_acronym = before.is_uppercase() && letters.get(at + 1).is_some_and(|next| next.is_lowercase());
+            before.is_lowercase() || before.is_ascii_digit() || ends_acronym
         });
         if letter.is_uppercase() && ends_word && !name.ends_with('_') {
             name.push('_');
@@ -317,7 +335,9 @@ struct RunCallCounter(usize);
 
 impl Visitor for RunCallCounter {
     fn expr(&mut self, expr: &Expr) {
-        self.0 += usize::from(is_run(expr));
+        if is_run(expr) {
+            self.0 += 1;
+        }
     }
 }
 
@@ -326,7 +346,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn tests_get_names_of_functions() {
+    fn test_names_become_snake_case_function_names() {
         for (test, function, title) in [
             ("testTwoServers", "test_two_servers", None),
             ("testIndexCRUD", "test_index_crud", Some("testIndexCRUD")),
@@ -337,7 +357,8 @@ mod tests {
         ] {
             assert_eq!(function_name(test), function);
             let differs = camel_case(function) != test;
-            assert_eq!(differs.then_some(test), title, "{test}");
+            let needed_title = if differs { Some(test) } else { None };
+            assert_eq!(needed_title, title, "{test}");
         }
     }
 }

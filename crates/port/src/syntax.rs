@@ -531,8 +531,12 @@ pub(crate) fn for_each_child<'s>(stmt: &'s Stmt, visit: &mut dyn FnMut(&'s Stmt)
             finalizer,
         } => {
             visit(body);
-            handler.iter().for_each(|handler| visit(&handler.body));
-            finalizer.iter().for_each(|finalizer| visit(finalizer));
+            if let Some(handler) = handler {
+                visit(&handler.body);
+            }
+            if let Some(finalizer) = finalizer {
+                visit(finalizer);
+            }
         }
         StmtKind::Block(body) => body.iter().for_each(visit),
         _ => {}

@@ -1,4 +1,4 @@
-//! The translation of one text, which needs no other file.
+//! The translation of one script, which needs no other file.
 
 use std::path::Path as FilePath;
 
@@ -11,18 +11,18 @@ use foldhash::HashSet;
 use crate::emit::{self, Audience};
 use crate::exports::{self, Cycle, Exports};
 use crate::paths::Path;
-use crate::requires::{self, Request, Required, Target};
-use crate::scopes::{BindingKind, FILE, Scopes, Source as ValueSource};
-use crate::source::Source;
-use crate::suites::{self, Suite};
+use crate::requires::{self, RequireCall, RequireTarget, Required};
+use crate::scopes::{BindingKind, FILE, Scopes, ValueSource};
+use crate::source::JsSource;
+use crate::suites::{self, FlattenedSuite};
 use crate::{Text, TranslateError, Translation, entry, eval, specs};
 
 /// The members of arangosh's objects that run JavaScript.
 const RUNNING_MEMBERS: [&str; 4] = ["eval", "executeScript", "load", "runTest"];
 
-/// Translates a text for running. It finds modules, their members and global variables when it reaches them.
+/// Translates a script for running. It finds modules, their members and global variables when it reaches them.
 pub(crate) fn translate(text: Text<'_>, lookup: &Lookup<'_>) -> Result<Translation, TranslateError> {
-    let mut source = Source::parse(text.source)?;
+    let mut source = JsSource::parse(text.source)?;
     if let Some(session) = text.session {
         source = entry::in_session(&source, session)?;
     }
@@ -37,9 +37,9 @@ pub(crate) fn translate(text: Text<'_>, lookup: &Lookup<'_>) -> Result<Translati
     let requests = requires::requests(lookup, &scopes);
     for request in &requests {
         let required = match &request.target {
-            Target::Library(module) => Required::Module(module.clone()),
+            RequireTarget::Library(module) => Required::Module(module.clone()),
             // The script may yet write a file that it requires by its path.
-            Target::Missing(name) if !request.is_load && !is_file_path(name) => Required::Missing(name.clone()),
+            RequireTarget::Missing(name) if !request.is_load && !is_file_path(name) => Required::Missing(name.clone()),
             _ => continue,
         };
         scopes.requires.insert(request.call.span, required);
@@ -63,7 +63,7 @@ pub(crate) struct Assignments {
 }
 
 /// Returns whether a file may run JavaScript other than by a direct call of `require` or `load`.
-fn runs_texts(scopes: &Scopes<'_>) -> bool {
+fn runs_dynamic_code(scopes: &Scopes<'_>) -> bool {
     let mut requires = scopes.globals.get("require").into_iter().flatten();
     let mut callees = scopes.all_calls().filter_map(|call| scopes.path(call.callee()?));
 
@@ -78,16 +78,16 @@ fn runs_texts(scopes: &Scopes<'_>) -> bool {
         })
 }
 
-/// A text in the shape of a Rhai file.
+/// JavaScript that has been rewritten into the shape of a Rhai file.
 pub(crate) struct Unit {
-    pub(crate) source: Source,
+    pub(crate) source: JsSource,
     pub(crate) exports: Exports,
-    pub(crate) suite: Option<Suite>,
+    pub(crate) suite: Option<FlattenedSuite>,
     pub(crate) form: Form,
 }
 
 impl Unit {
-    pub(crate) fn new(source: Source, form: Form, file: &FilePath, cycle: Cycle) -> Result<Self, TranslateError> {
+    pub(crate) fn new(source: JsSource, form: Form, file: &FilePath, cycle: Cycle) -> Result<Self, TranslateError> {
         let source = match &form {
             Form::Main | Form::Module => specs::complete(source, file)?,
             Form::LocalEval(variables) => entry::with_value(source, variables)?,
@@ -130,15 +130,16 @@ impl Unit {
     /// Adds what follows from the other code of a run. `scopes` must already know how its `requests` are translated.
     ///
     /// JavaScript that is run looks up each member of a module when it gets there. A `ported` file imports it, unless
-    /// it may have been replaced. If that guess is wrong, the replacement ends the run.
+    /// it may have been replaced. If that guess is wrong, the replacement aborts the script.
     pub(crate) fn complete(
         &self,
         scopes: &mut Scopes<'_>,
         lookup: &Lookup<'_>,
-        requests: &[Request<'_>],
+        requests: &[RequireCall<'_>],
         ported: Option<&Assignments>,
     ) {
-        let (mut members, mut globals) = (scopes.own_assigned_members(), scopes.own_assigned_globals());
+        let mut members = scopes.own_assigned_members();
+        let mut globals = scopes.own_assigned_globals();
         if let Some(others) = ported {
             members.extend(others.members.iter().cloned());
             globals.extend(others.globals.iter().cloned());
@@ -151,13 +152,14 @@ impl Unit {
 
         // A function such as `load` may be called through any variable or object.
         let names_runner = RUNNING_MEMBERS.iter().any(|name| scopes.member_names.contains(name));
-        let runs_texts = runs_texts(scopes);
+        let runs_dynamic_code = runs_dynamic_code(scopes);
         let is_main = matches!(self.form, Form::Main | Form::Entry);
-        scopes.may_run_unseen_code = !is_main || runs_texts || names_runner || requests.iter().any(Request::runs_file);
+        scopes.may_run_unseen_code =
+            !is_main || runs_dynamic_code || names_runner || requests.iter().any(RequireCall::runs_file);
 
         let mut loads = requests.iter().filter(|request| request.is_load);
-        let loads_unknown_file = loads.any(|request| matches!(request.target, Target::AtRunTime(_)));
-        scopes.binds_late = ported.is_none() || runs_texts || loads_unknown_file;
+        let loads_unknown_file = loads.any(|request| matches!(request.target, RequireTarget::AtRunTime(_)));
+        scopes.binds_late = ported.is_none() || runs_dynamic_code || loads_unknown_file;
         if scopes.session.is_none() {
             self.inherit_variables(scopes);
             self.share_variables(scopes);
@@ -174,9 +176,13 @@ impl Unit {
             }
 
             // `var db = require("internal").db` has the same value before and after its declaration.
-            let predefined = Path::global(&binding.name).filter(|_| self.is_global());
-            if NAMES_OF_FILE.contains(&&*binding.name) || predefined.is_some() && predefined != scopes.initial_path(id)
-            {
+            let predefined = if self.is_global() {
+                Path::global(&binding.name)
+            } else {
+                None
+            };
+            let changes_predefined = predefined.is_some() && predefined != scopes.initial_path(id);
+            if NAMES_OF_FILE.contains(&binding.name.as_str()) || changes_predefined {
                 scopes.bindings[id].sources.push(ValueSource::Unknown);
                 scopes.inherited.push(id);
             }
@@ -200,7 +206,8 @@ impl Unit {
                 Form::LocalEval(variables) => is_property && variables.contains(&binding.name),
                 _ if is_constant || NAMES_OF_FILE.contains(&&*binding.name) || !self.is_global() => false,
                 Form::GlobalEval => is_property,
-                _ => scopes.may_run_unseen_code || is_property && (uses_any_member || members.contains(&binding.name)),
+                _ if scopes.may_run_unseen_code => true,
+                _ => is_property && (uses_any_member || members.contains(&binding.name)),
             }
         });
 
@@ -229,7 +236,9 @@ fn members_of_global(scopes: &Scopes<'_>) -> (HashSet<String>, bool) {
         .flatten();
     for usage in uses {
         match usage.expr.and_then(|name| scopes.member_of(name)?.member()) {
-            Some((_, name)) if name != "hasOwnProperty" => drop(members.insert(name.to_owned())),
+            Some((_, name)) if name != "hasOwnProperty" => {
+                members.insert(name.to_owned());
+            }
             _ => uses_any_member = true,
         }
     }

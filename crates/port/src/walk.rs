@@ -32,7 +32,9 @@ pub(crate) fn stmt(node: &Stmt, visitor: &mut impl Visitor) {
         StmtKind::If { test, then, otherwise } => {
             expr(test, visitor);
             stmt(then, visitor);
-            otherwise.iter().for_each(|otherwise| stmt(otherwise, visitor));
+            if let Some(otherwise) = otherwise {
+                stmt(otherwise, visitor);
+            }
         }
         StmtKind::For {
             init,
@@ -40,7 +42,9 @@ pub(crate) fn stmt(node: &Stmt, visitor: &mut impl Visitor) {
             update,
             body,
         } => {
-            init.iter().for_each(|init| stmt(init, visitor));
+            if let Some(init) = init {
+                stmt(init, visitor);
+            }
             test.iter().chain(update).for_each(|part| expr(part, visitor));
             stmt(body, visitor);
         }
@@ -56,7 +60,9 @@ pub(crate) fn stmt(node: &Stmt, visitor: &mut impl Visitor) {
         StmtKind::Switch { value, cases } => {
             expr(value, visitor);
             for case in cases {
-                case.test.iter().for_each(|test| expr(test, visitor));
+                if let Some(test) = &case.test {
+                    expr(test, visitor);
+                }
                 all(&case.body, visitor);
             }
         }
@@ -67,10 +73,14 @@ pub(crate) fn stmt(node: &Stmt, visitor: &mut impl Visitor) {
         } => {
             stmt(body, visitor);
             if let Some(handler) = handler {
-                handler.param.iter().for_each(|param| pattern(param, visitor));
+                if let Some(param) = &handler.param {
+                    pattern(param, visitor);
+                }
                 stmt(&handler.body, visitor);
             }
-            finalizer.iter().for_each(|body| stmt(body, visitor));
+            if let Some(body) = finalizer {
+                stmt(body, visitor);
+            }
         }
         StmtKind::Labeled(_, body) => stmt(body, visitor),
         StmtKind::Block(body) => all(body, visitor),
@@ -79,7 +89,9 @@ pub(crate) fn stmt(node: &Stmt, visitor: &mut impl Visitor) {
 }
 
 pub(crate) fn all(body: &[Stmt], visitor: &mut impl Visitor) {
-    body.iter().for_each(|node| stmt(node, visitor));
+    for node in body {
+        stmt(node, visitor);
+    }
 }
 
 fn pattern(node: &Pattern, visitor: &mut impl Visitor) {
@@ -90,11 +102,15 @@ fn pattern(node: &Pattern, visitor: &mut impl Visitor) {
                 key(&entry.key, visitor);
                 pattern(&entry.value, visitor);
             }
-            rest.iter().for_each(|rest| pattern(rest, visitor));
+            if let Some(rest) = rest {
+                pattern(rest, visitor);
+            }
         }
         Pattern::Array { items, rest, .. } => {
             items.iter().flatten().for_each(|item| pattern(item, visitor));
-            rest.iter().for_each(|rest| pattern(rest, visitor));
+            if let Some(rest) = rest {
+                pattern(rest, visitor);
+            }
         }
         Pattern::Default(inner, default) => {
             pattern(inner, visitor);
@@ -112,7 +128,9 @@ fn key(node: &Key, visitor: &mut impl Visitor) {
 }
 
 fn function(node: &Function, visitor: &mut impl Visitor) {
-    node.name.iter().for_each(|name| visitor.name(name));
+    if let Some(name) = &node.name {
+        visitor.name(name);
+    }
     node.params
         .iter()
         .chain(node.rest.as_deref())
@@ -125,11 +143,17 @@ fn function(node: &Function, visitor: &mut impl Visitor) {
 }
 
 fn class(node: &Class, visitor: &mut impl Visitor) {
-    node.name.iter().for_each(|name| visitor.name(name));
-    node.parent.iter().for_each(|parent| expr(parent, visitor));
+    if let Some(name) = &node.name {
+        visitor.name(name);
+    }
+    if let Some(parent) = &node.parent {
+        expr(parent, visitor);
+    }
     for member in &node.members {
         key(&member.key, visitor);
-        member.value.iter().for_each(|value| expr(value, visitor));
+        if let Some(value) = &member.value {
+            expr(value, visitor);
+        }
     }
     visitor.class(node);
 }
@@ -185,7 +209,9 @@ pub(crate) fn expr(node: &Expr, visitor: &mut impl Visitor) {
         }
         ExprKind::Call { callee, args, .. } | ExprKind::New { callee, args } => {
             expr(callee, visitor);
-            args.iter().for_each(|arg| expr(arg, visitor));
+            for arg in args {
+                expr(arg, visitor);
+            }
         }
         ExprKind::Sequence(items) => items.iter().for_each(|item| expr(item, visitor)),
         _ => {}

@@ -2,7 +2,7 @@
 
 use foldhash::HashSet;
 
-use crate::scopes::{BindingKind, FILE, Scopes};
+use crate::scopes::{FILE, Scopes};
 use crate::syntax::{Body, ExprKind, Program, Span, Stmt, StmtKind, has_return};
 use crate::walk::Identifiers;
 
@@ -59,7 +59,13 @@ fn wrapped(stmt: &Stmt) -> Option<&[Stmt]> {
         .name
         .as_ref()
         .is_some_and(|name| inner.names.contains(&name.text));
-    (is_plain && !calls_itself && (keeps_this || !uses_own_this(body))).then_some(body)
+    if !is_plain || calls_itself {
+        return None;
+    }
+    if !keeps_this && uses_own_this(body) {
+        return None;
+    }
+    Some(body)
 }
 
 /// Returns whether statements use the `this` of the function that they are in.
@@ -70,8 +76,8 @@ pub(crate) fn uses_own_this(body: &[Stmt]) -> bool {
 /// The names that statements declare for the function around them.
 pub(crate) fn top_level_names(body: &[Stmt]) -> HashSet<String> {
     let scopes = Scopes::of(body);
-    let own = scopes.bindings.iter().enumerate().filter(|(id, binding)| {
-        scopes.is_top_level(*id) || binding.function == FILE && binding.kind == BindingKind::Var
-    });
-    own.map(|(_, binding)| binding.name.clone()).collect()
+    (0..scopes.bindings.len())
+        .filter(|id| scopes.has_file_scope(*id))
+        .map(|id| scopes.bindings[id].name.clone())
+        .collect()
 }

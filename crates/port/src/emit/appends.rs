@@ -58,7 +58,8 @@ impl<'a> Emitter<'a> {
 
     /// Translates `target = target + …` and its form with a template string. Returns `None` for other assignments.
     pub(super) fn assign_sum(&mut self, target: &'a Pattern, sum: &'a Expr) -> Option<()> {
-        let (mut first, mut summands) = (sum, Vec::new());
+        let mut first = sum;
+        let mut summands = Vec::new();
         while let ExprKind::Binary(BinaryOp::Add, left, right) = &first.kind {
             summands.push(&**right);
             first = left;

@@ -117,7 +117,10 @@ impl<'a> Emitter<'a> {
 
         let is_same = target.is_simple() && self.source.of(list.span) == self.source.of(target.span);
         let has_effects = self.has_effects(target) || args.iter().any(|arg| self.has_effects(arg));
-        (is_same && !has_effects && !needs_list(args)).then_some(args)
+        if !is_same || has_effects || needs_list(args) {
+            return None;
+        }
+        Some(args)
     }
 
     fn set(&mut self, object: rhai::Expr, key: rhai::Expr, value: rhai::Expr) {
@@ -127,7 +130,7 @@ impl<'a> Emitter<'a> {
         self.push_effect(js("set_member", [object, key, value]));
     }
 
-    /// Stops at an assignment. Its value is kept, so that the script can be completed by hand.
+    /// Reports an assignment as unsupported. Its value is kept, so that the script can be completed by hand.
     fn reject_assignment(&mut self, target: Span, value: rhai::Expr) {
         self.reject_change(target);
         self.temporary("new_value", value);
@@ -263,7 +266,9 @@ impl<'a> Emitter<'a> {
 
     /// Adds a `throw` if the target is a variable that cannot be assigned to.
     pub(super) fn check_assignable(&mut self, target: &Expr) {
-        if let Some(throw) = target.name().and_then(|_| self.assignment_error(target.span.start)) {
+        if target.name().is_some()
+            && let Some(throw) = self.assignment_error(target.span.start)
+        {
             self.push(throw);
         }
     }

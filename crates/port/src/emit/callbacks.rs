@@ -8,7 +8,7 @@ use crate::syntax::{Body, Expr, ExprKind, Function, Mode, StmtKind};
 use crate::types::Kinds;
 
 /// A call that loops over a collection.
-pub(super) struct Iteration<'a> {
+pub(super) struct CallbackLoop<'a> {
     collection: &'a Expr,
     callback: &'a Function,
 }
@@ -19,7 +19,7 @@ impl<'a> Emitter<'a> {
         let Some(iteration) = self.loop_of(call) else {
             return false;
         };
-        let Iteration { collection, callback } = iteration;
+        let CallbackLoop { collection, callback } = iteration;
 
         let entries = match callback.params.as_slice() {
             [entry] => self.entries_head(entry, collection, Mode::Declare),
@@ -38,8 +38,8 @@ impl<'a> Emitter<'a> {
         true
     }
 
-    fn elements_head(&mut self, iteration: &Iteration<'a>) -> Head {
-        let Iteration { collection, callback } = *iteration;
+    fn elements_head(&mut self, iteration: &CallbackLoop<'a>) -> Head {
+        let CallbackLoop { collection, callback } = *iteration;
         let list = self.receiver(collection, "forEach");
         let list = if self.types.expr(collection).is(Kinds::ARRAY) {
             list
@@ -57,7 +57,7 @@ impl<'a> Emitter<'a> {
             };
         };
 
-        let mut head = self.head(list, (element, collection), Mode::Declare);
+        let mut head = self.head(list, element, collection, Mode::Declare);
         if let Some(index) = callback.params.get(1).filter(|index| self.is_used(index)) {
             let (name, start) = self.loop_variable(index, "index", Mode::Declare);
             head.index = Some(name);
@@ -76,7 +76,7 @@ impl<'a> Emitter<'a> {
     }
 
     /// The loop that a call becomes.
-    pub(super) fn loop_of(&self, call: &'a Expr) -> Option<Iteration<'a>> {
+    pub(super) fn loop_of(&self, call: &'a Expr) -> Option<CallbackLoop<'a>> {
         let ExprKind::Call {
             callee,
             args,
@@ -111,22 +111,31 @@ impl<'a> Emitter<'a> {
         // The second argument of the callback is an index only for arrays. For a `Map` or an object it is a key.
         let is_array = self.types.expr(collection).is(Kinds::ARRAY);
         let max_params = if is_array { 2 } else { 1 };
-        let is_loop = self.is_statement(call)
-            // Any other value may have no `forEach`, or one of its own.
-            && (is_array || is_lodash)
-            && callback.params.len() <= max_params
+        let has_plain_signature = callback.params.len() <= max_params
             && callback.unsupported.is_none()
             && callback.rest.is_none()
-            && callback.name.is_none()
-            && !info.uses_arguments
-            && (callback.arrow || !info.uses_this)
-            // lodash stops iterating when the callback returns `false`.
-            && !(is_lodash && info.returns.iter().any(Option::is_some))
-            && !collection.is_spread()
-            && !collection.is_optional_chain()
-            && self.keeps_elements(collection, callback.span);
+            && callback.name.is_none();
+        let uses_own_this = info.uses_this && !callback.arrow;
 
-        is_loop.then_some(Iteration { collection, callback })
+        if !self.is_statement(call) {
+            return None;
+        }
+        // Any other value may have no `forEach`, or one of its own.
+        if !is_array && !is_lodash {
+            return None;
+        }
+        if !has_plain_signature || info.uses_arguments || uses_own_this {
+            return None;
+        }
+        // lodash stops iterating when the callback returns `false`.
+        if is_lodash && info.returns.iter().any(Option::is_some) {
+            return None;
+        }
+        if collection.is_spread() || collection.is_optional_chain() || !self.keeps_elements(collection, callback.span) {
+            return None;
+        }
+
+        Some(CallbackLoop { collection, callback })
     }
 
     /// Returns whether an expression becomes a statement. That includes the result of a callback that becomes a loop.

@@ -3,13 +3,12 @@
 use agencysh_js::{builtin, is_missing_method};
 
 use super::Emitter;
-use super::effects::is_listed;
-use crate::interface::Member;
+use crate::interface::ModuleMember;
 use crate::names::is_member_name;
 use crate::paths::Path;
 use crate::requires::Required;
 use crate::rhai::{self, Fact, Items, Link, js};
-use crate::scopes::{BindingId, Source};
+use crate::scopes::{BindingId, ValueSource};
 use crate::syntax::{Expr, ExprKind, Span};
 use crate::types::Kinds;
 
@@ -17,7 +16,7 @@ use crate::types::Kinds;
 pub(super) const MAX_ARGUMENTS: usize = 12;
 
 /// Methods that mean something else in Rhai, and methods that can be called on any function.
-const INDIRECT_METHODS: &str = "apply bind replace replaceAll split trim";
+const INDIRECT_METHODS: &[&str] = &["apply", "bind", "replace", "replaceAll", "split", "trim"];
 
 /// Returns whether arguments have to be passed as a list.
 pub(super) fn needs_list(args: &[Expr]) -> bool {
@@ -38,10 +37,10 @@ impl<'a> Emitter<'a> {
         let is_read_first = self.evaluated(callee).is_some()
             || self.is_accessor(callee)
             || callee.is_private_member()
-            || args.is_empty() && self.may_lack_iterator(callee)
+            || (args.is_empty() && self.may_lack_iterator(callee))
             || self.is_replaced_by_arguments(call, callee);
-        if let Some(receiver) = self.receiver_of(callee).filter(|_| is_read_first) {
-            return self.call_of_property(call, (receiver, callee), args);
+        if is_read_first && let Some(receiver) = self.receiver_of(callee) {
+            return self.call_of_property(call, receiver, callee, args);
         }
         if let Some(path) = self.scopes.path(callee) {
             return self.path_call(&path, call, args);
@@ -50,31 +49,32 @@ impl<'a> Emitter<'a> {
             .scopes
             .binding_of(callee)
             .and_then(|id| self.scopes.initial_path(id))
-            && let Some(Member::Function(function)) = module.member(&name)
+            && let Some(ModuleMember::Function(function)) = module.member(&name)
             && function.lacks_parameter(&module, &name, args.len())
         {
             return self.surplus_arguments(call.span, &module, &name, function);
         }
-        if let Some(name) = self.scopes.session_function(callee).filter(|_| !needs_list(args)) {
+        if let Some(name) = self.scopes.session_function(callee)
+            && !needs_list(args)
+        {
             return rhai::Expr::call(name, self.arguments(call, args));
         }
 
         match &callee.kind {
             ExprKind::Super => self.super_call(call, "constructor", args),
-            ExprKind::Member { object, name, .. } => self.method_call(call, (object, name), args),
+            ExprKind::Member { object, name, .. } => self.method_call(call, object, name, args),
             ExprKind::Index { object, index, .. } if !self.types.expr(index).is(Kinds::INT) => js(
                 "apply_method",
                 [self.value(object), self.operand(index), self.argument_list(call, args)],
             ),
             _ => {
-                let direct = self
-                    .scopes
-                    .binding_of(callee)
-                    .and_then(|id| self.direct_call(call, id, args));
-                direct.unwrap_or_else(|| {
-                    let function = self.value(callee);
-                    self.invoke(function, call, args)
-                })
+                if let Some(id) = self.scopes.binding_of(callee)
+                    && let Some(direct) = self.direct_call(call, id, args)
+                {
+                    return direct;
+                }
+                let function = self.value(callee);
+                self.invoke(function, call, args)
             }
         }
     }
@@ -91,16 +91,21 @@ impl<'a> Emitter<'a> {
 
     /// Returns whether the arguments of a call may replace the method being called, as in `a.f(a.f = g)`.
     fn is_replaced_by_arguments(&self, call: &Expr, callee: &Expr) -> bool {
-        let name = callee.member().map(|(_, name)| name);
-        let mut written = self.scopes.written_in(parentheses(call));
-        written.any(|member| name.is_some() && member.member().map(|(_, name)| name) == name)
+        let Some((_, method)) = callee.member() else {
+            return false;
+        };
+        self.scopes
+            .written_in(parentheses(call))
+            .filter_map(Expr::member)
+            .any(|(_, written)| written == method)
     }
 
     /// Translates a method call in which the method must be looked up before the arguments are evaluated.
     fn call_of_property(
         &mut self,
         call: &'a Expr,
-        (receiver, method): (&'a Expr, &'a Expr),
+        receiver: &'a Expr,
+        method: &'a Expr,
         args: &'a [Expr],
     ) -> rhai::Expr {
         let outer = self.at.evaluated.len();
@@ -140,22 +145,24 @@ impl<'a> Emitter<'a> {
             return Some(js("invoke", args).with_fact(Fact::FitsParameters));
         }
 
-        let function = self
-            .scopes
-            .function_of(id)
-            .filter(|_| !args.iter().any(Expr::is_spread))?;
+        let function = self.scopes.function_of(id)?;
+        if args.iter().any(Expr::is_spread) {
+            return None;
+        }
+
         if let Some(counts) = self.plan.functions.get(&id) {
-            return counts
-                .contains(&args.len())
-                .then(|| rhai::Expr::call(self.plan.name(id), self.arguments(call, args)));
+            if !counts.contains(&args.len()) {
+                return None;
+            }
+            return Some(rhai::Expr::call(self.plan.name(id), self.arguments(call, args)));
         }
 
         let params = function.params.len();
-        let is_direct = self.scopes.is_called_plainly(id) && args.len() <= params;
-        is_direct.then(|| {
-            self.variable(id)
-                .method("call", self.arguments(call, args).padded(params))
-        })
+        if !self.scopes.is_called_plainly(id) || args.len() > params {
+            return None;
+        }
+        let closure = self.variable(id);
+        Some(closure.method("call", self.arguments(call, args).padded(params)))
     }
 
     /// Returns the parameter counts of a constant such as `const { wait } = require("./helper")`, where the module is
@@ -163,8 +170,8 @@ impl<'a> Emitter<'a> {
     fn declared_counts(&self, id: BindingId) -> Option<&'a [usize]> {
         let scopes = self.scopes;
         let (module, name) = match (&scopes.bindings[id].sources[..], scopes.part_keys.get(&id)) {
-            ([Source::Value(member)], _) => member.member()?,
-            ([Source::Part(module)], Some(keys)) if keys.len() == 1 => (*module, keys[0].as_str()),
+            ([ValueSource::Value(member)], _) => member.member()?,
+            ([ValueSource::Part(module)], Some(keys)) if keys.len() == 1 => (*module, keys[0].as_str()),
             _ => return None,
         };
 
@@ -177,7 +184,9 @@ impl<'a> Emitter<'a> {
             .and_then(|id| scopes.value_of(id))
             .unwrap_or(module);
         match scopes.requires.get(&call.span)? {
-            Required::Object(_, Some(interface)) if let Member::Function(function) = interface.members.get(name)? => {
+            Required::Object(_, Some(interface))
+                if let ModuleMember::Function(function) = interface.members.get(name)? =>
+            {
                 Some(&function.counts)
             }
             _ => None,
@@ -210,8 +219,8 @@ impl<'a> Emitter<'a> {
         rhai::Expr::Array(self.operands(call, args))
     }
 
-    fn method_call(&mut self, call: &'a Expr, (object, name): (&'a Expr, &str), args: &'a [Expr]) -> rhai::Expr {
-        if let Some(special) = self.special_method(call, (object, name), args) {
+    fn method_call(&mut self, call: &'a Expr, object: &'a Expr, name: &str, args: &'a [Expr]) -> rhai::Expr {
+        if let Some(special) = self.special_method(call, object, name, args) {
             return special;
         }
 
@@ -220,23 +229,7 @@ impl<'a> Emitter<'a> {
             return self.plain_method(receiver, call, name, args);
         }
 
-        // Rhai evaluates all arguments in a method chain before the object that the chain starts with.
-        let may_throw_first = self.at.is_in_try && object.link().is_some() && self.scopes.path(object).is_none();
-        let is_out_of_order = args
-            .iter()
-            .any(|arg| self.order_matters(object, arg) || may_throw_first && self.has_effects(arg));
-        // Rhai has methods for strings and numbers that JavaScript lacks
-        let is_standard = ["Number", "String"]
-            .iter()
-            .any(|class| builtin(&format!("{class}.prototype.{name}")).is_some());
-
-        if needs_list(args)
-            || is_out_of_order
-            // Rhai's `repeat` accepts a negative count.
-            || name == "repeat" && args.iter().any(|count| !matches!(count.kind, ExprKind::Number(_)))
-            || is_missing_method(name) && !self.scopes.methods.contains(name)
-            || !is_standard && self.types.expr(object).is(Kinds::BOOL | Kinds::NUMBER | Kinds::STRING)
-        {
+        if self.would_reorder(object, args) || needs_list(args) || self.rhai_method_differs(object, name, args) {
             return apply_method(receiver, name, self.argument_list(call, args));
         }
 
@@ -252,10 +245,34 @@ impl<'a> Emitter<'a> {
         }
     }
 
+    /// Returns whether it matters that Rhai evaluates all arguments in a method chain before the chain's first object.
+    fn would_reorder(&self, object: &Expr, args: &[Expr]) -> bool {
+        let may_throw_first = self.at.is_in_try && object.link().is_some() && self.scopes.path(object).is_none();
+        args.iter()
+            .any(|arg| self.order_matters(object, arg) || (may_throw_first && self.has_effects(arg)))
+    }
+
+    /// Returns whether a plain Rhai call of this method might not behave like the JavaScript call.
+    fn rhai_method_differs(&self, object: &Expr, name: &str, args: &[Expr]) -> bool {
+        // Rhai's `repeat` accepts a negative count.
+        if name == "repeat" && args.iter().any(|count| !matches!(count.kind, ExprKind::Number(_))) {
+            return true;
+        }
+        if is_missing_method(name) && !self.scopes.methods.contains(name) {
+            return true;
+        }
+
+        // Rhai has methods for strings and numbers that JavaScript lacks.
+        let is_standard = ["Number", "String"]
+            .iter()
+            .any(|class| builtin(&format!("{class}.prototype.{name}")).is_some());
+        !is_standard && self.types.expr(object).is(Kinds::BOOL | Kinds::NUMBER | Kinds::STRING)
+    }
+
     /// Emits `receiver.name(args)`, or an indirect call if Rhai would resolve the name to a different function.
     pub(super) fn method(&self, receiver: rhai::Expr, name: &str, args: Items, starts_line: bool) -> rhai::Expr {
         // Rhai's `take()` would clear the variable if the object had no such method.
-        let is_indirect = is_listed(INDIRECT_METHODS, name) || (name, args.len()) == ("take", 0);
+        let is_indirect = INDIRECT_METHODS.contains(&name) || (name, args.len()) == ("take", 0);
         if !is_member_name(name) || is_indirect || self.plan.has_function(name, Some(args.len())) {
             return apply_method(receiver, name, rhai::Expr::Array(args));
         }
@@ -282,12 +299,7 @@ impl<'a> Emitter<'a> {
     }
 
     /// The translation of a method call that does not follow the general rule, or that has to be reported.
-    fn special_method(
-        &mut self,
-        call: &'a Expr,
-        (object, name): (&'a Expr, &str),
-        args: &'a [Expr],
-    ) -> Option<rhai::Expr> {
+    fn special_method(&mut self, call: &'a Expr, object: &'a Expr, name: &str, args: &'a [Expr]) -> Option<rhai::Expr> {
         if matches!(object.kind, ExprKind::Super) {
             return Some(self.super_call(call, name, args));
         }

@@ -13,14 +13,72 @@ use crate::syntax::{Expr, ExprKind, Property, Span};
 use crate::types::Kinds;
 
 /// Built-in methods that call their argument before they return, and do not keep it.
-pub(super) const CALLBACK_METHODS: &str = "every filter find findIndex findLast findLastIndex flatMap forEach map \
-    reduce reduceRight replace replaceAll some sort";
+pub(super) const CALLBACK_METHODS: &[&str] = &[
+    "every",
+    "filter",
+    "find",
+    "findIndex",
+    "findLast",
+    "findLastIndex",
+    "flatMap",
+    "forEach",
+    "map",
+    "reduce",
+    "reduceRight",
+    "replace",
+    "replaceAll",
+    "some",
+    "sort",
+];
 
 /// Built-in methods that call no function.
-const SIMPLE_METHODS: &str = "add at charAt charCodeAt clear concat delete endsWith entries exec fill flat get getTime \
-    has hasOwnProperty includes indexOf join keys lastIndexOf localeCompare padEnd padStart pop push repeat reverse \
-    search set shift slice splice startsWith substr substring test toFixed toISOString toLowerCase toString \
-    toUpperCase trim unshift values";
+const SIMPLE_METHODS: &[&str] = &[
+    "add",
+    "at",
+    "charAt",
+    "charCodeAt",
+    "clear",
+    "concat",
+    "delete",
+    "endsWith",
+    "entries",
+    "exec",
+    "fill",
+    "flat",
+    "get",
+    "getTime",
+    "has",
+    "hasOwnProperty",
+    "includes",
+    "indexOf",
+    "join",
+    "keys",
+    "lastIndexOf",
+    "localeCompare",
+    "padEnd",
+    "padStart",
+    "pop",
+    "push",
+    "repeat",
+    "reverse",
+    "search",
+    "set",
+    "shift",
+    "slice",
+    "splice",
+    "startsWith",
+    "substr",
+    "substring",
+    "test",
+    "toFixed",
+    "toISOString",
+    "toLowerCase",
+    "toString",
+    "toUpperCase",
+    "trim",
+    "unshift",
+    "values",
+];
 
 impl<'a> Emitter<'a> {
     /// Returns whether a closure captures a variable. Callbacks that become loops do not count, nor does a `fn`.
@@ -42,7 +100,7 @@ impl<'a> Emitter<'a> {
     }
 
     /// Returns whether each iteration of a loop has its own copy of a variable, and a closure may keep that copy.
-    pub(super) fn outlives_round(&self, id: BindingId) -> bool {
+    pub(super) fn outlives_iteration(&self, id: BindingId) -> bool {
         let binding = &self.scopes.bindings[id];
         binding.kind != BindingKind::Var
             && binding.references.iter().any(|reference| {
@@ -58,7 +116,7 @@ impl<'a> Emitter<'a> {
         let is_changed = self
             .later_operands(expr)
             .is_some_and(|later| self.is_changed_by(id, later));
-        is_changed || self.is_captured(id) && self.chain_races(expr, Some(id))
+        is_changed || (self.is_captured(id) && self.chain_races(expr, Some(id)))
     }
 
     /// As [`Self::needs_copy`], for the variable in which arrow functions find their `this`.
@@ -93,7 +151,10 @@ impl<'a> Emitter<'a> {
 
         // A write in another function happens here only if this code calls that function.
         self.writes(id).any(|write| {
-            span.contains(write.at) || write.function != binding.function && self.may_call_user_of(id, span)
+            if span.contains(write.at) {
+                return true;
+            }
+            write.function != binding.function && self.may_call_user_of(id, span)
         })
     }
 
@@ -125,7 +186,10 @@ impl<'a> Emitter<'a> {
             _ => return None,
         };
 
-        std::ptr::eq(first, expr).then_some(Span {
+        if !std::ptr::eq(first, expr) {
+            return None;
+        }
+        Some(Span {
             start: expr.span.end,
             end,
         })
@@ -150,7 +214,8 @@ impl<'a> Emitter<'a> {
             }
             _ => return false,
         };
-        may_be_getter && variable.is_none_or(|id| self.known_users(id).is_none()) || self.chain_races(user, variable)
+        let link_races = may_be_getter && variable.is_none_or(|id| self.known_users(id).is_none());
+        link_races || self.chain_races(user, variable)
     }
 
     /// Returns whether a variable may be used by the functions that the code in `span` contains or calls.
@@ -188,15 +253,14 @@ impl<'a> Emitter<'a> {
                 references.flat_map(|reference| self.scopes.functions_between(reference.function, binding.function));
 
             for closure in closures.filter(|closure| !self.is_called_at_once(*closure)) {
-                let function = self.scopes.functions[closure].function;
-                let only_called = function.filter(|function| self.scopes.call_exprs(function).is_some());
-                match only_called.and_then(|function| self.scopes.name_of(function)) {
-                    Some(name) if functions.contains(&name) => {}
-                    Some(name) => {
-                        functions.push(name);
-                        pending.push(name);
-                    }
-                    None => return None,
+                let function = self.scopes.functions[closure].function?;
+                // The calls are known only if the function is never used as a value.
+                self.scopes.call_exprs(function)?;
+
+                let name = self.scopes.name_of(function)?;
+                if !functions.contains(&name) {
+                    functions.push(name);
+                    pending.push(name);
                 }
             }
         }
@@ -223,8 +287,8 @@ impl<'a> Emitter<'a> {
         };
         match self.scopes.path(callee) {
             Some(path) => {
-                path.builtin().is_none() && path.library_member().is_none()
-                    || args.iter().any(|arg| self.may_hold_closure(arg, None))
+                let is_user_code = path.builtin().is_none() && path.library_member().is_none();
+                is_user_code || args.iter().any(|arg| self.may_hold_closure(arg, None))
             }
             None if self.is_built_in_method(callee, CALLBACK_METHODS) => {
                 // The calls in a callback that is written here are looked at like all others.

@@ -27,7 +27,10 @@ impl<'a> Emitter<'a> {
         let body = ordered_map(self.items(class.span, members, Self::class_member));
         self.at.parent_class = outer;
 
-        let args: Items = [name].into_iter().chain(parent).chain([body]).collect();
+        let args = match parent {
+            Some(parent) => Items::from([name, parent, body]),
+            None => Items::from([name, body]),
+        };
         self.with_origin(class.span, None, js("class", args))
     }
 
@@ -142,10 +145,8 @@ impl<'a> Emitter<'a> {
 
     /// `new Class(…)`
     pub(super) fn construct(&mut self, expr: &'a Expr, callee: &'a Expr, args: &'a [Expr]) -> rhai::Expr {
-        if let Some(class) = self
-            .scopes
-            .builtin(callee)
-            .filter(|_| !args.iter().any(Expr::is_spread))
+        if let Some(class) = self.scopes.builtin(callee)
+            && !args.iter().any(Expr::is_spread)
         {
             return self.construct_builtin(expr, &class, args);
         }

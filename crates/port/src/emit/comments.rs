@@ -13,14 +13,14 @@ const LINTERS: &[&str] = &["jshint", "jslint", "eslint"];
 const LINTER_DIRECTIVES: &[&str] = &["global ", "globals ", "exported "];
 
 impl<'a> Emitter<'a> {
-    /// Takes the next comment if it satisfies `holds`.
-    fn take_comment(&mut self, holds: impl Fn(&Comment) -> bool) -> Option<&'a Comment> {
+    /// Takes the next comment if it satisfies `predicate`.
+    fn take_comment(&mut self, predicate: impl Fn(&Comment) -> bool) -> Option<&'a Comment> {
         let comment = self
             .source
             .program
             .comments
             .get(self.out.taken_comments)
-            .filter(|comment| holds(comment))?;
+            .filter(|comment| predicate(comment))?;
         self.out.taken_comments += 1;
         Some(comment)
     }
@@ -81,15 +81,12 @@ impl<'a> Emitter<'a> {
         let mut items = Items::default();
         let mut end = within.start;
         for (span, part) in parts {
-            let starts_line = self
-                .source
-                .breaks(end, span.start)
-                .then(|| self.source.line_of(span.start));
-            let comments_before = if starts_line.is_some() {
-                self.comment_lines(span.start)
-            } else {
-                Vec::new()
-            };
+            let mut starts_line = None;
+            let mut comments_before = Vec::new();
+            if self.source.breaks(end, span.start) {
+                starts_line = Some(self.source.line_of(span.start));
+                comments_before = self.comment_lines(span.start);
+            }
             let mut lines = self.source.between(end, span.start).split_inclusive('\n').skip(1);
             let follows_blank = lines.any(|line| line.ends_with('\n') && line.trim().is_empty());
 
@@ -125,9 +122,9 @@ impl<'a> Emitter<'a> {
 fn lines_of(comment: &Comment) -> Vec<String> {
     let words = comment.text.trim_start_matches(['/', '*', '!']).trim_start();
     let is_block = comment.text.starts_with("/*");
-    let is_instruction = LINTERS.iter().any(|linter| words.starts_with(linter))
-        || is_block && LINTER_DIRECTIVES.iter().any(|directive| words.starts_with(directive));
-    if is_instruction {
+    let names_linter = LINTERS.iter().any(|linter| words.starts_with(linter));
+    let is_directive = is_block && LINTER_DIRECTIVES.iter().any(|directive| words.starts_with(directive));
+    if names_linter || is_directive {
         return Vec::new();
     }
 

@@ -8,7 +8,7 @@ use crate::syntax::{Expr, ExprKind};
 use crate::types::{Kinds, Type};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Equality {
+enum EqualityOp {
     /// `===`
     Strict,
     /// `==`
@@ -23,10 +23,12 @@ impl<'a> Emitter<'a> {
             ExprKind::Binary(operator @ (BinaryOp::And | BinaryOp::Or), left, right) => {
                 self.infix(left, *operator, right, Self::condition)
             }
-            ExprKind::Binary(BinaryOp::StrictEq, left, right) => self.equality(left, right, Equality::Strict),
-            ExprKind::Binary(BinaryOp::StrictNe, left, right) => self.equality(left, right, Equality::Strict).negated(),
-            ExprKind::Binary(BinaryOp::Eq, left, right) => self.equality(left, right, Equality::Loose),
-            ExprKind::Binary(BinaryOp::Ne, left, right) => self.equality(left, right, Equality::Loose).negated(),
+            ExprKind::Binary(BinaryOp::StrictEq, left, right) => self.equality(left, right, EqualityOp::Strict),
+            ExprKind::Binary(BinaryOp::StrictNe, left, right) => {
+                self.equality(left, right, EqualityOp::Strict).negated()
+            }
+            ExprKind::Binary(BinaryOp::Eq, left, right) => self.equality(left, right, EqualityOp::Loose),
+            ExprKind::Binary(BinaryOp::Ne, left, right) => self.equality(left, right, EqualityOp::Loose).negated(),
             ExprKind::Binary(operator @ (BinaryOp::Lt | BinaryOp::Gt | BinaryOp::Le | BinaryOp::Ge), left, right) => {
                 self.comparison(*operator, left, right)
             }
@@ -52,15 +54,16 @@ impl<'a> Emitter<'a> {
             .is_some_and(|(_, name)| PREDICATES.contains(&name) && !self.scopes.methods.contains(name))
     }
 
-    fn equality(&mut self, left: &'a Expr, right: &'a Expr, equality: Equality) -> rhai::Expr {
-        let (left_type, right_type) = (self.types.expr(left), self.types.expr(right));
+    fn equality(&mut self, left: &'a Expr, right: &'a Expr, equality: EqualityOp) -> rhai::Expr {
+        let left_type = self.types.expr(left);
+        let right_type = self.types.expr(right);
 
         // `==` converts nothing between two values of the same primitive type
         let either = left_type.or(right_type);
         let is_same_type = [Kinds::BOOL, Kinds::NUMBER, Kinds::STRING]
             .into_iter()
             .any(|kind| either.is(kind));
-        if equality == Equality::Strict || is_same_type {
+        if equality == EqualityOp::Strict || is_same_type {
             let left_value = self.value(left);
             return self.strict_equality(left, left_value, right);
         }
@@ -75,12 +78,13 @@ impl<'a> Emitter<'a> {
     /// `left === right`
     pub(super) fn strict_equality(&mut self, left: &Expr, left_value: rhai::Expr, right: &'a Expr) -> rhai::Expr {
         // Rhai's `==` has a tolerance for floats, and throws for two functions
-        let (left_type, right_type) = (self.types.expr(left), self.types.expr(right));
+        let left_type = self.types.expr(left);
+        let right_type = self.types.expr(right);
         let may_be_functions = left_type.may_be(Kinds::FUNCTION) && right_type.may_be(Kinds::FUNCTION);
         let may_be_numbers = left_type.may_be(Kinds::NUMBER) && right_type.may_be(Kinds::NUMBER);
         let may_have_float = left_type.may_be(Kinds::FLOAT) || right_type.may_be(Kinds::FLOAT);
 
-        if may_be_functions || may_be_numbers && may_have_float {
+        if may_be_functions || (may_be_numbers && may_have_float) {
             js("identical", [left_value, self.value(right)])
         } else {
             left_value.binary("==", self.value(right))
@@ -89,7 +93,8 @@ impl<'a> Emitter<'a> {
 
     fn comparison(&mut self, operator: BinaryOp, left: &'a Expr, right: &'a Expr) -> rhai::Expr {
         // Rhai compares floats with a tolerance, and values of different types are neither less nor greater
-        let (left_type, right_type) = (self.types.expr(left), self.types.expr(right));
+        let left_type = self.types.expr(left);
+        let right_type = self.types.expr(right);
         if [Kinds::INT, Kinds::STRING]
             .into_iter()
             .any(|kind| left_type.is(kind) && right_type.is(kind))
@@ -121,21 +126,20 @@ pub(super) fn truth(value: rhai::Expr, value_type: Type) -> rhai::Expr {
     if value_type.is(Kinds::BOOL) {
         return value;
     }
-    for (kind, falsy) in [
-        (Kinds::INT, rhai::Expr::integer(0)),
-        (Kinds::STRING, rhai::Expr::string("")),
-    ] {
-        if value_type.is(kind) {
-            return value.binary("!=", falsy);
-        }
+    if value_type.is(Kinds::INT) {
+        return value.binary("!=", rhai::Expr::integer(0));
+    }
+    if value_type.is(Kinds::STRING) {
+        return value.binary("!=", rhai::Expr::string(""));
     }
 
     // Objects are always truthy, so only the missing value needs a test.
     let objects = Kinds::ARRAY | Kinds::OBJECT | Kinds::FUNCTION | Kinds::OTHER;
-    for (kind, falsy) in [(Kinds::UNDEFINED, rhai::Expr::Unit), (Kinds::NULL, rhai::Expr::null())] {
-        if value_type.is(objects | kind) && value_type.may_be(kind) {
-            return value.binary("!=", falsy);
-        }
+    if value_type.is(objects | Kinds::UNDEFINED) && value_type.may_be(Kinds::UNDEFINED) {
+        return value.binary("!=", rhai::Expr::Unit);
+    }
+    if value_type.is(objects | Kinds::NULL) && value_type.may_be(Kinds::NULL) {
+        return value.binary("!=", rhai::Expr::null());
     }
     js("truthy", [value])
 }

@@ -6,7 +6,7 @@ use super::Emitter;
 use super::jumps::FrameKind;
 use crate::names::export_name;
 use crate::rhai::{self, Item, Items, js};
-use crate::scopes::{BindingId, BindingKind, FILE, Source};
+use crate::scopes::{BindingId, BindingKind, FILE, ValueSource};
 use crate::syntax::{Class, DeclKind, Declarator, Function, Mode, Name, Pattern, Span, Stmt, StmtKind};
 
 /// The declarations of a block that have to move up, because Rhai does not hoist them.
@@ -97,7 +97,8 @@ impl<'a> Emitter<'a> {
         // A function may run as early as any statement that names it. That statement may itself declare a function, so
         // repeat until nothing changes.
         let mut has_changed = true;
-        while std::mem::take(&mut has_changed) {
+        while has_changed {
+            has_changed = false;
             for (at, id) in functions.iter().enumerate() {
                 let references = id.iter().flat_map(|id| &self.scopes.bindings[*id].references);
                 let users = references.filter_map(|reference| statement_at(body, reference.at));
@@ -129,18 +130,22 @@ impl<'a> Emitter<'a> {
             let is_local = binding
                 .sources
                 .iter()
-                .all(|source| !matches!(source, Source::Uninitialized))
+                .all(|source| !matches!(source, ValueSource::Uninitialized))
                 && binding.sources.len() <= self.writes(id).count() + 1
                 && !self.is_captured(id);
-            let first = uses.map(|(at, _)| positions[at]).min().unwrap_or(own).min(own);
-            return (binding.kind == BindingKind::Var && !is_local).then_some(first);
+            if binding.kind != BindingKind::Var || is_local {
+                return None;
+            }
+            let first_use = uses.map(|(at, _)| positions[at]).min().unwrap_or(own);
+            return Some(first_use.min(own));
         }
 
         let early_uses = uses.filter(|(at, reference)| {
             let is_in_own_value = reference.at < binding.at
                 || declarator_at(&body[own], binding.at)
                     .is_none_or(|declarator| declarator.span.contains(reference.at));
-            output_order(positions, *at) < output_order(positions, own) || *at == own && is_in_own_value
+            let comes_earlier = output_order(positions, *at) < output_order(positions, own);
+            comes_earlier || (*at == own && is_in_own_value)
         });
         early_uses.map(|(at, _)| positions[at]).min()
     }
@@ -296,11 +301,11 @@ impl<'a> Emitter<'a> {
             return self.push_assign(rhai::Expr::Name(name), value);
         }
 
-        let names = self
-            .exports
-            .names_of(&self.scopes.bindings[id].name)
-            .filter(|_| self.scopes.is_exported(id));
-        let exports: Vec<String> = names.filter_map(export_name).collect();
+        let mut exports = Vec::new();
+        if self.scopes.is_exported(id) {
+            let names = self.exports.names_of(&self.scopes.bindings[id].name);
+            exports.extend(names.filter_map(export_name));
+        }
         let keywords = match (self.plan.constants.contains(&id), exports.contains(&name)) {
             (_, true) => "export const",
             (true, false) => "const",
@@ -327,12 +332,14 @@ impl<'a> Emitter<'a> {
         let is_once =
             self.scopes.is_top_level(id) && binding.kind == BindingKind::Let && !self.scopes.shared.contains(&id);
         match binding.sources[0] {
-            Source::Value(value) => is_once && value.is_literal() && self.writes(id).all(|write| write.at > binding.at),
-            source => is_once && matches!(source, Source::Uninitialized),
+            ValueSource::Value(value) => {
+                is_once && value.is_literal() && self.writes(id).all(|write| write.at > binding.at)
+            }
+            source => is_once && matches!(source, ValueSource::Uninitialized),
         }
     }
 
-    /// Gives the variables that repeat a predefined global its value.
+    /// Initializes each variable that redeclares a predefined global with the value of that global.
     pub(super) fn declare_inherited(&mut self) {
         for id in self
             .scopes
@@ -373,7 +380,7 @@ impl<'a> Emitter<'a> {
         let mut members = Items::default();
         for id in self.plan.state.difference(&self.scopes.shared).copied() {
             let value = match self.scopes.bindings[id].sources[0] {
-                Source::Value(value) if self.starts_in_state(id) => self.operand(value),
+                ValueSource::Value(value) if self.starts_in_state(id) => self.operand(value),
                 _ => rhai::Expr::Unit,
             };
             members.items.push(Item {
@@ -414,7 +421,7 @@ fn span_of(body: &[Stmt]) -> Span {
 /// The statement that an offset lies in.
 fn statement_at(body: &[Stmt], offset: usize) -> Option<usize> {
     let at = body.partition_point(|stmt| stmt.span.start <= offset).checked_sub(1)?;
-    body[at].span.contains(offset).then_some(at)
+    if body[at].span.contains(offset) { Some(at) } else { None }
 }
 
 /// Returns whether a statement itself declares the name at `offset`.

@@ -3,25 +3,69 @@
 use super::Emitter;
 use super::captures::CALLBACK_METHODS;
 use crate::operator::UnaryOp;
-use crate::scopes::{BindingId, Reference};
+use crate::scopes::{BindingId, NameUse};
 use crate::syntax::{Body, Expr, ExprKind, Key, Part, Property};
 use crate::types::Kinds;
 
 /// Built-in methods that change nothing, unless their callback does.
-pub(super) const READING_METHODS: &str = "at charAt charCodeAt concat endsWith entries every filter find findIndex \
-    flat get getTime has hasOwnProperty includes indexOf join keys lastIndexOf map match padEnd padStart reduce \
-    repeat replace slice some split startsWith substr substring toFixed toLowerCase toString toUpperCase trim \
-    values";
+pub(super) const READING_METHODS: &[&str] = &[
+    "at",
+    "charAt",
+    "charCodeAt",
+    "concat",
+    "endsWith",
+    "entries",
+    "every",
+    "filter",
+    "find",
+    "findIndex",
+    "flat",
+    "get",
+    "getTime",
+    "has",
+    "hasOwnProperty",
+    "includes",
+    "indexOf",
+    "join",
+    "keys",
+    "lastIndexOf",
+    "map",
+    "match",
+    "padEnd",
+    "padStart",
+    "reduce",
+    "repeat",
+    "replace",
+    "slice",
+    "some",
+    "split",
+    "startsWith",
+    "substr",
+    "substring",
+    "toFixed",
+    "toLowerCase",
+    "toString",
+    "toUpperCase",
+    "trim",
+    "values",
+];
 
 /// Name prefixes of the built-in functions that have no side effects.
-const READING_FUNCTIONS: &str = "Array Boolean Error JSON. Math. Number Object.entries Object.keys Object.values \
-    String lodash.is lodash.size parse";
-
-/// Returns whether `name` is in a whitespace-separated list.
-pub(super) fn is_listed(names: &str, name: &str) -> bool {
-    // The search is much faster than splitting, and rejects most names.
-    names.contains(name) && names.split_whitespace().any(|listed| listed == name)
-}
+const READING_FUNCTIONS: &[&str] = &[
+    "Array",
+    "Boolean",
+    "Error",
+    "JSON.",
+    "Math.",
+    "Number",
+    "Object.entries",
+    "Object.keys",
+    "Object.values",
+    "String",
+    "lodash.is",
+    "lodash.size",
+    "parse",
+];
 
 impl<'a> Emitter<'a> {
     /// Returns whether an expression may have side effects.
@@ -65,9 +109,7 @@ impl<'a> Emitter<'a> {
 
     fn call_has_effects(&self, callee: &Expr, args: &[Expr]) -> bool {
         let is_reading = match self.scopes.builtin(callee) {
-            Some(path) => READING_FUNCTIONS
-                .split_whitespace()
-                .any(|start| path.starts_with(start)),
+            Some(path) => READING_FUNCTIONS.iter().any(|start| path.starts_with(start)),
             None => self.is_built_in_method(callee, READING_METHODS) && !self.has_effects(callee),
         };
         !is_reading
@@ -83,11 +125,14 @@ impl<'a> Emitter<'a> {
             self.scopes.builtin(callee).as_deref(),
             Some("Array.from" | "JSON.parse" | "JSON.stringify")
         );
-        if is_second || self.is_built_in_method(callee, "replace replaceAll") {
+        if is_second || self.is_built_in_method(callee, &["replace", "replaceAll"]) {
             return args.get(1);
         }
-        args.first()
-            .filter(|_| self.is_built_in_method(callee, CALLBACK_METHODS))
+        let first = args.first()?;
+        if self.is_built_in_method(callee, CALLBACK_METHODS) {
+            return Some(first);
+        }
+        None
     }
 
     /// Returns whether the file defines a getter or setter with this member's name.
@@ -105,10 +150,10 @@ impl<'a> Emitter<'a> {
     }
 
     /// Returns whether a callee is one of the listed methods, and the file defines no method of that name.
-    pub(super) fn is_built_in_method(&self, callee: &Expr, names: &str) -> bool {
+    pub(super) fn is_built_in_method(&self, callee: &Expr, names: &[&str]) -> bool {
         callee
             .member()
-            .is_some_and(|(object, name)| is_listed(names, name) && self.types.has_built_in(object, name))
+            .is_some_and(|(object, name)| names.contains(&name) && self.types.has_built_in(object, name))
             && self.scopes.path(callee).is_none()
     }
 
@@ -146,7 +191,7 @@ impl<'a> Emitter<'a> {
     }
 
     /// The places that assign to a variable, except its declaration.
-    pub(super) fn writes(&self, id: BindingId) -> impl Iterator<Item = &Reference<'a>> {
+    pub(super) fn writes(&self, id: BindingId) -> impl Iterator<Item = &NameUse<'a>> {
         let references = self.scopes.bindings[id].references.iter();
         references.filter(|reference| reference.expr.is_none_or(|expr| self.scopes.is_written(expr)))
     }

@@ -7,7 +7,6 @@ use agencysh_js::loader::translation::Form;
 use super::Emitter;
 use super::calls::MAX_ARGUMENTS;
 use super::conditions::is_nullish;
-use super::effects::is_listed;
 use super::jumps::FrameKind;
 use crate::names::is_member_name;
 use crate::numbers;
@@ -15,26 +14,80 @@ use crate::operator::UnaryOp;
 use crate::origins::required_parameters;
 use crate::paths::Path;
 use crate::rhai::{self, Fact, Items, Link, js};
-use crate::scopes::{BindingId, BindingKind, Parent, Source};
+use crate::scopes::{BindingId, BindingKind, Parent, ValueSource};
 use crate::suites::PHASE_NAMES;
 use crate::syntax::{Expr, ExprKind, Span};
 use crate::types::Kinds;
 
 /// Methods that only strings have.
-const STRING_METHODS: &str =
-    "charAt charCodeAt endsWith split startsWith substr substring toLowerCase toUpperCase trim";
+const STRING_METHODS: &[&str] = &[
+    "charAt",
+    "charCodeAt",
+    "endsWith",
+    "split",
+    "startsWith",
+    "substr",
+    "substring",
+    "toLowerCase",
+    "toUpperCase",
+    "trim",
+];
 
 /// Properties that Rhai gives to strings, numbers or `()`.
-const RHAI_PROPERTIES: &str = "bits bytes ceiling chars floor fraction int is_anonymous is_empty is_even is_finite \
-    is_infinite is_nan is_odd is_zero len round tag";
+const RHAI_PROPERTIES: &[&str] = &[
+    "bits",
+    "bytes",
+    "ceiling",
+    "chars",
+    "floor",
+    "fraction",
+    "int",
+    "is_anonymous",
+    "is_empty",
+    "is_even",
+    "is_finite",
+    "is_infinite",
+    "is_nan",
+    "is_odd",
+    "is_zero",
+    "len",
+    "round",
+    "tag",
+];
 
 /// Maximum number of characters of the source in a report.
 const MAX_EXCERPT_CHARS: usize = 60;
 
 /// The global names of JavaScript that have no translation.
-const MISSING_GLOBALS: &str = "AggregateError ArrayBuffer Atomics BigInt BigInt64Array BigUint64Array DataView \
-    FinalizationRegistry Float32Array Float64Array Int16Array Int32Array Int8Array Intl Promise Proxy Reflect \
-    SharedArrayBuffer Symbol Uint16Array Uint32Array Uint8Array Uint8ClampedArray WeakMap WeakRef WeakSet WebAssembly";
+const MISSING_GLOBALS: &[&str] = &[
+    "AggregateError",
+    "ArrayBuffer",
+    "Atomics",
+    "BigInt",
+    "BigInt64Array",
+    "BigUint64Array",
+    "DataView",
+    "FinalizationRegistry",
+    "Float32Array",
+    "Float64Array",
+    "Int16Array",
+    "Int32Array",
+    "Int8Array",
+    "Intl",
+    "Promise",
+    "Proxy",
+    "Reflect",
+    "SharedArrayBuffer",
+    "Symbol",
+    "Uint16Array",
+    "Uint32Array",
+    "Uint8Array",
+    "Uint8ClampedArray",
+    "WeakMap",
+    "WeakRef",
+    "WeakSet",
+    "WebAssembly",
+];
 
 impl<'a> Emitter<'a> {
     /// Translates an expression as a value. Array and object literals become `js` objects: shared, not copied.
@@ -191,7 +244,7 @@ impl<'a> Emitter<'a> {
 
     fn undeclared(&mut self, expr: &'a Expr, name: &str) -> rhai::Expr {
         // `typeof name` is how JavaScript tests for a name that may not exist
-        let is_asked_for = matches!(
+        let is_typeof_operand = matches!(
             self.scopes.parent(expr),
             Parent::Expr(user) if matches!(user.kind, ExprKind::Unary(UnaryOp::Typeof, _))
         );
@@ -200,7 +253,7 @@ impl<'a> Emitter<'a> {
 
         match name {
             _ if self.scopes.session_function(expr).is_some() => rhai::Expr::call("Fn", [rhai::Expr::string(name)]),
-            _ if is_asked_for && let Some(value) = super::modules::optional_variable_of_file(name) => value,
+            _ if is_typeof_operand && let Some(value) = super::modules::optional_variable_of_file(name) => value,
             _ if let Some(value) = super::modules::variable_of_file(name) => value,
             "arguments" if !self.at.frames.is_empty() => rhai::Expr::name(name),
             "arguments" if matches!(self.form, Form::LocalEval(_)) => self.unsupported(
@@ -211,8 +264,8 @@ impl<'a> Emitter<'a> {
             _ if PHASE_NAMES.contains(&name) && !is_known => {
                 rhai::Expr::call("test::in_phase", [rhai::Expr::string(name)])
             }
-            _ if is_asked_for => js("globals", []).member(name),
-            _ if is_listed(MISSING_GLOBALS, name) && !is_known => {
+            _ if is_typeof_operand => js("globals", []).member(name),
+            _ if MISSING_GLOBALS.contains(&name) && !is_known => {
                 let advice = "it is built into JavaScript; rewrite the code without it";
                 self.unsupported(expr.span, &format!("the name {name}"), advice)
             }
@@ -238,7 +291,8 @@ impl<'a> Emitter<'a> {
         let Some(first_test) = links.iter().position(|link| self.needs_nullish_test(link)) else {
             return self.link(expr);
         };
-        let (object, skipped) = (links[first_test - 1], &links[first_test..]);
+        let object = links[first_test - 1];
+        let skipped = &links[first_test..];
 
         if skipped.len() > MAX_ARGUMENTS || !skipped.iter().all(|link| self.is_optional_read(link)) {
             return self.tested_chain(expr, object);
@@ -365,13 +419,14 @@ impl<'a> Emitter<'a> {
                 .types
                 .expr(object)
                 .is(Kinds::STRING | Kinds::ARRAY | Kinds::NULLISH);
-        let is_rhai_property = expr.member().is_some_and(|(_, name)| is_listed(RHAI_PROPERTIES, name));
-        let may_differ =
-            optional || self.may_be_primitive(object) || is_rhai_property && !self.types.expr(object).is(Kinds::OBJECT);
+        let is_rhai_property = expr.member().is_some_and(|(_, name)| RHAI_PROPERTIES.contains(&name));
+        let may_differ = optional
+            || self.may_be_primitive(object)
+            || (is_rhai_property && !self.types.expr(object).is(Kinds::OBJECT));
 
         let holder = self.value(object);
         let key = self.key(expr);
-        if has_odd_key || may_differ && !is_length {
+        if has_odd_key || (may_differ && !is_length) {
             return js("property", [holder, key]);
         }
         if !self.types.expr(object).is_unknown() || self.is_in_target(expr) {
@@ -397,8 +452,8 @@ impl<'a> Emitter<'a> {
 
         match (&member.kind, member.member()) {
             (_, Some((_, name))) => is_plain_member(name),
-            // For a string or a number, Rhai has an error if the key is a string. Any other key gives a character or a
-            // bit, so it needs a member after it, which these lack.
+            // Indexing a string or a number with a string fails in Rhai. Any other key yields a character or a bit,
+            // so the access only fails if another member access follows.
             (ExprKind::Index { index, .. }, _) if self.types.expr(index).is(Kinds::STRING) => true,
             _ => match self.scopes.member_of(member) {
                 Some(next) if next.is_optional_chain() || self.scopes.call_of(next).is_some() => false,
@@ -411,7 +466,7 @@ impl<'a> Emitter<'a> {
     /// Reads a member of a value that is expected to be an object, but not known to be one.
     pub(super) fn member_of_object(&self, object: rhai::Expr, key: rhai::Expr) -> rhai::Expr {
         match &key {
-            // A file of JavaScript that is run has a getter for each such name, which takes any value.
+            // When a JavaScript file runs, each such name has a getter that accepts a receiver of any type.
             rhai::Expr::Str(name) if is_member_name(name) && self.scopes.session.is_none() => object.index(key),
             _ => js("property", [object, key]).with_fact(Fact::ExpectsObject),
         }
@@ -438,7 +493,7 @@ impl<'a> Emitter<'a> {
         if let ("value", ExprKind::Call { callee, .. }) = (name, &object.kind)
             && let Some((iterator, "next")) = callee.member()
             && let ExprKind::Call { callee, .. } = &iterator.kind
-            && self.is_built_in_method(callee, "entries keys values")
+            && self.is_built_in_method(callee, &["entries", "keys", "values"])
         {
             return Some(self.value(iterator).index(rhai::Expr::integer(0)));
         }
@@ -458,9 +513,9 @@ impl<'a> Emitter<'a> {
         };
         let mut members = binding.uses().filter_map(|name| self.scopes.member_of(name));
 
-        matches!(binding.sources[0], Source::Caught)
-            && self.scopes.thrown.iter().any(|value| self.may_throw_primitive(value))
-            || members.any(|member| self.is_built_in_method(member, STRING_METHODS))
+        let may_catch_primitive = matches!(binding.sources[0], ValueSource::Caught)
+            && self.scopes.thrown.iter().any(|value| self.may_throw_primitive(value));
+        may_catch_primitive || members.any(|member| self.is_built_in_method(member, STRING_METHODS))
     }
 
     fn is_class(&self, expr: &Expr) -> bool {
@@ -480,5 +535,5 @@ pub(super) fn is_plain_member(name: &str) -> bool {
     let mut classes = ["Number", "String"].into_iter();
     let is_of_primitives = ["__proto__", "constructor"].contains(&name)
         || classes.any(|class| builtin(&format!("{class}.prototype.{name}")).is_some());
-    !is_of_primitives && !is_listed(RHAI_PROPERTIES, name)
+    !is_of_primitives && !RHAI_PROPERTIES.contains(&name)
 }

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use agencysh_js::loader::translation::{ADDED_LINE, FunctionOrigin, ORIGIN_PARAMETER};
 
 use super::Emitter;
-use super::effects::is_listed;
 use super::jumps::{FrameKind, Tail};
 use crate::names::singular;
 use crate::operator::BinaryOp;
@@ -14,7 +13,7 @@ use crate::scopes::{BindingId, Parent};
 use crate::syntax::{self, Body, Expr, ExprKind, Function, Key, Mode, Pattern, Property, Span};
 
 /// The built-in functions that turn a function into its source.
-const TEXT_FUNCTIONS: &str = "String console.log print";
+const TEXT_FUNCTIONS: &[&str] = &["String", "console.log", "print"];
 
 impl<'a> Emitter<'a> {
     /// A function as a value: a closure.
@@ -51,7 +50,7 @@ impl<'a> Emitter<'a> {
         self.push_effect(js("set_member", [rhai::Expr::name(group), name, closure]));
     }
 
-    /// The closure of a function. That of a recursive one has its `group` as the first parameter.
+    /// Translates a function to a closure. A recursive function gets its `group` as the first parameter.
     fn closure(&mut self, function: &'a Function, group: Option<&str>) -> rhai::Expr {
         let (mut params, body) = self.params_and_body(function);
         let fixed = params.len().saturating_sub(1);
@@ -137,7 +136,7 @@ impl<'a> Emitter<'a> {
 
     fn needs_constructor_flag(&self, origin: &FunctionOrigin, function: &Function) -> bool {
         match self.scopes.name_of(function) {
-            // `js::constructor` makes a constructor of any function whose origin does not object.
+            // `js::constructor` turns any function into a constructor, unless its origin says that it is not one.
             Some(id) if self.becomes_class(id, function) => !origin.is_constructor,
             _ => self.scopes.may_be_constructed(function),
         }
@@ -175,7 +174,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// Returns whether a function seems to be printed or sent to a server. Without its source, that would end the run.
+    /// Returns whether a function seems to be printed or sent to a server. Without its source, the script aborts.
     fn may_need_source(&self, origin: &FunctionOrigin, function: Option<&Function>) -> bool {
         let is_code = |name: &str| ["action", "command"].contains(&name);
         let takes_text = |user: &Expr| match &user.kind {
@@ -184,7 +183,7 @@ impl<'a> Emitter<'a> {
             ExprKind::Call { callee, .. } => self
                 .scopes
                 .builtin(callee)
-                .is_some_and(|name| is_listed(TEXT_FUNCTIONS, &name)),
+                .is_some_and(|name| TEXT_FUNCTIONS.contains(&name.as_str())),
             ExprKind::Object(properties) => properties.iter().any(
                 |property| matches!(property, Property::Value { key: Key::Name(key), .. } if is_code(key.as_str())),
             ),
@@ -222,11 +221,8 @@ impl<'a> Emitter<'a> {
         });
 
         for count in self.plan.functions[&id].iter().copied().rev().skip(1) {
-            let given = params[..count].iter().map(rhai::Expr::name);
-            let args: rhai::Items = given
-                .chain(std::iter::repeat(rhai::Expr::Unit))
-                .take(params.len())
-                .collect();
+            let given: rhai::Items = params[..count].iter().map(rhai::Expr::name).collect();
+            let args = given.padded(params.len());
             let body = vec![rhai::Stmt::new(
                 StmtKind::Value(rhai::Expr::call(&name, args)),
                 ADDED_LINE,
@@ -314,7 +310,9 @@ impl<'a> Emitter<'a> {
         let names: Vec<String> = patterns.iter().map(|param| self.param_name(function, param)).collect();
         for (param, name) in patterns.into_iter().zip(&names) {
             match self.scopes.variable_of(param) {
-                Some(id) => drop(self.out.declared.insert(id)),
+                Some(id) => {
+                    self.out.declared.insert(id);
+                }
                 None => self.destructure(param, rhai::Expr::name(name), Mode::Declare),
             }
         }
@@ -339,7 +337,7 @@ impl<'a> Emitter<'a> {
     /// Returns whether a caller may use the result of a function.
     fn is_result_used(&self, function: &Function) -> bool {
         if let Some((callee, _)) = self.scopes.call_with(self.scopes.id_of(function)) {
-            return !self.is_built_in_method(callee, "forEach");
+            return !self.is_built_in_method(callee, &["forEach"]);
         }
 
         self.scopes

@@ -129,12 +129,16 @@ impl Cutter {
         let mut after = start.split_off(position.unwrap_or(start.len()));
         start.iter_mut().for_each(|stmt| return_jumps(stmt, true));
         let Some(first) = after.first_mut() else {
-            let (step, rest) = (rhai::Expr::Unit, Vec::new());
-            return Cut { start, step, rest };
+            return Cut {
+                start,
+                step: rhai::Expr::Unit,
+                rest: Vec::new(),
+            };
         };
 
         // A statement that uses the value of its `yield` becomes the first one of the rest.
-        let (line, is_statement) = (first.line, matches!(first.kind, StmtKind::Effect { .. }));
+        let line = first.line;
+        let is_statement = matches!(first.kind, StmtKind::Effect { .. });
         let (step, params) = match placeholder(first) {
             Some(value) if !is_statement => {
                 let call = std::mem::replace(value, rhai::Expr::name(&self.sent));
@@ -237,13 +241,17 @@ fn placeholder(stmt: &mut Stmt) -> Option<&mut rhai::Expr> {
     else {
         return None;
     };
-    matches!(value, rhai::Expr::Call { function, .. } if function == PLACEHOLDER).then_some(value)
+    let is_placeholder = matches!(value, rhai::Expr::Call { function, .. } if function == PLACEHOLDER);
+    if is_placeholder { Some(value) } else { None }
 }
 
 /// Returns whether a statement has a `yield` at which it can be cut.
 fn suspends(stmt: &mut Stmt) -> bool {
+    if placeholder(stmt).is_some() {
+        return true;
+    }
     let is_try = matches!(stmt.kind, StmtKind::Try { .. });
-    placeholder(stmt).is_some() || !is_try && inner_statements(stmt).any(suspends)
+    !is_try && inner_statements(stmt).any(suspends)
 }
 
 /// Makes a statement return a step where it leaves the generator, or a loop that has been cut.

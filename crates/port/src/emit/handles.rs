@@ -1,9 +1,9 @@
 //! Checks the members of arangosh's objects, such as collections, servers and chai's expectations.
 //!
-//! If the kind of a value is unknown, a missing method is not reported here; calling it ends the run.
+//! If the kind of a value is unknown, a missing method is not reported here; calling it aborts the script.
 
 use super::Emitter;
-use crate::interface::Member;
+use crate::interface::ModuleMember;
 use crate::rhai;
 use crate::syntax::{Expr, ExprKind};
 
@@ -18,7 +18,7 @@ impl<'a> Emitter<'a> {
     ) -> Option<rhai::Expr> {
         let module = self.types.handle_without_own(object, name)?;
         match module.member(name) {
-            Some(Member::Function(function)) if function.lacks_parameter(&module, name, arguments) => {
+            Some(ModuleMember::Function(function)) if function.lacks_parameter(&module, name, arguments) => {
                 Some(self.surplus_arguments(call.span, &module, name, function))
             }
             Some(_) => None,
@@ -37,7 +37,10 @@ impl<'a> Emitter<'a> {
         let is_missing = module.member(name).is_none()
             && module.interface.other_members.is_none()
             && !self.is_found_when_run(&module, name);
-        (is_missing && !self.is_added_to_chai(name)).then(|| self.missing_member(member.span, &module, name))
+        if !is_missing || self.is_added_to_chai(name) {
+            return None;
+        }
+        Some(self.missing_member(member.span, &module, name))
     }
 
     /// Returns whether the file adds this word to chai's expectations.
@@ -52,7 +55,11 @@ impl<'a> Emitter<'a> {
     fn library_calls(&self, function: (&str, &str)) -> impl Iterator<Item = &'a [Expr]> {
         self.scopes.all_calls().filter_map(move |call| {
             let (callee, args) = call.call()?;
-            (self.scopes.path(callee)?.library_member()? == function).then_some(args)
+            let path = self.scopes.path(callee)?;
+            if path.library_member()? != function {
+                return None;
+            }
+            Some(args)
         })
     }
 }

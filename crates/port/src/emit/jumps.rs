@@ -18,7 +18,7 @@ pub(super) enum Jump {
 }
 
 /// A construct that encloses a statement, such as a loop or a function.
-pub(super) struct Frame<'a> {
+pub(super) struct ControlFrame<'a> {
     pub(super) kind: FrameKind<'a>,
     pub(super) labels: Vec<&'a str>,
     /// The jumps that pass through it.
@@ -35,7 +35,7 @@ pub(super) enum FrameKind<'a> {
     },
     /// The closure around a block of `try … finally`. It returns a jump's note, or a result wrapped in an array.
     Protected,
-    Loop(Round<'a>),
+    Loop(LoopStep<'a>),
     /// A callback that has become the body of a loop.
     Callback,
     /// A `switch`. `is_loop` is set if it is wrapped in a loop that runs once, so that `break` can leave it.
@@ -48,7 +48,7 @@ pub(super) enum FrameKind<'a> {
 
 /// The code that runs between two iterations of a loop, which has to be repeated before each `continue`.
 #[derive(Default, Clone)]
-pub(super) struct Round<'a> {
+pub(super) struct LoopStep<'a> {
     pub(super) update: Option<&'a Expr>,
     /// The condition of a `do … while`, which Rhai's `continue` would skip.
     pub(super) condition: Option<&'a Expr>,
@@ -74,9 +74,9 @@ impl<'a> Emitter<'a> {
         kind: FrameKind<'a>,
         labels: Vec<&'a str>,
         write: impl FnOnce(&mut Self, usize),
-    ) -> (Block, Frame<'a>) {
+    ) -> (Block, ControlFrame<'a>) {
         let position = self.at.frames.len();
-        self.at.frames.push(Frame {
+        self.at.frames.push(ControlFrame {
             kind,
             labels,
             passing: Vec::new(),
@@ -87,7 +87,7 @@ impl<'a> Emitter<'a> {
     }
 
     /// Adds a loop whose body is a frame, followed by code that resumes the jumps which pass through the loop.
-    pub(super) fn push_loop(&mut self, kind: StmtKind, frame: Frame<'a>) {
+    pub(super) fn push_loop(&mut self, kind: StmtKind, frame: ControlFrame<'a>) {
         let Some(note) = frame.note else { return self.push(kind) };
         self.at.temporaries.push(note.clone());
         self.push_let(&note, rhai::Expr::Unit);
@@ -149,14 +149,23 @@ impl<'a> Emitter<'a> {
 
     /// The position of the frame that a jump goes to, within the current function.
     fn target(&self, label: Option<&str>, is_target: impl Fn(&FrameKind<'a>) -> bool) -> Option<usize> {
-        let frames = self.at.frames.iter().enumerate().rev();
-        let mut own = frames.take_while(|(_, frame)| !frame.is_function());
-        let target = own.find(|(_, frame)| label.map_or(is_target(&frame.kind), |label| frame.labels.contains(&label)));
-        target.map(|(position, _)| position)
+        for (position, frame) in self.at.frames.iter().enumerate().rev() {
+            if frame.is_function() {
+                break;
+            }
+            let is_match = match label {
+                Some(label) => frame.labels.contains(&label),
+                None => is_target(&frame.kind),
+            };
+            if is_match {
+                return Some(position);
+            }
+        }
+        None
     }
 
     pub(super) fn return_statement(&mut self, value: Option<&'a Expr>, tail: Tail) {
-        let function = self.at.frames.iter().rposition(Frame::is_function);
+        let function = self.at.frames.iter().rposition(ControlFrame::is_function);
         if let Some(position) = function
             && matches!(self.at.frames[position].kind, FrameKind::Callback)
         {
@@ -181,7 +190,7 @@ impl<'a> Emitter<'a> {
     }
 
     fn leave_function(&mut self, value: Option<rhai::Expr>) {
-        match self.at.frames.iter().rposition(Frame::is_closure) {
+        match self.at.frames.iter().rposition(ControlFrame::is_closure) {
             Some(position) if !self.at.frames[position].is_function() => {
                 self.at.frames[position].pass(Jump::Return);
                 let result = value.unwrap_or(rhai::Expr::Unit);
@@ -209,10 +218,10 @@ impl<'a> Emitter<'a> {
             return self.push(StmtKind::Break);
         }
 
-        if let FrameKind::Loop(round) = &self.at.frames[target].kind {
-            let round = round.clone();
-            self.end_round(&round);
-            if let Some(condition) = round.condition {
+        if let FrameKind::Loop(step) = &self.at.frames[target].kind {
+            let step = step.clone();
+            self.end_iteration(&step);
+            if let Some(condition) = step.condition {
                 let test = self.condition(condition).negated();
                 self.push_if(test, |this| this.push(StmtKind::Break));
             }
@@ -257,7 +266,7 @@ impl<'a> Emitter<'a> {
     }
 }
 
-impl Frame<'_> {
+impl ControlFrame<'_> {
     /// Returns whether the frame is a function in the JavaScript source.
     fn is_function(&self) -> bool {
         matches!(self.kind, FrameKind::Function { .. } | FrameKind::Callback)

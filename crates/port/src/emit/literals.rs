@@ -20,7 +20,7 @@ impl<'a> Emitter<'a> {
             }
             ExprKind::Array(items) => ("list", rhai::Expr::Array(self.elements(expr.span, items))),
             ExprKind::Object(properties) if names_prototype(properties) => {
-                if values(properties).any(|(_, (_, kind, _))| matches!(kind, MemberKind::Getter | MemberKind::Setter)) {
+                if has_accessor(properties) {
                     return self.unsupported(expr.span, "an accessor beside __proto__", "use Object.setPrototypeOf");
                 }
                 return match properties.as_slice() {
@@ -83,7 +83,7 @@ impl<'a> Emitter<'a> {
     }
 
     fn members(&mut self, span: Span, properties: &'a [Property]) -> Items {
-        self.items(span, values(properties), |this, (key, kind, value)| {
+        self.items(span, values(properties), |this, LiteralMember { key, kind, value }| {
             let name = if let Key::Name(name) = key { name.as_str() } else { "" };
             (Some(member_key(name, kind)), this.operand(value))
         })
@@ -91,7 +91,7 @@ impl<'a> Emitter<'a> {
 
     /// `{ [key]: value }`, and objects that have a key twice.
     fn entries(&mut self, span: Span, properties: &'a [Property]) -> rhai::Expr {
-        let entries = self.items(span, values(properties), |this, (key, kind, value)| {
+        let entries = self.items(span, values(properties), |this, LiteralMember { key, kind, value }| {
             let key = match key {
                 _ if matches!(kind, MemberKind::Getter | MemberKind::Setter) => this.unsupported(
                     value.span,
@@ -155,7 +155,7 @@ impl<'a> Emitter<'a> {
             let is_changed = items
                 .iter()
                 .any(|later| later.span.start > end && self.has_effects(later));
-            if parts.len() == MAX_ARGUMENTS || group[0].is_spread() && is_changed {
+            if parts.len() == MAX_ARGUMENTS || (group[0].is_spread() && is_changed) {
                 parts = vec![js("chain", parts.into_iter().collect::<Items>())];
             }
         }
@@ -168,23 +168,40 @@ fn is_spread(property: &Property) -> bool {
     matches!(property, Property::Spread(_))
 }
 
+fn has_accessor(properties: &[Property]) -> bool {
+    values(properties).any(|(_, member)| matches!(member.kind, MemberKind::Getter | MemberKind::Setter))
+}
+
+/// A field, method or accessor in an object literal.
+struct LiteralMember<'a> {
+    key: &'a Key,
+    kind: MemberKind,
+    value: &'a Expr,
+}
+
 /// The members of an object literal that are not spread, each with its span.
-fn values(properties: &[Property]) -> impl Iterator<Item = (Span, (&Key, MemberKind, &Expr))> {
+fn values(properties: &[Property]) -> impl Iterator<Item = (Span, LiteralMember<'_>)> {
     properties.iter().filter_map(|property| match property {
-        Property::Value { key, kind, value, span } => Some((*span, (key, *kind, value))),
+        Property::Value { key, kind, value, span } => Some((
+            *span,
+            LiteralMember {
+                key,
+                kind: *kind,
+                value,
+            },
+        )),
         Property::Spread(_) => None,
     })
 }
 
 /// Returns whether these members fit in a Rhai map: their names are constant and distinct.
 fn is_map(properties: &[Property]) -> bool {
-    let is_accessor = |kind| matches!(kind, MemberKind::Getter | MemberKind::Setter);
-    if properties.len() > MAX_MAP_MEMBERS && !values(properties).any(|(_, (_, kind, _))| is_accessor(kind)) {
+    if properties.len() > MAX_MAP_MEMBERS && !has_accessor(properties) {
         return false;
     }
 
     let mut seen = HashSet::default();
-    values(properties).all(|(_, (key, kind, value))| match key {
+    values(properties).all(|(_, LiteralMember { key, kind, value })| match key {
         Key::Name(name) => (value.is_literal() || !has_kind_prefix(name)) && seen.insert(member_key(name, kind)),
         Key::Computed(_) => false,
     })
@@ -230,7 +247,7 @@ fn remove_inner_conversions(literal: &mut rhai::Expr) {
 }
 
 fn are_sorted(properties: &[Property]) -> bool {
-    let keys = values(properties).map(|(_, (key, kind, _))| match key {
+    let keys = values(properties).map(|(_, LiteralMember { key, kind, .. })| match key {
         Key::Name(name) => member_key(name, kind),
         Key::Computed(_) => String::new(),
     });
@@ -247,5 +264,5 @@ pub(super) fn member_key(name: &str, kind: MemberKind) -> String {
 }
 
 fn names_prototype(properties: &[Property]) -> bool {
-    values(properties).any(|(_, (key, ..))| matches!(key, Key::Name(name) if name == "__proto__"))
+    values(properties).any(|(_, member)| matches!(member.key, Key::Name(name) if name == "__proto__"))
 }

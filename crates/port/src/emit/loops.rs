@@ -3,7 +3,7 @@
 use agencysh_js::ITERATOR_KEY;
 
 use super::Emitter;
-use super::jumps::{FrameKind, Jump, Round, Tail};
+use super::jumps::{FrameKind, Jump, LoopStep, Tail};
 use crate::names::singular;
 use crate::operator::{BinaryOp, UnaryOp};
 use crate::rhai::{self, Fact, js};
@@ -22,14 +22,14 @@ pub(super) struct Head {
 impl<'a> Emitter<'a> {
     pub(super) fn loop_statement(&mut self, stmt: &'a Stmt, labels: Vec<&'a str>) {
         match &stmt.kind {
-            StmtKind::While { test, body } => self.while_loop(labels, Some(test), Round::default(), body),
+            StmtKind::While { test, body } => self.while_loop(labels, Some(test), LoopStep::default(), body),
             StmtKind::DoWhile { body, test } => {
                 self.rename_hiding_variables(body, test.span);
-                let round = Round {
+                let step = LoopStep {
                     condition: Some(test),
-                    ..Round::default()
+                    ..LoopStep::default()
                 };
-                let (body, frame) = self.in_frame(FrameKind::Loop(round), labels, |this, position| {
+                let (body, frame) = self.in_frame(FrameKind::Loop(step), labels, |this, position| {
                     this.body(body, Tail::Before(Jump::Continue(position)));
                 });
                 let test = self.condition(test);
@@ -42,7 +42,7 @@ impl<'a> Emitter<'a> {
                 body,
             } => match self.range(stmt) {
                 Some(head) => self.for_loop(head, labels, body),
-                None => self.three_part_loop(stmt, labels, (init.as_deref(), test.as_ref(), update.as_ref()), body),
+                None => self.three_part_loop(stmt, labels, init.as_deref(), test.as_ref(), update.as_ref(), body),
             },
             StmtKind::ForEach {
                 of,
@@ -79,23 +79,23 @@ impl<'a> Emitter<'a> {
         } else {
             js("iterate", [list]).with_fact(Fact::NoIterator)
         };
-        self.head(list, (pattern, iterated), mode)
+        self.head(list, pattern, iterated, mode)
     }
 
     fn for_in_head(&mut self, pattern: &'a Pattern, object: &'a Expr, body: Span, mode: Mode) -> Head {
         if !self.may_lose_members(object, body) {
             let keys = js("keys_in", [self.operand(object)]);
-            return self.head(keys, (pattern, object), mode);
+            return self.head(keys, pattern, object, mode);
         }
 
         let value = self.value(object);
         let mut holder = self.temporary("object", value);
-        let mut head = self.head(js("keys_in", [holder.clone()]), (pattern, object), mode);
+        let mut head = self.head(js("keys_in", [holder.clone()]), pattern, object, mode);
         if self.types.expr(object).may_be(Kinds::STRING) {
             holder = js("to_object", [holder]);
         }
 
-        // JavaScript skips a key that an earlier round has removed.
+        // JavaScript skips a key that an earlier iteration has removed.
         let test = js("in_object", [rhai::Expr::name(&head.element), holder]);
         let skip = self.block(|this| this.push_if(test.negated(), |this| this.push(rhai::StmtKind::Continue)));
         head.start.splice(0..0, skip);
@@ -122,7 +122,7 @@ impl<'a> Emitter<'a> {
     }
 
     fn for_loop(&mut self, head: Head, labels: Vec<&'a str>, body: &'a Stmt) {
-        self.push_for(head, FrameKind::Loop(Round::default()), labels, |this, tail| {
+        self.push_for(head, FrameKind::Loop(LoopStep::default()), labels, |this, tail| {
             this.body(body, tail)
         });
     }
@@ -161,7 +161,7 @@ impl<'a> Emitter<'a> {
     }
 
     /// The head of a loop that binds a pattern to each element of a list.
-    pub(super) fn head(&mut self, list: rhai::Expr, (pattern, source): (&'a Pattern, &Expr), mode: Mode) -> Head {
+    pub(super) fn head(&mut self, list: rhai::Expr, pattern: &'a Pattern, source: &Expr, mode: Mode) -> Head {
         let (element, start) = self.loop_variable(pattern, &singular(source).unwrap_or("entry".to_owned()), mode);
         Head {
             element,
@@ -182,7 +182,7 @@ impl<'a> Emitter<'a> {
             .unwrap_or_else(|| self.unused_name(wanted));
 
         // All iterations of a Rhai loop share one variable.
-        let is_copied = own.is_none_or(|id| self.outlives_round(id) || !self.scopes.bindings[id].is_constant());
+        let is_copied = own.is_none_or(|id| self.outlives_iteration(id) || !self.scopes.bindings[id].is_constant());
         let start = self.block(|this| {
             if is_copied {
                 this.destructure(pattern, rhai::Expr::name(&name), mode);
@@ -215,17 +215,19 @@ impl<'a> Emitter<'a> {
         &mut self,
         stmt: &'a Stmt,
         labels: Vec<&'a str>,
-        (init, test, update): (Option<&'a Stmt>, Option<&'a Expr>, Option<&'a Expr>),
+        init: Option<&'a Stmt>,
+        test: Option<&'a Expr>,
+        update: Option<&'a Expr>,
         body: &'a Stmt,
     ) {
         let declared = init.map(|init| init.span).unwrap_or_default();
         let own: Vec<BindingId> = self.scopes.declared_in(self.at.function, declared).collect();
-        let copies = own.iter().copied().filter(|id| self.outlives_round(*id)).collect();
+        let copies = own.iter().copied().filter(|id| self.outlives_iteration(*id)).collect();
         if let Some(update) = update {
             self.rename_hiding_variables(body, update.span);
         }
 
-        let round = Round {
+        let step = LoopStep {
             update,
             condition: None,
             copies,
@@ -234,7 +236,7 @@ impl<'a> Emitter<'a> {
             if let Some(init) = init {
                 this.statements(std::slice::from_ref(init), Tail::Nothing);
             }
-            this.while_loop(labels, test, round, body);
+            this.while_loop(labels, test, step, body);
         });
 
         // The loop variables must not shadow variables of the same name that are used after the loop.
@@ -242,9 +244,10 @@ impl<'a> Emitter<'a> {
             .iter()
             .flat_map(|id| self.scopes.bindings_named(&self.scopes.bindings[*id].name));
         let is_used_later = namesakes.any(|binding| {
+            let is_own_var = binding.kind == BindingKind::Var && binding.function == self.at.function;
+            let is_in_scope = binding.block.contains(stmt.span.start) || is_own_var;
             binding.block != stmt.span
-                && (binding.block.contains(stmt.span.start)
-                    || binding.kind == BindingKind::Var && binding.function == self.at.function)
+                && is_in_scope
                 && binding.references.iter().any(|reference| reference.at >= stmt.span.end)
         });
 
@@ -255,40 +258,40 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    fn while_loop(&mut self, labels: Vec<&'a str>, test: Option<&'a Expr>, round: Round<'a>, body: &'a Stmt) {
+    fn while_loop(&mut self, labels: Vec<&'a str>, test: Option<&'a Expr>, step: LoopStep<'a>, body: &'a Stmt) {
         let test = test
             .map(|test| self.condition(test))
             .filter(|test| *test != rhai::Expr::Bool(true));
-        let (body, frame) = self.in_frame(FrameKind::Loop(round.clone()), labels, |this, position| {
+        let (body, frame) = self.in_frame(FrameKind::Loop(step.clone()), labels, |this, position| {
             // In JavaScript, each iteration has its own variables, which closures keep. Emulate this with copies.
             let outer_names = this.at.renamed.clone();
-            for id in &round.copies {
+            for id in &step.copies {
                 let copy = this.unused_name(&format!("this_{}", this.plan.name(*id)));
                 this.push_let(&copy, rhai::Expr::name(this.plan.name(*id)));
                 this.at.renamed.insert(*id, copy);
             }
 
             this.body(body, Tail::Before(Jump::Continue(position)));
-            this.end_round(&round);
+            this.end_iteration(&step);
             this.at.renamed = outer_names;
         });
         self.push_loop(rhai::StmtKind::Loop { test, body }, frame);
     }
 
     /// Adds the update of a `for` loop, which changes the variables themselves and not their copies.
-    pub(super) fn end_round(&mut self, round: &Round<'a>) {
+    pub(super) fn end_iteration(&mut self, step: &LoopStep<'a>) {
         let inner_names = self.at.renamed.clone();
-        for id in &round.copies {
+        for id in &step.copies {
             let copy = self.at.renamed.remove(id);
             let is_changed = self
                 .writes(*id)
-                .any(|write| round.update.is_none_or(|update| !update.span.contains(write.at)));
-            if let Some(copy) = copy.filter(|_| is_changed) {
+                .any(|write| step.update.is_none_or(|update| !update.span.contains(write.at)));
+            if is_changed && let Some(copy) = copy {
                 self.push_assign(rhai::Expr::name(self.plan.name(*id)), rhai::Expr::Name(copy));
             }
         }
 
-        if let Some(update) = round.update {
+        if let Some(update) = step.update {
             self.effect(update);
         }
         self.at.renamed = inner_names;
@@ -326,7 +329,8 @@ impl<'a> Emitter<'a> {
         let [declarator] = declarators.as_slice() else {
             return None;
         };
-        let (id, from) = (self.scopes.variable_of(&declarator.pattern)?, declarator.init.as_ref()?);
+        let id = self.scopes.variable_of(&declarator.pattern)?;
+        let from = declarator.init.as_ref()?;
         let ExprKind::Binary(operator @ (BinaryOp::Lt | BinaryOp::Le), counter, to) = &test.kind else {
             return None;
         };
@@ -336,25 +340,29 @@ impl<'a> Emitter<'a> {
 
         let binding = &self.scopes.bindings[id];
         let is_whole = self.types.expr(to).is(Kinds::INT);
-        let is_range = [counter, target].iter().all(|name| self.scopes.binding_of(name) == Some(id))
-            && binding.sources.len() == 2
-            && !self.may_yield(body.span)
-            && self.is_fresh(id)
-            // Closures see the final value of a `var`, which is beyond the range.
-            && !(binding.kind == BindingKind::Var && binding.is_captured())
-            && self.types.expr(from).is(Kinds::INT)
-            && (is_whole || *operator == BinaryOp::Lt)
-            && self.is_stable(to, body.span)
-            && self.is_stable(to, update.span);
-        if !is_range {
+        // The counter's only two sources must be its declaration and the `++`.
+        let is_plain_counter = self.scopes.binding_of(counter) == Some(id)
+            && self.scopes.binding_of(target) == Some(id)
+            && binding.sources.len() == 2;
+        if !is_plain_counter || self.may_yield(body.span) || !self.is_fresh(id) {
+            return None;
+        }
+        // Closures see the final value of a `var`, which is beyond the range.
+        if binding.kind == BindingKind::Var && binding.is_captured() {
             return None;
         }
 
-        let (from, to) = (self.operand(from), self.operand(to));
+        let has_usable_bounds = self.types.expr(from).is(Kinds::INT) && (is_whole || *operator == BinaryOp::Lt);
+        if !has_usable_bounds || !self.is_stable(to, body.span) || !self.is_stable(to, update.span) {
+            return None;
+        }
+
+        let from = self.operand(from);
+        let to = self.operand(to);
         let to = if is_whole { to } else { js("range_end", [to]) };
         let element = self.variable_name(id);
         let start = self.block(|this| {
-            if this.outlives_round(id) {
+            if this.outlives_iteration(id) {
                 this.push_let(&element, rhai::Expr::name(&element));
             }
         });

@@ -1,15 +1,23 @@
 //! Uses of names that Rhai would accept silently, although JavaScript throws or does something else.
 
 use super::Emitter;
-use super::effects::is_listed;
 use crate::paths::Path;
 use crate::rhai::{self, StmtKind, js};
 use crate::scopes::{BindingId, BindingKind, FILE};
 use crate::syntax::{Expr, ExprKind};
 
 /// The functions of `Object` and lodash that change their first argument.
-const CHANGING_FUNCTIONS: &str =
-    "assign assignIn defaults defineProperties defineProperty extend merge set setPrototypeOf";
+const CHANGING_FUNCTIONS: &[&str] = &[
+    "assign",
+    "assignIn",
+    "defaults",
+    "defineProperties",
+    "defineProperty",
+    "extend",
+    "merge",
+    "set",
+    "setPrototypeOf",
+];
 
 impl Emitter<'_> {
     /// The `throw` for a variable that is used at `offset`, if its declaration cannot have run by then.
@@ -28,9 +36,13 @@ impl Emitter<'_> {
     /// The `throw` for an assignment to the name at `offset`, if JavaScript refuses it.
     pub(super) fn assignment_error(&self, offset: usize) -> Option<StmtKind> {
         let id = self.scopes.binding_at(offset)?;
-        let is_constant = self.scopes.bindings[id].kind == BindingKind::Const;
-        self.early_use_error(id, offset)
-            .or_else(|| is_constant.then(|| throw("TypeError", "Assignment to constant variable.")))
+        if let Some(error) = self.early_use_error(id, offset) {
+            return Some(error);
+        }
+        if self.scopes.bindings[id].kind == BindingKind::Const {
+            return Some(throw("TypeError", "Assignment to constant variable."));
+        }
+        None
     }
 
     /// Reports a built-in prototype that the code around it changes. Our values do not inherit from these objects.
@@ -40,12 +52,16 @@ impl Emitter<'_> {
 
         let is_changed = match &user.kind {
             ExprKind::Call { callee, args, .. } => {
-                std::ptr::eq(args.first()?, expr) && is_listed(CHANGING_FUNCTIONS, callee.member()?.1)
+                std::ptr::eq(args.first()?, expr) && CHANGING_FUNCTIONS.contains(&callee.member()?.1)
             }
             _ => self.scopes.is_written(user),
         };
+        if !is_changed {
+            return None;
+        }
+
         let advice = "write a function that takes the value as an argument";
-        is_changed.then(|| self.unsupported(user.span, &format!("a change of {prototype}"), advice))
+        Some(self.unsupported(user.span, &format!("a change of {prototype}"), advice))
     }
 }
 

@@ -45,31 +45,32 @@ use std::sync::Arc;
 
 use agencysh_js::loader::translation::{Form, FunctionOrigin};
 use foldhash::{HashMap, HashSet};
-use jumps::{Frame, Tail};
+use jumps::{ControlFrame, Tail};
 
 use crate::exports::Exports;
 use crate::plan::Plan;
 use crate::rhai::{self, js};
 use crate::scopes::{BindingId, FILE, FunctionId, Scopes};
-use crate::source::Source;
-use crate::suites::Suite;
+use crate::source::JsSource;
+use crate::suites::FlattenedSuite;
 use crate::syntax::{Expr, Span};
 use crate::types::Types;
 use crate::unit::Unit;
 use crate::{Finding, Line, Translation, names};
 
-/// Whom a translation is for. It decides only what happens to the finished tree.
+/// The purpose of a translation. It only affects how the finished tree is simplified and printed.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Audience {
     /// It is run at once, and means exactly what the JavaScript does.
     Engine,
-    /// It is kept as ordinary Rhai. Its short forms end the run in the rare cases in which they would differ.
+    /// It is kept as ordinary Rhai. Its short forms abort the script in the rare cases in which they would differ.
     Reader,
 }
 
 /// Translates a file. `findings` are those of the earlier passes.
 pub(crate) fn script(unit: &Unit, scopes: &Scopes<'_>, mut findings: Vec<Finding>, audience: Audience) -> Translation {
-    let (source, form) = (&unit.source, &unit.form);
+    let source = &unit.source;
+    let form = &unit.form;
     let types = &Types::of(scopes);
     let plan = &Plan::of(scopes, &unit.exports, unit.suite.as_ref());
     let has_value = !matches!(form, Form::Main | Form::Module);
@@ -82,8 +83,8 @@ pub(crate) fn script(unit: &Unit, scopes: &Scopes<'_>, mut findings: Vec<Finding
         suite: unit.suite.as_ref(),
         form,
         captured: vec![Cell::new(None); scopes.bindings.len()],
-        out: Output::default(),
-        at: Place::default(),
+        out: EmittedScript::default(),
+        at: EmitContext::default(),
     };
 
     let of_session = (0..scopes.bindings.len()).filter(|id| scopes.is_from_session(*id));
@@ -134,22 +135,22 @@ pub(crate) fn script(unit: &Unit, scopes: &Scopes<'_>, mut findings: Vec<Finding
 
 /// Translates the code of one file. Each module of this directory adds the methods for its constructs.
 struct Emitter<'a> {
-    source: &'a Source,
+    source: &'a JsSource,
     scopes: &'a Scopes<'a>,
     types: &'a Types<'a>,
     plan: &'a Plan,
     exports: &'a Exports,
-    suite: Option<&'a Suite>,
+    suite: Option<&'a FlattenedSuite>,
     form: &'a Form,
     /// Caches for each variable whether a closure captures it.
     captured: Vec<Cell<Option<bool>>>,
-    out: Output,
-    at: Place<'a>,
+    out: EmittedScript,
+    at: EmitContext<'a>,
 }
 
 /// The translation so far.
 #[derive(Default)]
-struct Output {
+struct EmittedScript {
     block: rhai::Block,
     findings: Vec<Finding>,
     undeclared_names: Vec<String>,
@@ -171,12 +172,12 @@ struct Output {
 
 /// The surroundings of the code that is being translated.
 #[derive(Default)]
-struct Place<'a> {
+struct EmitContext<'a> {
     line: Line,
     /// The enclosing JavaScript function, which may have become the body of a loop.
     function: FunctionId,
     /// The enclosing constructs, innermost last.
-    frames: Vec<Frame<'a>>,
+    frames: Vec<ControlFrame<'a>>,
     /// Variables that the translation has added, and that are still needed.
     temporaries: Vec<String>,
     /// Variables that have another name here.
@@ -279,7 +280,8 @@ impl Emitter<'_> {
     }
 
     fn is_name_taken(&self, name: &String) -> bool {
-        let (scopes, plan) = (self.scopes, self.plan);
+        let scopes = self.scopes;
+        let plan = self.plan;
 
         // Only variables that the outermost enclosing function declares or uses can be shadowed.
         let functions = scopes.functions_between(self.at.function, FILE);
@@ -326,7 +328,7 @@ impl Emitter<'_> {
         }
     }
 
-    /// Reports a construct that has no translation; returns the call that ends the run there. `span` has to cover all
+    /// Reports a construct that has no translation; returns the call that aborts the script. `span` has to cover all
     /// the code that this call replaces.
     fn unsupported(&mut self, span: Span, construct: &str, advice: &str) -> rhai::Expr {
         self.report_omitted(span, construct, advice);

@@ -10,7 +10,7 @@ use agencysh_js::{Builtin, builtin};
 
 use super::Emitter;
 use super::calls::{MAX_ARGUMENTS, apply_method, needs_list};
-use crate::interface::{Function, Member, Module};
+use crate::interface::{Module, ModuleFunction, ModuleMember};
 use crate::names::rhai_name;
 use crate::paths::{LOAD, Missing, Path};
 use crate::requires::Required;
@@ -49,14 +49,14 @@ impl<'a> Emitter<'a> {
 
     /// Adds the import for `require(…)` or one of its members. Returns whether the import fully replaces `expr`.
     pub(super) fn import(&mut self, expr: &Expr) -> bool {
-        let call = std::iter::successors(Some(expr), |expr| Some(expr.member()?.0))
-            .last()
-            .unwrap_or(expr);
-        let Some(Path::Module(module)) = self
-            .scopes
-            .path(call)
-            .filter(|_| matches!(call.kind, ExprKind::Call { .. }))
-        else {
+        let mut call = expr;
+        while let Some((object, _)) = call.member() {
+            call = object;
+        }
+        if !matches!(call.kind, ExprKind::Call { .. }) {
+            return false;
+        }
+        let Some(Path::Module(module)) = self.scopes.path(call) else {
             return false;
         };
 
@@ -126,17 +126,22 @@ impl<'a> Emitter<'a> {
             }
             Path::Member(module, name) if self.scopes.is_bound_late(module) => {
                 let value = object_of(module).member(name);
-                match path.is_missing().then(|| self.missing_member(span, module, name)) {
-                    Some(stop) if self.may_add_members(module) => value.binary("??", stop),
-                    Some(stop) => stop,
-                    None => value,
+                if !path.is_missing() {
+                    return value;
+                }
+
+                let stop = self.missing_member(span, module, name);
+                if self.may_add_members(module) {
+                    value.binary("??", stop)
+                } else {
+                    stop
                 }
             }
             Path::Member(module, name) => match (module.member(name), &module.interface.other_members) {
-                (Some(Member::Value(variable)), _) => {
+                (Some(ModuleMember::Value(variable)), _) => {
                     rhai::Expr::name(format!("{}::{variable}", self.alias_of(module)))
                 }
-                (Some(Member::Getter(getter)), _) => self.module_call(module, getter, Items::default()),
+                (Some(ModuleMember::Getter(getter)), _) => self.module_call(module, getter, Items::default()),
                 (None, Some(function)) => self.module_call(module, function, [rhai::Expr::string(name)].into()),
                 (None, None) if module.interface.is_library => self.missing_member(span, module, name),
                 _ => object_of(module).member(name),
@@ -173,7 +178,7 @@ impl<'a> Emitter<'a> {
         let advice = installation_advice(module, self.scopes.has_startup_directory);
         self.report_omitted(span, construct, advice);
 
-        // No option of a later run can remove a stop that has been written to a file.
+        // A ported file contains the failing call itself, so advice about command-line options would not help.
         let advice = if self.scopes.is_ported {
             "it was missing when this file was ported"
         } else {
@@ -193,7 +198,7 @@ impl<'a> Emitter<'a> {
             .interface
             .members
             .values()
-            .any(|member| matches!(member, Member::Function(_)));
+            .any(|member| matches!(member, ModuleMember::Function(_)));
         let advice = if has_functions {
             format!("`agencysh doc {}` lists what there is", module.path)
         } else {
@@ -212,7 +217,7 @@ impl<'a> Emitter<'a> {
                 None => return self.invoke(object_of(module), call, args),
             },
             Path::Member(module, name) => match module.member(name) {
-                Some(Member::Function(function)) => (module, name, function),
+                Some(ModuleMember::Function(function)) => (module, name, function),
                 None if self.is_found_when_run(module, name) => {
                     let arguments = self.argument_list(call, args);
                     return js("apply", [object_of(module).member(name), object_of(module), arguments]);
@@ -241,7 +246,7 @@ impl<'a> Emitter<'a> {
         &mut self,
         module: &Module,
         name: &str,
-        function: &Function,
+        function: &ModuleFunction,
         call: &'a Expr,
         args: &'a [Expr],
     ) -> rhai::Expr {
@@ -261,7 +266,11 @@ impl<'a> Emitter<'a> {
         }
 
         let overload = function.counts.iter().filter(|count| **count >= args.len()).min();
-        if let Some(params) = overload.filter(|_| is_direct && !spreads && !function.has_rest) {
+        if is_direct
+            && !spreads
+            && !function.has_rest
+            && let Some(params) = overload
+        {
             let args = self.arguments(call, args).padded(*params);
             return self.module_call(module, function, args);
         }
@@ -279,7 +288,7 @@ impl<'a> Emitter<'a> {
         span: Span,
         module: &Module,
         name: &str,
-        function: &Function,
+        function: &ModuleFunction,
     ) -> rhai::Expr {
         let first_unused = function.counts.iter().max().map_or(1, |count| count + 1);
         let advice = format!("`agencysh doc {}` lists the parameters that there are", module.path);
@@ -287,7 +296,7 @@ impl<'a> Emitter<'a> {
         self.unsupported(span, &construct, &advice)
     }
 
-    fn module_call(&mut self, module: &Module, function: &Function, args: Items) -> rhai::Expr {
+    fn module_call(&mut self, module: &Module, function: &ModuleFunction, args: Items) -> rhai::Expr {
         rhai::Expr::call(format!("{}::{}", self.alias_of(module), function.name), args)
     }
 

@@ -13,10 +13,8 @@ impl<'a> Emitter<'a> {
     pub(super) fn destructure_expr(&mut self, pattern: &'a Pattern, value: &'a Expr, mode: Mode) {
         if mode == Mode::Declare {
             self.import(value);
-            if self
-                .scopes
-                .path(value)
-                .is_some_and(|path| self.destructure_path(pattern, &path, value))
+            if let Some(path) = self.scopes.path(value)
+                && self.destructure_path(pattern, &path, value)
             {
                 return;
             }
@@ -68,9 +66,8 @@ impl<'a> Emitter<'a> {
 
                 for (key, part) in entries {
                     let member = self.scopes.member_path(path, key);
-                    if member
-                        .as_ref()
-                        .is_some_and(|member| self.destructure_path(part, member, value))
+                    if let Some(member) = &member
+                        && self.destructure_path(part, member, value)
                     {
                         continue;
                     }
@@ -116,11 +113,13 @@ impl<'a> Emitter<'a> {
 
     /// An expression from which all parts of a pattern can be read: the value itself, or a variable that holds it.
     fn holder(&mut self, pattern: &Pattern, wanted: &str, value: rhai::Expr, is_constant: bool) -> rhai::Expr {
-        let reads = match pattern {
-            Pattern::Object { entries, rest } => entries.len() + usize::from(rest.is_some()),
-            Pattern::Array { items, rest } => items.iter().flatten().count() + usize::from(rest.is_some()),
-            _ => 1,
+        let (parts, has_rest) = match pattern {
+            Pattern::Object { entries, rest } => (entries.len(), rest.is_some()),
+            Pattern::Array { items, rest } => (items.iter().flatten().count(), rest.is_some()),
+            _ => return value,
         };
+
+        let reads = if has_rest { parts + 1 } else { parts };
         if is_constant || reads == 1 {
             value
         } else {

@@ -69,7 +69,10 @@ impl<'a> Emitter<'a> {
     fn only_variable(&self, literal: &Expr) -> Option<BindingId> {
         let id = self.scopes.initialized_by(literal)?;
         let is_local = !self.plan.is_global(id) && !self.is_captured(id);
-        (is_local && self.scopes.bindings[id].is_constant()).then_some(id)
+        if !is_local || !self.scopes.bindings[id].is_constant() {
+            return None;
+        }
+        Some(id)
     }
 
     fn plain_use(&self, expr: &'a Expr, literal: &Expr) -> Option<PlainUse<'a>> {
@@ -86,24 +89,24 @@ impl<'a> Emitter<'a> {
             (ExprKind::Spread(_), _) if is_list => Some(PlainUse::Read),
             (ExprKind::Member { optional: true, .. }, _) => None,
             (ExprKind::Member { name, .. }, Some((call, args))) if is_list => self.plain_method_use(call, name, args),
-            (ExprKind::Member { name, .. }, None) => {
-                (has_member(literal, name) && !self.scopes.is_written(user)).then_some(PlainUse::Read)
+            (ExprKind::Member { name, .. }, None) if has_member(literal, name) && !self.scopes.is_written(user) => {
+                Some(PlainUse::Read)
             }
             (ExprKind::Call { .. }, _) if is_list && self.loop_of(user).is_some() => Some(PlainUse::Loop(user.span)),
-            (ExprKind::Call { callee, .. }, _) if is_list => {
-                let path = self.scopes.builtin(callee)?;
-                let is_reader = ["print", "JSON.stringify", "assertions.assertEqual"].contains(&path.as_str());
-                is_reader.then_some(PlainUse::Read)
-            }
+            (ExprKind::Call { callee, .. }, _) if is_list => match self.scopes.builtin(callee)?.as_str() {
+                "print" | "JSON.stringify" | "assertions.assertEqual" => Some(PlainUse::Read),
+                _ => None,
+            },
             _ => None,
         }
     }
 
     fn plain_method_use(&self, call: &'a Expr, name: &str, args: &'a [Expr]) -> Option<PlainUse<'a>> {
-        if args
-            .iter()
-            .any(|arg| arg.is_spread() || self.has_effects(arg) && name != "forEach" && name != "push")
-        {
+        if args.iter().any(Expr::is_spread) {
+            return None;
+        }
+        let allows_effects = matches!(name, "forEach" | "push");
+        if !allows_effects && args.iter().any(|arg| self.has_effects(arg)) {
             return None;
         }
 
@@ -129,7 +132,7 @@ fn flat_values(literal: &Expr) -> Option<Vec<&Expr>> {
     values.filter(|values| !values.iter().any(|value| is_nested(value)))
 }
 
-/// Returns whether a literal has a member of its own. Any other is inherited or `undefined`, which a map cannot tell.
+/// Returns whether a literal has an own member. Any other is inherited or `undefined`, and a Rhai map has neither.
 fn has_member(literal: &Expr, name: &str) -> bool {
     let is_member =
         |property: &Property| matches!(property, Property::Value { key: Key::Name(key), .. } if key == name);

@@ -1,20 +1,36 @@
 //! Decides whether a value can be read earlier, later or less often than JavaScript reads it.
 //!
-//! Any object may have a second name. So a member is stable only while no member is written and no script runs. The one
-//! exception is the length of an array that is certain to have no second name.
+//! Any object may be aliased, so a member is stable only while no member is written and no script code runs. The one
+//! exception is the length of an array that is known to have no alias.
 
 use agencysh_js::ITERATOR_KEY;
 
 use super::Emitter;
-use super::effects::{READING_METHODS, is_listed};
+use super::effects::READING_METHODS;
 use crate::operator::BinaryOp;
 use crate::scopes::Parent;
 use crate::syntax::{Expr, ExprKind, Span, StmtKind};
 use crate::types::Kinds;
 
 /// Built-in functions that always return a new array.
-const LIST_FUNCTIONS: &str = "Array.from Object.entries Object.keys Object.values lodash.filter lodash.keys \
-    lodash.map lodash.range lodash.sortBy lodash.values";
+const LIST_FUNCTIONS: &[&str] = &[
+    "Array.from",
+    "Object.entries",
+    "Object.keys",
+    "Object.values",
+    "lodash.filter",
+    "lodash.keys",
+    "lodash.map",
+    "lodash.range",
+    "lodash.sortBy",
+    "lodash.values",
+];
+
+/// Built-in methods that return a new array.
+const LIST_METHODS: &[&str] = &["concat", "filter", "map", "slice", "split"];
+
+/// Built-in methods that reorder an array in place and return it.
+const REORDERING_METHODS: &[&str] = &["reverse", "sort"];
 
 impl Emitter<'_> {
     /// Returns whether an expression keeps its value while a part of the source runs.
@@ -88,15 +104,16 @@ impl Emitter<'_> {
         let ExprKind::Call { callee, .. } = &expr.kind else {
             return matches!(expr.kind, ExprKind::Array(_));
         };
-        if self.is_built_in_method(callee, "reverse sort") {
+        if self.is_built_in_method(callee, REORDERING_METHODS) {
             return callee.member().is_some_and(|(list, _)| self.is_new_list(list));
         }
 
-        self.is_built_in_method(callee, "concat filter map slice split")
-            || self
-                .scopes
-                .builtin(callee)
-                .is_some_and(|path| is_listed(LIST_FUNCTIONS, &path))
+        if self.is_built_in_method(callee, LIST_METHODS) {
+            return true;
+        }
+        self.scopes
+            .builtin(callee)
+            .is_some_and(|path| LIST_FUNCTIONS.contains(&path.as_str()))
     }
 
     /// Returns whether a variable is the only name of its array, and is not used to change it while `span` runs.
@@ -124,13 +141,26 @@ impl Emitter<'_> {
             return may_change || !self.scopes.is_written(member);
         };
 
-        // A callback gets the array after the element and the index.
-        let hides_list = self.callback_of(member, args).is_none_or(|callback| {
-            callback.function().is_some_and(|function| {
-                function.params.len() <= 2 && function.rest.is_none() && !self.scopes.info(function).uses_arguments
-            })
-        });
-        let is_reading = self.is_built_in_method(member, READING_METHODS) || self.is_built_in_method(member, "forEach");
-        is_reading && hides_list || may_change && self.is_built_in_method(member, "push")
+        if self.is_built_in_method(member, &["push"]) {
+            return may_change;
+        }
+
+        let is_reading =
+            self.is_built_in_method(member, READING_METHODS) || self.is_built_in_method(member, &["forEach"]);
+        if !is_reading {
+            return false;
+        }
+        match self.callback_of(member, args) {
+            Some(callback) => !self.may_receive_list(callback),
+            None => true,
+        }
+    }
+
+    /// Returns whether a callback may see the array itself, which is passed after the element and the index.
+    fn may_receive_list(&self, callback: &Expr) -> bool {
+        let Some(function) = callback.function() else {
+            return true;
+        };
+        function.params.len() > 2 || function.rest.is_some() || self.scopes.info(function).uses_arguments
     }
 }

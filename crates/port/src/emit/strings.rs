@@ -48,7 +48,10 @@ impl<'a> Emitter<'a> {
     fn fits_template(&self, expr: &Expr, pieces: &[Piece]) -> bool {
         let is_template = matches!(expr.kind, ExprKind::Template(_));
         let has_lines = self.source.breaks(expr.span.start, expr.span.end);
-        let is_short = is_template || expr.span.end - expr.span.start <= MAX_TEMPLATE_BYTES && !has_lines;
+        let is_short = !has_lines && expr.span.end - expr.span.start <= MAX_TEMPLATE_BYTES;
+        if !is_template && !is_short {
+            return false;
+        }
 
         // A line break that the source writes as `\n` must stay escaped.
         let may_break = is_template && has_lines;
@@ -58,8 +61,12 @@ impl<'a> Emitter<'a> {
             .all(|text| is_verbatim(text) && (may_break || !text.contains('\n')));
 
         let has_values = texts.len() < pieces.len();
-        let is_useful = has_values && !texts.is_empty() || is_template && (has_values || has_lines);
-        is_short && texts_fit && is_useful
+        let is_useful = if is_template {
+            has_values || has_lines
+        } else {
+            has_values && !texts.is_empty()
+        };
+        texts_fit && is_useful
     }
 
     fn add_pieces(&mut self, expr: &'a Expr, starts_line: bool, pieces: &mut Vec<Piece>) {

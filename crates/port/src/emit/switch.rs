@@ -95,17 +95,21 @@ impl<'a> Emitter<'a> {
     }
 
     fn literal_switch(&mut self, value: &Expr, subject: rhai::Expr, mut branches: Vec<Branch<'a>>) {
-        // Rhai's `switch` tells characters from strings, and floats from integers
+        // Rhai's `switch` distinguishes characters from strings, and floats from integers
         let is_plain = self.types.expr(value).is(Kinds::INT | Kinds::STRING);
         let value = if is_plain { subject } else { js("value", [subject]) };
 
         // Rhai requires the default case to be the last one
         branches.sort_by_key(|branch| branch.is_default);
-        let cases = branches.into_iter().map(|branch| {
-            let tests = branch.tests.iter().filter(|_| !branch.is_default);
-            (tests.map(|test| self.value(test)).collect(), branch.body)
-        });
-        let cases = cases.collect();
+        let mut cases = Vec::with_capacity(branches.len());
+        for branch in branches {
+            let tests = if branch.is_default {
+                Vec::new()
+            } else {
+                branch.tests.iter().map(|test| self.value(test)).collect()
+            };
+            cases.push((tests, branch.body));
+        }
         self.push(rhai::StmtKind::Switch { value, cases });
     }
 
@@ -141,13 +145,14 @@ impl<'a> Emitter<'a> {
 
 /// Returns whether all cases are different strings or integers.
 fn has_literal_cases(branches: &[Branch<'_>]) -> bool {
-    let mut seen = HashSet::default();
+    let mut strings = HashSet::default();
+    let mut numbers = HashSet::default();
     branches
         .iter()
         .flat_map(|branch| &branch.tests)
         .all(|test| match &test.kind {
-            ExprKind::Str(text) => seen.insert((true, text)),
-            ExprKind::Number(text) => text.parse::<u32>().is_ok() && seen.insert((false, text)),
+            ExprKind::Str(text) => strings.insert(text),
+            ExprKind::Number(text) => text.parse::<u32>().is_ok() && numbers.insert(text),
             _ => false,
         })
 }
@@ -171,12 +176,14 @@ fn breaks_early(body: &[Stmt]) -> bool {
     let Some((last, others)) = body.split_last() else {
         return false;
     };
-    others.iter().any(has_break)
-        || match &last.kind {
-            StmtKind::Break(_) => false,
-            StmtKind::Block(body) => breaks_early(body),
-            _ => has_break(last),
-        }
+    if others.iter().any(has_break) {
+        return true;
+    }
+    match &last.kind {
+        StmtKind::Break(_) => false,
+        StmtKind::Block(body) => breaks_early(body),
+        _ => has_break(last),
+    }
 }
 
 /// Returns whether a statement has a `break` that leaves the `switch` around it.

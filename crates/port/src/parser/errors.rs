@@ -1,7 +1,7 @@
-//! Finds the token at which a text stops being JavaScript, and describes it in the words of V8.
+//! Locates the first syntax error, and describes it with the message that V8 would use.
 //!
-//! tree-sitter recovers from an error, and may wrap much valid code in its error node. Only its log tells where it has
-//! given up, so a faulty text is parsed a second time.
+//! tree-sitter recovers from an error, and may wrap much valid code in its error node. Only its log shows where the
+//! recovery began, so invalid source code is parsed a second time with logging enabled.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -17,12 +17,15 @@ pub(crate) struct SyntaxError {
     pub message: String,
 }
 
-/// Describes the first error of a text that has one. `fallback` is the offset of the first error node.
+/// Describes the first error of source code that has one. `fallback` is the offset of the first error node.
 pub(super) fn first_error(mut parser: Parser, source: &str, fallback: usize) -> SyntaxError {
-    let (point, has_given_up) = (Rc::new(Cell::new(None)), Cell::new(false));
+    let point = Rc::new(Cell::new(None));
+    let has_given_up = Cell::new(false);
     let logged = Rc::clone(&point);
     parser.set_logger(Some(Box::new(move |kind, line| {
-        has_given_up.set(has_given_up.get() || line.starts_with("resume version"));
+        if line.starts_with("resume version") {
+            has_given_up.set(true);
+        }
         if kind == LogType::Parse && !has_given_up.get() {
             logged.set(logged.get().max(point_in(line)));
         }
@@ -93,7 +96,10 @@ fn unclosed_string(source: &str, end: usize) -> Option<usize> {
     }
 
     let is_end_of_line = source[end..].chars().next().is_none_or(|next| next == '\n');
-    open.filter(|_| is_end_of_line).map(|(at, _)| at)
+    if !is_end_of_line {
+        return None;
+    }
+    open.map(|(at, _)| at)
 }
 
 fn without_comments(mut text: &str) -> &str {

@@ -1,12 +1,13 @@
 //! Expressions.
 
 use super::{
-    ITERATOR_KEY, Node, Reader, first_named, intrinsic, is_comment, is_iterator_symbol, method_kind, named, span,
+    AstBuilder, FlatNode, ITERATOR_KEY, first_named, intrinsic, is_comment, is_iterator_symbol, method_kind, named,
+    span,
 };
 use crate::operator::{BinaryOp, UnaryOp};
 use crate::syntax::{Expr, ExprKind, Intrinsic, Key, MemberKind, Part, Property, Span};
 
-/// Stands for an operator that a later version of the grammar may add.
+/// The name in reports for an operator that a later version of the grammar may add.
 const UNKNOWN_OPERATOR: &str = "this operator";
 
 /// How the escape sequences in a template string are treated.
@@ -17,9 +18,9 @@ pub(super) enum Escapes {
     Raw,
 }
 
-impl Reader<'_> {
+impl AstBuilder<'_> {
     /// Converts an optional expression. A missing one becomes `undefined`.
-    pub(super) fn optional(&self, node: Option<Node<'_>>) -> Expr {
+    pub(super) fn optional(&self, node: Option<FlatNode<'_>>) -> Expr {
         node.map_or(
             Expr {
                 kind: ExprKind::Undefined,
@@ -29,7 +30,7 @@ impl Reader<'_> {
         )
     }
 
-    pub(super) fn expr(&self, node: Node<'_>) -> Expr {
+    pub(super) fn expr(&self, node: FlatNode<'_>) -> Expr {
         if node.kind() == "parenthesized_expression" {
             return self.parenthesized(node);
         }
@@ -39,7 +40,7 @@ impl Reader<'_> {
         }
     }
 
-    fn parenthesized(&self, node: Node<'_>) -> Expr {
+    fn parenthesized(&self, node: FlatNode<'_>) -> Expr {
         let inner = self.optional(first_named(node));
 
         // In `(a?.b).c`, the parentheses end the chain that `?.` skips.
@@ -59,13 +60,13 @@ impl Reader<'_> {
     }
 
     /// The source of a field of a node; empty if the field is missing.
-    fn text_field(&self, node: Node<'_>, field: &str) -> String {
+    fn text_field(&self, node: FlatNode<'_>, field: &str) -> String {
         node.child_by_field_name(field)
             .map(|child| self.text(child))
             .unwrap_or_default()
     }
 
-    pub(super) fn expr_kind(&self, node: Node<'_>) -> ExprKind {
+    pub(super) fn expr_kind(&self, node: FlatNode<'_>) -> ExprKind {
         let boxed = |field| Box::new(self.optional(node.child_by_field_name(field)));
         let optional = node.child_by_field_name("optional_chain").is_some();
 
@@ -181,7 +182,7 @@ impl Reader<'_> {
         }
     }
 
-    pub(super) fn args(&self, node: Option<Node<'_>>) -> Vec<Expr> {
+    pub(super) fn args(&self, node: Option<FlatNode<'_>>) -> Vec<Expr> {
         node.map(named)
             .unwrap_or_default()
             .into_iter()
@@ -189,7 +190,7 @@ impl Reader<'_> {
             .collect()
     }
 
-    pub(super) fn property(&self, node: Node<'_>) -> Property {
+    pub(super) fn property(&self, node: FlatNode<'_>) -> Property {
         let span = span(node);
         match node.kind() {
             "spread_element" => Property::Spread(self.optional(first_named(node))),
@@ -224,7 +225,7 @@ impl Reader<'_> {
         }
     }
 
-    pub(super) fn string(&self, node: Node<'_>) -> String {
+    pub(super) fn string(&self, node: FlatNode<'_>) -> String {
         node.children()
             .filter(|part| part.is_named())
             .map(|part| match part.kind() {
@@ -236,8 +237,8 @@ impl Reader<'_> {
 
     /// The text that an escape sequence stands for. A surrogate pair has two nodes but encodes one character, which is
     /// returned for the first node.
-    fn escape_sequence(&self, node: Node<'_>) -> String {
-        let unit = |node: Option<Node<'_>>| {
+    fn escape_sequence(&self, node: FlatNode<'_>) -> String {
+        let unit = |node: Option<FlatNode<'_>>| {
             let escape = node.filter(|node| node.kind() == "escape_sequence")?;
             u16::from_str_radix(self.text(escape).strip_prefix("\\u")?, 16).ok()
         };
@@ -252,7 +253,7 @@ impl Reader<'_> {
     }
 
     /// `` tag`a${b}c` `` is a call: `tag(["a", "c"], b)`.
-    fn tagged_template(&self, tag: Box<Expr>, template: Node<'_>) -> ExprKind {
+    fn tagged_template(&self, tag: Box<Expr>, template: FlatNode<'_>) -> ExprKind {
         if matches!(tag.member(), Some((object, "raw")) if object.name() == Some("String")) {
             return ExprKind::Template(self.template(template, Escapes::Raw));
         }
@@ -294,7 +295,7 @@ impl Reader<'_> {
         }
     }
 
-    pub(super) fn template(&self, node: Node<'_>, escapes: Escapes) -> Vec<Part> {
+    pub(super) fn template(&self, node: FlatNode<'_>, escapes: Escapes) -> Vec<Part> {
         let mut parts = Vec::new();
         for part in node.children().filter(|part| part.is_named()) {
             let text = match part.kind() {
@@ -317,18 +318,18 @@ impl Reader<'_> {
 }
 
 /// The operator of an expression. The grammar uses the operator's text as the node kind, which is a static string.
-fn operator(node: Node<'_>) -> &'static str {
+fn operator(node: FlatNode<'_>) -> &'static str {
     node.child_by_field_name("operator")
         .map_or("", |operator| operator.kind())
 }
 
 /// The operation of a compound assignment: `+` for `+=`.
-fn compound_operator(node: Node<'_>) -> Option<BinaryOp> {
+fn compound_operator(node: FlatNode<'_>) -> Option<BinaryOp> {
     BinaryOp::from_symbol(operator(node).strip_suffix('=')?)
 }
 
 /// The elements of a list, `None` for holes.
-pub(super) fn with_holes<'t>(node: Node<'t>) -> Vec<Option<Node<'t>>> {
+pub(super) fn with_holes<'t>(node: FlatNode<'t>) -> Vec<Option<FlatNode<'t>>> {
     let mut items = Vec::new();
     let mut expects_item = true;
     for child in node.children().filter(|child| !is_comment(*child)) {
@@ -373,7 +374,10 @@ pub(super) fn unescape(sequence: &str) -> String {
 /// The character that two UTF-16 code units encode together, if they do.
 fn surrogate_pair(high: Option<u16>, low: Option<u16>) -> Option<char> {
     let character = char::decode_utf16([high?, low?]).next()?.ok()?;
-    (character.len_utf16() == 2).then_some(character)
+    if character.len_utf16() != 2 {
+        return None;
+    }
+    Some(character)
 }
 
 fn code_point(digits: &str, radix: u32) -> Option<char> {

@@ -3,11 +3,11 @@
 use agencysh_js::objects::private_members;
 
 use super::expressions::unescape;
-use super::{Node, Reader, named};
+use super::{AstBuilder, FlatNode, named};
 
-impl Reader<'_> {
+impl AstBuilder<'_> {
     /// The name that an identifier stands for: `\u0061b` and `\u{61}b` are `ab`.
-    pub(super) fn identifier(&self, node: Node<'_>) -> String {
+    pub(super) fn identifier(&self, node: FlatNode<'_>) -> String {
         let mut parts = self.source[node.byte_range()].split('\\');
         let mut name = parts.next().unwrap_or_default().to_owned();
         for part in parts {
@@ -20,13 +20,13 @@ impl Reader<'_> {
     }
 
     /// The key of a member. That of `#name` includes the innermost class that declares this name.
-    pub(super) fn member_name(&self, node: Node<'_>) -> String {
+    pub(super) fn member_name(&self, node: FlatNode<'_>) -> String {
         let name = self.identifier(node);
         if node.kind() != "private_property_identifier" {
             return name;
         }
 
-        let mut ancestors = std::iter::successors(node.parent(), Node::parent);
+        let mut ancestors = std::iter::successors(node.parent(), FlatNode::parent);
         let body = ancestors.find(|body| body.kind() == "class_body" && self.declares_member(*body, &name));
         let class = body.and_then(|body| body.parent()).unwrap_or(node);
         let owner = match class.child_by_field_name("name") {
@@ -36,7 +36,7 @@ impl Reader<'_> {
         private_members::key(&owner, &name)
     }
 
-    fn declares_member(&self, body: Node<'_>, name: &str) -> bool {
+    fn declares_member(&self, body: FlatNode<'_>, name: &str) -> bool {
         named(body).into_iter().any(|member| {
             let key = member
                 .child_by_field_name("name")

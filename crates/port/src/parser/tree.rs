@@ -1,6 +1,6 @@
 //! A flat copy of tree-sitter's tree, made in one walk.
 //!
-//! tree-sitter answers each question about a node anew. It searches the names of all fields for a child, and descends
+//! tree-sitter caches no lookups on its nodes. It searches the names of all fields for a child, and descends
 //! from the root for a parent. Reading a file that way takes longer than parsing it.
 
 use std::ops::Range;
@@ -36,10 +36,10 @@ static GRAMMAR: LazyLock<Grammar> = LazyLock::new(|| {
     }
 });
 
-/// The nodes of a text without errors. Each is followed by its descendants.
-pub(super) struct FlatTree(Vec<Entry>);
+/// The nodes of source code without errors. Each is followed by its descendants.
+pub(super) struct FlatTree(Vec<FlatEntry>);
 
-struct Entry {
+struct FlatEntry {
     kind: u16,
     /// Its field in the parent; 0 if it has none.
     field: u16,
@@ -54,7 +54,7 @@ impl FlatTree {
     pub(super) fn of(tree: &tree_sitter::Tree, source: &str) -> Result<Self, SyntaxError> {
         let has_error = tree.root_node().has_error();
         let mut cursor = tree.walk();
-        let mut entries: Vec<Entry> = Vec::new();
+        let mut entries: Vec<FlatEntry> = Vec::new();
         let mut ancestors = Vec::new();
         loop {
             cancel::check();
@@ -68,7 +68,7 @@ impl FlatTree {
                     message: format!("The code is nested over {MAX_DEPTH} levels deep"),
                 });
             }
-            entries.push(Entry {
+            entries.push(FlatEntry {
                 kind: node.kind_id(),
                 field: cursor.field_id().map_or(0, u16::from),
                 bytes: node.byte_range(),
@@ -90,32 +90,32 @@ impl FlatTree {
         }
     }
 
-    pub(super) fn root(&self) -> Node<'_> {
-        Node {
+    pub(super) fn root(&self) -> FlatNode<'_> {
+        FlatNode {
             entries: &self.0,
             index: 0,
         }
     }
 
     /// Returns all nodes in the order of the text.
-    pub(super) fn nodes(&self) -> impl Iterator<Item = Node<'_>> {
+    pub(super) fn nodes(&self) -> impl Iterator<Item = FlatNode<'_>> {
         (0..self.0.len()).map(|index| self.root().at(index))
     }
 }
 
-/// A node of a [`FlatTree`]. Its methods are those of tree-sitter's nodes.
+/// A node of a [`FlatTree`]. Its methods mirror tree-sitter's API.
 #[derive(Clone, Copy)]
-pub(super) struct Node<'t> {
-    entries: &'t [Entry],
+pub(super) struct FlatNode<'t> {
+    entries: &'t [FlatEntry],
     index: usize,
 }
 
-impl<'t> Node<'t> {
+impl<'t> FlatNode<'t> {
     fn at(self, index: usize) -> Self {
         Self { index, ..self }
     }
 
-    fn entry(self) -> &'t Entry {
+    fn entry(self) -> &'t FlatEntry {
         &self.entries[self.index]
     }
 
@@ -136,23 +136,39 @@ impl<'t> Node<'t> {
     }
 
     pub(super) fn parent(&self) -> Option<Self> {
-        (self.index > 0).then(|| self.at(self.entry().parent))
+        if self.index == 0 {
+            return None;
+        }
+        Some(self.at(self.entry().parent))
     }
 
     pub(super) fn next_sibling(&self) -> Option<Self> {
         let next = self.entry().end;
-        (next < self.parent()?.entry().end).then(|| self.at(next))
+        if next >= self.parent()?.entry().end {
+            return None;
+        }
+        Some(self.at(next))
     }
 
     /// Returns the previous sibling if that has no children.
     pub(super) fn previous_leaf(self) -> Option<Self> {
         let previous = self.at(self.index.checked_sub(1)?);
-        (previous.entry().parent == self.entry().parent).then_some(previous)
+        if previous.entry().parent != self.entry().parent {
+            return None;
+        }
+        Some(previous)
+    }
+
+    fn first_child(self) -> Option<Self> {
+        let first = self.index + 1;
+        if first >= self.entry().end {
+            return None;
+        }
+        Some(self.at(first))
     }
 
     pub(super) fn children(self) -> impl Iterator<Item = Self> {
-        let first = self.index + 1;
-        std::iter::successors((first < self.entry().end).then(|| self.at(first)), Self::next_sibling)
+        std::iter::successors(self.first_child(), Self::next_sibling)
     }
 
     pub(super) fn child_by_field_name(self, name: &str) -> Option<Self> {

@@ -21,23 +21,23 @@ const ATOM: u8 = 255;
 
 /// Returns the text of a script, and the JavaScript line number for each of its lines.
 pub(crate) fn print(script: &[Stmt], has_shebang: bool, breaks_long_lines: bool) -> (String, Vec<Line>) {
-    let mut printer = Printer {
+    let mut printer = ScriptPrinter {
         line: 1,
         breaks_long_lines,
-        ..Printer::default()
+        ..ScriptPrinter::default()
     };
     if has_shebang {
         printer.text.push_str("#!/usr/bin/env agencysh\n");
         printer.lines.push(1);
     }
 
-    // Only a probe can return `Stop`, so there is no error to handle.
+    // Only a probe can return `ProbeStop`, so there is no error to handle.
     let _ = printer.statements(script);
     (printer.text, printer.lines)
 }
 
 #[derive(Default)]
-struct Printer {
+struct ScriptPrinter {
     text: String,
     /// The JavaScript line number for each output line so far.
     lines: Vec<Line>,
@@ -55,15 +55,15 @@ struct Printer {
 }
 
 /// Why a probe has stopped.
-enum Stop {
+enum ProbeStop {
     EndOfLine,
     TooLong,
 }
 
-type Printed = Result<(), Stop>;
+type PrintResult = Result<(), ProbeStop>;
 
-impl Printer {
-    fn write(&mut self, text: &str) -> Printed {
+impl ScriptPrinter {
+    fn write(&mut self, text: &str) -> PrintResult {
         // Without indentation, writing an empty string would record the start of this line twice.
         if text.is_empty() && self.depth == 0 {
             return Ok(());
@@ -74,7 +74,7 @@ impl Printer {
         self.text.push_str(text);
         self.column += text.chars().count();
         if self.is_probe && self.column > MAX_WIDTH {
-            Err(Stop::TooLong)
+            Err(ProbeStop::TooLong)
         } else {
             Ok(())
         }
@@ -86,9 +86,9 @@ impl Printer {
         self.column += depth * INDENT.len();
     }
 
-    fn end_line(&mut self) -> Printed {
+    fn end_line(&mut self) -> PrintResult {
         if self.is_probe {
-            return Err(Stop::EndOfLine);
+            return Err(ProbeStop::EndOfLine);
         }
         if self.text.ends_with('\n') {
             self.lines.push(self.line);
@@ -99,7 +99,7 @@ impl Printer {
     }
 
     /// Returns whether the first line that `print` writes fits the width. A probe starts no further ones.
-    fn fits(&self, print: impl FnOnce(&mut Self) -> Printed) -> bool {
+    fn fits(&self, print: impl FnOnce(&mut Self) -> PrintResult) -> bool {
         if !self.breaks_long_lines || self.is_flat {
             return true;
         }
@@ -114,13 +114,14 @@ impl Printer {
 
         match print(&mut probe) {
             Ok(()) => probe.column + self.reserved <= MAX_WIDTH,
-            Err(stop) => matches!(stop, Stop::EndOfLine),
+            Err(stop) => matches!(stop, ProbeStop::EndOfLine),
         }
     }
 
     /// Runs `print` indented by `levels` more, keeping `reserved` columns free at the end of its last line.
-    fn nested(&mut self, levels: usize, reserved: usize, print: impl FnOnce(&mut Self) -> Printed) -> Printed {
-        let (outer_depth, outer_reserved) = (self.depth, self.reserved);
+    fn nested(&mut self, levels: usize, reserved: usize, print: impl FnOnce(&mut Self) -> PrintResult) -> PrintResult {
+        let outer_depth = self.depth;
+        let outer_reserved = self.reserved;
         self.depth += levels;
         self.reserved = reserved;
 
@@ -131,19 +132,19 @@ impl Printer {
         printed
     }
 
-    fn statements(&mut self, block: &[Stmt]) -> Printed {
+    fn statements(&mut self, block: &[Stmt]) -> PrintResult {
         let mut previous: Option<&Stmt> = None;
-        let mut is_apart = false;
+        let mut follows_blank = false;
         for stmt in block {
             if stmt.kind == StmtKind::Blank {
-                is_apart = true;
+                follows_blank = true;
                 continue;
             }
-            if previous.is_some_and(|previous| is_apart || needs_blank(previous, stmt)) {
+            if previous.is_some_and(|previous| follows_blank || needs_blank(previous, stmt)) {
                 self.end_line()?;
             }
             previous = Some(stmt);
-            is_apart = false;
+            follows_blank = false;
 
             self.line = stmt.line;
             self.nested(0, STATEMENT_END_COLUMNS, |this| this.statement(&stmt.kind))?;
@@ -155,7 +156,7 @@ impl Printer {
     }
 
     /// A comment after code; on the next line if it is too long.
-    fn trailing_comment(&mut self, text: Option<&str>) -> Printed {
+    fn trailing_comment(&mut self, text: Option<&str>) -> PrintResult {
         let Some(text) = text.map(comment) else { return Ok(()) };
         if self.column + 1 + text.chars().count() > MAX_WIDTH {
             self.end_line()?;
@@ -164,7 +165,7 @@ impl Printer {
         self.write(&format!(" {text}"))
     }
 
-    fn statement(&mut self, kind: &StmtKind) -> Printed {
+    fn statement(&mut self, kind: &StmtKind) -> PrintResult {
         match kind {
             StmtKind::Blank => Ok(()),
             StmtKind::Comment(text) => self.write(&comment(text)),
@@ -234,7 +235,7 @@ impl Printer {
         }
     }
 
-    fn terminated(&mut self, before: &str, value: &Expr) -> Printed {
+    fn terminated(&mut self, before: &str, value: &Expr) -> PrintResult {
         self.write(before)?;
         self.expr(value, OPEN)?;
         self.write(";")
@@ -242,12 +243,12 @@ impl Printer {
 
     /// Prints a keyword and the expression before a block. The expression gets parentheses if one of its braces could
     /// be mistaken for the start of the block.
-    fn head(&mut self, keyword: &str, value: &Expr) -> Printed {
+    fn head(&mut self, keyword: &str, value: &Expr) -> PrintResult {
         self.write(keyword)?;
         self.expr(value, OPEN + 1)
     }
 
-    fn block(&mut self, before: &str, body: &[Stmt]) -> Printed {
+    fn block(&mut self, before: &str, body: &[Stmt]) -> PrintResult {
         self.write(before)?;
         if body.iter().all(|stmt| stmt.kind == StmtKind::Blank) {
             return self.write("{}");
@@ -261,7 +262,7 @@ impl Printer {
         self.write("}")
     }
 
-    fn if_statement(&mut self, test: &Expr, then: &[Stmt], otherwise: &[Stmt]) -> Printed {
+    fn if_statement(&mut self, test: &Expr, then: &[Stmt], otherwise: &[Stmt]) -> PrintResult {
         self.head("if ", test)?;
         self.block(" ", then)?;
 
@@ -285,7 +286,7 @@ impl Printer {
         }
     }
 
-    fn switch(&mut self, value: &Expr, cases: &[(Vec<Expr>, Block)]) -> Printed {
+    fn switch(&mut self, value: &Expr, cases: &[(Vec<Expr>, Block)]) -> PrintResult {
         self.head("switch ", value)?;
         self.write(" {")?;
         self.end_line()?;
@@ -308,7 +309,7 @@ impl Printer {
     }
 
     /// An expression, in parentheses if its precedence is below `minimum`.
-    fn expr(&mut self, expr: &Expr, minimum: u8) -> Printed {
+    fn expr(&mut self, expr: &Expr, minimum: u8) -> PrintResult {
         crate::cancel::check();
         if precedence(expr) < minimum {
             return self.parenthesized(expr);
@@ -372,13 +373,13 @@ impl Printer {
         }
     }
 
-    fn parenthesized(&mut self, expr: &Expr) -> Printed {
+    fn parenthesized(&mut self, expr: &Expr) -> PrintResult {
         self.write("(")?;
         self.nested(0, self.reserved + 1, |this| this.expr(expr, OPEN))?;
         self.write(")")
     }
 
-    fn right_operand(&mut self, operator: &str, right: &Expr, minimum: u8, starts_line: bool) -> Printed {
+    fn right_operand(&mut self, operator: &str, right: &Expr, minimum: u8, starts_line: bool) -> PrintResult {
         if operator.starts_with("..") {
             self.write(operator)?;
             return self.expr(right, minimum);
@@ -393,19 +394,19 @@ impl Printer {
     }
 
     /// An operator and its right operand.
-    fn operation(&mut self, space: &str, operator: &str, right: &Expr, minimum: u8) -> Printed {
+    fn operation(&mut self, space: &str, operator: &str, right: &Expr, minimum: u8) -> PrintResult {
         self.write(&format!("{space}{operator} "))?;
         self.expr(right, minimum)
     }
 
     /// Members and methods. Once a method begins a line, the rest of the chain is indented.
-    fn chain(&mut self, expr: &Expr, depth: usize) -> Printed {
+    fn chain(&mut self, expr: &Expr, depth: usize) -> PrintResult {
         let printed = self.links(expr, depth);
         self.depth = depth;
         printed
     }
 
-    fn links(&mut self, expr: &Expr, depth: usize) -> Printed {
+    fn links(&mut self, expr: &Expr, depth: usize) -> PrintResult {
         let Expr::Link { object, link, optional } = expr else {
             // Rhai would read the dot after a number as a decimal point.
             return if matches!(expr, Expr::Number(_)) {
@@ -431,7 +432,7 @@ impl Printer {
             } => {
                 let follows_call = !object.is_place();
                 let keeps_break = !self.is_flat && *starts_line;
-                if keeps_break || follows_call && !self.fits(|probe| probe.method(mark, name, args)) {
+                if keeps_break || (follows_call && !self.fits(|probe| probe.method(mark, name, args))) {
                     self.end_line()?;
                     self.depth = depth + 1;
                 }
@@ -440,13 +441,13 @@ impl Printer {
         }
     }
 
-    fn method(&mut self, mark: &str, name: &str, args: &Items) -> Printed {
+    fn method(&mut self, mark: &str, name: &str, args: &Items) -> PrintResult {
         self.write(&format!("{mark}.{name}"))?;
         self.items("(", args, ")")
     }
 
     /// `if … else if … else …` as a value.
-    fn choice(&mut self, expr: &Expr, is_inline: bool) -> Printed {
+    fn choice(&mut self, expr: &Expr, is_inline: bool) -> PrintResult {
         let Expr::If { test, then, otherwise } = expr else {
             return self.branch(expr, is_inline);
         };
@@ -457,7 +458,7 @@ impl Printer {
         self.choice(otherwise, is_inline)
     }
 
-    fn branch(&mut self, value: &Expr, is_inline: bool) -> Printed {
+    fn branch(&mut self, value: &Expr, is_inline: bool) -> PrintResult {
         if matches!(value, Expr::Block { .. }) {
             return self.expr(value, OPEN);
         }
@@ -474,7 +475,7 @@ impl Printer {
         self.write("}")
     }
 
-    fn inline_block(&mut self, body: &[Stmt]) -> Printed {
+    fn inline_block(&mut self, body: &[Stmt]) -> PrintResult {
         if body.is_empty() {
             return self.write("{}");
         }
@@ -486,7 +487,7 @@ impl Printer {
         self.write(" }")
     }
 
-    fn template(&mut self, parts: &[Expr]) -> Printed {
+    fn template(&mut self, parts: &[Expr]) -> PrintResult {
         self.write("`")?;
         for (at, part) in parts.iter().enumerate() {
             match part {
@@ -511,7 +512,7 @@ impl Printer {
     }
 
     /// Text whose lines must not be indented.
-    fn verbatim(&mut self, text: &str) -> Printed {
+    fn verbatim(&mut self, text: &str) -> PrintResult {
         for (at, line) in text.split('\n').enumerate() {
             if at > 0 {
                 self.end_line()?;
@@ -525,7 +526,7 @@ impl Printer {
         Ok(())
     }
 
-    fn items(&mut self, open: &str, items: &Items, close: &str) -> Printed {
+    fn items(&mut self, open: &str, items: &Items, close: &str) -> PrintResult {
         self.write(open)?;
         if self.break_at == Some(address(items)) {
             return self.end_line();
@@ -552,7 +553,7 @@ impl Printer {
         })
     }
 
-    fn joined(&mut self, items: &Items, close: &str) -> Printed {
+    fn joined(&mut self, items: &Items, close: &str) -> PrintResult {
         let padding = if close == "}" && !items.items.is_empty() {
             " "
         } else {
@@ -570,7 +571,7 @@ impl Printer {
     }
 
     /// Prints items over several lines. With `has_layout`, the line breaks follow the original.
-    fn broken(&mut self, items: &Items, has_layout: bool, close: &str) -> Printed {
+    fn broken(&mut self, items: &Items, has_layout: bool, close: &str) -> PrintResult {
         let is_data = items
             .items
             .iter()
@@ -608,7 +609,7 @@ impl Printer {
         self.write(close)
     }
 
-    fn comment_lines(&mut self, lines: &[String]) -> Printed {
+    fn comment_lines(&mut self, lines: &[String]) -> PrintResult {
         for text in lines {
             self.write(&comment(text))?;
             self.end_line()?;
@@ -616,12 +617,12 @@ impl Printer {
         Ok(())
     }
 
-    fn item_after_space(&mut self, item: &Item) -> Printed {
+    fn item_after_space(&mut self, item: &Item) -> PrintResult {
         self.write(" ")?;
         self.item(item)
     }
 
-    fn item(&mut self, item: &Item) -> Printed {
+    fn item(&mut self, item: &Item) -> PrintResult {
         if let Some(key) = &item.key {
             let key = if is_member_name(key) { key.clone() } else { quoted(key) };
             self.write(&format!("{key}: "))?;

@@ -1,6 +1,6 @@
 //! The last pass of `port`, which writes short forms for a reader.
 //!
-//! A short form means the same as the exact one, apart from a rare case. That case ends the run with an error that
+//! A short form means the same as the exact one, apart from a rare case. That case aborts the script with an error that
 //! shows the exact form (`agencysh_js::exact_form`), so a ported file never differs silently.
 //!
 //! | Exact form | Short form | Rare case |

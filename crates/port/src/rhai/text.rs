@@ -25,7 +25,7 @@ pub(super) fn raw(text: &str) -> String {
     quoted(text)
 }
 
-/// Returns whether a text can be written between backticks without escaping, even if `${` follows it.
+/// Returns whether a string can be written between backticks without escaping, even if `${` follows it.
 pub(crate) fn is_verbatim(text: &str) -> bool {
     let has_special = text.contains(['`', '\\']) || text.contains(|letter: char| letter.is_control() && letter != '\n');
     !has_special && !text.contains("${") && !text.ends_with('$')

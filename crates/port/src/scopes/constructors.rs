@@ -6,7 +6,7 @@
 use agencysh_js::is_constructor_name;
 use foldhash::HashSet;
 
-use super::{Scopes, Source};
+use super::{Scopes, ValueSource};
 use crate::operator::BinaryOp;
 use crate::syntax::{Expr, ExprKind, Function, Key, Pattern, Property, Span};
 
@@ -45,14 +45,14 @@ impl Constructors {
 
             for source in &scopes.bindings[id].sources {
                 match source {
-                    Source::Value(value) => pending.push(value),
-                    Source::Function(function) => {
+                    ValueSource::Value(value) => pending.push(value),
+                    ValueSource::Function(function) => {
                         found.functions.insert(function.span);
                     }
-                    Source::Part(_) if let Some(keys) = scopes.part_keys.get(&id) => {
+                    ValueSource::Part(_) if let Some(keys) = scopes.part_keys.get(&id) => {
                         found.members.extend(keys.last().cloned());
                     }
-                    Source::Class | Source::Uninitialized => {}
+                    ValueSource::Class | ValueSource::Uninitialized => {}
                     _ => found.has_unknown = true,
                 }
             }

@@ -51,7 +51,7 @@ pub(crate) enum BindingKind {
 
 /// Source of an assigned value.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum Source<'a> {
+pub(crate) enum ValueSource<'a> {
     /// `x = value`
     Value(&'a Expr),
     /// A part of a destructured value; see [`Scopes::part_keys`].
@@ -84,14 +84,14 @@ pub(crate) struct Binding<'a> {
     /// The block with the declaration, even for `var`.
     pub(crate) block: Span,
     /// Where the values of the variable come from. The first entry belongs to the declaration.
-    pub(crate) sources: Vec<Source<'a>>,
-    pub(crate) references: Vec<Reference<'a>>,
+    pub(crate) sources: Vec<ValueSource<'a>>,
+    pub(crate) references: Vec<NameUse<'a>>,
     /// An assignment is certain to have run before each read, as in `var i; for (i = 0; i < n; i++) { … }`.
     pub(crate) is_assigned_before_use: bool,
 }
 
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Reference<'a> {
+pub(crate) struct NameUse<'a> {
     pub(crate) at: usize,
     pub(crate) function: FunctionId,
     /// The expression that uses the name, or `None` if the name is assigned to in a pattern.
@@ -99,7 +99,7 @@ pub(crate) struct Reference<'a> {
 }
 
 impl<'a> Binding<'a> {
-    /// The expressions that name the variable. The target of a plain assignment is none.
+    /// The expressions that name the variable. The targets of plain assignments are not included.
     pub(crate) fn uses(&self) -> impl Iterator<Item = &'a Expr> {
         self.references.iter().filter_map(|reference| reference.expr)
     }
@@ -161,7 +161,7 @@ pub(crate) struct Scopes<'a> {
     by_owner: HashMap<FunctionId, Vec<BindingId>>,
     by_name: HashMap<String, Vec<BindingId>>,
     /// The uses of names that nothing declares.
-    pub(crate) globals: HashMap<String, Vec<Reference<'a>>>,
+    pub(crate) globals: HashMap<String, Vec<NameUse<'a>>>,
     /// The offsets of the names that are certain to be used before their declaration has run.
     pub(crate) early_uses: HashSet<usize>,
     /// The members that the file assigns to or deletes, in source order.
@@ -237,7 +237,7 @@ impl<'a> Scopes<'a> {
         self.session = Some(session);
         for id in 0..self.bindings.len() {
             if self.is_top_level(id) {
-                self.bindings[id].sources.push(Source::Unknown);
+                self.bindings[id].sources.push(ValueSource::Unknown);
             }
         }
     }
@@ -261,6 +261,13 @@ impl<'a> Scopes<'a> {
     pub(crate) fn is_top_level(&self, id: BindingId) -> bool {
         let binding = &self.bindings[id];
         binding.function == FILE && binding.block.end > self.statements.last().map_or(0, |last| last.span.end)
+    }
+
+    /// Returns whether a name is in scope in the whole file. That includes a `var` in a top-level block.
+    pub(crate) fn has_file_scope(&self, id: BindingId) -> bool {
+        let binding = &self.bindings[id];
+        let is_hoisted = binding.function == FILE && binding.kind == BindingKind::Var;
+        is_hoisted || self.is_top_level(id)
     }
 
     pub(crate) fn shared_names(&self) -> impl Iterator<Item = String> {
@@ -300,7 +307,10 @@ impl<'a> Scopes<'a> {
 
     /// If an expression is an undeclared identifier, returns its name.
     pub(crate) fn global_name<'e>(&self, expr: &'e Expr) -> Option<&'e str> {
-        expr.name().filter(|_| self.binding_of(expr).is_none())
+        if self.binding_of(expr).is_some() {
+            return None;
+        }
+        expr.name()
     }
 
     /// The undeclared names that the file assigns to.
@@ -315,9 +325,8 @@ impl<'a> Scopes<'a> {
     /// Returns the member access `expr.name` of which `expr` is the object, if there is one.
     pub(crate) fn member_of(&self, expr: &Expr) -> Option<&'a Expr> {
         let user = self.parent_expr(expr)?;
-        user.member()
-            .is_some_and(|(object, _)| std::ptr::eq(object, expr))
-            .then_some(user)
+        let (object, _) = user.member()?;
+        if std::ptr::eq(object, expr) { Some(user) } else { None }
     }
 
     pub(crate) fn all_calls(&self) -> impl Iterator<Item = &'a Expr> {
@@ -353,8 +362,8 @@ impl<'a> Scopes<'a> {
 
         // Other files, or later entries of a session, may construct it.
         let declared = match binding.sources.first() {
-            Some(Source::Function(function)) => Some(*function),
-            Some(Source::Value(value)) => value.function(),
+            Some(ValueSource::Function(function)) => Some(*function),
+            Some(ValueSource::Value(value)) => value.function(),
             _ => None,
         };
         let is_constructor = is_constructor_name(&binding.name)
@@ -385,7 +394,7 @@ impl<'a> Scopes<'a> {
         self.binding_at(name.span.start)
     }
 
-    /// The variable `name`, if `value` stands in a declaration such as `const name = value`.
+    /// The variable `name`, if `value` is the initializer in a declaration such as `const name = value`.
     pub(crate) fn initialized_by(&self, value: &Expr) -> Option<BindingId> {
         match self.parent(value) {
             Parent::Declarator(declarator) => self.variable_of(&declarator.pattern),
@@ -448,8 +457,8 @@ impl<'a> Scopes<'a> {
             return None;
         }
         match binding.sources[0] {
-            Source::Function(function) => Some(function),
-            Source::Value(expr) => expr.function(),
+            ValueSource::Function(function) => Some(function),
+            ValueSource::Value(expr) => expr.function(),
             _ => None,
         }
     }
@@ -462,7 +471,7 @@ impl<'a> Scopes<'a> {
     /// The expression that gives a variable its only value.
     pub(crate) fn value_of(&self, id: BindingId) -> Option<&'a Expr> {
         match self.bindings[id].sources[..] {
-            [Source::Value(value)] => Some(value),
+            [ValueSource::Value(value)] => Some(value),
             _ => None,
         }
     }
@@ -471,14 +480,20 @@ impl<'a> Scopes<'a> {
     pub(crate) fn call_of(&self, expr: &Expr) -> Option<(&'a Expr, &'a [Expr])> {
         let call = self.parent_expr(expr)?;
         let (callee, args) = call.call()?;
-        std::ptr::eq(callee, expr).then_some((call, args))
+        if !std::ptr::eq(callee, expr) {
+            return None;
+        }
+        Some((call, args))
     }
 
     /// The callee and the arguments of the call that has a function expression among its arguments.
     pub(crate) fn call_with(&self, callback: FunctionId) -> Option<(&'a Expr, &'a [Expr])> {
         let expr = self.functions[callback].expr?;
         let (callee, args) = self.parent_expr(expr)?.call()?;
-        (!std::ptr::eq(callee, expr)).then_some((callee, args))
+        if std::ptr::eq(callee, expr) {
+            return None;
+        }
+        Some((callee, args))
     }
 
     /// The calls in a part of the source.

@@ -58,7 +58,7 @@ impl Scopes<'_> {
         value
     }
 
-    /// Returns whether a result of [`Self::enclosing_choice`] is tested where it stands.
+    /// Returns whether a result of [`Self::enclosing_choice`] is tested directly by its parent.
     fn is_operand_of_test(&self, value: &Expr) -> bool {
         match self.parent(value) {
             Parent::Expr(user) => is_test_of(user, value),

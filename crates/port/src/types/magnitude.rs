@@ -6,7 +6,7 @@
 use super::Types;
 use crate::numbers;
 use crate::operator::{BinaryOp, UnaryOp};
-use crate::scopes::Source;
+use crate::scopes::ValueSource;
 use crate::syntax::{Expr, ExprKind};
 
 /// The largest exact product. It leaves room for adding another one.
@@ -46,25 +46,25 @@ impl Types<'_> {
             ExprKind::Unary(UnaryOp::Minus, value) => self.bound(value, variables),
             ExprKind::Binary(operator, left, right) => self.bound_of_operation(*operator, left, right, variables),
             ExprKind::Member { name, .. } if name == "length" => MAX_LENGTH,
-            _ => match self.scopes.binding_of(expr).filter(|_| variables > 0) {
-                Some(id) => {
+            _ => match self.scopes.binding_of(expr) {
+                Some(id) if variables > 0 => {
                     let sources = self.scopes.bindings[id].sources.iter();
                     sources.map(|source| self.bound_of_source(*source, variables - 1)).sum()
                 }
-                None => f64::INFINITY,
+                _ => f64::INFINITY,
             },
         }
     }
 
-    fn bound_of_source(&self, source: Source<'_>, variables: usize) -> f64 {
+    fn bound_of_source(&self, source: ValueSource<'_>, variables: usize) -> f64 {
         match source {
-            Source::Value(value) => self.bound(value, variables),
-            Source::Uninitialized => 0.0,
-            Source::Compound(BinaryOp::Add | BinaryOp::Sub, step) => {
+            ValueSource::Value(value) => self.bound(value, variables),
+            ValueSource::Uninitialized => 0.0,
+            ValueSource::Compound(BinaryOp::Add | BinaryOp::Sub, step) => {
                 MAX_STEPS * step.map_or(1.0, |step| self.bound(step, variables))
             }
-            Source::Argument(callback, 1) if self.receiver_of(callback).is_some() => MAX_LENGTH,
-            Source::Argument(function, at) => {
+            ValueSource::Argument(callback, 1) if self.receiver_of(callback).is_some() => MAX_LENGTH,
+            ValueSource::Argument(function, at) => {
                 let calls = self.scopes.functions[function]
                     .function
                     .and_then(|function| self.scopes.calls(function));

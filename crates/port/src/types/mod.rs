@@ -10,7 +10,7 @@ mod results;
 
 use crate::numbers;
 use crate::operator::{BinaryOp, UnaryOp};
-use crate::scopes::{BindingId, FunctionId, Parent, Scopes, Source};
+use crate::scopes::{BindingId, FunctionId, Parent, Scopes, ValueSource};
 use crate::syntax::{Body, Expr, ExprKind, Function, Pattern, Stmt, StmtKind, for_each_child};
 
 pub(crate) use kinds::{Kinds, Type};
@@ -48,7 +48,8 @@ impl<'a> Types<'a> {
         // Types can depend on each other in cycles, so start with empty types and iterate until nothing changes.
         let mut types = Self::filled(scopes, Type::default());
         for _ in 0..MAX_ITERATIONS {
-            let before = (types.bindings.clone(), types.results.clone());
+            let old_bindings = types.bindings.clone();
+            let old_results = types.results.clone();
             for (id, info) in scopes.functions.iter().enumerate() {
                 types.results[id] = info
                     .function
@@ -58,7 +59,7 @@ impl<'a> Types<'a> {
                 types.bindings[id] = types.binding_type(id);
             }
 
-            if before.0 == types.bindings && before.1 == types.results {
+            if old_bindings == types.bindings && old_results == types.results {
                 return types;
             }
         }
@@ -84,26 +85,26 @@ impl<'a> Types<'a> {
     }
 
     /// The type of the value that a variable gets from one of its sources.
-    fn source_type(&self, id: BindingId, source: Source<'a>) -> Type {
+    fn source_type(&self, id: BindingId, source: ValueSource<'a>) -> Type {
         let is_part = self.scopes.part_keys.contains_key(&id);
         match source {
-            Source::Element(list) if is_part => self.part_of_element(id, Some(list)),
-            Source::Argument(callback, 0) if is_part => self.part_of_element(id, self.receiver_of(callback)),
-            Source::Argument(..) if is_part => Type::any(),
-            Source::Value(value) => self.expr(value),
-            Source::Element(list) => self.expr(list).element(),
-            Source::Key => Type::of(Kinds::STRING),
-            Source::Function(_) | Source::Class => Type::of(Kinds::FUNCTION),
-            Source::Compound(operator, value) => arithmetic(
+            ValueSource::Element(list) if is_part => self.part_of_element(id, Some(list)),
+            ValueSource::Argument(callback, 0) if is_part => self.part_of_element(id, self.receiver_of(callback)),
+            ValueSource::Argument(..) if is_part => Type::any(),
+            ValueSource::Value(value) => self.expr(value),
+            ValueSource::Element(list) => self.expr(list).element(),
+            ValueSource::Key => Type::of(Kinds::STRING),
+            ValueSource::Function(_) | ValueSource::Class => Type::of(Kinds::FUNCTION),
+            ValueSource::Compound(operator, value) => arithmetic(
                 operator,
                 self.bindings[id],
                 value.map_or(Type::of(Kinds::INT), |value| self.expr(value)),
             ),
-            Source::Uninitialized if self.scopes.bindings[id].is_assigned_before_use => Type::default(),
-            Source::Uninitialized => Type::of(Kinds::UNDEFINED),
-            Source::Argument(function, at) => self.argument(function, at),
-            Source::Rest => Type::of(Kinds::ARRAY),
-            Source::Part(_) | Source::Caught | Source::Unknown => Type::any(),
+            ValueSource::Uninitialized if self.scopes.bindings[id].is_assigned_before_use => Type::default(),
+            ValueSource::Uninitialized => Type::of(Kinds::UNDEFINED),
+            ValueSource::Argument(function, at) => self.argument(function, at),
+            ValueSource::Rest => Type::of(Kinds::ARRAY),
+            ValueSource::Part(_) | ValueSource::Caught | ValueSource::Unknown => Type::any(),
         }
     }
 
@@ -213,16 +214,13 @@ impl<'a> Types<'a> {
         }
 
         let reaches_end = matches!(&function.body, Body::Block(body, _) if !ends_with_return(body));
-        let values = self
-            .scopes
-            .info(function)
-            .returns
+        let undefined = Type::of(Kinds::UNDEFINED);
+        let returns = &self.scopes.info(function).returns;
+        let returned: Type = returns
             .iter()
-            .copied()
-            .chain(reaches_end.then_some(None));
-        values
-            .map(|value| value.map_or(Type::of(Kinds::UNDEFINED), |value| self.expr(value)))
-            .collect()
+            .map(|value| value.map_or(undefined, |value| self.expr(value)))
+            .collect();
+        if reaches_end { returned.or(undefined) } else { returned }
     }
 
     pub(crate) fn expr(&self, expr: &Expr) -> Type {
@@ -296,7 +294,7 @@ impl<'a> Types<'a> {
 
     fn binary(&self, operator: BinaryOp, left: &Expr, right: &Expr) -> Type {
         let is_positive = matches!(&right.kind, ExprKind::Number(literal) if numbers::value(literal) > Some(0.0));
-        // The types of a difference are those of any other operation that turns integers into an integer.
+        // An operation that turns two integers into an integer is typed like a subtraction.
         let keeps_integers = || arithmetic(BinaryOp::Sub, self.expr(left), self.expr(right));
         match operator {
             _ if operator.is_relation() => Type::of(Kinds::BOOL),

@@ -1,7 +1,7 @@
 //! Types of call results, and of the names that arangosh and JavaScript define.
 
 use super::{Kinds, Type, Types};
-use crate::interface::{Function, Member};
+use crate::interface::{ModuleFunction, ModuleMember};
 use crate::paths::Path;
 use crate::scopes::PREDICATES;
 use crate::syntax::{Expr, ExprKind};
@@ -23,7 +23,7 @@ impl Types<'_> {
             ExprKind::Member { object, name, .. } if !self.scopes.methods.contains(name) => {
                 let handle = self.handle_without_own(object, name);
                 match handle.as_ref().and_then(|handle| handle.member(name)) {
-                    Some(Member::Function(function)) => documented_type(function),
+                    Some(ModuleMember::Function(function)) => documented_type(function),
                     _ => match self.expr(object) {
                         receiver if self.may_be_foreign(receiver) => Type::any(),
                         receiver => self.method(receiver, name, args),
@@ -90,7 +90,7 @@ impl Types<'_> {
 
     fn path_result(&self, path: &Path, args: &[Expr]) -> Type {
         if let Path::Member(module, name) = path
-            && let Some(Member::Function(function)) = module.member(name)
+            && let Some(ModuleMember::Function(function)) = module.member(name)
             && !self.scopes.is_bound_late(module)
         {
             return documented_type(function);
@@ -129,7 +129,7 @@ impl Types<'_> {
 }
 
 /// The result type that a Rhai function's signature promises.
-fn documented_type(function: &Function) -> Type {
+fn documented_type(function: &ModuleFunction) -> Type {
     match function.result.as_str() {
         "()" => Type::of(Kinds::UNDEFINED),
         "boolean" => Type::of(Kinds::BOOL),

@@ -2,13 +2,13 @@
 
 use foldhash::HashMap;
 
-use super::{Block, Walker};
-use crate::scopes::{Binding, BindingId, BindingKind, Source};
+use super::{BlockScope, Walker};
+use crate::scopes::{Binding, BindingId, BindingKind, ValueSource};
 use crate::syntax::{DeclKind, Name, Pattern, Span, Stmt, StmtKind, for_each_child};
 
 impl<'a> Walker<'a> {
     pub(super) fn open(&mut self, span: Span) {
-        self.blocks.push(Block {
+        self.blocks.push(BlockScope {
             names: HashMap::default(),
             span,
             assigned_before: self.assigned.len(),
@@ -103,13 +103,13 @@ impl<'a> Walker<'a> {
                 StmtKind::Function(function) => {
                     if let Some(name) = &function.name {
                         let id = self.declare(name, BindingKind::Function);
-                        self.scopes.bindings[id].sources.push(Source::Function(function));
+                        self.scopes.bindings[id].sources.push(ValueSource::Function(function));
                     }
                 }
                 StmtKind::Class(class) => {
                     if let Some(name) = &class.name {
                         let id = self.declare(name, BindingKind::Class);
-                        self.scopes.bindings[id].sources.push(Source::Class);
+                        self.scopes.bindings[id].sources.push(ValueSource::Class);
                     }
                 }
                 _ => {}

@@ -5,8 +5,8 @@ mod declarations;
 use foldhash::{HashMap, HashSet};
 
 use super::{
-    Binding, BindingId, BindingKind, Constructors, FILE, FunctionId, FunctionInfo, PREDICATES, Parent, Reference,
-    Scopes, Source, address,
+    Binding, BindingId, BindingKind, Constructors, FILE, FunctionId, FunctionInfo, NameUse, PREDICATES, Parent, Scopes,
+    ValueSource, address,
 };
 use crate::operator::BinaryOp;
 use crate::syntax::{
@@ -47,13 +47,13 @@ pub(super) fn build(body: &[Stmt]) -> Scopes<'_> {
         if let Some(function) = scopes.value_of(id).and_then(Expr::function)
             && scopes.used_own_name(function).is_some()
         {
-            scopes.bindings[id].sources.push(Source::Unknown);
+            scopes.bindings[id].sources.push(ValueSource::Unknown);
         }
 
         let binding = &mut scopes.bindings[id];
         // A `var` is undefined until its declaration has run.
         if binding.kind == BindingKind::Var && is_used_early(binding) {
-            binding.sources.push(Source::Uninitialized);
+            binding.sources.push(ValueSource::Uninitialized);
         }
 
         scopes.by_owner.entry(binding.function).or_default().push(id);
@@ -66,11 +66,12 @@ pub(super) fn build(body: &[Stmt]) -> Scopes<'_> {
 /// Returns whether a variable is used outside its declaring block, or before its declaration in the same function.
 fn is_used_early(binding: &Binding<'_>) -> bool {
     binding.references.iter().any(|reference| {
-        !binding.block.contains(reference.at) || reference.function == binding.function && reference.at < binding.at
+        let precedes_declaration = reference.function == binding.function && reference.at < binding.at;
+        precedes_declaration || !binding.block.contains(reference.at)
     })
 }
 
-struct Block {
+struct BlockScope {
     names: HashMap<String, BindingId>,
     span: Span,
     /// The length of [`Walker::assigned`] where the block begins.
@@ -79,7 +80,7 @@ struct Block {
 
 struct Walker<'a> {
     scopes: Scopes<'a>,
-    blocks: Vec<Block>,
+    blocks: Vec<BlockScope>,
     function: FunctionId,
     block: Span,
     /// The variables that are assigned on every path to the current code.
@@ -100,7 +101,7 @@ impl<'a> Walker<'a> {
             .find_map(|block| block.names.get(name))
             .copied();
         let Some(id) = innermost else {
-            let reference = Reference {
+            let reference = NameUse {
                 at,
                 function: self.function,
                 expr,
@@ -112,9 +113,7 @@ impl<'a> Walker<'a> {
         self.scopes.by_offset.insert(at, id);
         let function = self.function;
         let owner = self.scopes.bindings[id].function;
-        self.scopes.bindings[id]
-            .references
-            .push(Reference { at, function, expr });
+        self.scopes.bindings[id].references.push(NameUse { at, function, expr });
         if expr.is_some() && !self.assigned.contains(&id) {
             self.scopes.bindings[id].is_assigned_before_use = false;
         }
@@ -133,17 +132,17 @@ impl<'a> Walker<'a> {
         Some(id)
     }
 
-    fn source(&mut self, id: BindingId, source: Source<'a>) {
+    fn source(&mut self, id: BindingId, source: ValueSource<'a>) {
         self.scopes.bindings[id].sources.push(source);
     }
 
     /// Records the source of each variable of a pattern.
-    fn bind(&mut self, pattern: &'a Pattern, source: Source<'a>, mode: Mode) {
+    fn bind(&mut self, pattern: &'a Pattern, source: ValueSource<'a>, mode: Mode) {
         self.bind_part(pattern, source, Some(&[]), mode);
     }
 
     /// Binds part of a pattern. `keys` is its path within the destructured value, or `None` if that is unknown.
-    fn bind_part(&mut self, pattern: &'a Pattern, source: Source<'a>, keys: Option<&[String]>, mode: Mode) {
+    fn bind_part(&mut self, pattern: &'a Pattern, source: ValueSource<'a>, keys: Option<&[String]>, mode: Mode) {
         match pattern {
             Pattern::Name(name) => {
                 let id = if mode == Mode::Declare {
@@ -161,13 +160,13 @@ impl<'a> Walker<'a> {
                         self.scopes.part_keys.insert(id, keys.to_vec());
                         self.source(id, part_of(source));
                     }
-                    _ => self.source(id, Source::Unknown),
+                    _ => self.source(id, ValueSource::Unknown),
                 }
             }
             Pattern::Default(inner, default) => {
                 self.expr(default, Parent::Other);
                 // Type inference handles default values only for whole parameters.
-                let keys = keys.filter(|keys| keys.is_empty() && matches!(source, Source::Argument(..)));
+                let keys = keys.filter(|keys| keys.is_empty() && matches!(source, ValueSource::Argument(..)));
                 self.bind_part(inner, source, keys, mode);
             }
             Pattern::Object { entries, rest, .. } => {
@@ -246,9 +245,9 @@ impl<'a> Walker<'a> {
                     let source = match &declarator.init {
                         Some(init) => {
                             self.expr(init, Parent::Declarator(declarator));
-                            Source::Value(init)
+                            ValueSource::Value(init)
                         }
-                        None => Source::Uninitialized,
+                        None => ValueSource::Uninitialized,
                     };
                     self.bind(&declarator.pattern, source, Mode::Declare);
                     if declarator.init.is_some() {
@@ -307,7 +306,11 @@ impl<'a> Walker<'a> {
                         _ => continue,
                     };
                 }
-                let source = if *of { Source::Element(right) } else { Source::Key };
+                let source = if *of {
+                    ValueSource::Element(right)
+                } else {
+                    ValueSource::Key
+                };
                 let mode = if kind.is_some() { Mode::Declare } else { Mode::Assign };
                 self.bind(left, source, mode);
                 self.mark_assigned(left);
@@ -345,7 +348,7 @@ impl<'a> Walker<'a> {
                         for name in param.names() {
                             self.declare(name, BindingKind::Catch);
                         }
-                        self.bind(param, Source::Caught, Mode::Declare);
+                        self.bind(param, ValueSource::Caught, Mode::Declare);
                     }
                     self.hoist_block(handler.body.statements());
                     handler.body.statements().iter().for_each(|inner| self.stmt(inner));
@@ -383,7 +386,7 @@ impl<'a> Walker<'a> {
             .name
             .as_ref()
             .is_some_and(|name| self.scopes.binding_at(name.span.start).is_some());
-        if let Some(name) = function.name.as_ref().filter(|_| !is_declaration) {
+        if !is_declaration && let Some(name) = &function.name {
             match (variable, self.blocks.last_mut()) {
                 // In `const f = function g () { … g() … }`, both names mean the same. Any other variable may get a
                 // new value, even from another file.
@@ -392,7 +395,7 @@ impl<'a> Walker<'a> {
                 }
                 _ => {
                     let own = self.declare(name, BindingKind::Function);
-                    self.source(own, Source::Function(function));
+                    self.source(own, ValueSource::Function(function));
                 }
             }
         }
@@ -406,10 +409,10 @@ impl<'a> Walker<'a> {
             }
         }
         for (at, param) in function.params.iter().enumerate() {
-            self.bind(param, Source::Argument(id, at), Mode::Declare);
+            self.bind(param, ValueSource::Argument(id, at), Mode::Declare);
         }
         if let Some(rest) = &function.rest {
-            self.bind(rest, Source::Rest, Mode::Declare);
+            self.bind(rest, ValueSource::Rest, Mode::Declare);
         }
 
         match &function.body {
@@ -556,7 +559,7 @@ impl<'a> Walker<'a> {
                 self.expr(target, here);
                 if let Some(id) = self.scopes.binding_of(target) {
                     // Unlike with `+`, the result is always a number.
-                    self.source(id, Source::Compound(BinaryOp::Sub, None));
+                    self.source(id, ValueSource::Compound(BinaryOp::Sub, None));
                 }
             }
             ExprKind::Compound {
@@ -567,12 +570,12 @@ impl<'a> Walker<'a> {
                 self.expr(target, here);
                 self.expr(value, here);
                 if let Some(id) = self.scopes.binding_of(target) {
-                    self.source(id, Source::Compound(*operator, Some(value)));
+                    self.source(id, ValueSource::Compound(*operator, Some(value)));
                 }
             }
             ExprKind::Assign { target, value } => {
                 let Pattern::Target(member) = &**target else {
-                    self.bind(target, Source::Value(value), Mode::Assign);
+                    self.bind(target, ValueSource::Value(value), Mode::Assign);
                     return self.expr(value, here);
                 };
 
@@ -601,10 +604,10 @@ impl<'a> Walker<'a> {
 }
 
 /// The source of the parts of a destructured value.
-fn part_of(source: Source<'_>) -> Source<'_> {
+fn part_of(source: ValueSource<'_>) -> ValueSource<'_> {
     match source {
-        Source::Value(value) => Source::Part(value),
-        Source::Caught => Source::Unknown,
+        ValueSource::Value(value) => ValueSource::Part(value),
+        ValueSource::Caught => ValueSource::Unknown,
         other => other,
     }
 }
