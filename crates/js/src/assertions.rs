@@ -24,7 +24,7 @@ use crate::{Call, Optional, Result, error};
 /// Maximum depth of the values that are compared.
 const MAX_DEPTH: usize = 500;
 
-/// What `assertEqual` compares: the sorted keys and the values at all depths, as strings with `#` between them.
+/// The string that `assertEqual` compares: the sorted keys and the values at all depths, separated by `#`.
 #[derive(Default)]
 struct FlatText {
     text: String,
@@ -76,7 +76,9 @@ fn is_flatly_equal(ctx: &Call, a: &Dynamic, b: &Dynamic) -> Result<bool> {
     Ok(has_same_primitives(a, b) || FlatText::of(ctx, a)? == FlatText::of(ctx, b)?)
 }
 
-/// Returns whether two values are the same primitive, or plain arrays of such. Most assertions need no text, then.
+/// Returns whether two values are the same primitive, or plain arrays of the same primitives.
+///
+/// This fast path saves most assertions from building a [`FlatText`].
 fn has_same_primitives(a: &Dynamic, b: &Dynamic) -> bool {
     let is_same = |a: &Dynamic, b: &Dynamic| !a.is_variant() && is_strictly_equal(a, b);
     let elements = |value| JsObject::of(value).filter(|array| !array.has_own_keys())?.elements();

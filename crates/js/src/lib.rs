@@ -128,15 +128,12 @@ fn run_of(ctx: &Call) -> Result<Arc<NativeContext>> {
 /// Fails if an array or object has become larger than the limits of the run.
 fn check_size(ctx: &Call, object: &JsObject) -> Result<()> {
     let limits = &run_of(ctx)?.limits;
-    let (size, limit, kind) = match object.array_len() {
-        Some(length) => (length, limits.array_size, "a list"),
-        None => (
-            object.with(|content| content.properties.len()),
-            limits.map_size,
-            "an object",
-        ),
-    };
-    check_limit(ctx, kind, size, limit)
+    if let Some(length) = object.array_len() {
+        return check_limit(ctx, "a list", length, limits.array_size);
+    }
+
+    let size = object.with(|content| content.properties.len());
+    check_limit(ctx, "an object", size, limits.map_size)
 }
 
 /// Fails if a size is above a limit of the run. `kind` names the value, such as "a list".

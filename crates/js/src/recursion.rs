@@ -25,7 +25,7 @@ thread_local! {
 pub(crate) struct Level(());
 
 impl Level {
-    /// Ends the run if there are too many levels.
+    /// Aborts the run if there are too many levels.
     pub(crate) fn enter(ctx: &Call) -> Result<Self> {
         if LEVELS.get() >= MAX_LEVELS {
             let message =

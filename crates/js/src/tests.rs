@@ -578,7 +578,7 @@ fn every_listed_method_can_be_called() {
         ("Set", "js::set()"),
         ("String", "`a`"),
     ] {
-        for name in crate::objects::prototypes::Method::all(class).map(|method| method.name) {
+        for name in crate::objects::prototypes::BuiltinMethod::all(class).map(|method| method.name) {
             let call = format!("js::apply_method({value}, `{name}`, [])");
             let message = text(&format!("try {{ {call}; }} catch (e) {{ return e.message; }}"));
             assert_ne!(message, format!("{name} is not a function"), "{class}");
@@ -731,7 +731,7 @@ fn errors_are_those_of_javascript() {
 }
 
 #[test]
-fn cycles_and_deep_values_end() {
+fn operations_on_cyclic_and_deep_values_terminate() {
     for (script, expected) in [
         ("let a = js::list([1]); a.push(a); js::text(a)", "1,"),
         ("let a = js::list([1]); a.push(a); compact(a)", "[ 1, ... ]"),

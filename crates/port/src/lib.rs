@@ -47,7 +47,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use agencysh_control::{RunControl, Stop};
-use agencysh_js::loader::lookup::{Files, Lookup};
+use agencysh_js::loader::lookup::{Lookup, SourceFiles};
 use agencysh_js::loader::translation::{Form, FunctionOrigin};
 use agencysh_runtime::script::paths::Search;
 pub use entry::{global_entry, is_valid, join_entries, split_entries};
@@ -165,7 +165,7 @@ pub enum TranslateError {
 pub fn translate(
     roots: &[FileToPort],
     search: &Search,
-    files: &dyn Files,
+    files: &dyn SourceFiles,
     control: &RunControl,
 ) -> Result<Vec<TranslatedFile>, Stop> {
     cancel::run(control, || project::translate(roots, search, files))

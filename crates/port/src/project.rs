@@ -8,7 +8,7 @@ use std::path::{Path as FilePath, PathBuf};
 use std::sync::Arc;
 
 use agencysh_js::loader::FoundModules;
-use agencysh_js::loader::lookup::{Files, Importer, Lookup, script_path, without_js};
+use agencysh_js::loader::lookup::{Importer, Lookup, SourceFiles, script_path, without_js};
 use agencysh_js::loader::translation::Form;
 use agencysh_runtime::script::paths::{Search, has_extension, is_file_path};
 use foldhash::{HashMap, HashSet};
@@ -25,7 +25,7 @@ use crate::{FileToPort, Finding, TranslateError, TranslatedFile, Translation};
 
 type FileId = usize;
 
-pub(crate) fn translate(roots: &[FileToPort], search: &Search, files: &dyn Files) -> Vec<TranslatedFile> {
+pub(crate) fn translate(roots: &[FileToPort], search: &Search, files: &dyn SourceFiles) -> Vec<TranslatedFile> {
     let finder = Finder {
         search,
         files,
@@ -71,7 +71,7 @@ pub(crate) fn translate(roots: &[FileToPort], search: &Search, files: &dyn Files
 
 struct Finder<'a> {
     search: &'a Search,
-    files: &'a dyn Files,
+    files: &'a dyn SourceFiles,
     found: FoundModules,
 }
 

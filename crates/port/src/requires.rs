@@ -3,7 +3,7 @@
 use std::path::{Path as FilePath, PathBuf};
 use std::sync::Arc;
 
-use agencysh_js::loader::lookup::{Found, Inclusion, Lookup, ShellModule, comes_with_arangosh, without_js};
+use agencysh_js::loader::lookup::{Inclusion, Lookup, ResolvedModule, ShellModule, comes_with_arangosh, without_js};
 use agencysh_runtime::script::paths::{has_extension, is_file_path, normalized, relative_path};
 use agencysh_runtime::source::stdlib;
 
@@ -135,10 +135,10 @@ fn candidates(beginning: &str, lookup: &Lookup<'_>) -> Vec<PathBuf> {
 fn named_target(name: &str, lookup: &Lookup<'_>, is_load: bool) -> RequireTarget {
     let inclusion = if is_load { Inclusion::Load } else { Inclusion::Require };
     let file = match lookup.find(inclusion, name) {
-        Some(Found::Shell(ShellModule::Library(path))) if let Some(module) = Module::library(&path) => {
+        Some(ResolvedModule::Shell(ShellModule::Library(path))) if let Some(module) = Module::library(&path) => {
             return RequireTarget::Library(module);
         }
-        Some(Found::File(file)) if !has_extension(&file, "json") => file,
+        Some(ResolvedModule::File(file)) if !has_extension(&file, "json") => file,
         Some(_) => return RequireTarget::AtRunTime(Vec::new()),
         None => return RequireTarget::Missing(name.to_owned()),
     };

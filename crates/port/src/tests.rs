@@ -5,7 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use agencysh_control::RunControl;
-use agencysh_js::loader::lookup::{Files, Lookup};
+use agencysh_js::loader::lookup::{Lookup, SourceFiles};
 use agencysh_js::loader::translation::Form;
 use agencysh_runtime::script::paths::Search;
 
@@ -14,7 +14,7 @@ use crate::{split_entries, translate, translate_text};
 
 struct Tree(BTreeMap<PathBuf, String>);
 
-impl Files for Tree {
+impl SourceFiles for Tree {
     fn read(&self, file: &Path) -> io::Result<String> {
         self.0.get(file).cloned().ok_or(io::ErrorKind::NotFound.into())
     }

@@ -8,8 +8,8 @@ use rhai::{Dynamic, INT};
 use crate::collections::array_like;
 use crate::collections::collection::member;
 use crate::objects::constructors::checked_length;
-use crate::objects::object::{JsObject, Kind, new_array, new_object};
-use crate::objects::prototypes::Method;
+use crate::objects::object::{JsObject, ObjectKind, new_array, new_object};
+use crate::objects::prototypes::BuiltinMethod;
 use crate::values::coercion::{as_number, clamped_index, to_int32, to_string};
 use crate::values::convert::from_len;
 use crate::values::null::is_nil;
@@ -99,7 +99,7 @@ pub(crate) fn to_byte(ctx: &Call, value: &Dynamic) -> Result<u8> {
 /// Reads or changes the bytes of a buffer; `None` for other objects.
 pub(crate) fn with_bytes<T>(object: &JsObject, action: impl FnOnce(&mut [u8]) -> T) -> Option<T> {
     object.with(|content| match &mut content.kind {
-        Kind::Buffer(bytes) => Some(action(bytes)),
+        ObjectKind::Buffer(bytes) => Some(action(bytes)),
         _ => None,
     })
 }
@@ -147,7 +147,7 @@ pub(crate) fn call(ctx: &Call, buffer: &JsObject, name: &str, args: &[Dynamic]) 
         "toString" => (Encoding::named(ctx, arg(args, 0))?, arg(args, 1), arg(args, 2)),
         "utf8Slice" => (Encoding::Utf8, arg(args, 0), arg(args, 1)),
         "toJSON" => return Ok(to_json(buffer)),
-        _ if Method::find("Object", name).is_some() => return Ok(None),
+        _ if BuiltinMethod::find("Object", name).is_some() => return Ok(None),
         _ => {
             let message = format!("the method {name} of Buffer has no translation: use toString, length and indexes");
             return Err(error::unsupported(ctx, &message));
@@ -192,7 +192,7 @@ pub mod natives {
     /// ```
     fn buffer(ctx: &Call, source: Dynamic, encoding: Optional) -> Result {
         let bytes = bytes_of(ctx, &source, &encoding.unwrap_or_default())?;
-        Ok(JsObject::new(Kind::Buffer(bytes)).into())
+        Ok(JsObject::new(ObjectKind::Buffer(bytes)).into())
     }
 
     /// Returns the number of bytes that `js::buffer` creates from the same arguments.

@@ -5,8 +5,8 @@ use rhai::Dynamic;
 use time::{Date, Month, OffsetDateTime};
 
 use crate::builtins::date_parser::parse;
-use crate::objects::object::{JsObject, Kind};
-use crate::objects::prototypes::Method;
+use crate::objects::object::{JsObject, ObjectKind};
+use crate::objects::prototypes::BuiltinMethod;
 use crate::text::locale::check_format;
 use crate::values::coercion::{self, to_number};
 use crate::values::convert::from_number;
@@ -19,6 +19,18 @@ const NANOS_PER_MILLI: i128 = 1_000_000;
 const MAX_MILLIS: f64 = 8.64e15;
 
 const DAY_MILLIS: f64 = 86_400_000.0;
+const HOUR_MILLIS: f64 = 3_600_000.0;
+const MINUTE_MILLIS: f64 = 60_000.0;
+const SECOND_MILLIS: f64 = 1000.0;
+
+// Indexes into the result of `components`.
+const YEAR: usize = 0;
+const MONTH: usize = 1;
+const DAY: usize = 2;
+const HOUR: usize = 3;
+const MINUTE: usize = 4;
+const SECOND: usize = 5;
+const MILLISECOND: usize = 6;
 
 /// The calendar repeats after this time, including the days of the week.
 const CYCLE_YEARS: f64 = 400.0;
@@ -27,7 +39,7 @@ const CYCLE_MILLIS: f64 = 146_097.0 * DAY_MILLIS;
 /// The time of a date; `None` for other objects.
 pub(crate) fn time_of(object: &JsObject) -> Option<f64> {
     object.with(|content| match content.kind {
-        Kind::Date(time) => Some(time),
+        ObjectKind::Date(time) => Some(time),
         _ => None,
     })
 }
@@ -76,10 +88,12 @@ fn components(time: f64) -> Option<[f64; 8]> {
 pub(crate) fn from_components(components: &[f64]) -> f64 {
     let component = |index: usize, default: f64| components.get(index).map_or(default, |number| number.trunc());
 
-    let months = component(0, f64::NAN) * 12.0 + component(1, 0.0);
-    let day = start_of_month(months).unwrap_or(f64::NAN) + (component(2, 1.0) - 1.0) * DAY_MILLIS;
-    let time = component(3, 0.0) * 3_600_000.0 + component(4, 0.0) * 60_000.0 + component(5, 0.0) * 1000.0;
-    clip(day + (time + component(6, 0.0)))
+    let months = component(YEAR, f64::NAN) * 12.0 + component(MONTH, 0.0);
+    let day = start_of_month(months).unwrap_or(f64::NAN) + (component(DAY, 1.0) - 1.0) * DAY_MILLIS;
+    let time = component(HOUR, 0.0) * HOUR_MILLIS
+        + component(MINUTE, 0.0) * MINUTE_MILLIS
+        + component(SECOND, 0.0) * SECOND_MILLIS;
+    clip(day + (time + component(MILLISECOND, 0.0)))
 }
 
 /// The time at which a month begins; `months` counts from January of the year 0.
@@ -125,7 +139,8 @@ pub(crate) fn construct(ctx: &Call, args: &[Dynamic]) -> Result<f64> {
 fn to_iso_string(time: f64) -> Option<String> {
     let (year, time) = to_date_time(time)?;
     let (hour, minute, second, millisecond) = time.time().as_hms_milli();
-    let (month, day) = (u8::from(time.month()), time.day());
+    let month = u8::from(time.month());
+    let day = time.day();
     let year = if (0..=9999).contains(&year) {
         format!("{year:04}")
     } else {
@@ -152,8 +167,8 @@ fn format(time: f64, method: &str) -> String {
         return "Invalid Date".to_owned();
     };
 
-    let (weekday, month) = (date_time.weekday().to_string(), date_time.month().to_string());
-    let (weekday, month) = (&weekday[..3], &month[..3]);
+    let weekday = &date_time.weekday().to_string()[..3];
+    let month = &date_time.month().to_string()[..3];
     let (_, month_number, day) = date_time.to_calendar_date();
     let width = if year < 0 { 5 } else { 4 };
     let (hour, minute, second) = date_time.to_hms();
@@ -196,7 +211,7 @@ fn component_index(method: &str) -> Option<usize> {
 
 /// Changes a date, and returns the new time as its setters do.
 fn set_time(date: &JsObject, time: f64) -> Dynamic {
-    date.with(|content| content.kind = Kind::Date(time));
+    date.with(|content| content.kind = ObjectKind::Date(time));
     from_number(time)
 }
 
@@ -212,7 +227,7 @@ pub(crate) fn call(ctx: &Call, date: &JsObject, name: &str, args: &[Dynamic]) ->
             .into(),
         "toJSON" => to_iso_string(time).map_or_else(null, Into::into),
         "setTime" => set_time(date, clip(to_number(ctx, arg(args, 0))?)),
-        _ if Method::find("Date", name).is_none() => return Ok(None),
+        _ if BuiltinMethod::find("Date", name).is_none() => return Ok(None),
         _ if name.starts_with("to") && name.ends_with("String") => {
             if name.starts_with("toLocale") {
                 check_format(ctx, args)?;
@@ -235,11 +250,11 @@ pub(crate) fn call(ctx: &Call, date: &JsObject, name: &str, args: &[Dynamic]) ->
 /// Replaces the components from `first` on. A setter also takes the smaller units of the date, or those of the time.
 fn with_components(ctx: &Call, time: f64, first: usize, args: &[Dynamic]) -> Result<f64> {
     // Only a new year makes an invalid date valid.
-    let time = if time.is_nan() && first == 0 { 0.0 } else { time };
+    let time = if time.is_nan() && first == YEAR { 0.0 } else { time };
     let mut components = components(time).unwrap_or([f64::NAN; 8]);
 
-    let end = if first < 3 { 3 } else { 7 };
-    for (index, component) in components[first..end].iter_mut().take(args.len().max(1)).enumerate() {
+    let last = if first <= DAY { DAY } else { MILLISECOND };
+    for (index, component) in components[first..=last].iter_mut().take(args.len().max(1)).enumerate() {
         *component = to_number(ctx, arg(args, index))?;
     }
     Ok(from_components(&components))
@@ -259,7 +274,7 @@ pub mod natives {
     /// assert::equal(js::date("2024-02-28T23:59:30Z").getTime(), 1709164770000);
     /// ```
     fn date(ctx: &Call, args: Rest) -> Result {
-        Ok(JsObject::new(Kind::Date(construct(ctx, &args.0)?)).into())
+        Ok(JsObject::new(ObjectKind::Date(construct(ctx, &args.0)?)).into())
     }
 
     /// Converts components of a date to milliseconds since 1970.

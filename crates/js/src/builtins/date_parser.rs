@@ -7,12 +7,16 @@ use regress::Regex;
 use crate::builtins::date::from_components;
 use crate::{Call, Result, error};
 
-const MONTHS: &str = "jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec";
+const MONTHS: &[&str] = &[
+    "jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec",
+];
 
 /// The patterns of all forms, for text in lower case with single spaces.
 static FORMS: LazyLock<Vec<Regex>> = LazyLock::new(|| {
-    let (year, month, day) = (r"(?<year>[1-9]\d{3})", r"(?<month>\d\d?)", r"(?<day>\d\d?)");
-    let name = format!(r"(?<name>{MONTHS})[a-z]*\.?");
+    let year = r"(?<year>[1-9]\d{3})";
+    let month = r"(?<month>\d\d?)";
+    let day = r"(?<day>\d\d?)";
+    let name = format!(r"(?<name>{})[a-z]*\.?", MONTHS.join("|"));
     let weekday = "(?:(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*,? )?";
     let seconds = r"(?::(?<second>\d\d?)(?<fraction>\.\d+)?)?";
     let offset = r"(?<sign>[+-])(?<hours>\d\d?)(?::?(?<minutes>\d\d))?";
@@ -38,7 +42,7 @@ static FORMS: LazyLock<Vec<Regex>> = LazyLock::new(|| {
         .collect()
 });
 
-/// Returns milliseconds since 1970, or NaN. An unknown form ends the run, since V8 finds a date even in `server 1`.
+/// Returns milliseconds since 1970, or NaN. An unknown form aborts the run, since V8 finds a date even in `server 1`.
 pub(crate) fn parse(ctx: &Call, text: &str) -> Result<f64> {
     if !text.contains(|letter: char| letter.is_ascii_digit()) {
         return Ok(f64::NAN);
@@ -55,14 +59,14 @@ pub(crate) fn parse(ctx: &Call, text: &str) -> Result<f64> {
     Ok(time_of(|name| normalized.get(found.named_group(name)?)).unwrap_or(f64::NAN))
 }
 
-/// Returns whether a word without a meaning follows the first number, as in an id. V8 rejects such a text.
+/// Returns whether a word without a meaning follows the first number, as in an id. V8 rejects such a string.
 fn has_unknown_word(text: &str) -> bool {
     let before_comment = text.split('(').next().unwrap_or_default();
     let from_number = before_comment.trim_start_matches(|letter: char| !letter.is_ascii_digit());
     from_number
         .split(|letter: char| !letter.is_ascii_alphabetic())
         .any(|word| {
-            let is_month = MONTHS.split('|').any(|month| word.starts_with(month));
+            let is_month = MONTHS.iter().any(|month| word.starts_with(month));
             !is_month && !["", "am", "pm", "t"].contains(&word) && zone_hours(word).is_none()
         })
 }
@@ -72,7 +76,7 @@ fn time_of<'a>(group: impl Fn(&str) -> Option<&'a str>) -> Option<f64> {
     let number = |name: &str| group(name).and_then(|digits| digits.parse::<i32>().ok());
 
     let month = match group("name") {
-        Some(name) => MONTHS.split('|').zip(1..).find(|(known, _)| *known == name)?.1,
+        Some(name) => MONTHS.iter().copied().zip(1..).find(|(known, _)| *known == name)?.1,
         None => number("month").unwrap_or(1),
     };
     let day = number("day").unwrap_or(1);
@@ -85,8 +89,12 @@ fn time_of<'a>(group: impl Fn(&str) -> Option<&'a str>) -> Option<f64> {
         None => hour,
     };
 
-    let is_time = hour < 24 && minute < 60 && second < 60 || [hour, minute, second, millisecond] == [24, 0, 0, 0];
-    if !is_time || !(1..=12).contains(&month) || !(1..=31).contains(&day) {
+    let is_within_day = hour < 24 && minute < 60 && second < 60;
+    let is_end_of_day = [hour, minute, second, millisecond] == [24, 0, 0, 0];
+    if !is_within_day && !is_end_of_day {
+        return None;
+    }
+    if !(1..=12).contains(&month) || !(1..=31).contains(&day) {
         return None;
     }
 

@@ -13,7 +13,7 @@ use crate::builtins::{buffer, date};
 use crate::collections::collection;
 use crate::functions::function::{call, get_property, invoke};
 use crate::objects::inheritance::unwrapped;
-use crate::objects::object::{JsObject, Kind, new_array, new_object};
+use crate::objects::object::{JsObject, ObjectKind, new_array, new_object};
 use crate::objects::properties;
 use crate::recursion::Level;
 use crate::values::coercion::{as_number, clamped_index, primitive_to_string, to_string};
@@ -36,7 +36,7 @@ pub(crate) fn from_json(value: &Value) -> Dynamic {
     }
 }
 
-/// Parses JSON; `subject` names the text in errors. Valid JSON that is beyond the parser ends the run.
+/// Parses JSON; `subject` names the text in errors. Valid JSON that is beyond the parser aborts the run.
 pub(crate) fn parse_text(ctx: &Call, text: &str, subject: &str) -> Result {
     serde_json::from_str(text)
         .map(|value| from_json(&value))
@@ -75,7 +75,7 @@ fn holder_of(value: &Dynamic) -> Dynamic {
 /// Maximum width of the indentation of one level.
 const MAX_INDENT: usize = 10;
 
-struct Writer<'a> {
+struct JsonWriter<'a> {
     ctx: &'a Call<'a>,
     indent: String,
     /// A function that replaces values, or the names of the properties to write.
@@ -87,7 +87,7 @@ struct Writer<'a> {
     text: String,
 }
 
-impl<'a> Writer<'a> {
+impl<'a> JsonWriter<'a> {
     fn new(ctx: &'a Call<'a>) -> Self {
         Self {
             ctx,
@@ -185,7 +185,12 @@ impl<'a> Writer<'a> {
 
     /// Writes the properties of an object, and returns whether none was written.
     fn write_properties(&mut self, this: &Dynamic, object: &JsObject) -> Result<bool> {
-        let has_data = object.with(|content| !matches!(content.kind, Kind::Set(_) | Kind::Map(_) | Kind::RegExp(_)));
+        let has_data = object.with(|content| {
+            !matches!(
+                content.kind,
+                ObjectKind::Set(_) | ObjectKind::Map(_) | ObjectKind::RegExp(_)
+            )
+        });
         let mut keys = if has_data { object.own_keys() } else { Vec::new() };
         if JsObject::of(&self.replacer).is_some_and(|names| names.is_array()) {
             let mut known = HashSet::new();
@@ -215,7 +220,9 @@ impl<'a> Writer<'a> {
 fn primitive_to_json(value: &Dynamic, is_exact: bool) -> String {
     if value.is_string() {
         quote(&primitive_to_string(value))
-    } else if let Some(number) = as_number(value).filter(|_| value.is_float() || !is_exact) {
+    } else if let Some(number) = as_number(value)
+        && (value.is_float() || !is_exact)
+    {
         if number.is_finite() {
             number_to_string(number)
         } else {
@@ -239,10 +246,10 @@ pub(crate) fn stringify(ctx: &Call, value: &Dynamic, indent: &Dynamic, replacer:
     } else {
         String::new()
     };
-    let writer = Writer {
+    let writer = JsonWriter {
         indent,
         replacer: to_js(replacer),
-        ..Writer::new(ctx)
+        ..JsonWriter::new(ctx)
     };
     writer.finish(value)
 }
@@ -313,9 +320,9 @@ pub mod natives {
     /// assert::equal(js::serialize([9007199254740993]), "[9007199254740993]");
     /// ```
     fn serialize(ctx: &Call, value: Dynamic) -> Result {
-        Writer {
+        JsonWriter {
             is_exact: true,
-            ..Writer::new(ctx)
+            ..JsonWriter::new(ctx)
         }
         .finish(&value)
     }

@@ -1,6 +1,11 @@
 //! JavaScript's built-in names, such as `Math.floor`. The translator looks them up, and scripts use them as values.
 //!
-//! The names are declared in `table`; this file looks them up.
+//! * this file: looks up a name, and creates its value
+//! * `table`: declares the names
+//! * [`buffer`], [`date`], [`json`], [`math`]: implement `Buffer`, `Date`, `JSON` and `Math`
+//! * `date_parser`: the formats that `Date.parse` accepts
+//! * [`gaps`]: the members and parameters that arangosh has and we lack
+//! * `replacement`: rejects changes to built-in objects and modules that translated code would not see
 
 pub mod buffer;
 pub mod date;
@@ -21,11 +26,11 @@ use agencysh_store::ErrorCode;
 use rhai::Dynamic;
 use rhai::plugin::ModuleManifest;
 
-use crate::builtins::replacement::Owner;
+use crate::builtins::replacement::ObjectOwner;
 use crate::functions::function::{Function, get_property};
 use crate::functions::native::Native;
-use crate::objects::object::{JsObject, Kind};
-use crate::objects::prototypes::{Method, missing_methods};
+use crate::objects::object::{JsObject, ObjectKind};
+use crate::objects::prototypes::{BuiltinMethod, missing_methods};
 use crate::values::coercion::to_string;
 use crate::values::convert::{from_len, from_number};
 use crate::{Call, Result, error, run_of};
@@ -97,24 +102,24 @@ pub(crate) static MANIFESTS: &[&ModuleManifest] = &[
 #[derive(Clone, Copy)]
 enum Definition {
     Function(Native),
-    Method(Method),
+    Method(BuiltinMethod),
     Class(&'static str),
     Namespace,
     Number(f64),
     Text(&'static str),
 }
 
-struct Node {
+struct BuiltinNode {
     definition: Definition,
     members: Vec<String>,
 }
 
 /// All names, by their paths.
-static NODES: LazyLock<HashMap<String, Node>> = LazyLock::new(|| {
+static NODES: LazyLock<HashMap<String, BuiltinNode>> = LazyLock::new(|| {
     let definitions = definitions();
-    let mut nodes: HashMap<String, Node> = HashMap::new();
+    let mut nodes: HashMap<String, BuiltinNode> = HashMap::new();
     for (path, definition) in &definitions {
-        let node = Node {
+        let node = BuiltinNode {
             definition: *definition,
             members: Vec::new(),
         };
@@ -161,7 +166,7 @@ fn definitions() -> Vec<(String, Definition)> {
 
     for class in table::PROTOTYPES {
         add(&format!("{class}.prototype"), Definition::Namespace);
-        for method in Method::all(class) {
+        for method in BuiltinMethod::all(class) {
             add(
                 &format!("{class}.prototype.{}", method.name),
                 Definition::Method(method),
@@ -190,7 +195,7 @@ fn create(path: &str) -> Dynamic {
         Definition::Function(native) => Function::Native(native).into_value(),
         Definition::Method(method) => Function::Method(method).into_value(),
         Definition::Class(name) => Function::BuiltInClass(name).into_value(),
-        Definition::Namespace => JsObject::new(Kind::Plain).into(),
+        Definition::Namespace => JsObject::new(ObjectKind::Plain).into(),
     };
 
     if let Some(object) = JsObject::of(&value) {
@@ -205,7 +210,7 @@ fn create(path: &str) -> Dynamic {
             insert(&object, name.as_str(), create(&format!("{path}.{name}")));
         }
         add_implicit_members(&object, path);
-        object.with(|content| content.owner = Some(Owner::BuiltIn(path.into())));
+        object.with(|content| content.owner = Some(ObjectOwner::BuiltIn(path.into())));
     }
     value
 }
@@ -213,7 +218,7 @@ fn create(path: &str) -> Dynamic {
 /// Adds the members that have no path of their own, and that a script therefore reaches only at run time.
 fn add_implicit_members(object: &JsObject, path: &str) {
     let methods = path.strip_suffix(".prototype").into_iter().flat_map(missing_methods);
-    for name in table::missing_functions(path).split_whitespace().chain(methods) {
+    for name in table::missing_functions(path).iter().copied().chain(methods) {
         object.insert_hidden(name, Function::Missing(format!("{path}.{name}")).into_value());
     }
 
@@ -246,16 +251,13 @@ fn last_part(path: &str) -> &str {
 
 /// The `length` of one of JavaScript's functions.
 pub(crate) fn length(path: &str) -> usize {
-    let mut rows = table::LENGTHS.iter();
-    match rows.find(|(_, names)| {
-        names
-            .split_whitespace()
-            .any(|name| name == path || name == last_part(path))
-    }) {
-        Some((length, _)) => *length,
-        None if path.starts_with("Date.prototype.get") => 0,
-        None => 1,
+    let name = last_part(path);
+    for (length, names) in table::LENGTHS {
+        if names.contains(&path) || names.contains(&name) {
+            return *length;
+        }
     }
+    if path.starts_with("Date.prototype.get") { 0 } else { 1 }
 }
 
 /// Looks up a built-in class of errors.
@@ -327,7 +329,7 @@ mod tests {
     }
 
     #[test]
-    fn paths_tell_what_a_name_is() {
+    fn a_path_resolves_to_the_kind_of_its_builtin() {
         for (path, expected) in [
             (
                 "JSON.stringify",

@@ -2,7 +2,7 @@
 //!
 //! The translator turns `Math.floor(x)` into `js::floor(x)`, and `port` turns `db._drop(name)` into `db::_drop(name)`.
 //! Neither looks at an object. A script can still get hold of that object and replace the member in ways that no
-//! analysis finds, so the object checks each change when it happens, and ends the run if the change would be ignored.
+//! analysis finds, so the object checks each change when it happens, and aborts the run if the change would be ignored.
 
 use rhai::{Dynamic, ImmutableString};
 
@@ -15,7 +15,7 @@ use crate::{Call, Result, error};
 
 /// The owner of an object whose members can also be reached by early binding.
 #[derive(Clone)]
-pub(crate) enum Owner {
+pub(crate) enum ObjectOwner {
     /// The built-in name with this path.
     BuiltIn(ImmutableString),
     /// The file with this name.
@@ -23,7 +23,7 @@ pub(crate) enum Owner {
     Global,
 }
 
-/// Ends the run if the member `name` must not get this `value`, which is `()` for a removal.
+/// Aborts the run if the member `name` must not get this `value`, which is `()` for a removal.
 pub(crate) fn check(ctx: &Call, object: &JsObject, name: &ImmutableString, value: &Dynamic) -> Result<()> {
     let Some(owner) = owner_of(object) else {
         return Ok(());
@@ -33,8 +33,8 @@ pub(crate) fn check(ctx: &Call, object: &JsObject, name: &ImmutableString, value
 
     // Rhai writes a member back after a change inside of it, so the same value is no replacement.
     let former = match &owner {
-        Owner::Global if is_own && !is_constant() => return Ok(()),
-        Owner::Module(_) if !is_own => Dynamic::UNIT,
+        ObjectOwner::Global if is_own && !is_constant() => return Ok(()),
+        ObjectOwner::Module(_) if !is_own => Dynamic::UNIT,
         _ => get_property(ctx, object, name)?,
     };
     if same_value_zero(&former, value) {
@@ -42,17 +42,17 @@ pub(crate) fn check(ctx: &Call, object: &JsObject, name: &ImmutableString, value
     }
 
     let member = match owner {
-        Owner::BuiltIn(path) if is_own || path.ends_with(".prototype") => format!("{path}.{name}"),
-        Owner::BuiltIn(_) => return Ok(()),
-        Owner::Global if is_constant() => format!("the global variable {name}"),
-        Owner::Global if former.is_unit() => return Ok(()),
-        Owner::Global => {
+        ObjectOwner::BuiltIn(path) if is_own || path.ends_with(".prototype") => format!("{path}.{name}"),
+        ObjectOwner::BuiltIn(_) => return Ok(()),
+        ObjectOwner::Global if is_constant() => format!("the global variable {name}"),
+        ObjectOwner::Global if former.is_unit() => return Ok(()),
+        ObjectOwner::Global => {
             let initial = JsObject::of(&modules::require(ctx, globals::MODULE)?);
             return initial.map_or(Ok(()), |module| check(ctx, &module, name, value));
         }
         // The translator takes `internal.db` for `db`, and `internal.print` for `print`.
-        Owner::Module(_) if is_alias(object, &former) => format!("the member {name} of this module"),
-        Owner::Module(file) => {
+        ObjectOwner::Module(_) if is_alias(object, &former) => format!("the member {name} of this module"),
+        ObjectOwner::Module(file) => {
             return replacements::replace_member(ctx, &file, name, former, value);
         }
     };
@@ -61,16 +61,16 @@ pub(crate) fn check(ctx: &Call, object: &JsObject, name: &ImmutableString, value
     Err(error::unsupported(ctx, &message))
 }
 
-/// Ends the run if the object must not get another prototype.
+/// Aborts the run if the object must not get another prototype.
 pub(crate) fn check_prototype(ctx: &Call, object: &JsObject) -> Result<()> {
-    let Some(Owner::BuiltIn(path)) = owner_of(object) else {
+    let Some(ObjectOwner::BuiltIn(path)) = owner_of(object) else {
         return Ok(());
     };
     let message = format!("a new prototype for {path} has no translation: use an object of your own instead");
     Err(error::unsupported(ctx, &message))
 }
 
-fn owner_of(object: &JsObject) -> Option<Owner> {
+fn owner_of(object: &JsObject) -> Option<ObjectOwner> {
     object.with(|content| content.owner.clone())
 }
 

@@ -55,45 +55,129 @@ pub(super) const PROTOTYPES: &[&str] = &[
     "URIError",
 ];
 
-/// The functions of an object that this library lacks, separated by spaces.
-pub(super) fn missing_functions(path: &str) -> &'static str {
+/// The functions of an object that this library lacks.
+pub(super) fn missing_functions(path: &str) -> &'static [&'static str] {
     match path {
-        "Array" => "fromAsync",
-        "Buffer" => "alloc allocUnsafe compare concat isEncoding",
-        "Map" => "groupBy",
-        "Math" => "acos acosh asin asinh atan atanh cbrt clz32 cosh expm1 fround hypot log1p sinh tan tanh",
-        "Number" => "isSafeInteger",
-        "Object" => {
-            "getOwnPropertyDescriptor getOwnPropertyDescriptors groupBy is isExtensible isFrozen isSealed \
-             preventExtensions seal"
-        }
-        "String" => "fromCodePoint raw",
-        _ => "",
+        "Array" => &["fromAsync"],
+        "Buffer" => &["alloc", "allocUnsafe", "compare", "concat", "isEncoding"],
+        "Map" => &["groupBy"],
+        "Math" => &[
+            "acos", "acosh", "asin", "asinh", "atan", "atanh", "cbrt", "clz32", "cosh", "expm1", "fround", "hypot",
+            "log1p", "sinh", "tan", "tanh",
+        ],
+        "Number" => &["isSafeInteger"],
+        "Object" => &[
+            "getOwnPropertyDescriptor",
+            "getOwnPropertyDescriptors",
+            "groupBy",
+            "is",
+            "isExtensible",
+            "isFrozen",
+            "isSealed",
+            "preventExtensions",
+            "seal",
+        ],
+        "String" => &["fromCodePoint", "raw"],
+        _ => &[],
     }
 }
 
 /// The `length` of JavaScript's functions, by path or by name. It is 0 for the getters of dates, and otherwise 1.
-pub(super) const LENGTHS: &[(usize, &str)] = &[
-    (1, "Number.prototype.toString Object.entries Object.keys Object.values"),
+pub(super) const LENGTHS: &[(usize, &[&str])] = &[
+    (
+        1,
+        &[
+            "Number.prototype.toString",
+            "Object.entries",
+            "Object.keys",
+            "Object.values",
+        ],
+    ),
     (
         0,
-        "Map Set clear entries flat keys normalize now of pop random reverse shift toDateString toGMTString \
-         toISOString toLocaleDateString toLocaleLowerCase toLocaleString toLocaleTimeString toLocaleUpperCase \
-         toLowerCase toReversed toString toTimeString toUTCString toUpperCase trim trimEnd trimLeft trimRight \
-         trimStart valueOf values",
+        &[
+            "Map",
+            "Set",
+            "clear",
+            "entries",
+            "flat",
+            "keys",
+            "normalize",
+            "now",
+            "of",
+            "pop",
+            "random",
+            "reverse",
+            "shift",
+            "toDateString",
+            "toGMTString",
+            "toISOString",
+            "toLocaleDateString",
+            "toLocaleLowerCase",
+            "toLocaleString",
+            "toLocaleTimeString",
+            "toLocaleUpperCase",
+            "toLowerCase",
+            "toReversed",
+            "toString",
+            "toTimeString",
+            "toUTCString",
+            "toUpperCase",
+            "trim",
+            "trimEnd",
+            "trimLeft",
+            "trimRight",
+            "trimStart",
+            "valueOf",
+            "values",
+        ],
     ),
     (
         2,
-        "JSON.parse RegExp apply assign atan2 create defineProperties hasOwn imul max min parseInt pow replace \
-         replaceAll set setMonth setPrototypeOf setSeconds setUTCMonth setUTCSeconds slice splice split substr \
-         substring toSpliced with",
+        &[
+            "JSON.parse",
+            "RegExp",
+            "apply",
+            "assign",
+            "atan2",
+            "create",
+            "defineProperties",
+            "hasOwn",
+            "imul",
+            "max",
+            "min",
+            "parseInt",
+            "pow",
+            "replace",
+            "replaceAll",
+            "set",
+            "setMonth",
+            "setPrototypeOf",
+            "setSeconds",
+            "setUTCMonth",
+            "setUTCSeconds",
+            "slice",
+            "splice",
+            "split",
+            "substr",
+            "substring",
+            "toSpliced",
+            "with",
+        ],
     ),
     (
         3,
-        "defineProperty setFullYear setMinutes setUTCFullYear setUTCMinutes stringify",
+        &[
+            "defineProperty",
+            "setFullYear",
+            "setMinutes",
+            "setUTCFullYear",
+            "setUTCMinutes",
+            "stringify",
+        ],
     ),
-    (4, "setHours setUTCHours"),
-    (7, "Date UTC"),
+    (4, &["setHours", "setUTCHours"]),
+    (7, &["Date", "UTC"]),
 ];
 
 pub(super) const CONSTANTS: &[(&str, f64)] = &[

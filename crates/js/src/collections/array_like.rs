@@ -17,7 +17,7 @@ use crate::values::null::is_nil;
 use crate::{Call, MAX_ARRAY_LENGTH, Result, arg, error};
 
 /// Reads the element at an index. It returns `None` if there is none, for example because a callback has removed it.
-type Reader<'a> = &'a dyn Fn(usize) -> Result<Option<Dynamic>>;
+type ElementReader<'a> = &'a dyn Fn(usize) -> Result<Option<Dynamic>>;
 
 fn length(ctx: &Call, value: &Dynamic) -> Result<usize> {
     match clamped_index(ctx, &member(ctx, value, &"length".into())?, usize::MAX, 0)? {
@@ -63,23 +63,32 @@ pub(crate) fn arguments(ctx: &Call, list: &Dynamic) -> Result<Vec<Dynamic>> {
 /// The element at an index; `None` if it is missing.
 fn element(ctx: &Call, value: &Dynamic, index: usize) -> Result<Option<Dynamic>> {
     let element = member(ctx, value, &from_len(index))?;
-    let exists =
-        !element.is_unit() || JsObject::of(value).is_some_and(|object| object.property(&index.to_string()).is_some());
-    Ok(exists.then_some(element))
+    if !element.is_unit() {
+        return Ok(Some(element));
+    }
+
+    // `undefined` is an element only if the property exists.
+    match JsObject::of(value) {
+        Some(object) if object.property(&index.to_string()).is_some() => Ok(Some(element)),
+        _ => Ok(None),
+    }
 }
 
-/// `Array.prototype[name].call(this, ...args)` for what is not an array.
+/// `Array.prototype[name].call(this, ...args)` for a value that is not an array.
 pub(crate) fn call_borrowed(ctx: &Call, this: &Dynamic, name: &str, args: &[Dynamic]) -> Result {
+    let read = |index| element(ctx, this, index);
+    let visitor = || ElementVisitor::new(ctx, this, name, args, length(ctx, this)?, &read);
+
     match name {
-        "every" | "filter" | "forEach" | "map" | "reduce" | "reduceRight" | "some" => {
+        "every" => visitor()?.every(),
+        "filter" => visitor()?.filter(),
+        "forEach" => visitor()?.for_each(),
+        "map" => visitor()?.map(),
+        "some" => visitor()?.some(),
+        "reduce" | "reduceRight" => {
             let length = length(ctx, this)?;
             callback(ctx, name, args)?;
-            let read = |index| element(ctx, this, index);
-            if name.starts_with("reduce") {
-                reduce(ctx, this, name, args, length, &read)
-            } else {
-                visit(ctx, this, name, args, length, &read)
-            }
+            reduce(ctx, this, name, args, length, &read)
         }
         "find" | "findIndex" | "findLast" | "findLastIndex" => find(ctx, this, name, args),
         "indexOf" | "lastIndexOf" => search(ctx, this, name, args),
@@ -97,54 +106,118 @@ pub(crate) fn callback<'a>(ctx: &Call, method: &str, args: &'a [Dynamic]) -> Res
     callback.ok_or_else(|| error::type_error(ctx, &format!("the argument of {method} is not a function")))
 }
 
-/// `every`, `filter`, `forEach`, `map` and `some`. The second argument is the `this` of the callback.
-pub(crate) fn visit(ctx: &Call, this: &Dynamic, name: &str, args: &[Dynamic], length: usize, read: Reader) -> Result {
-    let callback = arg(args, 0);
+/// Implements the methods that pass each element to a callback, and skip the missing ones.
+pub(crate) struct ElementVisitor<'a> {
+    ctx: &'a Call<'a>,
+    receiver: &'a Dynamic,
+    callback: &'a Dynamic,
+    /// The `this` of the callback, which is the second argument of the method.
+    callback_this: Option<&'a Dynamic>,
+    /// The length before the first call, so elements that the callback appends are not visited.
+    length: usize,
+    read: ElementReader<'a>,
+}
 
-    let mut results = vec![Dynamic::UNIT; if name == "map" { length } else { 0 }];
-    for index in 0..length {
-        let Some(element) = read(index)? else {
-            continue;
-        };
-        let result = call(
+/// An element, and the result of the callback for it.
+struct VisitedElement {
+    element: Dynamic,
+    result: Dynamic,
+}
+
+impl<'a> ElementVisitor<'a> {
+    /// Prepares `receiver.method(...args)`. Fails unless the first argument is a function.
+    pub(crate) fn new(
+        ctx: &'a Call<'a>,
+        receiver: &'a Dynamic,
+        method: &str,
+        args: &'a [Dynamic],
+        length: usize,
+        read: ElementReader<'a>,
+    ) -> Result<Self> {
+        Ok(Self {
             ctx,
-            callback,
-            args.get(1),
-            vec![element.clone(), from_len(index), this.clone()],
-        )?;
-        match (name, truthy(&result)) {
-            ("every", false) | ("some", true) => return Ok((name == "some").into()),
-            ("filter", true) => results.push(element),
-            ("map", _) => results[index] = result,
-            _ => {}
-        }
+            receiver,
+            callback: callback(ctx, method, args)?,
+            callback_this: args.get(1),
+            length,
+            read,
+        })
     }
 
-    Ok(match name {
-        "every" | "some" => (name == "every").into(),
-        "forEach" => Dynamic::UNIT,
-        _ => new_array(results),
-    })
+    /// Calls the callback for one element. Returns `None` if the element is missing.
+    fn visit(&self, index: usize) -> Result<Option<VisitedElement>> {
+        let Some(element) = (self.read)(index)? else {
+            return Ok(None);
+        };
+        let arguments = vec![element.clone(), from_len(index), self.receiver.clone()];
+        let result = call(self.ctx, self.callback, self.callback_this, arguments)?;
+        Ok(Some(VisitedElement { element, result }))
+    }
+
+    pub(crate) fn every(&self) -> Result {
+        for index in 0..self.length {
+            if let Some(visited) = self.visit(index)?
+                && !truthy(&visited.result)
+            {
+                return Ok(false.into());
+            }
+        }
+        Ok(true.into())
+    }
+
+    pub(crate) fn some(&self) -> Result {
+        for index in 0..self.length {
+            if let Some(visited) = self.visit(index)?
+                && truthy(&visited.result)
+            {
+                return Ok(true.into());
+            }
+        }
+        Ok(false.into())
+    }
+
+    pub(crate) fn filter(&self) -> Result {
+        let mut kept = Vec::new();
+        for index in 0..self.length {
+            if let Some(visited) = self.visit(index)?
+                && truthy(&visited.result)
+            {
+                kept.push(visited.element);
+            }
+        }
+        Ok(new_array(kept))
+    }
+
+    pub(crate) fn map(&self) -> Result {
+        let mut results = vec![Dynamic::UNIT; self.length];
+        for (index, slot) in results.iter_mut().enumerate() {
+            if let Some(visited) = self.visit(index)? {
+                *slot = visited.result;
+            }
+        }
+        Ok(new_array(results))
+    }
+
+    pub(crate) fn for_each(&self) -> Result {
+        for index in 0..self.length {
+            self.visit(index)?;
+        }
+        Ok(Dynamic::UNIT)
+    }
 }
 
 /// `find`, `findIndex`, `findLast` and `findLastIndex`. Unlike the other methods, they also visit missing elements.
 pub(crate) fn find(ctx: &Call, this: &Dynamic, name: &str, args: &[Dynamic]) -> Result {
-    let (length, callback) = (length(ctx, this)?, callback(ctx, name, args)?);
+    let length = length(ctx, this)?;
+    let callback = callback(ctx, name, args)?;
     let returns_element = matches!(name, "find" | "findLast");
+    let is_backwards = name.starts_with("findLast");
 
     for step in 0..length {
-        let index = from_len(if name.starts_with("findLast") {
-            length - 1 - step
-        } else {
-            step
-        });
+        let index = from_len(if is_backwards { length - 1 - step } else { step });
         let element = member(ctx, this, &index)?;
-        if truthy(&call(
-            ctx,
-            callback,
-            args.get(1),
-            vec![element.clone(), index.clone(), this.clone()],
-        )?) {
+        let arguments = vec![element.clone(), index.clone(), this.clone()];
+        if truthy(&call(ctx, callback, args.get(1), arguments)?) {
             return Ok(if returns_element { element } else { index });
         }
     }
@@ -156,7 +229,14 @@ pub(crate) fn find(ctx: &Call, this: &Dynamic, name: &str, args: &[Dynamic]) -> 
 }
 
 /// `reduce` and `reduceRight`. The second argument is the initial value; without it, the first element is used.
-pub(crate) fn reduce(ctx: &Call, this: &Dynamic, name: &str, args: &[Dynamic], length: usize, read: Reader) -> Result {
+pub(crate) fn reduce(
+    ctx: &Call,
+    this: &Dynamic,
+    name: &str,
+    args: &[Dynamic],
+    length: usize,
+    read: ElementReader,
+) -> Result {
     let callback = arg(args, 0);
 
     let mut result = args.get(1).cloned();

@@ -8,7 +8,7 @@ use rhai::{Dynamic, INT};
 use crate::collections::collection::concat;
 use crate::collections::{array_like, rhai_collections};
 use crate::functions::function::call as call_function;
-use crate::objects::object::{JsObject, Kind, new_array};
+use crate::objects::object::{JsObject, ObjectKind, new_array};
 use crate::recursion::Level;
 use crate::values::coercion::{clamped_index, join, relative_index, to_integer, to_number, to_string, to_string_or};
 use crate::values::convert::{elements_of, from_index, from_len, to_js};
@@ -31,7 +31,10 @@ fn element_index(ctx: &Call, position: &Dynamic, length: usize) -> Result<Option
 
 /// The index before which `lastIndexOf` searches.
 pub(crate) fn search_end(ctx: &Call, position: Option<&Dynamic>, length: usize) -> Result<usize> {
-    let Some(position) = position.filter(|_| length > 0) else {
+    if length == 0 {
+        return Ok(0);
+    }
+    let Some(position) = position else {
         return Ok(length);
     };
     let position = to_integer(ctx, position)?;
@@ -39,7 +42,7 @@ pub(crate) fn search_end(ctx: &Call, position: Option<&Dynamic>, length: usize) 
     Ok(usize::try_from(origin + position).map_or(0, |last| length.min(last + 1)))
 }
 
-/// A hidden property of an array that stands for an iterator, and so has the method `next`.
+/// A hidden property of an array that represents an iterator, and so has the method `next`.
 const ITERATOR: &str = "[[Iterator]]";
 
 /// Marks the result of a method if that returns an iterator in JavaScript.
@@ -53,7 +56,8 @@ pub(crate) fn mark_iterator(method: &str, result: &Dynamic) {
 
 /// Calls a method of arrays; `None` if there is none of this name.
 pub(crate) fn call(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -> MethodResult {
-    let (first, second) = (arg(args, 0), arg(args, 1));
+    let first = arg(args, 0);
+    let second = arg(args, 1);
     let length = array.array_len().unwrap_or_default();
     let this = || -> Dynamic { array.clone().into() };
     let new_elements = || args.iter().cloned().map(to_js).collect::<Vec<_>>();
@@ -71,11 +75,15 @@ pub(crate) fn call(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -
             elements.len()
         })),
         "pop" => array.with_elements(Vec::pop).unwrap_or_default(),
-        "shift" => array
-            .with_elements(|elements| (!elements.is_empty()).then(|| elements.remove(0)))
-            .unwrap_or_default(),
+        "shift" => array.with_elements(|elements| {
+            if elements.is_empty() {
+                Dynamic::UNIT
+            } else {
+                elements.remove(0)
+            }
+        }),
         "next" if array.own_property(ITERATOR).is_some() => {
-            let step = JsObject::new(Kind::Plain);
+            let step = JsObject::new(ObjectKind::Plain);
             step.insert("value", call(ctx, array, "shift", &[])?.unwrap_or_default());
             step.insert("done", (length == 0).into());
             step.into()
@@ -135,7 +143,7 @@ pub(crate) fn call(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -
             }))
         }
         "toReversed" | "toSorted" | "toSpliced" => {
-            let copy = JsObject::new(Kind::Array(array.elements().unwrap_or_default()));
+            let copy = JsObject::new(ObjectKind::Array(array.elements().unwrap_or_default()));
             let in_place = match name {
                 "toReversed" => "reverse",
                 "toSorted" => "sort",
@@ -208,35 +216,32 @@ fn flatten(ctx: &Call, array: &JsObject, depth: f64) -> Result<Vec<Dynamic>> {
 
 /// The methods that call a function for each element.
 fn call_with_callback(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -> MethodResult {
-    if matches!(
-        name,
-        "every" | "filter" | "flatMap" | "forEach" | "map" | "reduce" | "reduceRight" | "some"
-    ) {
-        array_like::callback(ctx, name, args)?;
-    }
-
     let this: &Dynamic = &array.clone().into();
     let length = array.array_len().unwrap_or_default();
     let read = |index| Ok(array.element(index));
-    let visit = |name: &str| array_like::visit(ctx, this, name, args, length, &read);
+    let visitor = || array_like::ElementVisitor::new(ctx, this, name, args, length, &read);
 
     Ok(Some(match name {
         "flatMap" => {
+            let callback = array_like::callback(ctx, name, args)?;
             let mut results = Vec::new();
             for index in 0..length {
                 let Some(element) = array.element(index) else { break };
                 let arguments = vec![element, from_len(index), this.clone()];
-                let result = call_function(ctx, arg(args, 0), args.get(1), arguments)?;
+                let result = call_function(ctx, callback, args.get(1), arguments)?;
                 // Flatten each result immediately, since the next call of the callback may modify it.
                 results.extend(elements_of(&concat([result])));
             }
             new_array(results)
         }
-        "filter" | "map" | "some" => visit(name)?,
-        "forEach" => visit("forEach")?,
-        "every" => visit("every")?,
+        "every" => visitor()?.every()?,
+        "filter" => visitor()?.filter()?,
+        "forEach" => visitor()?.for_each()?,
+        "map" => visitor()?.map()?,
+        "some" => visitor()?.some()?,
         "find" | "findIndex" | "findLast" | "findLastIndex" => array_like::find(ctx, this, name, args)?,
         "reduce" | "reduceRight" => {
+            array_like::callback(ctx, name, args)?;
             let args: Vec<Dynamic> = args.iter().cloned().map(to_js).collect();
             array_like::reduce(ctx, this, name, &args, length, &read)?
         }

@@ -8,7 +8,7 @@ use crate::collections::entries::live_pairs;
 use crate::collections::iteration::{Iteration, Loop, is_lazy};
 use crate::functions::function::get_property;
 use crate::functions::function_object;
-use crate::objects::object::{JsObject, Kind, Properties, array_index, new_array, new_object};
+use crate::objects::object::{JsObject, ObjectKind, Properties, array_index, new_array, new_object};
 use crate::objects::properties;
 use crate::text::characters::{Characters, char_count};
 use crate::values::coercion::{primitive_to_string, to_string, type_of};
@@ -19,10 +19,10 @@ use crate::{Call, Result, error};
 /// The elements of an array, buffer or `Set`, or the `[key, value]` pairs of a `Map`.
 pub(crate) fn iterable_elements(object: &JsObject) -> Option<Vec<Dynamic>> {
     object.with(|content| match &content.kind {
-        Kind::Array(elements) => Some(elements.clone()),
-        Kind::Buffer(bytes) => Some(bytes.iter().copied().map(from_byte).collect()),
-        Kind::Set(entries) => Some(entries.keys()),
-        Kind::Map(entries) => {
+        ObjectKind::Array(elements) => Some(elements.clone()),
+        ObjectKind::Buffer(bytes) => Some(bytes.iter().copied().map(from_byte).collect()),
+        ObjectKind::Set(entries) => Some(entries.keys()),
+        ObjectKind::Map(entries) => {
             let pairs = entries.iter().map(|(key, value)| vec![key.clone(), value.clone()]);
             Some(pairs.map(new_array).collect())
         }
@@ -39,7 +39,7 @@ pub(crate) fn iterable(ctx: &Call, value: Dynamic) -> Result {
     match JsObject::of(&value).map(|object| object.class_name()) {
         Some("Array") => Ok(value),
         Some("Buffer" | "Set" | "Map") => {
-            let array = JsObject::new(Kind::Array(iterate(ctx, &value)?));
+            let array = JsObject::new(ObjectKind::Array(iterate(ctx, &value)?));
             array.insert_hidden(ITERATED, value);
             Ok(array.into())
         }
@@ -90,11 +90,8 @@ pub(crate) fn elements(value: &Dynamic) -> Elements {
     // JavaScript would run this loop, so no `catch` may get the error.
     if JsObject::of(value).is_some_and(|object| is_lazy(&object)) {
         let message = "a loop over a generator or an iterator needs `for element in js::iterate(value)`";
-        return Box::new(std::iter::once(Err(EvalAltResult::ErrorSystem(
-            String::new(),
-            message.into(),
-        )
-        .into())));
+        let error = EvalAltResult::ErrorSystem(String::new(), message.into());
+        return Box::new(std::iter::once(Err(error.into())));
     }
 
     let message = if is_null(value) {

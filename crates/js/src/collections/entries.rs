@@ -6,7 +6,7 @@ use rhai::{Dynamic, FnPtr, ImmutableString};
 
 use crate::collections::{array_like, collection};
 use crate::functions::function::call as call_function;
-use crate::objects::object::{JsObject, Kind, new_array};
+use crate::objects::object::{JsObject, ObjectKind, new_array};
 use crate::objects::ordered_map::OrderedMap;
 use crate::objects::properties;
 use crate::values::coercion::as_number;
@@ -17,17 +17,17 @@ use crate::{Call, MethodResult, Result, arg, error};
 
 /// A key, compared by SameValueZero.
 #[derive(Clone, Default)]
-struct Key(Dynamic);
+struct EntryKey(Dynamic);
 
-impl PartialEq for Key {
+impl PartialEq for EntryKey {
     fn eq(&self, other: &Self) -> bool {
         same_value_zero(&self.0, &other.0)
     }
 }
 
-impl Eq for Key {}
+impl Eq for EntryKey {}
 
-impl Hash for Key {
+impl Hash for EntryKey {
     fn hash<H: Hasher>(&self, state: &mut H) {
         if let Some(text) = self.0.read_lock::<ImmutableString>() {
             text.as_str().hash(state);
@@ -46,7 +46,7 @@ impl Hash for Key {
 #[derive(Clone, Default)]
 pub(crate) struct Entries {
     /// Each value has a serial number, which lets an iterator resume at the right entry after a modification.
-    map: OrderedMap<Key, (u64, Dynamic)>,
+    map: OrderedMap<EntryKey, (u64, Dynamic)>,
     last_serial: u64,
 }
 
@@ -56,14 +56,14 @@ impl Entries {
     }
 
     pub(crate) fn insert(&mut self, key: Dynamic, value: Dynamic) {
-        let key = Key(key);
+        let key = EntryKey(key);
         self.last_serial += 1;
         let serial = self.map.get(&key).map_or(self.last_serial, |(serial, _)| *serial);
         self.map.insert(key, (serial, value));
     }
 
     pub(crate) fn get(&self, key: &Dynamic) -> Option<Dynamic> {
-        self.map.get(&Key(key.clone())).map(|(_, value)| value.clone())
+        self.map.get(&EntryKey(key.clone())).map(|(_, value)| value.clone())
     }
 
     pub(crate) fn contains(&self, key: &Dynamic) -> bool {
@@ -71,7 +71,7 @@ impl Entries {
     }
 
     pub(crate) fn remove(&mut self, key: &Dynamic) -> bool {
-        self.map.remove(&Key(key.clone())).is_some()
+        self.map.remove(&EntryKey(key.clone())).is_some()
     }
 
     pub(crate) fn keys(&self) -> Vec<Dynamic> {
@@ -94,8 +94,8 @@ impl FromIterator<(Dynamic, Dynamic)> for Entries {
 }
 
 /// Creates a `Set` of elements, or a `Map` of `[key, value]` pairs.
-pub(crate) fn create(ctx: &Call, kind: fn(Entries) -> Kind, source: &Dynamic) -> Result<JsObject> {
-    let is_map = matches!(kind(Entries::default()), Kind::Map(_));
+pub(crate) fn create(ctx: &Call, kind: fn(Entries) -> ObjectKind, source: &Dynamic) -> Result<JsObject> {
+    let is_map = matches!(kind(Entries::default()), ObjectKind::Map(_));
     let elements = if is_nil(source) {
         Vec::new()
     } else {
@@ -118,7 +118,7 @@ pub(crate) fn create(ctx: &Call, kind: fn(Entries) -> Kind, source: &Dynamic) ->
 
 pub(crate) fn with_entries<T: Default>(object: &JsObject, action: impl FnOnce(&mut Entries) -> T) -> T {
     object.with(|content| match &mut content.kind {
-        Kind::Set(entries) | Kind::Map(entries) => action(entries),
+        ObjectKind::Set(entries) | ObjectKind::Map(entries) => action(entries),
         _ => T::default(),
     })
 }
@@ -137,7 +137,7 @@ fn pairs(object: &JsObject) -> Vec<[Dynamic; 2]> {
 pub(crate) fn live_pairs(object: JsObject) -> impl Iterator<Item = [Dynamic; 2]> {
     let mut visited = 0;
     // In reverse order, so that `pop` returns the next key.
-    let mut pending: Vec<(u64, Key)> = Vec::new();
+    let mut pending: Vec<(u64, EntryKey)> = Vec::new();
 
     std::iter::from_fn(move || {
         loop {
@@ -165,9 +165,10 @@ pub(crate) fn live_pairs(object: JsObject) -> impl Iterator<Item = [Dynamic; 2]>
 
 /// Calls a method of `Set` or `Map`; `None` if there is none of this name.
 pub(crate) fn call(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) -> MethodResult {
-    let (key, value) = (to_js(arg(args, 0).clone()), to_js(arg(args, 1).clone()));
+    let key = to_js(arg(args, 0).clone());
+    let value = to_js(arg(args, 1).clone());
     let this = || -> Dynamic { object.clone().into() };
-    let is_map = object.with(|content| matches!(content.kind, Kind::Map(_)));
+    let is_map = object.with(|content| matches!(content.kind, ObjectKind::Map(_)));
 
     Ok(Some(match name {
         "contains" | "has" => with_entries(object, |entries| entries.contains(&key)).into(),
@@ -190,7 +191,8 @@ pub(crate) fn call(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) 
         "values" => new_array(pairs(object).into_iter().map(|[_, value]| value).collect()),
         "entries" => new_array(pairs(object).into_iter().map(|pair| new_array(pair.into())).collect()),
         "forEach" => {
-            let (callback, receiver) = (array_like::callback(ctx, name, args)?, value);
+            let callback = array_like::callback(ctx, name, args)?;
+            let receiver = value;
             for [key, value] in live_pairs(object.clone()) {
                 drop(call_function(ctx, callback, Some(&receiver), vec![value, key, this()])?);
             }

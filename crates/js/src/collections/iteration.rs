@@ -9,11 +9,11 @@ use rhai::{Dynamic, GlobalRuntimeState, Position};
 use crate::collections::collection::{self, Elements};
 use crate::functions::function::{get_property, invoke};
 use crate::objects::methods::call_method;
-use crate::objects::object::{JsObject, Kind};
+use crate::objects::object::{JsObject, ObjectKind};
 use crate::values::coercion::truthy;
 use crate::{Call, Result, check_size, error, run_of};
 
-/// The key that stands for `Symbol.iterator`. A property with this key is never enumerable.
+/// The key that represents `Symbol.iterator`. A property with this key is never enumerable.
 pub const ITERATOR_KEY: &str = "[Symbol.iterator]";
 
 /// The hidden property of a cursor that holds its [`LoopContext`].
@@ -30,7 +30,7 @@ pub(crate) enum Iteration {
 }
 
 /// The result of advancing an iteration.
-pub(crate) enum Next {
+pub(crate) enum IterationStep {
     Element(Dynamic),
     /// The iteration has ended with this result.
     Done(Dynamic),
@@ -77,26 +77,26 @@ impl Iteration {
     }
 
     /// Advances the iteration. An iterator gets `sent` as the arguments of its `next`.
-    pub(crate) fn next(&mut self, ctx: &Call, sent: &[Dynamic]) -> Result<Next> {
+    pub(crate) fn next(&mut self, ctx: &Call, sent: &[Dynamic]) -> Result<IterationStep> {
         let call = |object: &JsObject, name, args| call_method(ctx, &object.clone().into(), name, args);
         match self {
             Self::BuiltIn(elements) => Ok(elements
                 .next()
                 .transpose()?
-                .map_or(Next::Done(Dynamic::UNIT), Next::Element)),
+                .map_or(IterationStep::Done(Dynamic::UNIT), IterationStep::Element)),
             Self::Cursor(cursor) if truthy(&call(cursor, "hasNext", &[])?) => {
-                call(cursor, "next", &[]).map(Next::Element)
+                call(cursor, "next", &[]).map(IterationStep::Element)
             }
-            Self::Cursor(_) => Ok(Next::Done(Dynamic::UNIT)),
+            Self::Cursor(_) => Ok(IterationStep::Done(Dynamic::UNIT)),
             Self::Protocol(iterator) => {
                 let result = JsObject::of(&call(iterator, "next", sent)?);
                 let result = result.ok_or_else(|| error::type_error(ctx, "next() must return an object"))?;
                 let is_done = truthy(&get_property(ctx, &result, "done")?);
                 let value = get_property(ctx, &result, "value")?;
                 Ok(if is_done {
-                    Next::Done(value)
+                    IterationStep::Done(value)
                 } else {
-                    Next::Element(value)
+                    IterationStep::Element(value)
                 })
             }
         }
@@ -115,9 +115,9 @@ impl Iteration {
 
     /// Reads up to `limit` elements, and ends the iteration.
     pub(crate) fn take(mut self, ctx: &Call, limit: usize) -> Result<Vec<Dynamic>> {
-        let elements = JsObject::new(Kind::Array(Vec::new()));
+        let elements = JsObject::new(ObjectKind::Array(Vec::new()));
         for _ in 0..limit {
-            let Next::Element(element) = self.next(ctx, &[])? else {
+            let IterationStep::Element(element) = self.next(ctx, &[])? else {
                 return Ok(elements.with_elements(std::mem::take));
             };
             elements.with_elements(|elements| elements.push(element));
@@ -128,7 +128,7 @@ impl Iteration {
     }
 }
 
-/// What a `for` loop needs to call the script, since Rhai passes no context to an iterator.
+/// The state that a `for` loop needs to call the script, since Rhai passes no context to an iterator.
 struct LoopContext {
     interpreter: Weak<Interpreter>,
     /// Locked during a call. It has a fixed call depth, so Rhai would not notice a recursion through it.
@@ -198,11 +198,11 @@ impl Iterator for Loop {
     fn next(&mut self) -> Option<Result> {
         let mut iteration = self.iteration.take()?;
         match self.context.enter(|ctx| iteration.next(ctx, &[])) {
-            Ok(Next::Element(element)) => {
+            Ok(IterationStep::Element(element)) => {
                 self.iteration = Some(iteration);
                 Some(Ok(element))
             }
-            Ok(Next::Done(_)) => None,
+            Ok(IterationStep::Done(_)) => None,
             Err(error) => Some(Err(error)),
         }
     }
@@ -210,7 +210,9 @@ impl Iterator for Loop {
 
 impl Drop for Loop {
     fn drop(&mut self) {
-        if let Some(iteration) = self.iteration.take().filter(|_| !std::thread::panicking()) {
+        if let Some(iteration) = self.iteration.take()
+            && !std::thread::panicking()
+        {
             // Rhai's `for` has no way to fail at its end.
             drop(self.context.enter(|ctx| iteration.close(ctx)));
         }

@@ -1,4 +1,7 @@
 //! `Error` objects: created by scripts, thrown by this library, or converted from errors of Rhai.
+//!
+//! This file creates and converts the errors, and decides which ones a script may catch. `stack` maps the active Rhai
+//! calls back to the user's functions and lines, for `error.stack`.
 
 pub(crate) mod stack;
 
@@ -16,8 +19,8 @@ use crate::collections::collection;
 use crate::error::stack::{StackFrame, frames_of};
 use crate::functions::function_object;
 use crate::objects::class::constructor_of;
-use crate::objects::object::{Accessor, JsObject, Kind};
-use crate::objects::prototypes::{Method, lacks_method};
+use crate::objects::object::{Accessor, JsObject, ObjectKind};
+use crate::objects::prototypes::{BuiltinMethod, lacks_method};
 use crate::values::coercion::{self, primitive_to_string};
 use crate::values::convert::{from_data, to_js};
 use crate::{Call, Optional, Result, run_of};
@@ -33,7 +36,7 @@ pub(crate) const UNSUPPORTED: &str = "port.unsupported";
 
 /// Creates an error with a name such as `TypeError`.
 pub(crate) fn create(ctx: &Call, name: &str, message: &str) -> JsObject {
-    let error = JsObject::new(Kind::Error);
+    let error = JsObject::new(ObjectKind::Error);
     initialize(ctx, &error, name, message);
     error
 }
@@ -200,8 +203,11 @@ fn missing_method_message(name: &str, receiver: &str) -> Option<String> {
         "map" | "bool" => Some("Object"),
         _ => None,
     };
-    let exists = class.is_some_and(|class| Method::find(class, name).is_some() || lacks_method(class, name));
-    (!exists).then(|| format!("{name} is not a function"))
+    let exists = class.is_some_and(|class| BuiltinMethod::find(class, name).is_some() || lacks_method(class, name));
+    if exists {
+        return None;
+    }
+    Some(format!("{name} is not a function"))
 }
 
 /// Returns whether Rhai has raised an error that JavaScript does not have, such as a data race. Of the limits, only
@@ -214,7 +220,7 @@ pub(crate) fn is_foreign(error: &EvalAltResult) -> bool {
     }
 }
 
-/// Returns whether JavaScript's `catch` would get an error. An exit, a timeout and a foreign error end the run instead.
+/// Returns whether JavaScript's `catch` would get an error. An exit, a timeout and a foreign error abort the run.
 pub(crate) fn can_catch(error: &EvalAltResult) -> bool {
     error.unwrap_inner().is_catchable() && !is_foreign(error)
 }
@@ -222,25 +228,37 @@ pub(crate) fn can_catch(error: &EvalAltResult) -> bool {
 /// Converts a primitive property to a string without running any script code.
 fn text_property(error: &JsObject, name: &str) -> Option<ImmutableString> {
     let value = error.property(name)?;
-    (!value.is_unit() && !value.is::<DataHandle>() && !value.is::<Accessor>()).then(|| primitive_to_string(&value))
+    if value.is_unit() || value.is::<DataHandle>() || value.is::<Accessor>() {
+        return None;
+    }
+    Some(primitive_to_string(&value))
 }
 
 /// The `name` of an error; `None` for other objects.
 pub(crate) fn name_of(error: &JsObject) -> Option<ImmutableString> {
-    let is_error = error.with(|content| matches!(content.kind, Kind::Error));
-    is_error.then(|| text_property(error, "name").unwrap_or_else(|| "Error".into()))
+    let is_error = error.with(|content| matches!(content.kind, ObjectKind::Error));
+    if !is_error {
+        return None;
+    }
+    Some(text_property(error, "name").unwrap_or_else(|| "Error".into()))
 }
 
 /// `Error.prototype.toString.call(error)`, for any object.
 pub(crate) fn summary(error: &JsObject) -> ImmutableString {
     let name = text_property(error, "name").unwrap_or_else(|| "Error".into());
     let message = text_property(error, "message").unwrap_or_default();
-    let number = text_property(error, "errorNum").filter(|_| name == "ArangoError");
-    match number {
-        Some(number) => format!("{name} {number}: {message}").into(),
-        None if message.is_empty() => name,
-        None if name.is_empty() => message,
-        None => format!("{name}: {message}").into(),
+    if name == "ArangoError"
+        && let Some(number) = text_property(error, "errorNum")
+    {
+        return format!("{name} {number}: {message}").into();
+    }
+
+    if message.is_empty() {
+        name
+    } else if name.is_empty() {
+        message
+    } else {
+        format!("{name}: {message}").into()
     }
 }
 
@@ -266,6 +284,21 @@ pub fn thrown_to_error_map(value: &Dynamic) -> Option<Map> {
     }
     map.insert("context".into(), properties.into());
     Some(map)
+}
+
+/// Returns the `TypeError` message for a Rhai error that a script has caught. Aborts if JavaScript has no such error.
+fn caught_engine_message(ctx: &Call, message: &str) -> Result<String> {
+    // Rhai wraps an error once for each enclosing call, and the innermost error survives only in the message.
+    let innermost = message.lines().next().unwrap_or(message);
+    if let Some(converted) = type_error_message(innermost) {
+        return Ok(converted);
+    }
+
+    let advice = exact_form(innermost)
+        .map(|advice| format!("\n{advice}"))
+        .unwrap_or_default();
+    let message = format!("JavaScript has no such error, so no catch gets it: {innermost}{advice}");
+    Err(unsupported(ctx, &message))
 }
 
 #[natives("js")]
@@ -300,7 +333,7 @@ pub mod natives {
     /// assert::equal(`${error}`, "ArangoError 1200: conflict");
     /// ```
     fn arango_error(ctx: &Call, options: Optional) -> Result {
-        let error = JsObject::new(Kind::Error);
+        let error = JsObject::new(ObjectKind::Error);
         initialize_arango_error(ctx, &error, &options.unwrap_or_default())?;
         Ok(error.into())
     }
@@ -361,34 +394,18 @@ pub mod natives {
         let text = |key: &str| map.get(key).and_then(|text| text.clone().into_string().ok());
 
         // Rhai's errors have a member `error`; errors from built-in functions have `kind`
-        let engine_error = text("error");
-        let is_converted = map.contains_key("kind") || engine_error.is_some();
-        let message = text("message").filter(|_| is_converted);
+        let is_engine_error = text("error").is_some();
+        let needs_conversion = is_engine_error || map.contains_key("kind");
+        let message = if needs_conversion { text("message") } else { None };
         let Some(message) = message else {
             crate::collections::rhai_collections::remove_advice(&error);
             return Ok(ErrorId::attach(id, to_js(error)));
         };
 
-        // Rhai wraps an error once for each enclosing call, and the innermost error survives only in the message.
-        let innermost = message.lines().next().filter(|_| engine_error.is_some());
-        let message = innermost.unwrap_or(&message).to_owned();
-        let converted = if engine_error.is_some() {
-            super::type_error_message(&message)
+        let (name, message) = if is_engine_error {
+            (Some("TypeError".to_owned()), caught_engine_message(ctx, &message)?)
         } else {
-            Some(message.clone())
-        };
-        let Some(message) = converted else {
-            let advice = super::exact_form(&message)
-                .map(|advice| format!("\n{advice}"))
-                .unwrap_or_default();
-            let message = format!("JavaScript has no such error, so no catch gets it: {message}{advice}");
-            return Err(super::unsupported(ctx, &message));
-        };
-
-        let name = if engine_error.is_some() {
-            Some("TypeError".to_owned())
-        } else {
-            text("name")
+            (text("name"), message)
         };
         let converted = create(ctx, name.as_deref().unwrap_or("Error"), &message);
         if let Some(frames) = frames {
@@ -404,9 +421,11 @@ pub mod natives {
             converted.insert("error", true.into());
             converted.insert_hidden(IS_ARANGO_ERROR, true.into());
         }
-        for key in ["code", "kind", "context"] {
-            if let Some(value) = present(key).filter(|_| engine_error.is_none()) {
-                converted.insert(key, value);
+        if !is_engine_error {
+            for key in ["code", "kind", "context"] {
+                if let Some(value) = present(key) {
+                    converted.insert(key, value);
+                }
             }
         }
         Ok(ErrorId::attach(id, converted))

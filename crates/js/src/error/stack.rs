@@ -6,7 +6,7 @@ use agencysh_runtime::link::Site;
 
 use crate::loader::translation::{FunctionOrigin, function_origin};
 
-/// An unfinished call, as the user's file has it.
+/// An active call, located in the user's source file.
 pub(crate) struct StackFrame {
     /// The JavaScript function that is running; `None` at the top level and in Rhai.
     pub(crate) function: Option<Arc<FunctionOrigin>>,

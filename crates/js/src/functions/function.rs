@@ -15,9 +15,9 @@ use crate::loader::modules::{self, ArangoshModule};
 use crate::loader::translation::function_origin;
 use crate::objects::class::{Class, call_built_in_class, class_of};
 use crate::objects::methods::call_method;
-use crate::objects::object::{Accessor, JsObject, Kind};
+use crate::objects::object::{Accessor, JsObject, ObjectKind};
 use crate::objects::properties;
-use crate::objects::prototypes::Method;
+use crate::objects::prototypes::BuiltinMethod;
 use crate::recursion::Level;
 use crate::values::coercion::{to_integer, to_string, type_of};
 use crate::values::convert::{elements_of, is_function, to_js};
@@ -32,8 +32,8 @@ pub(crate) enum Function {
     /// A function of this library, such as `Math.floor`.
     Native(Native),
     /// A method of a class of JavaScript, such as `Array.prototype.slice`.
-    Method(Method),
-    /// A function of JavaScript that this library lacks, by its path. Calling it ends the run.
+    Method(BuiltinMethod),
+    /// A function of JavaScript that this library lacks, by its path. Calling it aborts the run.
     Missing(String),
     /// `function.bind(this, ...arguments)`
     Bound {
@@ -68,7 +68,7 @@ impl Function {
     }
 
     pub(crate) fn into_value(self) -> Dynamic {
-        JsObject::new(Kind::Function(Arc::new(self))).into()
+        JsObject::new(ObjectKind::Function(Arc::new(self))).into()
     }
 }
 
@@ -113,15 +113,17 @@ pub(crate) fn call(ctx: &Call, function: &Dynamic, this: Option<&Dynamic>, mut a
     }
 }
 
-/// An error of the `finally` block replaces that of the `try` block, so it stands for the same failure.
-/// Nothing replaces an error that ends the run.
+/// Runs a `finally` block, given the `result` of its `try` block.
+///
+/// If both throw, the second error replaces the first and is recorded as the same failure. An error that aborts the run
+/// is never replaced.
 fn call_finally_block(ctx: &Call, result: &Result, block: &Dynamic) -> Result {
     let run_block = || call(ctx, block, None, Vec::new());
     let Err(first) = result else { return run_block() };
 
-    // JavaScript would have gone on where a translation stops, so the script relies on this block to release what it
-    // holds. The stop is set aside meanwhile, where neither `exit` nor an `executeScript` of the block can reach it.
-    // After an exit, the block does not run, as in JavaScript.
+    // An unsupported construct aborts the run where JavaScript would have continued, so the script relies on this block
+    // to release its resources. The abort is suspended meanwhile, so that neither `exit` nor an `executeScript` in the
+    // block can affect it. After a real exit, the block does not run, as in JavaScript.
     let run = crate::run_of(ctx)?;
     let exit = run.extension::<ExitRequest>();
     if exit.is_set() {
@@ -249,7 +251,8 @@ const MAX_PARAMETERS: usize = 24;
 ///
 /// Uses the first overload that takes all `given` arguments, or else the overload with the most parameters.
 fn parameter_count(ctx: &Call, function: &FnPtr, given: usize) -> Option<usize> {
-    let (name, captured) = (function.fn_name(), function.curry().len());
+    let name = function.fn_name();
+    let captured = function.curry().len();
     // A closure has a parameter for each variable that it captures.
     let wanted = given + captured;
 

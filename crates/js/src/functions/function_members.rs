@@ -15,7 +15,8 @@ use crate::objects::properties::{self, INDEX_GETTER, INDEX_SETTER};
 
 /// Adds the indexers, and the getter of the name that the function has in JavaScript.
 pub(crate) fn add_indexers(module: &mut Module) {
-    let (function, any) = (TypeId::of::<FnPtr>(), TypeId::of::<Dynamic>());
+    let function = TypeId::of::<FnPtr>();
+    let any = TypeId::of::<Dynamic>();
 
     add_function(module, FuncRegistration::new("get$name"), &[function], |ctx, args| {
         function_object::property(&ctx, &args[0], "name")

@@ -41,7 +41,8 @@ impl Drop for ClosureIdentity {
 impl ClosureIdentity {
     /// Gives a closure a new identity, which takes the place of its first parameter.
     fn attach(closure: &mut FnPtr, origin: Arc<FunctionOrigin>) {
-        let (object, captured) = (OnceLock::new(), closure.curry().to_vec());
+        let object = OnceLock::new();
+        let captured = closure.curry().to_vec();
         closure.add_curry(Dynamic::from(Arc::new(Self {
             origin,
             object,
@@ -232,7 +233,7 @@ fn name(ctx: &Call, function: &Dynamic) -> ImmutableString {
     }
 }
 
-/// `String(function)`. It ends the run for a function in Rhai, unless `js::function` has given it a source.
+/// `String(function)`. It aborts the run for a function in Rhai, unless `js::function` has given it a source.
 pub(crate) fn source_text(ctx: &Call, function: &Dynamic) -> Result<ImmutableString> {
     if let Some(origin) = origin(ctx, function).filter(|origin| !origin.text().is_empty()) {
         return Ok(origin.text().into());

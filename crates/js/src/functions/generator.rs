@@ -9,17 +9,17 @@ use agencysh_macros::natives;
 use agencysh_os::lock;
 use rhai::Dynamic;
 
-use crate::collections::iteration::{Iteration, Next};
+use crate::collections::iteration::{Iteration, IterationStep};
 use crate::functions::function;
-use crate::objects::object::{JsObject, Kind, Properties, new_object};
+use crate::objects::object::{JsObject, ObjectKind, Properties, new_object};
 use crate::recursion::Level;
 use crate::values::convert::to_js;
 use crate::{Call, MethodResult, Result, arg, error};
 
 /// The work that remains, with the innermost part last. It is empty at the end, and `None` while the generator runs.
-pub(crate) struct Generator(Mutex<Option<Vec<Frame>>>);
+pub(crate) struct Generator(Mutex<Option<Vec<GeneratorFrame>>>);
 
-enum Frame {
+enum GeneratorFrame {
     /// Statements that run once. They get the value of the `yield` before them.
     Rest(Dynamic),
     /// The body of a loop.
@@ -34,18 +34,18 @@ enum Frame {
 
 /// Creates a generator that yields the elements of an iterable value.
 pub(crate) fn over(ctx: &Call, value: &Dynamic) -> Result {
-    Ok(create(Frame::Elements(Iteration::begin(ctx, value)?)))
+    Ok(create(GeneratorFrame::Elements(Iteration::begin(ctx, value)?)))
 }
 
-fn create(start: Frame) -> Dynamic {
+fn create(start: GeneratorFrame) -> Dynamic {
     let generator = Generator(Mutex::new(Some(vec![start])));
-    JsObject::new(Kind::Generator(Arc::new(generator))).into()
+    JsObject::new(ObjectKind::Generator(Arc::new(generator))).into()
 }
 
 /// Calls `next` or `return` on a generator.
 pub(crate) fn call(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) -> MethodResult {
     let generator = object.with(|content| match &content.kind {
-        Kind::Generator(generator) if matches!(name, "next" | "return") => Some(Arc::clone(generator)),
+        ObjectKind::Generator(generator) if matches!(name, "next" | "return") => Some(Arc::clone(generator)),
         _ => None,
     });
     let Some(generator) = generator else { return Ok(None) };
@@ -58,11 +58,11 @@ pub(crate) fn call(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) 
     let mut next = if name == "next" {
         resume(ctx, &mut frames, argument)
     } else {
-        Ok(Next::Done(argument))
+        Ok(IterationStep::Done(argument))
     };
-    if !matches!(next, Ok(Next::Element(_))) {
+    if !matches!(next, Ok(IterationStep::Element(_))) {
         // As in JavaScript, the first error wins.
-        while let Some(frame) = frames.pop_if(|frame| !matches!(frame, Frame::Elements(_))) {
+        while let Some(frame) = frames.pop_if(|frame| !matches!(frame, GeneratorFrame::Elements(_))) {
             let closed = frame.close(ctx);
             next = next.and_then(|next| closed.map(|()| next));
         }
@@ -70,8 +70,8 @@ pub(crate) fn call(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) 
     *lock(&generator.0) = Some(frames);
 
     let (value, is_done) = match next? {
-        Next::Element(value) => (value, false),
-        Next::Done(value) => (value, true),
+        IterationStep::Element(value) => (value, false),
+        IterationStep::Done(value) => (value, true),
     };
     let mut result = Properties::default();
     result.insert("value".into(), value);
@@ -79,7 +79,7 @@ pub(crate) fn call(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) 
     Ok(Some(new_object(result)))
 }
 
-impl Frame {
+impl GeneratorFrame {
     fn close(&self, ctx: &Call) -> Result<()> {
         match self {
             Self::For(iteration, _) | Self::Delegate(iteration) => iteration.close(ctx),
@@ -93,24 +93,26 @@ impl Frame {
 }
 
 /// Runs up to the next `yield`, or to the end.
-fn resume(ctx: &Call, frames: &mut Vec<Frame>, mut sent: Dynamic) -> Result<Next> {
+fn resume(ctx: &Call, frames: &mut Vec<GeneratorFrame>, mut sent: Dynamic) -> Result<IterationStep> {
     while let Some(mut frame) = frames.pop() {
         let (body, argument) = match &mut frame {
-            Frame::Rest(body) | Frame::Loop(body) => (body.clone(), sent.take()),
-            Frame::For(iteration, body) => match iteration.next(ctx, &[])? {
-                Next::Element(element) => (body.clone(), element),
-                Next::Done(_) => continue,
+            GeneratorFrame::Rest(body) | GeneratorFrame::Loop(body) => (body.clone(), sent.take()),
+            GeneratorFrame::For(iteration, body) => match iteration.next(ctx, &[])? {
+                IterationStep::Element(element) => (body.clone(), element),
+                IterationStep::Done(_) => continue,
             },
-            Frame::Delegate(iteration) | Frame::Elements(iteration) => match iteration.next(ctx, &[sent.take()])? {
-                Next::Done(result) => {
-                    sent = result;
-                    continue;
+            GeneratorFrame::Delegate(iteration) | GeneratorFrame::Elements(iteration) => {
+                match iteration.next(ctx, &[sent.take()])? {
+                    IterationStep::Done(result) => {
+                        sent = result;
+                        continue;
+                    }
+                    element => {
+                        frames.push(frame);
+                        return Ok(element);
+                    }
                 }
-                element => {
-                    frames.push(frame);
-                    return Ok(element);
-                }
-            },
+            }
         };
         if frame.is_loop() {
             frames.push(frame);
@@ -121,30 +123,35 @@ fn resume(ctx: &Call, frames: &mut Vec<Frame>, mut sent: Dynamic) -> Result<Next
             return Ok(next);
         }
     }
-    Ok(Next::Done(Dynamic::UNIT))
+    Ok(IterationStep::Done(Dynamic::UNIT))
 }
 
 /// Carries out a step of `js::generator`. Returns the result of `next()` if the step suspends or ends the generator.
-fn take_step(ctx: &Call, frames: &mut Vec<Frame>, step: &Dynamic) -> Result<Option<Next>> {
+fn take_step(ctx: &Call, frames: &mut Vec<GeneratorFrame>, step: &Dynamic) -> Result<Option<IterationStep>> {
     let Some(parts) = JsObject::of(step).and_then(|step| step.elements()) else {
         return Ok(None);
     };
 
     let operand = arg(&parts, 1).clone();
     match arg(&parts, 0).to_string().as_str() {
-        "yield" => return Ok(Some(Next::Element(operand))),
-        "return" => return Ok(Some(Next::Done(operand))),
-        "yield*" => frames.push(Frame::Delegate(Iteration::begin(ctx, &operand)?)),
-        "loop" => frames.push(Frame::Loop(operand)),
-        "for" => frames.push(Frame::For(Iteration::begin(ctx, &operand)?, arg(&parts, 2).clone())),
+        "yield" => return Ok(Some(IterationStep::Element(operand))),
+        "return" => return Ok(Some(IterationStep::Done(operand))),
+        "yield*" => frames.push(GeneratorFrame::Delegate(Iteration::begin(ctx, &operand)?)),
+        "loop" => frames.push(GeneratorFrame::Loop(operand)),
+        "for" => frames.push(GeneratorFrame::For(
+            Iteration::begin(ctx, &operand)?,
+            arg(&parts, 2).clone(),
+        )),
         "then" => {
             let _level = Level::enter(ctx)?;
-            frames.extend(parts.iter().skip(2).rev().cloned().map(Frame::Rest));
+            frames.extend(parts.iter().skip(2).rev().cloned().map(GeneratorFrame::Rest));
             return take_step(ctx, frames, &operand);
         }
         jump @ ("break" | "continue") => {
-            frames.truncate(frames.iter().rposition(Frame::is_loop).map_or(0, |at| at + 1));
-            if let Some(ended) = frames.pop_if(|_| jump == "break") {
+            frames.truncate(frames.iter().rposition(GeneratorFrame::is_loop).map_or(0, |at| at + 1));
+            if jump == "break"
+                && let Some(ended) = frames.pop()
+            {
                 ended.close(ctx)?;
             }
         }
@@ -177,6 +184,6 @@ pub mod natives {
     /// assert::equal(js::list(squares), [4, 9]);
     /// ```
     fn generator(start: Dynamic) -> Dynamic {
-        create(Frame::Rest(start))
+        create(GeneratorFrame::Rest(start))
     }
 }

@@ -16,8 +16,10 @@ const MAX_REST_ARGUMENTS: usize = 12;
 /// Returns a function of the namespace for calls with `count` arguments; `None` if it takes another number.
 pub fn bind(entry: &'static FnManifestEntry, count: usize) -> Option<BoundFunction> {
     let native = Native::new(entry);
-    let fits = native.arguments().contains(&count) && !entry.func().is_method_call();
-    fits.then(|| -> BoundFunction { Box::new(move |ctx, args| native.call(ctx, args)) })
+    if !native.arguments().contains(&count) || entry.func().is_method_call() {
+        return None;
+    }
+    Some(Box::new(move |ctx, args| native.call(ctx, args)))
 }
 
 /// A function whose parameters are required ones, then [`Optional`] ones, then perhaps a [`Rest`].
@@ -78,7 +80,8 @@ impl Native {
     pub(crate) fn call(&self, ctx: &Call, mut args: Vec<Dynamic>) -> Result {
         drop_callback_arguments(ctx, self.name(), &mut args)?;
 
-        let (given, fixed) = (args.len(), self.required + self.optional);
+        let given = args.len();
+        let fixed = self.required + self.optional;
         let rest = if given > fixed {
             args.split_off(fixed)
         } else {
@@ -86,13 +89,15 @@ impl Native {
         };
         args.resize_with(fixed, Dynamic::default);
         for (index, argument) in args.iter_mut().enumerate().skip(self.required) {
-            *argument = Dynamic::from((index < given).then(|| argument.take()));
+            let optional: Optional = if index < given { Some(argument.take()) } else { None };
+            *argument = Dynamic::from(optional);
         }
         if self.has_rest {
             args.push(Dynamic::from(Rest(rest)));
         }
 
-        let (global, position) = (ctx.global_runtime_state(), ctx.call_position());
+        let global = ctx.global_runtime_state();
+        let position = ctx.call_position();
         let ctx = Call::new_with_all_fields(ctx.engine(), self.name(), None, global, position);
         self.entry
             .func()

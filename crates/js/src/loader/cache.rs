@@ -7,13 +7,13 @@ use std::sync::{Arc, Mutex};
 use agencysh_runtime::lock;
 use agencysh_runtime::script::resolver::Resolver;
 
-use super::lookup::{Found, Importer};
+use super::lookup::{Importer, ResolvedModule};
 
 /// The modules that a run has found. A missing one is not recorded, because the script may yet create it.
 #[derive(Default)]
 pub struct FoundModules {
     run_number: u64,
-    pub(super) required: Mutex<HashMap<RequireKey, Found>>,
+    pub(super) required: Mutex<HashMap<RequireKey, ResolvedModule>>,
     /// ArangoDB's own files for modules that are ours, by their names.
     pub(super) installed: Mutex<HashMap<String, PathBuf>>,
     /// The texts of JSON files, by their canonical paths.
@@ -29,7 +29,7 @@ pub(super) struct RequireKey {
 }
 
 impl FoundModules {
-    /// Returns those of the current run.
+    /// Returns the cache of the current run.
     pub(super) fn of(resolver: &Resolver) -> Arc<Self> {
         let run_number = resolver.run_number();
         let latest = resolver.context.extension::<Mutex<Arc<Self>>>();

@@ -1,4 +1,4 @@
-//! The global object, and the texts that run in its scope: `executeScript`, `load` and `eval`.
+//! The global object, and the code that runs in its scope: `executeScript`, `load` and `eval`.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
@@ -10,7 +10,7 @@ use agencysh_runtime::script::ExitRequest;
 use agencysh_runtime::source::Sources;
 use rhai::{Dynamic, EvalAltResult};
 
-use crate::builtins::replacement::Owner;
+use crate::builtins::replacement::ObjectOwner;
 use crate::builtins::{self, builtin};
 use crate::functions::function::get_property;
 use crate::loader;
@@ -18,7 +18,7 @@ use crate::loader::lookup::ShellModule;
 use crate::loader::modules::{self, ArangoshModule, FileObjects};
 use crate::loader::translation::Form;
 use crate::objects::members;
-use crate::objects::object::{JsObject, Kind};
+use crate::objects::object::{JsObject, ObjectKind};
 use crate::values::coercion::to_string;
 use crate::values::convert::{elements_of, to_js};
 use crate::{Call, Optional, Result, error, run_of};
@@ -30,8 +30,29 @@ pub const MODULE: &str = "arangosh/globals";
 pub const OWN_NAMES: [&str; 3] = ["GLOBAL", "global", "globalThis"];
 
 /// Globals of JavaScript, arangosh and mocha that look like a script's own variables.
-const LOWER_CASE_NAMES: &str = "after afterEach aqlQuery before beforeEach clear clearInterval clearTimeout describe \
-    escape exit fm help it more quit setInterval setTimeout testOptions tutorial unescape";
+const LOWER_CASE_NAMES: &[&str] = &[
+    "after",
+    "afterEach",
+    "aqlQuery",
+    "before",
+    "beforeEach",
+    "clear",
+    "clearInterval",
+    "clearTimeout",
+    "describe",
+    "escape",
+    "exit",
+    "fm",
+    "help",
+    "it",
+    "more",
+    "quit",
+    "setInterval",
+    "setTimeout",
+    "testOptions",
+    "tutorial",
+    "unescape",
+];
 
 /// The global object of a run.
 #[derive(Default)]
@@ -53,9 +74,12 @@ pub fn constant(name: &str) -> Option<ShellModule> {
     }
 }
 
-/// Returns the module that a global variable holds until a script assigns to it. Whoever starts servers does that.
+/// Returns the module that a global variable holds until a script, such as one that starts servers, assigns to it.
 pub fn initial_module(name: &str) -> Option<&'static str> {
-    matches!(name, "instanceManager" | "theInstanceManager").then_some("arangosh/instance_manager")
+    match name {
+        "instanceManager" | "theInstanceManager" => Some("arangosh/instance_manager"),
+        _ => None,
+    }
 }
 
 /// Returns whether arangosh may define this global. If it does, a `catch` must not hide that we lack it.
@@ -64,7 +88,7 @@ pub fn may_be_predefined(name: &str) -> bool {
         || ["assert", "print", "start_", "stop_"]
             .iter()
             .any(|start| name.starts_with(start))
-        || LOWER_CASE_NAMES.split_whitespace().any(|listed| listed == name)
+        || LOWER_CASE_NAMES.contains(&name)
 }
 
 /// Returns the global variables that the scripts of a run have created.
@@ -82,10 +106,10 @@ pub fn assigned(run: &NativeContext) -> BTreeMap<String, Dynamic> {
 pub(crate) fn object(ctx: &Call) -> Result<JsObject> {
     let globals = run_of(ctx)?.extension::<Globals>();
     let object = globals.0.get_or_init(|| {
-        let object = JsObject::new(Kind::Plain);
+        let object = JsObject::new(ObjectKind::Plain);
         object.with(|content| {
             content.module = Some(Arc::new(ArangoshModule::global()));
-            content.owner = Some(Owner::Global);
+            content.owner = Some(ObjectOwner::Global);
         });
         object
     });
@@ -124,7 +148,7 @@ pub(crate) fn new_function(ctx: &Call, args: &[Dynamic]) -> Result {
     loader::execute(ctx, None, &text, &Form::GlobalEval, |_| ())
 }
 
-/// Turns a place without a translation, which no `catch` inside the text could get, into an ordinary error.
+/// Turns the abort at an unsupported construct, which the executed code itself cannot catch, into an ordinary error.
 fn as_catchable(ctx: &Call, problem: Box<EvalAltResult>) -> Result {
     let run = run_of(ctx)?;
     let (message, place) = match run.extension::<ExitRequest>().recover(error::UNSUPPORTED) {

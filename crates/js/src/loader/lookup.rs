@@ -12,7 +12,7 @@ use agencysh_runtime::{NativeError, lock, with_causes};
 
 use super::cache::{FoundModules, RequireKey};
 
-/// The beginnings of our modules that are only fallbacks: ArangoDB's test support, and its graphs.
+/// Path prefixes of our modules that are only fallbacks: ArangoDB's test support, and its graphs.
 const FALLBACKS: [&str; 2] = ["arangosh/general_graph", "arangosh/test_helper"];
 
 /// The directories of ArangoDB's tree that have the source of the shell's native modules, such as `internal`.
@@ -35,6 +35,24 @@ const PARTIAL_MODULES: [(&str, &str); 9] = [
 /// The modules that arangosh defines while it starts. They are not on the module path of any installation.
 const BOOTSTRAP_MODULES: [&str; 3] = ["assert", "events", "vm"];
 
+/// The Node.js modules that every arangosh has.
+const NODE_MODULES: &[&str] = &[
+    "assert",
+    "crypto",
+    "events",
+    "module",
+    "os",
+    "punycode",
+    "querystring",
+    "stream",
+    "string_decoder",
+    "timers",
+    "tty",
+    "url",
+    "util",
+    "vm",
+];
+
 /// Returns the remedy if we lack a module of the shell, or one of its members.
 pub fn installation_advice(module: &str, has_startup_directory: bool) -> &'static str {
     if BOOTSTRAP_MODULES.contains(&module) {
@@ -52,11 +70,12 @@ pub fn installed_names(path: &str) -> impl Iterator<Item = &'static str> {
     let own = path.strip_prefix("arangosh/");
     PARTIAL_MODULES
         .into_iter()
-        .filter_map(move |(known, name)| (own == Some(known)).then_some(name))
+        .filter(move |(known, _)| own == Some(*known))
+        .map(|(_, name)| name)
 }
 
 /// Access to source files.
-pub trait Files: Sync {
+pub trait SourceFiles: Sync {
     /// Returns the text of a file.
     ///
     /// # Errors
@@ -76,7 +95,7 @@ pub trait Files: Sync {
 /// The file system. Only the files and directories that pass the check are read.
 pub struct CheckedFiles<F>(pub F);
 
-impl<F: Fn(&Path) -> Result<(), NativeError> + Sync> Files for CheckedFiles<F> {
+impl<F: Fn(&Path) -> Result<(), NativeError> + Sync> SourceFiles for CheckedFiles<F> {
     fn read(&self, file: &Path) -> io::Result<String> {
         self.0(file).map_err(|error| io::Error::other(error.message().to_owned()))?;
         #[expect(clippy::disallowed_methods, reason = "the check comes first")]
@@ -117,7 +136,11 @@ pub enum ShellModule {
 impl ShellModule {
     /// Returns the module that `require(name)` gives, whatever files exist.
     pub fn named(name: &str) -> Option<Self> {
-        Self::with_fallbacks(name).filter(|_| Self::fallback(name).is_none())
+        let module = Self::with_fallbacks(name)?;
+        if Self::fallback(name).is_some() {
+            return None;
+        }
+        Some(module)
     }
 
     /// Returns the path of our version of a module of ArangoDB's test support, such as `@arangodb/test-helper`.
@@ -145,13 +168,16 @@ impl ShellModule {
         };
 
         let path = format!("arangosh/{}", module.replace('-', "_"));
-        LIBRARY.contains(&path).then_some(Self::Library(path))
+        if !LIBRARY.contains(&path) {
+            return None;
+        }
+        Some(Self::Library(path))
     }
 }
 
 /// The result of a lookup.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Found {
+pub enum ResolvedModule {
     /// One of our modules.
     Shell(ShellModule),
     /// A file in JavaScript, JSON or Rhai.
@@ -184,7 +210,7 @@ pub struct Lookup<'a> {
     /// The directories of the run.
     pub search: &'a Search,
     /// The files that exist.
-    pub files: &'a dyn Files,
+    pub files: &'a dyn SourceFiles,
     /// The modules that need no further search.
     pub found: &'a FoundModules,
     /// The absolute directory of the file that asks.
@@ -194,14 +220,16 @@ pub struct Lookup<'a> {
 }
 
 impl Lookup<'_> {
-    /// Finds the code that a name stands for. The modules of Rhai's standard library are the caller's business.
-    pub fn find(&self, inclusion: Inclusion, name: &str) -> Option<Found> {
+    /// Resolves a name to a module or file. The caller has to look for modules of Rhai's standard library itself.
+    pub fn find(&self, inclusion: Inclusion, name: &str) -> Option<ResolvedModule> {
         if inclusion == Inclusion::Load {
             let mut candidates = self.candidates(inclusion, name).into_iter();
-            return candidates.find(|file| self.files.is_file(file)).map(Found::File);
+            return candidates
+                .find(|file| self.files.is_file(file))
+                .map(ResolvedModule::File);
         }
         if let Some(module) = ShellModule::named(name) {
-            return Some(Found::Shell(module));
+            return Some(ResolvedModule::Shell(module));
         }
         if let Some(found) = lock(&self.found.required).get(&self.key(name)) {
             return Some(found.clone());
@@ -211,10 +239,10 @@ impl Lookup<'_> {
         for base in self.bases(inclusion, &name) {
             let path = normalized(&base.join(&name));
             if let Some(module) = self.shell_module_at(&path) {
-                return Some(Found::Shell(module));
+                return Some(ResolvedModule::Shell(module));
             }
 
-            // Most of the directories do not exist. One test then saves those of all spellings.
+            // Most of the directories do not exist. Checking that first saves a check for each file extension.
             if path.parent().is_some_and(|folder| !self.files.is_dir(folder)) {
                 continue;
             }
@@ -222,15 +250,15 @@ impl Lookup<'_> {
             let names_folder = matches!(name.rsplit('/').next(), Some("" | "." | ".."));
             let file = if names_folder { None } else { self.file_at(&path) };
             if let Some(file) = file.or_else(|| self.package_at(&path)) {
-                return Some(Found::File(file));
+                return Some(ResolvedModule::File(file));
             }
         }
-        ShellModule::with_fallbacks(&name).map(Found::Shell)
+        ShellModule::with_fallbacks(&name).map(ResolvedModule::Shell)
     }
 
     /// Keeps the result of a `require` for the rest of the run. [`Self::find`] does not do so itself, because the
     /// translator asks ahead of time, and the script may write or remove files before it gets to that `require`.
-    pub(super) fn remember(&self, name: &str, found: &Found) {
+    pub(super) fn remember(&self, name: &str, found: &ResolvedModule) {
         lock(&self.found.required).insert(self.key(name), found.clone());
     }
 
@@ -269,7 +297,8 @@ impl Lookup<'_> {
     /// Returns the directories to which a name may be relative, in their order.
     pub fn bases(&self, inclusion: Inclusion, name: &str) -> Vec<PathBuf> {
         let Importer { is_rhai, is_module, .. } = self.importer;
-        let (own, working_dir) = (self.folder.to_owned(), self.search.working_dir.clone());
+        let own = self.folder.to_owned();
+        let working_dir = self.search.working_dir.clone();
         let module_path = self.search.module_path.iter().cloned();
 
         match inclusion {
@@ -285,9 +314,14 @@ impl Lookup<'_> {
             // The paths in a module are relative to it alone.
             Inclusion::Require if is_file_path(name) => vec![own],
             Inclusion::Require => {
-                let packages = self.folder.ancestors().map(|folder| folder.join("node_modules"));
-                let own = is_rhai.then_some(own).into_iter();
-                own.chain(packages).chain(module_path).chain([working_dir]).collect()
+                let mut bases = Vec::new();
+                if is_rhai {
+                    bases.push(own);
+                }
+                bases.extend(self.folder.ancestors().map(|folder| folder.join("node_modules")));
+                bases.extend(module_path);
+                bases.push(working_dir);
+                bases
             }
         }
     }
@@ -330,7 +364,7 @@ impl Lookup<'_> {
         files.find(|file| self.files.is_file(file))
     }
 
-    /// Returns the file that stands for a directory: the `main` of its `package.json`, or else its `index`.
+    /// Returns the entry point of a directory: the `main` of its `package.json`, or else its `index`.
     fn package_at(&self, folder: &Path) -> Option<PathBuf> {
         let main = self.package_main(folder);
         let main = main.and_then(|main| self.file_at(&main).or_else(|| self.file_at(&main.join("index"))));
@@ -338,7 +372,10 @@ impl Lookup<'_> {
     }
 
     fn package_main(&self, folder: &Path) -> Option<PathBuf> {
-        let manifest = Some(folder.join("package.json")).filter(|file| self.files.is_file(file))?;
+        let manifest = folder.join("package.json");
+        if !self.files.is_file(&manifest) {
+            return None;
+        }
         let text = self.files.read(&manifest).unwrap_or_default();
         match serde_json::from_str::<serde_json::Value>(&text) {
             Ok(package) => Some(normalized(&folder.join(package["main"].as_str()?))),
@@ -350,8 +387,7 @@ impl Lookup<'_> {
 
 /// Returns whether every arangosh has this module of Node.js. A `catch` must not hide that we lack it.
 pub fn comes_with_arangosh(name: &str) -> bool {
-    let names = "assert crypto events module os punycode querystring stream string_decoder timers tty url util vm";
-    names.split(' ').any(|known| known == name)
+    NODE_MODULES.contains(&name)
 }
 
 /// Replaces the former prefix of arangosh's modules.

@@ -1,9 +1,11 @@
-//! Finds JavaScript, translates it when its text becomes known, and runs it.
+//! Finds JavaScript, translates it on demand, and runs it.
 //!
-//! * this file: translation, and the texts that are not modules
-//! * `require`, [`lookup`]: modules, and the search for their files
+//! * this file: calls the translator, and runs code that is not a module
+//! * [`globals`]: the global object, and `executeScript`, `load` and `eval`
+//! * [`modules`]: modules as CommonJS objects, and the conventions of `stdlib/arangosh`
+//! * `require`, [`lookup`]: load modules, and search for their files
 //! * `cache`: the modules that a run has found
-//! * [`translation`]: a translated text
+//! * [`translation`]: a translated script, with its mapping back to the JavaScript
 //! * `replacements`: members of modules that a script has replaced
 
 mod cache;
@@ -24,14 +26,14 @@ use agencysh_runtime::prelude::*;
 use agencysh_runtime::script::paths::has_extension;
 use agencysh_runtime::script::resolver::Resolver;
 
-use lookup::{CheckedFiles, Files, Found, Importer, Inclusion, Lookup};
+use lookup::{CheckedFiles, Importer, Inclusion, Lookup, ResolvedModule, SourceFiles};
 use translation::{Form, TranslatedScript};
 
 pub use cache::FoundModules;
 pub use require::read_required;
-pub(crate) use require::{INSTALLED_PREFIX, Required, is_installed, require};
+pub(crate) use require::{INSTALLED_PREFIX, RequiredModule, is_installed, require};
 
-/// Translates a text, whose name in errors comes first. It reads no other code, but asks which modules exist.
+/// Translates a script, given its name and its source. It reads no other code, but checks which modules exist.
 pub type Translator = fn(&str, &str, &Form, &Lookup<'_>, &Run) -> Result<TranslatedScript>;
 
 #[derive(Default)]
@@ -42,12 +44,13 @@ pub fn set_translator(run: &Run, translator: Translator) {
     run.extension::<HostTranslator>().0.get_or_init(|| translator);
 }
 
-/// Stands between a file and a number in the name of a text that the file evaluates, as in `main.js#eval7`.
+/// Separates the file name from a serial number in the name of evaluated code, as in `main.js#eval7`.
 const EVAL_SUFFIX: &str = "#eval";
 
-/// Translates and runs a text, and returns its value. `name` stands for its file in errors and relative paths.
-/// Without one, or if it is that of Rhai code, the text is named after the calling file.
-/// `prepare` gets the linked text before it runs.
+/// Translates and runs source code, and returns its value.
+///
+/// `name` is used as its file name in errors and for relative paths. If it is missing or names Rhai code, the code is
+/// named after the calling file. `prepare` is called with the linked file before that runs.
 ///
 /// # Errors
 /// The text is not JavaScript or throws, or the host has no translator.
@@ -63,7 +66,7 @@ pub(crate) fn execute(
     let after_caller = format!("{file}{EVAL_SUFFIX}{}", resolver.linker.next_number());
     let sources = &resolver.sources;
     let is_of_rhai =
-        |name: &str| name.ends_with(".rhai") || sources.text(name).is_some() && !sources.is_translated(name);
+        |name: &str| name.ends_with(".rhai") || (sources.text(name).is_some() && !sources.is_translated(name));
     let name = name.filter(|name| !is_of_rhai(name)).unwrap_or(&after_caller);
 
     let script = translate(&resolver, name, text, form);
@@ -78,7 +81,7 @@ pub(crate) fn execute(
 pub(crate) fn load(call: &Call, path: &str) -> EngineResult<Dynamic> {
     let at_call = |error: NativeError| error.into_engine_error(call.call_position());
     let (resolver, caller) = caller_of(call)?;
-    let Some(Found::File(file)) = find(&resolver, caller.name(), Inclusion::Load, path) else {
+    let Some(ResolvedModule::File(file)) = find(&resolver, caller.name(), Inclusion::Load, path) else {
         let message = format!("cannot load '{path}': there is no such file");
         return Err(at_call(NativeError::arango(
             "fs.not_found",
@@ -119,7 +122,7 @@ pub fn with_lookup<T>(resolver: &Resolver, name: &str, action: impl FnOnce(&Look
     })
 }
 
-/// Returns whether the source called `name` runs as a module, or is a text that a module evaluates.
+/// Returns whether the source called `name` runs as a module, or is code that a module evaluates.
 fn is_module(resolver: &Resolver, name: &str) -> bool {
     let file = name.split(EVAL_SUFFIX).next().unwrap_or_default();
     resolver.linker.module(file).is_some()
@@ -131,7 +134,7 @@ pub(crate) fn lacks_module_variables(call: &Call) -> bool {
 }
 
 /// Looks up a name for the source called `importer`.
-fn find(resolver: &Resolver, importer: &str, inclusion: Inclusion, name: &str) -> Option<Found> {
+fn find(resolver: &Resolver, importer: &str, inclusion: Inclusion, name: &str) -> Option<ResolvedModule> {
     with_lookup(resolver, importer, |lookup| {
         let found = lookup.find(inclusion, name);
         if let (Inclusion::Require, Some(found)) = (inclusion, &found) {
@@ -139,8 +142,8 @@ fn find(resolver: &Resolver, importer: &str, inclusion: Inclusion, name: &str) -
         }
 
         let file = match &found {
-            Some(Found::File(file)) => Some(file),
-            Some(Found::Shell(_)) => return found,
+            Some(ResolvedModule::File(file)) => Some(file),
+            Some(ResolvedModule::Shell(_)) => return found,
             None => None,
         };
 

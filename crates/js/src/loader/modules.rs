@@ -11,13 +11,13 @@ use agencysh_runtime::source::stdlib::SOURCE_PREFIX;
 use rhai::{Dynamic, ImmutableString};
 
 use crate::builtins::json::parse_text;
-use crate::builtins::replacement::Owner;
+use crate::builtins::replacement::ObjectOwner;
 use crate::functions::function::{Function, call, get_property};
 use crate::functions::function_object::FunctionObjects;
 use crate::loader::globals;
 use crate::loader::lookup::{ShellModule, installation_advice, installed_names};
-use crate::loader::{self, Required, replacements};
-use crate::objects::object::{Accessor, JsObject, Kind, Properties};
+use crate::loader::{self, RequiredModule, replacements};
+use crate::objects::object::{Accessor, JsObject, ObjectKind, Properties};
 use crate::objects::properties::has_own;
 use crate::values::coercion::to_string;
 use crate::values::convert::{is_function, to_js};
@@ -147,8 +147,12 @@ pub(crate) fn undeclared_property(ctx: &Call, object: &JsObject, name: &str) -> 
 
 /// Reads a member that our module lacks from ArangoDB's file of the same name, which is loaded only now.
 fn installed_member(ctx: &Call, module: &ArangoshModule, name: &str) -> Result {
-    let is_asked_by_us = name == "_PRINT" || name == "toJSON" || INHERITED_METHODS.contains(&name);
-    let file = installed_names(&module.path).find(|file| !is_asked_by_us && loader::is_installed(ctx, file));
+    // Printing and conversions probe for these names on any object, which is no reason to load a file.
+    if name == "_PRINT" || name == "toJSON" || INHERITED_METHODS.contains(&name) {
+        return Ok(Dynamic::UNIT);
+    }
+
+    let file = installed_names(&module.path).find(|file| loader::is_installed(ctx, file));
     let Some(file) = file else {
         return Ok(Dynamic::UNIT);
     };
@@ -184,7 +188,10 @@ pub(crate) fn has_own_property(ctx: &Call, object: &JsObject, name: &str) -> Res
 /// For a function of an arangosh module whose last parameter is `rest`, returns the number of parameters before it.
 pub(crate) fn parameters_before_rest(function: &LinkedFunction) -> Option<usize> {
     let (last, others) = function.parameters().split_last()?;
-    (last == "rest" && arangosh_name(function.file()).is_some()).then_some(others.len())
+    if last != "rest" || arangosh_name(function.file()).is_none() {
+        return None;
+    }
+    Some(others.len())
 }
 
 /// The last part of the path of a module below `stdlib/arangosh`; `None` for other files.
@@ -213,18 +220,18 @@ fn exported_function(exports: &[Export], name: &str) -> Option<Dynamic> {
 /// Creates the object of a module, without its members.
 fn new_exports(file: &File) -> JsObject {
     let Some(name) = arangosh_name(file) else {
-        return JsObject::new(Kind::Plain);
+        return JsObject::new(ObjectKind::Plain);
     };
     let exports = file.declared_exports();
 
     // A function with the name of the module makes the object callable.
     let kind = match exported_function(&exports, name) {
-        Some(function) => Kind::Function(Arc::new(Function::Bound {
+        Some(function) => ObjectKind::Function(Arc::new(Function::Bound {
             function,
             this: Dynamic::UNIT,
             arguments: Vec::new(),
         })),
-        None => Kind::Plain,
+        None => ObjectKind::Plain,
     };
     let object = JsObject::new(kind);
 
@@ -273,8 +280,11 @@ fn fill_exports(file: &File) {
             continue;
         };
         // A function that a script has replaced stays replaced.
-        let replacement = former.remove(&name).filter(|_| is_function);
-        properties.insert(name, replacement.unwrap_or(value));
+        let value = match former.remove(&name) {
+            Some(replacement) if is_function => replacement,
+            _ => value,
+        };
+        properties.insert(name, value);
     }
     for (name, value) in former.into_entries() {
         properties.insert(name, value);
@@ -297,9 +307,9 @@ pub(crate) fn require(ctx: &Call, path: &str) -> Result {
     }
 
     let file = match loader::require(ctx, path)? {
-        Required::Module(file) => file,
-        Required::Builtin(name) => return builtins::value(ctx, &name),
-        Required::Json { path, text } => return json_module(ctx, &loaded, path, text),
+        RequiredModule::Module(file) => file,
+        RequiredModule::Builtin(name) => return builtins::value(ctx, &name),
+        RequiredModule::Json { path, text } => return json_module(ctx, &loaded, path, text),
     };
     let objects = objects_of(ctx, Some(&file))?;
     if let Some(module) = objects.module.get() {
@@ -313,7 +323,7 @@ pub(crate) fn require(ctx: &Call, path: &str) -> Result {
     let is_new = objects.exports.get().is_none();
     let exports = objects.exports.get_or_init(|| new_exports(&file)).clone();
     if is_new {
-        exports.with(|content| content.owner = Some(Owner::Module(file.name().into())));
+        exports.with(|content| content.owner = Some(ObjectOwner::Module(file.name().into())));
         fill_exports(&file);
         file.observe_exports(fill_exports);
     }
@@ -371,9 +381,9 @@ fn module_object(ctx: &Call) -> Result<JsObject> {
     let module = objects.module.get_or_init(|| {
         // In a `require` cycle, another module may already hold the exports object.
         let exports = objects.exports.get().cloned();
-        let exports = exports.unwrap_or_else(|| JsObject::new(Kind::Plain));
+        let exports = exports.unwrap_or_else(|| JsObject::new(ObjectKind::Plain));
 
-        let module = JsObject::new(Kind::Plain);
+        let module = JsObject::new(ObjectKind::Plain);
         let path = Dynamic::from(script_file(ctx));
         module.insert("id", path.clone());
         module.insert("exports", exports.into());
@@ -428,7 +438,8 @@ pub mod natives {
     /// assert(js::is_replaced("arangosh/internal", "time"));
     /// ```
     fn is_replaced(ctx: &Call, path: Dynamic, name: Dynamic) -> Result<bool> {
-        let (file, name) = (format!("{SOURCE_PREFIX}{path}.rhai"), to_string(ctx, &name)?);
+        let file = format!("{SOURCE_PREFIX}{path}.rhai");
+        let name = to_string(ctx, &name)?;
         Ok(replacements::is_replaced(&*run_of(ctx)?, &file, &name))
     }
 

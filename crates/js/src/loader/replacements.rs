@@ -1,9 +1,9 @@
-//! Ends the run if a member of a module is replaced while some code still reaches the original.
+//! Aborts the run if a member of a module is replaced while some code still reaches the original.
 //!
 //! JavaScript can replace any member of a module's object. But `helper::remove()` is bound to the declaration in that
 //! module, and so is a call of `remove()` in the module itself. Such a call would ignore the replacement, and a dry run
 //! would then really remove something. So the conflict is an error as soon as both sides exist: at the replacement, or
-//! at a later `import`. The standard library does not count, since it stands for native code.
+//! at a later `import`. The standard library does not count, since it represents native code.
 
 use std::collections::HashMap;
 use std::sync::Mutex;
@@ -19,8 +19,8 @@ use crate::{error, run_of};
 #[derive(Default)]
 struct Originals(Mutex<HashMap<(ImmutableString, ImmutableString), Dynamic>>);
 
-/// Notes that the `member` of the file `module` changes from the `former` value to a `new` one. Ends the run if a file
-/// would not see the new value.
+/// Notes that the `member` of the file `module` changes from its `former` value to a `new` one. Aborts the run if a
+/// file would not see the new value.
 pub(crate) fn replace_member(
     call: &Call,
     module: &ImmutableString,
@@ -57,7 +57,7 @@ pub(crate) fn is_replaced(run: &Run, module: &str, member: &str) -> bool {
         .any(|(file, name)| file == module && name == member)
 }
 
-/// Ends the run if a file has just imported a module in which it would miss a replacement.
+/// Aborts the run if a file has just imported a module in which it would miss a replacement.
 pub(crate) fn check_imports(call: &Call, file: &File) -> EngineResult<()> {
     let originals = run_of(call)?.extension::<Originals>();
     for (module, member) in lock(&originals.0).keys() {
@@ -67,16 +67,20 @@ pub(crate) fn check_imports(call: &Call, file: &File) -> EngineResult<()> {
 }
 
 fn check(call: &Call, file: &File, module: &str, member: &str) -> EngineResult<()> {
+    if file.name().starts_with(SOURCE_PREFIX) {
+        return Ok(());
+    }
+
     // A reserved word is followed by `_`, and the property of an arangosh module has a getter.
     let is_member =
         |name: &str| [Some(name), name.strip_suffix('_'), name.strip_prefix("get_")].contains(&Some(member));
 
     let aliases = file.aliases_of(module);
     let mut used = file.names.qualified.iter();
-    let is_alias = |alias| aliases.contains(alias) || alias == "global" && file.name() == module;
+    let is_alias = |alias| aliases.contains(alias) || (alias == "global" && file.name() == module);
     let is_imported = used.any(|(alias, name)| is_alias(alias) && is_member(name));
     let is_own = file.name() == module && file.names.called.iter().any(|name| is_member(name));
-    if file.name().starts_with(SOURCE_PREFIX) || !is_imported && !is_own {
+    if !is_imported && !is_own {
         return Ok(());
     }
 

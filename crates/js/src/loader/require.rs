@@ -9,14 +9,14 @@ use agencysh_runtime::script::paths::{has_extension, is_file_path};
 use agencysh_runtime::script::resolver::{ModuleSource, Resolver};
 use agencysh_runtime::source::stdlib;
 
-use super::lookup::{Found, Inclusion, ShellModule, comes_with_arangosh, installation_advice};
+use super::lookup::{Inclusion, ResolvedModule, ShellModule, comes_with_arangosh, installation_advice};
 use super::{FoundModules, caller_of, find, read_permitted, with_lookup};
 
 /// Precedes a name for [`require`] that means ArangoDB's file, although we have a module of that name.
 pub const INSTALLED_PREFIX: &str = "installed:";
 
 /// The result of [`require`].
-pub enum Required {
+pub enum RequiredModule {
     /// A module in Rhai or JavaScript, which has run or is running.
     Module(Arc<File>),
     /// A name for `js::builtin`.
@@ -30,7 +30,7 @@ pub enum Required {
     },
 }
 
-enum Location {
+enum ModuleLocation {
     Source(ModuleSource),
     Json(ModuleSource),
     Builtin(String),
@@ -40,7 +40,7 @@ enum Location {
 ///
 /// # Errors
 /// Fails if the module is not found, cannot be read or throws, or if the engine does not belong to a host.
-pub fn require(call: &Call, path: &str) -> EngineResult<Required> {
+pub fn require(call: &Call, path: &str) -> EngineResult<RequiredModule> {
     let position = call.call_position();
     let at_call = |error: NativeError| error.into_engine_error(position);
     let (resolver, caller) = caller_of(call)?;
@@ -55,11 +55,11 @@ pub fn require(call: &Call, path: &str) -> EngineResult<Required> {
     }
 
     match location.map_err(at_call)? {
-        Location::Source(source) => resolver.linked_file(call, source).map(Required::Module),
-        Location::Builtin(name) => Ok(Required::Builtin(name)),
-        Location::Json(source) => {
+        ModuleLocation::Source(source) => resolver.linked_file(call, source).map(RequiredModule::Module),
+        ModuleLocation::Builtin(name) => Ok(RequiredModule::Builtin(name)),
+        ModuleLocation::Json(source) => {
             let text = read_json(&resolver, &source).map_err(at_call)?;
-            Ok(Required::Json { path: source.id, text })
+            Ok(RequiredModule::Json { path: source.id, text })
         }
     }
 }
@@ -81,18 +81,18 @@ fn read_json(resolver: &Resolver, source: &ModuleSource) -> Result<String> {
 /// # Errors
 /// It is not found, or cannot be read.
 pub fn read_required(resolver: &Resolver, importer: &str, path: &str) -> Result<Option<(String, String)>, NativeError> {
-    let Location::Source(module) = locate(resolver, importer, path)? else {
+    let ModuleLocation::Source(module) = locate(resolver, importer, path)? else {
         return Ok(None);
     };
     let text = resolver.read(&module)?;
     Ok(Some((module.name, text)))
 }
 
-fn locate(resolver: &Resolver, importer: &str, path: &str) -> Result<Location, NativeError> {
+fn locate(resolver: &Resolver, importer: &str, path: &str) -> Result<ModuleLocation, NativeError> {
     if let Some(name) = path.strip_prefix(INSTALLED_PREFIX) {
         let file = with_lookup(resolver, importer, |lookup| lookup.installed(name));
         let file = file.ok_or_else(|| not_found(resolver, name))?;
-        return resolver.permitted_source(&file).map(Location::Source);
+        return resolver.permitted_source(&file).map(ModuleLocation::Source);
     }
 
     // JavaScript must not get a module such as `options` from the standard library in place of its own.
@@ -101,21 +101,23 @@ fn locate(resolver: &Resolver, importer: &str, path: &str) -> Result<Location, N
     if (is_ours || is_of_rhai)
         && let Some(module) = resolver.embedded_module(importer, path.strip_suffix(".js").unwrap_or(path))?
     {
-        return Ok(Location::Source(module));
+        return Ok(ModuleLocation::Source(module));
     }
 
     let found = find(resolver, importer, Inclusion::Require, path);
-    match found
-        .filter(|_| !path.is_empty())
-        .ok_or_else(|| not_found(resolver, path))?
-    {
-        Found::Shell(ShellModule::Builtin(name)) => Ok(Location::Builtin(name)),
-        Found::Shell(ShellModule::Library(path)) => {
+    if path.is_empty() {
+        return Err(not_found(resolver, path));
+    }
+    match found.ok_or_else(|| not_found(resolver, path))? {
+        ResolvedModule::Shell(ShellModule::Builtin(name)) => Ok(ModuleLocation::Builtin(name)),
+        ResolvedModule::Shell(ShellModule::Library(path)) => {
             let name = format!("{}{path}", stdlib::SOURCE_PREFIX);
-            resolver.locate(importer, &name).map(Location::Source)
+            resolver.locate(importer, &name).map(ModuleLocation::Source)
         }
-        Found::File(file) if has_extension(&file, "json") => resolver.permitted_source(&file).map(Location::Json),
-        Found::File(file) => resolver.permitted_source(&file).map(Location::Source),
+        ResolvedModule::File(file) if has_extension(&file, "json") => {
+            resolver.permitted_source(&file).map(ModuleLocation::Json)
+        }
+        ResolvedModule::File(file) => resolver.permitted_source(&file).map(ModuleLocation::Source),
     }
 }
 

@@ -1,4 +1,4 @@
-//! JavaScript that is translated when its text becomes known.
+//! A translated script, with its mapping back to the lines and functions of the JavaScript.
 
 use std::any::Any;
 use std::ops::Range;
@@ -11,7 +11,7 @@ use rhai::{Expr, FnCallExpr, ScriptFuncDef};
 /// Functions of `js` that test a value. They neither fail nor run a script.
 const VALUE_TESTS: [&str; 4] = ["identical", "is_list", "truthy", "typeof"];
 
-/// How a text is run, which decides where its top-level names live, and whether it has a value.
+/// How source code is run, which decides where its top-level names live, and whether it has a value.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Form {
     /// The script of a run. Its names are global, unless it is a test file or has exports.
@@ -45,7 +45,7 @@ pub struct TranslatedScript {
     pub findings: Vec<ScriptError>,
 }
 
-/// Stands for the source of a line that the translator has added.
+/// The source line number of a line that the translator has added.
 pub const ADDED_LINE: usize = 0;
 
 /// Begins the name of a closure's extra parameter, which `js::function` binds. The index of its origin follows.

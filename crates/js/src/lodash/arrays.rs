@@ -38,8 +38,11 @@ pub(super) fn range(ctx: &Call, args: &[Dynamic]) -> Result<Vec<Dynamic>> {
 
 /// Converts a bound or step to a finite number; `None` for `undefined`.
 fn range_argument(ctx: &Call, value: &Dynamic) -> Result<Option<f64>> {
+    if value.is_unit() {
+        return Ok(None);
+    }
     let number = to_number(ctx, value)?.clamp(f64::MIN, f64::MAX);
-    Ok((!value.is_unit()).then_some(if number.is_nan() { 0.0 } else { number }))
+    Ok(Some(if number.is_nan() { 0.0 } else { number }))
 }
 
 /// Calls a method that changes an array in place.

@@ -6,7 +6,7 @@ use rhai::Dynamic;
 
 use crate::collections::collection;
 use crate::functions::function::call;
-use crate::lodash::path::{self, Lookup};
+use crate::lodash::path::{self, PropertyLookup};
 use crate::objects::object::JsObject;
 use crate::values::convert::{is_function, to_js};
 use crate::values::deep::is_equal;
@@ -66,7 +66,7 @@ impl Iteratee {
             Self::Property(path) => path::get(ctx, value, path),
             Self::MatchesProperty(path, wanted) => {
                 let is_match = matches(ctx, &path::get(ctx, value, path)?, wanted, 0)?;
-                Ok((is_match && path::has(ctx, value, path, Lookup::Inherited)?).into())
+                Ok((is_match && path::has(ctx, value, path, PropertyLookup::Inherited)?).into())
             }
             Self::Matches(wanted) => has_properties(ctx, value, wanted, 0).map(Into::into),
         }
@@ -98,7 +98,7 @@ fn has_properties(ctx: &Call, value: &Dynamic, wanted: &Dynamic, depth: usize) -
     for entry in collection::entries_of(ctx, wanted) {
         let (key, wanted) = entry?;
         let member = collection::member(ctx, value, &key)?;
-        let is_missing = member.is_unit() && !path::has_key(ctx, value, &key, Lookup::Inherited)?;
+        let is_missing = member.is_unit() && !path::has_key(ctx, value, &key, PropertyLookup::Inherited)?;
         if is_missing || !matches(ctx, &member, &wanted, depth)? {
             return Ok(false);
         }

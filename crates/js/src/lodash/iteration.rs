@@ -171,7 +171,8 @@ pub mod natives {
     /// assert::equal(js::partition([1, 2, 3], |n| n > 1)[0], [2, 3]);
     /// ```
     fn partition(ctx: &Call, collection: Dynamic, predicate: Dynamic) -> Result {
-        let (mut accepted, mut rejected) = (Vec::new(), Vec::new());
+        let mut accepted = Vec::new();
+        let mut rejected = Vec::new();
         let predicate = Iteratee::new(&predicate);
         for value in collection_values(ctx, &collection)? {
             if truthy(&predicate.of(ctx, &value)?) {

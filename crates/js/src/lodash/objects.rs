@@ -9,11 +9,11 @@ use crate::functions::function::call;
 use crate::functions::function_object;
 use crate::lodash::iteratee::Iteratee;
 use crate::lodash::path;
-use crate::lodash::path::Lookup;
+use crate::lodash::path::PropertyLookup;
 use crate::objects::class::class_name;
 use crate::objects::members::enumerable_keys;
 use crate::objects::methods::call_method;
-use crate::objects::object::{JsObject, Kind, Properties, new_array, new_object};
+use crate::objects::object::{JsObject, ObjectKind, Properties, new_array, new_object};
 use crate::objects::properties;
 use crate::values::coercion::{to_string, truthy};
 use crate::values::convert::{elements_of, from_len, to_js};
@@ -44,11 +44,11 @@ fn target_or_new(target: Dynamic) -> Dynamic {
 }
 
 /// An empty array or object of the kind of `value`; `None` for values that `merge` assigns as a whole.
-fn mergeable_kind(value: &Dynamic) -> Option<Kind> {
+fn mergeable_kind(value: &Dynamic) -> Option<ObjectKind> {
     let content = JsObject::of(value)?.content();
     match content.kind {
-        Kind::Array(_) => Some(Kind::Array(Vec::new())),
-        Kind::Plain if content.prototype.is_none() => Some(Kind::Plain),
+        ObjectKind::Array(_) => Some(ObjectKind::Array(Vec::new())),
+        ObjectKind::Plain if content.prototype.is_none() => Some(ObjectKind::Plain),
         _ => None,
     }
 }
@@ -72,7 +72,7 @@ fn merge_into(ctx: &Call, target: &JsObject, source: &Dynamic, depth: usize) -> 
         let Some(kind) = mergeable_kind(&value) else {
             // `undefined` does not replace an existing property
             let is_change = !value.is_unit() && !same_value_zero(&value, &properties::get(ctx, target, &key)?);
-            if is_change || !path::has_key(ctx, &target.clone().into(), &key, Lookup::Inherited)? {
+            if is_change || !path::has_key(ctx, &target.clone().into(), &key, PropertyLookup::Inherited)? {
                 properties::set(ctx, target, &key, value)?;
             }
             continue;
@@ -81,7 +81,7 @@ fn merge_into(ctx: &Call, target: &JsObject, source: &Dynamic, depth: usize) -> 
         // An array is only merged into an array; any other value is replaced.
         let known = JsObject::of(&properties::get(ctx, target, &key)?);
         let known = known.filter(|known| known.function().is_none());
-        let known = known.filter(|known| known.is_array() || !matches!(kind, Kind::Array(_)));
+        let known = known.filter(|known| known.is_array() || !matches!(kind, ObjectKind::Array(_)));
         let inner = known.unwrap_or_else(|| JsObject::new(kind));
         merge_into(ctx, &inner, &value, depth - 1)?;
         properties::set(ctx, target, &key, inner.into())?;
@@ -124,7 +124,7 @@ pub mod natives {
     /// assert(js::has(#{ a: #{ b: 1 } }, "a.b"));
     /// ```
     fn has(ctx: &Call, value: Dynamic, path: Dynamic) -> Result<bool> {
-        path::has(ctx, &value, &path, Lookup::Own)
+        path::has(ctx, &value, &path, PropertyLookup::Own)
     }
 
     /// Returns a property of any value, or one at a path.
@@ -382,11 +382,11 @@ pub mod natives {
     /// assert::equal(js::pick(#{ a: 1, b: 2 }, ["a"]).keys(), ["a"]);
     /// ```
     fn pick(ctx: &Call, object: Dynamic, names: Rest) -> Result {
-        let picked = JsObject::new(Kind::Plain);
+        let picked = JsObject::new(ObjectKind::Plain);
         for path in elements_of(&concat(names.0)) {
             // The source decides whether "a.b" is one key or two.
             let path = new_array(path::keys(ctx, &object, &path)?);
-            if path::has(ctx, &object, &path, Lookup::Inherited)? {
+            if path::has(ctx, &object, &path, PropertyLookup::Inherited)? {
                 path::set(ctx, &picked, &path, path::get(ctx, &object, &path)?)?;
             }
         }
@@ -404,7 +404,7 @@ pub mod natives {
     /// assert::equal(js::omit(#{ a: 1, b: 2 }, ["a"]).keys(), ["b"]);
     /// ```
     fn omit(ctx: &Call, object: Dynamic, names: Rest) -> Result {
-        let copy = JsObject::with_properties(Kind::Plain, all_entries(ctx, &object)?.into_iter().collect());
+        let copy = JsObject::with_properties(ObjectKind::Plain, all_entries(ctx, &object)?.into_iter().collect());
         for path in elements_of(&concat(names.0)) {
             path::omit(ctx, &copy, &path)?;
         }

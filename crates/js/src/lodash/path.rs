@@ -3,7 +3,7 @@
 use rhai::Dynamic;
 
 use crate::collections::collection;
-use crate::objects::object::{JsObject, Kind, array_index};
+use crate::objects::object::{JsObject, ObjectKind, array_index};
 use crate::objects::properties;
 use crate::values::coercion::to_string;
 use crate::values::convert::{elements_of, to_js, to_object};
@@ -24,7 +24,7 @@ pub(crate) fn keys(ctx: &Call, value: &Dynamic, path: &Dynamic) -> Result<Vec<Dy
     Ok(split(&text).into_iter().map(Into::into).collect())
 }
 
-/// Splits a path such as `a[0]["b.c"]`. A dot without a name before or after it stands for an empty key.
+/// Splits a path such as `a[0]["b.c"]`. A dot without a name before or after it represents an empty key.
 fn split(path: &str) -> Vec<String> {
     let mut keys = Vec::new();
     if path.starts_with('.') {
@@ -52,7 +52,7 @@ fn split(path: &str) -> Vec<String> {
     keys
 }
 
-/// Reads `["key"]` or `['key']` at the start of a text. Returns the key and the remaining text.
+/// Reads `["key"]` or `['key']` at the start of a string. Returns the key and the remaining text.
 fn quoted_key(text: &str) -> Option<(String, &str)> {
     let mut letters = text.strip_prefix('[')?.chars();
     let quote = letters.next().filter(|letter| matches!(letter, '"' | '\''))?;
@@ -79,18 +79,18 @@ pub(crate) fn get(ctx: &Call, value: &Dynamic, path: &Dynamic) -> Result {
 
 /// Which properties of a value count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Lookup {
+pub(crate) enum PropertyLookup {
     Own,
     /// Its own properties and those of its prototypes.
     Inherited,
 }
 
 /// Returns whether a value of any type has a property.
-pub(crate) fn has_key(ctx: &Call, value: &Dynamic, key: &Dynamic, lookup: Lookup) -> Result<bool> {
+pub(crate) fn has_key(ctx: &Call, value: &Dynamic, key: &Dynamic, lookup: PropertyLookup) -> Result<bool> {
     if let Some(object) = to_object(value) {
         let name = to_string(ctx, key)?;
         let is_own = properties::has_own(&object, &name);
-        if lookup == Lookup::Own {
+        if lookup == PropertyLookup::Own {
             return Ok(is_own);
         }
         if is_own || object.property(&name).is_some() {
@@ -101,7 +101,7 @@ pub(crate) fn has_key(ctx: &Call, value: &Dynamic, key: &Dynamic, lookup: Lookup
 }
 
 /// Returns whether there is a property at a path.
-pub(crate) fn has(ctx: &Call, value: &Dynamic, path: &Dynamic, lookup: Lookup) -> Result<bool> {
+pub(crate) fn has(ctx: &Call, value: &Dynamic, path: &Dynamic, lookup: PropertyLookup) -> Result<bool> {
     let mut value = to_js(value.clone());
     let keys = keys(ctx, &value, path)?;
     for key in &keys {
@@ -133,7 +133,11 @@ pub(crate) fn set(ctx: &Call, target: &JsObject, path: &Dynamic, value: Dynamic)
             Some(inner) => inner,
             None => {
                 let is_index = array_index(&to_string(ctx, next)?).is_some();
-                let kind = if is_index { Kind::Array(Vec::new()) } else { Kind::Plain };
+                let kind = if is_index {
+                    ObjectKind::Array(Vec::new())
+                } else {
+                    ObjectKind::Plain
+                };
                 let inner = JsObject::new(kind);
                 properties::set(ctx, &object, &key, inner.clone().into())?;
                 inner

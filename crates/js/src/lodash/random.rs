@@ -8,7 +8,7 @@ use rand::seq::SliceRandom;
 use rhai::Dynamic;
 
 use crate::collections::collection::values_of;
-use crate::objects::object::{JsObject, Kind, new_array};
+use crate::objects::object::{JsObject, ObjectKind, new_array};
 use crate::values::coercion::{clamped_index, to_number, truthy};
 use crate::values::convert::from_number;
 use crate::{Call, Optional, Result, run_of};
@@ -50,7 +50,8 @@ pub mod natives {
             [lower, upper, ..] => (to_number(ctx, lower)?, to_number(ctx, upper)?),
         };
 
-        let (lower, width) = (a.min(b), (a - b).abs());
+        let lower = a.min(b);
+        let width = (a - b).abs();
         let is_floating = flags.iter().any(truthy) || a.fract() != 0.0 || b.fract() != 0.0;
         let share: f64 = draw(ctx, StdRng::random)?;
         let offset = if is_floating {
@@ -74,7 +75,7 @@ pub mod natives {
     fn sample(ctx: &Call, collection: Dynamic) -> Result {
         let array = match JsObject::of(&collection).filter(JsObject::is_array) {
             Some(array) => array,
-            None => JsObject::new(Kind::Array(values_of(ctx, &collection)?)),
+            None => JsObject::new(ObjectKind::Array(values_of(ctx, &collection)?)),
         };
         let length = array.array_len().unwrap_or_default();
         // An empty range would panic.

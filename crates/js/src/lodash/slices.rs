@@ -193,8 +193,11 @@ pub mod natives {
     fn chunk(ctx: &Call, list: Dynamic, size: Optional) -> Result {
         let elements = list_elements(ctx, &list)?;
         let size = clamped_index(ctx, &size.unwrap_or_default(), elements.len().max(1), 1)?;
-        // A size of 0 gives no lists.
-        let chunks = elements.chunks(size.max(1)).filter(|_| size > 0);
+        if size == 0 {
+            return Ok(new_array(Vec::new()));
+        }
+
+        let chunks = elements.chunks(size);
         Ok(new_array(chunks.map(|chunk| new_array(chunk.to_vec())).collect()))
     }
 }

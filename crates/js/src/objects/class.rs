@@ -13,7 +13,7 @@ use crate::functions::function_object::{holder, is_constructor};
 use crate::loader::translation::FunctionOrigin;
 use crate::objects::constructors::{array_of_length, new_regex};
 use crate::objects::methods::call_built_in;
-use crate::objects::object::{Accessor, Content, JsObject, Kind, Properties, define, prototypes_of};
+use crate::objects::object::{Accessor, JsObject, ObjectContent, ObjectKind, Properties, define, prototypes_of};
 use crate::objects::private_members::{self, PrivateMethod, add_member};
 use crate::objects::{inheritance, members};
 use crate::recursion::Level;
@@ -47,7 +47,7 @@ struct Initializer(Dynamic);
 impl Class {
     /// The class whose constructor is a plain function.
     fn of_function(name: ImmutableString, function: &Dynamic) -> Self {
-        let prototype = JsObject::new(Kind::Plain);
+        let prototype = JsObject::new(ObjectKind::Plain);
         prototype.insert_hidden("constructor", function.flatten_clone());
         Self {
             name,
@@ -67,12 +67,15 @@ impl Class {
             is_holder: true,
             ..Self::of_function(name, pointer)
         });
-        JsObject::new(Kind::Function(Arc::new(Function::Class(class))))
+        JsObject::new(ObjectKind::Function(Arc::new(Function::Class(class))))
     }
 
     /// The function to call without `new`.
     pub(crate) fn function(&self) -> Option<&Dynamic> {
-        self.constructor.as_ref().filter(|_| self.is_callable)
+        if !self.is_callable {
+            return None;
+        }
+        self.constructor.as_ref()
     }
 
     pub(crate) fn prototype(&self) -> JsObject {
@@ -86,11 +89,11 @@ impl Class {
     /// The class as a function with static properties.
     fn into_value(self, statics: Properties, parent: Option<JsObject>) -> Dynamic {
         let prototype = self.prototype();
-        let kind = Kind::Function(Arc::new(Function::Class(Arc::new(self))));
-        let class = JsObject::with_content(Content {
+        let kind = ObjectKind::Function(Arc::new(Function::Class(Arc::new(self))));
+        let class = JsObject::with_content(ObjectContent {
             kind,
             prototype: parent,
-            ..Content::default()
+            ..ObjectContent::default()
         });
         for (key, value) in statics.into_entries() {
             // Methods and accessors are not enumerable.
@@ -180,11 +183,11 @@ fn define_class(ctx: &Call, name: &Dynamic, parent: &Dynamic, body: Dynamic) -> 
     let parent_object = JsObject::of(&parent);
     // Methods are not enumerable.
     let hidden = methods.iter().map(|(name, _)| name.clone()).collect();
-    let prototype = Content {
+    let prototype = ObjectContent {
         properties: methods,
         prototype: parent_prototype,
         hidden,
-        ..Content::default()
+        ..ObjectContent::default()
     };
 
     let class = Class {
@@ -204,32 +207,39 @@ fn define_class(ctx: &Call, name: &Dynamic, parent: &Dynamic, body: Dynamic) -> 
 /// `new class(...args)`; built-in classes are given by name.
 fn construct(ctx: &Call, class: &Dynamic, args: Vec<Dynamic>) -> Result {
     let args: Vec<Dynamic> = args.into_iter().map(to_js).collect();
-    let instance = JsObject::new(Kind::Plain);
+    let instance = JsObject::new(ObjectKind::Plain);
     let class = &resolved(ctx, class);
 
     let is_constructor = is_constructor(ctx, class)?;
-    let Some(class) = class_of(class).filter(|_| is_constructor) else {
-        if !class.is_string() {
-            return construct_other(ctx, class, args);
-        }
-        let name = to_string(ctx, class)?;
-        if name == "Object" && !is_nil(arg(&args, 0)) {
-            return inheritance::wrap(ctx, arg(&args, 0).clone());
-        }
-        if name == "Function" {
-            return crate::loader::globals::new_function(ctx, &args);
-        }
-        initialize_built_in(ctx, &name, &instance, args)?;
-        return Ok(instance.into());
-    };
+    match class_of(class) {
+        Some(class) if is_constructor => construct_script_class(ctx, &class, instance, args),
+        _ if class.is_string() => construct_built_in(ctx, &to_string(ctx, class)?, instance, args),
+        _ => construct_other(ctx, class, args),
+    }
+}
 
+/// `new name(...args)` for a built-in class. `instance` is the new, empty object.
+fn construct_built_in(ctx: &Call, name: &str, instance: JsObject, args: Vec<Dynamic>) -> Result {
+    if name == "Object" && !is_nil(arg(&args, 0)) {
+        return inheritance::wrap(ctx, arg(&args, 0).clone());
+    }
+    if name == "Function" {
+        return crate::loader::globals::new_function(ctx, &args);
+    }
+
+    initialize_built_in(ctx, name, &instance, args)?;
+    Ok(instance.into())
+}
+
+/// `new class(...args)` for a class or function that the script defines. `instance` is the new, empty object.
+fn construct_script_class(ctx: &Call, class: &Arc<Class>, instance: JsObject, args: Vec<Dynamic>) -> Result {
     instance.with(|content| content.prototype = Some(class.prototype()));
     if let Some(parent) = class.built_in_parent() {
         // A subclass of `Error` yields an error object even if its constructor does not call `super`.
         initialize_built_in(ctx, &parent, &instance, Vec::new())?;
     }
 
-    let result = run_constructor(ctx, &class, &instance.clone().into(), args)?;
+    let result = run_constructor(ctx, class, &instance.clone().into(), args)?;
     // A constructor that returns an object replaces the new one.
     Ok(if JsObject::of(&result).is_some() || result.is_fnptr() {
         result
@@ -300,7 +310,7 @@ fn run_constructor(ctx: &Call, class: &Arc<Class>, this: &Dynamic, args: Vec<Dyn
     Ok(result)
 }
 
-/// The class of an object that directly extends `parent`, where `None` stands for a built-in class.
+/// The class of an object that directly extends `parent`, where `None` represents a built-in class.
 fn subclass_of(this: &Dynamic, parent: Option<&Arc<Class>>) -> Option<Arc<Class>> {
     let own = prototypes_of(this).find_map(|prototype| prototype.with(|content| content.class.clone()))?;
     let own = class_of(&own.into())?;
@@ -313,25 +323,25 @@ fn subclass_of(this: &Dynamic, parent: Option<&Arc<Class>>) -> Option<Arc<Class>
 fn initialize_built_in(ctx: &Call, name: &str, this: &JsObject, args: Vec<Dynamic>) -> Result<()> {
     let first = args.first().cloned().unwrap_or_default();
     let kind = match name {
-        "Array" if args.len() == 1 && type_of(&first) == "number" => Kind::Array(array_of_length(ctx, &first)?),
-        "Array" => Kind::Array(args.clone()),
-        "Buffer" => Kind::Buffer(buffer::construct(ctx, &first, arg(&args, 1))?),
-        "RegExp" => Kind::RegExp(new_regex(ctx, &first, arg(&args, 1))?),
+        "Array" if args.len() == 1 && type_of(&first) == "number" => ObjectKind::Array(array_of_length(ctx, &first)?),
+        "Array" => ObjectKind::Array(args.clone()),
+        "Buffer" => ObjectKind::Buffer(buffer::construct(ctx, &first, arg(&args, 1))?),
+        "RegExp" => ObjectKind::RegExp(new_regex(ctx, &first, arg(&args, 1))?),
         "Function" => {
             return Err(error::unsupported(
                 ctx,
                 "a class that extends Function has no translation",
             ));
         }
-        "Set" => entries::create(ctx, Kind::Set, &first)?.content().kind,
-        "Map" => entries::create(ctx, Kind::Map, &first)?.content().kind,
-        "Date" => Kind::Date(date::construct(ctx, &args)?),
-        "Object" => Kind::Plain,
-        _ if name.ends_with("Error") => Kind::Error,
+        "Set" => entries::create(ctx, ObjectKind::Set, &first)?.content().kind,
+        "Map" => entries::create(ctx, ObjectKind::Map, &first)?.content().kind,
+        "Date" => ObjectKind::Date(date::construct(ctx, &args)?),
+        "Object" => ObjectKind::Plain,
+        _ if name.ends_with("Error") => ObjectKind::Error,
         _ => return Err(error::type_error(ctx, &format!("{name} cannot be used as a class"))),
     };
 
-    let is_error = matches!(kind, Kind::Error);
+    let is_error = matches!(kind, ObjectKind::Error);
     this.with(|content| content.kind = kind);
     if name == "ArangoError" {
         error::initialize_arango_error(ctx, this, &first)?;
@@ -401,8 +411,13 @@ fn built_in_base(prototype: &JsObject) -> Option<ImmutableString> {
 /// Returns whether a value has a prototype that makes it an instance of a built-in class.
 fn inherits_from(value: &Dynamic, class: &str) -> bool {
     prototypes_of(value).any(|ancestor| {
-        built_in_base(&ancestor).is_some_and(|base| base == class || class == "Error" && base.ends_with(class))
-            || is_built_in_instance(&ancestor.into(), class)
+        // Every built-in error class, such as `TypeError`, extends `Error`.
+        let has_base = match built_in_base(&ancestor) {
+            Some(base) if class == "Error" => base.ends_with("Error"),
+            Some(base) => base == class,
+            None => false,
+        };
+        has_base || is_built_in_instance(&ancestor.into(), class)
     })
 }
 
@@ -490,10 +505,10 @@ pub mod natives {
     /// assert::equal(base.n, 1);
     /// ```
     fn create(ctx: &Call, prototype: Dynamic, descriptors: Optional) -> Result {
-        let object = JsObject::with_content(Content {
+        let object = JsObject::with_content(ObjectContent {
             prototype: inheritance::checked_prototype(ctx, &prototype)?,
             has_null_prototype: is_null(&prototype),
-            ..Content::default()
+            ..ObjectContent::default()
         });
         if let Some(descriptors) = descriptors.filter(|descriptors| !descriptors.is_unit()) {
             members::define_all(ctx, &object, descriptors)?;

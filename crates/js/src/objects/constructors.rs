@@ -8,7 +8,7 @@ use rhai::{Array, Dynamic, EvalAltResult, Map};
 use crate::collections::iteration::{self, Iteration, Loop};
 use crate::collections::{array_like, collection, entries};
 use crate::functions::function::call;
-use crate::objects::object::{JsObject, Kind, Properties, define, new_array, new_object};
+use crate::objects::object::{JsObject, ObjectKind, Properties, define, new_array, new_object};
 use crate::objects::properties;
 use crate::rules::written_key;
 use crate::text::regex::RegExp;
@@ -16,7 +16,7 @@ use crate::values::coercion::{to_number, to_string_or};
 use crate::values::convert::{from_len, to_js};
 use crate::{Call, MAX_ARRAY_LENGTH, Optional, Rest, Result, check_size, error};
 
-/// Converts the length of a new array or buffer. A length that only JavaScript allows ends the run.
+/// Converts the length of a new array or buffer. A length that only JavaScript allows aborts the run.
 pub(crate) fn checked_length(ctx: &Call, length: &Dynamic) -> Result<usize> {
     match properties::to_index(&to_number(ctx, length)?.into()) {
         Some(length @ ..=MAX_ARRAY_LENGTH) => Ok(length),
@@ -33,7 +33,7 @@ pub(crate) fn too_long(ctx: &Call) -> Box<EvalAltResult> {
 /// The elements of `new Array(length)`.
 pub(crate) fn array_of_length(ctx: &Call, length: &Dynamic) -> Result<Vec<Dynamic>> {
     let length = checked_length(ctx, length)?;
-    let array = JsObject::new(Kind::Array(vec![Dynamic::UNIT; length]));
+    let array = JsObject::new(ObjectKind::Array(vec![Dynamic::UNIT; length]));
     check_size(ctx, &array)?;
     Ok(array.with_elements(std::mem::take))
 }
@@ -233,7 +233,7 @@ pub mod natives {
     /// assert(!set.has("2"));
     /// ```
     fn set(ctx: &Call, elements: Optional) -> Result {
-        entries::create(ctx, Kind::Set, &elements.unwrap_or_default()).map(Into::into)
+        entries::create(ctx, ObjectKind::Set, &elements.unwrap_or_default()).map(Into::into)
     }
 
     /// Creates a `Map`: values with keys of any type, in insertion order.
@@ -249,7 +249,7 @@ pub mod natives {
     /// assert::equal(ports.set(8531, "b").get(8530), "a");
     /// ```
     fn map_of(ctx: &Call, pairs: Optional) -> Result {
-        entries::create(ctx, Kind::Map, &pairs.unwrap_or_default()).map(Into::into)
+        entries::create(ctx, ObjectKind::Map, &pairs.unwrap_or_default()).map(Into::into)
     }
 
     /// Creates a regular expression in the syntax of JavaScript.
@@ -265,6 +265,6 @@ pub mod natives {
     /// ```
     fn regex(ctx: &Call, source: Dynamic, flags: Optional) -> Result {
         let regex = new_regex(ctx, &source, &flags.unwrap_or_default())?;
-        Ok(JsObject::new(Kind::RegExp(regex)).into())
+        Ok(JsObject::new(ObjectKind::RegExp(regex)).into())
     }
 }

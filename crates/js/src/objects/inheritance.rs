@@ -5,7 +5,7 @@ use rhai::Dynamic;
 use crate::collections::collection::{member, own_entries};
 use crate::functions::function_object::holder;
 use crate::objects::class::class_name;
-use crate::objects::object::{JsObject, Kind};
+use crate::objects::object::{JsObject, ObjectKind};
 use crate::objects::properties;
 use crate::values::coercion::is_primitive;
 use crate::values::convert::{to_js, to_object};
@@ -22,7 +22,7 @@ pub(crate) fn wrap(ctx: &Call, value: Dynamic) -> Result {
         return Ok(value);
     }
 
-    let wrapper = JsObject::with_properties(Kind::Plain, own_entries(ctx, &value)?.into_iter().collect());
+    let wrapper = JsObject::with_properties(ObjectKind::Plain, own_entries(ctx, &value)?.into_iter().collect());
     set_prototype(ctx, &wrapper, &prototype_of(ctx, &value)?)?;
     if value.is_string() {
         wrapper.insert_hidden("length", member(ctx, &value, &"length".into())?);
@@ -101,7 +101,8 @@ pub(crate) fn checked_prototype(ctx: &Call, prototype: &Dynamic) -> Result<Optio
 pub(crate) fn assign_prototype(ctx: &Call, object: &JsObject, value: &Dynamic) -> Result<()> {
     // Rhai writes the prototype back after `object.__proto__.f()`.
     let current = prototype_of(ctx, &object.clone().into())?;
-    if is_primitive(value) && !is_null(value) || JsObject::of(&current) == JsObject::of(value) {
+    let is_ignored = is_primitive(value) && !is_null(value);
+    if is_ignored || JsObject::of(&current) == JsObject::of(value) {
         return Ok(());
     }
     set_prototype(ctx, object, value)

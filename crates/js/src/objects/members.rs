@@ -11,7 +11,7 @@ use crate::functions::function_object::holder;
 use crate::loader::modules::{has_own_property, has_property};
 use crate::objects::class::class_name;
 use crate::objects::methods::call_method;
-use crate::objects::object::{Accessor, JsObject, Kind, Properties, array_index, new_array, new_object};
+use crate::objects::object::{Accessor, JsObject, ObjectKind, Properties, array_index, new_array, new_object};
 use crate::objects::properties::{self, no_properties};
 use crate::objects::{inheritance, private_members};
 use crate::values::coercion::{is_primitive, to_string, truthy};
@@ -68,7 +68,7 @@ fn of_primitive(ctx: &Call, value: &Dynamic, key: &Dynamic) -> Result {
 /// A member of a property descriptor; `None` if it is `()`.
 fn descriptor_field(ctx: &Call, descriptor: &Dynamic, name: &str) -> Result<Option<Dynamic>> {
     let value = member(ctx, descriptor, &name.into())?;
-    Ok((!value.is_unit()).then_some(value))
+    if value.is_unit() { Ok(None) } else { Ok(Some(value)) }
 }
 
 /// `Object.defineProperty(object, name, descriptor)`
@@ -192,7 +192,7 @@ pub mod natives {
             return Ok(value);
         }
 
-        let object = JsObject::with_properties(Kind::Plain, own_entries(ctx, &value)?.into_iter().collect());
+        let object = JsObject::with_properties(ObjectKind::Plain, own_entries(ctx, &value)?.into_iter().collect());
         for name in ["length", "name"] {
             object.insert_hidden(name, of_primitive(ctx, &value, &name.into())?);
         }
@@ -359,11 +359,7 @@ pub mod natives {
     fn functions_in(ctx: &Call, value: Dynamic) -> Result {
         let mut names = Vec::new();
         for name in enumerable_keys(&holder(ctx, &value)) {
-            if crate::values::convert::is_function(&crate::collections::collection::member(
-                ctx,
-                &value,
-                &name.clone().into(),
-            )?) {
+            if is_function(&member(ctx, &value, &name.clone().into())?) {
                 names.push(name);
             }
         }
@@ -380,7 +376,7 @@ pub mod natives {
     /// assert::equal(js::entries_in(js::create(#{ size: 1 })), [["size", 1]]);
     /// ```
     fn entries_in(ctx: &Call, value: Dynamic) -> Result {
-        crate::collections::collection::own_pairs(ctx, &to_plain_object(ctx, value)?)
+        own_pairs(ctx, &to_plain_object(ctx, value)?)
     }
 
     /// Copies the enumerable properties of a value, including inherited ones, to a new object.

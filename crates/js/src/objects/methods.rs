@@ -18,9 +18,9 @@ use crate::functions::function::{Function, call, invoke};
 use crate::functions::{function_object, generator};
 use crate::loader::modules::{ArangoshModule, has_own_property};
 use crate::objects::class::class_name;
-use crate::objects::object::{JsObject, Kind, new_array, prototypes_of};
+use crate::objects::object::{JsObject, ObjectKind, new_array, prototypes_of};
 use crate::objects::properties;
-use crate::objects::prototypes::{Method, lacks_method};
+use crate::objects::prototypes::{BuiltinMethod, lacks_method};
 use crate::recursion::Level;
 use crate::text::{regex_methods, string_methods};
 use crate::values::coercion::{as_number, built_in_string, to_string};
@@ -29,41 +29,91 @@ use crate::values::null::is_nil;
 use crate::values::number;
 use crate::{Call, MethodResult, Result, add_function, arg, check_size, error};
 
-/// Entry `n` lists the methods that take at most `n` arguments, separated by spaces.
-type MethodTable = &'static [&'static str];
+/// Method names, grouped by the maximum number of arguments that they take.
+type MethodTable = &'static [(usize, &'static [&'static str])];
 
 /// The methods of objects that are also called as functions, or that would be hidden by a function for all values.
-const OBJECT_METHODS: MethodTable = &["is_empty keys len tag values", "exit set_tag sleep"];
+const OBJECT_METHODS: MethodTable = &[
+    (0, &["is_empty", "keys", "len", "tag", "values"]),
+    (1, &["exit", "set_tag", "sleep"]),
+];
 
 /// Methods that Rhai's strings lack.
 const STRING_METHODS: MethodTable = &[
-    "toLocaleLowerCase toLocaleString toLocaleUpperCase toLowerCase toString toUpperCase trimEnd trimLeft trimRight \
-     trimStart valueOf",
-    "at charAt charCodeAt codePointAt hasOwnProperty matchAll normalize repeat search",
-    "endsWith includes indexOf lastIndexOf padEnd padStart replaceAll slice startsWith substr substring",
-    "localeCompare",
-    "",
-    "",
-    "",
-    "",
-    "concat",
+    (
+        0,
+        &[
+            "toLocaleLowerCase",
+            "toLocaleString",
+            "toLocaleUpperCase",
+            "toLowerCase",
+            "toString",
+            "toUpperCase",
+            "trimEnd",
+            "trimLeft",
+            "trimRight",
+            "trimStart",
+            "valueOf",
+        ],
+    ),
+    (
+        1,
+        &[
+            "at",
+            "charAt",
+            "charCodeAt",
+            "codePointAt",
+            "hasOwnProperty",
+            "matchAll",
+            "normalize",
+            "repeat",
+            "search",
+        ],
+    ),
+    (
+        2,
+        &[
+            "endsWith",
+            "includes",
+            "indexOf",
+            "lastIndexOf",
+            "padEnd",
+            "padStart",
+            "replaceAll",
+            "slice",
+            "startsWith",
+            "substr",
+            "substring",
+        ],
+    ),
+    (3, &["localeCompare"]),
+    (8, &["concat"]),
 ];
 
 /// Methods that Rhai's numbers lack.
 const NUMBER_METHODS: MethodTable = &[
-    "valueOf",
-    "hasOwnProperty toExponential toFixed toPrecision toString",
-    "toLocaleString",
+    (0, &["valueOf"]),
+    (
+        1,
+        &["hasOwnProperty", "toExponential", "toFixed", "toPrecision", "toString"],
+    ),
+    (2, &["toLocaleString"]),
 ];
 
-const BOOLEAN_METHODS: MethodTable = &["toString valueOf", "hasOwnProperty"];
+const BOOLEAN_METHODS: MethodTable = &[(0, &["toString", "valueOf"]), (1, &["hasOwnProperty"])];
 
-const FUNCTION_METHODS: MethodTable = &["toString", "hasOwnProperty", "apply", "", "", "", "bind"];
+const FUNCTION_METHODS: MethodTable = &[
+    (0, &["toString"]),
+    (1, &["hasOwnProperty"]),
+    (2, &["apply"]),
+    (6, &["bind"]),
+];
 
 /// The names in a table, each with its maximum number of arguments.
 fn methods_of(table: MethodTable) -> impl Iterator<Item = (&'static str, usize)> {
-    let rows = table.iter().enumerate();
-    rows.flat_map(|(count, names)| names.split_whitespace().map(move |name| (name, count)))
+    table
+        .iter()
+        .flat_map(|&(count, names)| names.iter().map(move |&name| (name, count)))
 }
 
 thread_local! {
@@ -133,7 +183,7 @@ pub(crate) fn register(engine: &mut Engine) {
             return Ok(None);
         };
         // For `null`, the engine's own error is better than ours, which would have no position.
-        if !is_method || JsObject::of(receiver).is_none() && !receiver.is_fnptr() {
+        if !is_method || (JsObject::of(receiver).is_none() && !receiver.is_fnptr()) {
             return Ok(None);
         }
         // Rhai's `map` on arrays first tries to call its closure as a method of the element.
@@ -190,7 +240,7 @@ fn find_and_call(ctx: &Call, receiver: &Dynamic, name: &str, args: &[Dynamic]) -
 fn exists_in_javascript(receiver: &Dynamic, name: &str) -> bool {
     crate::is_missing_method(name)
         || lacks_method(class_name(receiver), name)
-        || prototypes_of(receiver).any(|ancestor| Method::find(ancestor.class_name(), name).is_some())
+        || prototypes_of(receiver).any(|ancestor| BuiltinMethod::find(ancestor.class_name(), name).is_some())
 }
 
 /// Calls a method of JavaScript's types; `None` if there is none of this name.
@@ -254,16 +304,16 @@ fn call_on_object(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) -
     type Methods = fn(&Call, &JsObject, &str, &[Dynamic]) -> MethodResult;
     let methods = object.with(|content| -> Methods {
         match &content.kind {
-            Kind::Array(_) => array_methods::call,
-            Kind::Buffer(_) => buffer::call,
-            Kind::Set(_) | Kind::Map(_) => entries::call,
-            Kind::Date(_) => date::call,
-            Kind::Generator(_) => generator::call,
-            Kind::RegExp(_) => regex_methods::call,
-            Kind::Function(_) => {
+            ObjectKind::Array(_) => array_methods::call,
+            ObjectKind::Buffer(_) => buffer::call,
+            ObjectKind::Set(_) | ObjectKind::Map(_) => entries::call,
+            ObjectKind::Date(_) => date::call,
+            ObjectKind::Generator(_) => generator::call,
+            ObjectKind::RegExp(_) => regex_methods::call,
+            ObjectKind::Function(_) => {
                 |ctx, function, name, args| call_on_function(ctx, &function.clone().into(), name, args)
             }
-            Kind::Plain | Kind::Error => |_, _, _, _| Ok(None),
+            ObjectKind::Plain | ObjectKind::Error => |_, _, _, _| Ok(None),
         }
     });
 
@@ -282,7 +332,8 @@ fn call_on_object(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) -
 
 /// Methods that all objects have.
 fn call_on_any_object(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) -> MethodResult {
-    let (this, first) = (object.clone().into(), arg(args, 0));
+    let this = object.clone().into();
+    let first = arg(args, 0);
     Ok(Some(match name {
         "hasOwnProperty" => has_own_property(ctx, object, &to_string(ctx, first)?)?.into(),
         "keys" => new_array(collection::keys(&this)),
@@ -316,7 +367,8 @@ fn size(object: &JsObject) -> usize {
 }
 
 fn call_on_function(ctx: &Call, function: &Dynamic, name: &str, args: &[Dynamic]) -> MethodResult {
-    let (this, arguments) = (arg(args, 0), args.get(1..).unwrap_or_default().to_vec());
+    let this = arg(args, 0);
+    let arguments = args.get(1..).unwrap_or_default().to_vec();
     match name {
         "call" => call(ctx, function, Some(this), arguments).map(Some),
         "apply" => call(ctx, function, Some(this), array_like::arguments(ctx, arg(args, 1))?).map(Some),

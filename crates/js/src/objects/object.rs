@@ -8,7 +8,7 @@ use agencysh_runtime::DataHandle;
 use rhai::{Dynamic, ImmutableString};
 
 use crate::builtins::buffer::from_byte;
-use crate::builtins::replacement::Owner;
+use crate::builtins::replacement::ObjectOwner;
 use crate::collections::entries::Entries;
 use crate::collections::iteration::ITERATOR_KEY;
 use crate::functions::function::Function;
@@ -29,11 +29,11 @@ pub(crate) type Properties = OrderedMap<ImmutableString, Dynamic>;
 #[derive(Clone)]
 pub(crate) struct JsObject(Arc<Inner>);
 
-pub(crate) struct Inner(Mutex<Content>);
+pub(crate) struct Inner(Mutex<ObjectContent>);
 
 #[derive(Clone, Default)]
-pub(crate) struct Content {
-    pub(crate) kind: Kind,
+pub(crate) struct ObjectContent {
+    pub(crate) kind: ObjectKind,
     pub(crate) properties: Properties,
     /// The private members, which few objects have.
     pub(crate) private: Option<Box<Properties>>,
@@ -43,7 +43,7 @@ pub(crate) struct Content {
     /// Set for the object of a module below `stdlib/arangosh`.
     pub(crate) module: Option<Arc<ArangoshModule>>,
     /// Set if a change of its properties has to be checked.
-    pub(crate) owner: Option<Owner>,
+    pub(crate) owner: Option<ObjectOwner>,
     /// The names of the properties that are not enumerable.
     pub(crate) hidden: BTreeSet<ImmutableString>,
     /// The names of the properties that are not writable.
@@ -55,7 +55,7 @@ pub(crate) struct Content {
 
 /// Class of an object, with its internal state.
 #[derive(Clone, Default)]
-pub(crate) enum Kind {
+pub(crate) enum ObjectKind {
     #[default]
     Plain,
     Array(Vec<Dynamic>),
@@ -70,7 +70,7 @@ pub(crate) enum Kind {
     Error,
 }
 
-impl Kind {
+impl ObjectKind {
     /// The name of the class.
     pub(crate) fn name(&self) -> &'static str {
         match self {
@@ -99,11 +99,11 @@ pub(crate) struct Accessor {
 const HIDDEN_ERROR_PROPERTIES: [&str; 3] = ["name", "message", "stack"];
 
 pub(crate) fn new_array(elements: Vec<Dynamic>) -> Dynamic {
-    JsObject::new(Kind::Array(elements)).into()
+    JsObject::new(ObjectKind::Array(elements)).into()
 }
 
 pub(crate) fn new_object(properties: Properties) -> Dynamic {
-    JsObject::with_properties(Kind::Plain, properties).into()
+    JsObject::with_properties(ObjectKind::Plain, properties).into()
 }
 
 /// The prototype chain of a value. It is empty unless the value is an object.
@@ -114,7 +114,7 @@ pub(crate) fn prototypes_of(value: &Dynamic) -> impl Iterator<Item = JsObject> +
 
 /// Adds a property of an object literal or class body; functions called `get NAME` and `set NAME` are accessors.
 pub(crate) fn define(properties: &mut Properties, key: ImmutableString, value: Dynamic) {
-    let (kind, name) = key.split_at_checked(4).unwrap_or_default();
+    let (kind, name) = key.split_at_checked("get ".len()).unwrap_or_default();
     if !matches!(kind, "get " | "set ") || !is_function(&value) {
         properties.insert(key, value);
         return;
@@ -133,19 +133,19 @@ pub(crate) fn define(properties: &mut Properties, key: ImmutableString, value: D
 }
 
 impl JsObject {
-    pub(crate) fn new(kind: Kind) -> Self {
+    pub(crate) fn new(kind: ObjectKind) -> Self {
         Self::with_properties(kind, Properties::default())
     }
 
-    pub(crate) fn with_properties(kind: Kind, properties: Properties) -> Self {
-        Self::with_content(Content {
+    pub(crate) fn with_properties(kind: ObjectKind, properties: Properties) -> Self {
+        Self::with_content(ObjectContent {
             kind,
             properties,
-            ..Content::default()
+            ..ObjectContent::default()
         })
     }
 
-    pub(crate) fn with_content(content: Content) -> Self {
+    pub(crate) fn with_content(content: ObjectContent) -> Self {
         let inner = Arc::new(Inner(Mutex::new(content)));
         object_registry::register(Arc::downgrade(&inner));
         Self(inner)
@@ -160,12 +160,12 @@ impl JsObject {
     }
 
     /// Reads or changes the content. `action` must neither call a script function nor lock another object.
-    pub(crate) fn with<T>(&self, action: impl FnOnce(&mut Content) -> T) -> T {
+    pub(crate) fn with<T>(&self, action: impl FnOnce(&mut ObjectContent) -> T) -> T {
         action(&mut lock(&self.0.0))
     }
 
     /// A copy of the content, which refers to the same objects.
-    pub(crate) fn content(&self) -> Content {
+    pub(crate) fn content(&self) -> ObjectContent {
         self.with(|content| content.clone())
     }
 
@@ -189,7 +189,7 @@ impl JsObject {
     /// The length of an array; `None` for other objects.
     pub(crate) fn array_len(&self) -> Option<usize> {
         self.with(|content| match &content.kind {
-            Kind::Array(elements) => Some(elements.len()),
+            ObjectKind::Array(elements) => Some(elements.len()),
             _ => None,
         })
     }
@@ -197,8 +197,8 @@ impl JsObject {
     /// The length of an array or buffer; `None` for other objects.
     pub(crate) fn indexed_len(&self) -> Option<usize> {
         self.with(|content| match &content.kind {
-            Kind::Array(elements) => Some(elements.len()),
-            Kind::Buffer(bytes) => Some(bytes.len()),
+            ObjectKind::Array(elements) => Some(elements.len()),
+            ObjectKind::Buffer(bytes) => Some(bytes.len()),
             _ => None,
         })
     }
@@ -206,8 +206,8 @@ impl JsObject {
     /// The number of elements of an array, `Set` or `Map`; `None` for other objects.
     pub(crate) fn element_count(&self) -> Option<usize> {
         self.with(|content| match &content.kind {
-            Kind::Array(elements) => Some(elements.len()),
-            Kind::Set(entries) | Kind::Map(entries) => Some(entries.len()),
+            ObjectKind::Array(elements) => Some(elements.len()),
+            ObjectKind::Set(entries) | ObjectKind::Map(entries) => Some(entries.len()),
             _ => None,
         })
     }
@@ -219,7 +219,7 @@ impl JsObject {
     /// A copy of the elements of an array; `None` for other objects.
     pub(crate) fn elements(&self) -> Option<Vec<Dynamic>> {
         self.with(|content| match &content.kind {
-            Kind::Array(elements) => Some(elements.clone()),
+            ObjectKind::Array(elements) => Some(elements.clone()),
             _ => None,
         })
     }
@@ -227,8 +227,8 @@ impl JsObject {
     /// An element of an array or buffer.
     pub(crate) fn element(&self, index: usize) -> Option<Dynamic> {
         self.with(|content| match &content.kind {
-            Kind::Array(elements) => elements.get(index).cloned(),
-            Kind::Buffer(bytes) => bytes.get(index).copied().map(from_byte),
+            ObjectKind::Array(elements) => elements.get(index).cloned(),
+            ObjectKind::Buffer(bytes) => bytes.get(index).copied().map(from_byte),
             _ => None,
         })
     }
@@ -236,14 +236,14 @@ impl JsObject {
     /// Reads or changes the elements of an array; returns the default for other objects.
     pub(crate) fn with_elements<T: Default>(&self, action: impl FnOnce(&mut Vec<Dynamic>) -> T) -> T {
         self.with(|content| match &mut content.kind {
-            Kind::Array(elements) => action(elements),
+            ObjectKind::Array(elements) => action(elements),
             _ => T::default(),
         })
     }
 
     pub(crate) fn function(&self) -> Option<Arc<Function>> {
         self.with(|content| match &content.kind {
-            Kind::Function(function) => Some(Arc::clone(function)),
+            ObjectKind::Function(function) => Some(Arc::clone(function)),
             _ => None,
         })
     }
@@ -315,14 +315,13 @@ impl From<Arc<Inner>> for JsObject {
     }
 }
 
-impl Content {
+impl ObjectContent {
     /// The keys of the enumerable properties, in insertion order.
     fn keys(&self) -> impl Iterator<Item = &ImmutableString> {
-        let is_error = matches!(self.kind, Kind::Error);
+        let is_error = matches!(self.kind, ObjectKind::Error);
         let enumerable = self.properties.iter().filter(move |(key, value)| {
-            let is_hidden = self.hidden.contains(*key)
-                || *key == ITERATOR_KEY
-                || is_error && HIDDEN_ERROR_PROPERTIES.contains(&key.as_str());
+            let is_hidden_in_error = is_error && HIDDEN_ERROR_PROPERTIES.contains(&key.as_str());
+            let is_hidden = is_hidden_in_error || self.hidden.contains(*key) || *key == ITERATOR_KEY;
             // A property that has only a setter would be undefined.
             let accessor = value.read_lock::<Accessor>();
             !is_hidden && accessor.is_none_or(|accessor| accessor.getter.is_some())

@@ -66,9 +66,11 @@ impl<K: Hash + Eq + Clone, V> OrderedMap<K, V> {
         let first_unindexed = if self.is_indexed() { self.slots.len() } else { 0 };
         self.slots.push(Some((key, value)));
         if self.is_indexed() {
-            let slots = self.slots[first_unindexed..].iter().zip(first_unindexed..);
-            self.indexes
-                .extend(slots.filter_map(|(slot, index)| Some((slot.as_ref()?.0.clone(), index))));
+            for (index, slot) in self.slots.iter().enumerate().skip(first_unindexed) {
+                if let Some((key, _)) = slot {
+                    self.indexes.insert(key.clone(), index);
+                }
+            }
         }
     }
 

@@ -29,7 +29,8 @@ pub fn name_of(key: &str) -> Option<&str> {
 /// Returns a value as a string if it is the key of a private member.
 pub(crate) fn as_key(value: &Dynamic) -> Option<ImmutableString> {
     let key = value.read_lock::<ImmutableString>()?;
-    name_of(&key).is_some().then(|| ImmutableString::clone(&key))
+    name_of(&key)?;
+    Some(ImmutableString::clone(&key))
 }
 
 /// Gives an object a member of its class, which may be private or public.

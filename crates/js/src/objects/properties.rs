@@ -14,8 +14,8 @@ use crate::functions::{function_members, function_object};
 use crate::loader::modules::has_property;
 use crate::objects::class::class_of;
 use crate::objects::constructors::{checked_length, too_long};
-use crate::objects::object::{JsObject, Kind, array_index};
-use crate::objects::prototypes::{Method, lacks_method};
+use crate::objects::object::{JsObject, ObjectKind, array_index};
+use crate::objects::prototypes::{BuiltinMethod, lacks_method};
 use crate::objects::{inheritance, private_members};
 use crate::operators::OPERATORS;
 use crate::text::characters::Characters;
@@ -110,7 +110,8 @@ pub(crate) fn check_not_frozen(ctx: &Call, object: &JsObject) -> Result<()> {
 
 /// Returns the implicit functions, the operators and the iterator of objects.
 fn module() -> Shared<Module> {
-    let (object, any) = (TypeId::of::<DataHandle>(), TypeId::of::<Dynamic>());
+    let object = TypeId::of::<DataHandle>();
+    let any = TypeId::of::<Dynamic>();
     let mut module = Module::new();
 
     for (name, count, action) in IMPLICIT {
@@ -143,7 +144,8 @@ fn module() -> Shared<Module> {
     }
 
     // Rhai's arrays and maps have no identity: their contents are compared
-    let (array, map) = (TypeId::of::<Array>(), TypeId::of::<Map>());
+    let array = TypeId::of::<Array>();
+    let map = TypeId::of::<Map>();
     for types in [[object, array], [array, object], [object, map], [map, object]] {
         for name in ["==", "!="] {
             add_function(&mut module, FuncRegistration::new(name), &types, move |_, args| {
@@ -195,18 +197,16 @@ pub(crate) fn get(ctx: &Call, object: &JsObject, key: &Dynamic) -> Result {
         return private_members::get(ctx, &object.clone().into(), &key);
     }
     if key.is::<std::ops::Range<rhai::INT>>() || key.is::<std::ops::RangeInclusive<rhai::INT>>() {
-        return Err(crate::collections::rhai_collections::needs_plain(
-            ctx,
-            "a range is not an index",
-        ));
+        return Err(rhai_collections::needs_plain(ctx, "a range is not an index"));
     }
     get_property(ctx, object, &to_string(ctx, key)?)
 }
 
 /// Like [`set`], but ignores the write-back of `object.a` that Rhai performs after `object.a.b = 1`.
 pub(crate) fn assign(ctx: &Call, object: &JsObject, key: &Dynamic, value: &Dynamic) -> Result<()> {
-    let would_show = object.is_frozen() || value.is::<DataHandle>() && object.prototype().is_some();
-    if would_show {
+    // A write-back would throw for a frozen object, and would turn an inherited member into an own one.
+    let may_be_inherited = value.is::<DataHandle>() && object.prototype().is_some();
+    if may_be_inherited || object.is_frozen() {
         let known = if object.is_array() {
             Some(get(ctx, object, key)?)
         } else {
@@ -229,28 +229,10 @@ pub(crate) fn set(ctx: &Call, object: &JsObject, key: &Dynamic, value: Dynamic) 
     check_not_frozen(ctx, object)?;
 
     let is_array = object.is_array();
-    if let Some(index) = to_index(key).filter(|_| is_array) {
-        if index >= MAX_ARRAY_LENGTH {
-            return Err(too_long(ctx));
-        }
-        object.with_elements(|elements| {
-            if index >= elements.len() {
-                elements.resize(index + 1, Dynamic::UNIT);
-            }
-            elements[index] = value;
-        });
-        return check_size(ctx, object);
-    }
-
-    if let Some(index) = to_index(key).filter(|_| object.class_name() == "Buffer") {
-        // A buffer does not grow.
-        let byte = buffer::to_byte(ctx, &value)?;
-        buffer::with_bytes(object, |bytes| {
-            if let Some(place) = bytes.get_mut(index) {
-                *place = byte;
-            }
-        });
-        return Ok(());
+    match to_index(key) {
+        Some(index) if is_array => return set_element(ctx, object, index, value),
+        Some(index) if object.class_name() == "Buffer" => return set_byte(ctx, object, index, &value),
+        _ => {}
     }
 
     let name = to_string(ctx, key)?;
@@ -291,12 +273,36 @@ pub(crate) fn set(ctx: &Call, object: &JsObject, key: &Dynamic, value: Dynamic) 
     check_size(ctx, object)
 }
 
+fn set_element(ctx: &Call, array: &JsObject, index: usize, value: Dynamic) -> Result<()> {
+    if index >= MAX_ARRAY_LENGTH {
+        return Err(too_long(ctx));
+    }
+    array.with_elements(|elements| {
+        if index >= elements.len() {
+            elements.resize(index + 1, Dynamic::UNIT);
+        }
+        elements[index] = value;
+    });
+    check_size(ctx, array)
+}
+
+/// Writes a byte of a buffer. A buffer does not grow, so an index past its end is ignored.
+fn set_byte(ctx: &Call, object: &JsObject, index: usize, value: &Dynamic) -> Result<()> {
+    let byte = buffer::to_byte(ctx, value)?;
+    buffer::with_bytes(object, |bytes| {
+        if let Some(place) = bytes.get_mut(index) {
+            *place = byte;
+        }
+    });
+    Ok(())
+}
+
 /// `delete object[name]`; in an array, the element becomes `()`.
 pub(crate) fn delete(ctx: &Call, object: &JsObject, name: &str) -> Result<()> {
     check_not_frozen(ctx, object)?;
     replacement::check(ctx, object, &name.into(), &Dynamic::UNIT)?;
     object.with(|content| match (&mut content.kind, array_index(name)) {
-        (Kind::Array(elements), Some(index)) => {
+        (ObjectKind::Array(elements), Some(index)) => {
             if let Some(element) = elements.get_mut(index as usize) {
                 *element = Dynamic::UNIT;
             }
@@ -326,7 +332,7 @@ pub(crate) fn inherited(ctx: &Call, class: &'static str, name: &str) -> Result {
     if lacks_method(class, name) {
         return Ok(Function::Missing(format!("{class}.prototype.{name}")).into_value());
     }
-    let method = Method::find(class, name);
+    let method = BuiltinMethod::find(class, name);
     Ok(method
         .map(|method| Function::Method(method).into_value())
         .unwrap_or_default())
@@ -356,18 +362,18 @@ pub(crate) fn built_in(ctx: &Call, object: &JsObject, name: &str) -> Result {
 /// A property that is computed from the state of the object.
 fn computed(object: &JsObject, name: &str) -> Dynamic {
     object.with(|content| match (&content.kind, name) {
-        (Kind::Array(elements), "length") => from_len(elements.len()),
-        (Kind::Buffer(bytes), "length") => from_len(bytes.len()),
-        (Kind::Set(entries) | Kind::Map(entries), "size") => from_len(entries.len()),
-        (Kind::RegExp(regex), "source") => regex.source().into(),
-        (Kind::RegExp(regex), "flags") => regex.flags().into(),
-        (Kind::RegExp(regex), "dotAll") => regex.has_flag('s').into(),
-        (Kind::RegExp(regex), "global") => regex.has_flag('g').into(),
-        (Kind::RegExp(regex), "ignoreCase") => regex.has_flag('i').into(),
-        (Kind::RegExp(regex), "multiline") => regex.has_flag('m').into(),
-        (Kind::RegExp(regex), "sticky") => regex.has_flag('y').into(),
-        (Kind::RegExp(regex), "unicode") => regex.has_flag('u').into(),
-        (Kind::RegExp(_), "lastIndex") => from_len(0),
+        (ObjectKind::Array(elements), "length") => from_len(elements.len()),
+        (ObjectKind::Buffer(bytes), "length") => from_len(bytes.len()),
+        (ObjectKind::Set(entries) | ObjectKind::Map(entries), "size") => from_len(entries.len()),
+        (ObjectKind::RegExp(regex), "source") => regex.source().into(),
+        (ObjectKind::RegExp(regex), "flags") => regex.flags().into(),
+        (ObjectKind::RegExp(regex), "dotAll") => regex.has_flag('s').into(),
+        (ObjectKind::RegExp(regex), "global") => regex.has_flag('g').into(),
+        (ObjectKind::RegExp(regex), "ignoreCase") => regex.has_flag('i').into(),
+        (ObjectKind::RegExp(regex), "multiline") => regex.has_flag('m').into(),
+        (ObjectKind::RegExp(regex), "sticky") => regex.has_flag('y').into(),
+        (ObjectKind::RegExp(regex), "unicode") => regex.has_flag('u').into(),
+        (ObjectKind::RegExp(_), "lastIndex") => from_len(0),
         _ => Dynamic::UNIT,
     })
 }

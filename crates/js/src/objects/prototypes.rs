@@ -13,16 +13,41 @@ use crate::values::null::is_nil;
 use crate::{Call, Result, builtins, error};
 
 /// The methods that all values have.
-const OBJECT: &str = "hasOwnProperty isPrototypeOf toLocaleString toString valueOf";
+const OBJECT: &[&str] = &[
+    "hasOwnProperty",
+    "isPrototypeOf",
+    "toLocaleString",
+    "toString",
+    "valueOf",
+];
 
 /// Standard methods that this library lacks.
-const MISSING: &str = "anchor big blink bold compile copyWithin fixed fontcolor fontsize getYear isDisjointFrom \
-    isSubsetOf isSupersetOf isWellFormed italics propertyIsEnumerable setYear symmetricDifference toWellFormed";
+const MISSING: &[&str] = &[
+    "anchor",
+    "big",
+    "blink",
+    "bold",
+    "compile",
+    "copyWithin",
+    "fixed",
+    "fontcolor",
+    "fontsize",
+    "getYear",
+    "isDisjointFrom",
+    "isSubsetOf",
+    "isSupersetOf",
+    "isWellFormed",
+    "italics",
+    "propertyIsEnumerable",
+    "setYear",
+    "symmetricDifference",
+    "toWellFormed",
+];
 
 /// Returns whether JavaScript's arrays, strings, numbers, dates, regular expressions or sets have a method of this name
 /// that this library lacks. Names that scripts also give to their own methods, such as `link` or `union`, do not count.
 pub fn is_missing_method(name: &str) -> bool {
-    MISSING.split_whitespace().any(|missing| missing == name)
+    MISSING.contains(&name)
 }
 
 /// Returns whether the values of a class have a method in arangosh that this library lacks.
@@ -51,49 +76,169 @@ pub(crate) fn missing_methods(class: &str) -> impl Iterator<Item = &'static str>
     own.iter().copied().chain(inherited)
 }
 
-/// The method names of a class, separated by spaces. Omits the methods that all objects have.
-fn own_methods(class: &str) -> &'static str {
+/// The method names of a class. Omits the methods that all objects have.
+fn own_methods(class: &str) -> &'static [&'static str] {
     match class {
-        "Array" => {
-            "at concat entries every fill filter find findIndex findLast findLastIndex flat flatMap forEach includes \
-             indexOf join keys lastIndexOf map pop push reduce reduceRight reverse shift slice some sort splice \
-             toReversed toSorted toSpliced unshift values with [Symbol.iterator]"
-        }
-        "Buffer" => "utf8Slice [Symbol.iterator]",
-        "Date" => {
-            "getDate getDay getFullYear getHours getMilliseconds getMinutes getMonth getSeconds getTime \
-             getTimezoneOffset getUTCDate getUTCDay getUTCFullYear getUTCHours getUTCMilliseconds getUTCMinutes \
-             getUTCMonth getUTCSeconds setDate setFullYear setHours setMilliseconds setMinutes setMonth setSeconds \
-             setTime setUTCDate setUTCFullYear setUTCHours setUTCMilliseconds setUTCMinutes setUTCMonth setUTCSeconds \
-             toDateString toGMTString toISOString toJSON toLocaleDateString toLocaleTimeString toTimeString toUTCString"
-        }
-        "Function" => "apply bind call",
-        "Generator" => "next return [Symbol.iterator]",
-        "Map" => "clear delete entries forEach get has keys set values [Symbol.iterator]",
-        "Number" => "toExponential toFixed toPrecision",
-        "RegExp" => "exec test",
-        "Set" => "add clear delete entries forEach has keys values [Symbol.iterator]",
-        "String" => {
-            "at charAt charCodeAt codePointAt concat endsWith includes indexOf lastIndexOf localeCompare match \
-             matchAll normalize padEnd padStart repeat replace replaceAll search slice split startsWith substr \
-             substring toLocaleLowerCase toLocaleUpperCase toLowerCase toUpperCase trim trimEnd trimLeft trimRight \
-             trimStart [Symbol.iterator]"
-        }
-        _ => "",
+        "Array" => &[
+            "at",
+            "concat",
+            "entries",
+            "every",
+            "fill",
+            "filter",
+            "find",
+            "findIndex",
+            "findLast",
+            "findLastIndex",
+            "flat",
+            "flatMap",
+            "forEach",
+            "includes",
+            "indexOf",
+            "join",
+            "keys",
+            "lastIndexOf",
+            "map",
+            "pop",
+            "push",
+            "reduce",
+            "reduceRight",
+            "reverse",
+            "shift",
+            "slice",
+            "some",
+            "sort",
+            "splice",
+            "toReversed",
+            "toSorted",
+            "toSpliced",
+            "unshift",
+            "values",
+            "with",
+            "[Symbol.iterator]",
+        ],
+        "Buffer" => &["utf8Slice", "[Symbol.iterator]"],
+        "Date" => &[
+            "getDate",
+            "getDay",
+            "getFullYear",
+            "getHours",
+            "getMilliseconds",
+            "getMinutes",
+            "getMonth",
+            "getSeconds",
+            "getTime",
+            "getTimezoneOffset",
+            "getUTCDate",
+            "getUTCDay",
+            "getUTCFullYear",
+            "getUTCHours",
+            "getUTCMilliseconds",
+            "getUTCMinutes",
+            "getUTCMonth",
+            "getUTCSeconds",
+            "setDate",
+            "setFullYear",
+            "setHours",
+            "setMilliseconds",
+            "setMinutes",
+            "setMonth",
+            "setSeconds",
+            "setTime",
+            "setUTCDate",
+            "setUTCFullYear",
+            "setUTCHours",
+            "setUTCMilliseconds",
+            "setUTCMinutes",
+            "setUTCMonth",
+            "setUTCSeconds",
+            "toDateString",
+            "toGMTString",
+            "toISOString",
+            "toJSON",
+            "toLocaleDateString",
+            "toLocaleTimeString",
+            "toTimeString",
+            "toUTCString",
+        ],
+        "Function" => &["apply", "bind", "call"],
+        "Generator" => &["next", "return", "[Symbol.iterator]"],
+        "Map" => &[
+            "clear",
+            "delete",
+            "entries",
+            "forEach",
+            "get",
+            "has",
+            "keys",
+            "set",
+            "values",
+            "[Symbol.iterator]",
+        ],
+        "Number" => &["toExponential", "toFixed", "toPrecision"],
+        "RegExp" => &["exec", "test"],
+        "Set" => &[
+            "add",
+            "clear",
+            "delete",
+            "entries",
+            "forEach",
+            "has",
+            "keys",
+            "values",
+            "[Symbol.iterator]",
+        ],
+        "String" => &[
+            "at",
+            "charAt",
+            "charCodeAt",
+            "codePointAt",
+            "concat",
+            "endsWith",
+            "includes",
+            "indexOf",
+            "lastIndexOf",
+            "localeCompare",
+            "match",
+            "matchAll",
+            "normalize",
+            "padEnd",
+            "padStart",
+            "repeat",
+            "replace",
+            "replaceAll",
+            "search",
+            "slice",
+            "split",
+            "startsWith",
+            "substr",
+            "substring",
+            "toLocaleLowerCase",
+            "toLocaleUpperCase",
+            "toLowerCase",
+            "toUpperCase",
+            "trim",
+            "trimEnd",
+            "trimLeft",
+            "trimRight",
+            "trimStart",
+            "[Symbol.iterator]",
+        ],
+        _ => &[],
     }
 }
 
 /// A method of a class of JavaScript.
 #[derive(Clone, Copy)]
-pub(crate) struct Method {
+pub(crate) struct BuiltinMethod {
     class: &'static str,
     pub(crate) name: &'static str,
 }
 
-impl Method {
+impl BuiltinMethod {
     /// The methods of a class, including inherited ones.
     pub(crate) fn all(class: &'static str) -> impl Iterator<Item = Self> {
-        let names = own_methods(class).split_whitespace().chain(OBJECT.split_whitespace());
+        let names = own_methods(class).iter().chain(OBJECT).copied();
         names.map(move |name| Self { class, name })
     }
 

@@ -1,4 +1,8 @@
 //! JavaScript's operators for values of any type.
+//!
+//! * this file: arithmetic, comparisons, logical operators and conversions
+//! * `append`: `+=` that extends a string without copying it
+//! * [`bitwise`]: the bitwise operators and shifts, on 32-bit integers
 
 pub(crate) mod append;
 pub mod bitwise;
@@ -16,10 +20,10 @@ use crate::values::convert::{from_data, from_number, to_js};
 use crate::values::equality::{compare, is_loosely_equal, is_strictly_equal};
 use crate::{Call, JsObject, Result};
 
-type Operator = fn(&Call, &Dynamic, &Dynamic) -> Result;
+type OperatorFn = fn(&Call, &Dynamic, &Dynamic) -> Result;
 
 /// Operators that Rhai applies to objects, such as dates.
-pub(crate) const OPERATORS: [(&str, Operator); 9] = [
+pub(crate) const OPERATORS: [(&str, OperatorFn); 9] = [
     ("+", crate::collections::rhai_collections::add),
     ("-", |ctx, a, b| calculate(ctx, a, b, |a, b| a - b)),
     ("*", |ctx, a, b| calculate(ctx, a, b, |a, b| a * b)),
@@ -50,7 +54,8 @@ pub(crate) fn add(ctx: &Call, a: &Dynamic, b: &Dynamic) -> Result {
         return Ok(from_number(a + b));
     }
 
-    let (a, b) = (to_summand(ctx, a)?, to_summand(ctx, b)?);
+    let a = to_summand(ctx, a)?;
+    let b = to_summand(ctx, b)?;
     if a.is_string() || b.is_string() {
         return Ok(format!("{}{}", to_string(ctx, &a)?, to_string(ctx, &b)?).into());
     }

@@ -434,7 +434,8 @@ pub mod natives {
     /// js::console_time("failover");
     /// ```
     fn console_time(ctx: &Call, label: Optional) -> Result<()> {
-        let (label, now) = (label_of(ctx, label)?, date::current_time(ctx)?);
+        let label = label_of(ctx, label)?;
+        let now = date::current_time(ctx)?;
         lock(&run_of(ctx)?.extension::<Timers>().0).insert(label, now);
         Ok(())
     }

@@ -5,7 +5,7 @@ use rhai::Dynamic;
 
 use crate::loader::modules::ArangoshModule;
 use crate::objects::object::{Accessor, JsObject};
-use crate::objects::prototypes::Method;
+use crate::objects::prototypes::BuiltinMethod;
 
 /// The members in which the handles of arangosh keep their names.
 const NAME_MEMBERS: [&str; 3] = ["_name", "name", "_id"];
@@ -32,7 +32,7 @@ pub fn elements(value: &Dynamic) -> Option<Vec<Dynamic>> {
 pub fn built_in_methods(value: &Dynamic) -> impl Iterator<Item = &'static str> {
     let methods = JsObject::of(value)
         .into_iter()
-        .flat_map(|object| Method::all(object.class_name()));
+        .flat_map(|object| BuiltinMethod::all(object.class_name()));
     methods.map(|method| method.name)
 }
 

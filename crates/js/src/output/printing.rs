@@ -8,12 +8,12 @@ use rhai::{Dynamic, ImmutableString};
 use crate::functions::function::{get_property, invoke};
 use crate::functions::function_object;
 use crate::loader::modules::ArangoshModule;
-use crate::objects::object::{JsObject, Kind};
+use crate::objects::object::{JsObject, ObjectKind};
 use crate::values::coercion::{as_exact_integer, primitive_to_string, to_string};
 use crate::values::convert::{is_function, printable, to_js};
 use crate::{Call, Result, error, run_of};
 
-/// Who shows a value.
+/// The function that prints a value, which determines its format.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum PrintStyle {
     /// `print` lets every object describe itself.
@@ -61,7 +61,8 @@ fn custom_text(ctx: &Call, value: &Dynamic, depth: usize, style: PrintStyle) -> 
             Some(origin) if origin.text().is_empty() && depth > 0 => Some("[Function]".into()),
             Some(origin) if depth > 0 && style == PrintStyle::Print => Some(abbreviated(origin.text()).into()),
             Some(_) => Some(function_object::source_text(ctx, value)?),
-            None => value.is_fnptr().then(|| primitive_to_string(value)),
+            None if value.is_fnptr() => Some(primitive_to_string(value)),
+            None => None,
         });
     }
 
@@ -77,7 +78,7 @@ fn own_text(ctx: &Call, object: &JsObject) -> Result<Option<ImmutableString>> {
     let has_method = |name: &str| object.property(name).is_some_and(|method| is_function(&method));
 
     if has_method("_PRINT") {
-        let context = JsObject::new(Kind::Plain);
+        let context = JsObject::new(ObjectKind::Plain);
         context.insert("output", "".into());
         invoke(ctx, object, "_PRINT", &[context.clone().into()])?;
         return to_string(ctx, &get_property(ctx, &context, "output")?).map(Some);

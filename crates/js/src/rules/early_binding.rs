@@ -41,7 +41,8 @@ fn bind_call(call: &mut FnCallExpr, position: Position, find_function: FunctionL
         return None;
     }
     let function = find_function(&call.name, call.args.len())?;
-    let (name, arguments) = (call.name.clone(), Vec::from_iter(call.args.drain(..).map(Operand::new)));
+    let name = call.name.clone();
+    let arguments = Vec::from_iter(call.args.drain(..).map(Operand::new));
 
     Some(node::new(position, move |context| {
         let mut values = Vec::with_capacity(arguments.len());
@@ -117,7 +118,8 @@ fn bind_assignment(statement: &mut Stmt, find_function: FunctionLookup) -> Optio
         return None;
     }
     let mut chain = Chain::of(&mut sides.lhs)?;
-    let (last, value) = (chain.steps.pop()?, sides.rhs.clone());
+    let last = chain.steps.pop()?;
+    let value = sides.rhs.clone();
     let set_member = find_function("set_member", 3)?;
 
     let position = last.start_position();

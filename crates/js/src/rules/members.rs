@@ -23,16 +23,17 @@ use crate::objects::properties;
 
 /// Makes the functions for the files of one engine.
 #[derive(Default)]
-pub(super) struct Members {
+pub(super) struct MemberFunctions {
     /// The engine's functions that take an object. A function of the same name in a file would shadow them.
     registered: OnceLock<HashSet<Signature>>,
 }
 
-impl Members {
+impl MemberFunctions {
     /// Returns the getters, setters and methods for a file.
     pub(super) fn functions(&self, engine: &Engine, analysis: &Analysis, is_javascript: bool) -> Module {
         let registered = self.registered.get_or_init(|| registered_methods(engine));
-        let (object, any) = (TypeId::of::<DataHandle>(), TypeId::of::<Dynamic>());
+        let object = TypeId::of::<DataHandle>();
+        let any = TypeId::of::<Dynamic>();
 
         let mut library = Module::new();
         let mut add = |name: ImmutableString, types: &[TypeId], function: RhaiFunc| {
@@ -95,7 +96,10 @@ fn registered_methods(engine: &Engine) -> HashSet<Signature> {
             let metadata = function.metadata;
             let is_global = function.namespace.is_empty() || metadata.namespace == FnNamespace::Global;
             let takes_object = receivers.contains(metadata.param_types.first()?);
-            (is_global && takes_object).then(|| (metadata.name.as_str().into(), metadata.num_params - 1))
+            if !is_global || !takes_object {
+                return None;
+            }
+            Some((metadata.name.as_str().into(), metadata.num_params - 1))
         },
         true,
     );

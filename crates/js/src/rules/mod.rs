@@ -2,10 +2,10 @@
 //!
 //! | Module | Applies to | Rule |
 //! |---|---|---|
-//! | `key_order` | any text that uses objects | the keys of a `js::object` keep their order |
-//! | `templates` | any text that uses objects | `js::text` and `js::error` convert each value of a template |
-//! | `closure_names` | any text that uses objects | a closure in `js::function` and the like has a name |
-//! | `members` | any text that uses objects | `object.name` and `object.name(…)` reach the member directly |
+//! | `key_order` | any script that uses objects | the keys of a `js::object` keep their order |
+//! | `templates` | any script that uses objects | `js::text` and `js::error` convert each value of a template |
+//! | `closure_names` | any script that uses objects | a closure in `js::function` and the like has a name |
+//! | `members` | any script that uses objects | `object.name` and `object.name(…)` reach the member directly |
 //! | `early_binding` | JavaScript that is run | calls of `js` and accesses to members are resolved once |
 //!
 //! JavaScript also reads a key that one of Rhai's maps lacks as `undefined`, as if each of its chains had a `?.`.
@@ -22,21 +22,21 @@ use agencysh_runtime::source::stdlib;
 use rhai::Engine;
 
 use crate::FunctionLookup;
-use members::Members;
+use members::MemberFunctions;
 
 pub(crate) use key_order::written_key;
 
-/// The rules for the texts of one engine.
+/// The rules for the scripts of one engine.
 pub(crate) struct Rules {
     find_function: FunctionLookup,
-    members: Members,
+    members: MemberFunctions,
 }
 
 impl Rules {
     pub(crate) fn new(find_function: FunctionLookup) -> Self {
         Self {
             find_function,
-            members: Members::default(),
+            members: MemberFunctions::default(),
         }
     }
 
@@ -76,7 +76,7 @@ impl Rules {
     }
 }
 
-/// Returns whether a text may get hold of the objects of `js`.
+/// Returns whether a script may get hold of the objects of `js`.
 fn uses_objects(analysis: &Analysis) -> bool {
     let mut imports = analysis.imported_paths.iter();
     analysis.is_session_input

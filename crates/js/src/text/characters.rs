@@ -18,7 +18,7 @@ const CHECKPOINT_BYTES: usize = 64;
 
 const MAX_CACHED_INDEXES: usize = 16;
 
-/// Counts by scanning the text. [`Characters`] is for a text that a script may use repeatedly.
+/// Counts by scanning the text. [`Characters`] is for a string that a script may use repeatedly.
 pub(crate) fn char_count(text: &str) -> usize {
     if text.is_ascii() {
         text.len()

@@ -1,6 +1,6 @@
 //! `localeCompare` and `toLocaleString`.
 //!
-//! English is the only locale. Any other locale ends the run, and so does an option that would have no effect.
+//! English is the only locale. Any other locale aborts the run, and so does an option that would have no effect.
 
 use rhai::Dynamic;
 
@@ -12,7 +12,7 @@ use crate::{Call, Result, arg, error};
 const PUNCTUATION: &str = " _-,;:!?.'\"()[]{}@*/\\&#%`^+<=>|~$";
 
 /// Letters with diacritics, after the letter that they are sorted with.
-const DIACRITICS: &str = "aàáâãäå cç eèéêë iìíîï nñ oòóôõöø uùúûü yýÿ";
+const DIACRITICS: &[&str] = &["aàáâãäå", "cç", "eèéêë", "iìíîï", "nñ", "oòóôõöø", "uùúûü", "yýÿ"];
 
 /// Fails for any locale other than the default and English.
 fn check_locale(ctx: &Call, locale: &Dynamic) -> Result<()> {
@@ -44,8 +44,24 @@ pub(crate) fn check_format(ctx: &Call, args: &[Dynamic]) -> Result<()> {
     check_locale(ctx, arg(args, 0))
 }
 
-/// Letters, diacritics, and which letters are in upper case.
-type CollationKey = (Vec<(usize, usize, char)>, String, Vec<bool>);
+/// The sort key of a string. Its fields are compared in order, so each one only breaks the ties of those before it.
+#[derive(Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct CollationKey {
+    weights: Vec<PrimaryWeight>,
+    /// The string in lower case, with its diacritics unless they are ignored.
+    lowercase: String,
+    is_upper: Vec<bool>,
+}
+
+/// The sort key of a character, regardless of case and diacritics. Its fields are compared in order.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct PrimaryWeight {
+    /// The position in [`PUNCTUATION`]. All other characters come after these.
+    punctuation_rank: usize,
+    /// For a digit in a numeric comparison, the length of its number.
+    number_length: usize,
+    base: char,
+}
 
 /// Options of `localeCompare`.
 #[derive(Default)]
@@ -82,7 +98,7 @@ impl CollationOptions {
     /// Sorts by letters, then by diacritics, then lower case before upper case: "a" < "A" < "ä" < "B".
     pub(crate) fn key(&self, text: &str) -> CollationKey {
         let letters: Vec<char> = text.chars().collect();
-        let (mut weights, mut lower, mut is_upper) = CollationKey::default();
+        let mut key = CollationKey::default();
         for mut part in letters.chunk_by(|a, b| a.is_ascii_digit() && b.is_ascii_digit()) {
             // Without leading zeros, a longer number is larger.
             while self.is_numeric && matches!(part, ['0', _, ..]) {
@@ -97,15 +113,20 @@ impl CollationOptions {
                 0
             };
 
-            is_upper.extend(part.iter().map(|letter| letter.is_uppercase() && !self.ignores_case));
+            key.is_upper
+                .extend(part.iter().map(|letter| letter.is_uppercase() && !self.ignores_case));
             for letter in part.iter().flat_map(|letter| letter.to_lowercase()) {
                 let base = without_diacritic(letter);
-                weights.push((PUNCTUATION.find(base).unwrap_or(PUNCTUATION.len()), length, base));
-                lower.push(if self.ignores_diacritics { base } else { letter });
+                key.weights.push(PrimaryWeight {
+                    punctuation_rank: PUNCTUATION.find(base).unwrap_or(PUNCTUATION.len()),
+                    number_length: length,
+                    base,
+                });
+                key.lowercase.push(if self.ignores_diacritics { base } else { letter });
             }
         }
 
-        (weights, lower, is_upper)
+        key
     }
 }
 
@@ -113,6 +134,6 @@ fn without_diacritic(letter: char) -> char {
     if letter.is_ascii() {
         return letter;
     }
-    let group = DIACRITICS.split(' ').find(|group| group.contains(letter));
+    let group = DIACRITICS.iter().find(|group| group.contains(letter));
     group.and_then(|group| group.chars().next()).unwrap_or(letter)
 }

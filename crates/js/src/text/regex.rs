@@ -9,7 +9,7 @@ use agencysh_runtime::lock;
 use regress::{Flags, Regex};
 use rhai::Dynamic;
 
-use crate::objects::object::{JsObject, Kind};
+use crate::objects::object::{JsObject, ObjectKind};
 use crate::text::characters::Characters;
 use crate::text::regex_worker;
 use crate::{Call, Result, error, run_of};
@@ -18,12 +18,12 @@ use crate::{Call, Result, error, run_of};
 /// KB of text for a pattern with one `*`, and about 120 bytes for a pattern with three.
 const MAX_PATHS_WITHOUT_DEADLINE: f64 = 3e8;
 
-/// Bounds the memory of [`CompiledPatterns`] for a script that computes its patterns.
+/// Bounds the memory of [`RegExpCache`] for a script that computes its patterns.
 const MAX_COMPILED_PATTERNS: usize = 256;
 
 /// The recent patterns of a run by source and flags, so that a literal in a loop is compiled only once.
 #[derive(Default)]
-struct CompiledPatterns(Mutex<HashMap<(String, String), Arc<RegExp>>>);
+struct RegExpCache(Mutex<HashMap<(String, String), Arc<RegExp>>>);
 
 /// Upper bound of the paths that a backtracking search tries: `factor * (text length + 1) ^ exponent`.
 #[derive(Debug)]
@@ -47,13 +47,19 @@ impl SearchCost {
             return Self::UNBOUNDED;
         }
 
-        let (mut factor, mut exponent) = (1.0, 1);
+        let mut factor = 1.0;
+        let mut exponent = 1;
         let mut is_in_class = false;
         let mut previous = None;
         let mut characters = source.chars();
         while let Some(character) = characters.next() {
             match character {
-                '\\' => exponent += i32::from(matches!(characters.next(), Some('1'..='9' | 'k'))),
+                '\\' => {
+                    let is_backreference = matches!(characters.next(), Some('1'..='9' | 'k'));
+                    if is_backreference {
+                        exponent += 1;
+                    }
+                }
                 '[' => is_in_class = true,
                 ']' => is_in_class = false,
                 _ if is_in_class => {}
@@ -67,7 +73,9 @@ impl SearchCost {
                         .filter_map(|count| count.parse().ok())
                         .fold(0.0, f64::max);
                     factor *= largest + 1.0;
-                    exponent += i32::from(counts.ends_with(','));
+                    if counts.ends_with(',') {
+                        exponent += 1;
+                    }
                 }
                 // This `?` introduces a special group, as in `(?:`, or makes a quantifier lazy.
                 '?' if matches!(previous, Some('(' | '*' | '+')) => {}
@@ -105,7 +113,7 @@ pub(crate) struct Match {
 impl RegExp {
     /// Compiles a regular expression; a `SyntaxError` if it is invalid.
     pub(crate) fn compile(ctx: &Call, source: &str, flags: &str) -> Result<Arc<Self>> {
-        let compiled = run_of(ctx)?.extension::<CompiledPatterns>();
+        let compiled = run_of(ctx)?.extension::<RegExpCache>();
         let key = (source.to_owned(), flags.to_owned());
         if let Some(regex) = lock(&compiled.0).get(&key) {
             return Ok(Arc::clone(regex));
@@ -120,15 +128,15 @@ impl RegExp {
         Ok(regex)
     }
 
-    fn compile_new(ctx: &Call, source: &str, flags: &str) -> Result<Arc<Self>> {
+    fn check_flags(ctx: &Call, flags: &str) -> Result<()> {
         if let Some(unknown) = flags.chars().find(|flag| !"dgimsuvy".contains(*flag)) {
             let message = format!("unknown flag '{unknown}' of a regular expression");
             return Err(error::thrown(ctx, "SyntaxError", &message));
         }
 
-        if flags.char_indices().any(|(index, flag)| flags[..index].contains(flag))
-            || flags.contains('u') && flags.contains('v')
-        {
+        let has_duplicate = flags.char_indices().any(|(index, flag)| flags[..index].contains(flag));
+        let has_both_unicode_modes = flags.contains('u') && flags.contains('v');
+        if has_duplicate || has_both_unicode_modes {
             return Err(error::thrown(
                 ctx,
                 "SyntaxError",
@@ -142,10 +150,16 @@ impl RegExp {
             ));
         }
 
+        Ok(())
+    }
+
+    fn compile_new(ctx: &Call, source: &str, flags: &str) -> Result<Arc<Self>> {
+        Self::check_flags(ctx, flags)?;
+
         let compile = |source: &str| {
             Regex::with_flags(source, Flags::from(flags)).map_err(|problem| {
                 let message = format!("invalid regular expression /{source}/: {problem}");
-                // The errors of the crate have no kinds, so only their text tells its limits from bad syntax.
+                // `regress` has no error kinds, so only the message distinguishes its limits from bad syntax.
                 if ["limit exceeded", "too deeply"]
                     .iter()
                     .any(|limit| problem.text.contains(limit))
@@ -156,11 +170,15 @@ impl RegExp {
             })
         };
         let regex = compile(source)?;
-        let sticky = flags.contains('y').then(|| compile(&format!("{source}|()")));
+        let sticky = if flags.contains('y') {
+            Some(compile(&format!("{source}|()"))?)
+        } else {
+            None
+        };
 
         Ok(Arc::new(Self {
             regex,
-            sticky: sticky.transpose()?,
+            sticky,
             source: source.to_owned(),
             flags: flags.to_owned(),
             cost: SearchCost::of(source, flags),
@@ -170,7 +188,7 @@ impl RegExp {
     /// The regular expression that `value` refers to.
     pub(crate) fn of(value: &Dynamic) -> Option<Arc<Self>> {
         JsObject::of(value)?.with(|content| match &content.kind {
-            Kind::RegExp(regex) => Some(Arc::clone(regex)),
+            ObjectKind::RegExp(regex) => Some(Arc::clone(regex)),
             _ => None,
         })
     }
@@ -198,7 +216,8 @@ impl RegExp {
         self.with_deadline(ctx, text, move |this, text| {
             let mut found = search(this.sticky.as_ref()?, text, start)?;
             let added_group = found.groups.pop()?;
-            added_group.is_none().then_some(found)
+            // The added group takes part only if the pattern itself has failed at `start`.
+            if added_group.is_some() { None } else { Some(found) }
         })
     }
 
@@ -220,7 +239,9 @@ impl RegExp {
             return Ok(search(self, text));
         }
 
-        let (run, regex, text) = (run_of(ctx)?, Arc::clone(self), text.shared());
+        let run = run_of(ctx)?;
+        let regex = Arc::clone(self);
+        let text = text.shared();
         let found = regex_worker::run(&run, move || search(&regex, &text));
         found.map_err(|problem| problem.into_engine_error(ctx.call_position()))
     }
@@ -256,7 +277,8 @@ mod tests {
 
     #[test]
     fn only_searches_that_can_take_long_need_a_deadline() {
-        let (optionals, alternatives) = ("a?".repeat(40), "(a|a)".repeat(40));
+        let optionals = "a?".repeat(40);
+        let alternatives = "(a|a)".repeat(40);
         for (pattern, text_bytes, expected) in [
             ("leader", 1 << 20, false),
             (r"\s+", 1 << 14, false),

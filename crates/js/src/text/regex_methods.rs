@@ -6,7 +6,7 @@ use std::sync::Arc;
 use rhai::{Dynamic, ImmutableString};
 
 use crate::functions::function::call as call_function;
-use crate::objects::object::{JsObject, Kind, new_array, new_object};
+use crate::objects::object::{JsObject, ObjectKind, new_array, new_object};
 use crate::text::characters::Characters;
 use crate::text::regex::{Match, RegExp};
 use crate::values::coercion::{as_number, to_integer, to_string, to_string_or};
@@ -88,7 +88,8 @@ fn match_texts(text: &str, found: &Match) -> Vec<Dynamic> {
 
 /// The array that `exec` returns, with `index`, `input` and `groups`.
 fn match_array(text: &Characters, found: &Match) -> Dynamic {
-    let (index, groups) = (text.position(found.whole.start), named_groups(text, found));
+    let index = text.position(found.whole.start);
+    let groups = named_groups(text, found);
     let properties = [
         ("index", from_len(index)),
         ("input", text.shared().into()),
@@ -98,7 +99,7 @@ fn match_array(text: &Characters, found: &Match) -> Dynamic {
         .into_iter()
         .map(|(name, value)| (name.into(), value))
         .collect();
-    JsObject::with_properties(Kind::Array(match_texts(text, found)), properties).into()
+    JsObject::with_properties(ObjectKind::Array(match_texts(text, found)), properties).into()
 }
 
 fn named_groups(text: &str, found: &Match) -> Dynamic {
@@ -173,7 +174,8 @@ fn split_by_regex(ctx: &Call, text: &Characters, regex: &Arc<RegExp>) -> Result<
         });
     }
 
-    let (mut parts, mut end) = (Vec::new(), 0);
+    let mut parts = Vec::new();
+    let mut end = 0;
     for found in regex.find_all(ctx, text, usize::MAX)? {
         // An empty match at the end of the text or of the last match separates nothing.
         if found.whole.is_empty() && (found.whole.end == end || found.whole.end == text.len()) {

@@ -49,7 +49,8 @@ fn normalize(ctx: &Call, text: &str, form: &Dynamic) -> Result<String> {
 
 /// Calls a method of strings; `None` if there is none of this name.
 pub(crate) fn call(ctx: &Call, text: &ImmutableString, name: &str, args: &[Dynamic]) -> MethodResult {
-    let (first, second) = (arg(args, 0), arg(args, 1));
+    let first = arg(args, 0);
+    let second = arg(args, 1);
     let characters = &Characters::of(ctx, text);
     let length = characters.count();
     let clamped = |index: &Dynamic, default: usize| clamped_index(ctx, index, length, default);
@@ -60,7 +61,7 @@ pub(crate) fn call(ctx: &Call, text: &ImmutableString, name: &str, args: &[Dynam
         "charAt" | "at" => {
             let index = to_integer(ctx, first)?;
             // Only `at` counts from the end.
-            let is_inside = index >= 0 || name == "at" && index.unsigned_abs() <= length as u64;
+            let is_inside = index >= 0 || (name == "at" && index.unsigned_abs() <= length as u64);
             let letter = if is_inside {
                 characters.at(relative(first, 0)?)
             } else {
@@ -94,7 +95,8 @@ pub(crate) fn call(ctx: &Call, text: &ImmutableString, name: &str, args: &[Dynam
             from_index(found.map(|found| characters.position(start + found)))
         }
         "lastIndexOf" => {
-            let (wanted, position) = (to_string(ctx, first)?, to_number(ctx, second)?);
+            let wanted = to_string(ctx, first)?;
+            let position = to_number(ctx, second)?;
             let end = if position.is_nan() {
                 text.len()
             } else {
@@ -114,7 +116,8 @@ pub(crate) fn call(ctx: &Call, text: &ImmutableString, name: &str, args: &[Dynam
             .ends_with(to_string(ctx, first)?.as_str())
             .into(),
         "substring" => {
-            let (start, end) = (clamped(first, 0)?, clamped(second, length)?);
+            let start = clamped(first, 0)?;
+            let end = clamped(second, length)?;
             characters.slice(start.min(end), start.max(end)).into()
         }
         "substr" => {

@@ -7,7 +7,7 @@ use rhai::{Dynamic, FnPtr, INT, ImmutableString};
 use crate::builtins::date;
 use crate::functions::function::invoke;
 use crate::functions::function_object;
-use crate::objects::object::{JsObject, Kind};
+use crate::objects::object::{JsObject, ObjectKind};
 use crate::recursion::Level;
 use crate::values::convert::{from_number, is_function, to_object};
 use crate::values::null::{is_nil, is_null};
@@ -214,7 +214,9 @@ pub(crate) fn primitive_to_string(value: &Dynamic) -> ImmutableString {
     if is_null(value) {
         return "null".into();
     }
-    if let Some(number) = as_number(value).filter(|_| as_exact_integer(value).is_none()) {
+    if let Some(number) = as_number(value)
+        && as_exact_integer(value).is_none()
+    {
         return number_to_string(number).into();
     }
 
@@ -230,10 +232,10 @@ pub(crate) fn non_array_to_string(object: &JsObject) -> ImmutableString {
         return error::summary(object);
     }
     object.with(|content| match &content.kind {
-        Kind::Buffer(bytes) => String::from_utf8_lossy(bytes).into_owned().into(),
-        Kind::Date(time) => date::to_string(*time).into(),
-        Kind::RegExp(regex) => regex.to_string().into(),
-        Kind::Function(function) => format!("function {}() {{ … }}", function.name()).into(),
+        ObjectKind::Buffer(bytes) => String::from_utf8_lossy(bytes).into_owned().into(),
+        ObjectKind::Date(time) => date::to_string(*time).into(),
+        ObjectKind::RegExp(regex) => regex.to_string().into(),
+        ObjectKind::Function(function) => format!("function {}() {{ … }}", function.name()).into(),
         kind => format!("[object {}]", kind.name()).into(),
     })
 }

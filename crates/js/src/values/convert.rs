@@ -11,7 +11,9 @@ use rhai::{Array, Dynamic, INT, ImmutableString, Map};
 
 use crate::builtins::{buffer, date};
 use crate::collections::collection::iterable_elements;
-use crate::objects::object::{Accessor, Content, Inner, JsObject, Kind, Properties, define, new_array, new_object};
+use crate::objects::object::{
+    Accessor, Inner, JsObject, ObjectContent, ObjectKind, Properties, define, new_array, new_object,
+};
 use crate::output::inspection;
 use crate::values::coercion::{non_array_to_string, primitive_to_string};
 use crate::values::null::null;
@@ -74,7 +76,7 @@ fn convert(value: Dynamic, part: fn(Dynamic) -> Dynamic) -> Dynamic {
         return new_object(properties);
     }
     if value.is_blob() {
-        return JsObject::new(Kind::Buffer(value.cast())).into();
+        return JsObject::new(ObjectKind::Buffer(value.cast())).into();
     }
 
     if let Ok(number) = value.as_float() {
@@ -128,7 +130,7 @@ impl SharedData for Inner {
             return HandleContent::Elements(elements);
         }
 
-        let Content { properties, hidden, .. } = object.content();
+        let ObjectContent { properties, hidden, .. } = object.content();
         let members = properties
             .into_entries()
             .filter(|(key, value)| is_data(value) && !hidden.contains(key));
@@ -146,7 +148,7 @@ impl SharedData for Inner {
         if let Some(elements) = iterable_elements(&object) {
             return HandleContent::Elements(elements.into_iter().map(printable).collect());
         }
-        if !object.with(|content| matches!(content.kind, Kind::Plain)) {
+        if !object.with(|content| matches!(content.kind, ObjectKind::Plain)) {
             return HandleContent::Text(non_array_to_string(&object));
         }
 
@@ -177,9 +179,9 @@ fn script_class(object: &JsObject) -> Option<ImmutableString> {
 }
 
 /// A value that is printed as this text, without quotes.
-struct Printed(ImmutableString);
+struct UnquotedText(ImmutableString);
 
-impl SharedData for Printed {
+impl SharedData for UnquotedText {
     fn data(self: Arc<Self>) -> HandleContent {
         self.printed()
     }
@@ -194,5 +196,5 @@ pub(crate) fn printable(value: Dynamic) -> Dynamic {
     if !value.is_unit() && !value.is_float() {
         return value;
     }
-    Dynamic::from(DataHandle::new(Arc::new(Printed(primitive_to_string(&value)))))
+    Dynamic::from(DataHandle::new(Arc::new(UnquotedText(primitive_to_string(&value)))))
 }

@@ -7,7 +7,7 @@ use agencysh_runtime::DataHandle;
 use rhai::Dynamic;
 
 use crate::collections::entries::Entries;
-use crate::objects::object::{Accessor, Content, JsObject, Kind, Properties};
+use crate::objects::object::{Accessor, JsObject, ObjectContent, ObjectKind, Properties};
 use crate::values::convert::to_js;
 use crate::values::equality::same_value_zero;
 
@@ -36,25 +36,28 @@ pub(crate) fn is_equal(a: &Dynamic, b: &Dynamic) -> bool {
 
 /// Compares two objects shallowly, and adds the pairs of values inside them to `pending`.
 fn has_equal_shape(a: &JsObject, b: &JsObject, pending: &mut Pending) -> bool {
-    let (mut a, mut b) = (a.content(), b.content());
+    let mut a = a.content();
+    let mut b = b.content();
     if a.prototype != b.prototype {
         return false;
     }
 
     let has_equal_kind = match (a.kind, b.kind) {
-        (Kind::Array(a), Kind::Array(b)) => {
+        (ObjectKind::Array(a), ObjectKind::Array(b)) => {
             let has_equal_length = a.len() == b.len();
             pending.extend(a.into_iter().zip(b));
             // Other properties, such as the index of a match, do not count.
             return has_equal_length;
         }
-        (Kind::Set(a), Kind::Set(b)) | (Kind::Map(a), Kind::Map(b)) => has_equal_entries(&a, &b, pending),
-        (Kind::Buffer(a), Kind::Buffer(b)) => a == b,
-        (Kind::Date(a), Kind::Date(b)) => a == b || a.is_nan() && b.is_nan(),
-        (Kind::RegExp(a), Kind::RegExp(b)) => a.to_string() == b.to_string(),
-        (Kind::Function(a), Kind::Function(b)) => Arc::ptr_eq(&a, &b),
-        (Kind::Plain, Kind::Plain) => true,
-        (Kind::Error, Kind::Error) => {
+        (ObjectKind::Set(a), ObjectKind::Set(b)) | (ObjectKind::Map(a), ObjectKind::Map(b)) => {
+            has_equal_entries(&a, &b, pending)
+        }
+        (ObjectKind::Buffer(a), ObjectKind::Buffer(b)) => a == b,
+        (ObjectKind::Date(a), ObjectKind::Date(b)) => a == b || (a.is_nan() && b.is_nan()),
+        (ObjectKind::RegExp(a), ObjectKind::RegExp(b)) => a.to_string() == b.to_string(),
+        (ObjectKind::Function(a), ObjectKind::Function(b)) => Arc::ptr_eq(&a, &b),
+        (ObjectKind::Plain, ObjectKind::Plain) => true,
+        (ObjectKind::Error, ObjectKind::Error) => {
             // Ignore the stack trace when comparing errors.
             a.properties.remove("stack");
             b.properties.remove("stack");
@@ -98,7 +101,10 @@ fn has_equal_entries(a: &Entries, b: &Entries, pending: &mut Pending) -> bool {
             continue;
         }
 
-        let Some((other_key, other_value)) = unmatched.next().filter(|_| key.is::<DataHandle>()) else {
+        if !key.is::<DataHandle>() {
+            return false;
+        }
+        let Some((other_key, other_value)) = unmatched.next() else {
             return false;
         };
         pending.push((key.clone(), other_key.clone()));
@@ -117,8 +123,8 @@ pub(crate) fn clone(value: &Dynamic) -> Dynamic {
 }
 
 /// Returns a shallow copy of the content of an object. It is writable, and has no private members.
-fn copied_content(original: &JsObject) -> Content {
-    Content {
+fn copied_content(original: &JsObject) -> ObjectContent {
+    ObjectContent {
         read_only: BTreeSet::new(),
         is_frozen: false,
         private: None,
@@ -141,7 +147,7 @@ impl Copies {
             return value.clone();
         };
         let copy = self.by_id.entry(source.id()).or_insert_with(|| {
-            let copy = JsObject::new(Kind::Plain);
+            let copy = JsObject::new(ObjectKind::Plain);
             self.pending.push((source, copy.clone()));
             copy.into()
         });
@@ -160,12 +166,12 @@ pub(crate) fn clone_deep(value: &Dynamic) -> Dynamic {
             *value = copies.copy_of(value);
         }
         match &mut content.kind {
-            Kind::Array(elements) => {
+            ObjectKind::Array(elements) => {
                 for element in elements {
                     *element = copies.copy_of(element);
                 }
             }
-            Kind::Set(entries) | Kind::Map(entries) => {
+            ObjectKind::Set(entries) | ObjectKind::Map(entries) => {
                 *entries = entries
                     .iter()
                     .map(|(key, value)| (copies.copy_of(key), copies.copy_of(value)))

@@ -30,7 +30,7 @@ pub(crate) fn is_strictly_equal(a: &Dynamic, b: &Dynamic) -> bool {
     match (a.as_bool(), b.as_bool()) {
         (Ok(a), Ok(b)) => a == b,
         _ if is_text(a) && is_text(b) => a.to_string() == b.to_string(),
-        // A handle, such as a server, stands for its id or name.
+        // A handle, such as a server, is compared by its id or name.
         _ if let Some(key) = handle::key(a) => is_strictly_equal(&key, b),
         _ if let Some(key) = handle::key(b) => is_strictly_equal(a, &key),
         _ => a.is_unit() && b.is_unit(),
@@ -43,25 +43,22 @@ fn is_text(value: &Dynamic) -> bool {
 
 /// SameValueZero, the equality of `includes`, `Set` and `Map`: like strict equality, but NaN is equal to itself.
 pub(crate) fn same_value_zero(a: &Dynamic, b: &Dynamic) -> bool {
-    is_strictly_equal(a, b) || is_nan(a) && is_nan(b)
+    is_strictly_equal(a, b) || (is_nan(a) && is_nan(b))
 }
 
 pub(crate) fn is_nan(value: &Dynamic) -> bool {
     value.as_float().is_ok_and(f64::is_nan)
 }
 
-/// Returns what tells a function pointer from all others, as long as it exists. Each evaluation of a closure has a
+/// Returns a key that identifies a function pointer for as long as it exists. Each evaluation of a closure has a
 /// name at an address of its own, while all pointers to a `fn` are the same function.
 pub(crate) fn function_key(function: &FnPtr) -> (&str, usize) {
     let name = function.fn_name();
-    (
-        name,
-        if function.is_anonymous() {
-            name.as_ptr().addr()
-        } else {
-            0
-        },
-    )
+    if function.is_anonymous() {
+        (name, name.as_ptr().addr())
+    } else {
+        (name, 0)
+    }
 }
 
 /// Loose equality, `a == b`, which converts values of different types.
@@ -87,7 +84,8 @@ pub(crate) fn compare(ctx: &Call, a: &Dynamic, b: &Dynamic) -> Result<Option<Ord
         return Ok(a.partial_cmp(&b));
     }
 
-    let (a, b) = (to_primitive(ctx, a)?, to_primitive(ctx, b)?);
+    let a = to_primitive(ctx, a)?;
+    let b = to_primitive(ctx, b)?;
     if let (Some(a), Some(b)) = (a.read_lock::<ImmutableString>(), b.read_lock::<ImmutableString>()) {
         return Ok(Some(a.as_str().cmp(b.as_str())));
     }

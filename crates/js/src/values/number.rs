@@ -12,7 +12,11 @@ use crate::{Call, MethodResult, Optional, Result, arg, error};
 /// Returns whether `trim` and the conversion to numbers skip a character.
 pub(crate) fn is_white_space(letter: char) -> bool {
     // Unlike in Unicode, the byte order mark is white space in JavaScript, and "next line" is not.
-    letter.is_whitespace() && letter != '\u{85}' || letter == '\u{feff}'
+    match letter {
+        '\u{feff}' => true,
+        '\u{85}' => false,
+        _ => letter.is_whitespace(),
+    }
 }
 
 /// Converts digits to a number. Returns NaN if the string is empty or contains an invalid digit.
@@ -188,7 +192,8 @@ fn in_radix(number: f64, radix: u32) -> String {
     }
 
     let base = f64::from(radix);
-    let (mut integer, mut fraction) = (number.abs().trunc(), number.abs().fract());
+    let mut integer = number.abs().trunc();
+    let mut fraction = number.abs().fract();
 
     // Half the distance to the next float. Smaller digits are not significant.
     let mut precision = (number.abs().next_up() - number.abs()) / 2.0;

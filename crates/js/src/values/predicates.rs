@@ -1,4 +1,4 @@
-//! Functions that tell the type of a value.
+//! Functions that test the type of a value.
 
 use agencysh_macros::natives;
 use rhai::Dynamic;
