@@ -1,4 +1,4 @@
-//! All that a client needs to reach the servers of one cluster.
+//! The settings that a client needs to reach the servers of one cluster.
 
 use std::path::PathBuf;
 
@@ -36,7 +36,7 @@ impl ServerAccess {
         self.known.set_credentials(&self.auth, &self.tls);
     }
 
-    /// The options of an HTTP client of these servers. The credentials belong into each request.
+    /// The options of an HTTP client of these servers. The credentials are set on each request instead.
     pub fn http_options(&self) -> HttpOptions {
         HttpOptions {
             tls: self.tls.clone(),

@@ -7,7 +7,7 @@ use agencysh_control::RunControl;
 use agencysh_logging::LogLevel;
 use agencysh_logging::queue::{LogTopic, QueuedLine};
 
-/// Returns whether anybody wants the lines of a topic at the level `debug`.
+/// Returns whether a topic is logged at the level `debug`.
 pub(crate) fn is_enabled(control: &RunControl, topic: LogTopic) -> bool {
     match control.log() {
         Some(log) => log.is_enabled(topic, LogLevel::Debug),
@@ -30,7 +30,7 @@ pub(crate) fn http(control: &RunControl, level: LogLevel, text: impl Fn() -> Str
     write(control, LogTopic::HttpClient, level, text);
 }
 
-/// Calls `text` only if somebody wants the line.
+/// Calls `text` only if the line is logged.
 fn write(control: &RunControl, topic: LogTopic, level: LogLevel, text: impl Fn() -> String) {
     match control.log() {
         Some(log) if log.is_enabled(topic, level) => {

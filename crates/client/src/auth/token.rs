@@ -101,9 +101,10 @@ pub(crate) fn token_problem(token: &str) -> Option<TokenError> {
     if claims.is_err() || jsonwebtoken::decode_header(token).is_err() {
         return Some(TokenError::Invalid);
     }
-    remaining_lifetime(token)
-        .is_some_and(|left| left.is_zero())
-        .then_some(TokenError::Expired)
+    if remaining_lifetime(token).is_some_and(|left| left.is_zero()) {
+        return Some(TokenError::Expired);
+    }
+    None
 }
 
 /// Verifies a token with any of the secrets, as an agent does. Each secret only verifies tokens of its own algorithm,

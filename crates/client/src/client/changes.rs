@@ -53,9 +53,10 @@ impl ChangeSubscription {
         loop {
             let has_time = match self.poll(total.remaining()) {
                 Ok(true) => return Ok(true),
-                Ok(false) => control
-                    .sleep(DEBOUNCE_TIME.min(total.remaining()))
-                    .map(|()| !total.remaining().is_zero()),
+                Ok(false) => {
+                    let pause = DEBOUNCE_TIME.min(total.remaining());
+                    control.sleep(pause).map(|()| !total.remaining().is_zero())
+                }
                 Err(ClientError::Stopped(stop)) => Err(stop),
                 Err(_) => finish(total.backoff()),
             };

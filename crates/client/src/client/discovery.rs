@@ -32,18 +32,18 @@ struct ServerLists {
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
 struct Sections {
-    current: Section,
-    supervision: Section,
+    current: ServerSection,
+    supervision: ServerSection,
 }
 
 #[derive(Default, Deserialize)]
-struct Section {
+struct ServerSection {
     #[serde(default, rename = "ServersRegistered", alias = "Health")]
     servers: Value,
 }
 
 impl AgencyClient {
-    /// Returns who has to be at `endpoint` for a request that is meant for `identity`; `None` if anybody may.
+    /// Returns the server that is expected at `endpoint`, or `None` if this client does not check ids.
     pub fn recipient(&self, endpoint: &Endpoint, identity: Identity) -> Option<Recipient> {
         if self.inner.options.discovery == Discovery::Redirects {
             return None;
@@ -73,14 +73,16 @@ impl AgencyClient {
         let Ok([ServerLists { arango }]) = serde_json::from_slice::<[_; 1]>(&response.body) else {
             return;
         };
-        for (servers, key) in [
-            (arango.current.servers, "endpoint"),
-            (arango.supervision.servers, "Endpoint"),
-        ] {
-            for (id, server) in servers.as_object().into_iter().flatten() {
-                if let Some(address) = server[key].as_str() {
-                    self.known_servers().learn_server(id, address);
-                }
+        self.learn_addresses(&arango.current.servers, "endpoint");
+        self.learn_addresses(&arango.supervision.servers, "Endpoint");
+    }
+
+    /// Records the addresses in `servers`, which maps each id to an object with an `address_key`.
+    fn learn_addresses(&self, servers: &Value, address_key: &str) {
+        let Some(servers) = servers.as_object() else { return };
+        for (id, server) in servers {
+            if let Some(address) = server[address_key].as_str() {
+                self.known_servers().learn_server(id, address);
             }
         }
     }
@@ -93,7 +95,7 @@ impl AgencyClient {
             if learnt.is_some() && self.inner.options.endpoints.contains(endpoint) {
                 return learnt;
             }
-            // There is neither an agency to stay with, nor one to get to know.
+            // No agency is known yet and this is not an agency request, so there is no membership to check.
             if !known.has_pool() && !call.target.starts_with(AGENCY_API) {
                 return learnt;
             }

@@ -174,8 +174,12 @@ impl Endpoints {
         else {
             return None;
         };
-        let is_same_server = known_tls == tls && (known_host == host || (is_loopback(known_host) && is_loopback(host)));
-        is_same_server.then(|| known.clone())
+        let are_both_loopback = is_loopback(known_host) && is_loopback(host);
+        let is_same_host = known_host == host || are_both_loopback;
+        if !is_same_host || known_tls != tls {
+            return None;
+        }
+        Some(known.clone())
     }
 }
 

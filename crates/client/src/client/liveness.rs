@@ -28,6 +28,9 @@ const MISSED_HEARTBEATS: u32 = 3;
 /// The same limit for when heartbeats are the only evidence. By default, the supervision tolerates as many.
 const MISSED_HEARTBEATS_ALONE: u32 = 5;
 
+/// The heartbeat interval of a cluster whose tree does not specify one.
+const DEFAULT_HEARTBEAT_INTERVAL_MS: u64 = 5000;
+
 /// The result of checking whether a server is alive.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Liveness {
@@ -50,7 +53,7 @@ impl Liveness {
 
 impl AgencyClient {
     /// Checks the DB-servers and coordinators, and adds a [`LivenessReport`] to the snapshot. Returns the ids of the
-    /// servers that could not be checked, and for which the health records have to do.
+    /// servers that could not be checked, so that only their health records are known.
     ///
     /// # Errors
     /// The deadline has passed.
@@ -76,7 +79,8 @@ impl AgencyClient {
         let budget = self.budget();
 
         // Behind a forwarded port, the registered addresses are unreachable or belong to other servers.
-        if !(agents.is_indirect && has_asked_agents) {
+        let is_forwarded = agents.is_indirect && has_asked_agents;
+        if !is_forwarded {
             self.probe_servers(tree, &mut servers)?;
         }
         // A coordinator proves nothing about the network: often it is the only server that is exposed.
@@ -145,10 +149,12 @@ impl AgencyClient {
     ) -> Result<()> {
         let leaders: BTreeSet<&str> = tree.shards().filter_map(|shard| shard.intended_leader()).collect();
         let leaders: Vec<_> = alive.iter().filter(|server| leaders.contains(server.id)).collect();
-        let coordinators = alive.iter().filter(|server| server.role() == Some(Role::Coordinator));
-        let routes: Vec<_> = coordinators
-            .flat_map(|coordinator| leaders.iter().map(move |leader| (coordinator, leader.id)))
-            .collect();
+        let mut routes = Vec::new();
+        for coordinator in alive.iter().filter(|server| server.role() == Some(Role::Coordinator)) {
+            for leader in &leaders {
+                routes.push((coordinator, leader.id));
+            }
+        }
 
         let client = self.clone().with_timeout(PROBE_TIMEOUT);
         let environment = self.control().environment();
@@ -159,15 +165,7 @@ impl AgencyClient {
                 if !has_time || !responding.contains(coordinator.id) {
                     return Ok(Liveness::Unknown);
                 }
-                // One lost or slow request, such as the first after a restart, proves nothing.
-                match client.relayed_probe(Some(coordinator), leader)? {
-                    // The coordinator itself may have stopped meanwhile.
-                    Liveness::Unverified if self.probe_server(coordinator, true)? != Liveness::Alive => {
-                        Ok(Liveness::Unknown)
-                    }
-                    Liveness::Unverified => client.relayed_probe(Some(coordinator), leader),
-                    liveness => Ok(liveness),
-                }
+                self.probe_route(&client, coordinator, leader)
             });
 
             for ((coordinator, leader), result) in chunk.iter().zip(results) {
@@ -180,6 +178,22 @@ impl AgencyClient {
             }
         }
         Ok(())
+    }
+
+    /// Asks `coordinator`, by means of `client`, whether it reaches the DB-server `leader`.
+    ///
+    /// One lost or slow request, such as the first after a restart, proves nothing, so a failed probe is repeated once.
+    fn probe_route(&self, client: &Self, coordinator: &Server<'_>, leader: &str) -> Result<Liveness> {
+        let liveness = client.relayed_probe(Some(coordinator), leader)?;
+        if liveness != Liveness::Unverified {
+            return Ok(liveness);
+        }
+
+        // The coordinator itself may have stopped meanwhile.
+        if self.probe_server(coordinator, true)? != Liveness::Alive {
+            return Ok(Liveness::Unknown);
+        }
+        client.relayed_probe(Some(coordinator), leader)
     }
 
     /// Probes the doubtful DB-servers through the coordinator to which this client is connected.
@@ -316,6 +330,9 @@ impl AgencyClient {
 
 /// The time in which a heartbeat changes: at least a second, as its timestamp has no fraction.
 fn heartbeat_interval(tree: &Tree) -> Duration {
-    let millis = tree.node("Sync/HeartbeatIntervalMs").number().unwrap_or(5000);
+    let millis = tree
+        .node("Sync/HeartbeatIntervalMs")
+        .number()
+        .unwrap_or(DEFAULT_HEARTBEAT_INTERVAL_MS);
     Duration::from_millis(millis).max(Duration::from_secs(1))
 }

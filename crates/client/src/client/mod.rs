@@ -283,9 +283,10 @@ impl AgencyClient {
     }
 
     fn runtime(&self) -> Runtime<'_> {
-        self.transport
-            .as_deref()
-            .map_or(Runtime::Blocking(self.control()), Runtime::Async)
+        match self.transport.as_deref() {
+            Some(transport) => Runtime::Async(transport),
+            None => Runtime::Blocking(self.control()),
+        }
     }
 
     /// The HTTP client, with its connections and TLS settings.

@@ -52,7 +52,7 @@ pub(super) enum IdOrigin {
 }
 
 /// A request that has been sent, and what the client knew before.
-struct Sent<'a> {
+struct SentWrite<'a> {
     call: WriteCall,
     items: &'a [Value],
     fence: Fence,
@@ -60,7 +60,7 @@ struct Sent<'a> {
     earlier_indices: Vec<u64>,
 }
 
-impl Sent<'_> {
+impl SentWrite<'_> {
     /// Sets the results of an inquiry to 0 where they belong to earlier requests. Returns `None` if an index cannot be
     /// attributed to one transaction.
     fn own_indices(&self, client_ids: &[String], mut indices: Vec<u64>) -> Option<Vec<u64>> {
@@ -74,13 +74,17 @@ impl Sent<'_> {
         }
 
         // Transactions with the same id share one index.
-        let is_shared = |at: usize| indices[at] > 0 && client_ids[..at].contains(&client_ids[at]);
-        (!(0..indices.len()).any(is_shared)).then_some(indices)
+        for (position, &index) in indices.iter().enumerate() {
+            if index > 0 && client_ids[..position].contains(&client_ids[position]) {
+                return None;
+            }
+        }
+        Some(indices)
     }
 }
 
 /// The final results of the first items of a request.
-struct Progress {
+struct DecidedResults {
     status: u16,
     results: Vec<Value>,
 }
@@ -127,16 +131,14 @@ impl AgencyClient {
         origin: IdOrigin,
     ) -> Result<(u16, Vec<Value>)> {
         let budget = self.budget();
-        let mut done = Progress {
+        let mut done = DecidedResults {
             status: 200,
             results: Vec::new(),
         };
 
         loop {
-            let step = match self
-                .attempt_once(call, &items[done.results.len()..], origin, &budget)
-                .await
-            {
+            let pending = &items[done.results.len()..];
+            let step = match self.attempt_once(call, pending, origin, &budget).await {
                 Ok(step) => step,
                 Err(ClientError::UnknownOutcome { source, .. }) => {
                     return Err(unknown_outcome(client_ids(items), *source));
@@ -165,7 +167,7 @@ impl AgencyClient {
         items: &[Value],
         origin: IdOrigin,
         budget: &RetryBudget<'_>,
-    ) -> Result<Progress> {
+    ) -> Result<DecidedResults> {
         let mut fence = self.fence(budget).await?;
         let with_fence = fence.term.and_then(|term| fenced(items, term));
         if with_fence.is_none() {
@@ -205,13 +207,13 @@ impl AgencyClient {
             Err(error) => return Err(error),
         };
 
-        let sent = Sent {
+        let sent = SentWrite {
             call,
             items,
             fence,
             earlier_indices,
         };
-        match self.after_loss(&sent, &cause, budget).await {
+        match self.inquire_after_loss(&sent, &cause, budget).await {
             Ok(Some(progress)) if progress.results.len() == items.len() || budget.backoff().await? => Ok(progress),
             Ok(Some(progress)) if progress.results.is_empty() => Err(cause),
             Err(ClientError::Stopped(stop)) if stop.ends_run() => Err(stop.into()),
@@ -222,7 +224,7 @@ impl AgencyClient {
 
     /// Returns whether the log indices in a response are committed. An inquiry waits for the commit, and if the last
     /// entry is committed, so are all earlier ones.
-    async fn is_committed(&self, items: &[Value], received: &Progress, budget: &RetryBudget<'_>) -> Result<bool> {
+    async fn is_committed(&self, items: &[Value], received: &DecidedResults, budget: &RetryBudget<'_>) -> Result<bool> {
         let mut results = items.iter().zip(&received.results);
         let last = results.rfind(|(_, result)| is_applied(result));
         let Some((id, index)) = last.and_then(|(item, index)| client_id(item).zip(index.as_u64())) else {
@@ -241,10 +243,10 @@ impl AgencyClient {
     async fn without_refused(
         &self,
         items: &[Value],
-        mut received: Progress,
+        mut received: DecidedResults,
         fence: Fence,
         budget: &RetryBudget<'_>,
-    ) -> Result<Progress> {
+    ) -> Result<DecidedResults> {
         let highest = received.results.iter().filter_map(Value::as_u64).max();
         self.update_fence(|fence| fence.index = fence.index.max(highest.unwrap_or(0)));
 
@@ -269,13 +271,13 @@ impl AgencyClient {
     }
 
     /// Asks the agency about a request that got no response; `None` if its outcome cannot be known.
-    async fn after_loss(
+    async fn inquire_after_loss(
         &self,
-        sent: &Sent<'_>,
+        sent: &SentWrite<'_>,
         cause: &ClientError,
         budget: &RetryBudget<'_>,
-    ) -> Result<Option<Progress>> {
-        let Sent { call, items, fence, .. } = *sent;
+    ) -> Result<Option<DecidedResults>> {
+        let SentWrite { call, items, fence, .. } = *sent;
         let ids = client_ids(items);
         // An error object comes from the agent itself, so the agent has finished with the request.
         let is_answered = matches!(
@@ -304,7 +306,8 @@ impl AgencyClient {
                 None
             };
             let is_final = match fence.term {
-                Some(_) => term > fence.term || is_answered && term == fence.term,
+                Some(_) if term == fence.term => is_answered,
+                Some(_) => term > fence.term,
                 None => is_answered,
             };
             let Some(indices) = sent.own_indices(&ids, self.inquire_with_budget(&ids, &budget).await?) else {
@@ -315,16 +318,20 @@ impl AgencyClient {
             results.truncate(decided(&results));
             let has_failed = !results.iter().all(is_applied);
             // `transact` would have returned trees for its reads and for its failed writes
-            if call == WriteCall::Transact && !results.is_empty() && (has_failed || ids.len() < items.len()) {
+            let lacks_trees = has_failed || ids.len() < items.len();
+            if call == WriteCall::Transact && !results.is_empty() && lacks_trees {
                 return Ok(None);
             }
 
             let is_complete = results.len() == ids.len();
             if is_complete || is_final {
                 // A write that the inquiry does not find may have been applied, and compacted since.
-                let is_certain = is_complete && !has_failed || self.retains(fence.index, &budget).await?;
+                let has_found_all = is_complete && !has_failed;
+                if !has_found_all && !self.retains(fence.index, &budget).await? {
+                    return Ok(None);
+                }
                 let status = if has_failed { 412 } else { 200 };
-                return Ok(is_certain.then_some(Progress { status, results }));
+                return Ok(Some(DecidedResults { status, results }));
             }
 
             let now = budget.elapsed();
@@ -380,12 +387,12 @@ impl AgencyClient {
     }
 }
 
-fn parse(call: WriteCall, response: &Response, count: usize) -> Result<Progress> {
+fn parse(call: WriteCall, response: &Response, count: usize) -> Result<DecidedResults> {
     let results = match call {
         WriteCall::Write => log_indices(response, count)?.into_iter().map(Value::from).collect(),
         WriteCall::Transact => results(response, count)?,
     };
-    Ok(Progress {
+    Ok(DecidedResults {
         status: response.status,
         results,
     })

@@ -91,7 +91,11 @@ impl AgencyClient {
     /// [`ClientError::CasExhausted`] if other writers keep changing it.
     pub fn increment(&self, path: &str, step: i64) -> Result<i64> {
         self.update_counter(path, |current| {
-            let new = current.map_or(Some(0), Value::as_i64)?.checked_add(step)?;
+            let old = match current {
+                Some(value) => value.as_i64()?,
+                None => 0,
+            };
+            let new = old.checked_add(step)?;
             Some((new, new))
         })
     }
@@ -165,9 +169,9 @@ impl AgencyClient {
         }
 
         // No precondition holds for both a missing key and null, so look whether the key that exists is null.
-        self.within(&budget).swap_with_retries(path, |current| {
-            let is_empty = current.is_none_or(Value::is_null);
-            Ok((is_empty, is_empty.then(|| change.clone())))
+        self.within(&budget).swap_with_retries(path, |current| match current {
+            None | Some(Value::Null) => Ok((true, Some(change.clone()))),
+            Some(_) => Ok((false, None)),
         })
     }
 

@@ -171,7 +171,7 @@ impl ClientOptions {
     /// to the configured plaintext endpoints, not to ones learnt from redirects or the agency's pool.
     pub(super) fn plaintext_auth(&self) -> Option<Vec<Endpoint>> {
         let (secure, plain): (Vec<_>, Vec<_>) = self.endpoints.iter().cloned().partition(Endpoint::is_tls);
-        (!secure.is_empty()).then_some(plain)
+        if secure.is_empty() { None } else { Some(plain) }
     }
 
     /// Adds an endpoint.

@@ -151,9 +151,8 @@ fn lost_paths(transaction: &Transaction, before: &Store, after: &Store) -> BTree
     let mut lost = BTreeSet::new();
     for (path, operation) in transaction.operations() {
         let node = replaced_node(before, path);
-        let (Some(old), new) = (before.get(node), after.get(node)) else {
-            continue;
-        };
+        let Some(old) = before.get(node) else { continue };
+        let new = after.get(node);
 
         let is_replacement = operation.get("op").is_none_or(|name| name == "set" || name == "delete");
         if node == path && is_replacement {
@@ -254,6 +253,10 @@ fn is_raised_version(change: &TreeChange) -> bool {
 
 /// Builds [`Preview::undo`].
 fn undo(changes: &[TreeChange], after: &Store) -> Option<Json> {
+    if changes.is_empty() {
+        return None;
+    }
+
     // If a version was raised to announce other changes, the undo has to raise it again.
     let has_other_changes = !changes.iter().all(is_raised_version);
 
@@ -273,5 +276,5 @@ fn undo(changes: &[TreeChange], after: &Store) -> Option<Json> {
     }
 
     let undo = undo.when(paths::CLUSTER_ID, unchanged(after.get(paths::CLUSTER_ID)));
-    (!changes.is_empty()).then(|| json!([undo.operations(), undo.preconditions()]))
+    Some(json!([undo.operations(), undo.preconditions()]))
 }

@@ -21,17 +21,17 @@ const SETTLE_TIME: Duration = Duration::from_secs(3);
 /// Time for further attempts after the first, unless the operation has a timeout.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// Pause between attempts. It is no round number, so that the attempts do not keep step with a periodic writer.
+/// Pause between attempts. It is not a round number, to avoid running in lockstep with a periodic writer.
 const RETRY_DELAY: Duration = Duration::from_millis(470);
 
 /// The digits of a revision, in ascending order.
 const REVISION_DIGITS: &str = "-_ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
 
 /// The state of a replica, or the reason why it is unknown.
-type Reading = std::result::Result<ReplicaState, String>;
+type ReplicaReading = std::result::Result<ReplicaSample, String>;
 
 #[derive(Clone, PartialEq)]
-struct ReplicaState {
+struct ReplicaSample {
     content: ReplicaChecksum,
     /// The revision of the last write.
     revision: String,
@@ -45,10 +45,11 @@ impl AgencyClient {
     /// # Errors
     /// The agency cannot be read, or the run was stopped. Trouble with a DB-server is a [`Comparison::obstacle`].
     pub fn compare_replicas(&self, shards: &[&str]) -> Result<BTreeMap<String, Comparison>> {
-        let (control, clock) = (self.control(), self.control().environment());
+        let control = self.control();
+        let clock = control.environment();
         let dropped = blocked("it is no longer in the Plan");
         let mut results: BTreeMap<_, _> = shards.iter().map(|&name| (name.to_owned(), dropped.clone())).collect();
-        let mut earlier: HashMap<String, (Vec<Reading>, Instant)> = HashMap::new();
+        let mut earlier: HashMap<String, (Vec<ReplicaReading>, Instant)> = HashMap::new();
         let mut silent = HashMap::new();
         let mut retries_began = None;
 
@@ -63,9 +64,12 @@ impl AgencyClient {
 
                 // The readings name their servers in order, so a change of the leader also restarts the settle time.
                 let readings = self.read_replicas(&shard, &mut silent)?;
-                let unchanged = earlier.remove(shard.name).filter(|(before, _)| *before == readings);
-                let since = unchanged.map_or_else(|| clock.now(), |(_, since)| since);
-                *result = judge(&readings, began.saturating_duration_since(since) >= SETTLE_TIME);
+                let since = match earlier.remove(shard.name) {
+                    Some((before, since)) if before == readings => since,
+                    _ => clock.now(),
+                };
+                let is_settled = began.saturating_duration_since(since) >= SETTLE_TIME;
+                *result = compare_with_leader(&readings, is_settled);
                 is_complete &= result.obstacle.is_none();
                 earlier.insert(shard.name.to_owned(), (readings, since));
             }
@@ -84,25 +88,31 @@ impl AgencyClient {
 
     /// Reads the in-sync replicas, the leader first. `silent` collects the servers that have timed out, with the
     /// message for each. They are not asked again, as each of their shards would take as long.
-    fn read_replicas(&self, shard: &Shard<'_>, silent: &mut HashMap<String, String>) -> Result<Vec<Reading>> {
+    fn read_replicas(&self, shard: &Shard<'_>, silent: &mut HashMap<String, String>) -> Result<Vec<ReplicaReading>> {
         let clock = self.control().environment();
         let ids = in_sync_replicas(shard);
-        let (tree, database, name) = (shard.tree(), shard.collection.database, shard.name);
+        let tree = shard.tree();
+        let database = shard.collection.database;
         let log = shard.log().map(|log| log.id);
         let responses = clock.map_concurrently(&ids, |id| {
+            if silent.contains_key(*id) {
+                return None;
+            }
             let began = clock.now();
-            let response = (!silent.contains_key(*id))
-                .then(|| self.read_replica(&tree.server(id), database, name, log.as_deref()));
-            (response, clock.since(began))
+            let response = self.read_replica(&tree.server(id), database, shard.name, log.as_deref());
+            Some((response, clock.since(began)))
         });
 
         let mut readings = Vec::new();
-        for (id, (response, duration)) in ids.into_iter().zip(responses) {
+        for (id, timed_response) in ids.into_iter().zip(responses) {
+            let Some((response, duration)) = timed_response else {
+                readings.push(Err(silent[id].clone()));
+                continue;
+            };
             readings.push(match response {
-                None => Err(silent[id].clone()),
-                Some(Ok(state)) => Ok(state),
-                Some(Err(stopped @ ClientError::Stopped(_))) => return Err(stopped),
-                Some(Err(error)) => {
+                Ok(state) => Ok(state),
+                Err(stopped @ ClientError::Stopped(_)) => return Err(stopped),
+                Err(error) => {
                     let name = tree.server(id).name();
                     let message = format!("{name} does not answer with a checksum: {}", cause(&error));
                     if duration >= SETTLE_TIME {
@@ -121,7 +131,7 @@ impl AgencyClient {
         database: &str,
         shard: &str,
         log: Option<&str>,
-    ) -> Result<ReplicaState> {
+    ) -> Result<ReplicaSample> {
         let get = |path: String| self.get_from_dbserver(server, &with_database(database, &path));
         let missing = |attribute: &str| bad_argument(format!("its response has no '{attribute}'"));
 
@@ -137,7 +147,7 @@ impl AgencyClient {
             commit_index = Some(index.ok_or_else(|| missing("commitIndex"))?);
         }
 
-        Ok(ReplicaState {
+        Ok(ReplicaSample {
             content: ReplicaChecksum {
                 id: server.id.to_owned(),
                 server: server.name().to_owned(),
@@ -185,9 +195,12 @@ fn cause(error: &ClientError) -> String {
 
 /// The leader, and then the followers that are in sync; nothing while the leader changes.
 fn in_sync_replicas<'a>(shard: &Shard<'a>) -> Vec<&'a str> {
-    let Some(leader) = shard.intended_leader().filter(|_| shard.has_established_leader()) else {
+    let Some(leader) = shard.intended_leader() else {
         return Vec::new();
     };
+    if !shard.has_established_leader() {
+        return Vec::new();
+    }
 
     let mut followers = shard.intended_replicas();
     followers.retain(|id| *id != leader && shard.is_in_sync(id));
@@ -202,7 +215,7 @@ fn blocked(obstacle: &str) -> Comparison {
 }
 
 /// Compares the followers with the leader. `is_settled` says that the readings have lasted for [`SETTLE_TIME`].
-fn judge(readings: &[Reading], is_settled: bool) -> Comparison {
+fn compare_with_leader(readings: &[ReplicaReading], is_settled: bool) -> Comparison {
     let (leader, followers) = match readings {
         [] => return blocked("it has no established leader; try again when it has one"),
         [Err(problem), ..] => return blocked(problem),

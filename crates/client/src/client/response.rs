@@ -88,7 +88,8 @@ impl Response {
         let text = object.get("errorMessage").or_else(|| object.get("message"));
         match text.and_then(Value::as_str) {
             Some(text) => Some(truncated(text, MAX_MESSAGE_CHARS)),
-            None => (!self.body.is_empty()).then(|| excerpt(&self.body)),
+            None if self.body.is_empty() => None,
+            None => Some(excerpt(&self.body)),
         }
     }
 
@@ -156,7 +157,11 @@ pub(super) fn classify(call: &ApiCall<'_>, auth: &ClientAuth, response: Response
         }
         404 | 501 => {
             // ArangoDB only says that it does not know the path; a proxy may say more
-            let message = response.server_message().filter(|_| !response.has("errorNum"));
+            let message = if response.has("errorNum") {
+                None
+            } else {
+                response.server_message()
+            };
             Attempt::Rejected(ClientError::NotAnAgent {
                 endpoint,
                 status,
@@ -187,8 +192,10 @@ fn leader(location: &str) -> Option<Endpoint> {
     if !location.contains("://") {
         return None;
     }
-    let leader = Endpoint::of_api_url(location).ok()?;
-    matches!(leader, Endpoint::Tcp { .. }).then_some(leader)
+    match Endpoint::of_api_url(location) {
+        Ok(leader @ Endpoint::Tcp { .. }) => Some(leader),
+        _ => None,
+    }
 }
 
 /// The first `max_chars` characters, with an ellipsis if there are more.

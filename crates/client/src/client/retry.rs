@@ -189,7 +189,7 @@ impl AgencyClient {
         }
     }
 
-    /// Makes one attempt at the endpoint that `selector` chooses, and tells it the result.
+    /// Makes one attempt at the endpoint that `selector` chooses, and records the result in it.
     async fn step(
         &self,
         call: &ApiCall<'_>,
@@ -336,6 +336,19 @@ impl AgencyClient {
             return Err(ClientError::BadArgument { reason });
         }
 
+        let request = self.http_request(call, endpoint, budget)?;
+        let mut result = match &self.transport {
+            Some(transport) => transport.send(request).await,
+            None => self.http.send(request, &self.inner.control),
+        };
+        if self.uses_velocypack {
+            result = result.and_then(velocypack::decode_response);
+        }
+        self.classify_result(call, endpoint, result)
+    }
+
+    /// Builds the request of one attempt, with its credentials and timeouts.
+    fn http_request(&self, call: &ApiCall<'_>, endpoint: &Endpoint, budget: &RetryBudget<'_>) -> Result<Request> {
         let remaining = budget.remaining();
         let mut timeout = self.attempt_timeout(call);
         let mut url = endpoint.url() + call.target;
@@ -376,16 +389,16 @@ impl AgencyClient {
             request.auth = None;
         }
 
-        let result = match &self.transport {
-            Some(transport) => transport.send(request).await,
-            None => self.http.send(request, &self.inner.control),
-        };
-        let result = if self.uses_velocypack {
-            result.and_then(velocypack::decode_response)
-        } else {
-            result
-        };
+        Ok(request)
+    }
 
+    /// Decides whether the result of an HTTP exchange is final, and if not, whether a retry is safe.
+    fn classify_result(
+        &self,
+        call: &ApiCall<'_>,
+        endpoint: &Endpoint,
+        result: Result<Response, HttpError>,
+    ) -> Result<Attempt> {
         Ok(match result {
             Ok(mut response) => {
                 // The HTTP client cannot tell the prefix from the rest of the path.
@@ -397,7 +410,7 @@ impl AgencyClient {
                 HttpError::Protocol { .. } => Attempt::Rejected((*cause).into()),
                 _ => Attempt::Retry(AttemptError::Http(*cause)),
             },
-            // For an endpoint that the user has given, a wrong secret or the wrong kind of server is the news.
+            // For an endpoint that the user has given, report the cause: a wrong secret or the wrong kind of server.
             Err(HttpError::Unidentified { answer, .. })
                 if answer.status >= 400 && self.known_servers().is_given(endpoint) =>
             {

@@ -242,7 +242,8 @@ impl AgencyClient {
             .find(|contact| contact.is_leader() && contact.id() == agents.leader_id.as_deref());
         if let Some(leader) = leader {
             // A follower may redirect to an internal address, and a deposed leader would serve its stale tree.
-            if agents.is_indirect || first.is_leader() && first.id() != leader.id() {
+            let is_first_deposed = first.is_leader() && first.id() != leader.id();
+            if agents.is_indirect || is_first_deposed {
                 self.adopt(leader.endpoint.clone());
             }
             return Ok((agents, Route::Leader));
@@ -276,17 +277,13 @@ impl AgencyClient {
             .iter()
             .find(|(_, agent)| agent["Leading"] == true)
             .map(|(id, _)| (*id).clone());
-        let states = agents.iter().map(|(id, agent)| {
-            let endpoint = agent["Endpoint"].as_str().unwrap_or_default().to_owned();
-            let status = agent["Status"].as_str().unwrap_or("unknown");
-            let problem = (status != "GOOD").then(|| format!("the coordinator reports it as {status}"));
-            // An agent that follows no leader is GOOD too, with an empty `Leader`.
-            let followed = leader.clone().filter(|_| agent["Leader"] != "");
-            AgentState::reported((*id).clone(), endpoint, followed, problem)
-        });
-
+        let mut states = Vec::new();
         // The coordinator got the tree from a leader, so a report that names no leader is incomplete.
-        let states = if leader.is_some() { states.collect() } else { Vec::new() };
+        if let Some(leader) = &leader {
+            for (id, health) in agents {
+                states.push(reported_agent(id, health, leader));
+            }
+        }
         Ok(Agents::indirect(states, leader))
     }
 
@@ -323,7 +320,8 @@ impl AgencyClient {
 
     /// Asks a coordinator for the state. The transfer may use the whole timeout, but waiting for a leader may not.
     async fn request_state_unless_leaderless(&self) -> Result<Response> {
-        let (budget, call) = (self.budget(), self.state_call(COORDINATOR_STATE_PATH));
+        let budget = self.budget();
+        let call = self.state_call(COORDINATOR_STATE_PATH);
         loop {
             match self.request_agent(&self.inner.endpoints.current(), &call).await {
                 Ok(response) => return Ok(response),
@@ -373,6 +371,22 @@ impl AgencyClient {
     }
 }
 
+/// Converts the entry of an agent in a coordinator's health report.
+fn reported_agent(id: &str, health: &Json, leader: &str) -> AgentState {
+    let endpoint = health["Endpoint"].as_str().unwrap_or_default().to_owned();
+    let problem = match health["Status"].as_str().unwrap_or("unknown") {
+        "GOOD" => None,
+        status => Some(format!("the coordinator reports it as {status}")),
+    };
+    // An agent that follows no leader is GOOD too, with an empty `Leader`.
+    let followed = if health["Leader"] == "" {
+        None
+    } else {
+        Some(leader.to_owned())
+    };
+    AgentState::reported(id.to_owned(), endpoint, followed, problem)
+}
+
 /// All members of the pool, if these agents have all responded and the pool has further members.
 pub fn agents_of_pool(asked: &[AgentState]) -> Option<Agents> {
     let contacts: Vec<Contact> = asked.iter().map(Contact::of_agent).collect::<Option<_>>()?;
@@ -380,7 +394,10 @@ pub fn agents_of_pool(asked: &[AgentState]) -> Option<Agents> {
         .iter()
         .map(|contact| parse_agents(&contact.config))
         .max_by_key(Vec::len)?;
-    (members.len() > asked.len()).then(|| agents_behind(&contacts, members))
+    if members.len() <= asked.len() {
+        return None;
+    }
+    Some(agents_behind(&contacts, members))
 }
 
 /// All members of the agency, based on what the reachable agents know about the others.
@@ -395,17 +412,7 @@ fn agents_behind(contacts: &[Contact], members: Vec<Agent>) -> Agents {
     let leader_contact = witness.filter(|contact| contact.is_leader());
 
     let states = members.into_iter().map(|Agent { id, endpoint, .. }| {
-        // An agent that has lost its data has a new id, but still the endpoint of the member.
-        let at_endpoint = || {
-            contacts
-                .iter()
-                .find(|contact| contact.config["configuration"]["endpoint"] == endpoint)
-        };
-        if let Some(contact) = contacts
-            .iter()
-            .find(|contact| contact.id() == Some(&id))
-            .or_else(at_endpoint)
-        {
+        if let Some(contact) = find_contact(contacts, &id, &endpoint) {
             return AgentState::new(id, endpoint, Ok(contact.config.clone().into()));
         }
         match leader_contact {
@@ -424,13 +431,28 @@ fn agents_behind(contacts: &[Contact], members: Vec<Agent>) -> Agents {
     Agents::indirect(states.collect(), leader)
 }
 
+/// Finds the response of the member with this id and endpoint.
+fn find_contact<'a>(contacts: &'a [Contact], id: &str, endpoint: &str) -> Option<&'a Contact> {
+    if let Some(contact) = contacts.iter().find(|contact| contact.id() == Some(id)) {
+        return Some(contact);
+    }
+    // An agent that has lost its data has a new id, but still the endpoint of the member.
+    contacts
+        .iter()
+        .find(|contact| contact.config["configuration"]["endpoint"] == endpoint)
+}
+
 /// Evidence that the leader has lost a follower. The time alone proves nothing, as it also grows in an idle agency.
 fn lost_contact(leader: &Contact, follower: &str) -> Option<String> {
     let acknowledged = &leader.config["lastAcked"][follower];
     let seconds = acknowledged["lastAckedTime"].as_f64()?;
     let is_behind = acknowledged["lastAckedIndex"].as_u64()? < leader.number("commitIndex")?;
-    (is_behind && seconds > MAX_ACKNOWLEDGEMENT_SECONDS)
-        .then(|| format!("it has not acknowledged the leader's entries for {seconds:.0} s"))
+    if !is_behind || seconds <= MAX_ACKNOWLEDGEMENT_SECONDS {
+        return None;
+    }
+    Some(format!(
+        "it has not acknowledged the leader's entries for {seconds:.0} s"
+    ))
 }
 
 /// Explains why an agent's own copy of the tree is shown instead of the leader's.

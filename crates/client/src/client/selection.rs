@@ -27,7 +27,7 @@ pub(super) struct EndpointSelector<'a> {
     budget: &'a RetryBudget<'a>,
     /// The time that earlier requests of the operation have taken.
     elapsed_before: Duration,
-    /// Whether the caller can turn to a coordinator if it learns that an endpoint is no agent.
+    /// Whether the caller can turn to a coordinator if it learns that an endpoint is not an agent.
     accepts_coordinator: bool,
     redirect: Option<Choice>,
     redirects: usize,
@@ -102,7 +102,7 @@ impl<'a> EndpointSelector<'a> {
         false
     }
 
-    /// Turns from an endpoint that has failed to the next one, also for later requests.
+    /// Switches from an endpoint that has failed to the next one, also for later requests.
     pub(super) fn leave(&self, endpoint: &Endpoint, error: &AttemptError) {
         self.endpoints.rotate(endpoint);
 
@@ -171,7 +171,7 @@ impl<'a> EndpointSelector<'a> {
         self.rejections.iter().any(|(rejecting, _)| rejecting == endpoint)
     }
 
-    /// The index of a rejection by a server that is no agent. It may be a coordinator, which can serve reads.
+    /// The index of a rejection by a server that is not an agent. It may be a coordinator, which can serve reads.
     fn possible_coordinator(&self) -> Option<usize> {
         self.rejections
             .iter()
@@ -217,7 +217,7 @@ impl<'a> EndpointSelector<'a> {
         self.evidence == Evidence::Unreachable && self.budget.elapsed() - self.elapsed_before >= connect_timeout
     }
 
-    /// Returns the most telling error of a request whose time is up.
+    /// Returns the most informative error of a request whose time is up.
     pub(super) fn into_error(mut self) -> AttemptError {
         if self.evidence != Evidence::Leaderless && !self.rejections.is_empty() {
             return AttemptError::Status(self.take_rejection());

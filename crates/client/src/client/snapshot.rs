@@ -38,7 +38,7 @@ impl AgencyClient {
     }
 
     /// Asks the server that has last responded for its time, or returns that of the dump. The times in the agency have
-    /// to be compared with this, because our own clock may be wrong. Returns `None` if the server does not tell.
+    /// to be compared with this, because our own clock may be wrong. Returns `None` if the server reports none.
     ///
     /// # Errors
     /// The run was stopped.

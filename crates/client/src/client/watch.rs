@@ -163,13 +163,14 @@ impl AgencyClient {
                 polled => polled?,
             };
 
-            if poll.commit_index < next {
-                // This backs off from agents that do not wait.
-                if polling.elapsed() < IMMEDIATE_RESPONSE_TIME && !finish(idle.backoff()).map_err(ClientError::from)? {
+            if poll.commit_index >= next {
+                idle = self.budget_for(total.remaining());
+            } else if polling.elapsed() < IMMEDIATE_RESPONSE_TIME {
+                // The agent has returned at once without new entries, so polling again would be a busy loop.
+                let has_time = finish(idle.backoff()).map_err(ClientError::from)?;
+                if !has_time {
                     return Ok(false);
                 }
-            } else {
-                idle = self.budget_for(total.remaining());
             }
 
             let has_changed = may_have_changed(&poll, next, &path);

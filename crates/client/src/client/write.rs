@@ -37,22 +37,20 @@ impl AgencyClient {
         transactions.iter().rev().skip(1).try_for_each(check_syntax)?;
 
         let mut origin = IdOrigin::Client;
-        let client_ids: Vec<String> = transactions
-            .iter()
-            .map(|transaction| match transaction.client_id() {
+        let mut client_ids = Vec::with_capacity(transactions.len());
+        let mut items = Vec::with_capacity(transactions.len());
+        for transaction in transactions {
+            let id = match transaction.client_id() {
                 // Agents do not store empty ids.
                 None | Some("") => new_client_id(self.runtime()),
                 Some(id) => {
                     origin = IdOrigin::Caller;
                     id.to_owned()
                 }
-            })
-            .collect();
-        let items: Vec<Value> = transactions
-            .iter()
-            .zip(&client_ids)
-            .map(|(transaction, id)| json!([transaction.operations(), transaction.preconditions(), id]))
-            .collect();
+            };
+            items.push(json!([transaction.operations(), transaction.preconditions(), id]));
+            client_ids.push(id);
+        }
 
         let (status, results) = self.send_once(WriteCall::Write, &items, origin).await?;
         let results: Vec<u64> = results.iter().map(|index| index.as_u64().unwrap_or(0)).collect();

@@ -8,7 +8,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::json;
 
 use super::Result;
-use super::credentials::{Credentials, LOGIN_PATH};
+use super::credentials::{LOGIN_PATH, LoginCache};
 use super::message::{LARGE_BODY_BYTES, RequestBody, ServerDetails, ServerRequest, ServerResponse};
 use super::settings::SharedConnectionSettings;
 use crate::http::{
@@ -36,7 +36,7 @@ pub const PATH_SEGMENT: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_');
 pub struct Connection {
     pub(super) options: ConnectionOptions,
     database: Mutex<String>,
-    credentials: Credentials,
+    credentials: LoginCache,
     /// The client that has the connection's TLS options and permitted hosts.
     pub http: HttpClient,
 }
@@ -56,7 +56,7 @@ impl Connection {
         Ok(Self {
             options,
             database,
-            credentials: Credentials::default(),
+            credentials: LoginCache::default(),
             http,
         })
     }
@@ -126,15 +126,10 @@ impl Connection {
         let remaining = || settings.timeout.saturating_sub(control.environment().since(start));
 
         // A header set by the caller replaces the connection's credentials.
-        let has_own = request.headers.iter().any(|(name, _)| name == "authorization");
-        let given = self
-            .options
-            .access
-            .auth
-            .header()
-            .map_err(ConnectionError::Credentials)?;
+        let has_auth_header = request.headers.iter().any(|(name, _)| name == "authorization");
+        let given = self.auth().header().map_err(ConnectionError::Credentials)?;
         let auth = match &given {
-            _ if has_own => None,
+            _ if has_auth_header => None,
             None => Some(Auth::default_user()),
             Some(user @ Auth::Basic { username, password }) => {
                 if self.credentials.current().is_none() {
@@ -177,8 +172,10 @@ impl Connection {
         let path = with_database(database, VERSION_PATH);
         let response = self.send(ServerRequest::new("GET", path), settings, control)?;
         if response.status != 200 {
-            let (status, text) = (response.status, response.error_message().to_owned());
-            return Err(ConnectionError::Rejected { status, text });
+            return Err(ConnectionError::Rejected {
+                status: response.status,
+                text: response.error_message().to_owned(),
+            });
         }
         Ok(ServerDetails::from(&response))
     }

@@ -21,9 +21,9 @@ const RENEW_BEFORE: Duration = Duration::from_secs(300);
 
 /// The credentials that resulted from the last login: the server's token, or user and password.
 #[derive(Default)]
-pub(super) struct Credentials(Mutex<Option<Auth>>);
+pub(super) struct LoginCache(Mutex<Option<Auth>>);
 
-impl Credentials {
+impl LoginCache {
     /// The credentials for a request; `None` if a login must come first.
     pub(super) fn current(&self) -> Option<Auth> {
         lock(&self.0).clone().filter(|auth| match auth {

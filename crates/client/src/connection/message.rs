@@ -93,8 +93,9 @@ impl ServerRequest {
         let is_encoded = headers.iter().any(|(name, _)| name == "content-encoding");
         // arangod decompresses only the requests of clients that it has authenticated.
         let is_login = self.path.ends_with(LOGIN_PATH);
-        if (1..=body.len()).contains(&settings.compress_from_bytes)
-            && settings.compress != Some(false)
+        let may_compress = settings.compress != Some(false) && settings.compress_from_bytes > 0;
+        if may_compress
+            && body.len() >= settings.compress_from_bytes
             && !is_encoded
             && !is_login
             && let Some(compressed) = deflate(&body).filter(|compressed| compressed.len() < body.len())

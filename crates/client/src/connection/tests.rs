@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::connection::{Connection, ConnectionOptions};
 use super::connections::Connections;
-use super::credentials::Credentials;
+use super::credentials::LoginCache;
 use super::message::{RequestBody, ResponseContent, ServerRequest, ServerResponse};
 use super::settings::SharedConnectionSettings;
 use crate::auth::{JwtSecret, sign};
@@ -82,8 +82,10 @@ fn a_handle_identifies_server_and_credentials_in_any_spelling() {
 #[test]
 fn the_previous_connection_stays_open_until_it_is_dropped() {
     let connections = Connections::new(SharedConnectionSettings::default());
-    let (older, newer) = (connect("h:1", ClientAuth::None), connect("h:2", ClientAuth::None));
-    let (first, second) = (connections.handle_of(&older), connections.handle_of(&newer));
+    let older = connect("h:1", ClientAuth::None);
+    let newer = connect("h:2", ClientAuth::None);
+    let first = connections.handle_of(&older);
+    let second = connections.handle_of(&newer);
     let current = || connections.current().map(|current| connections.handle_of(&current));
 
     connections.set_current(older);
@@ -187,7 +189,7 @@ fn a_body_that_is_not_of_its_media_type_is_an_error() {
 fn a_token_of_a_login_is_reused_until_shortly_before_it_expires() {
     let user = user("root", "pw").header().unwrap().unwrap();
     let endpoint = Endpoint::parse("h").unwrap();
-    let login = Credentials::default();
+    let login = LoginCache::default();
     let store_login = |status, body: &str| {
         let parsed = ServerResponse::new(response(status, "application/json", body.as_bytes())).unwrap();
         login.store_login(&parsed, &user, &endpoint)
@@ -201,7 +203,8 @@ fn a_token_of_a_login_is_reused_until_shortly_before_it_expires() {
         let secret = JwtSecret::new(b"k").unwrap();
         let token = sign(&secret, "x", Some(Duration::from_secs(seconds))).unwrap();
         assert!(store_login(200, &json!({ "jwt": token }).to_string()).unwrap());
-        assert_eq!(login.current(), is_reused.then_some(Auth::Bearer(token)));
+        let expected = if is_reused { Some(Auth::Bearer(token)) } else { None };
+        assert_eq!(login.current(), expected);
     }
 
     assert!(store_login(200, "{}").is_err(), "no token");
@@ -246,7 +249,8 @@ fn a_body_is_compressed_from_the_threshold_on_if_that_makes_it_smaller() {
             is_compressed
         );
         let inflated = std::io::read_to_string(flate2::read::ZlibDecoder::new(&body[..]));
-        assert_eq!(inflated.ok(), is_compressed.then_some(text));
+        let expected = if is_compressed { Some(text) } else { None };
+        assert_eq!(inflated.ok(), expected);
     }
 }
 

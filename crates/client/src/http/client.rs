@@ -12,7 +12,7 @@ use ureq::http::{self, HeaderValue, header};
 use super::connect::Dialer;
 use super::current_request::CurrentRequest;
 use super::identity::ShownIdentity;
-use super::pool::{Pool, PooledConnection};
+use super::pool::{ConnectionPool, PooledConnection};
 use super::record::{logged_url, recorded};
 use super::{
     AllowedHosts, Endpoint, HttpError, HttpOptions, HttpPhase, KnownServers, Recipient, Request, Response, Result,
@@ -31,7 +31,7 @@ const DEFAULT_HEADERS: [(&str, &str); 3] = [
 ];
 
 /// Maximum size of the response in which a server shows its id.
-const MAX_ANSWER_BYTES: u64 = 16 << 20;
+const MAX_IDENTITY_BYTES: u64 = 16 << 20;
 /// Size of the buffer that copies response bodies.
 const CHUNK_BYTES: usize = 8 * 1024;
 
@@ -39,7 +39,7 @@ const CHUNK_BYTES: usize = 8 * 1024;
 #[derive(Debug, Clone)]
 pub struct HttpClient {
     dialer: Arc<Dialer>,
-    pool: Arc<Pool>,
+    pool: Arc<ConnectionPool>,
     options: Arc<HttpOptions>,
 }
 
@@ -126,7 +126,7 @@ impl HttpClient {
         }
 
         let start = control.environment().now();
-        let mut time = TimeLimit {
+        let mut time = RequestDeadline {
             control,
             start,
             end: start + timeout,
@@ -203,8 +203,8 @@ impl HttpClient {
         &self,
         request: &Request,
         endpoint: &Endpoint,
-        mut time: TimeLimit<'_>,
-        sink: &mut BodySink<'_, '_>,
+        mut time: RequestDeadline<'_>,
+        sink: &mut SinkForStatus<'_, '_>,
     ) -> Result<Response> {
         let known = &self.options.known;
         let recipient = request.recipient.clone().or_else(|| known.recipient_at(endpoint));
@@ -213,9 +213,9 @@ impl HttpClient {
 
         loop {
             if let Some(recipient) = &recipient {
-                if recipient.is_asked_by(request) {
-                    let answer = self.ask(&mut connection, request.clone(), time)?;
-                    self.judge(&mut connection, recipient, &answer, request)?;
+                if recipient.is_identity_request(request) {
+                    let answer = self.send_identity_request(&mut connection, request.clone(), time)?;
+                    self.verify_identity(&mut connection, recipient, &answer, request)?;
                     self.pool.put_back(connection, time.now());
                     return move_body(answer, sink);
                 }
@@ -224,11 +224,11 @@ impl HttpClient {
                     .identity
                     .as_ref()
                     .is_some_and(|shown| known.admits(recipient, shown, request));
-                // A server that closes every connection cannot answer on the connection of the request. Its answer on
-                // the one just before has to do.
+                // A server that closes every connection cannot report its id on the connection of the request, so
+                // the id from the preceding connection is accepted.
                 if !is_admitted && !has_asked {
-                    let answer = self.ask_before(request, &mut connection, recipient, time)?;
-                    self.judge(&mut connection, recipient, &answer, request)?;
+                    let answer = self.request_identity(request, &mut connection, recipient, time)?;
+                    self.verify_identity(&mut connection, recipient, &answer, request)?;
                     has_asked = true;
                     time = time.rest();
                 }
@@ -243,16 +243,18 @@ impl HttpClient {
     }
 
     /// Asks a server for its id with the credentials of `request`. If that has none, as a login does, or if they are
-    /// rejected, as a test may intend, asks with those of the target.
-    fn ask_before(
+    /// rejected, as a test may intend, asks with the target's credentials.
+    fn request_identity(
         &self,
         request: &Request,
         connection: &mut PooledConnection,
         recipient: &Recipient,
-        time: TimeLimit<'_>,
+        time: RequestDeadline<'_>,
     ) -> Result<Response> {
-        let mut ask = |question: Request| {
-            let answer = recorded(question, time.control, |question| self.ask(connection, question, time));
+        let mut ask = |id_request: Request| {
+            let answer = recorded(id_request, time.control, |id_request| {
+                self.send_identity_request(connection, id_request, time)
+            });
             answer.map_err(|error| match error {
                 HttpError::Stopped(_) => error,
                 _ if error.may_have_arrived() => HttpError::Unanswered(Box::new(error)),
@@ -260,33 +262,38 @@ impl HttpClient {
             })
         };
 
-        let mut question = Request::new("GET", recipient.question());
-        question.connect_timeout = request.connect_timeout;
-        question.idle_timeout = request.idle_timeout;
-        let of_target = self.options.known.credentials(&recipient.endpoint, &self.options.tls);
+        let mut id_request = Request::new("GET", recipient.identity_url());
+        id_request.connect_timeout = request.connect_timeout;
+        id_request.idle_timeout = request.idle_timeout;
+        let target_auth = self.options.known.credentials(&recipient.endpoint, &self.options.tls);
 
         if request.auth.is_some() || request.has_header("authorization") {
-            let mut own = question.clone().auth(request.auth.clone());
+            let mut own = id_request.clone().auth(request.auth.clone());
             own.headers.clone_from(&request.headers);
             own.headers
                 .retain(|(name, _)| name.eq_ignore_ascii_case("authorization"));
 
             let answer = ask(own)?;
-            let has_alternative = of_target.is_some() && of_target != request.auth;
+            let has_alternative = target_auth.is_some() && target_auth != request.auth;
             if !matches!(answer.status, 401 | 403) || !has_alternative {
                 return Ok(answer);
             }
         }
-        ask(question.auth(of_target))
+        ask(id_request.auth(target_auth))
     }
 
-    /// Sends the question for a server's id. Replaces the connection if it has ended.
-    fn ask(&self, connection: &mut PooledConnection, mut question: Request, time: TimeLimit<'_>) -> Result<Response> {
-        question.max_body_bytes = question.max_body_bytes.min(MAX_ANSWER_BYTES);
+    /// Sends the request for a server's id. Replaces the connection if it has ended.
+    fn send_identity_request(
+        &self,
+        connection: &mut PooledConnection,
+        mut id_request: Request,
+        time: RequestDeadline<'_>,
+    ) -> Result<Response> {
+        id_request.max_body_bytes = id_request.max_body_bytes.min(MAX_IDENTITY_BYTES);
         loop {
             let mut body = Vec::new();
             let mut sink = Some(&mut body as &mut dyn Write);
-            if let Some(answer) = self.exchange(connection, &question, time, &mut |_| sink.take())? {
+            if let Some(answer) = self.exchange(connection, &id_request, time, &mut |_| sink.take())? {
                 return Ok(Response { body, ..answer });
             }
             *connection = PooledConnection::new(&connection.endpoint);
@@ -294,7 +301,7 @@ impl HttpClient {
     }
 
     /// Fails unless the server that has given this answer may get the request. The connection keeps the answer.
-    fn judge(
+    fn verify_identity(
         &self,
         connection: &mut PooledConnection,
         recipient: &Recipient,
@@ -302,7 +309,7 @@ impl HttpClient {
         request: &Request,
     ) -> Result<()> {
         let shown = ShownIdentity::new(recipient, answer);
-        self.options.known.judge(recipient, &shown, answer, request)?;
+        self.options.known.verify_identity(recipient, &shown, answer, request)?;
         connection.identity = if shown.is_lasting() { Some(shown) } else { None };
         Ok(())
     }
@@ -336,10 +343,10 @@ impl HttpClient {
         &self,
         connection: &mut PooledConnection,
         request: &Request,
-        time: TimeLimit<'_>,
-        sink: &mut BodySink<'_, '_>,
+        time: RequestDeadline<'_>,
+        sink: &mut SinkForStatus<'_, '_>,
     ) -> Result<Option<Response>> {
-        let TimeLimit { control, start, end } = time;
+        let RequestDeadline { control, start, end } = time;
         let connect_timeout = request.connect_timeout.unwrap_or(MAX_TIMEOUT).min(MAX_TIMEOUT);
         let _current = current_request::enter(CurrentRequest {
             control: control.clone(),
@@ -365,24 +372,26 @@ impl HttpClient {
             }
         };
 
-        unsupported::from_headers(response.headers()).for_each(|entry| unsupported::add(control, entry));
+        for entry in unsupported::from_headers(response.headers()) {
+            unsupported::add(control, entry);
+        }
         let sink = sink(response.status().as_u16());
         receive(response, request, connection.endpoint.clone(), sink).map(Some)
     }
 }
 
 /// Returns the writer for the body of a response with this status; `None` discards it.
-type BodySink<'f, 's> = dyn FnMut(u16) -> Option<&'s mut dyn Write> + 'f;
+type SinkForStatus<'f, 's> = dyn FnMut(u16) -> Option<&'s mut dyn Write> + 'f;
 
 /// The time that a request has.
 #[derive(Clone, Copy)]
-struct TimeLimit<'a> {
+struct RequestDeadline<'a> {
     control: &'a RunControl,
     start: Instant,
     end: Instant,
 }
 
-impl TimeLimit<'_> {
+impl RequestDeadline<'_> {
     fn now(self) -> Instant {
         self.control.environment().now()
     }
@@ -397,7 +406,7 @@ impl TimeLimit<'_> {
 }
 
 /// Moves the body of a response to its sink.
-fn move_body(mut response: Response, sink: &mut BodySink<'_, '_>) -> Result<Response> {
+fn move_body(mut response: Response, sink: &mut SinkForStatus<'_, '_>) -> Result<Response> {
     let body = std::mem::take(&mut response.body);
     if let Some(sink) = sink(response.status) {
         sink.write_all(&body).map_err(|source| HttpError::Sink {
@@ -462,7 +471,8 @@ fn receive(
     endpoint: Endpoint,
     sink: Option<&mut dyn Write>,
 ) -> Result<Response> {
-    let (url, limit) = (request.url.clone(), request.max_body_bytes);
+    let url = request.url.clone();
+    let limit = request.max_body_bytes;
     let (parts, mut body) = response.into_parts();
     let length = announced_length(&request.method, &parts);
     if length.is_some_and(|length| length > limit) {
@@ -499,7 +509,7 @@ fn receive(
     })
 }
 
-/// The length of the body according to the headers; `None` if only its end will tell (RFC 9112 §6.3).
+/// The length of the body according to the headers; `None` if they do not announce one (RFC 9112 §6.3).
 fn announced_length(method: &str, response: &http::response::Parts) -> Option<u64> {
     // These responses have the headers of a body that is not sent.
     if method == "HEAD" || matches!(response.status.as_u16(), 204 | 304) {
@@ -508,13 +518,8 @@ fn announced_length(method: &str, response: &http::response::Parts) -> Option<u6
     if response.headers.contains_key(header::TRANSFER_ENCODING) {
         return None;
     }
-    response
-        .headers
-        .get(header::CONTENT_LENGTH)?
-        .to_str()
-        .ok()?
-        .parse()
-        .ok()
+    let length = response.headers.get(header::CONTENT_LENGTH)?;
+    length.to_str().ok()?.parse().ok()
 }
 
 /// Fails if a body ends before its announced length.
@@ -565,8 +570,10 @@ fn copy(reader: &mut dyn Read, sink: &mut dyn Write, limit: u64, url: &str) -> R
 
 /// Replaces the scheme `h2` or `h2s`, which only selects the version of the protocol.
 fn with_http_scheme(url: &str) -> Cow<'_, str> {
-    url.strip_prefix("h2")
-        .map_or(url.into(), |rest| format!("http{rest}").into())
+    match url.strip_prefix("h2") {
+        Some(rest) => format!("http{rest}").into(),
+        None => url.into(),
+    }
 }
 
 /// Parses a URL; escapes characters that a URI does not allow.

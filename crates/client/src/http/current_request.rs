@@ -4,6 +4,7 @@
 //! cannot hold their timeouts, so these are thread-local for the duration of one request.
 
 use std::cell::RefCell;
+use std::ops::Range;
 use std::time::{Duration, Instant};
 
 use super::{Endpoint, HttpError, HttpPhase, Result, tls};
@@ -29,6 +30,22 @@ pub(super) struct CurrentRequest {
     pub(super) last_progress: Instant,
     /// First byte of the response.
     pub(super) first_byte: Option<u8>,
+}
+
+impl CurrentRequest {
+    /// The period of the timeout that expires first: either the one for this phase, or the idle timeout.
+    fn time_window(&self, phase: HttpPhase) -> Range<Instant> {
+        let end = match phase {
+            HttpPhase::Connect => self.connect_end,
+            HttpPhase::Write | HttpPhase::Read => self.end,
+        };
+        if let Some(idle_timeout) = self.idle_timeout
+            && idle_timeout < end.saturating_duration_since(self.last_progress)
+        {
+            return self.last_progress..self.last_progress + idle_timeout;
+        }
+        self.start..end
+    }
 }
 
 /// Restores the outer request, if there is one, when dropped.
@@ -84,23 +101,8 @@ pub(super) fn endpoint_name() -> String {
 /// [`HttpError::Timeout`] if no time is left, and [`HttpError::Stopped`] if the run was stopped.
 pub(super) fn remaining(phase: HttpPhase) -> Result<Duration> {
     // The values are cloned, because the wait hook of the `RunControl` may send a request on this thread.
-    let request = current(|request| {
-        let end = match phase {
-            HttpPhase::Connect => request.connect_end,
-            HttpPhase::Write | HttpPhase::Read => request.end,
-        };
-        if let Some(idle_timeout) = request.idle_timeout
-            && idle_timeout < end.saturating_duration_since(request.last_progress)
-        {
-            return (
-                request.control.clone(),
-                request.last_progress,
-                request.last_progress + idle_timeout,
-            );
-        }
-        (request.control.clone(), request.start, end)
-    });
-    let Some((control, start, end)) = request else {
+    let request = current(|request| (request.control.clone(), request.time_window(phase)));
+    let Some((control, Range { start, end })) = request else {
         return Ok(Duration::from_secs(1));
     };
 

@@ -110,7 +110,7 @@ impl Endpoint {
     /// # Errors
     /// [`EndpointError`].
     pub fn split_url(url: &str) -> Result<(Self, &str), EndpointError> {
-        let after_scheme = url.find("://").map_or(0, |at| at + 3);
+        let after_scheme = url.find("://").map_or(0, |at| at + "://".len());
         let end = url[after_scheme..]
             .find(['/', '?', '#'])
             .map_or(url.len(), |at| after_scheme + at);
@@ -286,7 +286,10 @@ pub(super) fn parse_address(text: &str) -> Option<(String, Option<u16>)> {
 
     let is_valid = |byte: u8| byte.is_ascii_alphanumeric() || b"-._[]:".contains(&byte);
     let is_address = host.bytes().all(is_valid) && url[Position::AfterPort..].is_empty();
-    is_address.then(|| (host.to_owned(), url.port()))
+    if !is_address {
+        return None;
+    }
+    Some((host.to_owned(), url.port()))
 }
 
 #[cfg(test)]

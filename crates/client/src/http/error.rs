@@ -61,7 +61,7 @@ pub enum HttpError {
         expected: String,
         found: String,
     },
-    /// A server has answered the question for its id without one; the request was not sent.
+    /// A server was asked for its id, and has not reported one; the request was not sent.
     #[error("the server at '{endpoint}' has not shown that it is {expected}: {}", refusal(.answer.status))]
     Unidentified {
         endpoint: String,
@@ -71,7 +71,7 @@ pub enum HttpError {
     /// A given endpoint leads to another agency than the client first reached; the request was not sent.
     #[error("'{endpoint}' leads to another agency than the one that this client first reached")]
     OtherAgency { endpoint: String },
-    /// The question for the server's id got no response; the request was not sent.
+    /// The check of the server's id got no response; the request was not sent.
     #[error(transparent)]
     Unanswered(Box<HttpError>),
     /// The file with trusted certificate authorities is invalid.

@@ -63,14 +63,14 @@ impl Http2Connection {
 
 struct Session {
     sender: SendRequest<Full<Bytes>>,
-    driver: Driver,
+    driver: SessionDriver,
 }
 
 impl Session {
     fn open(transport: Box<dyn Transport>) -> UreqResult<Self> {
-        let mut driver = Driver {
+        let mut driver = SessionDriver {
             transport: adapter(transport),
-            shared: Shared::default(),
+            shared: HyperIo::default(),
         };
         let handshake = Builder::new(driver.shared.clone())
             .initial_stream_window_size(WINDOW_BYTES)
@@ -90,12 +90,12 @@ impl Session {
 }
 
 /// Polls the tasks of one connection, and moves their bytes.
-struct Driver {
+struct SessionDriver {
     transport: TransportAdapter,
-    shared: Shared,
+    shared: HyperIo,
 }
 
-impl Driver {
+impl SessionDriver {
     /// Blocks until an operation of hyper is complete.
     fn run<T>(&mut self, operation: impl Future<Output = hyper::Result<T>>) -> UreqResult<T> {
         let mut operation = pin!(operation);
@@ -146,7 +146,7 @@ impl Driver {
     }
 }
 
-impl Drop for Driver {
+impl Drop for SessionDriver {
     fn drop(&mut self) {
         // The tasks refer to the state that holds them.
         let tasks = std::mem::take(&mut *lock(&self.shared.0.tasks));
@@ -156,10 +156,10 @@ impl Drop for Driver {
 
 /// The socket, the executor and the waker that hyper sees.
 #[derive(Clone, Default)]
-struct Shared(Arc<SharedState>);
+struct HyperIo(Arc<HyperIoState>);
 
 #[derive(Default)]
-struct SharedState {
+struct HyperIoState {
     input: Mutex<VecDeque<u8>>,
     output: Mutex<Vec<u8>>,
     /// Whether the server has closed the connection.
@@ -169,20 +169,20 @@ struct SharedState {
     is_woken: AtomicBool,
 }
 
-impl Wake for SharedState {
+impl Wake for HyperIoState {
     fn wake(self: Arc<Self>) {
         self.is_woken.store(true, Ordering::Relaxed);
     }
 }
 
-impl<F: Future<Output = ()> + Send + 'static> hyper::rt::Executor<F> for Shared {
+impl<F: Future<Output = ()> + Send + 'static> hyper::rt::Executor<F> for HyperIo {
     fn execute(&self, task: F) {
         lock(&self.0.tasks).push(Box::pin(task));
         self.0.wake_by_ref();
     }
 }
 
-impl hyper::rt::Read for Shared {
+impl hyper::rt::Read for HyperIo {
     /// Needs no waker, because the driver polls all tasks after each input.
     fn poll_read(
         self: Pin<&mut Self>,
@@ -201,7 +201,7 @@ impl hyper::rt::Read for Shared {
     }
 }
 
-impl hyper::rt::Write for Shared {
+impl hyper::rt::Write for HyperIo {
     fn poll_write(self: Pin<&mut Self>, _: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
         Poll::Ready(lock(&self.0.output).write(bytes))
     }

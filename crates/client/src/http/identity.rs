@@ -3,7 +3,7 @@
 //! A cluster lists the addresses that its servers use among themselves. Behind a tunnel, or after a restart, another
 //! cluster may listen there. So on each connection to such a *learnt* address, the first request asks the server for
 //! its id. The addresses that the user has *given* are trusted, except that an agency client stays with the agency that
-//! it first reached. [`HttpClient`](super::HttpClient) sends the question, and [`KnownServers`] judges the answer.
+//! it first reached. [`HttpClient`](super::HttpClient) requests the id, and [`KnownServers`] checks the response.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, Mutex};
@@ -22,6 +22,9 @@ const STATUS_PATH: &str = "/_admin/status";
 /// Limits the memory that a server can use up by naming ever new addresses.
 const MAX_LEARNT_ADDRESSES: usize = 10_000;
 
+/// Maximum length of a server's id in an error message.
+const MAX_QUOTED_ID_CHARS: usize = 80;
+
 /// The server that a request is meant for.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, derive_more::Display)]
 pub enum Identity {
@@ -35,7 +38,7 @@ pub enum Identity {
     Server(Vec<String>),
 }
 
-/// An endpoint, and who has to be there.
+/// An endpoint, and the server that is expected there.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Recipient {
     /// The endpoint, with its prefix.
@@ -46,16 +49,16 @@ pub struct Recipient {
 
 impl Recipient {
     /// The URL at which the server shows its id.
-    pub(super) fn question(&self) -> String {
+    pub(super) fn identity_url(&self) -> String {
         match self.identity {
             Identity::AnyAgent | Identity::Agent(_) => self.endpoint.url() + CONFIG_PATH,
             Identity::Server(_) => self.endpoint.url() + STATUS_PATH,
         }
     }
 
-    /// Returns whether a request is itself the question for the id.
-    pub(super) fn is_asked_by(&self, request: &Request) -> bool {
-        request.method == "GET" && request.url == self.question()
+    /// Returns whether a request is itself the one that asks for the id.
+    pub(super) fn is_identity_request(&self, request: &Request) -> bool {
+        request.method == "GET" && request.url == self.identity_url()
     }
 }
 
@@ -63,7 +66,7 @@ impl Recipient {
 #[derive(Debug, Clone)]
 pub(super) struct ShownIdentity {
     /// Behind a reverse proxy, one connection may lead to several servers, which the prefix in this URL tells apart.
-    question: String,
+    identity_url: String,
     status: u16,
     id: Option<String>,
     /// The members of its agency, if it is an agent that knows them all.
@@ -75,7 +78,7 @@ pub(super) struct ShownIdentity {
 impl ShownIdentity {
     pub(super) fn new(recipient: &Recipient, answer: &Response) -> Self {
         let mut shown = Self {
-            question: recipient.question(),
+            identity_url: recipient.identity_url(),
             status: answer.status,
             id: None,
             pool: Vec::new(),
@@ -148,7 +151,7 @@ impl KnownServers {
         }
     }
 
-    /// Sets the credentials for the question, which are used if those of a request do not suffice. The first call wins.
+    /// Sets the credentials for requesting a server's id if a request's own do not suffice. The first call wins.
     pub(crate) fn set_credentials(&self, auth: &ClientAuth, tls: &TlsOptions) {
         lock(&self.0)
             .credentials
@@ -241,7 +244,7 @@ impl KnownServers {
 
     /// Returns whether a server that has shown this identity may get the request.
     pub(super) fn admits(&self, recipient: &Recipient, shown: &ShownIdentity, request: &Request) -> bool {
-        if shown.question != recipient.question() {
+        if shown.identity_url != recipient.identity_url() {
             return false;
         }
         match &recipient.identity {
@@ -270,7 +273,7 @@ impl KnownServers {
     }
 
     /// Learns from a new answer, and fails unless the server may get the request.
-    pub(super) fn judge(
+    pub(super) fn verify_identity(
         &self,
         recipient: &Recipient,
         shown: &ShownIdentity,
@@ -288,8 +291,8 @@ impl KnownServers {
             return Ok(());
         }
 
-        // A caller who asks the question may see any answer that cannot be mistaken for one of the expected server.
-        if recipient.is_asked_by(request) && (shown.status != 200 || shown.has_incomplete_pool) {
+        // A caller that requests the id itself may see any response that cannot be mistaken for the expected server's.
+        if recipient.is_identity_request(request) && (shown.status != 200 || shown.has_incomplete_pool) {
             return Ok(());
         }
 
@@ -298,7 +301,7 @@ impl KnownServers {
             Some(id) => HttpError::WrongServer {
                 endpoint,
                 expected,
-                found: crate::truncated(id, 80),
+                found: crate::truncated(id, MAX_QUOTED_ID_CHARS),
             },
             None => HttpError::Unidentified {
                 endpoint,

@@ -25,9 +25,9 @@ const MAX_IDLE_CONNECTIONS: usize = 64;
 /// The idle connections of a client with the times of their last use, the most recent last.
 #[derive(Default, derive_more::Debug)]
 #[debug("Pool")]
-pub(super) struct Pool(Mutex<Vec<(Instant, PooledConnection)>>);
+pub(super) struct ConnectionPool(Mutex<Vec<(Instant, PooledConnection)>>);
 
-impl Pool {
+impl ConnectionPool {
     /// Returns an idle connection to this server, or else a new one.
     pub(super) fn take(&self, endpoint: &Endpoint, now: Instant) -> PooledConnection {
         let mut idle = lock(&self.0);

@@ -26,11 +26,14 @@ const MAX_RECORDED_BODY_BYTES: usize = 64 * 1024;
 
 /// Called at the end of each request of a run.
 #[derive(Default)]
-struct Listener(OnceLock<Box<dyn Fn(RequestRecord) + Send + Sync>>);
+struct RequestListener(OnceLock<Box<dyn Fn(RequestRecord) + Send + Sync>>);
 
 /// Sets the function that is called at the end of each request of a run; a second one is ignored.
 pub fn set_request_listener(control: &RunControl, listener: impl Fn(RequestRecord) + Send + Sync + 'static) {
-    control.extension::<Listener>().0.get_or_init(|| Box::new(listener));
+    control
+        .extension::<RequestListener>()
+        .0
+        .get_or_init(|| Box::new(listener));
 }
 
 /// A request that has ended.
@@ -73,11 +76,14 @@ impl RecordedBodies {
     }
 
     fn new(request: Vec<u8>, result: &Result<Response>) -> Option<Self> {
-        let response = result
-            .as_ref()
-            .map(|response| response.body.as_slice())
-            .unwrap_or_default();
-        (response.len() <= MAX_RECORDED_BODY_BYTES).then(|| Self {
+        let response: &[u8] = match result {
+            Ok(response) => &response.body,
+            Err(_) => &[],
+        };
+        if response.len() > MAX_RECORDED_BODY_BYTES {
+            return None;
+        }
+        Some(Self {
             request,
             response: response.to_vec(),
         })
@@ -145,7 +151,7 @@ impl RequestOutcome {
     }
 }
 
-/// Calls `send` with a request, logs it, and tells the listener of `control` about it, if there is one.
+/// Calls `send` with a request, logs it, and notifies the listener of `control`, if there is one.
 pub(super) fn recorded(
     request: Request,
     control: &RunControl,
@@ -154,7 +160,7 @@ pub(super) fn recorded(
     control.check().map_err(HttpError::Stopped)?;
     let send = |request| logged(request, control, send);
 
-    let listener = control.extension::<Listener>();
+    let listener = control.extension::<RequestListener>();
     let Some(listener) = listener.0.get() else {
         return send(request);
     };
@@ -164,10 +170,15 @@ pub(super) fn recorded(
 
     let mut hasher = DefaultHasher::new();
     (&request.method, target, &request.body).hash(&mut hasher);
-    let (method, path) = (request.method.clone(), recorded_path(target));
+    let method = request.method.clone();
+    let path = recorded_path(target);
     let is_read = is_read(&request, &path);
     let has_transactions = !is_read && matches!(path.as_str(), "/_api/agency/write" | "/_api/agency/transact");
-    let body = (has_transactions && request.body.len() <= MAX_RECORDED_BODY_BYTES).then(|| request.body.clone());
+    let body = if has_transactions && request.body.len() <= MAX_RECORDED_BODY_BYTES {
+        Some(request.body.clone())
+    } else {
+        None
+    };
 
     let start = control.environment().now();
     let result = send(request);

@@ -35,10 +35,10 @@ impl<'a> Certificate<'a> {
         let names_other = self.extensions().any(|extension| match extension {
             ParsedExtension::AuthorityKeyIdentifier(named) => {
                 let key_ids = named.key_identifier.as_ref().zip(key_id);
-                key_ids.is_some_and(|(named, actual)| named.0 != actual)
-                    || named
-                        .authority_cert_serial
-                        .is_some_and(|serial| serial != issuer.0.raw_serial())
+                let is_other_key = key_ids.is_some_and(|(named, actual)| named.0 != actual);
+                let serial = named.authority_cert_serial;
+                let is_other_serial = serial.is_some_and(|serial| serial != issuer.0.raw_serial());
+                is_other_key || is_other_serial
             }
             _ => false,
         });
@@ -80,7 +80,8 @@ impl<'a> Certificate<'a> {
     /// Checks what servers and authorities have in common.
     fn check_usable(&self, now: UnixTime) -> Result<(), Rejection> {
         let now = i64::try_from(now.as_secs()).unwrap_or(i64::MAX);
-        let (start, end) = (self.0.validity().not_before, self.0.validity().not_after);
+        let start = self.0.validity().not_before;
+        let end = self.0.validity().not_after;
         self.require(start.timestamp() <= now, CertificateProblem::NotValidYet(start))?;
         self.require(now < end.timestamp(), CertificateProblem::Expired(end))?;
 

@@ -88,10 +88,11 @@ fn matching_certificate_first(
 }
 
 fn belongs_to(certificate: &CertificateDer<'static>, key: &Arc<dyn SigningKey>) -> bool {
-    Certificate::parse(certificate)
-        .ok()
-        .zip(key.public_key())
-        .is_some_and(|(certificate, key)| certificate.key_info() == key.as_ref())
+    let Ok(certificate) = Certificate::parse(certificate) else {
+        return false;
+    };
+    key.public_key()
+        .is_some_and(|key| certificate.key_info() == key.as_ref())
 }
 
 #[cfg(test)]

@@ -56,7 +56,7 @@ impl TlsOptions {
         verify_depth: None,
     };
 
-    /// Takes what is not set from `defaults`. Whoever names a CA wants it checked, even if the default is `insecure`.
+    /// Fills in unset options from `defaults`. An explicit CA file is checked even if the default is `insecure`.
     #[must_use]
     pub fn or(mut self, defaults: Self) -> Self {
         if self.ca_file.is_none() {
