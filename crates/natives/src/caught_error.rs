@@ -15,7 +15,7 @@ pub(crate) struct CaughtError {
 }
 
 impl CaughtError {
-    /// Fails with `error` itself if it ends the run, so that no script could catch it.
+    /// Fails with `error` itself if it aborts the run, so that no script could catch it.
     pub(crate) fn catch(error: NativeError) -> Result<Self> {
         let map = match error.script_error().map(EvalAltResult::unwrap_inner) {
             Some(EvalAltResult::ErrorRuntime(thrown, _)) => error_map(into_plain(thrown.clone())),

@@ -28,7 +28,8 @@ fn hash(run: &Run, algorithm: &str, value: &Dynamic) -> Result<String> {
 
 fn hmac(run: &Run, key: &Dynamic, message: &Dynamic, algorithm: &str) -> Result<Vec<u8>> {
     let hash = HashAlgorithm::parse(algorithm)?;
-    let (key, message) = (bytes(key, "the key")?, bytes(message, "the message")?);
+    let key = bytes(key, "the key")?;
+    let message = bytes(message, "the message")?;
     Ok((hash.hmac)(&key, &message, &|| run.control.check_run())?)
 }
 
@@ -201,7 +202,8 @@ pub(super) mod natives {
         let hash = HashAlgorithm::parse(algorithm.unwrap_or("sha1"))?;
         let rounds = integer_in_range(iterations, 1, MAX_PBKDF2_ITERATIONS, "iterations")?;
         let length = integer_in_range(key_length, 1, MAX_KEY_BYTES, "key_length")?;
-        let (password, salt) = (bytes(&password, "the password")?, bytes(&salt, "the salt")?);
+        let password = bytes(&password, "the password")?;
+        let salt = bytes(&salt, "the salt")?;
 
         let key = (hash.pbkdf2)(&password, &salt, rounds, length, &|| run.control.check_run())?;
         Ok(hex::encode(key))

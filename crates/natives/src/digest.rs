@@ -17,7 +17,7 @@ const CHUNK_BYTES: usize = 256 * 1024;
 const MAX_BLOCK_BYTES: usize = 128;
 
 /// Called every few milliseconds; its error ends the computation.
-type Check<'a> = &'a dyn Fn() -> Result<(), Stop>;
+type DeadlineCheck<'a> = &'a dyn Fn() -> Result<(), Stop>;
 
 type DigestResult = Result<Vec<u8>, Stop>;
 
@@ -25,11 +25,11 @@ type DigestResult = Result<Vec<u8>, Stop>;
 #[derive(Clone, Copy)]
 pub(super) struct HashAlgorithm {
     /// Hashes bytes.
-    pub(super) digest: fn(bytes: &[u8], Check<'_>) -> DigestResult,
+    pub(super) digest: fn(bytes: &[u8], DeadlineCheck<'_>) -> DigestResult,
     /// Computes the HMAC of a message.
-    pub(super) hmac: fn(key: &[u8], message: &[u8], Check<'_>) -> DigestResult,
+    pub(super) hmac: fn(key: &[u8], message: &[u8], DeadlineCheck<'_>) -> DigestResult,
     /// Derives a key with PBKDF2 (RFC 8018).
-    pub(super) pbkdf2: fn(password: &[u8], salt: &[u8], rounds: u32, length: usize, Check<'_>) -> DigestResult,
+    pub(super) pbkdf2: fn(password: &[u8], salt: &[u8], rounds: u32, length: usize, DeadlineCheck<'_>) -> DigestResult,
 }
 
 impl HashAlgorithm {
@@ -58,7 +58,7 @@ impl HashAlgorithm {
     }
 }
 
-fn digest<D: Digest>(bytes: &[u8], check: Check<'_>) -> DigestResult {
+fn digest<D: Digest>(bytes: &[u8], check: DeadlineCheck<'_>) -> DigestResult {
     let mut hash = D::new();
     for chunk in bytes.chunks(CHUNK_BYTES) {
         check()?;
@@ -71,7 +71,7 @@ fn new_hmac<D: EagerHash>(key: &[u8]) -> Hmac<D> {
     Hmac::new_from_slice(key).expect("HMAC takes keys of any length")
 }
 
-fn hmac<D: Digest + EagerHash>(key: &[u8], message: &[u8], check: Check<'_>) -> DigestResult {
+fn hmac<D: Digest + EagerHash>(key: &[u8], message: &[u8], check: DeadlineCheck<'_>) -> DigestResult {
     // RFC 2104 first hashes a key that is longer than a block. Doing that here lets us check the deadline.
     let mut mac = if key.len() > MAX_BLOCK_BYTES {
         new_hmac::<D>(&digest::<D>(key, check)?)
@@ -87,7 +87,13 @@ fn hmac<D: Digest + EagerHash>(key: &[u8], message: &[u8], check: Check<'_>) -> 
 }
 
 /// PBKDF2 as in RFC 8018 §5.2, with deadline checks between the rounds.
-fn pbkdf2<D: EagerHash>(password: &[u8], salt: &[u8], rounds: u32, length: usize, check: Check<'_>) -> DigestResult {
+fn pbkdf2<D: EagerHash>(
+    password: &[u8],
+    salt: &[u8],
+    rounds: u32,
+    length: usize,
+    check: DeadlineCheck<'_>,
+) -> DigestResult {
     let keyed = new_hmac::<D>(password);
     let mut derived = Vec::with_capacity(length);
     let mut block_index = 0_u32;

@@ -13,11 +13,11 @@ use agencysh_runtime::prelude::*;
 
 /// The environment of a run: the process environment plus the script's changes.
 #[derive(Debug, Default)]
-pub struct Environment {
+pub struct EnvironmentVariables {
     changes: Mutex<BTreeMap<String, Option<String>>>,
 }
 
-impl Environment {
+impl EnvironmentVariables {
     /// Returns the value of a variable.
     pub fn get(&self, name: &str) -> Option<String> {
         if let Some(change) = lock(&self.changes).get(name) {
@@ -40,7 +40,7 @@ fn lossy(text: &OsStr) -> String {
 /// reveal to it.
 pub(crate) fn inherited_environment(run: &Run) -> BTreeMap<OsString, OsString> {
     let mut environment: BTreeMap<OsString, OsString> = std::env::vars_os().collect();
-    for (name, change) in lock(&run.extension::<Environment>().changes).iter() {
+    for (name, change) in lock(&run.extension::<EnvironmentVariables>().changes).iter() {
         match change {
             Some(value) => environment.insert(name.into(), value.into()),
             None => environment.remove(OsStr::new(name)),
@@ -73,7 +73,7 @@ pub(super) mod natives {
     /// ```
     fn get(run: &Run, name: &str, default: Option<Dynamic>) -> Result<Dynamic> {
         run.check_env_variable(name)?;
-        let value = run.extension::<Environment>().get(name);
+        let value = run.extension::<EnvironmentVariables>().get(name);
         Ok(value.map_or_else(|| default.unwrap_or_default(), Into::into))
     }
 
@@ -112,7 +112,7 @@ pub(super) mod natives {
             "an environment variable cannot hold a NUL character"
         );
 
-        run.extension::<Environment>().set(name, text);
+        run.extension::<EnvironmentVariables>().set(name, text);
         Ok(())
     }
 

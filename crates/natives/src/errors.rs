@@ -19,7 +19,7 @@ use crate::caught_error::CaughtError;
 /// Number of notes that a run keeps. The oldest ones are dropped.
 const MAX_NOTES: usize = 100;
 
-/// The texts of `errors::add_note`, for whoever reports the failure of a script or a test.
+/// The notes from `errors::add_note`, which are shown if the script or test fails.
 #[derive(Debug, Default)]
 pub struct FailureNotes(Mutex<VecDeque<String>>);
 
@@ -57,12 +57,12 @@ fn with_context(error: &NativeError, context: Option<Map>) -> Map {
 /// Returns the error of `errors::finally` after its cleanup has failed. An error of the action takes precedence.
 fn failed_cleanup(
     run: &Run,
-    of_action: Option<NativeError>,
-    of_cleanup: NativeError,
+    action_error: Option<NativeError>,
+    cleanup_error: NativeError,
     left_behind: Option<String>,
 ) -> NativeError {
-    let of_cleanup = CaughtError::catch(of_cleanup);
-    let cause = of_cleanup
+    let cleanup_error = CaughtError::catch(cleanup_error);
+    let cause = cleanup_error
         .as_ref()
         .map_or("it was stopped".to_owned(), CaughtError::message);
     let report = match &left_behind {
@@ -73,19 +73,24 @@ fn failed_cleanup(
     let exit = run.extension::<ExitRequest>();
     let is_ending = exit.is_set() || run.control.check_run().is_err();
     // Skipping a test is no failure, so it must not hide this one.
-    let of_action = of_action.map(CaughtError::catch);
-    let of_action = of_action.filter(|error| !error.as_ref().is_ok_and(|error| error.kind() == "test.skipped"));
+    let action_error = match action_error.map(CaughtError::catch) {
+        Some(Ok(error)) if error.kind() == "test.skipped" => None,
+        other => other,
+    };
 
-    let (error, message) = match (of_action, of_cleanup) {
+    let (error, message) = match (action_error, cleanup_error) {
         (Some(Ok(error)), _) if !is_ending => (error.to_native(), format!("{}; {report}", error.message())),
         (None, Ok(error)) if !is_ending && left_behind.is_some() => (error.to_native(), report.clone()),
         (None, Ok(error)) if !is_ending => return error.into(),
-        (of_action, of_cleanup) => {
+        (action_error, cleanup_error) => {
             // A cleanup that calls `exit` has not failed.
-            if of_cleanup.is_ok() || run.control.check_run().is_err() {
+            if cleanup_error.is_ok() || run.control.check_run().is_err() {
                 exit.add_failed_cleanup(report);
             }
-            return of_action.unwrap_or(of_cleanup).map_or_else(|error| error, Into::into);
+            return match action_error.unwrap_or(cleanup_error) {
+                Ok(caught) => caught.into(),
+                Err(uncatchable) => uncatchable,
+            };
         }
     };
     error.with_message(message).with_context("cleanup", report)
@@ -126,7 +131,9 @@ pub(crate) fn error_map(error: Dynamic) -> Map {
     let name = map.get("name").filter(|name| name.is_string()).cloned();
     let message = message.unwrap_or_else(|| masked(&error));
     let mut normalized = NativeError::plain(kind, message).with_context("value", map).to_map();
-    normalized.extend(name.map(|name| ("name".into(), name)));
+    if let Some(name) = name {
+        normalized.insert("name".into(), name);
+    }
     normalized
 }
 

@@ -201,7 +201,10 @@ pub(super) mod natives {
         // serde passes on only a message, so the error for a value without a JSON form is kept here.
         let not_json = RefCell::new(None);
         let text = serialize(run, &AsJson::new(&value, &not_json), &" ".repeat(indent));
-        not_json.into_inner().map_or(text, Err)
+        match not_json.into_inner() {
+            Some(error) => Err(error),
+            None => text,
+        }
     }
 
     /// Serializes a value as YAML.

@@ -36,12 +36,12 @@ fn algorithm(name: &str) -> Result<NamedAlgorithm> {
 
 /// A key that a script has given. The form of the key, never the token, decides which algorithms are accepted.
 /// Otherwise anybody could forge tokens by using a public key as the HMAC secret.
-enum Key {
+enum ScriptKey {
     Secret(Vec<u8>),
     Pem(JwtKey),
 }
 
-impl Key {
+impl ScriptKey {
     fn parse(key: &[u8]) -> Result<Self> {
         if is_pem(key) {
             let key = JwtKey::from_pem(key);
@@ -98,7 +98,7 @@ impl Key {
 
 fn encode(key: &[u8], claims: &Value, algorithm_name: Option<&str>) -> Result<String> {
     let is_empty = key.is_empty();
-    let key = Key::parse(key)?;
+    let key = ScriptKey::parse(key)?;
     let (name, algorithm) = algorithm(algorithm_name.unwrap_or(key.default_algorithm()))?;
 
     let header = format!(r#"{{"typ":"JWT","alg":"{name}"}}"#);
@@ -210,7 +210,7 @@ pub(super) mod natives {
     /// assert::equal(jwt::decode("secret", token, "HS512").user, "root");
     /// ```
     fn decode(key: Dynamic, token: &str, algorithm: Option<&str>) -> Result<Dynamic> {
-        let key = Key::parse(&bytes(&key, "the key")?)?;
+        let key = ScriptKey::parse(&bytes(&key, "the key")?)?;
         let token = split(token)?;
 
         // A missing `alg` is rejected like any unknown algorithm.
@@ -230,7 +230,8 @@ pub(super) mod natives {
         let genuine = match signed_with {
             None => token.signature.is_empty(),
             Some(algorithm) => {
-                let (keys, content) = (key.verifying()?, token.content.as_bytes());
+                let keys = key.verifying()?;
+                let content = token.content.as_bytes();
                 keys.iter()
                     .any(|key| is_valid_signature(token.signature, content, key, algorithm))
             }

@@ -95,8 +95,8 @@ fn is_function_name(name: &str) -> bool {
 /// The documentation of a function; `None` if it has none, or is of no use to scripts.
 fn function_doc(info: FuncInfo) -> Option<NativeDoc> {
     let metadata = &info.metadata;
-    if !is_function_name(&metadata.name) || metadata.namespace != FnNamespace::Internal && metadata.comments.is_empty()
-    {
+    let is_undocumented_global = metadata.namespace != FnNamespace::Internal && metadata.comments.is_empty();
+    if !is_function_name(&metadata.name) || is_undocumented_global {
         return None;
     }
 
@@ -108,8 +108,10 @@ fn function_doc(info: FuncInfo) -> Option<NativeDoc> {
 
     let mut words = text.split(|c: char| !c.is_alphanumeric());
     let has_unused_type = words.any(|word| UNUSED_NUMBER_TYPES.contains(&word));
-    let is_usable = !has_unused_type && !doc.description.contains("Deprecated API");
-    (is_usable && !doc.summary.is_empty()).then_some(doc)
+    if has_unused_type || doc.description.contains("Deprecated API") || doc.summary.is_empty() {
+        return None;
+    }
+    Some(doc)
 }
 
 /// Formats a function as a method of its first parameter, if it has one.
@@ -158,7 +160,10 @@ fn receiver_and_name(info: FuncInfo) -> Option<(String, String)> {
     let first = info.metadata.params_info.first()?;
     let rust_type = first.rsplit(": ").next().unwrap_or(first);
     let name = &info.metadata.name;
-    is_function_name(name).then(|| (script_type(rust_type), name.to_string()))
+    if !is_function_name(name) {
+        return None;
+    }
+    Some((script_type(rust_type), name.to_string()))
 }
 
 /// Converts a parameter such as `array: &mut Array`.

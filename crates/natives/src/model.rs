@@ -45,8 +45,11 @@ fn take_dump(run: &Run, arguments: &mut Vec<String>) -> Option<String> {
 }
 
 fn is_dump_argument(run: &Run, argument: &str) -> bool {
+    if is_dump_name(argument) {
+        return true;
+    }
     // Require a dot, or an agency path such as `/` would be mistaken for a file.
-    is_dump_name(argument) || argument.contains('.') && resolve(run, argument).is_ok_and(|path| path.is_file())
+    argument.contains('.') && resolve(run, argument).is_ok_and(|path| path.is_file())
 }
 
 /// The option with which a command was told to read servers. Such a command must not read a dump instead.
@@ -137,17 +140,17 @@ impl ChangeRequest {
 
 /// The numbers of shards or logs that a server leads and follows.
 #[derive(Clone, Copy, Default, serde::Serialize)]
-struct ReplicaCounts {
+struct RoleCounts {
     led: u64,
     followed: u64,
 }
 
 /// The counts by the id of a server.
-type Replicas<'a> = HashMap<&'a str, ReplicaCounts>;
+type CountsByServer<'a> = HashMap<&'a str, RoleCounts>;
 
 /// Counts the replicas of shards or logs, each given as its leader and all its servers.
-fn count_replicas<'a>(placements: impl Iterator<Item = (Option<&'a str>, Vec<&'a str>)>) -> Replicas<'a> {
-    let mut counts = Replicas::new();
+fn count_replicas<'a>(placements: impl Iterator<Item = (Option<&'a str>, Vec<&'a str>)>) -> CountsByServer<'a> {
+    let mut counts = CountsByServer::new();
     for (leader, servers) in placements {
         for id in servers {
             let count = counts.entry(id).or_default();
@@ -171,7 +174,7 @@ fn server_rows(tree: &Tree) -> Json {
         .collect()
 }
 
-fn server_row(tree: &Tree, server: &Server<'_>, shards: &Replicas<'_>, logs: &Replicas<'_>) -> Json {
+fn server_row(tree: &Tree, server: &Server<'_>, shards: &CountsByServer<'_>, logs: &CountsByServer<'_>) -> Json {
     let is_registered = server
         .role()
         .is_some_and(|role| tree.node("Current").at(role.key()).child(server.id).exists());
@@ -513,7 +516,7 @@ pub mod natives {
                 "voters": log.voters(),
                 "required_votes": log.required_votes(),
                 "readable": log.outage().is_none_or(|outage| outage.allows_reads()),
-            "problem": log.problem(),
+                "problem": log.problem(),
             }))
         });
         rows.collect()

@@ -89,17 +89,23 @@ impl NativeDoc {
         let returns = |types: &[&str]| types.iter().any(|name| result.contains(name));
         let prints = self.namespace == "log" || matches!(&*self.name, "write" | "note");
 
-        let limits = [
-            ("--max-string", returns(&["string", "any"])),
-            ("--max-array", returns(&["array", "blob", "any"])),
-            ("--max-map", returns(&["map", "any"])),
-            ("--max-operations", takes_function),
-            ("--max-output", prints && result.contains("()")),
-        ];
+        let mut limits = Vec::new();
+        if returns(&["string", "any"]) {
+            limits.push("--max-string");
+        }
+        if returns(&["array", "blob", "any"]) {
+            limits.push("--max-array");
+        }
+        if returns(&["map", "any"]) {
+            limits.push("--max-map");
+        }
+        if takes_function {
+            limits.push("--max-operations");
+        }
+        if prints && result.contains("()") {
+            limits.push("--max-output");
+        }
         limits
-            .into_iter()
-            .filter_map(|(option, applies)| applies.then_some(option))
-            .collect()
     }
 
     /// Parses a doc comment: summary, signature, description, `Errors:`, `arangosh equivalent:`, example.
@@ -157,9 +163,11 @@ impl NativeDoc {
                 continue;
             }
             if let Some(rest) = text.strip_prefix("Errors:") {
-                (part, text) = (&mut doc.errors, rest.trim_start());
+                part = &mut doc.errors;
+                text = rest.trim_start();
             } else if let Some(rest) = text.strip_prefix("arangosh equivalent:") {
-                (part, text) = (&mut doc.arangosh_equivalent, rest.trim_start());
+                part = &mut doc.arangosh_equivalent;
+                text = rest.trim_start();
             }
             if !part.is_empty() && !text.is_empty() {
                 part.push(if text.starts_with("* ") { '\n' } else { ' ' });

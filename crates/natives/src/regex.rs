@@ -14,11 +14,11 @@ const MAX_CACHED: usize = 100;
 
 /// A cache of compiled patterns, so that a loop compiles its pattern only once.
 #[derive(Default)]
-struct CompiledPatterns(Mutex<HashMap<String, Arc<Regex>>>);
+struct RegexCache(Mutex<HashMap<String, Arc<Regex>>>);
 
 /// Compiles a pattern, or returns it from the cache.
 pub(crate) fn cached_regex(run: &Run, pattern: &str) -> Result<Arc<Regex>> {
-    let cache = run.extension::<CompiledPatterns>();
+    let cache = run.extension::<RegexCache>();
     let mut compiled = lock(&cache.0);
     if let Some(regex) = compiled.get(pattern) {
         return Ok(Arc::clone(regex));
@@ -143,9 +143,10 @@ fn to_template(replacement: &str, regex: &Regex) -> String {
         template.push_str(before);
 
         let digits = group_digits(after, groups);
-        let name = after.strip_prefix('<').filter(|_| has_names);
-        let name = name.and_then(|after| after.split_once('>'));
-        rest = if let Some((name, after)) = name {
+        rest = if has_names
+            && let Some(after) = after.strip_prefix('<')
+            && let Some((name, after)) = after.split_once('>')
+        {
             template.push_str(&format!("${{{name}}}"));
             after
         } else if let Some(after) = after.strip_prefix('&') {
@@ -176,7 +177,9 @@ fn for_each_match(
 ) -> Result<usize> {
     let regex = cached_regex(run, pattern)?;
 
-    let (mut end, mut counted, mut characters) = (0, 0, 0);
+    let mut end = 0;
+    let mut counted = 0;
+    let mut characters = 0;
     for captures in regex.captures_iter(text) {
         run.control.check_run()?;
         let Some(whole) = captures.get(0) else { break };

@@ -14,93 +14,292 @@ pub struct RequiredPermissions {
     pub sometimes: &'static [Permission],
 }
 
-/// Namespace, permissions always needed, permissions needed for some arguments, functions.
-type Row = (&'static str, &'static [Permission], &'static [Permission], &'static str);
+/// Functions of one namespace that need the same [`RequiredPermissions`].
+struct FunctionGroup {
+    namespace: &'static str,
+    functions: &'static [&'static str],
+    always: &'static [Permission],
+    sometimes: &'static [Permission],
+}
 
-const NATIVE_PERMISSIONS: &[Row] = &[
-    (
-        "agency",
-        &[AgencyWrites],
-        &[],
-        "cas erase increment pop prepend push remove replace set shift unique_id",
-    ),
-    ("agency", &[], &[AgencyWrites], "transact transient update write"),
-    ("agency", &[], &[AgencyWrites, Processes], "request"),
-    ("agency", &[Network], &[Files], "connect"),
-    (
-        "arango",
-        &[AgencyWrites],
-        &[Processes],
-        "delete delete_raw patch patch_raw put put_raw",
-    ),
-    (
-        "arango",
-        &[],
-        &[AgencyWrites, Processes],
-        "post post_raw request request_raw",
-    ),
-    ("arango", &[Files], &[AgencyWrites, Processes], "send_file"),
-    ("arango", &[Network], &[Files], "reconnect"),
-    (
-        "cluster",
-        &[],
-        &[Processes],
-        "add_dbserver cut delay heal lose_responses partition shutdown",
-    ),
-    (
-        "cluster",
-        &[Processes],
-        &[],
-        "launch run_tool start_tool stop_tool wait_tool",
-    ),
-    ("cluster", &[Network, Processes], &[Files], "adopt"),
-    ("cluster", &[AgencyWrites], &[], "configure_agents set_log_level"),
-    ("model", &[AgencyWrites], &[], "apply"),
-    ("dump", &[Files], &[], "agency agent if_not_yet open"),
-    ("dump", &[], &[Files], "diff"),
-    ("env", &[Environment], &[], "all get has remove set"),
-    (
-        "fs",
-        &[Files],
-        &[Environment],
-        "adler32 append copy_dir copy_file create_dir create_dir_all each_csv_row each_json_line exists is_dir \
-         is_file is_symlink list list_tree mtime read read_blob read_gzip read_lines remove_dir remove_dir_all \
-         remove_file rename set_mode size symlink temp_dir temp_file unzip write write_gzip zip",
-    ),
-    ("fs", &[Environment, Files], &[], "home_dir"),
-    ("http", &[Network], &[Files], "get head"),
-    (
-        "http",
-        &[Network],
-        &[AgencyWrites, Files, Processes],
-        "delete patch post put request",
-    ),
-    ("http", &[Files, Network], &[AgencyWrites, Processes], "download"),
-    (
-        "server",
-        &[],
-        &[Processes],
-        "kill power_off restart resume stop suspend",
-    ),
-    ("server", &[], &[AgencyWrites, Processes], "request"),
-    ("json", &[Files], &[Environment], "read read_tree"),
-    ("model", &[], &[Files], "read_paths"),
-    ("net", &[Network], &[], "can_connect"),
-    ("net", &[Ports], &[], "find_free_port"),
-    ("net", &[Ports], &[Files, Network], "port_free"),
-    ("net", &[Ports], &[Network], "udp_port_free"),
-    (
-        "process",
-        &[Processes],
-        &[],
-        "arangod_version children close_pipe kill monitor read_pipe resume set_priority signal_name status suspend \
-         unmonitor write_pipe",
-    ),
-    ("process", &[], &[Processes], "statistics"),
-    ("process", &[Processes], &[Files], "run start start_script"),
-    ("term", &[Files], &[], "poll_input read_line read_password"),
-    ("test", &[Files, Processes], &[], "run_file"),
-    ("writer", &[AgencyWrites], &[], "start"),
+const NATIVE_PERMISSIONS: &[FunctionGroup] = &[
+    FunctionGroup {
+        namespace: "agency",
+        functions: &[
+            "cas",
+            "erase",
+            "increment",
+            "pop",
+            "prepend",
+            "push",
+            "remove",
+            "replace",
+            "set",
+            "shift",
+            "unique_id",
+        ],
+        always: &[AgencyWrites],
+        sometimes: &[],
+    },
+    FunctionGroup {
+        namespace: "agency",
+        functions: &["transact", "transient", "update", "write"],
+        always: &[],
+        sometimes: &[AgencyWrites],
+    },
+    FunctionGroup {
+        namespace: "agency",
+        functions: &["request"],
+        always: &[],
+        sometimes: &[AgencyWrites, Processes],
+    },
+    FunctionGroup {
+        namespace: "agency",
+        functions: &["connect"],
+        always: &[Network],
+        sometimes: &[Files],
+    },
+    FunctionGroup {
+        namespace: "arango",
+        functions: &["delete", "delete_raw", "patch", "patch_raw", "put", "put_raw"],
+        always: &[AgencyWrites],
+        sometimes: &[Processes],
+    },
+    FunctionGroup {
+        namespace: "arango",
+        functions: &["post", "post_raw", "request", "request_raw"],
+        always: &[],
+        sometimes: &[AgencyWrites, Processes],
+    },
+    FunctionGroup {
+        namespace: "arango",
+        functions: &["send_file"],
+        always: &[Files],
+        sometimes: &[AgencyWrites, Processes],
+    },
+    FunctionGroup {
+        namespace: "arango",
+        functions: &["reconnect"],
+        always: &[Network],
+        sometimes: &[Files],
+    },
+    FunctionGroup {
+        namespace: "cluster",
+        functions: &[
+            "add_dbserver",
+            "cut",
+            "delay",
+            "heal",
+            "lose_responses",
+            "partition",
+            "shutdown",
+        ],
+        always: &[],
+        sometimes: &[Processes],
+    },
+    FunctionGroup {
+        namespace: "cluster",
+        functions: &["launch", "run_tool", "start_tool", "stop_tool", "wait_tool"],
+        always: &[Processes],
+        sometimes: &[],
+    },
+    FunctionGroup {
+        namespace: "cluster",
+        functions: &["adopt"],
+        always: &[Network, Processes],
+        sometimes: &[Files],
+    },
+    FunctionGroup {
+        namespace: "cluster",
+        functions: &["configure_agents", "set_log_level"],
+        always: &[AgencyWrites],
+        sometimes: &[],
+    },
+    FunctionGroup {
+        namespace: "model",
+        functions: &["apply"],
+        always: &[AgencyWrites],
+        sometimes: &[],
+    },
+    FunctionGroup {
+        namespace: "dump",
+        functions: &["agency", "agent", "if_not_yet", "open"],
+        always: &[Files],
+        sometimes: &[],
+    },
+    FunctionGroup {
+        namespace: "dump",
+        functions: &["diff"],
+        always: &[],
+        sometimes: &[Files],
+    },
+    FunctionGroup {
+        namespace: "env",
+        functions: &["all", "get", "has", "remove", "set"],
+        always: &[Environment],
+        sometimes: &[],
+    },
+    FunctionGroup {
+        namespace: "fs",
+        functions: &[
+            "adler32",
+            "append",
+            "copy_dir",
+            "copy_file",
+            "create_dir",
+            "create_dir_all",
+            "each_csv_row",
+            "each_json_line",
+            "exists",
+            "is_dir",
+            "is_file",
+            "is_symlink",
+            "list",
+            "list_tree",
+            "mtime",
+            "read",
+            "read_blob",
+            "read_gzip",
+            "read_lines",
+            "remove_dir",
+            "remove_dir_all",
+            "remove_file",
+            "rename",
+            "set_mode",
+            "size",
+            "symlink",
+            "temp_dir",
+            "temp_file",
+            "unzip",
+            "write",
+            "write_gzip",
+            "zip",
+        ],
+        always: &[Files],
+        sometimes: &[Environment],
+    },
+    FunctionGroup {
+        namespace: "fs",
+        functions: &["home_dir"],
+        always: &[Environment, Files],
+        sometimes: &[],
+    },
+    FunctionGroup {
+        namespace: "http",
+        functions: &["get", "head"],
+        always: &[Network],
+        sometimes: &[Files],
+    },
+    FunctionGroup {
+        namespace: "http",
+        functions: &["delete", "patch", "post", "put", "request"],
+        always: &[Network],
+        sometimes: &[AgencyWrites, Files, Processes],
+    },
+    FunctionGroup {
+        namespace: "http",
+        functions: &["download"],
+        always: &[Files, Network],
+        sometimes: &[AgencyWrites, Processes],
+    },
+    FunctionGroup {
+        namespace: "server",
+        functions: &["kill", "power_off", "restart", "resume", "stop", "suspend"],
+        always: &[],
+        sometimes: &[Processes],
+    },
+    FunctionGroup {
+        namespace: "server",
+        functions: &["request"],
+        always: &[],
+        sometimes: &[AgencyWrites, Processes],
+    },
+    FunctionGroup {
+        namespace: "json",
+        functions: &["read", "read_tree"],
+        always: &[Files],
+        sometimes: &[Environment],
+    },
+    FunctionGroup {
+        namespace: "model",
+        functions: &["read_paths"],
+        always: &[],
+        sometimes: &[Files],
+    },
+    FunctionGroup {
+        namespace: "net",
+        functions: &["can_connect"],
+        always: &[Network],
+        sometimes: &[],
+    },
+    FunctionGroup {
+        namespace: "net",
+        functions: &["find_free_port"],
+        always: &[Ports],
+        sometimes: &[],
+    },
+    FunctionGroup {
+        namespace: "net",
+        functions: &["port_free"],
+        always: &[Ports],
+        sometimes: &[Files, Network],
+    },
+    FunctionGroup {
+        namespace: "net",
+        functions: &["udp_port_free"],
+        always: &[Ports],
+        sometimes: &[Network],
+    },
+    FunctionGroup {
+        namespace: "process",
+        functions: &[
+            "arangod_version",
+            "children",
+            "close_pipe",
+            "kill",
+            "monitor",
+            "read_pipe",
+            "resume",
+            "set_priority",
+            "signal_name",
+            "status",
+            "suspend",
+            "unmonitor",
+            "write_pipe",
+        ],
+        always: &[Processes],
+        sometimes: &[],
+    },
+    FunctionGroup {
+        namespace: "process",
+        functions: &["statistics"],
+        always: &[],
+        sometimes: &[Processes],
+    },
+    FunctionGroup {
+        namespace: "process",
+        functions: &["run", "start", "start_script"],
+        always: &[Processes],
+        sometimes: &[Files],
+    },
+    FunctionGroup {
+        namespace: "term",
+        functions: &["poll_input", "read_line", "read_password"],
+        always: &[Files],
+        sometimes: &[],
+    },
+    FunctionGroup {
+        namespace: "test",
+        functions: &["run_file"],
+        always: &[Files, Processes],
+        sometimes: &[],
+    },
+    FunctionGroup {
+        namespace: "writer",
+        functions: &["start"],
+        always: &[AgencyWrites],
+        sometimes: &[],
+    },
 ];
 
 /// Returns the permissions that a built-in function such as `fs::read` needs; `None` outside the built-in namespaces.
@@ -110,11 +309,13 @@ pub fn required_permissions(function: &str) -> Option<RequiredPermissions> {
         return None;
     }
 
-    let row = NATIVE_PERMISSIONS.iter().find(|(known, _, _, functions)| {
-        *known == namespace && functions.split_whitespace().any(|function| function == name)
-    });
-    Some(match row {
-        Some((_, always, sometimes, _)) => RequiredPermissions { always, sometimes },
-        None => RequiredPermissions::default(),
-    })
+    for group in NATIVE_PERMISSIONS {
+        if group.namespace == namespace && group.functions.contains(&name) {
+            return Some(RequiredPermissions {
+                always: group.always,
+                sometimes: group.sometimes,
+            });
+        }
+    }
+    Some(RequiredPermissions::default())
 }

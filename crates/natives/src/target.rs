@@ -18,7 +18,7 @@ use crate::cluster_error;
 /// Timeout for asking the target whether an address is one of its own.
 const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// What the user has said about the target. The host adds it to the context.
+/// The user's settings for the target. The host adds it to the context.
 #[derive(Debug, Default)]
 pub struct TargetSettings {
     options: Mutex<ClientOptions>,
@@ -118,11 +118,11 @@ impl TargetAccess {
                 continue;
             };
             let matters = has_route || (has_own_ca && address.is_tls());
-            if matters
-                && !target.contains(&[url])
-                && !lock(&settings.looked_up).contains(&address)
-                && target.add_all_servers()
-            {
+            if !matters || target.contains(&[url]) {
+                continue;
+            }
+            let was_looked_up = lock(&settings.looked_up).contains(&address);
+            if !was_looked_up && target.add_all_servers() {
                 lock(&settings.looked_up).insert(address);
             }
         }

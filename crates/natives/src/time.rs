@@ -209,7 +209,7 @@ pub(super) mod natives {
     /// ```
     fn set_deadline(run: &Run, seconds: Dynamic) -> Result<bool> {
         let seconds = number(&seconds, "seconds")?;
-        let timeout = (seconds > 0.0).then(|| duration(seconds));
+        let timeout = if seconds > 0.0 { Some(duration(seconds)) } else { None };
         Ok(run.control.set_script_timeout(timeout))
     }
 

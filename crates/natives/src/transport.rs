@@ -36,7 +36,8 @@ pub(crate) fn read_credentials(run: &Run, options: &CallOptions) -> Result<Optio
         return Ok(Some(ClientAuth::secret(secret.map_err(invalid_secret)?)));
     }
 
-    let (username, password) = (options.string("username")?, options.string("password")?);
+    let username = options.string("username")?;
+    let password = options.string("password")?;
     ensure!(
         username.is_some() || password.is_none(),
         "the option 'password' needs the option 'username'"

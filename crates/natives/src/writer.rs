@@ -14,7 +14,7 @@ use serde_json::json;
 use crate::FailureNotes;
 use crate::arango::ArangoTarget;
 use crate::cluster::Clusters;
-use crate::handle::{Declaration, Handle};
+use crate::handle::{Handle, HandleDeclaration};
 
 /// The number of anomalies that the report of a failure shows.
 const REPORTED_ANOMALIES: usize = 5;
@@ -26,13 +26,13 @@ const OPERATIONS: [&str; 3] = ["insert", "update", "remove"];
 pub(crate) type SharedWriter = Arc<Writer>;
 
 impl Handle for SharedWriter {
-    const DECLARATION: Declaration = Declaration {
+    const DECLARATION: HandleDeclaration = HandleDeclaration {
         alternatives: &[
             ("acknowledged", "stop().acknowledged"),
             ("failed", "stop().failed"),
             ("unknown", "stop().unknown"),
         ],
-        ..Declaration::new("Writer", "a writer")
+        ..HandleDeclaration::new("Writer", "a writer")
     };
 
     fn label(&self) -> String {
@@ -175,16 +175,18 @@ pub mod natives {
 fn other_coordinators(run: &Run, connection: &Connection) -> Vec<String> {
     // The run's own cluster comes last, because looking at it may start its servers.
     let clusters = run.extension::<Clusters>().started_clusters();
-    let found = clusters.iter().rev().find_map(|cluster| {
-        let coordinators = cluster
-            .with_control(run.control.clone())
-            .servers_with(Role::Coordinator)
-            .ok()?;
+    for cluster in clusters.iter().rev() {
+        let cluster = cluster.with_control(run.control.clone());
+        let Ok(coordinators) = cluster.servers_with(Role::Coordinator) else {
+            continue;
+        };
         let urls = coordinators.into_iter().map(|coordinator| coordinator.url);
         let (own, others): (Vec<_>, Vec<_>) = urls.partition(|url| connection.endpoint().serves(url));
-        (!own.is_empty()).then_some(others)
-    });
-    found.unwrap_or_default()
+        if !own.is_empty() {
+            return others;
+        }
+    }
+    Vec::new()
 }
 
 /// Keeps the evidence for the report, since assertions shorten their values and `tear_down` may drop the collection.

@@ -52,12 +52,8 @@ fn agent_id(ctx: &Call, agency: &AgencyClient, agent: &Dynamic) -> Result<String
     }
 
     let ids: Vec<String> = agency.agents()?.into_iter().map(|agent| agent.id).collect();
-    for (agent, id) in Run::of(ctx)?
-        .extension::<Clusters>()
-        .agents(agency, &ids)?
-        .iter()
-        .zip(ids)
-    {
+    let agents = Run::of(ctx)?.extension::<Clusters>().agents(agency, &ids)?;
+    for (agent, id) in agents.iter().zip(ids) {
         if agent.has_any_name(&[&name])? {
             return Ok(id);
         }
@@ -75,7 +71,7 @@ pub(crate) fn within_timeout<T>(
     options.within_timeout(agency.control(), || operation(&agency.clone().with_timeout(timeout)))
 }
 
-/// Takes a map in the place of an optional agent for the options.
+/// Treats a map in the position of the optional agent as the options.
 fn without_agent(agent: Option<Dynamic>, options: CallOptions) -> Result<(Option<Dynamic>, CallOptions)> {
     match agent {
         Some(map) if map.is_map() => Ok((None, options.replaced_by(map)?)),
@@ -296,10 +292,14 @@ pub mod natives {
         // The client chooses the content type, which may be VelocyPack, unless the script names one.
         let headers = message.headers.clone();
         set_body(&mut message, None, &options)?;
+        let body = match message.body.as_slice() {
+            [] => None,
+            bytes => Some(bytes),
+        };
         let request = AgencyRequest {
             method: &message.method,
             target: path,
-            body: (!message.body.is_empty()).then_some(&message.body),
+            body,
             headers: &headers,
         };
 

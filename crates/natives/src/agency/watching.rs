@@ -9,7 +9,7 @@ use agencysh_runtime::prelude::*;
 use agencysh_store::absolute_path;
 
 use super::{During, call_with, to_int};
-use crate::wait::{Attempt, Wait, condition};
+use crate::wait::{Wait, WaitAttempt, condition};
 
 /// An agent responds to a poll only when its timeout is over, and that response needs time, too.
 const POLL_RESPONSE_TIME: Duration = Duration::from_secs(1);
@@ -35,16 +35,13 @@ pub mod natives {
     fn poll(agency: &mut AgencyClient, index: INT, options: CallOptions) -> Result<Map> {
         let index = u64::try_from(index).map_err(|_| NativeError::bad_parameter("the index must not be negative"))?;
         let timeout = options.timeout()?.unwrap_or_default();
+        let limit = timeout.saturating_add(POLL_RESPONSE_TIME);
         let PollResult {
             commit_index,
             first_index,
             snapshot,
             log,
-        } = agency
-            .control()
-            .with_timeout(timeout.saturating_add(POLL_RESPONSE_TIME), || {
-                agency.poll(index, timeout)
-            })?;
+        } = agency.control().with_timeout(limit, || agency.poll(index, timeout))?;
 
         // This avoids `json!`, which copies values: a snapshot can be large.
         let log = log.into_iter().map(|entry| {
@@ -126,8 +123,8 @@ pub mod natives {
             condition(run, || {
                 let verdict: Dynamic = predicate.call_within_context(ctx, (value.clone(),))?;
                 match verdict.as_bool() {
-                    Ok(true) => Ok(Attempt::Done(value)),
-                    Ok(false) => Ok(Attempt::seen(value, is_secret_name(path))),
+                    Ok(true) => Ok(WaitAttempt::Done(value)),
+                    Ok(false) => Ok(WaitAttempt::seen(value, is_secret_name(path))),
                     Err(type_name) => bail!("the predicate must return a boolean, not {type_name}"),
                 }
             })

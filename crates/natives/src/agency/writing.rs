@@ -126,12 +126,8 @@ pub mod natives {
     /// ```
     fn transient(agency: &mut AgencyClient, items: Array, options: CallOptions) -> Result<Dynamic> {
         within_timeout(agency, &options, |agency| {
-            Ok(from_json(
-                agency
-                    .transient(&parse_items(&items)?)
-                    .during("transient", None)?
-                    .into(),
-            ))
+            let results = agency.transient(&parse_items(&items)?).during("transient", None)?;
+            Ok(from_json(results.into()))
         })
     }
 
@@ -314,11 +310,9 @@ pub mod natives {
         options: CallOptions,
     ) -> Result<INT> {
         within_timeout(agency, &options, |agency| {
-            Ok(to_int(
-                agency
-                    .replace(path, to_json(&old)?, to_json(&new_value)?)
-                    .during("replace", path)?,
-            ))
+            let old = to_json(&old)?;
+            let new = to_json(&new_value)?;
+            Ok(to_int(agency.replace(path, old, new).during("replace", path)?))
         })
     }
 
@@ -345,7 +339,8 @@ pub mod natives {
         options: CallOptions,
     ) -> Result<bool> {
         within_timeout(agency, &options, |agency| {
-            let (old, new) = (to_json(&old)?, to_json(&new_value)?);
+            let old = to_json(&old)?;
+            let new = to_json(&new_value)?;
             agency.cas(path, Some(old), Some(new)).during("cas", path)
         })
     }

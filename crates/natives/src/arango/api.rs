@@ -23,7 +23,7 @@ fn exchange(run: &Run, method: &str, path: &str, body: &Dynamic, options: &CallO
         Some(database) => with_database(&database, path),
         None => path.to_owned(),
     };
-    for (name, value) in texts(options, "query")? {
+    for (name, value) in string_pairs(options, "query")? {
         let separator = if path.contains('?') { '&' } else { '?' };
         path += &format!("{separator}{}={}", percent_encoded(&name), percent_encoded(&value));
     }
@@ -32,20 +32,20 @@ fn exchange(run: &Run, method: &str, path: &str, body: &Dynamic, options: &CallO
     if let Some(id) = options.string("transaction")? {
         request = request.header("x-arango-trx-id", id);
     }
-    for (name, value) in texts(options, "headers")? {
+    for (name, value) in string_pairs(options, "headers")? {
         request = request.header(&name, value);
     }
     send(run, method, &path, request)?
         .map_err(|failure| to_error(&failure.result).with_context("transport", failure.cause))
 }
 
-/// Returns the members of an option as texts, without those that are `()` or null.
-fn texts(options: &CallOptions, option: &str) -> Result<Vec<(String, String)>> {
+/// Returns the members of an option as strings, without those that are `()` or null.
+fn string_pairs(options: &CallOptions, option: &str) -> Result<Vec<(String, String)>> {
     let Some(given) = options.value(option)? else {
         return Ok(Vec::new());
     };
 
-    let mut texts = Vec::new();
+    let mut pairs = Vec::new();
     let members = into_plain(given.clone());
     ensure!(
         members.is_map() || members.is_unit(),
@@ -58,10 +58,10 @@ fn texts(options: &CallOptions, option: &str) -> Result<Vec<(String, String)>> {
             "'{name}' must be a string, a number or a boolean"
         );
         if !value.is_unit() {
-            texts.push((name.into(), value.to_string()));
+            pairs.push((name.into(), value.to_string()));
         }
     }
-    Ok(texts)
+    Ok(pairs)
 }
 
 fn json_body(body: &Dynamic) -> Result<RequestBody> {
@@ -72,7 +72,10 @@ fn json_body(body: &Dynamic) -> Result<RequestBody> {
     // serde passes on only a message, so the error for a value without a JSON form is kept here.
     let not_json = RefCell::new(None);
     let text = serde_json::to_string(&AsJson::new(body, &not_json)).unwrap_or_default();
-    not_json.into_inner().map_or(Ok(RequestBody::Text(text)), Err)
+    match not_json.into_inner() {
+        Some(error) => Err(error),
+        None => Ok(RequestBody::Text(text)),
+    }
 }
 
 fn body_of(response: ServerResponse) -> Dynamic {

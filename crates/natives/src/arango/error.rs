@@ -101,9 +101,10 @@ pub(super) fn to_error(map: &Map) -> NativeError {
         let given_kind = string_member(map, "error_kind").unwrap_or_default();
         let specific = specific_kind(&given_kind);
         // If the server sent the error number, this request had no transport error, whatever the number is.
-        let kind = specific
-            .or(transport_kind(error_num))
-            .filter(|_| server_error_num.is_none());
+        let kind = match server_error_num {
+            Some(_) => None,
+            None => specific.or(transport_kind(error_num)),
+        };
         NativeError::arango(kind.unwrap_or("arango.error"), error_num, message)
     };
 

@@ -41,10 +41,10 @@ fn response_of(run: &Run, method: &'static str, path: &str, body: Dynamic, heade
 }
 
 /// A request without a response.
-pub(super) struct Failure {
-    /// The map that stands for the response.
+pub(super) struct FailedRequest {
+    /// The map that a script gets instead of a response.
     pub(super) result: Map,
-    /// The kind of the HTTP client's error, which tells a refused connection from a lost one.
+    /// The kind of the HTTP client's error, which distinguishes a refused connection from a lost one.
     pub(super) cause: &'static str,
 }
 
@@ -54,7 +54,7 @@ pub(super) fn send(
     method: &str,
     path: &str,
     request: ServerRequest,
-) -> Result<std::result::Result<ServerResponse, Failure>> {
+) -> Result<std::result::Result<ServerResponse, FailedRequest>> {
     run.check_send_to_arangodb(method, path)?;
     run.control.check()?;
     let target = run.extension::<ArangoTarget>();
@@ -75,7 +75,7 @@ pub(super) fn send(
         map.insert("error_kind".into(), kind.into());
     }
     map.insert("headers".into(), Map::new().into());
-    Ok(Err(Failure { result: map, cause }))
+    Ok(Err(FailedRequest { result: map, cause }))
 }
 
 /// Converts a large response on a thread that can be abandoned, since the deadline may pass meanwhile.

@@ -9,7 +9,7 @@ use agencysh_runtime::rewrite::{CONVERSION, Comparison, Operands};
 use agencysh_runtime::{EngineError, into_plain, nearest, to_plain};
 use rhai::EvalAltResult;
 
-use super::{Failure, is_called_by_user};
+use super::{FailedClaim, is_called_by_user};
 use crate::errors::error_map;
 use crate::handle::HandleType;
 use crate::regex::cached_regex;
@@ -29,13 +29,13 @@ fn shown(value: &Dynamic) -> String {
 }
 
 /// Builds the failure of a claim about one value. The message is the value followed by `problem`.
-fn rejected(actual: &Dynamic, problem: &str) -> Failure {
-    Failure::new(format!("{} {problem}", shown(actual))).with("actual", actual)
+fn rejected(actual: &Dynamic, problem: &str) -> FailedClaim {
+    FailedClaim::new(format!("{} {problem}", shown(actual))).with("actual", actual)
 }
 
 /// Checks a claim about one value. If it does not hold, `problem` is passed to [`rejected`].
-fn about(actual: &Dynamic, holds: bool, problem: &str) -> Option<Failure> {
-    (!holds).then(|| rejected(actual, problem))
+fn about(actual: &Dynamic, holds: bool, problem: &str) -> Option<FailedClaim> {
+    if holds { None } else { Some(rejected(actual, problem)) }
 }
 
 /// Applies Rhai's `==`.
@@ -65,21 +65,24 @@ fn differences(ctx: &Call, actual: &Dynamic, expected: &Dynamic) -> EngineResult
             false
         })
     });
-    error.map_or(Ok(differences), Err)
+    match error {
+        Some(error) => Err(error),
+        None => Ok(differences),
+    }
 }
 
-pub(super) fn equal(ctx: &Call, actual: &Dynamic, expected: &Dynamic) -> Result<Option<Failure>> {
+pub(super) fn equal(ctx: &Call, actual: &Dynamic, expected: &Dynamic) -> Result<Option<FailedClaim>> {
     let differences = differences(ctx, actual, expected)?;
     if differences.is_empty() {
         return Ok(None);
     }
 
     let headline = format!("{} is not the expected {}", brief(actual), brief(expected));
-    let failure = Failure::new(differences.below(&headline));
+    let failure = FailedClaim::new(differences.below(&headline));
     Ok(Some(failure.with("actual", actual).with("expected", expected)))
 }
 
-pub(super) fn close(actual: &Dynamic, expected: &Dynamic, tolerance: &Dynamic) -> Result<Option<Failure>> {
+pub(super) fn close(actual: &Dynamic, expected: &Dynamic, tolerance: &Dynamic) -> Result<Option<FailedClaim>> {
     let (Some(center), Some(radius)) = (as_float(expected), as_float(tolerance)) else {
         return Err(NativeError::wrong_type(
             "the expected value and the tolerance must be numbers",
@@ -105,7 +108,7 @@ pub(super) fn close(actual: &Dynamic, expected: &Dynamic, tolerance: &Dynamic) -
 }
 
 /// The condition of `assert`; the failure shows the comparisons in it that have failed.
-pub(super) fn condition(ctx: &Call, run: &Run, actual: &Dynamic) -> Option<Failure> {
+pub(super) fn condition(ctx: &Call, run: &Run, actual: &Dynamic) -> Option<FailedClaim> {
     let comparisons = run.extension::<Operands>().take(ctx);
     if actual.as_bool() == Ok(true) {
         return None;
@@ -118,7 +121,7 @@ pub(super) fn condition(ctx: &Call, run: &Run, actual: &Dynamic) -> Option<Failu
         lines.extend(comparisons.iter().map(|comparison| describe(ctx, comparison)));
         lines.join("\n").replace('\n', "\n  ")
     };
-    Some(Failure::new(text).with("actual", actual))
+    Some(FailedClaim::new(text).with("actual", actual))
 }
 
 /// Formats a comparison with its operands and result, and with the differences of unequal operands.
@@ -153,7 +156,7 @@ fn describe(ctx: &Call, comparison: &Comparison) -> String {
     headline
 }
 
-pub(super) fn contains(ctx: &Call, container: &Dynamic, item: &Dynamic) -> Result<Option<Failure>> {
+pub(super) fn contains(ctx: &Call, container: &Dynamic, item: &Dynamic) -> Result<Option<FailedClaim>> {
     let failure = |problem: &str| Some(rejected(container, problem).with("item", item));
 
     if let Some(elements) = container.read_lock::<Array>() {
@@ -204,7 +207,7 @@ fn missing_key(map: &Map, key: &str) -> Option<String> {
     ))
 }
 
-pub(super) fn matches(run: &Run, actual: &Dynamic, pattern: &str) -> Result<Option<Failure>> {
+pub(super) fn matches(run: &Run, actual: &Dynamic, pattern: &str) -> Result<Option<FailedClaim>> {
     let Some(text) = actual.read_lock::<ImmutableString>() else {
         return Ok(Some(rejected(actual, "is not a string")));
     };
@@ -215,7 +218,7 @@ pub(super) fn matches(run: &Run, actual: &Dynamic, pattern: &str) -> Result<Opti
 }
 
 /// The error of a script function.
-pub(super) struct Thrown {
+pub(super) struct ActionError {
     /// It has the form that `errors::normalize` returns.
     map: Map,
     id: Option<ErrorId>,
@@ -223,7 +226,25 @@ pub(super) struct Thrown {
     is_mistake: bool,
 }
 
-impl Thrown {
+impl ActionError {
+    /// Classifies a value that a script or a built-in function has thrown.
+    fn from_value(value: &Dynamic) -> Self {
+        let map = error_map(into_plain(value.flatten_clone()));
+        let kind = map.get("kind").map(ToString::to_string).unwrap_or_default();
+        let context = map.get("context").and_then(|context| context.read_lock::<Map>());
+        let is_about_option = context.is_some_and(|context| context.contains_key("option"));
+
+        // Once one of Rhai's errors has been caught and thrown again, its cause is no longer known.
+        let is_rethrown = kind == "script.failed" && map.get("error_num").is_none_or(Dynamic::is_unit);
+        let is_engine_error = EngineError::from_caught(value).is_some() || is_rethrown;
+        let is_mistake = is_about_option || is_engine_error || MISTAKES.iter().any(|start| kind.starts_with(start));
+        Self {
+            map,
+            id: ErrorId::of(value),
+            is_mistake,
+        }
+    }
+
     pub(super) fn into_value(self) -> Dynamic {
         ErrorId::attach(self.id, self.map)
     }
@@ -233,7 +254,7 @@ impl Thrown {
 ///
 /// # Errors
 /// The run has been stopped, which scripts cannot catch.
-pub(super) fn attempt(ctx: &Call, action: &FnPtr) -> Result<Result<Dynamic, Thrown>> {
+pub(super) fn attempt(ctx: &Call, action: &FnPtr) -> Result<Result<Dynamic, ActionError>> {
     use EvalAltResult as Error;
 
     let mut error = match action.call_within_context::<Dynamic>(ctx, ()) {
@@ -242,22 +263,10 @@ pub(super) fn attempt(ctx: &Call, action: &FnPtr) -> Result<Result<Dynamic, Thro
         Err(error) => error,
     };
     if let Error::ErrorRuntime(value, _) = error.unwrap_inner() {
-        let map = error_map(into_plain(value.flatten_clone()));
-        let kind = map.get("kind").map(ToString::to_string).unwrap_or_default();
-        let context = map.get("context").and_then(|context| context.read_lock::<Map>());
-        let is_about_option = context.is_some_and(|context| context.contains_key("option"));
-        // Once one of Rhai's errors has been caught and thrown again, its cause is no longer known.
-        let is_of_engine = EngineError::from_caught(value).is_some()
-            || kind == "script.failed" && map.get("error_num").is_none_or(Dynamic::is_unit);
-        let is_mistake = is_about_option || is_of_engine || MISTAKES.iter().any(|start| kind.starts_with(start));
-        return Ok(Err(Thrown {
-            map,
-            id: ErrorId::of(value),
-            is_mistake,
-        }));
+        return Ok(Err(ActionError::from_value(value)));
     }
 
-    // These depend on the data, as when a text is no number.
+    // These depend on the data, as when a string is not a number.
     let is_mistake = !matches!(
         error.unwrap_inner(),
         Error::ErrorArithmetic(..)
@@ -277,7 +286,7 @@ pub(super) fn attempt(ctx: &Call, action: &FnPtr) -> Result<Result<Dynamic, Thro
         ("line", int_or_zero(position.line())),
         ("position", int_or_zero(position.position())),
     ]);
-    Ok(Err(Thrown {
+    Ok(Err(ActionError {
         map: error_map(caught.into()),
         id: None,
         is_mistake,
@@ -289,15 +298,20 @@ fn int_or_zero(number: Option<usize>) -> Dynamic {
 }
 
 /// Returns the error that `action` throws if it is of this kind, or else the failure.
-pub(super) fn throws(ctx: &Call, run: &Run, action: &Dynamic, kind: Option<&str>) -> Result<Result<Dynamic, Failure>> {
+pub(super) fn throws(
+    ctx: &Call,
+    run: &Run,
+    action: &Dynamic,
+    kind: Option<&str>,
+) -> Result<Result<Dynamic, FailedClaim>> {
     let Some(function) = action.read_lock::<FnPtr>().map(|function| function.clone()) else {
         return Ok(Err(rejected(action, "is not a function")));
     };
 
     let instead = kind.map(|kind| format!(", not {kind}")).unwrap_or_default();
     let failure = match attempt(ctx, &function)? {
-        Ok(value) if value.is_unit() => Failure::new(format!("nothing was thrown{instead}")),
-        Ok(value) => Failure::new(format!(
+        Ok(value) if value.is_unit() => FailedClaim::new(format!("nothing was thrown{instead}")),
+        Ok(value) => FailedClaim::new(format!(
             "nothing was thrown{instead}\n  the function returned {}",
             shown(&value)
         )),
@@ -310,12 +324,13 @@ pub(super) fn throws(ctx: &Call, run: &Run, action: &Dynamic, kind: Option<&str>
                      if this error is expected, write assert::throws(action, \"{thrown}\")"
                 ),
                 _ => {
-                    run.extension::<Failures>()
-                        .withdraw(error.id.filter(|_| kind.is_some()));
+                    // A recorded failure is withdrawn only if the caller has named its kind.
+                    let expected_id = if kind.is_some() { error.id } else { None };
+                    run.extension::<Failures>().withdraw(expected_id);
                     return Ok(Ok(error.into_value()));
                 }
             };
-            Failure::new(text).with("actual", &thrown)
+            FailedClaim::new(text).with("actual", &thrown)
         }
     };
     Ok(Err(failure.with("expected", &kind.map_or(Dynamic::UNIT, Into::into))))

@@ -3,7 +3,7 @@
 use agencysh_runtime::failures::Failures;
 use agencysh_runtime::prelude::*;
 
-use super::{Failure, Message, claims, conclude, is_called_by_user};
+use super::{FailedClaim, Message, claims, conclude, is_called_by_user};
 use crate::test::record_failure;
 
 #[natives("assert")]
@@ -99,7 +99,7 @@ pub(crate) mod natives {
     /// assert::throws(|| assert::fail("no leader"), "assert.fail");
     /// ```
     fn fail(ctx: &Call, run: &Run, message: &str) -> Result<()> {
-        let error = Failure::new(message).into_error("fail", None);
+        let error = FailedClaim::new(message).into_error("fail", None);
         if !is_called_by_user(ctx, run) {
             return Err(error);
         }
@@ -132,7 +132,7 @@ pub(crate) mod natives {
                     return Ok(false);
                 }
                 let text = "the check returned false\n  write assert(…) in it to see the operands";
-                Failure::new(text).into_error("soft", None).to_map().into()
+                FailedClaim::new(text).into_error("soft", None).to_map().into()
             }
             Ok(_) => return Ok(true),
             Err(thrown) => thrown.into_value(),

@@ -21,13 +21,13 @@ use rhai::Module;
 type Message = Option<ImmutableString>;
 
 /// The report of a failed assertion.
-struct Failure {
+struct FailedClaim {
     text: String,
     /// Members of the error's `context`.
     values: Vec<(&'static str, Dynamic)>,
 }
 
-impl Failure {
+impl FailedClaim {
     fn new(text: impl Into<String>) -> Self {
         Self {
             text: text.into(),
@@ -45,15 +45,16 @@ impl Failure {
             None | Some("") => self.text,
             Some(message) => format!("{message}: {}", self.text),
         };
-        let error = NativeError::plain(format!("assert.{assertion}"), text);
-        self.values
-            .into_iter()
-            .fold(error, |error, (key, value)| error.with_context(key, value))
+        let mut error = NativeError::plain(format!("assert.{assertion}"), text);
+        for (key, value) in self.values {
+            error = error.with_context(key, value);
+        }
+        error
     }
 }
 
 /// Finishes the assertion that `ctx` is calling, and throws its failure if there is one.
-fn conclude(ctx: &Call, message: Message, failure: Option<Failure>) -> Result<()> {
+fn conclude(ctx: &Call, message: Message, failure: Option<FailedClaim>) -> Result<()> {
     let Some(mut failure) = failure else { return Ok(()) };
     if has_secret_argument(ctx, &*Run::of(ctx)?) {
         let is_unit = failure
@@ -61,7 +62,7 @@ fn conclude(ctx: &Call, message: Message, failure: Option<Failure>) -> Result<()
             .iter()
             .any(|(key, value)| *key == "actual" && value.is_unit());
         let actual = if is_unit { "()" } else { MASK };
-        failure = Failure::new(format!(
+        failure = FailedClaim::new(format!(
             "{actual} is not as expected; values under a secret name are masked"
         ));
     }

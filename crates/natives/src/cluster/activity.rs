@@ -106,7 +106,11 @@ impl Recording {
 
         // Further requests from a script line that got no response show the recovery, for example by an inquiry.
         let is_recovery = line.is_some() && self.unanswered_at == line;
-        self.unanswered_at = line.clone().filter(|_| !record.outcome.has_response());
+        self.unanswered_at = if record.outcome.has_response() {
+            None
+        } else {
+            line.clone()
+        };
 
         // Whichever function a script calls to change data, a job or a failure point, it ends in such a request.
         // Requests without a line are those of the test runner.
@@ -144,7 +148,8 @@ impl Activity {
 
     /// Starts recording the scripts of a run. Line numbers are known only for files that are compiled afterwards.
     pub fn enable(run: &NativeContext) {
-        let (activity, current_line) = (run.extension::<Self>(), run.extension::<CurrentLine>());
+        let activity = run.extension::<Self>();
+        let current_line = run.extension::<CurrentLine>();
         activity.restart();
         current_line.enable();
 

@@ -173,10 +173,11 @@ impl Clusters {
     /// `cluster.not_ours`
     pub fn current(&self) -> Result<&Cluster> {
         let has_left = self.has_left_current.load(Ordering::Relaxed);
-        self.current.as_ref().filter(|_| !has_left).ok_or_else(|| {
-            let message = "this run has no cluster: give it a target with servers";
-            NativeError::arango("cluster.not_ours", ErrorCode::Forbidden, message)
-        })
+        if !has_left && let Some(cluster) = &self.current {
+            return Ok(cluster);
+        }
+        let message = "this run has no cluster: give it a target with servers";
+        Err(NativeError::arango("cluster.not_ours", ErrorCode::Forbidden, message))
     }
 
     /// Starts a cluster with the options of `cluster::launch`. It stops with the run.
@@ -200,11 +201,12 @@ impl Clusters {
         // Listing the servers of an unused cluster would start it.
         clusters.retain(|cluster| cluster.backend().is_started());
         clusters.extend(lock(&self.adopted).iter().rev().cloned());
-        if let Some(agents) = clusters
-            .iter()
-            .find_map(|cluster| handles_of(cluster, &cluster.servers().ok()?, ids))
-        {
-            return Ok(agents);
+        for cluster in &clusters {
+            if let Ok(servers) = cluster.servers()
+                && let Some(agents) = handles_of(cluster, &servers, ids)
+            {
+                return Ok(agents);
+            }
         }
 
         let (cluster, agents) = Cluster::discover_agents(agency.clone()).map_err(cluster_error)?;
@@ -216,11 +218,12 @@ impl Clusters {
 
     /// All clusters that end with the run.
     pub fn started_clusters(&self) -> Vec<Cluster> {
-        self.current
-            .iter()
-            .cloned()
-            .chain(lock(&self.launched).iter().cloned())
-            .collect()
+        let mut clusters = Vec::new();
+        if let Some(current) = &self.current {
+            clusters.push(current.clone());
+        }
+        clusters.extend_from_slice(&lock(&self.launched));
+        clusters
     }
 
     /// Crashed servers of all clusters that end with the run.
@@ -254,8 +257,10 @@ impl Clusters {
 
 /// Returns a handle for each id; `None` if one is not among `servers`.
 fn handles_of(cluster: &Cluster, servers: &[Server], ids: &[String]) -> Option<Vec<ServerHandle>> {
-    let found = ids
-        .iter()
-        .map(|id| servers.iter().find(|server| server.id.as_ref() == Some(id)));
-    found.map(|server| Some(ServerHandle::new(cluster, server?))).collect()
+    let mut handles = Vec::new();
+    for id in ids {
+        let server = servers.iter().find(|server| server.id.as_ref() == Some(id))?;
+        handles.push(ServerHandle::new(cluster, server));
+    }
+    Some(handles)
 }

@@ -23,25 +23,42 @@ use crate::{cluster_error, dump};
 /// Timeout of a request to one server.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Settings of agents: our option, its name in `PUT /_api/agency/config`, and its name in the response to `GET`.
-const AGENT_SETTINGS: [(&str, &str, &str); 5] = [
-    (
-        "supervision_delay_add_follower",
-        "delayAddFollower",
-        "supervision delay add follower job time",
-    ),
-    (
-        "supervision_delay_failed_follower",
-        "delayFailedFollower",
-        "supervision delay failed follower job time",
-    ),
-    (
-        "supervision_failed_leader_adds_follower",
-        "failedLeaderAddsFollower",
-        "supervision FailedLeader job adds a new follower",
-    ),
-    ("supervision_grace_period", "gracePeriod", "supervision grace period"),
-    ("supervision_ok_threshold", "okThreshold", "supervision ok threshold"),
+/// The names of one setting of an agent.
+struct AgentSetting {
+    /// The key that scripts use.
+    option: &'static str,
+    /// The key in the body of `PUT /_api/agency/config`.
+    request_key: &'static str,
+    /// The key in the response to `GET /_api/agency/config`.
+    response_key: &'static str,
+}
+
+const AGENT_SETTINGS: [AgentSetting; 5] = [
+    AgentSetting {
+        option: "supervision_delay_add_follower",
+        request_key: "delayAddFollower",
+        response_key: "supervision delay add follower job time",
+    },
+    AgentSetting {
+        option: "supervision_delay_failed_follower",
+        request_key: "delayFailedFollower",
+        response_key: "supervision delay failed follower job time",
+    },
+    AgentSetting {
+        option: "supervision_failed_leader_adds_follower",
+        request_key: "failedLeaderAddsFollower",
+        response_key: "supervision FailedLeader job adds a new follower",
+    },
+    AgentSetting {
+        option: "supervision_grace_period",
+        request_key: "gracePeriod",
+        response_key: "supervision grace period",
+    },
+    AgentSetting {
+        option: "supervision_ok_threshold",
+        request_key: "okThreshold",
+        response_key: "supervision ok threshold",
+    },
 ];
 
 /// Checks that the run may control the servers of a cluster. Those inside this process need no permission.
@@ -77,7 +94,8 @@ pub(super) fn send(server: &ServerHandle, method: &str, path: &str, body: Option
         .map_err(cluster_error)?;
 
     if response.status != 200 {
-        let (name, status) = (server.name(), response.status);
+        let name = server.name();
+        let status = response.status;
         let body = String::from_utf8_lossy(&response.body);
         let message = format!("{name} responded with status {status}: {}", body.trim());
         return Err(NativeError::arango("cluster.refused", ErrorCode::Forbidden, message).with_code(status.into()));
@@ -111,7 +129,8 @@ fn change_all(
     description: &str,
     change: impl Fn(&ServerHandle) -> Result<Dynamic>,
 ) -> Result<Map> {
-    let (mut previous, mut failures) = (Map::new(), Map::new());
+    let mut previous = Map::new();
+    let mut failures = Map::new();
     for server in servers {
         match change(server) {
             Ok(result) => previous.insert(server.name().into(), result),
@@ -134,7 +153,7 @@ fn change_all(
 
 /// Validates settings. This happens before the first request, because agents ignore invalid values.
 fn check_settings(settings: &Map) -> Result<()> {
-    check_keys(settings, &AGENT_SETTINGS.map(|(key, ..)| key))?;
+    check_keys(settings, &AGENT_SETTINGS.map(|setting| setting.option))?;
     settings.iter().try_for_each(|(key, value)| check_setting(key, value))
 }
 
@@ -160,18 +179,22 @@ fn check_setting(key: &str, value: &Dynamic) -> Result<()> {
 fn configure_agent(run: &Run, agent: &ServerHandle, changes: &Map) -> Result<Dynamic> {
     let path = "/_api/agency/config";
     let before = send(agent, "GET", path, None, run)?;
-    let settings = AGENT_SETTINGS
-        .iter()
-        .filter_map(|(key, name, _)| Some(((*name).into(), changes.get(*key)?.clone())));
-    let body = to_json(&Dynamic::from_map(settings.collect()))?;
-    send(agent, "PUT", path, Some(&body), run)?;
 
-    let changed = AGENT_SETTINGS.iter().filter(|(key, ..)| changes.contains_key(*key));
-    let previous = changed.filter_map(|(key, _, label)| {
-        let value = before.get("configuration")?.get(label)?;
-        Some(((*key).into(), from_json(value.clone())))
-    });
-    Ok(Dynamic::from_map(previous.collect()))
+    let mut requested = Map::new();
+    let mut previous = Map::new();
+    for setting in &AGENT_SETTINGS {
+        let Some(new) = changes.get(setting.option) else {
+            continue;
+        };
+        requested.insert(setting.request_key.into(), new.clone());
+        if let Some(old) = before["configuration"].get(setting.response_key) {
+            previous.insert(setting.option.into(), from_json(old.clone()));
+        }
+    }
+
+    let body = to_json(&Dynamic::from_map(requested))?;
+    send(agent, "PUT", path, Some(&body), run)?;
+    Ok(Dynamic::from_map(previous))
 }
 
 /// Dumps the agency and returns the archive, or `()` if no dump was taken. A failed dump must not prevent the shutdown,
@@ -507,14 +530,9 @@ pub mod natives {
     /// assert(cluster.agency().leader() != leader.id);
     /// ```
     fn cut(run: &Run, cluster: &mut Cluster, from: Dynamic, to: Dynamic) -> Result<()> {
-        inject(
-            run,
-            cluster,
-            Fault::Cut {
-                from: identifier(&from)?,
-                to: identifier(&to)?,
-            },
-        )
+        let from = identifier(&from)?;
+        let to = identifier(&to)?;
+        inject(run, cluster, Fault::Cut { from, to })
     }
 
     /// Delays every request and response that a server sends, including its responses to the script.
@@ -552,15 +570,12 @@ pub mod natives {
     /// cluster.heal();
     /// ```
     fn lose_responses(run: &Run, cluster: &mut Cluster, server: Dynamic, probability: Option<Dynamic>) -> Result<()> {
-        let probability = probability.map_or(Ok(1.0), |given| argument::number(&given, "the probability"))?;
-        inject(
-            run,
-            cluster,
-            Fault::LoseResponses {
-                server: identifier(&server)?,
-                probability,
-            },
-        )
+        let probability = match probability {
+            Some(given) => argument::number(&given, "the probability")?,
+            None => 1.0,
+        };
+        let server = identifier(&server)?;
+        inject(run, cluster, Fault::LoseResponses { server, probability })
     }
 
     /// Ends all network faults: partition, cuts, delays and lost responses.
@@ -752,9 +767,11 @@ pub mod natives {
     ) -> Result<Map> {
         options.within_timeout(&run.control, || {
             run.require(Permission::AgencyWrites)?;
-            let role = Some(role).filter(|role| !role.is_unit());
-            let role = role.map(|role| argument::string(&role, "role")).transpose()?;
-            let role = role.map(|role| role.parse()).transpose().map_err(cluster_error)?;
+            let role = if role.is_unit() {
+                None
+            } else {
+                Some(argument::string(&role, "role")?.parse().map_err(cluster_error)?)
+            };
 
             let servers = running_servers(cluster, role)?;
             change_all(&servers, run, "the change of the log level", |server| {

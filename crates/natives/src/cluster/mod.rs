@@ -159,11 +159,13 @@ pub mod natives {
     fn current(ctx: &Call, run: &Run) -> Result<Cluster> {
         run.control.check()?;
         let clusters = run.extension::<Clusters>();
-        let known = clusters
-            .current()
-            .cloned()
-            .or_else(|error| clusters.inherited(run).ok_or(error));
-        let cluster = known.or_else(|error| discovered_cluster(ctx)?.ok_or(error))?;
+        let cluster = match clusters.current() {
+            Ok(own) => own.clone(),
+            Err(error) => match clusters.inherited(run) {
+                Some(inherited) => inherited,
+                None => discovered_cluster(ctx)?.ok_or(error)?,
+            },
+        };
         cluster
             .backend()
             .start_deferred_members(cluster.control())

@@ -9,17 +9,17 @@ use serde_json::{Map as JsonMap, Value};
 
 use super::{Cluster, Crash, Exit, Server, ServerHandle, Shard, State};
 use crate::cluster_error;
-use crate::handle::{Declaration, Handle};
+use crate::handle::{Handle, HandleDeclaration};
 
 impl Handle for AgencyClient {
-    const DECLARATION: Declaration = Declaration {
+    const DECLARATION: HandleDeclaration = HandleDeclaration {
         alternatives: &[
             ("contains", "exists(…)"),
             ("delete", "remove(…)"),
             ("status", "health()"),
             ("term", "config().term"),
         ],
-        ..Declaration::new("Agency", "an agency")
+        ..HandleDeclaration::new("Agency", "an agency")
     };
 
     fn label(&self) -> String {
@@ -39,13 +39,14 @@ impl Handle for AgencyClient {
         }
 
         // A client need not know all endpoints of its agency.
-        let [left, right] = [self.agents()?, other.agents()?].map(|agents| agents.into_iter().map(|agent| agent.id));
-        Ok(left.eq(right))
+        let own_ids = self.agents()?.into_iter().map(|agent| agent.id);
+        let other_ids = other.agents()?.into_iter().map(|agent| agent.id);
+        Ok(own_ids.eq(other_ids))
     }
 }
 
 impl Handle for Cluster {
-    const DECLARATION: Declaration = Declaration {
+    const DECLARATION: HandleDeclaration = HandleDeclaration {
         properties: &["backend", "number", "root", "seed"],
         alternatives: &[
             ("agents", "servers(\"agent\")"),
@@ -53,7 +54,7 @@ impl Handle for Cluster {
             ("dbservers", "servers(\"dbserver\")"),
             ("server", "find(…)"),
         ],
-        ..Declaration::new("Cluster", "a cluster")
+        ..HandleDeclaration::new("Cluster", "a cluster")
     };
 
     fn label(&self) -> String {
@@ -90,7 +91,7 @@ impl Handle for Cluster {
 }
 
 impl Handle for ServerHandle {
-    const DECLARATION: Declaration = Declaration {
+    const DECLARATION: HandleDeclaration = HandleDeclaration {
         module: Some("agency/handles/server"),
         properties: &[
             "cluster",
@@ -112,7 +113,7 @@ impl Handle for ServerHandle {
             ("pid", "status().pid"),
             ("start", "restart()"),
         ],
-        ..Declaration::new("Server", "a server")
+        ..HandleDeclaration::new("Server", "a server")
     };
 
     /// The server's name, followed by its short name if the two have different numbers.
@@ -135,12 +136,10 @@ impl Handle for ServerHandle {
         Ok(match name {
             "name" => Some(self.text().into()),
             "cluster" => Some(Dynamic::from(self.cluster().clone())),
-            "short_name" => Some(from_json(
-                self.cluster()
-                    .short_name(&self.status()?)
-                    .map_err(cluster_error)?
-                    .into(),
-            )),
+            "short_name" => {
+                let short_name = self.cluster().short_name(&self.status()?).map_err(cluster_error)?;
+                Some(from_json(short_name.into()))
+            }
             _ if Self::DECLARATION.properties.contains(&name) => {
                 status_json(self.status()?).remove(name).map(from_json)
             }
@@ -158,7 +157,8 @@ impl Handle for ServerHandle {
         }
 
         // A script can reach the same servers twice, for example through `cluster::adopt` or `agency::connect`.
-        let (left, right) = (self.status()?, other.status()?);
+        let left = self.status()?;
+        let right = other.status()?;
         Ok(match (left.id, right.id) {
             (Some(left), Some(right)) => left == right,
             _ => left.url == right.url,
@@ -177,11 +177,11 @@ impl Handle for ServerHandle {
 }
 
 impl Handle for Shard {
-    const DECLARATION: Declaration = Declaration {
+    const DECLARATION: HandleDeclaration = HandleDeclaration {
         properties: &["cluster", "collection", "database", "name"],
         key_property: Some("name"),
         alternatives: &[("id", "name"), ("move", "jobs::move_shard(shard, #{ from: a, to: b })")],
-        ..Declaration::new("Shard", "a shard")
+        ..HandleDeclaration::new("Shard", "a shard")
     };
 
     fn label(&self) -> String {
@@ -231,7 +231,10 @@ pub(super) fn port_of(server: &Server) -> Option<u16> {
 pub(super) fn status_json(status: Server) -> JsonMap<String, Value> {
     let port = port_of(&status);
     // The pid of a stopped process may have been reused.
-    let pid = status.pid.filter(|_| status.state != State::Stopped);
+    let pid = match status.state {
+        State::Stopped => None,
+        _ => status.pid,
+    };
 
     let properties = [
         ("arguments", status.arguments.into()),
@@ -255,11 +258,14 @@ pub(super) fn status_json(status: Server) -> JsonMap<String, Value> {
 
 /// An object with `exit` or `signal`.
 pub(super) fn exit_json(exit: Exit) -> JsonMap<String, Value> {
-    let members = [("exit", exit.code), ("signal", exit.signal)];
+    let mut members = JsonMap::new();
+    if let Some(code) = exit.code {
+        members.insert("exit".into(), code.into());
+    }
+    if let Some(signal) = exit.signal {
+        members.insert("signal".into(), signal.into());
+    }
     members
-        .into_iter()
-        .filter_map(|(key, number)| Some((key.into(), number?.into())))
-        .collect()
 }
 
 pub(super) fn crashes_json(crashes: Vec<Crash>) -> Vec<Value> {

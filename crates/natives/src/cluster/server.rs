@@ -7,7 +7,7 @@ use agencysh_runtime::argument;
 use agencysh_runtime::prelude::*;
 use nix::sys::signal::Signal;
 
-use super::wait::{Observation, Verdict, wait_for};
+use super::wait::{CheckResult, Observation, wait_for};
 use super::{Action, Role, ServerHandle, status_json};
 use crate::agency::within_timeout;
 use crate::http::{new_request, set_body};
@@ -27,13 +27,16 @@ fn act(run: &Run, server: &ServerHandle, options: &CallOptions, action: Action) 
 /// The id under which the supervision records the health of a server.
 fn supervised_id(server: &ServerHandle) -> Result<String> {
     let server = server.status()?;
-    server.id.filter(|_| server.role != Role::Agent).ok_or_else(|| {
-        let message = format!(
-            "{} has no health status: only registered DB-servers and coordinators have one",
-            server.name
-        );
-        NativeError::arango("usage.role", ErrorCode::BadParameter, message)
-    })
+    if server.role != Role::Agent
+        && let Some(id) = server.id
+    {
+        return Ok(id);
+    }
+    let message = format!(
+        "{} has no health status: only registered DB-servers and coordinators have one",
+        server.name
+    );
+    Err(NativeError::arango("usage.role", ErrorCode::BadParameter, message))
 }
 
 /// Waits until `check` accepts the id of a DB-server or coordinator. The wait ends if the server is removed.
@@ -42,7 +45,7 @@ fn wait_for_member(
     server: &ServerHandle,
     goal: &str,
     options: &CallOptions,
-    check: impl Fn(&Observation<'_>, &str) -> Verdict,
+    check: impl Fn(&Observation<'_>, &str) -> CheckResult,
 ) -> Result<()> {
     let id = supervised_id(server)?;
     wait_for(run, server.cluster(), goal, options, |seen| {
@@ -172,16 +175,11 @@ pub mod natives {
     /// assert::equal(agency::current().get("Current/ServersKnown/" + dbserver.id + "/rebootId"), 2);
     /// ```
     fn restart(run: &Run, server: &mut ServerHandle, arguments: Option<Array>, options: CallOptions) -> Result<()> {
-        let arguments = arguments.unwrap_or_default();
-        let arguments = arguments
-            .iter()
-            .map(|word| Ok(argument::string(word, "each argument")?.to_string()));
-        act(
-            run,
-            server,
-            &options,
-            Action::Restart(arguments.collect::<Result<_>>()?),
-        )
+        let mut words = Vec::new();
+        for word in &arguments.unwrap_or_default() {
+            words.push(argument::string(word, "each argument")?.to_string());
+        }
+        act(run, server, &options, Action::Restart(words))
     }
 
     /// Returns the health status that the supervision has recorded: "GOOD", "BAD" or "FAILED".
@@ -199,7 +197,10 @@ pub mod natives {
     fn health(server: &mut ServerHandle, options: CallOptions) -> Result<Dynamic> {
         within_timeout(&server.cluster().agency().map_err(cluster_error)?, &options, |agency| {
             let status = server.status()?;
-            let Some(id) = status.id.filter(|_| status.role != Role::Agent) else {
+            if status.role == Role::Agent {
+                return Ok(Dynamic::UNIT);
+            }
+            let Some(id) = status.id else {
                 return Ok(Dynamic::UNIT);
             };
 

@@ -4,7 +4,7 @@ use agencysh_client::AgencyClient;
 use agencysh_model::{Shard as PlannedShard, Tree, paths};
 use agencysh_runtime::prelude::*;
 
-use super::wait::{Observation, Verdict, wait_in_scope};
+use super::wait::{CheckResult, Observation, wait_in_scope};
 use super::{Cluster, Role, ServerHandle, Shard, identifier};
 use crate::agency::within_timeout;
 use crate::cluster_error;
@@ -75,7 +75,8 @@ fn find_planned<'a>(shard: &'a Shard, tree: &'a Tree) -> Result<PlannedShard<'a>
 
 /// The paths to read while waiting for a shard. Its prototype, group and log are included once `tree` names them.
 fn observed_paths(shard: &Shard, tree: &Tree) -> Vec<String> {
-    let (database, id) = (&shard.database, &shard.collection_id);
+    let database = &shard.database;
+    let id = &shard.collection_id;
     let mut observed = Vec::from(paths::SERVER_STATE.map(str::to_owned));
     observed.push(paths::PENDING_JOBS.to_owned());
     observed.extend([paths::plan_database(database), paths::current_collection(database, id)]);
@@ -83,12 +84,10 @@ fn observed_paths(shard: &Shard, tree: &Tree) -> Vec<String> {
     let prototype = tree
         .collection(database, id)
         .and_then(|collection| collection.distribute_shards_like());
-    for id in prototype.into_iter().chain([id.as_str()]) {
-        let planned = paths::plan_collection(database, id);
-        let group = tree.number(&format!("{planned}/groupId"));
-        observed.extend(group.map(|group| paths::plan_group(database, group)));
-        observed.push(planned);
+    if let Some(prototype) = prototype {
+        add_planned_paths(&mut observed, tree, database, prototype);
     }
+    add_planned_paths(&mut observed, tree, database, id);
 
     let logs = tree.shard_logs(database, id);
     if let Some((_, log)) = logs.iter().find(|(name, _)| *name == shard.name) {
@@ -101,13 +100,22 @@ fn observed_paths(shard: &Shard, tree: &Tree) -> Vec<String> {
     observed
 }
 
+/// Adds the paths in the Plan of a collection's group, if it has one, and of the collection itself.
+fn add_planned_paths(observed: &mut Vec<String>, tree: &Tree, database: &str, collection_id: &str) {
+    let planned = paths::plan_collection(database, collection_id);
+    if let Some(group) = tree.number(&format!("{planned}/groupId")) {
+        observed.push(paths::plan_group(database, group));
+    }
+    observed.push(planned);
+}
+
 /// Waits until `check` has a result for a shard. A timeout also shows the state of the replicas.
 fn wait_for_shard<T>(
     run: &Run,
     shard: &Shard,
     goal: &str,
     options: &CallOptions,
-    check: impl Fn(&Observation<'_>, &PlannedShard<'_>) -> Verdict<T>,
+    check: impl Fn(&Observation<'_>, &PlannedShard<'_>) -> CheckResult<T>,
 ) -> Result<T> {
     let scope = |tree: &Tree| observed_paths(shard, tree);
     wait_in_scope(run, &shard.cluster, goal, options, scope, |seen| {

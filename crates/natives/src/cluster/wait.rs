@@ -13,19 +13,19 @@ use serde_json::json;
 
 use super::{Cluster, Role, Server, State};
 use crate::cluster_error;
-use crate::wait::{Attempt, Wait};
+use crate::wait::{Wait, WaitAttempt};
 
 /// The timeout of a read. It is short, so that the client soon turns away from a leader that hangs.
 const READ_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The result of a wait, or what is still missing.
-pub(super) type Verdict<T = ()> = Result<T, String>;
+pub(super) type CheckResult<T = ()> = Result<T, String>;
 
 /// The first and the latest heartbeat of each server that a wait has seen, as timestamps that sort by time.
 #[derive(Default)]
-struct Heartbeats(HashMap<String, (String, String)>);
+struct SeenHeartbeats(HashMap<String, (String, String)>);
 
-impl Heartbeats {
+impl SeenHeartbeats {
     fn read(&mut self, agency: &AgencyClient) -> Result<(), ClientError> {
         let results = agency.transient(&[json!([paths::HEARTBEATS])])?;
         let servers = results
@@ -60,8 +60,11 @@ impl CachedTree {
     fn read(&mut self, agency: &AgencyClient, scope: impl Fn(&Tree) -> Vec<String>) -> Result<Tree, ClientError> {
         let config = agency.config(None)?;
         let is_leader = config["leaderId"] == config["configuration"]["id"];
-        let position = config["term"].as_u64().zip(config["commitIndex"].as_u64());
-        let position = position.filter(|_| is_leader);
+        let position = if is_leader {
+            config["term"].as_u64().zip(config["commitIndex"].as_u64())
+        } else {
+            None
+        };
 
         if position.is_none() || position != self.position {
             // An entry may refer to other entries, which then need another read.
@@ -83,7 +86,7 @@ impl CachedTree {
 pub(super) struct Observation<'a> {
     pub(super) tree: Tree,
     servers: Vec<Server>,
-    heartbeats: &'a Heartbeats,
+    heartbeats: &'a SeenHeartbeats,
     agency: &'a AgencyClient,
 }
 
@@ -128,7 +131,7 @@ impl Observation<'_> {
     }
 
     /// Checks that a DB-server or coordinator is running, is GOOD, and has sent a heartbeat during this wait.
-    pub(super) fn check_server(&self, id: &str) -> Verdict {
+    pub(super) fn check_server(&self, id: &str) -> CheckResult {
         let is_down = self.server(id).is_some_and(|server| server.state.is_down());
         if is_down || !self.tree.server(id).is_serving() {
             return Err(format!("{} is not serving", self.describe(id)));
@@ -140,7 +143,7 @@ impl Observation<'_> {
     }
 
     /// Checks that all agents (or just `only`) are running, respond, and agree with the majority on the leader.
-    pub(super) fn check_agents(&self, only: Option<&Server>) -> Verdict {
+    pub(super) fn check_agents(&self, only: Option<&Server>) -> CheckResult {
         let agents = self.servers.iter().filter(|server| server.role == Role::Agent);
         let mut agents = agents.filter(|agent| only.is_none_or(|only| only.name == agent.name));
         if let Some(agent) = agents.find(|agent| agent.state.is_down()) {
@@ -161,7 +164,7 @@ impl Observation<'_> {
     }
 
     /// Checks that the planned leader of a shard is healthy and has taken over, and returns its id.
-    pub(super) fn check_leader<'t>(&self, shard: &Shard<'t>) -> Verdict<&'t str> {
+    pub(super) fn check_leader<'t>(&self, shard: &Shard<'t>) -> CheckResult<&'t str> {
         let leader = shard.intended_leader().ok_or("it has no leader")?;
         self.check_server(leader)?;
 
@@ -172,23 +175,25 @@ impl Observation<'_> {
     }
 
     /// Checks that a shard has a leader and the required number of healthy replicas in sync.
-    pub(super) fn check_in_sync(&self, shard: &Shard<'_>) -> Verdict {
+    pub(super) fn check_in_sync(&self, shard: &Shard<'_>) -> CheckResult {
         self.check_leader(shard)?;
         for id in shard.intended_replicas() {
             self.check_server(id)?;
         }
-        shard.problem(|id| self.name(id)).map_or(Ok(()), Err)
+        match shard.problem(|id| self.name(id)) {
+            Some(problem) => Err(problem),
+            None => Ok(()),
+        }
     }
 
     /// Checks that all servers are healthy, all shards are in sync, and no job is open.
-    pub(super) fn check_cluster(&self) -> Verdict {
+    pub(super) fn check_cluster(&self) -> CheckResult {
         self.check_agents(None)?;
 
-        for server in MemberRole::IN_CLUSTER
-            .into_iter()
-            .flat_map(|role| self.tree.planned_servers(role))
-        {
-            self.check_server(server.id)?;
+        for role in MemberRole::IN_CLUSTER {
+            for server in self.tree.planned_servers(role) {
+                self.check_server(server.id)?;
+            }
         }
 
         for shard in self.tree.shards() {
@@ -215,7 +220,7 @@ pub(super) fn wait_for<T>(
     cluster: &Cluster,
     goal: &str,
     options: &CallOptions,
-    check: impl Fn(&Observation<'_>) -> Verdict<T>,
+    check: impl Fn(&Observation<'_>) -> CheckResult<T>,
 ) -> Result<T> {
     wait_in_scope(run, cluster, goal, options, |_| vec![paths::ROOT.to_owned()], check)
 }
@@ -227,11 +232,11 @@ pub(super) fn wait_in_scope<T>(
     goal: &str,
     options: &CallOptions,
     scope: impl Fn(&Tree) -> Vec<String>,
-    check: impl Fn(&Observation<'_>) -> Verdict<T>,
+    check: impl Fn(&Observation<'_>) -> CheckResult<T>,
 ) -> Result<T> {
     let wait = Wait::new(run, goal, options)?;
     let agency = cluster.agency().map_err(cluster_error)?.with_timeout(READ_TIMEOUT);
-    let mut heartbeats = Heartbeats::default();
+    let mut heartbeats = SeenHeartbeats::default();
     let mut cache = CachedTree::default();
 
     wait.until(run, || {
@@ -244,6 +249,9 @@ pub(super) fn wait_in_scope<T>(
             heartbeats: &heartbeats,
             agency: &agency,
         };
-        Ok(check(&observation).map_or_else(|missing| Attempt::NotYet(missing.into()), Attempt::Done))
+        match check(&observation) {
+            Ok(result) => Ok(WaitAttempt::Done(result)),
+            Err(missing) => Ok(WaitAttempt::NotYet(missing.into())),
+        }
     })
 }

@@ -7,7 +7,7 @@ mod parameter;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::script::exit;
 use clap::{ArgMatches, Command};
-use parameter::Parameter;
+use parameter::ScriptParameter;
 
 const KEYS: &[&str] = &["about", "details", "arguments", "options", "examples", "exit_codes"];
 
@@ -16,7 +16,7 @@ const KEYS: &[&str] = &["about", "details", "arguments", "options", "examples", 
 pub struct CommandLine {
     about: Option<String>,
     details: Option<String>,
-    parameters: Vec<Parameter>,
+    parameters: Vec<ScriptParameter>,
     examples: Vec<String>,
     exit_codes: Vec<(String, String)>,
 }
@@ -29,8 +29,8 @@ impl CommandLine {
     pub fn from_declaration(declaration: &Map) -> Result<Self> {
         let options = CallOptions::with_keys(declaration.clone(), KEYS)?;
 
-        let arguments = maps(&options, "arguments")?.into_iter().map(Parameter::argument);
-        let named = maps(&options, "options")?.into_iter().map(Parameter::option);
+        let arguments = maps(&options, "arguments")?.into_iter().map(ScriptParameter::argument);
+        let named = maps(&options, "options")?.into_iter().map(ScriptParameter::option);
         let parameters = arguments.chain(named).collect::<Result<Vec<_>>>()?;
         parameter::check_parameters(&parameters)?;
 

@@ -7,7 +7,7 @@ use clap::builder::PossibleValuesParser;
 use clap::{Arg, ArgAction, ArgMatches, value_parser};
 
 #[derive(Debug, Clone)]
-pub(super) struct Parameter {
+pub(super) struct ScriptParameter {
     /// Its key in the parsed map.
     pub(super) name: String,
     value_type: ValueType,
@@ -22,7 +22,7 @@ enum ValueType {
     Number,
 }
 
-impl Parameter {
+impl ScriptParameter {
     pub(super) fn argument(map: Map) -> Result<Self> {
         let options = CallOptions::with_keys(map, &["name", "help", "required", "repeated", "trailing", "kind"])?;
         let parameter = Self::new(&options)?;
@@ -55,7 +55,9 @@ impl Parameter {
         let options = CallOptions::with_keys(map, known)?;
 
         let parameter = Self::new(&options)?;
-        let (name, value_type, repeated) = (&parameter.name, parameter.value_type, parameter.repeated);
+        let name = &parameter.name;
+        let value_type = parameter.value_type;
+        let repeated = parameter.repeated;
         let short = options
             .string("short")?
             .map(|text| short_name(name, &text))
@@ -171,34 +173,41 @@ fn parsed_values<T: Clone + Send + Sync + 'static + Into<Dynamic>>(matches: &Arg
 
 /// Checks that names are unique, that required arguments precede optional ones, and that repeated and trailing ones
 /// come last.
-pub(super) fn check_parameters(parameters: &[Parameter]) -> Result<()> {
+pub(super) fn check_parameters(parameters: &[ScriptParameter]) -> Result<()> {
     // These are the names of clap's own options.
     let mut names = BTreeSet::from(["help", "version"]);
     let mut letters = BTreeSet::from(['h', 'V']);
-    let mut previous: Option<&Parameter> = None;
+    let mut previous: Option<&ScriptParameter> = None;
     for parameter in parameters {
         let name = parameter.name.as_str();
         ensure!(names.insert(name), "the name '{name}' is taken");
-        if let Some(letter) = parameter.clap.get_short().filter(|letter| !letters.insert(*letter)) {
-            bail!("the letter '{letter}' of '{name}' is taken");
+        if let Some(letter) = parameter.clap.get_short() {
+            ensure!(letters.insert(letter), "the letter '{letter}' of '{name}' is taken");
         }
         if !parameter.clap.is_positional() {
             continue;
         }
 
-        let is_misplaced = previous.is_some_and(|previous| {
-            previous.clap.is_last_set()
-                || previous.repeated && !parameter.clap.is_last_set()
-                || parameter.clap.is_required_set() && !previous.clap.is_required_set()
-        });
         ensure!(
-            !is_misplaced,
+            previous.is_none_or(|previous| may_follow(parameter, previous)),
             "the argument '{name}' cannot come here: required ones come first, repeated and trailing ones last"
         );
         previous = Some(parameter);
     }
 
     Ok(())
+}
+
+/// Returns whether a positional argument may come directly after `previous`.
+fn may_follow(argument: &ScriptParameter, previous: &ScriptParameter) -> bool {
+    // clap calls a trailing argument "last".
+    if previous.clap.is_last_set() {
+        return false;
+    }
+    if previous.repeated && !argument.clap.is_last_set() {
+        return false;
+    }
+    previous.clap.is_required_set() || !argument.clap.is_required_set()
 }
 
 fn short_name(name: &str, text: &str) -> Result<char> {

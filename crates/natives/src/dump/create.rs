@@ -23,7 +23,7 @@ use crate::cluster::identifier;
 /// Dumps all agents, or only `agent`.
 pub(super) fn dump(run: &Run, agency: &Dynamic, agent: Option<&Dynamic>, options: &CallOptions) -> Result<Map> {
     let agent = agent.map(identifier).transpose()?;
-    let source = DumpSource::from_dynamic(run, agency)?;
+    let source = DumpSubject::from_dynamic(run, agency)?;
     let mut dump = dump_options(run, options, &source, options.string("reason")?)?;
     dump.total_timeout = options.timeout()?.unwrap_or_default();
 
@@ -66,7 +66,7 @@ fn register_secrets(options: &CallOptions) -> Result<()> {
 }
 
 /// Reads the options of a dump; `number` and `output` default to the cluster's settings.
-fn dump_options(run: &Run, options: &CallOptions, source: &DumpSource, reason: Option<String>) -> Result<DumpOptions> {
+fn dump_options(run: &Run, options: &CallOptions, source: &DumpSubject, reason: Option<String>) -> Result<DumpOptions> {
     let number = options.int("number")?.unwrap_or_else(|| source.number());
     let number = u64::try_from(number).map_err(|_| NativeError::bad_parameter("the number must not be negative"))?;
     let format = match options.string("format")?.as_deref() {
@@ -104,33 +104,35 @@ fn dump_options(run: &Run, options: &CallOptions, source: &DumpSource, reason: O
 fn to_map(dump: &CompletedDump) -> Map {
     let agents = &dump.manifest.agents;
     let files = agents.iter().flat_map(|agent| &agent.files).map(|file| &*file.name);
-    let errors = agents.iter().flat_map(|agent| {
-        agent.errors.iter().map(|error| {
+    let mut errors = Vec::new();
+    let mut skipped = Vec::new();
+    for agent in agents {
+        for error in &agent.errors {
             let mut error = json!(error);
             error["agent"] = agent.name.clone().into();
-            error
-        })
-    });
-    let skipped = agents
-        .iter()
-        .filter_map(|agent| Some(json!({ "agent": agent.name, "reason": agent.skipped.as_ref()? })));
+            errors.push(error);
+        }
+        if let Some(reason) = &agent.skipped {
+            skipped.push(json!({ "agent": agent.name, "reason": reason }));
+        }
+    }
 
     let map = json!({
         "archive": dump.archive.to_string_lossy(),
         "files": files.chain(["manifest.json"]).collect::<Vec<_>>(),
-        "errors": errors.collect::<Vec<_>>(),
-        "skipped": skipped.collect::<Vec<_>>(),
+        "errors": errors,
+        "skipped": skipped,
     });
     from_json(map).cast()
 }
 
 /// A cluster, or an agency without further information.
-enum DumpSource {
+enum DumpSubject {
     Cluster(Cluster),
     Agency(AgencyClient),
 }
 
-impl DumpSource {
+impl DumpSubject {
     /// Accepts a cluster or an agency.
     fn from_dynamic(run: &Run, value: &Dynamic) -> Result<Self> {
         if let Some(cluster) = value.read_lock::<Cluster>() {
@@ -239,17 +241,20 @@ pub mod natives {
             _ => bail!("the reason must be shutdown, test_failed or forced, not '{reason}'"),
         };
 
-        let source = DumpSource::from_dynamic(run, &agency)?;
+        let source = DumpSubject::from_dynamic(run, &agency)?;
         let launch_options = source.options();
         let is_enabled = |key| {
             let of_cluster = launch_options.get(key).and_then(Value::as_bool);
             options.bool(key).map(|given| given.or(of_cluster).unwrap_or(true))
         };
 
-        if !is_enabled("dump_agency_on_error")?
-            || reason == "shutdown" && !is_enabled("dump_agency_on_shutdown")?
-            || source.cluster().is_some_and(|cluster| !cluster.backend().is_started())
-        {
+        if !is_enabled("dump_agency_on_error")? {
+            return Ok(Dynamic::UNIT);
+        }
+        if reason == "shutdown" && !is_enabled("dump_agency_on_shutdown")? {
+            return Ok(Dynamic::UNIT);
+        }
+        if source.cluster().is_some_and(|cluster| !cluster.backend().is_started()) {
             return Ok(Dynamic::UNIT);
         }
 

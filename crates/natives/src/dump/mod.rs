@@ -183,10 +183,11 @@ pub mod natives {
         let maps = changes.into_iter().map(|change| {
             let mut map = Map::new();
             map.insert("path".into(), change.path.into());
-            for (key, side) in [("before", change.before), ("after", change.after)] {
-                if let Some(side) = side {
-                    map.insert(key.into(), script_value(run, &side)?);
-                }
+            if let Some(before) = &change.before {
+                map.insert("before".into(), script_value(run, before)?);
+            }
+            if let Some(after) = &change.after {
+                map.insert("after".into(), script_value(run, after)?);
             }
             Ok(Dynamic::from(map))
         });

@@ -88,7 +88,11 @@ pub fn stop_error(stop: Stop) -> ScriptError {
 
 /// Returns the engine's message without the position at its end.
 fn message_of(error: &EvalAltResult) -> String {
-    let text = error.to_string();
-    let end = text.rfind(" (line ").filter(|_| !error.position().is_none());
-    text[..end.unwrap_or(text.len())].trim_end().to_owned()
+    let mut text = error.to_string();
+    if !error.position().is_none()
+        && let Some(end) = text.rfind(" (line ")
+    {
+        text.truncate(end);
+    }
+    text.trim_end().to_owned()
 }

@@ -62,17 +62,16 @@ impl Explainer<'_> {
             (None, EvalAltResult::ErrorRuntime(..)) => String::new(),
             (None, other) => other.to_string(),
         };
-        let type_error = js::type_error_message(&message).filter(|_| self.interpreter.sources.is_translated(&name));
+        let sources = &self.interpreter.sources;
 
         // Most errors can be explained without analyzing the script, which is slow for large ones.
         let complete = replacement.or_else(|| match error {
             EvalAltResult::ErrorRuntime(value, _) if rethrown.is_none() => Some(thrown::explain(value)),
-            _ => type_error
-                .map(|message| NativeError::without_number("script.thrown", ErrorName::TypeError, message).into()),
+            _ => self.javascript_type_error(&message, &name),
         });
         let mut explained = match complete {
             Some(mut complete) => {
-                complete.location = self.interpreter.sources.location(&name, position);
+                complete.location = sources.location(&name, position);
                 complete
             }
             None => {
@@ -81,18 +80,16 @@ impl Explainer<'_> {
             }
         };
 
-        let uses_js = |text: Arc<str>| ScriptIndex::new(text.to_string()).has_tokens(&["js", "::"]);
-        let sources = &self.interpreter.sources;
-        let is_ported = || sources.is_users_rhai(&name) && sources.text(&name).is_some_and(uses_js);
         let is_missing_key = explained.kind == missing_key::KIND;
         if is_missing_key && trace.last().is_some_and(|frame| frame.function == "eval") {
             explained.hint = Some("in the text of `eval`, only map.get(key) allows a key to be missing".into());
-        } else if is_missing_key && name != script && is_ported() {
+        } else if is_missing_key && name != script && self.is_ported(&name) {
             // A ported file expects the objects of JavaScript, whose missing members are `()`.
             explained.hint =
                 Some("code that was ported from JavaScript expects js::object(map) in place of a map".into());
-        } else if let Some(exact) = js::exact_form(&message).filter(|_| js::type_error_message(&message).is_none())
-            && is_ported()
+        } else if let Some(exact) = js::exact_form(&message)
+            && js::type_error_message(&message).is_none()
+            && self.is_ported(&name)
         {
             explained.hint = Some(explained.hint.map_or(exact.clone(), |hint| format!("{hint}\n{exact}")));
         } else if position.line() == Some(MAX_POSITION) {
@@ -102,7 +99,23 @@ impl Explainer<'_> {
         explained.location = user_location(explained.location, &trace);
         explained.trace = trace;
         let explained = explained.standing_for(error, &self.interpreter.context);
-        self.interpreter.sources.with_original_locations(explained)
+        sources.with_original_locations(explained)
+    }
+
+    /// Returns the `TypeError` that corresponds to a message of the engine, if the source is translated JavaScript.
+    fn javascript_type_error(&self, message: &str, source: &str) -> Option<ScriptError> {
+        let message = js::type_error_message(message)?;
+        if !self.interpreter.sources.is_translated(source) {
+            return None;
+        }
+        Some(NativeError::without_number("script.thrown", ErrorName::TypeError, message).into())
+    }
+
+    /// Returns whether a source is a user's Rhai script that uses the `js` module.
+    fn is_ported(&self, source: &str) -> bool {
+        let sources = &self.interpreter.sources;
+        let uses_js = |text: Arc<str>| ScriptIndex::new(text.to_string()).has_tokens(&["js", "::"]);
+        sources.is_users_rhai(source) && sources.text(source).is_some_and(uses_js)
     }
 
     /// Returns the innermost error, the name of its source, and the calls and imports around it.
@@ -137,7 +150,8 @@ impl Explainer<'_> {
                 let location = sources.location(&source, error.position());
                 trace.push(Frame { function, location });
             }
-            (error, source) = (inner, inner_source);
+            error = inner;
+            source = inner_source;
         }
     }
 

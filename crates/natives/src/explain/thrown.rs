@@ -32,7 +32,7 @@ pub(super) fn explain(value: &Dynamic) -> ScriptError {
         _ => Map::new(),
     };
     let (message, cause) = split_causes(message, &mut context);
-    let name = text("name").filter(|_| map.contains_key("kind"));
+    let name = if map.contains_key("kind") { text("name") } else { None };
 
     let mut error = ScriptError::new(kind, message);
     error.name = name.as_deref().and_then(ErrorName::parse).unwrap_or_default();

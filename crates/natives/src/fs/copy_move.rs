@@ -84,8 +84,10 @@ fn copy_dir(from: &PermittedPath, to: &PermittedPath, run: &Run) -> Result<()> {
     }
 
     // A copy into itself would never end.
-    let real = parent_folder(to).canonicalize().ok().zip(from.canonicalize().ok());
-    if real.is_some_and(|(parent, from)| parent.starts_with(from)) {
+    if let Ok(parent) = parent_folder(to).canonicalize()
+        && let Ok(source) = from.canonicalize()
+        && parent.starts_with(&source)
+    {
         return Err(target_exists("copying to", to, "lies inside the directory to copy"));
     }
 
@@ -185,7 +187,8 @@ pub(crate) mod natives {
     /// assert::equal(fs::list(directory), ["draft.txt"]);
     /// ```
     fn rename(run: &Run, from: &str, to: &str) -> Result<()> {
-        let (from, to) = (&resolve_no_follow(run, from)?, &resolve_no_follow(run, to)?);
+        let from = &resolve_no_follow(run, from)?;
+        let to = &resolve_no_follow(run, to)?;
         let metadata = fs::symlink_metadata(from).map_err(io_error("moving", from))?;
         if to.is_dir() {
             return Err(target_exists("moving to", to, "is a directory"));

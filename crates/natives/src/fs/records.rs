@@ -157,7 +157,8 @@ pub(crate) mod natives {
         let mut reader = BufReader::with_capacity(BUFFER_BYTES, reader);
 
         let mut line = Vec::new();
-        let (mut line_number, mut value_number): (INT, INT) = (0, 0);
+        let mut line_number: INT = 0;
+        let mut value_number: INT = 0;
         loop {
             line.clear();
             reader.get_mut().record_bytes = 0;

@@ -6,7 +6,7 @@ use agencysh_runtime::prelude::*;
 use agencysh_runtime::temp_directory;
 
 use super::{path_string, paths, resolve};
-use crate::{Environment, io_error};
+use crate::{EnvironmentVariables, io_error};
 
 #[natives("fs")]
 pub(crate) mod natives {
@@ -72,7 +72,7 @@ pub(crate) mod natives {
     fn home_dir(run: &Run) -> Result<String> {
         run.require(Permission::Files)?;
         run.check_env_variable("HOME")?;
-        let home = run.extension::<Environment>().get("HOME");
+        let home = run.extension::<EnvironmentVariables>().get("HOME");
         Ok(home.unwrap_or_else(|| ".".to_owned()))
     }
 

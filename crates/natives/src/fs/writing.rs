@@ -36,10 +36,14 @@ fn write_staged(
     let mut staged = StagedFile::create_for(path)?;
     write_to(staged.file(), content, sync, control)?;
 
+    if !sync {
+        return staged.persist(overwrite);
+    }
+
     // The rename is on disk only once its directory has been synced.
-    let directory = if sync { Some(staged.open_directory()?) } else { None };
+    let directory = staged.open_directory()?;
     staged.persist(overwrite)?;
-    directory.map_or(Ok(()), |directory| sync_to_disk(directory, control))
+    sync_to_disk(directory, control)
 }
 
 fn write_chunks(mut sink: impl Write, content: &[u8], control: &RunControl) -> io::Result<()> {

@@ -29,7 +29,7 @@ pub use agencysh_runtime::handle::{HandleType, key};
 
 /// The members of a type of handles, apart from its methods. [`HandleType`] explains the fields.
 #[derive(Clone, Copy)]
-pub(crate) struct Declaration {
+pub(crate) struct HandleDeclaration {
     pub(crate) name: &'static str,
     pub(crate) noun: &'static str,
     pub(crate) module: Option<&'static str>,
@@ -40,7 +40,7 @@ pub(crate) struct Declaration {
     pub(crate) alternatives: &'static [(&'static str, &'static str)],
 }
 
-impl Declaration {
+impl HandleDeclaration {
     /// Declares a type that has only built-in methods.
     pub(crate) const fn new(name: &'static str, noun: &'static str) -> Self {
         Self {
@@ -57,7 +57,7 @@ impl Declaration {
 
 /// A Rust type that scripts see as a handle.
 pub(crate) trait Handle: Clone + Send + Sync + 'static {
-    const DECLARATION: Declaration;
+    const DECLARATION: HandleDeclaration;
 
     /// The text that `print` shows in brackets.
     fn label(&self) -> String;
@@ -140,11 +140,11 @@ handle_types!(
     ServerHandle,
     Shard,
     SharedWriter,
-    ScriptedHandle<scripted::Collection>,
-    ScriptedHandle<scripted::Cursor>,
-    ScriptedHandle<scripted::Job>,
-    ScriptedHandle<scripted::Log>,
-    ScriptedHandle<scripted::Transaction>
+    ScriptedHandle<scripted::CollectionKind>,
+    ScriptedHandle<scripted::CursorKind>,
+    ScriptedHandle<scripted::JobKind>,
+    ScriptedHandle<scripted::LogKind>,
+    ScriptedHandle<scripted::TransactionKind>
 );
 
 /// Finds a type by its name (`Server`), or by the receiver in the signatures of its methods (`server`).
@@ -195,7 +195,7 @@ pub fn unknown_property(handle: &HandleType, name: &str) -> String {
 }
 
 fn describe<T: Handle>() -> HandleType {
-    let Declaration {
+    let HandleDeclaration {
         name,
         noun,
         module,
@@ -211,11 +211,9 @@ fn describe<T: Handle>() -> HandleType {
         .iter()
         .filter(|(namespace, _)| namespace.eq_ignore_ascii_case(name));
     for native in parts.flat_map(|(_, manifest)| manifest.functions()) {
-        methods.extend(
-            method_arities(native, id)
-                .into_iter()
-                .map(|count| (native.name(), count)),
-        );
+        for count in method_arities(native, id) {
+            methods.push((native.name(), count));
+        }
     }
     methods.sort_unstable();
 
@@ -289,11 +287,8 @@ fn register_name_comparisons<T: Handle>(module: &mut Module) {
         is_key(&ctx, map, &handle)
     });
     module.set_native_fn("contains", |ctx: Call, tree: MapTree, handle: T| {
-        is_key(
-            &ctx,
-            &crate::open_tree(Dynamic::from(tree)).try_cast().unwrap_or_default(),
-            &handle,
-        )
+        let map = crate::open_tree(Dynamic::from(tree)).try_cast().unwrap_or_default();
+        is_key(&ctx, &map, &handle)
     });
 }
 

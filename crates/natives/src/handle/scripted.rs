@@ -8,18 +8,18 @@ use agencysh_runtime::call;
 use agencysh_runtime::prelude::*;
 use rhai::Module;
 
-use super::{Declaration, Handle};
+use super::{Handle, HandleDeclaration};
 
-/// What a [`ScriptedHandle`] refers to. This is a type parameter because Rhai selects methods by the Rust type.
-pub(super) trait Kind: Clone + Send + Sync + 'static {
-    const DECLARATION: Declaration;
+/// The kind of a [`ScriptedHandle`]. This is a type parameter because Rhai selects methods by the Rust type.
+pub(super) trait ScriptedKind: Clone + Send + Sync + 'static {
+    const DECLARATION: HandleDeclaration;
 }
 
 #[derive(Clone)]
-pub(super) struct Collection;
+pub(super) struct CollectionKind;
 
-impl Kind for Collection {
-    const DECLARATION: Declaration = Declaration {
+impl ScriptedKind for CollectionKind {
+    const DECLARATION: HandleDeclaration = HandleDeclaration {
         module: Some("db/collection"),
         properties: &["database", "id", "name"],
         private_properties: &["_transaction", "_type"],
@@ -32,15 +32,15 @@ impl Kind for Collection {
             ("save", "insert(…)"),
             ("values", "all()"),
         ],
-        ..Declaration::new("Collection", "a collection")
+        ..HandleDeclaration::new("Collection", "a collection")
     };
 }
 
 #[derive(Clone)]
-pub(super) struct Cursor;
+pub(super) struct CursorKind;
 
-impl Kind for Cursor {
-    const DECLARATION: Declaration = Declaration {
+impl ScriptedKind for CursorKind {
+    const DECLARATION: HandleDeclaration = HandleDeclaration {
         module: Some("db/cursor"),
         private_properties: &["_count", "_database", "_state"],
         alternatives: &[
@@ -49,15 +49,15 @@ impl Kind for Cursor {
             ("len", "count()"),
             ("to_array", "rest()"),
         ],
-        ..Declaration::new("Cursor", "a cursor")
+        ..HandleDeclaration::new("Cursor", "a cursor")
     };
 }
 
 #[derive(Clone)]
-pub(super) struct Job;
+pub(super) struct JobKind;
 
-impl Kind for Job {
-    const DECLARATION: Declaration = Declaration {
+impl ScriptedKind for JobKind {
+    const DECLARATION: HandleDeclaration = HandleDeclaration {
         module: Some("agency/handles/job"),
         properties: &["cluster", "id"],
         key_property: Some("id"),
@@ -68,15 +68,15 @@ impl Kind for Job {
             ("type", "read().type"),
             ("wait", "wait_until_finished()"),
         ],
-        ..Declaration::new("Job", "a job")
+        ..HandleDeclaration::new("Job", "a job")
     };
 }
 
 #[derive(Clone)]
-pub(super) struct Log;
+pub(super) struct LogKind;
 
-impl Kind for Log {
-    const DECLARATION: Declaration = Declaration {
+impl ScriptedKind for LogKind {
+    const DECLARATION: HandleDeclaration = HandleDeclaration {
         module: Some("agency/handles/log"),
         properties: &["cluster", "database", "id"],
         key_property: Some("id"),
@@ -92,21 +92,21 @@ impl Kind for Log {
             ("status", "read()"),
             ("target", "read().target"),
         ],
-        ..Declaration::new("Log", "a log")
+        ..HandleDeclaration::new("Log", "a log")
     };
 }
 
 #[derive(Clone)]
-pub(super) struct Transaction;
+pub(super) struct TransactionKind;
 
-impl Kind for Transaction {
-    const DECLARATION: Declaration = Declaration {
+impl ScriptedKind for TransactionKind {
+    const DECLARATION: HandleDeclaration = HandleDeclaration {
         module: Some("db/transaction"),
         properties: &["id"],
         private_properties: &["_database", "_state"],
         key_property: Some("id"),
         alternatives: &[("rollback", "abort()"), ("state", "status()")],
-        ..Declaration::new("Transaction", "a transaction")
+        ..HandleDeclaration::new("Transaction", "a transaction")
     };
 }
 
@@ -117,7 +117,7 @@ pub(super) struct ScriptedHandle<K> {
     kind: PhantomData<K>,
 }
 
-impl<K: Kind> ScriptedHandle<K> {
+impl<K: ScriptedKind> ScriptedHandle<K> {
     fn create(label: ImmutableString, properties: Map) -> Result<Dynamic> {
         for name in K::DECLARATION.properties {
             ensure!(
@@ -142,8 +142,8 @@ impl<K: Kind> ScriptedHandle<K> {
     }
 }
 
-impl<K: Kind> Handle for ScriptedHandle<K> {
-    const DECLARATION: Declaration = K::DECLARATION;
+impl<K: ScriptedKind> Handle for ScriptedHandle<K> {
+    const DECLARATION: HandleDeclaration = K::DECLARATION;
 
     fn label(&self) -> String {
         self.label.to_string()
@@ -190,11 +190,11 @@ pub(super) fn register_constructor(module: &mut Module) {
         "new_handle",
         |ctx: Call, kind: &str, label: ImmutableString, properties: Map| {
             call(&ctx, "new_handle", |_| match kind {
-                "Collection" => ScriptedHandle::<Collection>::create(label, properties),
-                "Cursor" => ScriptedHandle::<Cursor>::create(label, properties),
-                "Job" => ScriptedHandle::<Job>::create(label, properties),
-                "Log" => ScriptedHandle::<Log>::create(label, properties),
-                "Transaction" => ScriptedHandle::<Transaction>::create(label, properties),
+                "Collection" => ScriptedHandle::<CollectionKind>::create(label, properties),
+                "Cursor" => ScriptedHandle::<CursorKind>::create(label, properties),
+                "Job" => ScriptedHandle::<JobKind>::create(label, properties),
+                "Log" => ScriptedHandle::<LogKind>::create(label, properties),
+                "Transaction" => ScriptedHandle::<TransactionKind>::create(label, properties),
                 _ => bail!("the standard library has no handles of the type '{kind}'"),
             })
         },

@@ -199,7 +199,10 @@ pub(super) mod natives {
 
         let sent = client.send_to(request, &run.control, |status| {
             keep_file = keep_errors || (200..300).contains(&status);
-            keep_file.then_some(staged.file() as &mut dyn Write)
+            if !keep_file {
+                return None;
+            }
+            Some(staged.file() as &mut dyn Write)
         });
         let sent = sent.and_then(|response| {
             if keep_file {

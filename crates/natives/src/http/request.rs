@@ -25,7 +25,14 @@ const QUERY_ENCODE_SET: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').
 
 /// HTTP clients of a run, one for each combination of TLS options and route.
 #[derive(Debug, Default)]
-struct HttpClients(Mutex<Vec<(TlsOptions, Routing, HttpClient)>>);
+struct HttpClients(Mutex<Vec<CachedClient>>);
+
+#[derive(Debug)]
+struct CachedClient {
+    tls: TlsOptions,
+    routing: Routing,
+    client: HttpClient,
+}
 
 /// Chooses the client for the URL of a call, and again for each redirect, which may leave the target or enter it.
 struct CallSettings {
@@ -53,7 +60,7 @@ impl CallSettings {
 
     fn client(&self, access: ServerAccess) -> std::result::Result<HttpClient, HttpError> {
         let mut clients = lock(&self.clients.0);
-        for (tls, routing, client) in &*clients {
+        for CachedClient { tls, routing, client } in &*clients {
             if *tls == access.tls && *routing == access.routing {
                 return Ok(client.with_known_servers(access.known));
             }
@@ -64,7 +71,11 @@ impl CallSettings {
             hosts: self.hosts.clone(),
             ..access.http_options()
         })?;
-        clients.push((access.tls, access.routing, client.clone()));
+        clients.push(CachedClient {
+            tls: access.tls,
+            routing: access.routing,
+            client: client.clone(),
+        });
         Ok(client)
     }
 
@@ -78,10 +89,9 @@ impl CallSettings {
             target.add_agents();
         }
 
-        let are_of_target = began_at_target && !self.has_own_credentials;
-        let keeps_credentials = self.has_arangosh_defaults
-            || target.contains(&[url])
-            || (!are_of_target && is_same_host(&self.first_url, url));
+        let uses_target_credentials = began_at_target && !self.has_own_credentials;
+        let is_trusted_host = !uses_target_credentials && is_same_host(&self.first_url, url);
+        let keeps_credentials = self.has_arangosh_defaults || target.contains(&[url]) || is_trusted_host;
 
         let mut defaults = target.access_to(&[url]);
         // The leader is in the network of its follower, even if the pool cannot be read.
@@ -148,7 +158,10 @@ pub(super) fn prepare_request(
 
     let credentials = read_credentials(run, options)?;
     let has_own = credentials.is_some() || user.is_some() || request.has_header("authorization");
-    request.auth = credentials.map_or(Ok(user), |credentials| credentials.header())?;
+    request.auth = match credentials {
+        Some(credentials) => credentials.header()?,
+        None => user,
+    };
 
     let settings = CallSettings {
         clients: run.extension(),

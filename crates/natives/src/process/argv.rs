@@ -156,7 +156,8 @@ pub(crate) mod natives {
         let argv = argument_strings(&args.into())?;
 
         let mut map = Map::new();
-        let (mut switches, mut positional) = (Array::new(), Array::new());
+        let mut switches = Array::new();
+        let mut positional = Array::new();
         let mut argv = argv.into_iter().peekable();
         while let Some(argument) = argv.next() {
             if argument == "--" {
@@ -173,10 +174,11 @@ pub(crate) mod natives {
             }
         }
 
-        for (key, arguments) in [(SWITCHES, switches), (POSITIONAL, positional)] {
-            if !arguments.is_empty() {
-                map.insert(key.into(), arguments.into());
-            }
+        if !switches.is_empty() {
+            map.insert(SWITCHES.into(), switches.into());
+        }
+        if !positional.is_empty() {
+            map.insert(POSITIONAL.into(), positional.into());
         }
         Ok(map)
     }

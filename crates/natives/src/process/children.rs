@@ -121,6 +121,7 @@ pub(super) struct ChildTable {
 }
 
 impl ChildTable {
+    /// Updates the states of all children, and then iterates over them.
     pub(super) fn iter(&mut self) -> impl Iterator<Item = &mut Child> {
         self.children.values_mut().for_each(Child::update_state);
         self.children.values_mut()
@@ -134,8 +135,7 @@ impl ChildTable {
 
     /// Updates all children; returns whether any is still alive.
     fn update_states(&mut self) -> bool {
-        self.iter()
-            .fold(false, |is_alive, child| is_alive | !child.state.has_ended())
+        self.iter().any(|child| !child.state.has_ended())
     }
 
     /// Returns false when there is no such child, or it has ended.
@@ -265,12 +265,14 @@ pub fn kill_children(run: &Run) -> Vec<String> {
     let mut table = children.lock();
 
     let running = table.iter().filter(|child| !child.state.has_ended());
-    let killed = running.map(|child| {
+    let killed_tools = crate::cluster::tools::kill_tools(run);
+    let mut killed = Vec::new();
+    for child in running {
         // ESRCH is ignored: it means that the child has already exited.
         let _ = send_signal(Pid::from_raw(child.pid), Some(Signal::SIGKILL));
-        format!("{} (process {})", child.argv.join(" "), child.pid)
-    });
-    let killed = killed.chain(crate::cluster::tools::kill_tools(run)).collect();
+        killed.push(format!("{} (process {})", child.argv.join(" "), child.pid));
+    }
+    killed.extend(killed_tools);
 
     while table.update_states() {
         std::thread::sleep(POLL_INTERVAL);

@@ -48,7 +48,7 @@ fn with_pid<E: Into<NativeError>>(pid: INT) -> impl FnOnce(E) -> NativeError {
 
 /// The resource usage of a process. All values are 0 for an unknown process, and on systems without `/proc`.
 #[derive(Debug, Default, Serialize)]
-struct Statistics {
+struct ResourceUsage {
     minor_page_faults: u64,
     major_page_faults: u64,
     /// In seconds, like `system_time`.
@@ -62,10 +62,10 @@ struct Statistics {
     virtual_size: u64,
 }
 
-fn read_statistics(pid: i32) -> Option<Statistics> {
+fn read_statistics(pid: i32) -> Option<ResourceUsage> {
     let stat = ProcessStat::of(pid)?;
     let memory = physical_memory().map_or(f64::INFINITY, |bytes| bytes as f64);
-    Some(Statistics {
+    Some(ResourceUsage {
         minor_page_faults: stat.minor_page_faults,
         major_page_faults: stat.major_page_faults,
         user_time: stat.user_time,

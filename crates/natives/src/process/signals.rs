@@ -97,7 +97,8 @@ impl SignalTarget {
         let Some(target) = parse_pid(pid)? else { return Ok(None) };
         let children = run.extension::<Children>();
         Ok(match children.with_child(pid, |child| child.is_reported) {
-            Some(is_reported) => (!is_reported).then_some(Self::Child(children, pid)),
+            Some(true) => None,
+            Some(false) => Some(Self::Child(children, pid)),
             None => ForeignProcess::find(target).map(Self::Foreign),
         })
     }
@@ -234,7 +235,7 @@ pub(crate) mod natives {
         target.send_recorded(run, pid, signal)?;
         if waits {
             // Signal 0 only asks whether the process exists.
-            let grace = signal.map(|_| grace);
+            let grace = if signal.is_some() { Some(grace) } else { None };
             target.wait_for_end(run, grace, timeout).map_err(with_pid(pid))?;
         } else {
             target.wait_for_state_change(signal);

@@ -82,16 +82,22 @@ fn run_to_end(
     let (pid, pipes) = spawn(run, request, stdio, capture)?;
     let mut communication = Communication::new(pipes, input, capture);
     let status = communication.wait_for_end(run, pid, timeout);
-    let Communication { pipes, captured, .. } = communication;
+    let Communication {
+        pipes,
+        captured_stdout,
+        captured_stderr,
+        ..
+    } = communication;
 
     // The child may still be running after a timeout or an error.
     store_pipes(&run.extension::<Children>(), pid, pipes);
     let mut map = status.map_err(with_pid(pid))?;
 
-    for (key, output) in ["stdout", "stderr"].into_iter().zip(captured) {
-        if let Some(output) = output {
-            map.insert(key.into(), String::from_utf8_lossy(&output).into_owned().into());
-        }
+    if let Some(output) = captured_stdout {
+        map.insert("stdout".into(), String::from_utf8_lossy(&output).into_owned().into());
+    }
+    if let Some(output) = captured_stderr {
+        map.insert("stderr".into(), String::from_utf8_lossy(&output).into_owned().into());
     }
     Ok(map)
 }
@@ -250,10 +256,9 @@ impl StdioPipes {
         };
 
         pipes.child[1] = open_output(run, stdout, &mut pipes.stdout)?;
+        let are_both_piped = *stdout == StdioTarget::Pipe && *stderr == StdioTarget::Pipe;
         pipes.child[2] = match &pipes.child[1] {
-            Some(shared) if !separate && [stdout, stderr] == [&StdioTarget::Pipe; 2] => {
-                Some(shared.try_clone().map_err(no_stream)?)
-            }
+            Some(shared) if are_both_piped && !separate => Some(shared.try_clone().map_err(no_stream)?),
             _ if separate => open_output(run, stderr, &mut pipes.stderr)?,
             _ => open_output(run, stderr, &mut pipes.stdout)?,
         };

@@ -22,12 +22,13 @@ pub(super) fn poll_interval(started: Instant) -> Duration {
 
 /// A status as scripts see it, with one more member if `detail` is given.
 pub(super) fn status_map(pid: INT, status: &str, detail: Option<(&str, Dynamic)>) -> Map {
-    let members = [("pid", pid.into()), ("status", status.to_owned().into())];
-    members
-        .into_iter()
-        .chain(detail)
-        .map(|(key, value)| (key.into(), value))
-        .collect()
+    let mut map = Map::new();
+    map.insert("pid".into(), pid.into());
+    map.insert("status".into(), status.into());
+    if let Some((key, value)) = detail {
+        map.insert(key.into(), value);
+    }
+    map
 }
 
 pub(super) fn child_status_map(pid: i32, state: ChildState) -> Map {
@@ -65,19 +66,25 @@ pub(super) struct Communication {
     input: Option<Vec<u8>>,
     /// Number of bytes of `input` that have been written to the child.
     written: usize,
-    /// Captured stdout and stderr.
-    pub(super) captured: [Option<Vec<u8>>; 2],
+    /// The output so far; `None` for a stream that is not captured.
+    pub(super) captured_stdout: Option<Vec<u8>>,
+    pub(super) captured_stderr: Option<Vec<u8>>,
 }
 
 impl Communication {
     pub(super) fn new(pipes: StdioPipes, input: Option<Vec<u8>>, capture: bool) -> Self {
-        let captured = [&pipes.stdout, &pipes.stderr].map(|pipe| pipe.as_ref().filter(|_| capture).map(|_| Vec::new()));
-        Self {
+        let mut communication = Self {
             pipes,
             input,
-            written: 0,
-            captured,
+            ..Self::default()
+        };
+        if capture && communication.pipes.stdout.is_some() {
+            communication.captured_stdout = Some(Vec::new());
         }
+        if capture && communication.pipes.stderr.is_some() {
+            communication.captured_stderr = Some(Vec::new());
+        }
+        communication
     }
 
     /// Returns the child's final status, or `TIMEOUT`.
@@ -85,13 +92,11 @@ impl Communication {
         let started = Instant::now();
         let children = run.extension::<Children>();
         loop {
-            let ended = children.with_child(pid, |child| child.state.has_ended().then(|| child.report_status()));
+            let status = final_status(&children, pid);
             // Transfer after checking the state, so that no output written before the exit is missed.
             self.transfer()?;
-            match ended {
-                Some(None) => {}
-                Some(Some(status)) => return Ok(status),
-                None => return Ok(unknown_child_status(pid)),
+            if let Some(status) = status {
+                return Ok(status);
             }
 
             let remaining = timeout.map(|timeout| timeout.saturating_sub(started.elapsed()));
@@ -123,26 +128,38 @@ impl Communication {
             }
         }
 
-        let [stdout, stderr] = &mut self.captured;
-        capture(&mut self.pipes.stdout, stdout)?;
-        capture(&mut self.pipes.stderr, stderr)
+        capture(&mut self.pipes.stdout, &mut self.captured_stdout)?;
+        capture(&mut self.pipes.stderr, &mut self.captured_stderr)
     }
 
     /// Waits until a pipe is ready; returns false when there is none to wait for.
     fn poll_pipes(&self, timeout: Duration) -> bool {
-        let StdioPipes {
-            stdin, stdout, stderr, ..
-        } = &self.pipes;
-        let stdin = stdin.as_ref().filter(|_| self.input.is_some());
-        let stdin = stdin.map(|pipe| PollFd::new(pipe.as_fd(), PollFlags::POLLOUT));
-        let outputs = [stdout, stderr].into_iter().zip(&self.captured);
-        let outputs = outputs.filter_map(|(pipe, captured)| {
-            let pipe = pipe.as_ref().filter(|_| captured.is_some())?;
-            Some(PollFd::new(pipe.as_fd(), PollFlags::POLLIN))
-        });
-
-        let mut pipes: Vec<PollFd<'_>> = stdin.into_iter().chain(outputs).collect();
+        let mut pipes = Vec::new();
+        if self.input.is_some()
+            && let Some(stdin) = &self.pipes.stdin
+        {
+            pipes.push(PollFd::new(stdin.as_fd(), PollFlags::POLLOUT));
+        }
+        if self.captured_stdout.is_some()
+            && let Some(stdout) = &self.pipes.stdout
+        {
+            pipes.push(PollFd::new(stdout.as_fd(), PollFlags::POLLIN));
+        }
+        if self.captured_stderr.is_some()
+            && let Some(stderr) = &self.pipes.stderr
+        {
+            pipes.push(PollFd::new(stderr.as_fd(), PollFlags::POLLIN));
+        }
         !pipes.is_empty() && poll_files(&mut pipes, timeout).is_ok()
+    }
+}
+
+/// Returns the status of a child that has ended or is unknown, and `None` while it is alive.
+fn final_status(children: &Children, pid: INT) -> Option<Map> {
+    match children.lock().get(pid) {
+        Some(child) if child.state.has_ended() => Some(child.report_status()),
+        Some(_) => None,
+        None => Some(unknown_child_status(pid)),
     }
 }
 

@@ -24,11 +24,19 @@ const RUNNER_SOURCES: [&str; 3] = [
 
 /// A value that a test or hook has thrown.
 #[derive(Clone)]
-pub(super) struct Thrown {
+pub(super) struct PhaseFailure {
     phase: &'static str,
     error: Dynamic,
     /// The error as text, in a contained suite.
     report: Option<String>,
+}
+
+/// The durations of a test and its hooks, in seconds.
+#[derive(Default)]
+struct TestDurations {
+    set_up: FLOAT,
+    test: FLOAT,
+    tear_down: FLOAT,
 }
 
 /// The run of a suite; see `test::run_suite`.
@@ -39,9 +47,9 @@ pub(super) struct ScriptSuite<'a, 'c> {
     report: &'a FnPtr,
     is_contained: bool,
     /// Failures of `set_up_all` and `tear_down_all`.
-    failures: Vec<Thrown>,
-    /// The durations of `set_up_all` and `tear_down_all`, in seconds.
-    durations: [FLOAT; 2],
+    failures: Vec<PhaseFailure>,
+    set_up_all_seconds: FLOAT,
+    tear_down_all_seconds: FLOAT,
     /// The names of the tests that have failed.
     failed: Vec<String>,
     /// The error that ends the script; nothing is called after it.
@@ -64,7 +72,8 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
             report,
             is_contained,
             failures: Vec::new(),
-            durations: [0.0; 2],
+            set_up_all_seconds: 0.0,
+            tear_down_all_seconds: 0.0,
             failed: Vec::new(),
             fatal: None,
         };
@@ -76,8 +85,8 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
 
         let result = map_of([
             ("failures", to_array(&this.failures).into()),
-            ("set_up_all", this.durations[0].into()),
-            ("tear_down_all", this.durations[1].into()),
+            ("set_up_all", this.set_up_all_seconds.into()),
+            ("tear_down_all", this.tear_down_all_seconds.into()),
         ]);
         this.failed
             .extend(this.failures.iter().map(|thrown| thrown.phase.to_owned()));
@@ -105,7 +114,12 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
     }
 
     /// Returns what a function has thrown, and its duration in seconds.
-    fn call(&mut self, phase: &'static str, function: &FnPtr, arguments: Vec<Dynamic>) -> (Option<Thrown>, FLOAT) {
+    fn call(
+        &mut self,
+        phase: &'static str,
+        function: &FnPtr,
+        arguments: Vec<Dynamic>,
+    ) -> (Option<PhaseFailure>, FLOAT) {
         if self.fatal.is_some() {
             return (None, 0.0);
         }
@@ -118,9 +132,14 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
 
         let failures = self.run.extension::<Failures>();
         failures.withdraw(failures.id_of(&error));
-        let report = self.is_contained.then(|| self.contain(&error));
+        let report = if self.is_contained {
+            Some(self.contain(&error))
+        } else {
+            None
+        };
         let has_ended = self.run.control.is_stopped() || self.run.extension::<ExitRequest>().is_set();
-        if has_ended || !(self.is_contained || error.unwrap_inner().is_catchable()) {
+        let is_recoverable = self.is_contained || error.unwrap_inner().is_catchable();
+        if has_ended || !is_recoverable {
             self.fatal = Some(error);
             return (None, seconds);
         }
@@ -133,7 +152,7 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
             EvalAltResult::ErrorRuntime(value, _) => value.clone(),
             other => other.to_string().into(),
         };
-        (Some(Thrown { phase, error, report }), seconds)
+        (Some(PhaseFailure { phase, error, report }), seconds)
     }
 
     fn explain(&self, error: &EvalAltResult) -> Option<ScriptError> {
@@ -163,7 +182,7 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
         explained.without_secrets().report()
     }
 
-    fn call_hook(&mut self, hook: &'static str, test: Option<&str>) -> (Option<Thrown>, FLOAT) {
+    fn call_hook(&mut self, hook: &'static str, test: Option<&str>) -> (Option<PhaseFailure>, FLOAT) {
         let function = self
             .suite
             .hooks
@@ -171,12 +190,15 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
             .and_then(|hook| hook.clone().try_cast::<FnPtr>());
         let Some(function) = function else { return (None, 0.0) };
 
-        let arguments = test.map(|test| test.to_owned().into()).into_iter().collect();
+        let arguments = match test {
+            Some(name) => vec![name.to_owned().into()],
+            None => Vec::new(),
+        };
         self.call(hook, &function, arguments)
     }
 
-    /// Records the result of a test. `durations` are those of `set_up`, the test and `tear_down`.
-    fn report(&mut self, name: &str, mut failures: Vec<Thrown>, durations: [FLOAT; 3]) {
+    /// Records the result of a test.
+    fn report(&mut self, name: &str, mut failures: Vec<PhaseFailure>, durations: TestDurations) {
         if self.fatal.is_some() {
             return;
         }
@@ -190,34 +212,36 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
             (true, Some(_)) => "skipped",
             (true, None) => "passed",
         };
-        self.failed.extend((!failures.is_empty()).then(|| name.to_owned()));
+        if !failures.is_empty() {
+            self.failed.push(name.to_owned());
+        }
 
         let result = map_of([
             ("name", name.to_owned().into()),
             ("verdict", verdict.into()),
             ("failures", to_array(&failures).into()),
             ("skip_reason", skip_reason.unwrap_or_default()),
-            ("set_up", durations[0].into()),
-            ("duration", durations[1].into()),
-            ("tear_down", durations[2].into()),
+            ("set_up", durations.set_up.into()),
+            ("duration", durations.test.into()),
+            ("tear_down", durations.tear_down.into()),
         ]);
         self.fatal = self.report.call_within_context::<Dynamic>(self.ctx, (result,)).err();
     }
 }
 
 impl Suite for ScriptSuite<'_, '_> {
-    type Failure = Thrown;
+    type Failure = PhaseFailure;
 
-    fn set_up_all(&mut self) -> Option<Thrown> {
+    fn set_up_all(&mut self) -> Option<PhaseFailure> {
         let (failure, seconds) = self.call_hook("set_up_all", None);
-        self.durations[0] = seconds;
+        self.set_up_all_seconds = seconds;
         failure
     }
 
-    fn end_all(&mut self, failure: Thrown) {
+    fn end_all(&mut self, failure: PhaseFailure) {
         let suite = self.suite;
         for (name, _) in &suite.tests {
-            self.report(name, vec![failure.clone()], [0.0; 3]);
+            self.report(name, vec![failure.clone()], TestDurations::default());
         }
         if skip_reason(&failure).is_none() {
             self.failures.push(failure);
@@ -227,7 +251,8 @@ impl Suite for ScriptSuite<'_, '_> {
     fn run_test(&mut self, index: usize) -> ControlFlow<()> {
         let suite = self.suite;
         let (name, function) = &suite.tests[index];
-        let (mut failures, mut durations) = (Vec::new(), [0.0; 3]);
+        let mut failures = Vec::new();
+        let mut durations = TestDurations::default();
         let record = self.run.extension::<Failures>();
         let mut run_step = |step| {
             let (failure, seconds) = match step {
@@ -235,14 +260,22 @@ impl Suite for ScriptSuite<'_, '_> {
                 Step::Test => self.call("test", function, Vec::new()),
                 Step::TearDown => self.call_hook("tear_down", Some(name)),
             };
-            durations[step as usize] = seconds;
+            match step {
+                Step::SetUp => durations.set_up = seconds,
+                Step::Test => durations.test = seconds,
+                Step::TearDown => durations.tear_down = seconds,
+            }
             let has_passed = failure.is_none();
             failures.extend(failure);
             has_passed
         };
         for recorded in record.collect_during(|| sequence::run_test(&mut run_step)) {
-            let report = self.is_contained.then(|| self.contain(&recorded.thrown()));
-            failures.push(Thrown {
+            let report = if self.is_contained {
+                Some(self.contain(&recorded.thrown()))
+            } else {
+                None
+            };
+            failures.push(PhaseFailure {
                 phase: "test",
                 error: recorded.error,
                 report,
@@ -259,13 +292,13 @@ impl Suite for ScriptSuite<'_, '_> {
 
     fn tear_down_all(&mut self) {
         let (failure, seconds) = self.call_hook("tear_down_all", None);
-        self.durations[1] = seconds;
+        self.tear_down_all_seconds = seconds;
         self.failures.extend(failure);
     }
 }
 
 /// Returns the reason if the function called `test::skip`. In `tear_down` it is too late to skip, so that fails.
-fn skip_reason(thrown: &Thrown) -> Option<Dynamic> {
+fn skip_reason(thrown: &PhaseFailure) -> Option<Dynamic> {
     let mut error = error_map(thrown.error.clone());
     let is_skip = error.get("kind").is_some_and(|kind| kind.to_string() == SKIPPED_KIND);
     if !is_skip || thrown.phase == "tear_down" {
@@ -274,7 +307,7 @@ fn skip_reason(thrown: &Thrown) -> Option<Dynamic> {
     error.remove("message")
 }
 
-fn to_array(failures: &[Thrown]) -> Array {
+fn to_array(failures: &[PhaseFailure]) -> Array {
     failures
         .iter()
         .map(|thrown| {

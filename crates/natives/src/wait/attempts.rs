@@ -20,7 +20,7 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_secs(120);
 const MIN_CONCLUSIVE_ATTEMPT_TIME: Duration = Duration::from_secs(1);
 
 /// The result of an attempt that has not failed.
-pub(crate) enum Attempt<T> {
+pub(crate) enum WaitAttempt<T> {
     /// The wait is over.
     Done(T),
     /// The condition does not hold yet; this is what was seen instead.
@@ -29,7 +29,7 @@ pub(crate) enum Attempt<T> {
     MissingKey(CaughtError),
 }
 
-impl<T> Attempt<T> {
+impl<T> WaitAttempt<T> {
     /// Returns [`Self::NotYet`] for a value that may have been read under a secret name.
     pub(crate) fn seen(value: Dynamic, is_secret: bool) -> Self {
         Self::NotYet(if is_secret && !value.is_unit() {
@@ -45,26 +45,26 @@ impl<T> Attempt<T> {
 /// A missing key may yet be written, or it may be misspelt, and only time can tell. So it ends just this attempt. If it
 /// also ends the last one, the wait fails with the original error: a script that expects a timeout would otherwise take
 /// its own mistake for proof that the condition never held.
-pub(crate) fn condition<T>(run: &Run, attempt: impl FnOnce() -> Result<Attempt<T>>) -> Result<Attempt<T>> {
+pub(crate) fn condition<T>(run: &Run, attempt: impl FnOnce() -> Result<WaitAttempt<T>>) -> Result<WaitAttempt<T>> {
     let error = match run.extension::<Failures>().in_condition(attempt) {
         Ok(outcome) => return Ok(outcome),
         Err(error) => CaughtError::catch(error)?,
     };
     if error.kind() == missing_key::KIND {
-        Ok(Attempt::MissingKey(error))
+        Ok(WaitAttempt::MissingKey(error))
     } else {
         Err(error.into())
     }
 }
 
 /// Why the latest attempt has not ended the wait.
-enum Obstacle {
+enum WaitObstacle {
     Seen(Dynamic),
     MissingKey(CaughtError),
     Error(CaughtError),
 }
 
-impl Obstacle {
+impl WaitObstacle {
     fn reason(&self) -> Dynamic {
         match self {
             Self::Seen(value) => value.clone(),
@@ -111,7 +111,7 @@ impl Wait {
     }
 
     /// Repeats `attempt` until it is done. The errors are those of `wait::poll`.
-    pub(crate) fn until<T>(mut self, run: &Run, attempt: impl FnMut() -> Result<Attempt<T>>) -> Result<T> {
+    pub(crate) fn until<T>(mut self, run: &Run, attempt: impl FnMut() -> Result<WaitAttempt<T>>) -> Result<T> {
         let start = run.control.environment().now();
         let mut obstacle = None;
         let result = run
@@ -122,7 +122,7 @@ impl Wait {
         if run.control.is_stopped() && self.max_attempts > 1 {
             run.extension::<TestRegistry>().set_interrupted_wait(InterruptedWait {
                 label: self.label.clone(),
-                reason: obstacle.as_ref().map(Obstacle::text),
+                reason: obstacle.as_ref().map(WaitObstacle::text),
             });
         }
         result?.ok_or_else(|| self.give_up(run, run.control.environment().since(start), obstacle))
@@ -132,10 +132,11 @@ impl Wait {
     fn repeat<T>(
         &mut self,
         run: &Run,
-        mut attempt: impl FnMut() -> Result<Attempt<T>>,
-        obstacle: &mut Option<Obstacle>,
+        mut attempt: impl FnMut() -> Result<WaitAttempt<T>>,
+        obstacle: &mut Option<WaitObstacle>,
     ) -> Result<Option<T>> {
-        let (control, clock) = (&run.control, run.control.environment());
+        let control = &run.control;
+        let clock = run.control.environment();
 
         for number in 1..=self.max_attempts {
             if control.check().is_err() {
@@ -145,22 +146,23 @@ impl Wait {
             self.attempts = number;
             let start = clock.now();
             let latest = match attempt() {
-                Ok(Attempt::Done(result)) => return Ok(Some(result)),
-                Ok(Attempt::NotYet(seen)) => Obstacle::Seen(seen),
-                Ok(Attempt::MissingKey(error)) => Obstacle::MissingKey(error),
+                Ok(WaitAttempt::Done(result)) => return Ok(Some(result)),
+                Ok(WaitAttempt::NotYet(seen)) => WaitObstacle::Seen(seen),
+                Ok(WaitAttempt::MissingKey(error)) => WaitObstacle::MissingKey(error),
                 Err(error) if number == self.max_attempts => return Err(error),
-                Err(error) => Obstacle::Error(self.tolerate(run, error)?),
+                Err(error) => WaitObstacle::Error(self.tolerate(run, error)?),
             };
 
             let is_last = is_over(run) || number == self.max_attempts;
-            let is_cut_off = matches!(latest, Obstacle::Error(_)) && clock.since(start) < MIN_CONCLUSIVE_ATTEMPT_TIME;
+            let is_cut_off =
+                matches!(latest, WaitObstacle::Error(_)) && clock.since(start) < MIN_CONCLUSIVE_ATTEMPT_TIME;
             if is_last && is_cut_off && obstacle.is_some() {
                 break;
             }
 
             // An attempt that the timeout has interrupted does not show that the key exists now.
-            let is_interrupted = matches!(&latest, Obstacle::Error(error) if error.kind() == Stop::Timeout.kind());
-            if is_last && is_interrupted && matches!(obstacle, Some(Obstacle::MissingKey(_))) {
+            let is_interrupted = matches!(&latest, WaitObstacle::Error(error) if error.kind() == Stop::Timeout.kind());
+            if is_last && is_interrupted && matches!(obstacle, Some(WaitObstacle::MissingKey(_))) {
                 break;
             }
 
@@ -189,7 +191,7 @@ impl Wait {
         }
 
         let is_tolerated = if is_over(run) {
-            // An inner wait knows better what was missing.
+            // The error of an inner wait describes more precisely what was missing.
             let is_explained = error.context("label").is_some() || may_have_changed;
             !is_explained && (is_expected || run.control.check().is_err_and(|stop| stop.kind() == kind))
         } else {
@@ -199,17 +201,18 @@ impl Wait {
     }
 
     /// Pauses after the attempt with this number, counted from 1.
-    fn pause(&mut self, run: &Run, number: u32, obstacle: &Obstacle) -> Result<()> {
+    fn pause(&mut self, run: &Run, number: u32, obstacle: &WaitObstacle) -> Result<()> {
         let control = &run.control;
         let pause = self.backoff.pause(number - 1, control.environment().random());
         let pause = control.operation_remaining().map_or(pause, |left| left.min(pause));
 
         // What was seen may be a secret, and the message of an error may quote one.
         let outcome = match obstacle {
-            Obstacle::Seen(_) => "not yet".to_owned(),
-            Obstacle::MissingKey(error) | Obstacle::Error(error) => error.kind(),
+            WaitObstacle::Seen(_) => "not yet".to_owned(),
+            WaitObstacle::MissingKey(error) | WaitObstacle::Error(error) => error.kind(),
         };
-        let (label, seconds) = (&self.label, pause.as_secs_f64());
+        let label = &self.label;
+        let seconds = pause.as_secs_f64();
         let line = format!("waiting for {label}, attempt {number}: {outcome}; pausing for {seconds:.3} s");
         log(run, LogLevel::Debug, "agencycomm", &line.into())?;
 
@@ -224,19 +227,21 @@ impl Wait {
     }
 
     /// Returns the error of a wait that has run out of time or attempts.
-    fn give_up(self, run: &Run, elapsed: Duration, obstacle: Option<Obstacle>) -> NativeError {
-        let obstacle = obstacle.unwrap_or_else(|| Obstacle::Seen("nothing".into()));
-        let (reason, seen) = (obstacle.reason(), obstacle.text());
+    fn give_up(self, run: &Run, elapsed: Duration, obstacle: Option<WaitObstacle>) -> NativeError {
+        let obstacle = obstacle.unwrap_or_else(|| WaitObstacle::Seen("nothing".into()));
+        let reason = obstacle.reason();
+        let seen = obstacle.text();
 
         let (cause, error) = match (run.control.check(), obstacle) {
-            (_, Obstacle::MissingKey(error)) => return error.into(),
+            (_, WaitObstacle::MissingKey(error)) => return error.into(),
             (Err(stop @ Stop::ScriptDeadline { .. }), _) => (stop.to_string(), stop.into()),
-            (_, Obstacle::Error(error)) => ("timeout".to_owned(), error.to_native()),
+            (_, WaitObstacle::Error(error)) => ("timeout".to_owned(), error.to_native()),
             _ if self.attempts == self.max_attempts => ("no attempts left".to_owned(), Stop::Timeout.into()),
             _ => ("timeout".to_owned(), NativeError::from(Stop::Timeout)),
         };
 
-        let (label, elapsed) = (self.label, elapsed.as_secs_f64());
+        let label = self.label;
+        let elapsed = elapsed.as_secs_f64();
         let message = format!("{cause} after {elapsed:.1} s of waiting for {label}; last seen: {seen}");
         error
             .with_message(message)

@@ -13,7 +13,7 @@ use agencysh_runtime::rewrite::has_secret_argument;
 use crate::agency::current_client;
 use crate::declared_options;
 
-pub(crate) use attempts::{Attempt, Wait, condition};
+pub(crate) use attempts::{Wait, WaitAttempt, condition};
 
 /// Returns `policy` with the changes in a map, whose keys are the options of `wait::set_backoff`.
 ///
@@ -21,7 +21,8 @@ pub(crate) use attempts::{Attempt, Wait, condition};
 /// `argument.invalid` or `argument.type` for an unknown key or an invalid value.
 pub fn changed_backoff(policy: Backoff, changes: Map) -> Result<Backoff> {
     let changes = CallOptions::new(changes, declared_options("wait::set_backoff"))?;
-    let (initial, max) = (changes.duration("initial")?, changes.duration("max")?);
+    let initial = changes.duration("initial")?;
+    let max = changes.duration("max")?;
 
     // A bound that is not given yields to the one that is.
     let initial = initial.unwrap_or_else(|| policy.initial.min(max.unwrap_or(policy.max)));
@@ -111,9 +112,9 @@ pub mod natives {
             condition(run, || {
                 let seen: Dynamic = check.call_within_context(ctx, ())?;
                 if seen.as_bool() == Ok(true) {
-                    return Ok(Attempt::Done(()));
+                    return Ok(WaitAttempt::Done(()));
                 }
-                Ok(Attempt::seen(seen, is_secret))
+                Ok(WaitAttempt::seen(seen, is_secret))
             })
         })
     }
@@ -135,7 +136,7 @@ pub mod natives {
     fn retry(ctx: &Call, run: &Run, action: Dynamic, options: CallOptions) -> Result<Dynamic> {
         let action = expect_function(&action)?;
         let wait = wait_with(ctx, run, "an attempt to succeed", &options)?;
-        wait.until(run, || Ok(Attempt::Done(action.call_within_context(ctx, ())?)))
+        wait.until(run, || Ok(WaitAttempt::Done(action.call_within_context(ctx, ())?)))
     }
 
     /// Sets `initial`, `factor`, `max` and `jitter` for the pauses of all retries and waits; returns the former policy.

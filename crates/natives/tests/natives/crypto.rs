@@ -365,7 +365,8 @@ fn ten_thousand_uuids_differ() {
 
     for uuid in &seen {
         assert_eq!(uuid.len(), 36, "{uuid}");
-        let (version, variant) = (uuid.as_bytes()[14], uuid.as_bytes()[19]);
+        let version = uuid.as_bytes()[14];
+        let variant = uuid.as_bytes()[19];
         assert_eq!(version, b'4', "{uuid}");
         assert!(b"89ab".contains(&variant), "{uuid}");
     }

@@ -186,7 +186,7 @@ fn modes_are_octal() {
 
 /// Spec: F23
 #[test]
-fn adler32_of_abc() {
+fn adler32_matches_a_known_checksum() {
     TestEngine::new().assert_true(r#"fs::write(dir + "/a", "abc"); fs::adler32(dir + "/a") == 38600999"#);
 }
 

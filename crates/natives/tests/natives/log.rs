@@ -57,7 +57,7 @@ fn a_level_alone_changes_general_and_all_changes_all_topics() {
 
 /// Spec: L5
 #[test]
-fn initial_levels() {
+fn topics_start_at_their_default_levels() {
     let engine = TestEngine::new();
     assert_eq!(
         engine.eval_string(r#"log::level("requests") + log::level("agencystore") + log::level("agency")"#),

@@ -65,7 +65,7 @@ fn a_free_port_is_not_in_the_excluded_ones() {
 
 /// Spec: N3
 #[test]
-fn ip_versions() {
+fn ip_version_is_4_or_6_for_an_address_and_0_otherwise() {
     let engine = TestEngine::new();
     for (text, version) in [
         ("1.2.3.4", 4),

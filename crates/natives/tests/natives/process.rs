@@ -407,7 +407,10 @@ fn own_socket_or_pipe(entry: &std::fs::DirEntry) -> Option<String> {
     let flags = u32::from_str_radix(flags.trim(), 8).ok()?;
 
     let is_socket_or_pipe = link.starts_with("socket:") || link.starts_with("pipe:");
-    (is_socket_or_pipe && flags & O_CLOEXEC != 0).then_some(link)
+    if !is_socket_or_pipe || flags & O_CLOEXEC == 0 {
+        return None;
+    }
+    Some(link)
 }
 
 /// Spec: P10

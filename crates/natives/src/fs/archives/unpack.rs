@@ -20,7 +20,7 @@ const UNPACKING: &str = "unpacking";
 const FILE_TYPE_MASK: u32 = 0o170_000;
 const ALLOWED_FILE_TYPES: [u32; 3] = [0, 0o100_000, 0o040_000];
 
-type Archive<'d> = ZipArchive<BufReader<DeadlineReader<'d, File>>>;
+type ArchiveReader<'d> = ZipArchive<BufReader<DeadlineReader<'d, File>>>;
 
 /// A file or directory in the archive that may be unpacked.
 struct ArchiveMember {
@@ -37,7 +37,7 @@ struct ArchiveMember {
 ///
 /// # Errors
 /// A member may not be unpacked.
-fn members(run: &Run, archive: &mut Archive<'_>, source: &Path, flatten: bool) -> Result<Vec<ArchiveMember>> {
+fn members(run: &Run, archive: &mut ArchiveReader<'_>, source: &Path, flatten: bool) -> Result<Vec<ArchiveMember>> {
     let failed = |error| zip_error(UNPACKING, source, error);
     if archive.has_overlapping_entries().map_err(failed)? {
         return Err(bad_archive(UNPACKING, source, "files in it overlap"));
@@ -158,16 +158,16 @@ fn is_link(path: &Path) -> NativeError {
 
 fn unpack_file(
     run: &Run,
-    archive: &mut Archive<'_>,
+    archive: &mut ArchiveReader<'_>,
     source: &Path,
     member: &ArchiveMember,
     path: &PermittedPath,
     password: Option<&str>,
     overwrite: bool,
 ) -> Result<()> {
-    let entry = match password.filter(|_| member.is_encrypted) {
-        Some(password) => archive.by_index_decrypt(member.index, password.as_bytes()),
-        None => archive.by_index(member.index),
+    let entry = match password {
+        Some(password) if member.is_encrypted => archive.by_index_decrypt(member.index, password.as_bytes()),
+        _ => archive.by_index(member.index),
     };
     let entry = entry.map_err(|error| zip_error(UNPACKING, source, error))?;
     let mut staged = StagedFile::create_for(path).map_err(cannot_write(UNPACKING, path))?;
