@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use agencysh_natives::cluster::Clusters;
-use agencysh_natives::test::sequence::{self, Step};
+use agencysh_natives::test::sequence::{self, TestStep};
 use agencysh_natives::test::{SKIPPED_KIND, TestSuite};
 use agencysh_natives::{FailureNotes, with_causes};
 use agencysh_runtime::link::CurrentLine;
@@ -120,9 +120,9 @@ impl FileHost<'_> {
         sequence::run_test(|step| {
             let failure;
             match step {
-                Step::SetUp => (failure, result.set_up) = self.call_hook(Phase::SetUp, Some(name)),
-                Step::Test => (failure, result.duration) = self.call(name, Vec::new(), Phase::Test),
-                Step::TearDown => return self.tear_down(begin, &mut failures, result),
+                TestStep::SetUp => (failure, result.set_up) = self.call_hook(Phase::SetUp, Some(name)),
+                TestStep::Test => (failure, result.duration) = self.call(name, Vec::new(), Phase::Test),
+                TestStep::TearDown => return self.tear_down(begin, &mut failures, result),
             }
 
             let has_passed = failure.is_none();

@@ -17,7 +17,7 @@ const MAX_FAILED_REQUESTS: usize = 16;
 
 /// Something that a script has done.
 #[derive(Debug, Clone)]
-pub struct Step<T> {
+pub struct RecordedStep<T> {
     /// When the change started or the request ended, on the run's clock.
     pub time: SystemTime,
     /// The number of steps before it. In a simulation, many steps have the same time.
@@ -54,12 +54,12 @@ pub struct NotableRequest {
 #[derive(Debug, Clone, Default)]
 pub struct Recording {
     /// The script's changes to servers and networks.
-    pub changes: VecDeque<Step<ClusterChange>>,
+    pub changes: VecDeque<RecordedStep<ClusterChange>>,
     /// The successful requests that may have changed something. They are kept apart, so that a bulk load does not
     /// push the failures out.
-    pub writes: VecDeque<Step<NotableRequest>>,
+    pub writes: VecDeque<RecordedStep<NotableRequest>>,
     /// The requests that failed or followed a failed request.
-    pub requests: VecDeque<Step<NotableRequest>>,
+    pub requests: VecDeque<RecordedStep<NotableRequest>>,
     /// The number of earlier steps that were dropped.
     pub dropped: usize,
     /// The fingerprints of the requests that have failed, and not succeeded since.
@@ -71,9 +71,9 @@ pub struct Recording {
 }
 
 impl Recording {
-    fn next_step<T>(&self, time: SystemTime, line: Option<ScriptLine>, what: T) -> Step<T> {
+    fn next_step<T>(&self, time: SystemTime, line: Option<ScriptLine>, what: T) -> RecordedStep<T> {
         let number = self.dropped + self.changes.len() + self.writes.len() + self.requests.len();
-        Step {
+        RecordedStep {
             time,
             number,
             line,

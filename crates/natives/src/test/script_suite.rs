@@ -10,7 +10,7 @@ use agencysh_runtime::script::{ExitRequest, ScriptError};
 use agencysh_runtime::source::Sources;
 use rhai::EvalAltResult;
 
-use super::sequence::{self, Step, Suite};
+use super::sequence::{self, Suite, TestStep};
 use super::{SKIPPED_KIND, TestRegistry, TestSuite};
 use crate::NativeContext;
 use crate::errors::error_map;
@@ -256,14 +256,14 @@ impl Suite for ScriptSuite<'_, '_> {
         let record = self.run.extension::<Failures>();
         let mut run_step = |step| {
             let (failure, seconds) = match step {
-                Step::SetUp => self.call_hook("set_up", Some(name)),
-                Step::Test => self.call("test", function, Vec::new()),
-                Step::TearDown => self.call_hook("tear_down", Some(name)),
+                TestStep::SetUp => self.call_hook("set_up", Some(name)),
+                TestStep::Test => self.call("test", function, Vec::new()),
+                TestStep::TearDown => self.call_hook("tear_down", Some(name)),
             };
             match step {
-                Step::SetUp => durations.set_up = seconds,
-                Step::Test => durations.test = seconds,
-                Step::TearDown => durations.tear_down = seconds,
+                TestStep::SetUp => durations.set_up = seconds,
+                TestStep::Test => durations.test = seconds,
+                TestStep::TearDown => durations.tear_down = seconds,
             }
             let has_passed = failure.is_none();
             failures.extend(failure);

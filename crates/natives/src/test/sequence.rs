@@ -7,7 +7,7 @@ use std::ops::ControlFlow;
 
 /// A function that runs for one test.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Step {
+pub enum TestStep {
     /// `set_up`.
     SetUp,
     /// The test.
@@ -17,11 +17,11 @@ pub enum Step {
 }
 
 /// Runs a test unless its `set_up` fails, and `tear_down` in any case. `call` returns whether the step has passed.
-pub fn run_test(mut call: impl FnMut(Step) -> bool) {
-    if call(Step::SetUp) {
-        call(Step::Test);
+pub fn run_test(mut call: impl FnMut(TestStep) -> bool) {
+    if call(TestStep::SetUp) {
+        call(TestStep::Test);
     }
-    call(Step::TearDown);
+    call(TestStep::TearDown);
 }
 
 /// Tests with the same hooks. The implementation calls them and records their results.

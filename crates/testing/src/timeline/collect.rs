@@ -3,7 +3,7 @@
 use std::time::{Duration, SystemTime};
 
 use agencysh_client::http::{LostResponse, RequestOutcome, RequestRecord};
-use agencysh_natives::cluster::activity::{Activity, NotableRequest, Recording, Step};
+use agencysh_natives::cluster::activity::{Activity, NotableRequest, RecordedStep, Recording};
 use agencysh_runtime::link::ScriptLine;
 use agencysh_runtime::script::Location;
 use agencysh_runtime::source::Sources;
@@ -143,7 +143,7 @@ fn original_line(sources: &Sources, line: &ScriptLine) -> Option<SourceLine> {
     Some(SourceLine::from(&sources.original_location(location)))
 }
 
-fn start_of(step: &Step<NotableRequest>) -> SystemTime {
+fn start_of(step: &RecordedStep<NotableRequest>) -> SystemTime {
     step.time.checked_sub(step.what.record.duration).unwrap_or(step.time)
 }
 
@@ -156,7 +156,11 @@ fn decided_in(record: &RequestRecord) -> Option<Vec<DecidedTransaction>> {
     DecidedTransaction::all_in(record.bodies.as_ref()?)
 }
 
-fn own_transactions(requests: &[Step<NotableRequest>], sources: &Sources, names: &ServerNames) -> Vec<OwnTransaction> {
+fn own_transactions(
+    requests: &[RecordedStep<NotableRequest>],
+    sources: &Sources,
+    names: &ServerNames,
+) -> Vec<OwnTransaction> {
     let mut transactions = Vec::new();
     for step in requests {
         let record = &step.what.record;
