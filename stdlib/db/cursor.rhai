@@ -18,16 +18,8 @@ fn Cursor.has_next() { this.has_next(#{}) }
 fn Cursor.has_next(options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
 
-    let state = this._state;
-    let database = this._database;
-    support::within(options, || state.call(|| {
-        // A batch of a streaming query may be empty.
-        while this.position >= this.batch.result.len() && this.batch?.hasMore == true {
-            this.batch = support::next_batch(database, this.batch.id);
-            this.position = 0;
-        }
-        this.position < this.batch.result.len()
-    }))
+    let cursor = this;
+    support::within(options, || fill_batch(cursor))
 }
 
 /// Returns the next row; it is an error if there is none.
@@ -40,10 +32,7 @@ fn Cursor.next(options) {
     if !this.has_next(options) {
         throw errors::make(errors::FAILED, "the cursor has no more results");
     }
-    this._state.call(|| {
-        this.position += 1;
-        this.batch.result[this.position - 1]
-    })
+    take_row(this)
 }
 
 /// Returns the rows that have not been read yet.
@@ -57,7 +46,7 @@ fn Cursor.rest(options) {
     support::within(options, || {
         let rows = [];
         while cursor.has_next() {
-            rows += cursor._state.call(|| this.batch.result.split(this.position));
+            rows += take_rest_of_batch(cursor);
         }
         take(rows)
     })
@@ -71,7 +60,7 @@ fn Cursor.count() { this._count }
 /// Returns `stats` and `warnings` of the query.
 ///
 /// `cursor.extra() -> map`
-fn Cursor.extra() { this._state.call(|| this.batch.extra ?? #{}) }
+fn Cursor.extra() { extra_of_batch(this) }
 
 /// Deletes the cursor on the server if the server still has batches to send.
 ///
@@ -80,9 +69,51 @@ fn Cursor.close() { this.close(#{}) }
 fn Cursor.close(options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
 
-    let id = this._state.call(|| if this.batch?.hasMore == true { this.batch.id });
+    let id = id_on_server(this);
     if id != () {
         support::send("DELETE", `/_api/cursor/${id}`, (), #{ database: this._database }, options);
-        this._state.call(|| { this.batch.hasMore = false; });
+        mark_closed(this);
     }
+}
+
+// The properties of a handle are constant, so the current `batch` and the `position` in it are kept in a shared map
+// (see `support::shared_state`). Only the functions below access it. `cursor._state.call(…)` runs a closure with that
+// map as `this`, so that the closure can change it in place.
+
+/// Requests batches until one has an unread row, and returns whether there is such a row.
+private fn fill_batch(cursor) {
+    let state = cursor._state;
+    let database = cursor._database;
+    state.call(|| {
+        // A batch of a streaming query may be empty.
+        while this.position >= this.batch.result.len() && this.batch?.hasMore == true {
+            this.batch = support::next_batch(database, this.batch.id);
+            this.position = 0;
+        }
+        this.position < this.batch.result.len()
+    })
+}
+
+private fn take_row(cursor) {
+    cursor._state.call(|| {
+        this.position += 1;
+        this.batch.result[this.position - 1]
+    })
+}
+
+private fn take_rest_of_batch(cursor) {
+    cursor._state.call(|| this.batch.result.split(this.position))
+}
+
+private fn extra_of_batch(cursor) {
+    cursor._state.call(|| this.batch.extra ?? #{})
+}
+
+/// Returns the id of the cursor if the server still has batches to send, and `()` otherwise.
+private fn id_on_server(cursor) {
+    cursor._state.call(|| if this.batch?.hasMore == true { this.batch.id })
+}
+
+private fn mark_closed(cursor) {
+    cursor._state.call(|| { this.batch.hasMore = false; });
 }
