@@ -15,7 +15,8 @@ use std::{env, fs, io};
 fn main() -> io::Result<()> {
     println!("cargo::rerun-if-changed=stdlib");
 
-    let (mut modules, mut signatures) = (Vec::new(), Vec::new());
+    let mut modules = Vec::new();
+    let mut signatures = Vec::new();
     for folder in ["", "agency/", "agency/handles/", "agency/support/", "db/"] {
         for entry in fs::read_dir(format!("stdlib/{folder}"))? {
             let entry = entry?;
@@ -30,11 +31,14 @@ fn main() -> io::Result<()> {
     }
 
     let output = env::var("OUT_DIR").map_err(io::Error::other)?;
-    for (file, mut entries) in [("public_functions.rs", modules), ("options.rs", signatures)] {
-        entries.sort();
-        fs::write(Path::new(&output).join(file), format!("&[{}]", entries.join(",\n")))?;
-    }
-    Ok(())
+    write_sorted_slice(&Path::new(&output).join("public_functions.rs"), modules)?;
+    write_sorted_slice(&Path::new(&output).join("options.rs"), signatures)
+}
+
+/// Writes Rust expressions as a slice literal, for `include!`.
+fn write_sorted_slice(file: &Path, mut elements: Vec<String>) -> io::Result<()> {
+    elements.sort();
+    fs::write(file, format!("&[{}]", elements.join(",\n")))
 }
 
 /// Returns the name and the parameters of the function that a line begins, if it begins with `fn`.
@@ -70,7 +74,10 @@ fn documented_options(module: &str, source: &str) -> Result<Vec<String>, String>
         if line.is_empty() {
             comment.clear();
         }
-        comment.extend(line.strip_prefix("///").map(|text| format!("{text}\n")));
+        if let Some(text) = line.strip_prefix("///") {
+            comment.push_str(text);
+            comment.push('\n');
+        }
         let Some((name, parameters)) = function_head(line.trim_start_matches("private ")) else {
             continue;
         };

@@ -29,8 +29,11 @@ pub fn as_integer(value: &Dynamic) -> Option<INT> {
 
     let number = value.as_float().ok()?;
     let is_whole = number.fract() == 0.0 && (-INTEGER_LIMIT..INTEGER_LIMIT).contains(&number);
+    if !is_whole {
+        return None;
+    }
     #[allow(clippy::cast_possible_truncation, reason = "whole and within the bounds")]
-    is_whole.then_some(number as INT)
+    Some(number as INT)
 }
 
 /// Converts seconds to a duration. Negative numbers and NaN become zero.
@@ -65,10 +68,10 @@ pub fn string(value: &Dynamic, subject: &str) -> Result<ImmutableString> {
 /// # Errors
 /// `argument.invalid` outside the range.
 pub fn integer_in_range<T: TryFrom<INT>>(value: INT, min: INT, max: INT, subject: &str) -> Result<T> {
-    T::try_from(value)
-        .ok()
-        .filter(|_| (min..=max).contains(&value))
-        .ok_or_else(|| NativeError::bad_parameter(format!("{subject} must be between {min} and {max}, not {value}")))
+    match T::try_from(value) {
+        Ok(converted) if (min..=max).contains(&value) => Ok(converted),
+        _ => bail!("{subject} must be between {min} and {max}, not {value}"),
+    }
 }
 
 /// Returns the `argument.type` error for an argument.

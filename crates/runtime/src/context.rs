@@ -30,7 +30,8 @@ pub struct Invocation {
 
 /// State shared by the built-in functions of a run; see [`NativeContext::of`].
 pub struct NativeContext {
-    /// Whether an engine of the embedding program calls the functions. No run has entered the credentials then.
+    /// Whether an engine of the embedding program calls the functions. Each call then has to activate the credentials
+    /// that are masked in messages, which a host does once for the whole run.
     pub serves_foreign_engine: std::sync::atomic::AtomicBool,
     /// The deadlines, the interrupt and the environment of the run.
     pub control: RunControl,

@@ -90,7 +90,7 @@ impl PartialEq for DataHandle {
     }
 }
 
-/// Converts a handle or a tree to arrays and maps, at any depth, and so the handles inside of an array or map.
+/// Converts a handle or a tree to arrays and maps, at any depth, including handles inside an array or map.
 ///
 /// A reference to an enclosing handle becomes `()`.
 pub fn to_plain(value: &Dynamic) -> Dynamic {
@@ -117,14 +117,14 @@ fn replace_handles(value: &mut Dynamic, depth: usize) {
     }
 
     if let Ok(mut elements) = value.as_array_mut() {
-        elements
-            .iter_mut()
-            .for_each(|element| replace_handles(element, depth + 1));
+        for element in elements.iter_mut() {
+            replace_handles(element, depth + 1);
+        }
     }
     if let Ok(mut members) = value.as_map_mut() {
-        members
-            .values_mut()
-            .for_each(|member| replace_handles(member, depth + 1));
+        for member in members.values_mut() {
+            replace_handles(member, depth + 1);
+        }
     }
 }
 

@@ -29,7 +29,7 @@ const CONTEXT_CHARS: usize = 30;
 const SECRETS_DIFFER: &str = "the values differ, but they are secrets";
 
 /// Decides whether an actual and an expected value are equal, if they are not compared part by part.
-pub type Equality<'a> = &'a mut dyn FnMut(&Dynamic, &Dynamic) -> bool;
+pub type EqualityTest<'a> = &'a mut dyn FnMut(&Dynamic, &Dynamic) -> bool;
 
 /// Formats a value on one line, omitting the middle if it is longer than `max_chars` characters.
 pub fn abbreviated(value: &Dynamic, max_chars: usize) -> String {
@@ -66,8 +66,8 @@ pub struct Differences {
 
 impl Differences {
     /// Compares maps, arrays, trees and the objects of translated scripts part by part.
-    pub fn between(actual: &Dynamic, expected: &Dynamic, is_equal: Equality<'_>) -> Self {
-        let mut comparison = Comparison {
+    pub fn between(actual: &Dynamic, expected: &Dynamic, is_equal: EqualityTest<'_>) -> Self {
+        let mut comparison = DifferenceFinder {
             is_equal,
             path: Vec::new(),
             enclosing: Vec::new(),
@@ -128,8 +128,8 @@ enum PathSegment {
     Index(usize),
 }
 
-struct Comparison<'a> {
-    is_equal: Equality<'a>,
+struct DifferenceFinder<'a> {
+    is_equal: EqualityTest<'a>,
     path: Vec<PathSegment>,
     /// The pairs of objects that enclose the current values, to detect cycles.
     enclosing: Vec<(DataHandle, DataHandle)>,
@@ -138,7 +138,7 @@ struct Comparison<'a> {
     differences: Differences,
 }
 
-impl Comparison<'_> {
+impl DifferenceFinder<'_> {
     fn compare(&mut self, actual: &Dynamic, expected: &Dynamic) {
         let handles = DataHandle::of(actual).zip(DataHandle::of(expected));
         if handles
@@ -175,7 +175,8 @@ impl Comparison<'_> {
         for key in actual.keys().chain(expected.keys()).collect::<BTreeSet<_>>() {
             self.compare_at(
                 PathSegment::Key(key.clone()),
-                [actual.get(key), expected.get(key)],
+                actual.get(key),
+                expected.get(key),
                 is_secret_name(key),
             );
         }
@@ -195,18 +196,23 @@ impl Comparison<'_> {
         let actual = &actual[..actual.len() - common_end];
         let expected = &expected[..expected.len() - common_end];
         for index in 0..actual.len().max(expected.len()) {
-            let mut previous = [actual, expected]
-                .into_iter()
-                .filter_map(|list| list.get(index.checked_sub(1)?));
+            let is_secret = follows_secret_option(actual, index) || follows_secret_option(expected, index);
             self.compare_at(
                 PathSegment::Index(index),
-                [actual.get(index), expected.get(index)],
-                previous.any(precedes_secret),
+                actual.get(index),
+                expected.get(index),
+                is_secret,
             );
         }
     }
 
-    fn compare_at(&mut self, segment: PathSegment, [actual, expected]: [Option<&Dynamic>; 2], is_secret: bool) {
+    fn compare_at(
+        &mut self,
+        segment: PathSegment,
+        actual: Option<&Dynamic>,
+        expected: Option<&Dynamic>,
+        is_secret: bool,
+    ) {
         let shown =
             |value: &Dynamic| abbreviated(&if is_secret { MASK.into() } else { value.clone() }, LONG_VALUE_CHARS);
 
@@ -231,7 +237,7 @@ impl Comparison<'_> {
         let max_lines = std::mem::take(&mut self.max_lines);
 
         // The path segment is a dummy that only serves to track the depth.
-        self.compare_at(PathSegment::Index(0), [Some(actual), Some(expected)], false);
+        self.compare_at(PathSegment::Index(0), Some(actual), Some(expected), false);
         let is_equal = self.differences.count == count_before;
 
         self.max_lines = max_lines;
@@ -251,6 +257,11 @@ impl Comparison<'_> {
             .lines
             .push(format!("{path}{separator}{}", description()));
     }
+}
+
+/// Returns whether the element at `index` is the value of a command-line option that takes a secret.
+fn follows_secret_option(elements: &[Dynamic], index: usize) -> bool {
+    index > 0 && elements.get(index - 1).is_some_and(precedes_secret)
 }
 
 /// Formats a path as a script writes it: `.servers["PRMR-1"].shards[2]`.
@@ -277,7 +288,8 @@ fn describe(actual: &Dynamic, expected: &Dynamic, is_whole: bool) -> String {
         && let Some(expected) = expected.read_lock::<ImmutableString>()
     {
         // An excerpt of a secret could not be recognized any more.
-        let (actual, expected) = (mask_argument(&actual, MASK), mask_argument(&expected, MASK));
+        let actual = mask_argument(&actual, MASK);
+        let expected = mask_argument(&expected, MASK);
         if actual == expected && actual.contains(MASK) {
             return SECRETS_DIFFER.to_owned();
         }
@@ -334,8 +346,10 @@ fn describe_strings(actual: &str, expected: &str) -> String {
     // The common part is measured with its escape sequences, and without its closing quote.
     let indent = " ".repeat(excerpt(&common, skipped, index).chars().count() - 1);
 
-    let [actual_length, expected_length] = [actual, expected].map(|text| text.chars().count());
-    let [actual, expected] = [actual, expected].map(|text| excerpt(text, skipped, index + CONTEXT_CHARS));
+    let actual_length = actual.chars().count();
+    let expected_length = expected.chars().count();
+    let actual = excerpt(actual, skipped, index + CONTEXT_CHARS);
+    let expected = excerpt(expected, skipped, index + CONTEXT_CHARS);
     let lines = [
         format!("first difference at {place}; length {actual_length}, expected {expected_length}"),
         format!("  actual:   {actual}"),

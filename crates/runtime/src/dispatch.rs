@@ -24,21 +24,20 @@ type ToOption = fn(Option<Dynamic>) -> Dynamic;
 
 /// Returns `T` and the conversion for the type `Option<T>` of an optional parameter.
 fn optional_type(id: TypeId) -> Option<(TypeId, ToOption)> {
-    fn of<T: Variant + Clone>() -> (TypeId, TypeId, ToOption) {
-        let convert = |value: Option<Dynamic>| Dynamic::from(value.map(Dynamic::cast::<T>));
-        (TypeId::of::<Option<T>>(), TypeId::of::<T>(), convert)
+    fn if_option_of<T: Variant + Clone>(id: TypeId) -> Option<(TypeId, ToOption)> {
+        if id != TypeId::of::<Option<T>>() {
+            return None;
+        }
+        let convert: ToOption = |value| Dynamic::from(value.map(Dynamic::cast::<T>));
+        Some((TypeId::of::<T>(), convert))
     }
 
-    let types = [
-        of::<Array>(),
-        of::<Dynamic>(),
-        of::<ImmutableString>(),
-        of::<INT>(),
-        of::<Map>(),
-        of::<bool>(),
-    ];
-    let found = types.into_iter().find(|(option, ..)| *option == id);
-    found.map(|(_, inner, convert)| (inner, convert))
+    if_option_of::<Array>(id)
+        .or_else(|| if_option_of::<Dynamic>(id))
+        .or_else(|| if_option_of::<ImmutableString>(id))
+        .or_else(|| if_option_of::<INT>(id))
+        .or_else(|| if_option_of::<Map>(id))
+        .or_else(|| if_option_of::<bool>(id))
 }
 
 /// Returns the numbers of arguments that a built-in function takes as a method of the type `receiver`, if it is one.
@@ -167,8 +166,8 @@ impl Fallback {
             .collect();
 
         // Options may take the place of an optional argument, as in `agency.increment(path, #{ timeout: 2 })`.
-        let (count, last_type) = (values.len(), self.types.last());
-        let may_skip = self.has_options && count > self.required;
+        let last_type = self.types.last();
+        let may_skip = self.has_options && values.len() > self.required;
         let options = values.pop_if(|last| may_skip && last.is_map() && last_type.is_some_and(|id| !fits(*id, last)));
 
         let mut pairs = self.types.iter().zip(&values);
@@ -185,7 +184,8 @@ impl Fallback {
         let full_name = format!("{}::{}", self.namespace, self.native.name());
         // Arguments count from 1, without the receiver of a method.
         let number = if self.is_method() { index } else { index + 1 };
-        let (expected, found) = (type_id_with_article(self.types[index]), type_with_article(value));
+        let expected = type_id_with_article(self.types[index]);
+        let found = type_with_article(value);
         let mut message = format!("argument {number} of {full_name} must be {expected}, not {found}");
         if self.has_options && self.types[index] == TypeId::of::<Map>() && (value.is_int() || value.is_float()) {
             message.push_str(&format!(
@@ -226,7 +226,7 @@ fn to_argument(value: Dynamic, expected: TypeId) -> Dynamic {
     } else if value.is::<DataHandle>() {
         into_plain(value)
     } else {
-        // The handles inside of an array or map keep their identity, since the function may return them.
+        // The handles inside an array or map keep their identity, since the function may return them.
         value
     }
 }

@@ -7,7 +7,7 @@ use super::{DataHandle, NativeError, missing_key, to_plain};
 
 /// The cause of an engine error. Types have the names that Rhai gives them, such as `()` and `i64`.
 ///
-/// It is read from the message, because Rhai names every caught error inside of a function `ErrorInFunctionCall`, and
+/// It is read from the message, because Rhai names every caught error inside a function `ErrorInFunctionCall`, and
 /// has one variant for several of these causes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum EngineErrorKind<'a> {
@@ -128,7 +128,9 @@ impl EngineError {
         }
 
         // In Rhai's error maps, `error` is the name of the `EvalAltResult` variant.
-        string_member(&map, "error").filter(|name| name.starts_with("Error"))?;
+        if !string_member(&map, "error")?.starts_with("Error") {
+            return None;
+        }
         let outermost = Self {
             message: string_member(&map, "message")?,
             source: string_member(&map, "source"),
@@ -151,7 +153,7 @@ impl EngineError {
         }
     }
 
-    /// For an error inside of a function, Rhai's map has the place of the outermost call. The place of the error
+    /// For an error inside a function, Rhai's map has the place of the outermost call. The place of the error
     /// itself is only in the first line of the message: `MESSAGE @ 'SOURCE' (line 1, position 2)`.
     fn innermost(&self) -> Option<Self> {
         let (first, _calls) = self.message.split_once("\nin ")?;

@@ -142,7 +142,7 @@ impl NativeError {
         self.0.foreign.clone()
     }
 
-    /// Makes this another form of the error with this number, if there is one.
+    /// Sets the id, so that this counts as the same error as an earlier one.
     pub fn with_id(mut self, id: Option<ErrorId>) -> Self {
         self.0.id = id;
         self

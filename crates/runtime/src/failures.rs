@@ -1,4 +1,4 @@
-//! The identity of errors, and the record of the failures that a run has gone on after.
+//! The identity of errors, and the record of the failures after which a run has continued.
 //!
 //! Each error gets a number, which is the tag of the thrown value. So it stays the same error if a script catches it,
 //! changes its message and throws it again. Rhai's own errors have no value to carry a number, so the run keeps theirs
@@ -27,10 +27,11 @@ pub struct ErrorId(i32);
 impl ErrorId {
     /// Returns the number of a thrown or caught value.
     pub fn of(value: &Dynamic) -> Option<Self> {
-        Some(Self(value.tag())).filter(|id| id.0 > 0)
+        let tag = value.tag();
+        if tag > 0 { Some(Self(tag)) } else { None }
     }
 
-    /// Returns `value` as another form of the error with this number, if there is one.
+    /// Tags `value` with `id`, so that it counts as the same error. `None` clears the tag.
     pub fn attach(id: Option<Self>, value: impl Into<Dynamic>) -> Dynamic {
         let mut value = value.into();
         value.set_tag(id.map_or(0, |id| id.0));
@@ -88,9 +89,16 @@ struct Numbers {
     foreign: BTreeMap<ErrorId, ForeignError>,
 }
 
-/// An error that cannot be caught is the only one of its run, and moves to the position of each call that it leaves.
+/// Returns the position that identifies one of Rhai's own errors.
+///
+/// An error that cannot be caught has none, because Rhai overwrites its position in each caller. It needs none either,
+/// since a run has at most one such error.
 fn place(error: &EvalAltResult) -> Option<Position> {
-    error.is_catchable().then(|| error.position())
+    if error.is_catchable() {
+        Some(error.position())
+    } else {
+        None
+    }
 }
 
 fn innermost(error: &mut EvalAltResult) -> &mut EvalAltResult {
@@ -132,7 +140,7 @@ impl Failures {
         })
     }
 
-    /// Lets an error stand for the one with this number.
+    /// Assigns a number to an error, replacing any that it had.
     pub fn set_id(&self, error: &mut EvalAltResult, id: ErrorId) {
         match innermost(error) {
             EvalAltResult::ErrorRuntime(thrown, _) => *thrown = ErrorId::attach(Some(id), thrown.take()),
@@ -197,7 +205,9 @@ impl Failures {
 
     /// Removes the record of an error that was expected, or that is reported anyway.
     pub fn withdraw(&self, id: Option<ErrorId>) {
-        lock(&self.recorded).retain(|failure| id.is_none() || ErrorId::of(&failure.error) != id);
+        if id.is_some() {
+            lock(&self.recorded).retain(|failure| ErrorId::of(&failure.error) != id);
+        }
     }
 
     /// Returns the number of recorded failures.
@@ -224,7 +234,7 @@ impl Failures {
 
     /// Evaluates the condition of a wait, which may compare values that do not exist yet.
     pub fn in_condition<T>(&self, evaluate: impl FnOnce() -> T) -> T {
-        /// An added function may panic, after which the host is used again.
+        /// Restores the counter even if a function of the embedding program panics, since the host stays usable.
         struct Leave<'a>(&'a AtomicUsize);
         impl Drop for Leave<'_> {
             fn drop(&mut self) {

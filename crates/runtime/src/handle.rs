@@ -1,4 +1,4 @@
-//! What the runtime knows about handles, such as servers and replicated logs. A higher crate defines their types.
+//! Type information for handles, such as servers and replicated logs. A higher crate defines their types.
 
 use std::any::TypeId;
 use std::sync::OnceLock;
@@ -17,11 +17,11 @@ pub struct HandleType {
     pub noun: &'static str,
     /// The Rust type.
     pub id: TypeId,
-    /// The module of the standard library that has those of its methods that are written in Rhai.
+    /// The module of the standard library that implements some of its methods in Rhai.
     pub module: Option<&'static str>,
     /// The names of its properties.
     pub properties: &'static [&'static str],
-    /// The property that stands for a handle in JSON, and that a script uses as the key of a map.
+    /// The property that represents a handle in JSON, and that a script uses as the key of a map.
     pub key_property: Option<&'static str>,
     /// Names that are often taken for members, each with the expression that has their value.
     pub alternatives: &'static [(&'static str, &'static str)],
@@ -72,7 +72,7 @@ pub fn label(value: &Dynamic) -> Option<String> {
     (HandleType::of(value)?.label)(value)
 }
 
-/// Returns the id or the name that stands for a handle in JSON; `None` if it has none, and for other values.
+/// Returns the id or the name that represents a handle in JSON; `None` if it has none, and for other values.
 pub fn key(value: &Dynamic) -> Option<Dynamic> {
     (HandleType::of(value)?.key)(value)
 }

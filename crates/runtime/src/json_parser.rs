@@ -73,17 +73,17 @@ impl<'de> DeserializeSeed<'de> for &JsonParser<'_> {
     type Value = Dynamic;
 
     fn deserialize<D: Deserializer<'de>>(self, from: D) -> Result<Dynamic, D::Error> {
-        ValueVisitor { parser: self, depth: 0 }.deserialize(from)
+        DynamicVisitor { parser: self, depth: 0 }.deserialize(from)
     }
 }
 
 #[derive(Clone, Copy)]
-struct ValueVisitor<'p> {
+struct DynamicVisitor<'p> {
     parser: &'p JsonParser<'p>,
     depth: usize,
 }
 
-impl ValueVisitor<'_> {
+impl DynamicVisitor<'_> {
     /// The visitor for the parts of an array or object, within the limits of depth and time.
     fn nested<E: Error>(self) -> Result<Self, E> {
         let JsonParser {
@@ -108,7 +108,7 @@ impl ValueVisitor<'_> {
     }
 }
 
-impl<'de> DeserializeSeed<'de> for ValueVisitor<'_> {
+impl<'de> DeserializeSeed<'de> for DynamicVisitor<'_> {
     type Value = Dynamic;
 
     fn deserialize<D: Deserializer<'de>>(self, from: D) -> Result<Dynamic, D::Error> {
@@ -116,7 +116,7 @@ impl<'de> DeserializeSeed<'de> for ValueVisitor<'_> {
     }
 }
 
-impl<'de> Visitor<'de> for ValueVisitor<'_> {
+impl<'de> Visitor<'de> for DynamicVisitor<'_> {
     type Value = Dynamic;
 
     fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -1,7 +1,7 @@
 //! The interface through which a crate above this one adds a language that is translated into Rhai.
 //!
 //! A host has at most one such [`Language`]. It supplies rules for the [pass](crate::rewrite) and a loader for its
-//! files, and describes each text that it has translated with a [`Translation`].
+//! files, and describes each source that it has translated with a [`Translation`].
 
 use std::any::Any;
 use std::fmt::Debug;
@@ -42,7 +42,7 @@ pub trait Language: Send + Sync {
     fn check_imports(&self, call: &Call, file: &File) -> EngineResult<()>;
 }
 
-/// Relates a translated text to the source that the user has written.
+/// Relates a translated source to the source that the user has written.
 pub trait Translation: Any + Debug + Send + Sync {
     /// Returns the location in the source `name` for a line of the translation, which counts from 1.
     fn original_location(&self, name: &str, line: usize) -> Location;
@@ -51,7 +51,7 @@ pub trait Translation: Any + Debug + Send + Sync {
     fn original_function(&self, function: &ScriptFuncDef) -> Option<usize>;
 
     /// Returns whether the translator has added a call, which stack traces then leave out. `closure_parameters` are
-    /// those of the called function, if that is a closure of this text.
+    /// those of the called function, if that is a closure of this source.
     fn is_added_call(&self, line: Option<usize>, closure_parameters: Option<&[String]>) -> bool;
 
     /// Returns whether an expression may call a function or throw, without looking at its children.

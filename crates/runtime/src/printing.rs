@@ -22,23 +22,23 @@ const MAX_STRING_CHARS: usize = 256;
 
 /// Formats a value on one line.
 pub fn compact(value: &Dynamic) -> String {
-    Printer::default().text(value)
+    ValuePrinter::default().text(value)
 }
 
 /// Like [`compact`] for a message, which must not show a secret.
 pub fn masked(value: &Dynamic) -> String {
-    Printer {
+    ValuePrinter {
         masks_secrets: true,
-        ..Printer::default()
+        ..ValuePrinter::default()
     }
     .text(value)
 }
 
 /// Formats a value with a line for each element.
 pub fn pretty(value: &Dynamic) -> String {
-    Printer {
+    ValuePrinter {
         indent: Some("  "),
-        ..Printer::default()
+        ..ValuePrinter::default()
     }
     .text(value)
 }
@@ -47,8 +47,8 @@ pub fn pretty(value: &Dynamic) -> String {
 ///
 /// # Errors
 /// The run's deadline passes.
-pub fn format_value(run: &Run, value: &Dynamic, over_lines: bool) -> Result<String> {
-    Printer::of_run(run, over_lines).text_until_deadline(value)
+pub fn format_value(run: &Run, value: &Dynamic, is_multiline: bool) -> Result<String> {
+    ValuePrinter::of_run(run, is_multiline).text_until_deadline(value)
 }
 
 /// Formats the arguments of `print`: strings as they are, other values as `term::compact` or `term::pretty` do.
@@ -67,12 +67,12 @@ pub fn format_printed_with(
     custom: CustomFormat<'_>,
     is_for_log: bool,
 ) -> Result<String> {
-    let over_lines = !is_for_log && *lock(&run.pretty);
-    let printer = Printer {
+    let is_multiline = !is_for_log && *lock(&run.pretty);
+    let printer = ValuePrinter {
         max_string_chars: Some(MAX_STRING_CHARS),
         masks_secrets: is_for_log,
         custom: Some(custom),
-        ..Printer::of_run(run, over_lines)
+        ..ValuePrinter::of_run(run, is_multiline)
     };
     let words = values.iter().map(|value| match value.read_lock::<ImmutableString>() {
         Some(text) => Ok(text.to_string()),
@@ -85,7 +85,7 @@ pub fn format_printed_with(
 const ELEMENTS_BETWEEN_CHECKS: usize = 512;
 
 #[derive(Default)]
-struct Printer<'d> {
+struct ValuePrinter<'d> {
     /// Indentation per level; `None` prints one line.
     indent: Option<&'static str>,
     max_string_chars: Option<usize>,
@@ -97,10 +97,10 @@ struct Printer<'d> {
     open: RefCell<Vec<DataHandle>>,
 }
 
-impl<'d> Printer<'d> {
-    fn of_run(run: &'d Run, over_lines: bool) -> Self {
+impl<'d> ValuePrinter<'d> {
+    fn of_run(run: &'d Run, is_multiline: bool) -> Self {
         Self {
-            indent: over_lines.then_some("  "),
+            indent: if is_multiline { Some("  ") } else { None },
             control: Some(&run.control),
             ..Self::default()
         }
@@ -109,7 +109,9 @@ impl<'d> Printer<'d> {
     fn text_until_deadline(&self, value: &Dynamic) -> Result<String> {
         let text = self.text(value);
         // Fail if the deadline has passed, since the text is then incomplete.
-        self.control.map_or(Ok(()), RunControl::check_run)?;
+        if let Some(control) = self.control {
+            control.check_run()?;
+        }
         Ok(text)
     }
 
@@ -279,8 +281,9 @@ fn escape_except(text: &str, kept: &[char]) -> String {
     for letter in text.chars() {
         // Unicode's line and paragraph separators, and the bidirectional controls, which reorder the text
         let is_layout = matches!(letter, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+        let needs_escape = (letter.is_control() || is_layout) && !kept.contains(&letter);
         match letter {
-            _ if !(letter.is_control() || is_layout) || kept.contains(&letter) => escaped.push(letter),
+            _ if !needs_escape => escaped.push(letter),
             '\n' | '\r' | '\t' => escaped.extend(letter.escape_default()),
             _ => escaped.push_str(&format!("\\u{:04x}", u32::from(letter))),
         }

@@ -147,7 +147,7 @@ impl ScriptError {
     /// Takes over the number of `error`, and the [source](NativeError::with_source) that it had before it passed
     /// through a script of `run`.
     #[must_use]
-    pub fn standing_for(mut self, error: &rhai::EvalAltResult, run: &NativeContext) -> Self {
+    pub fn with_identity_of(mut self, error: &rhai::EvalAltResult, run: &NativeContext) -> Self {
         let failures = run.extension::<Failures>();
         self.id = failures.id_of(error);
         self.foreign = self.id.and_then(|id| failures.foreign(id));
@@ -230,7 +230,8 @@ impl ScriptError {
             Some(Stop::Deadline | Stop::ScriptDeadline { .. }) => Some("deadline"),
             Some(Stop::Interrupted) => Some("interrupted"),
             Some(_) => Some("limit"),
-            None => (self.kind == SCRIPT_DEADLINE).then_some("deadline"),
+            None if self.kind == SCRIPT_DEADLINE => Some("deadline"),
+            None => None,
         }
     }
 }
@@ -288,11 +289,14 @@ impl From<ScriptError> for NativeError {
             native = native.with_code(code);
         }
 
-        let causes = (!causes.is_empty()).then(|| ("causes".to_owned(), json!(causes)));
-        let context = error.context.into_iter().chain(causes);
-        context.fold(native.with_foreign(error.foreign), |native, (key, value)| {
-            native.with_context(&key, crate::from_json(value))
-        })
+        let causes: rhai::Array = causes.into_iter().map(Into::into).collect();
+        for (key, value) in error.context {
+            native = native.with_context(&key, crate::from_json(value));
+        }
+        if !causes.is_empty() {
+            native = native.with_context("causes", causes);
+        }
+        native.with_foreign(error.foreign)
     }
 }
 
@@ -400,7 +404,10 @@ impl ScriptError {
         }
 
         let value = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-        (!self.message.contains(&value)).then(|| format!("{key}: {value}"))
+        if self.message.contains(&value) {
+            return None;
+        }
+        Some(format!("{key}: {value}"))
     }
 
     /// Formats the error on several lines.

@@ -16,6 +16,7 @@ use crate::large_integer::from_unsigned;
 use crate::prelude::*;
 
 /// Functions that only read a map or an array. They are called on the top level of a tree, whose values are trees.
+/// Each is listed with the numbers of arguments that it accepts.
 const READERS: [(&str, &[usize]); 25] = [
     ("+", &[1]),
     ("all", &[1]),
@@ -45,24 +46,65 @@ const READERS: [(&str, &[usize]); 25] = [
 ];
 
 /// Functions that change a map or an array.
-const WRITERS: &str = "+= append chop clear dedup drain fill_with for_each insert mixin pad pop push remove retain \
-    reverse set shift sort sort_by sort_desc splice split truncate";
+const WRITERS: &[&str] = &[
+    "+=",
+    "append",
+    "chop",
+    "clear",
+    "dedup",
+    "drain",
+    "fill_with",
+    "for_each",
+    "insert",
+    "mixin",
+    "pad",
+    "pop",
+    "push",
+    "remove",
+    "retain",
+    "reverse",
+    "set",
+    "shift",
+    "sort",
+    "sort_by",
+    "sort_desc",
+    "splice",
+    "split",
+    "truncate",
+];
+
+/// Functions that only read their receiver, but are not forwarded to the top level of a tree.
+const OTHER_READERS: &[&str] = &[
+    "for_each",
+    "get",
+    "is_empty",
+    "keys",
+    "len",
+    "replaced",
+    "sub_string",
+    "to_chars",
+    "to_json",
+    "to_lower",
+    "to_map",
+    "to_upper",
+    "trimmed",
+];
 
 /// Returns whether the built-in method that has this name leaves its receiver as it is, unless its callback changes
 /// `this`.
 pub fn is_reader(method: &str) -> bool {
-    const OTHERS: &str =
-        "for_each get is_empty keys len replaced sub_string to_chars to_json to_lower to_map to_upper trimmed";
+    if READERS.iter().any(|(name, _)| *name == method) || OTHER_READERS.contains(&method) {
+        return true;
+    }
+
     // A method of a handle changes the object behind it, unless maps, arrays or strings have one of the same name.
     let is_of_handle = HandleType::all().any(|handle| handle.methods.iter().any(|(name, _)| *name == method));
-    READERS.iter().any(|(name, _)| *name == method)
-        || OTHERS.split(' ').any(|name| name == method)
-        || is_of_handle && !is_writer(method) && method != "replace"
+    is_of_handle && !is_writer(method) && method != "replace"
 }
 
 /// Returns whether the built-in method that has this name changes its receiver. `split` does so only for an array.
 pub(crate) fn is_writer(method: &str) -> bool {
-    !matches!(method, "for_each" | "split") && WRITERS.split_whitespace().any(|name| name == method)
+    !matches!(method, "for_each" | "split") && WRITERS.contains(&method)
 }
 
 /// Maximum number of arguments of [`WRITERS`].
@@ -279,8 +321,8 @@ fn add_map_functions(module: &mut Module) {
     module.set_native_fn("to_json", |map: Map| map_to_json(&map.into()));
 }
 
-/// Returns the same text as `json::stringify`. Rhai's own `to_json` writes Rust's escapes, which are not JSON, and only
-/// the type name of a tree, a handle or a large integer.
+/// Returns the same text as `json::stringify`. Rhai's own `to_json` writes only the type name of a tree, a handle or a
+/// large integer.
 fn map_to_json(map: &Dynamic) -> EngineResult<String> {
     let json = to_json(map).map_err(|error| error.into_engine_error(Position::NONE))?;
     Ok(json.to_string())
@@ -339,8 +381,10 @@ fn add_common_functions(module: &mut Module, tree: TypeId, copy: &'static str) {
         for &count in counts {
             add_method(module, tree, name, count, move |ctx, value, others| {
                 // The second operand of `+` and `zip` may be a tree as well.
-                for other in others.iter_mut().filter(|_| matches!(name, "+" | "zip")) {
-                    **other = open_tree(other.take());
+                if matches!(name, "+" | "zip") {
+                    for other in others.iter_mut() {
+                        **other = open_tree(other.take());
+                    }
                 }
 
                 let mut level = top_level(&value);
@@ -351,7 +395,7 @@ fn add_common_functions(module: &mut Module, tree: TypeId, copy: &'static str) {
         }
     }
 
-    for name in WRITERS.split_whitespace() {
+    for name in WRITERS {
         for count in 0..=MAX_WRITER_ARGUMENTS {
             add_method(module, tree, name, count, |_, _, _| Err(read_only()));
         }

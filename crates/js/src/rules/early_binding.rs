@@ -11,7 +11,7 @@ use agencysh_runtime::error::at_call;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::rewrite::missing_keys::evaluate_allowing_keys;
 use agencysh_runtime::rewrite::node::{self, Operand, evaluate};
-use agencysh_runtime::rewrite::visit::{self, Step};
+use agencysh_runtime::rewrite::visit::{self, ChainStep};
 use rhai::{EvalAltResult, EvalContext, Expr, FnCallExpr, Position, Stmt, StmtBlock};
 
 use super::members;
@@ -61,7 +61,7 @@ struct Chain {
 
 impl Chain {
     fn of(chain: &mut Expr) -> Option<Self> {
-        let is_optional = visit::steps(chain).iter().any(Step::is_optional);
+        let is_optional = visit::steps(chain).iter().any(ChainStep::is_optional);
         let parts = visit::chain(chain);
         let has_variable = match &parts[0] {
             Expr::Variable(variable, ..) => variable.2.is_empty(),

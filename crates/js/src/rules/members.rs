@@ -13,7 +13,7 @@ use std::sync::OnceLock;
 use agencysh_runtime::DataHandle;
 use agencysh_runtime::dispatch::pure_function;
 use agencysh_runtime::prelude::*;
-use agencysh_runtime::rewrite::{Analysis, Signature};
+use agencysh_runtime::rewrite::{Analysis, NameAndArity};
 use rhai::{Engine, FnNamespace, FuncRegistration, Module, RhaiFunc};
 
 use crate::collections::rhai_collections;
@@ -25,7 +25,7 @@ use crate::objects::properties;
 #[derive(Default)]
 pub(super) struct MemberFunctions {
     /// The engine's functions that take an object. A function of the same name in a file would shadow them.
-    registered: OnceLock<HashSet<Signature>>,
+    registered: OnceLock<HashSet<NameAndArity>>,
 }
 
 impl MemberFunctions {
@@ -88,7 +88,7 @@ fn set(ctx: &Call, object: &Dynamic, name: &ImmutableString, value: &Dynamic) ->
     }
 }
 
-fn registered_methods(engine: &Engine) -> HashSet<Signature> {
+fn registered_methods(engine: &Engine) -> HashSet<NameAndArity> {
     let receivers = [TypeId::of::<DataHandle>(), TypeId::of::<Dynamic>()];
     let methods = engine.collect_fn_metadata(
         None,

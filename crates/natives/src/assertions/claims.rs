@@ -5,7 +5,7 @@ use agencysh_runtime::argument::as_float;
 use agencysh_runtime::difference::{Differences, LONG_VALUE_CHARS, abbreviated, brief, without_middle};
 use agencysh_runtime::failures::{ErrorId, Failures};
 use agencysh_runtime::prelude::*;
-use agencysh_runtime::rewrite::{CONVERSION, Comparison, Operands};
+use agencysh_runtime::rewrite::{CONVERSION, FailedComparison, Operands};
 use agencysh_runtime::{EngineError, into_plain, nearest, to_plain};
 use rhai::EvalAltResult;
 
@@ -125,8 +125,8 @@ pub(super) fn condition(ctx: &Call, run: &Run, actual: &Dynamic) -> Option<Faile
 }
 
 /// Formats a comparison with its operands and result, and with the differences of unequal operands.
-fn describe(ctx: &Call, comparison: &Comparison) -> String {
-    let Comparison {
+fn describe(ctx: &Call, comparison: &FailedComparison) -> String {
+    let FailedComparison {
         left,
         operator,
         right,

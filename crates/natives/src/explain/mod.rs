@@ -98,7 +98,7 @@ impl Explainer<'_> {
 
         explained.location = user_location(explained.location, &trace);
         explained.trace = trace;
-        let explained = explained.standing_for(error, &self.interpreter.context);
+        let explained = explained.with_identity_of(error, &self.interpreter.context);
         sources.with_original_locations(explained)
     }
 

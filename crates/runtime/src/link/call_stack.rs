@@ -40,12 +40,12 @@ impl PartialEq for Site {
 pub(super) struct CallStack {
     /// The outermost comes first.
     pub(super) sites: Vec<Site>,
-    failure: Option<Failure>,
+    failure: Option<ErrorOrigin>,
 }
 
 /// Where an error was raised. Errors of Rhai and of built-in functions become objects only when they are caught.
 #[derive(Debug)]
-struct Failure {
+struct ErrorOrigin {
     id: Option<ErrorId>,
     sites: Vec<Site>,
     /// The position where the error left the innermost frame.
@@ -56,22 +56,38 @@ impl CallStack {
     /// Notes that an error has left the expression at `site`, or the block there if `is_block` is set. `exit` is the
     /// position of the outermost call that it has left.
     pub(super) fn note_failure(&mut self, id: Option<ErrorId>, exit: Position, site: &Site, is_block: bool) {
-        let known = self.failure.as_ref().filter(|failure| failure.id == id);
-        let passed = known.and_then(|failure| failure.sites.strip_prefix(self.sites.as_slice())?.first());
-        if passed.is_some_and(|passed| passed == site || is_block && Arc::ptr_eq(&passed.code, &site.code)) {
+        if self.is_propagating(id, site, is_block) {
             return;
         }
 
-        self.failure = Some(Failure {
+        self.failure = Some(ErrorOrigin {
             id,
             sites: self.sites.iter().chain([site]).cloned().collect(),
             exit: exit.or_else(site.position),
         });
     }
 
+    /// Returns whether this error was already recorded at or below `site`, and is only propagating outwards.
+    fn is_propagating(&self, id: Option<ErrorId>, site: &Site, is_block: bool) -> bool {
+        let Some(failure) = &self.failure else { return false };
+        if failure.id != id {
+            return false;
+        }
+        let Some([next_site, ..]) = failure.sites.strip_prefix(self.sites.as_slice()) else {
+            return false;
+        };
+
+        // Blocks are not on the stack, so any site in the same function matches.
+        if is_block {
+            Arc::ptr_eq(&next_site.code, &site.code)
+        } else {
+            next_site == site
+        }
+    }
+
     /// Returns the sites of the latest error if the running code can have caught it, and forgets that error.
     pub(super) fn take_failure(&mut self) -> Option<Vec<Site>> {
-        let Failure { mut sites, exit, .. } = self.failure.take()?;
+        let ErrorOrigin { mut sites, exit, .. } = self.failure.take()?;
         sites.last_mut()?.position = exit;
 
         // The innermost site has moved from the `try` block to the `catch` block.

@@ -57,13 +57,13 @@ impl CurrentLine {
         self.is_enabled.store(true, Ordering::Relaxed);
     }
 
-    /// As [`Self::enable`], and also for the statements outside of functions.
+    /// As [`Self::enable`], and also for the statements outside functions.
     pub fn enable_with_top_level(&self) {
         self.enable();
         self.includes_top_level.store(true, Ordering::Relaxed);
     }
 
-    /// The innermost line outside of the standard library whose call has not returned.
+    /// The innermost line outside the standard library whose call has not returned.
     pub fn get(&self) -> Option<ScriptLine> {
         lock(&self.stack).sites.last().map(|site| ScriptLine {
             source: site.code.source.clone(),
@@ -150,7 +150,8 @@ impl Tracker {
     /// Adds the nodes to the code that is tracked.
     pub(super) fn apply(&self, code: &mut Code) {
         let is_translated = self.code.translation.is_some();
-        if !self.is_enabled() || !is_translated && self.code.source.starts_with(SOURCE_PREFIX) {
+        let is_standard_library = !is_translated && self.code.source.starts_with(SOURCE_PREFIX);
+        if !self.is_enabled() || is_standard_library {
             return;
         }
 

@@ -19,6 +19,9 @@ use crate::{EngineResult, lock};
 /// The name of the library variable that holds the number of its file. It is not a valid identifier in scripts.
 pub(super) const FILE_NUMBER: &str = "file$";
 
+/// The position of the gateways in Rhai's stack of libraries; see the documentation of [`super`].
+const GATEWAYS_INDEX: usize = 1;
+
 /// In the name of a gateway for pointers, separates the function name from the file number.
 const IN_FILE: &str = "__in_file_";
 
@@ -60,14 +63,14 @@ pub struct File {
     pub(super) searched_library: Shared<Module>,
     /// Gateways to all its functions, under names that no other file has.
     pub(super) gateways: Module,
-    /// The file's functions, indexed by number, each paired with the gateway of the same name.
-    functions: Vec<(Shared<ScriptFuncDef>, Shared<ScriptFuncDef>)>,
+    /// The file's functions, indexed by number.
+    functions: Vec<FileFunction>,
     /// The body of each function as an expression, made on the first call through its gateway.
     bodies: Vec<OnceLock<Expr>>,
     /// Maps the name in a function pointer to the numbers of its overloads, sorted by parameter count.
     pub(super) overloads: HashMap<ImmutableString, Vec<usize>>,
-    environment: Mutex<Environment>,
-    /// The number of imports in [`Environment::state`], cached because every call that leaves the file needs it.
+    environment: Mutex<FileEnvironment>,
+    /// The number of imports in [`FileEnvironment::state`], cached because every call that leaves the file needs it.
     top_level_imports: AtomicUsize,
     /// Set once a module has been run.
     exports: OnceLock<Shared<Module>>,
@@ -81,20 +84,26 @@ pub struct File {
     pub(super) extension: Arc<OnceLock<Box<dyn Any + Send + Sync>>>,
 }
 
+struct FileFunction {
+    definition: Shared<ScriptFuncDef>,
+    /// Has the same name and parameters, and runs the definition in the state of its file.
+    gateway: Shared<ScriptFuncDef>,
+}
+
 /// The state in which the functions of a file run.
 #[derive(Default)]
-struct Environment {
+struct FileEnvironment {
     /// Its imports and constants; `None` before its first statement.
     state: Option<GlobalRuntimeState>,
     /// A stack with an entry for each unfinished call into another file: the block-level imports in scope at that call.
     block_imports: Vec<Imports>,
     /// Frames of finished calls, kept for reuse: creating one takes longer than running most functions.
     #[expect(clippy::vec_box, reason = "frames are large, and move twice for each call")]
-    idle_frames: Vec<Box<Frame>>,
+    idle_frames: Vec<Box<CallFrame>>,
 }
 
 /// A copy of a file's state, plus a function cache. Only one call uses it at a time.
-pub(super) struct Frame {
+pub(super) struct CallFrame {
     global: GlobalRuntimeState,
     caches: Caches,
 }
@@ -124,10 +133,13 @@ impl File {
                 overloads.entry(unique.name.clone()).or_default().push(index);
             }
             gateways.set_script_fn(unique);
-            functions.push((Shared::clone(function), gateway.into()));
+            functions.push(FileFunction {
+                definition: Shared::clone(function),
+                gateway: gateway.into(),
+            });
         }
         for numbers in overloads.values_mut() {
-            numbers.sort_by_key(|number| functions[*number].0.params.len());
+            numbers.sort_by_key(|number| functions[*number].definition.params.len());
         }
 
         let library = Shared::new(library);
@@ -171,8 +183,8 @@ impl File {
     /// Returns the number of a public function. Unlike [`Self::overloads`], this includes the methods for one type.
     pub(super) fn public_function(&self, pointer: &FnPtr, parameters: usize) -> Option<usize> {
         let name = written_name(pointer.fn_name());
-        self.functions.iter().position(|(function, _)| {
-            function.params.len() == parameters && function.access == FnAccess::Public && function.name == name
+        self.functions.iter().position(|FileFunction { definition, .. }| {
+            definition.params.len() == parameters && definition.access == FnAccess::Public && definition.name == name
         })
     }
 
@@ -233,15 +245,15 @@ impl File {
 
     /// Returns a function by its number, as listed in [`Self::overloads`].
     pub(super) fn function(&self, number: usize) -> &ScriptFuncDef {
-        &self.functions[number].0
+        &self.functions[number].definition
     }
 
     /// Records the imports and constants with which its functions run.
     pub(super) fn set_state(&self, global: &GlobalRuntimeState) {
         self.top_level_imports.store(global.num_imports(), Ordering::Relaxed);
-        *lock(&self.environment) = Environment {
+        *lock(&self.environment) = FileEnvironment {
             state: Some(global.clone()),
-            ..Environment::default()
+            ..FileEnvironment::default()
         };
     }
 
@@ -256,7 +268,7 @@ impl File {
     /// Returns the constants, imports and functions that all its code can use.
     pub(super) fn visible_names(&self) -> VisibleNames {
         let mut names = VisibleNames::default();
-        for (_, gateway) in &self.functions {
+        for FileFunction { gateway, .. } in &self.functions {
             if !gateway.name.starts_with(CLOSURE_PREFIX) {
                 names.functions.set_script_fn(Shared::clone(gateway));
             }
@@ -302,12 +314,12 @@ impl File {
 
     /// Drops the references to the gateways of all files. [`Self::frame`] sets them again.
     pub(super) fn release_gateways(&self) {
-        let Environment { state, idle_frames, .. } = &mut *lock(&self.environment);
-        for global in state
-            .iter_mut()
-            .chain(idle_frames.iter_mut().map(|frame| &mut frame.global))
-        {
-            global.lib[1] = Shared::clone(&self.library);
+        let FileEnvironment { state, idle_frames, .. } = &mut *lock(&self.environment);
+        if let Some(global) = state {
+            global.lib[GATEWAYS_INDEX] = Shared::clone(&self.library);
+        }
+        for frame in idle_frames {
+            frame.global.lib[GATEWAYS_INDEX] = Shared::clone(&self.library);
         }
     }
 
@@ -332,7 +344,7 @@ impl File {
         let mut frame = self.frame(gateways, caller.call_level()).ok_or(NOT_RUN)?;
 
         let mut scope = std::mem::take(caller.scope_mut());
-        let Frame { global, caches } = &mut *frame;
+        let CallFrame { global, caches } = &mut *frame;
         let mut context = EvalContext::new(caller.engine(), global, caches, &mut scope, caller.this_ptr_mut());
         let result = node::evaluate(&mut context, body);
         *caller.scope_mut() = scope;
@@ -346,11 +358,11 @@ impl File {
     }
 
     /// Returns a frame for a call at depth `level`, or `None` if the file has not run its first statement yet.
-    pub(super) fn frame(&self, gateways: Shared<Module>, level: usize) -> Option<Box<Frame>> {
+    pub(super) fn frame(&self, gateways: Shared<Module>, level: usize) -> Option<Box<CallFrame>> {
         let mut environment = lock(&self.environment);
         let mut frame = match environment.idle_frames.pop() {
             Some(frame) => frame,
-            None => Box::new(Frame {
+            None => Box::new(CallFrame {
                 global: environment.state.clone()?,
                 caches: Caches::new(),
             }),
@@ -359,8 +371,7 @@ impl File {
         if let Some(imports) = environment.block_imports.last() {
             frame.global.extend(imports.iter().cloned());
         }
-        // The gateways are the second of the three libraries; see the documentation of `link`.
-        frame.global.lib[1] = gateways;
+        frame.global.lib[GATEWAYS_INDEX] = gateways;
         frame.global.level = level;
         Some(frame)
     }
@@ -369,7 +380,7 @@ impl File {
     pub(super) fn run(
         &self,
         engine: &Engine,
-        mut frame: Box<Frame>,
+        mut frame: Box<CallFrame>,
         scope: &mut Scope<'_>,
         function: &ScriptFuncDef,
         this: Option<&mut Dynamic>,
@@ -378,7 +389,7 @@ impl File {
         let is_method = this.is_some();
         let mut arguments: Vec<&mut Dynamic> = this.into_iter().chain(arguments).collect();
 
-        let Frame { global, caches } = &mut *frame;
+        let CallFrame { global, caches } = &mut *frame;
         let mut context = EvalContext::new(engine, global, caches, scope, None);
         let result = context.call_fn_raw(&function.name, is_method, is_method, &mut arguments);
 
@@ -387,7 +398,7 @@ impl File {
     }
 
     /// Keeps a frame for another call, without the imports of the one that has ended.
-    fn release(&self, mut frame: Box<Frame>) {
+    fn release(&self, mut frame: Box<CallFrame>) {
         frame
             .global
             .truncate_imports(self.top_level_imports.load(Ordering::Relaxed));
@@ -403,7 +414,7 @@ impl File {
         let mut exports = Module::new();
         exports.set_id(self.name.clone());
 
-        for (_, gateway) in &self.functions {
+        for FileFunction { gateway, .. } in &self.functions {
             let is_closure = FnPtr::from(Shared::clone(gateway)).is_anonymous();
             if gateway.access == FnAccess::Public && !is_closure {
                 exports.set_script_fn(Shared::clone(gateway));
@@ -433,7 +444,7 @@ impl File {
         Shared::clone(self.exports.get_or_init(|| exports.into()))
     }
 
-    /// Returns whether it is a text, which may have the name of a module or of an earlier text.
+    /// Returns whether it is code that was evaluated from a string. The name of such code need not be unique.
     pub(super) fn is_text(&self) -> bool {
         self.text_level.is_some()
     }

@@ -102,7 +102,7 @@ impl<'a> LinkedFunction<'a> {
     /// Calls the function. Missing arguments are `()`, surplus ones are dropped.
     ///
     /// # Errors
-    /// What the function throws.
+    /// Any error that the function throws.
     pub fn call(
         self,
         call: &NativeCallContext,
@@ -143,7 +143,7 @@ impl<'a> LinkedFunction<'a> {
 /// loaded its module within the current expression. Returns `None` for all other functions.
 ///
 /// # Errors
-/// What the function throws.
+/// Any error that the function throws.
 pub fn call_new_gateway(
     name: &str,
     arguments: &mut [&mut Dynamic],
@@ -158,7 +158,12 @@ pub fn call_new_gateway(
         return Ok(None);
     };
 
-    let count = arguments.len().saturating_sub(usize::from(is_method));
+    // The receiver of a method is passed as the first argument, but is not a parameter.
+    let count = if is_method {
+        arguments.len().saturating_sub(1)
+    } else {
+        arguments.len()
+    };
     let has_gateway = lock(&linker.files).owner(name).is_some_and(|(file, overloads)| {
         overloads
             .iter()

@@ -33,7 +33,8 @@ fn defines_method(ast: &AST, handle: &HandleType, function: &ScriptFuncDef) -> b
 /// Returns the library of a file with a method for each one that a function of the file would hide.
 pub(super) fn restore(ast: &AST, mut library: Shared<Module>) -> Shared<Module> {
     for (handle, function) in find(ast) {
-        let (name, parameters) = (function.name.clone(), function.params.clone());
+        let name = function.name.clone();
+        let parameters = function.params.clone();
         let body = node::body(Span::NONE, move |context| call_built_in(context, &name, &parameters));
         Shared::make_mut(&mut library).set_script_fn(ScriptFuncDef {
             access: FnAccess::Private,

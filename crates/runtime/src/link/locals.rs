@@ -99,9 +99,10 @@ impl FailedLocals {
         let earlier = lock(&self.errors).len();
         let mut result = evaluate(context);
 
+        let will_be_caught = is_try_block && result.as_ref().is_err_and(|error| error.is_catchable());
         match &mut result {
-            // `return`, `break` and `continue` are errors, too.
-            Err(error) if !(error.is_pseudo_error() || is_try_block && error.is_catchable()) => {
+            // Rhai implements `return`, `break` and `continue` as pseudo errors.
+            Err(error) if !error.is_pseudo_error() && !will_be_caught => {
                 self.add(identify(context, error), earlier, context.scope(), || {
                     Locals::of(context)
                 });

@@ -47,7 +47,7 @@ pub use pointers::{closure_name, function_name};
 /// The number of the running script among the files.
 const SCRIPT: usize = 0;
 
-/// The number of calls that a text counts as, because running it takes that much more of the native stack.
+/// The number of calls that [`Linker::run_text`] counts as, because it takes that much more of the native stack.
 const LEVELS_PER_TEXT: usize = 4;
 
 /// Name of the script's functions as a sub-module of the gateways.
@@ -61,8 +61,8 @@ pub type Imports = Vec<(ImmutableString, Shared<Module>)>;
 /// The linked files of an engine.
 #[derive(Default)]
 pub struct Linker {
-    files: Mutex<Files>,
-    /// The address of [`Files::gateways`], used to check without locking whether a run has the latest gateways.
+    files: Mutex<LinkedFiles>,
+    /// The address of [`LinkedFiles::gateways`], used to check without locking whether a run has the latest gateways.
     gateways_address: AtomicUsize,
     /// The deepest level of sub-modules that any file refers to, such as 1 for `a::b::f()`.
     nesting: AtomicUsize,
@@ -76,7 +76,7 @@ pub struct Linker {
 }
 
 #[derive(Default)]
-struct Files {
+struct LinkedFiles {
     script: Option<Arc<File>>,
     /// The module with the number `n` is at index `n - 1`.
     modules: Vec<Arc<File>>,
@@ -87,7 +87,7 @@ struct Files {
     owners: HashMap<ImmutableString, usize>,
 }
 
-impl Files {
+impl LinkedFiles {
     fn add_gateways(&mut self, file: &File) {
         if file.gateways.is_empty() {
             return;
@@ -163,20 +163,20 @@ impl Files {
     }
 }
 
-/// The role of a text in its host.
+/// The purpose for which a source is compiled.
 #[derive(Clone, Copy)]
-pub(crate) enum Role<'a> {
+pub(crate) enum SourceRole<'a> {
     Script,
     /// The next input of a session that has these functions.
     Input(&'a Module),
     Module,
     /// A module of the standard library.
     Library,
-    /// A text for [`Linker::run_text`].
+    /// Code that is evaluated from a string at run time, by [`Linker::run_text`].
     Text,
 }
 
-/// A text to which the rules of [`crate::rewrite`] have been applied.
+/// A syntax tree to which the rules of [`crate::rewrite`] have been applied.
 #[derive(Clone)]
 pub(crate) struct Prepared {
     pub(crate) ast: AST,
@@ -188,7 +188,7 @@ pub(crate) struct Prepared {
 }
 
 /// An event in a file, which a statement of [`with_records`] reports.
-enum Event {
+enum FileEvent {
     /// The file is about to start, and inherits these imports.
     Begin(Imports),
     Import,
@@ -233,24 +233,32 @@ impl Linker {
         lock(&self.files).all().cloned().collect()
     }
 
-    /// Rewrites a text, and adds the functions that its library needs.
-    pub(crate) fn prepare(&self, engine: &Engine, mut tree: SyntaxTree, name: &str, role: Role<'_>) -> Prepared {
-        let is_text = matches!(role, Role::Text) || self.is_paused() && matches!(role, Role::Script | Role::Input(_));
+    /// Rewrites a syntax tree, and adds the functions that its library needs.
+    pub(crate) fn prepare(&self, engine: &Engine, mut tree: SyntaxTree, name: &str, role: SourceRole<'_>) -> Prepared {
+        let is_text = match role {
+            SourceRole::Text => true,
+            SourceRole::Script | SourceRole::Input(_) => self.is_paused(),
+            SourceRole::Module | SourceRole::Library => false,
+        };
         if let Some(language) = self.language() {
             language.apply_first_rules(&mut tree);
         }
         tree.rewrite(match role {
-            Role::Library => TextKind::Library,
+            SourceRole::Library => TextKind::Library,
             _ if self.sources.is_translated(name) => TextKind::Translated,
             _ if !self.sources.is_users_rhai(name) => TextKind::Library,
             _ if self.runs_tests() => TextKind::Test,
             _ => TextKind::Script,
         });
-        // The number tells a text from earlier ones of the same name, whose closures can still be called.
-        pointers::apply(&mut tree, (name, if is_text { self.next_number() } else { 0 }));
+
+        // Evaluated strings may share a name, and the closures of earlier ones can still be called. The number keeps
+        // the names of their closures distinct.
+        let number = if is_text { self.next_number() } else { 0 };
+        pointers::apply(&mut tree, (name, number));
+
         // The inputs of a session share their functions, so each of them has to be ordinary Rhai.
         let translation = match role {
-            Role::Input(_) => None,
+            SourceRole::Input(_) => None,
             _ => self.sources.translation(name),
         };
         let tracker = Tracker::new(&self.current_line, name, translation);
@@ -335,14 +343,15 @@ impl Linker {
         Ok(file.finish(scope, |import| files.module_with_id(import)?.exports()))
     }
 
-    /// Runs a text that is neither the script nor a module, and returns its value. `prepare` gets it before that.
+    /// Runs code that is neither the script nor a module, and returns its value. `prepare` gets it before that.
     pub(crate) fn run_text(
         &self,
         call: &NativeCallContext,
         ast: &AST,
         prepare: impl FnOnce(&File),
     ) -> EngineResult<Dynamic> {
-        let (engine, level) = (call.engine(), call.call_level() + LEVELS_PER_TEXT);
+        let engine = call.engine();
+        let level = call.call_level() + LEVELS_PER_TEXT;
         if level > engine.max_call_levels() {
             return Err(EvalAltResult::ErrorStackOverflow(Position::NONE).into());
         }
@@ -420,17 +429,17 @@ impl Linker {
         context.global_runtime_state().lib[0].get_var(name)
     }
 
-    fn publish(&self, files: &Files) {
+    fn publish(&self, files: &LinkedFiles) {
         self.gateways_address
             .store(Arc::as_ptr(&files.gateways).addr(), Ordering::Relaxed);
     }
 
     /// Executes a statement of [`with_records`], which publishes the file's exports and imports up to this point.
-    fn record(&self, context: &mut EvalContext, file: &Arc<File>, event: &Event) -> EngineResult<()> {
+    fn record(&self, context: &mut EvalContext, file: &Arc<File>, event: &FileEvent) -> EngineResult<()> {
         match event {
-            Event::Begin(inherited) => self.begin(context, file, inherited),
-            Event::Import => {}
-            Event::Export {
+            FileEvent::Begin(inherited) => self.begin(context, file, inherited),
+            FileEvent::Import => {}
+            FileEvent::Export {
                 variable,
                 alias,
                 position,
@@ -485,7 +494,8 @@ impl Linker {
         let caller = file_number(global);
 
         let files = lock(&self.files);
-        let [caller, file] = [caller, Some(file)].map(|number| files.get(number?).cloned());
+        let caller = caller.and_then(|number| files.get(number)).cloned();
+        let file = files.get(file).cloned();
         let gateways = Shared::clone(&files.gateways);
         drop(files);
 
@@ -522,13 +532,15 @@ pub fn calling_file(call: &NativeCallContext) -> Option<Arc<File>> {
 
 /// Inserts a statement that records the state of a file at its start, and after its exports and imports.
 fn with_records(ast: &AST, file: &Arc<File>, inherited: Imports) -> AST {
-    let mut statements = vec![record_statement(file, Event::Begin(inherited))];
+    let mut statements = vec![record_statement(file, FileEvent::Begin(inherited))];
     for run in ast
         .statements()
         .chunk_by(|a, b| matches!((a, b), (Stmt::Import(..), Stmt::Import(..))))
     {
         statements.extend_from_slice(run);
-        statements.extend(event_of(&run[0]).map(|event| record_statement(file, event)));
+        if let Some(event) = event_of(&run[0]) {
+            statements.push(record_statement(file, event));
+        }
     }
 
     let mut linked = AST::new(statements, Shared::clone(&file.library));
@@ -536,7 +548,7 @@ fn with_records(ast: &AST, file: &Arc<File>, inherited: Imports) -> AST {
     linked
 }
 
-fn record_statement(file: &Arc<File>, event: Event) -> Stmt {
+fn record_statement(file: &Arc<File>, event: FileEvent) -> Stmt {
     let file = Arc::clone(file);
     Stmt::Expr(Box::new(node::with_purpose(
         Purpose::Link,
@@ -549,9 +561,9 @@ fn record_statement(file: &Arc<File>, event: Event) -> Stmt {
     )))
 }
 
-fn event_of(statement: &Stmt) -> Option<Event> {
+fn event_of(statement: &Stmt) -> Option<FileEvent> {
     let (variable, alias) = match statement {
-        Stmt::Import(..) => return Some(Event::Import),
+        Stmt::Import(..) => return Some(FileEvent::Import),
         Stmt::Var(variable, flags, _) if flags.intersects(ASTFlags::EXPORTED) => (&variable.0, &variable.0),
         Stmt::Export(names, _) if names.1.name.is_empty() => (&names.0, &names.0),
         Stmt::Export(names, _) => (&names.0, &names.1),
@@ -559,7 +571,7 @@ fn event_of(statement: &Stmt) -> Option<Event> {
     };
 
     let position = statement.position();
-    Some(Event::Export {
+    Some(FileEvent::Export {
         variable: variable.name.clone(),
         alias: alias.name.clone(),
         position,
@@ -580,14 +592,17 @@ fn script_library(libraries: &[Shared<Module>]) -> Option<&Module> {
 
 /// Returns the result of `Fn(name)` in code that has this stack of libraries.
 fn named_pointer(libraries: &[Shared<Module>], name: &str) -> EngineResult<FnPtr> {
+    if let Some(own_library) = libraries.first()
+        && let Some(pointer) = own_library.get_var_value(name)
+    {
+        return Ok(pointer);
+    }
+
     // As in Rhai, a module can point to a function of the script by its name.
-    let mut searched = libraries
-        .first()
-        .map(AsRef::as_ref)
-        .into_iter()
-        .chain(script_library(libraries));
-    let pointer = searched.find_map(|library| library.get_var_value(name));
-    pointer.map_or_else(|| FnPtr::new(name), Ok)
+    match script_library(libraries) {
+        Some(library) => pointer_to(library, name),
+        None => FnPtr::new(name),
+    }
 }
 
 /// Returns a pointer to a function of `library` that any file can call.

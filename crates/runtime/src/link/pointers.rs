@@ -69,6 +69,7 @@ pub(super) fn apply(tree: &mut SyntaxTree, file: impl Hash) {
     });
 }
 
+/// Returns an expression that creates a pointer to a closure. Each pointer gets a newly allocated name as its identity.
 fn new_pointer(position: rhai::Position, signature: ScriptFuncDef) -> Expr {
     node::with_purpose(node::Purpose::Constant, position, Vec::new(), move |_, _| {
         let mut own = signature.clone();

@@ -32,7 +32,7 @@ impl CallOptions {
     /// Checks a map against the declaration of its function, and adds the defaults.
     ///
     /// # Errors
-    /// Those of [`check_keys`]; `argument.type`.
+    /// See [`check_keys`]; `argument.type`.
     pub fn new(map: impl Into<Option<Map>>, declared: Declarations) -> Result<Self> {
         let mut map = map.into().unwrap_or_default();
         check_keys(&map, &declared.iter().map(|option| option.name).collect::<Vec<_>>())?;
@@ -43,7 +43,9 @@ impl CallOptions {
             }
             match map.get(option.name).filter(|value| !value.is_unit()) {
                 Some(value) => option.check(value)?,
-                None if option.default.is_some() => drop(map.insert(option.name.into(), option.default_value())),
+                None if option.default.is_some() => {
+                    map.insert(option.name.into(), option.default_value());
+                }
                 None => {}
             }
         }
@@ -53,7 +55,7 @@ impl CallOptions {
     /// Wraps a map that is nested in an argument.
     ///
     /// # Errors
-    /// Those of [`check_keys`].
+    /// See [`check_keys`].
     pub fn with_keys(map: Map, keys: &[&'static str]) -> Result<Self> {
         let any = Declaration {
             types: &["any"],
@@ -65,7 +67,7 @@ impl CallOptions {
     /// Takes the options from the place of an omitted argument, as in `increment(path, #{ timeout: 2 })`.
     ///
     /// # Errors
-    /// Those of [`Self::new`].
+    /// See [`Self::new`].
     pub fn replaced_by(self, map: Dynamic) -> Result<Self> {
         Self::new(map.try_cast::<Map>(), self.declared)
     }

@@ -110,24 +110,28 @@ pub const fn check_references(tables: Tables) {
     while let [signatures, other_files @ ..] = files {
         let mut signatures = *signatures;
         while let [signature, others @ ..] = signatures {
-            let mut entries = signature.entries;
-            while let [entry, rest @ ..] = entries {
-                if let Entry::Shared {
-                    function, mut names, ..
-                } = *entry
-                {
-                    let shared = entries_of(function, tables);
-                    assert!(!shared.is_empty(), "{}", signature.function);
-                    while let [name, further @ ..] = names {
-                        assert!(mentions(shared, name, tables), "{}", signature.function);
-                        names = further;
-                    }
-                }
-                entries = rest;
-            }
+            check_references_of(signature, tables);
             signatures = others;
         }
         files = other_files;
+    }
+}
+
+const fn check_references_of(signature: &Signature, tables: Tables) {
+    let mut entries = signature.entries;
+    while let [entry, rest @ ..] = entries {
+        if let Entry::Shared {
+            function, mut names, ..
+        } = *entry
+        {
+            let shared = entries_of(function, tables);
+            assert!(!shared.is_empty(), "{}", signature.function);
+            while let [name, further @ ..] = names {
+                assert!(mentions(shared, name, tables), "{}", signature.function);
+                names = further;
+            }
+        }
+        entries = rest;
     }
 }
 
@@ -158,7 +162,8 @@ const fn mentions(mut entries: &[Entry], name: &str, tables: Tables) -> bool {
 }
 
 const fn is_same(left: &str, right: &str) -> bool {
-    let (mut left, mut right) = (left.as_bytes(), right.as_bytes());
+    let mut left = left.as_bytes();
+    let mut right = right.as_bytes();
     while let ([a, rest_of_left @ ..], [b, rest_of_right @ ..]) = (left, right)
         && *a == *b
     {
@@ -169,10 +174,12 @@ const fn is_same(left: &str, right: &str) -> bool {
 
 /// Returns a doc comment without the lines that declare options, which the reference shows from the tables.
 pub fn without_declarations(comment: &str) -> String {
-    let (mut kept, mut is_declaration) = (String::new(), false);
+    let mut kept = String::new();
+    let mut is_declaration = false;
     for line in comment.lines().map(|line| line.trim_start().trim_start_matches("///")) {
         let begins = line.starts_with(" Option `") || line.starts_with(" Options of `");
-        is_declaration = begins || is_declaration && line.starts_with("  ");
+        let continues = is_declaration && line.starts_with("  ");
+        is_declaration = begins || continues;
         if !is_declaration {
             kept += &format!("///{line}\n");
         }

@@ -9,7 +9,7 @@ use crate::prelude::*;
 /// This is `errors::check_options`, which describes the declarations. `hint` ends the message about an unknown key.
 ///
 /// # Errors
-/// Those of [`check_keys`]; `argument.type`; `argument.invalid` for a malformed declaration.
+/// See [`check_keys`]; `argument.type`; `argument.invalid` for a malformed declaration.
 pub fn check_options(given: Dynamic, mut declared: Map, hint: Option<&str>) -> Result<Map> {
     let mut given = given.try_cast_result::<Map>().map_err(|other| not_a_map(&other))?;
     let known: Vec<&str> = declared.keys().map(|key| key.as_str()).collect();

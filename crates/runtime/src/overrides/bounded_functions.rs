@@ -19,6 +19,12 @@ const MAX_VALUE_BYTES: usize = 1 << 30;
 /// Elements or characters between two deadline checks.
 const CHUNK_LENGTH: usize = 1 << 16;
 
+#[derive(Clone, Copy)]
+pub(super) enum SortOrder {
+    Ascending,
+    Descending,
+}
+
 /// Returns the `limit.size` error.
 pub fn too_large(subject: &str, limit: usize) -> NativeError {
     let message = format!("{subject} would be larger than the limit of {limit}");
@@ -88,19 +94,21 @@ pub(super) fn register(module: &mut Module) {
     });
     module.set_native_fn("split", |ctx: Call, text: &mut Text| {
         // As in Rhai, splitting an empty string gives one empty part.
-        let empty = text.is_empty().then_some("");
-        collect(&ctx, "split", empty.into_iter().chain(text.split_whitespace()))
+        if text.is_empty() {
+            return collect(&ctx, "split", std::iter::once(""));
+        }
+        collect(&ctx, "split", text.split_whitespace())
     });
 
-    for (name, descending) in [("sort", false), ("sort_desc", true)] {
+    for (name, order) in [("sort", SortOrder::Ascending), ("sort_desc", SortOrder::Descending)] {
         changing(name).set_into_module(module, move |ctx: Call, array: &mut Array| {
-            call(&ctx, name, |run| sort(run, array, descending))
+            call(&ctx, name, |run| sort(run, array, order))
         });
     }
 
-    for (name, descending) in [("order", false), ("order_desc", true)] {
+    for (name, order) in [("order", SortOrder::Ascending), ("order_desc", SortOrder::Descending)] {
         module.set_native_fn(name, move |ctx: Call, array: &mut Array| {
-            ordered(&ctx, name, array.clone(), descending)
+            ordered(&ctx, name, array.clone(), order)
         });
     }
 }
@@ -191,7 +199,8 @@ pub(super) fn replace(ctx: &Call, text: &mut Text, old: &str, new: &str) -> Engi
     }
 
     call(ctx, "replace", |run| {
-        let (mut replaced, mut end) = (String::new(), 0);
+        let mut replaced = String::new();
+        let mut end = 0;
         for (number, (start, found)) in text.match_indices(old).enumerate() {
             if number.is_multiple_of(CHUNK_LENGTH) {
                 run.control.check()?;
@@ -256,13 +265,13 @@ fn compare_strings(a: &Dynamic, b: &Dynamic) -> Ordering {
 }
 
 /// Returns the sorted array, for the function `func`.
-pub(super) fn ordered(ctx: &Call, func: &'static str, mut array: Array, descending: bool) -> EngineResult<Array> {
-    call(ctx, func, |run| sort(run, &mut array, descending))?;
+pub(super) fn ordered(ctx: &Call, func: &'static str, mut array: Array, order: SortOrder) -> EngineResult<Array> {
+    call(ctx, func, |run| sort(run, &mut array, order))?;
     Ok(array)
 }
 
 /// Sorts an array whose elements have the same type or are numbers.
-fn sort(run: &Run, array: &mut Array, descending: bool) -> Result<()> {
+fn sort(run: &Run, array: &mut Array, order: SortOrder) -> Result<()> {
     let [first, _, ..] = array.as_slice() else {
         return Ok(());
     };
@@ -289,7 +298,10 @@ fn sort(run: &Run, array: &mut Array, descending: bool) -> Result<()> {
         }
         _ => return Err(not_sortable(&format!("elements of type {}", first.type_name()))),
     };
-    let compare = |a: &Dynamic, b: &Dynamic| if descending { compare(b, a) } else { compare(a, b) };
+    let compare = |a: &Dynamic, b: &Dynamic| match order {
+        SortOrder::Ascending => compare(a, b),
+        SortOrder::Descending => compare(b, a),
+    };
 
     // Merge sort in chunks, so that the deadline is checked in between. Sorting two sorted halves merges them.
     let mut sorted = CHUNK_LENGTH / 2;
@@ -354,7 +366,8 @@ mod tests {
 
         let on_blobs = [("blob(3, 0x142)", "pad(5, 7)"), ("blob(-1)", "pad(-1, 7)")];
 
-        let (mut ours, bare) = (rhai::Engine::new(), rhai::Engine::new());
+        let mut ours = rhai::Engine::new();
+        let bare = rhai::Engine::new();
         crate::register(&mut ours, NativeContext::builder().build());
         for (value, call) in on_texts.chain(on_arrays).chain(on_blobs) {
             let script = format!("let value = {value}; [value.{call}, value].to_debug()");

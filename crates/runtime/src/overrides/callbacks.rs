@@ -77,8 +77,9 @@ fn register_for_range<R: Iterator<Item = INT> + Clone + Send + Sync + 'static>(m
 pub(super) fn verdict(ctx: &Call, caller: &str, result: &Dynamic) -> EngineResult<bool> {
     let expected = "a boolean (write a comparison, such as `x != 0` or `x != ()`)";
     match result.as_bool() {
-        Err(_) if !result.is_unit() => Err(wrong_result(ctx, caller, expected, result)),
-        holds => Ok(holds == Ok(true)),
+        Ok(holds) => Ok(holds),
+        Err(_) if result.is_unit() => Ok(false),
+        Err(_) => Err(wrong_result(ctx, caller, expected, result)),
     }
 }
 
@@ -94,7 +95,11 @@ fn verdicts_on_members(ctx: &Call, caller: &str, map: &mut Map, test: &FnPtr) ->
 fn remove<C: Default + IntoIterator + Extend<C::Item>>(all: &mut C, verdicts: Vec<bool>, removed: bool) -> C {
     let mut result = C::default();
     for (item, verdict) in std::mem::take(all).into_iter().zip(verdicts) {
-        (if verdict == removed { &mut result } else { &mut *all }).extend([item]);
+        if verdict == removed {
+            result.extend([item]);
+        } else {
+            all.extend([item]);
+        }
     }
     result
 }
@@ -112,20 +117,26 @@ struct Callback<'a, const N: usize> {
 
 impl<'a, const N: usize> Callback<'a, N> {
     fn new(ctx: &'a Call<'a>, caller: &'static str, pointer: &'a FnPtr) -> Self {
-        // This is done only for closures, since the overload of a named function can depend on each element's type.
-        let own_file = ctx.iter_namespaces().next().filter(|_| pointer.is_anonymous());
-        let is_defined = |arity: &usize| {
-            let parameters = pointer.curry().len() + arity;
-            own_file.is_some_and(|file| file.get_script_fn(pointer.fn_name(), parameters).is_some())
-        };
-
-        let arity = [N + 1, N + 2].into_iter().find(is_defined);
         Self {
             ctx,
             caller,
             pointer,
-            arity,
+            arity: Self::closure_arity(ctx, pointer),
         }
+    }
+
+    fn closure_arity(ctx: &Call, pointer: &FnPtr) -> Option<usize> {
+        // The overload of a named function can depend on each element's type.
+        if !pointer.is_anonymous() {
+            return None;
+        }
+
+        let own_file = ctx.iter_namespaces().next()?;
+        // After the leading arguments comes the element, and optionally its index.
+        [N + 1, N + 2].into_iter().find(|arity| {
+            let parameters = pointer.curry().len() + arity;
+            own_file.get_script_fn(pointer.fn_name(), parameters).is_some()
+        })
     }
 
     fn call(&self, leading: [Dynamic; N], item: &mut Dynamic, index: usize) -> EngineResult<Dynamic> {
@@ -136,8 +147,9 @@ impl<'a, const N: usize> Callback<'a, N> {
 
         // Rhai reports a data race if a captured variable is locked, as in `list.map(|x| list.len())`
         let is_locked = item.is_locked() || pointer.iter_curry().chain(&leading).any(Dynamic::is_locked);
-        let Some(arity) = self.arity.filter(|_| !is_locked) else {
-            return pointer.call_raw_with_extra_args(caller, ctx, Some(item), leading, [index], Some(N));
+        let arity = match self.arity {
+            Some(arity) if !is_locked => arity,
+            _ => return pointer.call_raw_with_extra_args(caller, ctx, Some(item), leading, [index], Some(N)),
         };
 
         let arguments: Array = leading.into_iter().chain([item.clone(), index]).take(arity).collect();
@@ -198,7 +210,8 @@ fn position(
     wanted: bool,
     start: INT,
 ) -> EngineResult<Option<usize>> {
-    let (test, start) = (Callback::new(ctx, caller, test), start_index(array, start));
+    let test = Callback::new(ctx, caller, test);
+    let start = start_index(array, start);
     for (index, item) in array.iter_mut().enumerate().skip(start) {
         if test.accepts(item, index)? == wanted {
             return Ok(Some(index));
@@ -241,7 +254,8 @@ mod tests {
 
     #[test]
     fn results_and_errors_are_those_of_rhai() {
-        let (mut ours, bare) = (Engine::new(), Engine::new());
+        let mut ours = Engine::new();
+        let bare = Engine::new();
         let mut module = rhai::Module::new();
         super::register(&mut module);
         ours.register_global_module(module.into());
@@ -266,7 +280,8 @@ mod tests {
                 ast.set_source("script");
 
                 let outcome = |engine: &Engine| format!("{:?}", engine.eval_ast::<Dynamic>(&ast));
-                let (found, mut expected) = (outcome(&ours), outcome(&bare));
+                let found = outcome(&ours);
+                let mut expected = outcome(&bare);
                 if *call == "find(f)" {
                     expected = expected.replace("index_of", "find");
                 }

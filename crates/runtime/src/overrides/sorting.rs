@@ -43,14 +43,11 @@ pub(super) fn wrong_result(ctx: &Call, func: &str, expected: &str, value: &Dynam
 fn dedup(ctx: Call, array: &mut Array, equal: FnPtr) -> EngineResult<()> {
     let mut kept = Array::new();
     for item in array.iter() {
-        if let Some(last) = kept.last()
-            && verdict(
-                &ctx,
-                "dedup",
-                &equal.call_raw(&ctx, None, [last.clone(), item.clone()])?,
-            )?
-        {
-            continue;
+        if let Some(last) = kept.last() {
+            let result = equal.call_raw(&ctx, None, [last.clone(), item.clone()])?;
+            if verdict(&ctx, "dedup", &result)? {
+                continue;
+            }
         }
         kept.push(item.clone());
     }

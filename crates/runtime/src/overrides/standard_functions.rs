@@ -5,7 +5,7 @@ use std::any::TypeId;
 use rhai::plugin::*;
 use rhai::{FuncRegistration, Module};
 
-use super::bounded_functions::{check_array, check_string, ordered, replace};
+use super::bounded_functions::{SortOrder, check_array, check_string, ordered, replace};
 use crate::argument::type_with_article;
 use crate::call;
 use crate::data_handle::open_list;
@@ -34,7 +34,8 @@ pub fn module() -> Module {
 
 /// Adds `extract` as an alias of `sub_string`, so that strings and arrays use the same name.
 fn add_extract(module: &mut Module) {
-    let (text, any) = (TypeId::of::<ImmutableString>(), TypeId::of::<Dynamic>());
+    let text = TypeId::of::<ImmutableString>();
+    let any = TypeId::of::<Dynamic>();
     for types in [&[text, any][..], &[text, any, any]] {
         add_function(module, FuncRegistration::new("extract"), types, |ctx, arguments| {
             ctx.call_native_fn_raw("sub_string", true, arguments)
@@ -161,7 +162,9 @@ mod functions {
     /// ```
     #[rhai_fn(return_raw)]
     pub fn min(ctx: NativeCallContext, array: Array) -> EngineResult<Dynamic> {
-        Ok(ordered(&ctx, "min", array, true)?.pop().unwrap_or_default())
+        Ok(ordered(&ctx, "min", array, SortOrder::Descending)?
+            .pop()
+            .unwrap_or_default())
     }
 
     /// Returns the largest of an array of numbers or strings; `()` if it is empty.
@@ -173,7 +176,9 @@ mod functions {
     /// ```
     #[rhai_fn(return_raw)]
     pub fn max(ctx: NativeCallContext, array: Array) -> EngineResult<Dynamic> {
-        Ok(ordered(&ctx, "max", array, false)?.pop().unwrap_or_default())
+        Ok(ordered(&ctx, "max", array, SortOrder::Ascending)?
+            .pop()
+            .unwrap_or_default())
     }
 
     /// Returns the elements in reverse order; `reverse` changes the array itself.
@@ -379,9 +384,9 @@ fn flattened(ctx: &Call, array: &Array, levels: INT) -> EngineResult<Array> {
     for item in array {
         let opened = open_list(item);
         let inner = opened.as_ref().unwrap_or(item).read_lock::<Array>();
-        match inner.filter(|_| levels > 0) {
-            Some(inner) => flat.append(&mut flattened(ctx, &inner, levels - 1)?),
-            None => flat.push(item.clone()),
+        match inner {
+            Some(inner) if levels > 0 => flat.append(&mut flattened(ctx, &inner, levels - 1)?),
+            _ => flat.push(item.clone()),
         }
         call(ctx, "flat", |run| check_array(run, flat.len()))?;
     }

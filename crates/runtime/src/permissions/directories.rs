@@ -72,24 +72,24 @@ mod tests {
     use super::*;
     use crate::{NativeContext, Permissions};
 
-    struct Tree {
+    struct Sandbox {
         folder: tempfile::TempDir,
         run: Arc<NativeContext>,
     }
 
-    fn tree() -> Tree {
+    fn sandbox() -> Sandbox {
         let folder = tempfile::tempdir().unwrap();
         std::fs::create_dir_all(folder.path().join("root/sub")).unwrap();
         std::fs::create_dir_all(folder.path().join("root-independent")).unwrap();
         std::fs::write(folder.path().join("secret"), "x").unwrap();
         let permissions = Permissions::all().files_below(&folder.path().join("root")).unwrap();
-        Tree {
+        Sandbox {
             folder,
             run: NativeContext::builder().permissions(permissions).build(),
         }
     }
 
-    impl Tree {
+    impl Sandbox {
         fn path(&self, name: &str) -> PathBuf {
             self.folder.path().join(name)
         }
@@ -101,15 +101,15 @@ mod tests {
 
     #[test]
     fn paths_below_a_directory_are_inside() {
-        let tree = tree();
+        let sandbox = sandbox();
         for name in ["root", "root/", "root/sub/new", "root/sub/../x", "root/none/of/these"] {
-            assert!(tree.permits(name, FinalSymlink::Follow), "{name}");
+            assert!(sandbox.permits(name, FinalSymlink::Follow), "{name}");
         }
     }
 
     #[test]
     fn parent_segments_and_longer_names_are_outside() {
-        let tree = tree();
+        let sandbox = sandbox();
         for name in [
             "secret",
             "root/../secret",
@@ -117,17 +117,17 @@ mod tests {
             "root-independent/x",
             "root/..",
         ] {
-            assert!(!tree.permits(name, FinalSymlink::Follow), "{name}");
+            assert!(!sandbox.permits(name, FinalSymlink::Follow), "{name}");
         }
     }
 
     #[test]
     fn symlinks_to_the_outside_are_rejected() {
-        let tree = tree();
-        symlink(tree.path("secret"), tree.path("root/link")).unwrap();
-        symlink("../../secret", tree.path("root/sub/relative")).unwrap();
-        symlink(tree.path("not-there"), tree.path("root/dangling")).unwrap();
-        symlink(tree.folder.path(), tree.path("root/up")).unwrap();
+        let sandbox = sandbox();
+        symlink(sandbox.path("secret"), sandbox.path("root/link")).unwrap();
+        symlink("../../secret", sandbox.path("root/sub/relative")).unwrap();
+        symlink(sandbox.path("not-there"), sandbox.path("root/dangling")).unwrap();
+        symlink(sandbox.folder.path(), sandbox.path("root/up")).unwrap();
 
         for name in [
             "root/link",
@@ -136,49 +136,50 @@ mod tests {
             "root/up/secret",
             "root/up/new",
         ] {
-            assert!(!tree.permits(name, FinalSymlink::Follow), "{name}");
+            assert!(!sandbox.permits(name, FinalSymlink::Follow), "{name}");
         }
 
         assert!(
-            tree.permits("root/link", FinalSymlink::Keep),
+            sandbox.permits("root/link", FinalSymlink::Keep),
             "the link itself is inside"
         );
         assert!(
-            !tree.permits("root/up/secret", FinalSymlink::Keep),
+            !sandbox.permits("root/up/secret", FinalSymlink::Keep),
             "its directory is not"
         );
         assert!(
-            !tree.permits("root/up/", FinalSymlink::Keep),
+            !sandbox.permits("root/up/", FinalSymlink::Keep),
             "a slash follows the link"
         );
     }
 
     #[test]
     fn symlinks_inside_are_followed() {
-        let tree = tree();
-        symlink("sub", tree.path("root/alias")).unwrap();
+        let sandbox = sandbox();
+        symlink("sub", sandbox.path("root/alias")).unwrap();
 
-        let permitted = tree
+        let permitted = sandbox
             .run
-            .permitted_path(&tree.path("root/alias/file"), FinalSymlink::Follow);
+            .permitted_path(&sandbox.path("root/alias/file"), FinalSymlink::Follow);
 
         assert_eq!(
             *permitted.unwrap(),
-            tree.path("root/sub/file")
+            sandbox
+                .path("root/sub/file")
                 .canonicalize()
-                .unwrap_or(tree.folder.path().canonicalize().unwrap().join("root/sub/file"))
+                .unwrap_or(sandbox.folder.path().canonicalize().unwrap().join("root/sub/file"))
         );
     }
 
     #[test]
     fn a_symlink_loop_is_an_error() {
-        let tree = tree();
-        symlink("b", tree.path("root/a")).unwrap();
-        symlink("a", tree.path("root/b")).unwrap();
+        let sandbox = sandbox();
+        symlink("b", sandbox.path("root/a")).unwrap();
+        symlink("a", sandbox.path("root/b")).unwrap();
 
-        let error = tree
+        let error = sandbox
             .run
-            .permitted_path(&tree.path("root/a"), FinalSymlink::Follow)
+            .permitted_path(&sandbox.path("root/a"), FinalSymlink::Follow)
             .unwrap_err();
         assert_eq!(error.kind(), "fs.failed");
     }

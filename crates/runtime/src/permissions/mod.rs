@@ -308,9 +308,13 @@ impl NativeContext {
     fn path_in_roots(&self, path: &Path, last: FinalSymlink) -> Result<PathBuf> {
         self.require(Permission::Files)?;
 
+        let Some(roots) = &self.permissions.files else {
+            return Ok(path.to_owned());
+        };
         // An empty path fails when it is used.
-        let roots = self.permissions.files.as_ref().filter(|_| !path.as_os_str().is_empty());
-        let Some(roots) = roots else { return Ok(path.to_owned()) };
+        if path.as_os_str().is_empty() {
+            return Ok(path.to_owned());
+        }
 
         let real = resolve_symlinks(path, last).map_err(|error| {
             let message = format!("{error}: while following {}", path.display());
@@ -458,7 +462,9 @@ fn may_match_path(url: &str, segments: &[&str]) -> bool {
     let mut resolved = Vec::new();
     for segment in &raw {
         match *segment {
-            ".." => drop(resolved.pop()),
+            ".." => {
+                resolved.pop();
+            }
             segment => resolved.push(segment),
         }
     }

@@ -68,7 +68,8 @@ impl Drop for TempDirectory {
 
 /// Removes the empty directories of killed processes.
 fn remove_abandoned(parent: &Path) {
-    for entry in std::fs::read_dir(parent).into_iter().flatten().flatten() {
+    let Ok(entries) = std::fs::read_dir(parent) else { return };
+    for entry in entries.flatten() {
         let name = entry.file_name();
         let parts = name
             .to_str()

@@ -1,4 +1,4 @@
-//! An analysis of a whole text, for the rules and the linker.
+//! An analysis of a whole source, for the rules and the linker.
 
 use std::collections::{HashMap, HashSet};
 
@@ -9,7 +9,7 @@ use super::visit::{self, Code, Part};
 use crate::source::stdlib;
 
 /// A name, and a number of parameters without the receiver.
-pub type Signature = (ImmutableString, usize);
+pub type NameAndArity = (ImmutableString, usize);
 
 /// The function that pauses a script.
 pub(crate) const BREAKPOINT: &str = "breakpoint";
@@ -17,7 +17,7 @@ pub(crate) const BREAKPOINT: &str = "breakpoint";
 /// Common built-in functions that leave their first argument as it is.
 const READING_FUNCTIONS: [&str; 6] = [rhai::OP_CONTAINS, "get", "is_empty", "keys", "len", "values"];
 
-/// The symbol information of a text that the linker needs at run time.
+/// The symbol information of a source that the linker needs at run time.
 #[derive(Debug, Default)]
 pub struct Names {
     /// The alias and the member of each `alias::member`.
@@ -28,7 +28,7 @@ pub struct Names {
     pub(crate) required_parameters: HashMap<ImmutableString, usize>,
 }
 
-/// The constructs that occur in a text.
+/// The constructs that occur in a source.
 #[derive(Default)]
 pub struct Analysis {
     /// The aliases of its imports.
@@ -46,14 +46,14 @@ pub struct Analysis {
     /// Levels of sub-modules in its longest path.
     pub(crate) nesting: usize,
     /// The methods that it calls.
-    pub methods: HashSet<Signature>,
+    pub methods: HashSet<NameAndArity>,
     /// The names after its dots, other than those of methods.
     pub properties: HashSet<ImmutableString>,
     /// The properties on the left sides of its assignments.
     pub assigned_properties: HashSet<ImmutableString>,
     pub(crate) names: Names,
     /// The functions that it defines.
-    functions: HashSet<Signature>,
+    functions: HashSet<NameAndArity>,
     /// The variables that its closures capture.
     pub(super) captured: HashSet<ImmutableString>,
     /// The variables that its closures may change.
@@ -71,7 +71,7 @@ impl Analysis {
             functions: signatures.collect(),
             ..Self::default()
         };
-        analysis.add_code(statements, &Signature::default());
+        analysis.add_code(statements, &NameAndArity::default());
         for function in functions {
             let signature = (function.name.clone(), function.params.len());
             analysis.add_code(visit::body(function).statements_mut(), &signature);
@@ -95,17 +95,17 @@ impl Analysis {
         self.changed_by_closures.extend(self.captured.iter().cloned());
     }
 
-    /// Returns whether the text has a name that begins with `namespace::`.
+    /// Returns whether the source has a name that begins with `namespace::`.
     pub fn uses_namespace(&self, namespace: &str) -> bool {
         self.names.qualified.iter().any(|(alias, _)| alias == namespace)
     }
 
     /// Returns whether a method may replace its receiver. `call` takes a function from anywhere.
     pub(super) fn may_assign_this(&self, method: &FnCallExpr) -> bool {
-        method.name == "call" || self.assigns_this && self.defines(method)
+        method.name == "call" || (self.assigns_this && self.defines(method))
     }
 
-    /// Returns whether the text has a function that a template may call.
+    /// Returns whether the source has a function that a template may call.
     pub(super) fn may_define_to_string(&self) -> bool {
         self.functions.iter().any(|(name, _)| name == "to_string")
     }
@@ -114,7 +114,7 @@ impl Analysis {
         self.functions.contains(&(call.name.clone(), call.args.len()))
     }
 
-    /// Returns whether the code of the text may run together with that of another.
+    /// Returns whether the code of the source may run together with that of another.
     pub(crate) fn meets_other_files(&self) -> bool {
         // Code that is passed to `eval` may contain imports.
         !self.aliases.is_empty() || self.has_dynamic_names || self.loads_modules || self.has_breakpoint
@@ -126,7 +126,7 @@ impl Analysis {
     }
 
     /// Adds the statements of a `function`, which has no name at the top level.
-    fn add_code(&mut self, statements: &mut [Stmt], function: &Signature) {
+    fn add_code(&mut self, statements: &mut [Stmt], function: &NameAndArity) {
         let is_closure = function.0.starts_with(CLOSURE_PREFIX);
         for statement in statements {
             Part::Statement(statement).walk(&mut |part| {
@@ -138,7 +138,7 @@ impl Analysis {
         }
     }
 
-    fn add(&mut self, part: &mut Part<'_>, function: &Signature) {
+    fn add(&mut self, part: &mut Part<'_>, function: &NameAndArity) {
         match part {
             Part::Statement(Stmt::Import(import, _)) => {
                 self.aliases.push(import.1.name.clone());
@@ -156,8 +156,8 @@ impl Analysis {
                 if !call.is_qualified() && !is_overload {
                     self.names.called.insert(member_of(call).clone());
                 }
-                self.has_dynamic_names |= call.capture_parent_scope
-                    || !call.is_qualified() && matches!(call.name.as_str(), "eval" | "is_def_var");
+                let inspects_scope = !call.is_qualified() && matches!(call.name.as_str(), "eval" | "is_def_var");
+                self.has_dynamic_names |= call.capture_parent_scope || inspects_scope;
                 self.has_breakpoint |= call.name == BREAKPOINT;
             }
             Part::Expression(Expr::MethodCall(call, _)) => {
@@ -197,11 +197,16 @@ impl Analysis {
                 let is_changed = parts
                     .iter()
                     .any(|part| matches!(part, Expr::MethodCall(call, _) if may_change(call)));
-                variable_name(parts[0]).filter(|_| is_changed)
+                if is_changed { variable_name(parts[0]) } else { None }
             }
             Part::Expression(Expr::FnCall(call, _)) if !call.is_operator_call() && may_change(call) => {
                 // In `call(f, x)`, the first argument of `f` is `x`.
-                variable_name(call.args.get(usize::from(call.name == "call"))?)
+                let first_argument = if call.name == "call" {
+                    call.args.get(1)
+                } else {
+                    call.args.first()
+                };
+                variable_name(first_argument?)
             }
             _ => None,
         }

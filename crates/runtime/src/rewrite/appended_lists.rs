@@ -8,9 +8,9 @@ use std::collections::HashSet;
 use rhai::{Dynamic, Expr, ImmutableString, Stmt, Token};
 
 use super::analysis::{Analysis, variable_name};
+use super::member_path::MemberPath;
 use super::node::{self, evaluate};
-use super::place::Place;
-use super::visit::{self, Code, Part, Step};
+use super::visit::{self, ChainStep, Code, Part};
 use crate::data_handle::open_list;
 
 pub(super) fn apply(code: &mut Code, analysis: &Analysis) {
@@ -61,8 +61,12 @@ fn convert_value(part: Part<'_>, sums: &HashSet<ImmutableString>) {
 
     let is_sum = variable_name(&sides.lhs).is_some_and(|name| sums.contains(&name));
     if is_addition && !is_sum && may_be_list(node::inner(&sides.rhs)) {
-        let is_repeatable = visit::steps(&sides.lhs).iter().all(Step::is_repeatable);
-        let target = if is_repeatable { Place::of(&sides.lhs) } else { None };
+        let is_repeatable = visit::steps(&sides.lhs).iter().all(ChainStep::is_repeatable);
+        let target = if is_repeatable {
+            MemberPath::of(&sides.lhs)
+        } else {
+            None
+        };
         node::wrap(&mut sides.rhs, move |context, value| {
             let value = evaluate(context, value)?;
             let Some(array) = open_list(&value) else {

@@ -9,8 +9,8 @@ use std::sync::Mutex;
 use rhai::{Expr, FnCallExpr, OP_CONTAINS, Position, Stmt, Token};
 
 use super::analysis::Analysis;
-use super::ordering::Operator;
-use super::secrets::Keys;
+use super::ordering::ComparisonOperator;
+use super::secrets::AccessedKeys;
 use super::visit::{self, Code, Part};
 use super::{membership, node};
 use crate::prelude::*;
@@ -18,7 +18,7 @@ use crate::{LargeInteger, tree};
 
 /// A comparison that has failed in the condition of an assertion.
 #[derive(Debug, Clone)]
-pub struct Comparison {
+pub struct FailedComparison {
     /// The operand before the operator.
     pub left: Dynamic,
     /// `==`, `!=`, `<`, `<=`, `>`, `>=`, `in` or `!in`.
@@ -40,7 +40,7 @@ struct Note {
     assertion: Position,
     /// Position of the operator.
     position: Position,
-    comparison: Comparison,
+    comparison: FailedComparison,
 }
 
 /// The failed comparisons of a host since its last assertion.
@@ -51,7 +51,7 @@ impl Operands {
     /// Returns the failed comparisons in the condition of the assertion `call`, in the order of their evaluation.
     ///
     /// If the condition calls a function that has assertions of its own, the comparisons before that call are lost.
-    pub fn take(&self, call: &Call) -> Vec<Comparison> {
+    pub fn take(&self, call: &Call) -> Vec<FailedComparison> {
         let mut notes = std::mem::take(&mut *lock(&self.0));
         notes.retain(|note| note.source.as_deref() == call.call_source() && note.assertion == call.call_position());
         notes.into_iter().map(|note| note.comparison).collect()
@@ -67,7 +67,7 @@ struct Claim {
     expected: bool,
 }
 
-struct Rule<'a> {
+struct AssertionRule<'a> {
     analysis: &'a Analysis,
     is_in_test: bool,
     /// The closures whose result is a part of a condition, and that have yet to be visited.
@@ -75,7 +75,7 @@ struct Rule<'a> {
 }
 
 pub(super) fn apply(code: &mut Code, analysis: &Analysis, is_in_test: bool) {
-    let mut rule = Rule {
+    let mut rule = AssertionRule {
         analysis,
         is_in_test,
         closures: Vec::new(),
@@ -105,10 +105,10 @@ pub(super) fn apply(code: &mut Code, analysis: &Analysis, is_in_test: bool) {
     }
 }
 
-impl Rule<'_> {
+impl AssertionRule<'_> {
     /// Replaces the comparisons of a condition, also those below `&&`, `||` and `!`.
     fn condition(&mut self, condition: &mut Expr, claim: Claim) {
-        if let Some(operator) = Operator::of(condition, self.is_in_test) {
+        if let Some(operator) = ComparisonOperator::of(condition, self.is_in_test) {
             return claim.comparison(condition, operator);
         }
 
@@ -134,7 +134,7 @@ impl Rule<'_> {
         if self.analysis.is_built_in(call, OP_CONTAINS, 1) && !claim.expected {
             claim.search_by_method(call);
         } else if let ("all" | "some", [argument]) = (call.name.as_str(), &call.args[..]) {
-            // The result of `list.all(f)` and `list.some(f)` rests on those of `f`.
+            // The result of `list.all(f)` and `list.some(f)` depends on the results of `f`.
             self.closures
                 .extend(visit::closure(argument).map(|(name, _)| (name, claim)));
         }
@@ -142,8 +142,8 @@ impl Rule<'_> {
 }
 
 impl Claim {
-    fn comparison(self, comparison: &mut Expr, operator: Operator) {
-        let keys = Keys::of_operands(comparison);
+    fn comparison(self, comparison: &mut Expr, operator: ComparisonOperator) {
+        let keys = AccessedKeys::of_operands(comparison);
         operator.replace(comparison, move |context, mut left, right| {
             let value = operator.compare(context, &mut left, right.clone())?;
             let Ok(result) = value.as_bool() else { return Ok(value) };
@@ -154,7 +154,7 @@ impl Claim {
             }
 
             let is_secret = keys.has_secret(context);
-            let comparison = Comparison {
+            let comparison = FailedComparison {
                 left,
                 operator: operator.symbol,
                 right,
@@ -166,20 +166,14 @@ impl Claim {
         });
     }
 
-    /// Returns the comparison of a search that has had the wrong result, or whose result rests on digits.
-    fn failed_search(self, item: &Dynamic, container: &Dynamic, is_found: bool) -> Option<Comparison> {
-        let has_other_form = |container: &Dynamic| {
-            let elements = container.as_array_ref();
-            elements.is_ok_and(|elements| elements.iter().any(|element| differ_only_in_form(item, element)))
-        };
-        let rests_on_digits = !is_found
-            && !self.expected
-            && match tree::of_tree(container) {
-                Some(json) => json.as_array().is_some() && has_other_form(&tree::top_level(&json)),
-                None => has_other_form(container),
-            };
+    /// Returns the comparison of a search that has had the wrong result, or has missed `"17"` when looking for `17`.
+    fn failed_search(self, item: &Dynamic, container: &Dynamic, is_found: bool) -> Option<FailedComparison> {
+        let rests_on_digits = !is_found && !self.expected && contains_in_other_form(container, item);
+        if is_found == self.expected && !rests_on_digits {
+            return None;
+        }
 
-        (is_found != self.expected || rests_on_digits).then(|| Comparison {
+        Some(FailedComparison {
             left: item.clone(),
             operator: "in",
             right: container.clone(),
@@ -192,7 +186,8 @@ impl Claim {
     /// Replaces `item in container` or `item !in container`, which is the negation of a call of `contains`.
     fn membership(self, test: &mut Expr, analysis: &Analysis) {
         let is_negated = matches!(test, Expr::FnCall(call, _) if call.op_token == Some(Token::NotIn));
-        let (keys, position) = (Keys::of_operands(test), test.position());
+        let keys = AccessedKeys::of_operands(test);
+        let position = test.position();
         membership::replace(test, analysis, move |context, test| {
             let failed = std::cell::Cell::new(None);
             let observe = |item: &Dynamic, container: &Dynamic, result: &Dynamic| {
@@ -209,7 +204,8 @@ impl Claim {
             };
 
             if is_negated {
-                (comparison.operator, comparison.result) = ("!in", !comparison.result);
+                comparison.operator = "!in";
+                comparison.result = !comparison.result;
             }
             comparison.is_secret = keys.has_secret(context);
             Ok(self.fail(&node::call_at(context, OP_CONTAINS, position), comparison))
@@ -227,15 +223,20 @@ impl Claim {
                 Some(closure) => closure.call_raw(call, Some(container), [item.clone()])?,
                 None => call.call_fn_raw(OP_CONTAINS, true, true, &mut [container, &mut item.clone()])?,
             };
-            let failed = (value.as_bool() == Ok(false)).then(|| self.failed_search(&item, container, false));
-            Ok(failed.flatten().map_or(value, |comparison| self.fail(call, comparison)))
+            if value.as_bool() == Ok(false)
+                && let Some(comparison) = self.failed_search(&item, container, false)
+            {
+                return Ok(self.fail(call, comparison));
+            }
+            Ok(value)
         });
     }
 
     /// Notes a comparison, and returns the result that fails the claim.
-    fn fail(self, call: &Call, comparison: Comparison) -> Dynamic {
+    fn fail(self, call: &Call, comparison: FailedComparison) -> Dynamic {
         if let Ok(run) = Run::of(call) {
-            let (source, position) = (call.call_source().map(str::to_owned), call.call_position());
+            let source = call.call_source().map(str::to_owned);
+            let position = call.call_position();
             // A condition is evaluated from left to right, so any other notes are left over from a different one.
             let operands = run.extension::<Operands>();
             let mut notes = lock(&operands.0);
@@ -264,15 +265,37 @@ fn differ_only_in_form(left: &Dynamic, right: &Dynamic) -> bool {
                 .all(|(a, b)| differ_only_in_form(a, b));
     }
 
-    let text = |value: &Dynamic| match (LargeInteger::of(value), value.as_float()) {
-        (Some(large), _) => Some(large.0.to_string()),
-        (_, Ok(float)) => float.is_finite().then(|| float.to_string()),
-        _ => (value.is_int() || value.is_string()).then(|| value.to_string()),
-    };
     match (left.as_immutable_string_ref(), right.as_immutable_string_ref()) {
         (Ok(left), Ok(right)) => *left == *right,
         _ if left.is_int() && right.is_int() => left.as_int() == right.as_int(),
         _ if left.is_bool() || left.is_unit() => left.as_bool() == right.as_bool(),
-        _ => text(left).is_some_and(|left| Some(left) == text(right)),
+        _ => number_or_string_text(left).is_some_and(|left| Some(left) == number_or_string_text(right)),
     }
+}
+
+/// Returns whether `container` is a list with an element that [differs only in form](differ_only_in_form) from `item`.
+fn contains_in_other_form(container: &Dynamic, item: &Dynamic) -> bool {
+    if let Some(json) = tree::of_tree(container) {
+        return json.as_array().is_some() && contains_in_other_form(&tree::top_level(&json), item);
+    }
+    let Ok(elements) = container.as_array_ref() else {
+        return false;
+    };
+    elements.iter().any(|element| differ_only_in_form(item, element))
+}
+
+/// Formats a finite number or a string. Returns `None` for all other values.
+fn number_or_string_text(value: &Dynamic) -> Option<String> {
+    if let Some(large) = LargeInteger::of(value) {
+        return Some(large.0.to_string());
+    }
+    if let Ok(float) = value.as_float()
+        && float.is_finite()
+    {
+        return Some(float.to_string());
+    }
+    if value.is_int() || value.is_string() {
+        return Some(value.to_string());
+    }
+    None
 }

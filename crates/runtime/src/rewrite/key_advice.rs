@@ -6,10 +6,10 @@
 
 use rhai::{EvalAltResult, EvalContext, Expr, Stmt};
 
+use super::member_path::MemberPath;
 use super::missing_keys::failed_step;
 use super::node;
-use super::place::Place;
-use super::visit::{self, Part, Step};
+use super::visit::{self, ChainStep, Part};
 use crate::missing_key::{MissingKey, first_keys};
 
 pub(super) fn apply(part: Part<'_>) {
@@ -30,7 +30,7 @@ pub(super) fn apply(part: Part<'_>) {
 
 /// Returns whether an expression may read a key. The statements in it do not count, as they have nodes of their own.
 fn reads_key(expression: &mut Expr) -> bool {
-    let mut is_found = visit::steps(expression).iter().any(Step::may_be_key);
+    let mut is_found = visit::steps(expression).iter().any(ChainStep::may_be_key);
     Part::Expression(expression).children(&mut |child| {
         if let Part::Expression(child) = child {
             is_found = is_found || reads_key(child);
@@ -83,11 +83,11 @@ fn for_each_expression(expression: &mut Expr, is_condition: bool, visit: &mut dy
 }
 
 /// Returns the keys of the map to which some steps lead, if they can be followed again without any effect.
-fn keys_at(context: &mut EvalContext, root: &Expr, steps: &[Step<'_>]) -> Option<Vec<String>> {
-    if !steps.iter().all(Step::is_repeatable) {
+fn keys_at(context: &mut EvalContext, root: &Expr, steps: &[ChainStep<'_>]) -> Option<Vec<String>> {
+    if !steps.iter().all(ChainStep::is_repeatable) {
         return None;
     }
-    let place = Place::new(root, steps)?;
+    let place = MemberPath::new(root, steps)?;
     let path = place.keys(context).ok()?;
     place.read(context, &path, &first_keys)?
 }

@@ -1,10 +1,17 @@
-//! The members of map literals as they are written, and the places of `?[`.
+//! Recovers the order and the positions of the members of map literals, and the positions of `?[`.
 //!
-//! This needs tokens. Rhai's parser moves each member with a constant value into a sorted map, so the syntax tree has
-//! neither its position nor its place among the other members.
+//! Rhai's parser moves each member with a constant value into a sorted map, so the syntax tree has neither its position
+//! nor its place among the other members. We therefore record the keys of each literal from the tokens, and later find
+//! that record by the position of the literal.
 //!
-//! A literal is recognized by its position. But Rhai stops counting at line and column 65,535, so beyond these the
-//! first key of each literal carries its number through the parser.
+//! # Very large sources
+//!
+//! Rhai stores lines and columns in 16 bits. Beyond line or column 65,535, as in a large JSON document on one line,
+//! different literals have the same position. The token hook cannot change a position, and counting the literals in the
+//! tree does not work either, because the tree keeps neither constant members nor functions in source order. Only the
+//! content of a token reaches the tree. So such a literal gets a serial number, which is appended to its first key
+//! before the parser sees it, and which [`MapLiterals::remove_numbers`] removes right after parsing. Sources within
+//! the limit are never changed.
 
 use std::collections::{HashMap, HashSet};
 
@@ -18,18 +25,35 @@ pub const MAX_POSITION: usize = u16::MAX as usize;
 /// Precedes the number in a first key. Unicode reserves this noncharacter for the internal use of programs.
 const MARKER: char = '\u{FDD1}';
 
+/// Returns the suffix that attaches the number of a literal to its first key.
+fn number_suffix(number: usize) -> String {
+    format!("{MARKER}{number}")
+}
+
+/// Returns the number that is attached to a key, if any.
+fn number_in(key: &str) -> Option<usize> {
+    let (_, number) = key.rsplit_once(MARKER)?;
+    number.parse().ok()
+}
+
+/// Returns whether other tokens may have the same position.
+fn is_ambiguous(position: Position) -> bool {
+    position.line() == Some(MAX_POSITION) || position.position() == Some(MAX_POSITION)
+}
+
+/// Connects a literal in the syntax tree with the keys that were recorded for it.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-enum Id {
+enum LiteralId {
     Position(Position),
     Number(usize),
 }
 
-/// The keys of the map literals in a text.
+/// The keys of the map literals in a source.
 #[derive(Default)]
 pub struct MapLiterals {
-    keys: HashMap<Id, Vec<Key>>,
-    /// The braces that are open, innermost last. A map literal has the keys that have been read.
-    open: Vec<Option<(Id, Vec<Key>)>>,
+    keys: HashMap<LiteralId, Vec<LiteralKey>>,
+    /// The braces that are open, innermost last. `None` is a block.
+    open: Vec<Option<OpenLiteral>>,
     /// How many keys carry a number.
     numbered: usize,
     /// The latest token that would be a key if a colon followed.
@@ -38,37 +62,59 @@ pub struct MapLiterals {
     pub(super) optional_indexes: HashSet<Position>,
 }
 
-struct Key {
+/// A map literal whose closing brace has not been read yet.
+struct OpenLiteral {
+    id: LiteralId,
+    keys: Vec<LiteralKey>,
+}
+
+struct LiteralKey {
     name: Ident,
     /// The positions of the outermost map literals in its value.
     maps: Vec<Position>,
 }
 
 impl MapLiterals {
-    /// Reads the next token of the text, and adds the number to a first key that needs one.
+    /// Reads the next token of the source, and adds the number to a first key that needs one.
     pub(crate) fn note(&mut self, token: &mut Token, pos: Position) {
-        match (&mut *token, self.open.last_mut()) {
-            (Token::QuestionBracket, _) => drop(self.optional_indexes.insert(pos)),
-            (Token::LeftBrace, _) => self.open.push(None),
-            (Token::MapStart, outer) => {
-                if let Some(key) = outer.and_then(|outer| outer.as_mut()?.1.last_mut()) {
+        let enclosing_literal = self.open.last_mut().and_then(Option::as_mut);
+        match token {
+            Token::QuestionBracket => {
+                self.optional_indexes.insert(pos);
+            }
+            Token::LeftBrace => self.open.push(None),
+            Token::MapStart => {
+                if let Some(outer) = enclosing_literal
+                    && let Some(key) = outer.keys.last_mut()
+                {
                     key.maps.push(pos);
                 }
-                self.open.push(Some((Id::Position(pos), Vec::new())));
+                self.open.push(Some(OpenLiteral {
+                    id: LiteralId::Position(pos),
+                    keys: Vec::new(),
+                }));
             }
-            (Token::RightBrace, _) => self.keys.extend(self.open.pop().flatten()),
-            (Token::Identifier(text) | Token::StringConstant(text), Some(Some((id, keys)))) => {
-                let is_unknown = [pos.line(), pos.position()].contains(&Some(MAX_POSITION));
-                if is_unknown && keys.is_empty() {
-                    *id = Id::Number(self.numbered);
-                    text.push_str(&format!("{MARKER}{}", self.numbered));
+            Token::RightBrace => {
+                if let Some(literal) = self.open.pop().flatten() {
+                    self.keys.insert(literal.id, literal.keys);
+                }
+            }
+            Token::Identifier(text) | Token::StringConstant(text) => {
+                let Some(literal) = enclosing_literal else { return };
+                if is_ambiguous(pos) && literal.keys.is_empty() {
+                    literal.id = LiteralId::Number(self.numbered);
+                    text.push_str(&number_suffix(self.numbered));
                     self.numbered += 1;
                 }
                 let name = text.as_str().into();
                 self.candidate = Some(Ident { name, pos });
             }
-            (Token::Colon, Some(Some((_, keys)))) => {
-                keys.extend(self.candidate.take().map(|name| Key { name, maps: Vec::new() }));
+            Token::Colon => {
+                if let Some(literal) = enclosing_literal
+                    && let Some(name) = self.candidate.take()
+                {
+                    literal.keys.push(LiteralKey { name, maps: Vec::new() });
+                }
             }
             _ => {}
         }
@@ -87,14 +133,10 @@ impl MapLiterals {
         for statement in code.outermost_statements() {
             Part::Statement(statement).walk(&mut |part| {
                 let Part::Expression(literal) = part else { return };
+                // Without its number, the literal could not be restored later.
                 self.restore(literal);
-                if let Expr::Map(map, _) = literal
-                    && let (Some((first, _)), template) = (map.0.first_mut(), &mut map.1)
-                    && let Some(name) = first.name.rsplit_once(MARKER).map(|(name, _)| name.to_owned())
-                {
-                    template.remove(first.name.as_str());
-                    removed += usize::from(template.insert(name.as_str().into(), Dynamic::UNIT).is_none());
-                    first.name = name.into();
+                if remove_number(literal) {
+                    removed += 1;
                 }
             });
         }
@@ -109,23 +151,54 @@ impl MapLiterals {
     /// Gives a map literal all its members in the order of the text. A constant value gets the position of its key.
     pub fn restore(&self, literal: &mut Expr) {
         let Expr::Map(map, position) = literal else { return };
-        let mut marked = map.1.keys().take_while(|_| self.numbered > 0);
-        let number = marked.find_map(|key| key.rsplit_once(MARKER)?.1.parse().ok());
-        let keys = self.keys.get(&number.map_or(Id::Position(*position), Id::Number));
-        let Some(keys) = keys.filter(|_| map.0.len() < map.1.len()) else {
+        // The template has all keys, with the constant values. The members are those with a computed value.
+        let (members, template) = &mut **map;
+        if members.len() >= template.len() {
+            return;
+        }
+        let Some(keys) = self.keys.get(&self.id_of(template, *position)) else {
             return;
         };
 
-        let (members, constants) = &mut **map;
         let mut computed = std::mem::take(members).into_iter().peekable();
-        for Key { name, maps } in keys {
-            members.push(computed.next_if(|(key, _)| key.name == name.name).unwrap_or_else(|| {
-                let value = constants.get_mut(name.as_str()).map(Dynamic::take).unwrap_or_default();
-                (name.clone(), as_literal(value, name.pos, &mut maps.iter()))
-            }));
+        for LiteralKey { name, maps } in keys {
+            if let Some(member) = computed.next_if(|(key, _)| key.name == name.name) {
+                members.push(member);
+            } else {
+                let value = template.get_mut(name.as_str()).map(Dynamic::take).unwrap_or_default();
+                members.push((name.clone(), as_literal(value, name.pos, &mut maps.iter())));
+            }
         }
         members.extend(computed);
     }
+
+    fn id_of(&self, template: &rhai::Map, position: Position) -> LiteralId {
+        if self.numbered > 0
+            && let Some(number) = template.keys().find_map(|key| number_in(key))
+        {
+            return LiteralId::Number(number);
+        }
+        LiteralId::Position(position)
+    }
+}
+
+/// Removes the number from the first key of a restored literal.
+///
+/// Returns false if there is no number, or if it has hidden a duplicate key from the parser.
+fn remove_number(literal: &mut Expr) -> bool {
+    let Expr::Map(map, _) = literal else { return false };
+    let (members, template) = &mut **map;
+    let Some((first_key, _)) = members.first_mut() else {
+        return false;
+    };
+    let Some((written_name, _)) = first_key.name.rsplit_once(MARKER) else {
+        return false;
+    };
+
+    template.remove(first_key.name.as_str());
+    let is_unique = template.insert(written_name.into(), Dynamic::UNIT).is_none();
+    first_key.name = written_name.into();
+    is_unique
 }
 
 /// Converts a constant back to the literal from which it was parsed. `maps` has the positions of its outermost maps.

@@ -1,4 +1,4 @@
-//! Lets `in` and `!in` search a map or an array where it is.
+//! Lets `in` and `!in` search a map or an array without copying it.
 //!
 //! Rhai turns `item in container` into `contains(container, item)`. That call copies the container, unless the
 //! operator is `in` and the container is a variable that is neither constant nor captured.
@@ -8,13 +8,13 @@ use std::sync::OnceLock;
 use rhai::{EvalAltResult, EvalContext, Expr, FnCallExpr, OP_CONTAINS, OP_EQUALS, Position};
 
 use super::analysis::{Analysis, variable_name};
+use super::member_path::MemberPath;
 use super::node::{self, evaluate};
-use super::place::Place;
 use super::visit::{self, Code, Part};
 use crate::prelude::*;
 
 /// Gets the item, the container and the result of a test.
-pub(super) type Observer<'a> = &'a dyn Fn(&Dynamic, &Dynamic, &Dynamic);
+pub(super) type SearchObserver<'a> = &'a dyn Fn(&Dynamic, &Dynamic, &Dynamic);
 
 /// A call of the built-in `contains`.
 pub(super) struct Membership {
@@ -24,7 +24,7 @@ pub(super) struct Membership {
     /// Whether Rhai evaluates the item before the container.
     is_item_first: bool,
     /// The variable and the keys that lead to the container, if it can be searched in place.
-    place: Option<Place>,
+    place: Option<MemberPath>,
 }
 
 pub(super) fn apply(code: &mut Code, analysis: &Analysis) {
@@ -66,7 +66,10 @@ fn is_in_place(call: &mut FnCallExpr, analysis: &Analysis) -> bool {
     };
     let parts = visit::chain(container);
     let has_method = parts.iter().any(|part| matches!(part, Expr::MethodCall(..)));
-    let Some(root) = variable_name(parts[0]).filter(|_| !has_method) else {
+    if has_method {
+        return false;
+    }
+    let Some(root) = variable_name(parts[0]) else {
         return false;
     };
 
@@ -78,7 +81,10 @@ fn is_in_place(call: &mut FnCallExpr, analysis: &Analysis) -> bool {
             Part::Expression(Expr::InterpolatedString(..)) => analysis.may_define_to_string(),
             _ => false,
         };
-        is_call && is_changed_by_calls || analysis.changed_variable(part).is_some_and(|name| name == root)
+        if is_call && is_changed_by_calls {
+            return true;
+        }
+        analysis.changed_variable(part).is_some_and(|name| name == root)
     });
     is_item_first || !may_change
 }
@@ -92,7 +98,7 @@ impl Membership {
     fn new(call: Box<FnCallExpr>, position: Position, is_in_place: bool) -> Self {
         let container = call.args[0].clone();
         let item = call.args[1].clone();
-        let place = if is_in_place { Place::of(&container) } else { None };
+        let place = if is_in_place { MemberPath::of(&container) } else { None };
 
         Self {
             is_item_first: is_item_first(&call),
@@ -104,7 +110,11 @@ impl Membership {
     }
 
     /// Evaluates the operands once and in Rhai's order, and returns the result of `contains`.
-    pub(super) fn test(&self, context: &mut EvalContext, observer: Option<Observer<'_>>) -> EngineResult<Dynamic> {
+    pub(super) fn test(
+        &self,
+        context: &mut EvalContext,
+        observer: Option<SearchObserver<'_>>,
+    ) -> EngineResult<Dynamic> {
         let Some(place) = &self.place else {
             return self.test_copy(context, &self.container, observer);
         };
@@ -122,7 +132,9 @@ impl Membership {
         let call = node::call_at(context, OP_CONTAINS, self.call.position());
         let result = place.read(context, &keys, &|container| {
             let result = search(&call, container, &item)?;
-            observer.inspect(|observe| observe(&item, container, &result));
+            if let Some(observe) = observer {
+                observe(&item, container, &result);
+            }
             Ok(result)
         });
         result.unwrap_or_else(|| Err(EvalAltResult::ErrorDataRace(String::new(), place.root.position()).into()))
@@ -132,7 +144,7 @@ impl Membership {
         &self,
         context: &mut EvalContext,
         container: &Expr,
-        observer: Option<Observer<'_>>,
+        observer: Option<SearchObserver<'_>>,
     ) -> EngineResult<Dynamic> {
         let (item, mut container) = if self.is_item_first {
             (
@@ -146,7 +158,9 @@ impl Membership {
 
         let call = node::call_at(context, OP_CONTAINS, self.call.position());
         let result = call.call_fn_raw(OP_CONTAINS, true, false, &mut [&mut container, &mut item.clone()])?;
-        observer.inspect(|observe| observe(&item, &container, &result));
+        if let Some(observe) = observer {
+            observe(&item, &container, &result);
+        }
         Ok(result)
     }
 

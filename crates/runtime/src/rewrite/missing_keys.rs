@@ -10,16 +10,18 @@ use std::collections::HashSet;
 
 use rhai::{EvalAltResult, EvalContext, Expr, Position, Stmt, StmtBlock, Token};
 
+use super::member_path::MemberPath;
 use super::node::{self, evaluate};
-use super::place::Place;
-use super::visit::{self, Part, Step};
+use super::visit::{self, ChainStep, Part};
 use crate::missing_key::{MissingKey, first_keys};
 use crate::prelude::*;
 
-/// The positions of the tokens `?[`. Rhai's parser forgets that one is optional if a dot follows its index.
-pub(super) struct Rule<'a>(pub(super) &'a HashSet<Position>);
+pub(super) struct MissingKeyRule<'a> {
+    /// The positions of the tokens `?[`. Rhai's parser forgets that one is optional if a dot follows its index.
+    pub(super) optional_indexes: &'a HashSet<Position>,
+}
 
-impl Rule<'_> {
+impl MissingKeyRule<'_> {
     pub(super) fn apply(&self, part: Part<'_>) {
         match part {
             Part::Statement(statement) => self.assignment(statement),
@@ -46,7 +48,7 @@ impl Rule<'_> {
     fn is_optional(&self, chain: &Expr) -> bool {
         visit::steps(chain)
             .iter()
-            .any(|step| step.is_optional() || self.0.contains(&step.link.position()))
+            .any(|step| step.is_optional() || self.optional_indexes.contains(&step.link.position()))
     }
 
     fn assignment(&self, statement: &mut Stmt) {
@@ -58,7 +60,7 @@ impl Rule<'_> {
         if !operator.is_op_assignment() || !ends_with_key(&sides.lhs) {
             return;
         }
-        if !visit::steps(&sides.lhs).iter().all(Step::is_repeatable) {
+        if !visit::steps(&sides.lhs).iter().all(ChainStep::is_repeatable) {
             return wrap_assignment(statement, assign_with_fixed_indexes);
         }
 
@@ -75,14 +77,14 @@ impl Rule<'_> {
 }
 
 fn ends_with_key(chain: &Expr) -> bool {
-    visit::steps(chain).last().is_some_and(Step::may_be_key)
+    visit::steps(chain).last().is_some_and(ChainStep::may_be_key)
 }
 
 /// Returns the index of the step that has raised `error`, if that is a missing key of this very chain.
 ///
-/// The position tells it from a key in one of the chain's indexes or arguments. The error of a called function is
+/// The position distinguishes it from a key in the chain's indexes or arguments. The error of a called function is
 /// never mistaken for it, because Rhai wraps that in another error.
-pub(super) fn failed_step(steps: &[Step<'_>], error: &EvalAltResult) -> Option<usize> {
+pub(super) fn failed_step(steps: &[ChainStep<'_>], error: &EvalAltResult) -> Option<usize> {
     let EvalAltResult::ErrorPropertyNotFound(key, position) = error else {
         return None;
     };
@@ -115,7 +117,7 @@ fn allow_last_key(chain: &mut Expr) {
 
 /// Makes a chain read each of its missing keys as `()`. Any other expression stays as it is.
 pub fn allow_all_keys(chain: &mut Expr) {
-    if visit::steps(chain).iter().any(Step::may_be_key) {
+    if visit::steps(chain).iter().any(ChainStep::may_be_key) {
         node::wrap(chain, evaluate_allowing_keys);
     }
 }
@@ -142,7 +144,7 @@ pub fn evaluate_allowing_keys(context: &mut EvalContext, chain: &Expr) -> Engine
 
     // The chain goes on with `()`, which fails unless it calls a method such as `to_string`. Rhai has evaluated all
     // arguments already, so the missing key stays an error if evaluating them again could repeat an effect.
-    if !remaining.iter().all(Step::is_repeatable) {
+    if !remaining.iter().all(ChainStep::is_repeatable) {
         return Err(error);
     }
     let mut rest = next.link.clone();
@@ -167,7 +169,7 @@ fn assign_if_present(context: &mut EvalContext, assignment: &Expr) -> EngineResu
     {
         let steps = visit::steps(&parts.1.lhs);
         let next = failed_step(&steps, error).and_then(|failed| steps.get(failed + 1));
-        if next.is_some_and(Step::is_optional) {
+        if next.is_some_and(ChainStep::is_optional) {
             return Ok(Dynamic::UNIT);
         }
     }
@@ -197,14 +199,14 @@ fn assign_with_fixed_indexes(context: &mut EvalContext, assignment: &Expr) -> En
 
 /// The left side of `+=` or the like.
 struct AssignedKey {
-    place: Place,
+    place: MemberPath,
     last_key: Position,
 }
 
 impl AssignedKey {
     fn of(chain: &Expr) -> Option<Self> {
         Some(Self {
-            place: Place::of(chain)?,
+            place: MemberPath::of(chain)?,
             last_key: visit::steps(chain).last()?.operand.start_position(),
         })
     }

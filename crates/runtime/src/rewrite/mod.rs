@@ -1,4 +1,4 @@
-//! The pass that adapts the syntax tree of a text before it runs.
+//! The pass that adapts the syntax tree of a source before it runs.
 //!
 //! | Module | Rule |
 //! |---|---|
@@ -12,7 +12,7 @@
 //! | `secrets` | an assertion or a wait knows that a value was read under a secret name |
 //! | `receivers` | a closure can use the variable with which its chain begins |
 //!
-//! `visit` knows the shape of the tree, `analysis` collects facts about the whole text, and `node` makes the
+//! `visit` knows the shape of the tree, `analysis` collects facts about the whole source, and `node` makes the
 //! replacements. A node keeps the expressions that it evaluates as its children, so later rules still reach them. To
 //! add a rule, write a file like `caught_errors`, and apply it in `SyntaxTree::rewrite`. The linker, the debugger
 //! and a [language](crate::language) have rules of their own.
@@ -23,11 +23,11 @@ mod assertions;
 mod caught_errors;
 mod key_advice;
 mod map_literals;
+mod member_path;
 mod membership;
 pub mod missing_keys;
 pub mod node;
 mod ordering;
-mod place;
 mod receivers;
 mod secrets;
 pub mod visit;
@@ -39,8 +39,8 @@ use rhai::{AST, Expr, ImmutableString, Module, ParseError, Shared, Stmt};
 use visit::{Code, Part};
 
 pub(crate) use analysis::BREAKPOINT;
-pub use analysis::{Analysis, Names, Signature};
-pub use assertions::{Comparison, Operands};
+pub use analysis::{Analysis, NameAndArity, Names};
+pub use assertions::{FailedComparison, Operands};
 pub use map_literals::{MAX_POSITION, MapLiterals};
 pub use ordering::CONVERSION;
 pub use secrets::has_secret_argument;
@@ -48,7 +48,7 @@ pub use secrets::has_secret_argument;
 /// Prefix of the engine's names for closures.
 pub const CLOSURE_PREFIX: &str = "anon$";
 
-/// A parsed text.
+/// A parsed source.
 pub struct SyntaxTree {
     /// Its statements and functions.
     pub code: Code,
@@ -56,7 +56,7 @@ pub struct SyntaxTree {
     pub analysis: Analysis,
     /// Its map literals as they are written.
     pub literals: MapLiterals,
-    /// Built-in functions that a rule has made for this text alone.
+    /// Built-in functions that a rule has made for this source alone.
     pub native_functions: Module,
     /// See [`Self::name_closures`].
     pub(crate) closure_names: Option<HashMap<ImmutableString, String>>,
@@ -147,7 +147,9 @@ impl SyntaxTree {
         } = self;
         // Another language has its own rule for missing keys.
         if kind != TextKind::Translated {
-            let rule = missing_keys::Rule(&literals.optional_indexes);
+            let rule = missing_keys::MissingKeyRule {
+                optional_indexes: &literals.optional_indexes,
+            };
             code.walk_up(&mut |part| rule.apply(part));
         }
         code.walk_up(&mut caught_errors::apply);

@@ -24,7 +24,7 @@ type Evaluate = dyn Fn(&mut EvalContext, &[Expression]) -> EngineResult<Dynamic>
 pub(crate) enum Purpose {
     /// It depends on nothing, and has no effect.
     Constant,
-    /// It stands for its only child; see [`wrap`].
+    /// It wraps its only child; see [`wrap`].
     Wrapper,
     /// It tells the linker about the state of its file.
     Link,
@@ -32,23 +32,32 @@ pub(crate) enum Purpose {
 }
 
 #[derive(Clone)]
-struct Node(Purpose, Arc<Evaluate>);
+struct RustNode {
+    purpose: Purpose,
+    evaluate: Arc<Evaluate>,
+}
 
 /// The code of [`replace_method`], which gets the receiver and the argument.
-type Method = Arc<dyn Fn(&Call, &mut Dynamic, Dynamic) -> EngineResult<Dynamic> + Send + Sync>;
+type MethodBody = Arc<dyn Fn(&Call, &mut Dynamic, Dynamic) -> EngineResult<Dynamic> + Send + Sync>;
 
 pub(crate) fn register(engine: &mut Engine) {
     let evaluate = |context: &mut EvalContext, children: &[Expression], state: &Dynamic| {
-        let node = state.read_lock::<Node>().ok_or("a node has no code")?;
-        (node.1)(context, children)
+        let node = state.read_lock::<RustNode>().ok_or("a node has no code")?;
+        (node.evaluate)(context, children)
     };
     engine.register_custom_syntax_with_state_raw(KEY, |_, _, _| Ok(None), false, evaluate);
 }
 
 pub(crate) fn register_function(module: &mut Module) {
-    let types = [TypeId::of::<Dynamic>(), TypeId::of::<Dynamic>(), TypeId::of::<Method>()];
+    let types = [
+        TypeId::of::<Dynamic>(),
+        TypeId::of::<Dynamic>(),
+        TypeId::of::<MethodBody>(),
+    ];
     let call = |call: Option<Call>, arguments: &mut [&mut Dynamic]| match (call, arguments) {
-        (Some(call), [receiver, argument, method]) => method.take().cast::<Method>()(&call, receiver, argument.take()),
+        (Some(call), [receiver, argument, method]) => {
+            method.take().cast::<MethodBody>()(&call, receiver, argument.take())
+        }
         _ => Ok(Dynamic::UNIT),
     };
     let function = RhaiFunc::Method {
@@ -80,7 +89,10 @@ pub(crate) fn with_purpose(
     let custom = CustomExpr {
         inputs: children.into_iter().collect(),
         tokens: [KEY.into()].into_iter().collect(),
-        state: Dynamic::from(Node(purpose, Arc::new(evaluate))),
+        state: Dynamic::from(RustNode {
+            purpose,
+            evaluate: Arc::new(evaluate),
+        }),
         scope_may_be_changed: false,
         self_terminated: true,
     };
@@ -129,14 +141,15 @@ pub(super) fn replace_method(
     method: impl Fn(&Call, &mut Dynamic, Dynamic) -> EngineResult<Dynamic> + Send + Sync + 'static,
 ) {
     call.args
-        .push(constant(Position::NONE, Dynamic::from::<Method>(Arc::new(method))));
+        .push(constant(Position::NONE, Dynamic::from::<MethodBody>(Arc::new(method))));
     // Only Rhai's parser can compute the hashes by which the function is found.
     if let Ok(ast) = Engine::new_raw().compile_expression(format!("receiver.{METHOD}(argument, code)"))
         && let [Stmt::Expr(chain)] = ast.statements()
         && let Expr::Dot(pair, ..) = &**chain
         && let Expr::MethodCall(parsed, _) = &pair.rhs
     {
-        (call.name, call.hashes) = (parsed.name.clone(), parsed.hashes);
+        call.name = parsed.name.clone();
+        call.hashes = parsed.hashes;
     }
 }
 
@@ -158,7 +171,7 @@ pub(crate) fn purpose(expression: &Expr) -> Option<Purpose> {
     let Expr::Custom(custom, _) = expression else {
         return None;
     };
-    Some(custom.state.read_lock::<Node>()?.0)
+    Some(custom.state.read_lock::<RustNode>()?.purpose)
 }
 
 /// Returns whether an expression is a literal, which may contain closures that capture nothing.
@@ -188,9 +201,9 @@ impl Operand {
     pub fn new(expression: Expr) -> Self {
         if let Expr::Custom(custom, _) = &expression
             && custom.inputs.is_empty()
-            && let Some(node) = custom.state.read_lock::<Node>()
+            && let Some(node) = custom.state.read_lock::<RustNode>()
         {
-            return Self::Node(Arc::clone(&node.1));
+            return Self::Node(Arc::clone(&node.evaluate));
         }
         Self::Expression(expression)
     }

@@ -1,6 +1,6 @@
 //! Fails a test that orders values of different types, for which Rhai's `<`, `<=`, `>` and `>=` are always false.
 //!
-//! The rule for assertions uses the same [`Operator`], also for `==` and `!=`.
+//! The rule for assertions uses the same [`ComparisonOperator`], also for `==` and `!=`.
 
 use rhai::{EvalContext, Expr, Position, Token};
 
@@ -15,17 +15,18 @@ use crate::{LargeInteger, tree};
 /// The advice for a comparison of a number with a string.
 pub const CONVERSION: &str = "convert one side, for example with parse_int(text) or value.to_string()";
 
-/// One of the six operators that compare, at its place in the text.
+/// One of the six operators that compare, at its place in the source.
 #[derive(Clone, Copy)]
-pub(super) struct Operator {
+pub(super) struct ComparisonOperator {
     pub(super) symbol: &'static str,
     pub(super) position: Position,
+    /// Whether operands of different types are an error.
     needs_alike: bool,
 }
 
 pub(super) fn apply(part: Part<'_>) {
     if let Part::Expression(comparison) = part
-        && let Some(operator) = Operator::of(comparison, true).filter(|operator| operator.needs_alike)
+        && let Some(operator) = ComparisonOperator::of(comparison, true).filter(|operator| operator.needs_alike)
     {
         operator.replace(comparison, move |context, mut left, right| {
             operator.compare(context, &mut left, right)
@@ -33,7 +34,7 @@ pub(super) fn apply(part: Part<'_>) {
     }
 }
 
-impl Operator {
+impl ComparisonOperator {
     /// Returns the operator of a comparison.
     pub(super) fn of(comparison: &Expr, is_in_test: bool) -> Option<Self> {
         let Expr::FnCall(call, position) = comparison else {
@@ -115,16 +116,26 @@ impl Operator {
 }
 
 fn are_alike(left: &Dynamic, right: &Dynamic) -> bool {
-    // Any other type, such as an object of `js`, may have operators that accept anything.
-    let family = |value: &Dynamic| match value {
-        _ if value.is_int() || value.is_float() || value.is::<LargeInteger>() => Some("number"),
-        // A handle equals its names.
-        _ if value.is_string() || value.is_char() || HandleType::of(value).is_some() => Some("text"),
-        _ if value.is_variant() && tree::of_tree(value).is_none() => None,
-        _ => Some(value.type_name()),
-    };
-    let differ = family(left)
-        .zip(family(right))
-        .is_some_and(|(left, right)| left != right);
-    !(differ || left.is_unit() || right.is_unit())
+    if left.is_unit() || right.is_unit() {
+        return false;
+    }
+    match (type_family(left), type_family(right)) {
+        (Some(left), Some(right)) => left == right,
+        _ => true,
+    }
+}
+
+/// Returns the group of types with which a value can be ordered, or `None` if that is unknown.
+fn type_family(value: &Dynamic) -> Option<&'static str> {
+    if value.is_int() || value.is_float() || value.is::<LargeInteger>() {
+        Some("number")
+    } else if value.is_string() || value.is_char() || HandleType::of(value).is_some() {
+        // A handle compares equal to its name.
+        Some("text")
+    } else if value.is_variant() && tree::of_tree(value).is_none() {
+        // A custom type, such as an object of `js`, may have operators that accept anything.
+        None
+    } else {
+        Some(value.type_name())
+    }
 }

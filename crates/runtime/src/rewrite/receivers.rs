@@ -52,18 +52,26 @@ fn is_for_any_value(method: &rhai::FnCallExpr) -> bool {
 /// in the copy. A change of any other variable reaches the original, and so counts only if it is sure.
 fn changed_variable(part: &mut Part<'_>, analysis: &Analysis) -> Option<ImmutableString> {
     let name = analysis.changed_variable(part)?;
-    let is_writer = |step: &&mut Expr| matches!(step, Expr::MethodCall(call, _) if tree::is_writer(&call.name));
-    let counts = match part {
-        Part::Expression(chain) if name != "this" => {
-            let steps = visit::chain(chain);
-            steps
-                .iter()
-                .find(|step| matches!(step, Expr::MethodCall(..)))
-                .is_some_and(is_writer)
+    if let Part::Expression(chain) = part
+        && name != "this"
+    {
+        let methods = method_calls(chain);
+        if !tree::is_writer(&methods.first()?.name) {
+            return None;
         }
-        _ => true,
-    };
-    counts.then_some(name)
+    }
+    Some(name)
+}
+
+/// Returns the method calls of a chain, from left to right.
+fn method_calls(chain: &mut Expr) -> Vec<&rhai::FnCallExpr> {
+    let mut calls = Vec::new();
+    for step in visit::chain(chain) {
+        if let Expr::MethodCall(call, _) = step {
+            calls.push(&**call);
+        }
+    }
+    calls
 }
 
 /// Returns the captured variable with which a chain begins, if it has a method, which may run a closure.
@@ -71,17 +79,13 @@ fn captured_root(chain: &mut Expr, analysis: &Analysis) -> Option<ImmutableStrin
     let parts = visit::chain(chain);
     let root = variable_name(parts[0]).filter(|name| analysis.captured.contains(name))?;
     let is_local = matches!(&parts[0], Expr::Variable(variable, ..) if variable.2.is_empty());
-    (is_local && parts.iter().any(|part| matches!(part, Expr::MethodCall(..)))).then_some(root)
+    let has_method = parts.iter().any(|part| matches!(part, Expr::MethodCall(..)));
+    if is_local && has_method { Some(root) } else { None }
 }
 
 /// Returns the first method of a chain, if a closure that is written in it captures `root`, and neither changes that.
 fn reading_method(chain: &mut Expr, root: &str, analysis: &Analysis, changes: &Changes) -> Option<ImmutableString> {
-    let methods = visit::chain(chain).into_iter().filter_map(|step| match step {
-        Expr::MethodCall(call, _) => Some(call),
-        _ => None,
-    });
-
-    let methods: Vec<_> = methods.collect();
+    let methods = method_calls(chain);
     let changes_variable =
         |closure: &str, variable: &str| changes.get(closure).is_some_and(|all| all.contains(variable));
 
@@ -95,27 +99,40 @@ fn reading_method(chain: &mut Expr, root: &str, analysis: &Analysis, changes: &C
         return None;
     }
 
-    let closures = methods
-        .iter()
-        .flat_map(|method| &method.args)
-        .filter_map(visit::closure);
-    let mut capturing = closures
-        .filter(|(_, captured)| captured.iter().any(|variable| variable == root))
-        .peekable();
-    capturing.peek()?;
-    capturing
-        .all(|(closure, _)| !changes_variable(&closure, root))
-        .then(|| first.name.clone())
+    let mut is_captured = false;
+    for argument in methods.iter().flat_map(|method| &method.args) {
+        if let Some((closure, captured)) = visit::closure(argument)
+            && captured.iter().any(|variable| variable == root)
+        {
+            if changes_variable(&closure, root) {
+                return None;
+            }
+            is_captured = true;
+        }
+    }
+    if is_captured { Some(first.name.clone()) } else { None }
 }
 
 /// Returns whether a map in a value has a function of this name, which Rhai would prefer to the built-in method.
 fn has_own_method(value: &Dynamic, name: &str) -> bool {
-    let in_map =
-        |map: &Map| map.get(name).is_some_and(Dynamic::is_fnptr) || map.values().any(|part| has_own_method(part, name));
-    value.as_map_ref().is_ok_and(|map| in_map(&map))
-        || value
-            .as_array_ref()
-            .is_ok_and(|array| array.iter().any(|part| has_own_method(part, name)))
+    if let Ok(map) = value.as_map_ref() {
+        return map.get(name).is_some_and(Dynamic::is_fnptr) || map.values().any(|part| has_own_method(part, name));
+    }
+    if let Ok(array) = value.as_array_ref() {
+        return array.iter().any(|part| has_own_method(part, name));
+    }
+    false
+}
+
+/// Returns whether a chain may begin with a copy of `value`. `reader` is the result of [`reading_method`].
+fn can_use_copy(value: &Dynamic, reader: Option<&ImmutableString>, may_assign: bool) -> bool {
+    if value.is_fnptr() {
+        return true;
+    }
+    if may_assign {
+        return false;
+    }
+    is_handle(value) || reader.is_some_and(|name| !has_own_method(value, name))
 }
 
 fn replace(chain: &mut Expr, root: ImmutableString, reader: Option<ImmutableString>, may_assign: bool) {
@@ -130,11 +147,8 @@ fn replace(chain: &mut Expr, root: ImmutableString, reader: Option<ImmutableStri
         .map_or(Position::NONE, |step| step.position());
 
     node::wrap(chain, move |context, chain| {
-        let is_read = |value: &Dynamic| reader.as_ref().is_some_and(|name| !has_own_method(value, name));
-        if context
-            .scope()
-            .get(&root)
-            .is_some_and(|value| value.is_fnptr() || !may_assign && (is_handle(value) || is_read(value)))
+        if let Some(value) = context.scope().get(&root)
+            && can_use_copy(value, reader.as_ref(), may_assign)
         {
             return node::evaluate(context, from_copy.get_or_init(|| beginning_with_copy(chain.clone())));
         }

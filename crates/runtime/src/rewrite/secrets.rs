@@ -1,7 +1,7 @@
 //! Tells an assertion or a wait that one of its values was read under a secret name, as in `account.password`.
 //!
 //! A map is masked by the names of its members while it is rendered. A member that has been taken out of it has no name
-//! any more, so the name has to come from the text.
+//! any more, so the name has to come from the source.
 
 use std::collections::HashMap;
 use std::sync::Mutex;
@@ -15,8 +15,8 @@ use crate::prelude::*;
 
 /// The keys under which some expressions read their values.
 #[derive(Clone, Default)]
-pub(super) struct Keys {
-    /// Whether one that is written in the text is a secret name.
+pub(super) struct AccessedKeys {
+    /// Whether one that is written in the source is a secret name.
     has_secret: bool,
     /// The variables that hold further keys, such as `key` in `account[key]`.
     variables: Vec<ImmutableString>,
@@ -26,7 +26,7 @@ pub(super) fn apply(code: &mut Code) {
     // The keys under which each closure reads its result.
     let mut results = HashMap::new();
     for closure in code.closures() {
-        let keys: &mut Keys = results.entry(closure.name.clone()).or_default();
+        let keys: &mut AccessedKeys = results.entry(closure.name.clone()).or_default();
         if let Some(last) = visit::body(closure).statements_mut().last_mut() {
             keys.add_part(Part::Statement(last));
         }
@@ -36,11 +36,9 @@ pub(super) fn apply(code: &mut Code) {
         let Part::Expression(Expr::FnCall(call, position)) = part else {
             return;
         };
-        let mut keys = Keys::default();
-        match (
-            call.namespace.path.first().map(|root| root.name.as_str()),
-            call.name.as_str(),
-        ) {
+        let mut keys = AccessedKeys::default();
+        let namespace = call.namespace.path.first().map(|root| root.name.as_str());
+        match (namespace, call.name.as_str()) {
             (Some("assert"), _) => call.args.iter_mut().take(2).for_each(|argument| keys.add(argument)),
             (Some("wait"), "poll") if let Some((name, _)) = call.args.first().and_then(visit::closure) => {
                 keys = results.get(&name).cloned().unwrap_or_default();
@@ -53,7 +51,7 @@ pub(super) fn apply(code: &mut Code) {
     });
 }
 
-impl Keys {
+impl AccessedKeys {
     /// Returns the keys of the operands of a comparison.
     pub(super) fn of_operands(comparison: &mut Expr) -> Self {
         let mut keys = Self::default();
@@ -73,7 +71,9 @@ impl Keys {
             match part {
                 Expr::Property(names, _) => self.has_secret |= is_secret_name(&names.2),
                 Expr::FnCall(call, _) | Expr::MethodCall(call, _) if !call.is_operator_call() => {
-                    call.args.first_mut().into_iter().for_each(|key| self.add_key(key));
+                    if let Some(key) = call.args.first_mut() {
+                        self.add_key(key);
+                    }
                 }
                 index if position > 0 => self.add_key(index),
                 Expr::Variable(variable, ..) => self.has_secret |= is_secret_name(&variable.1),
@@ -94,9 +94,15 @@ impl Keys {
             Expr::StringConstant(name, _) => self.has_secret |= is_secret_name(name),
             Expr::Variable(variable, ..) => self.variables.push(variable.1.clone()),
             // The name of a path is its last segment.
-            Expr::InterpolatedString(parts, _) => parts.last_mut().into_iter().for_each(|last| self.add_key(last)),
+            Expr::InterpolatedString(parts, _) => {
+                if let Some(last) = parts.last_mut() {
+                    self.add_key(last);
+                }
+            }
             Expr::FnCall(call, _) if call.name == "+" => {
-                call.args.last_mut().into_iter().for_each(|last| self.add_key(last));
+                if let Some(last) = call.args.last_mut() {
+                    self.add_key(last);
+                }
             }
             _ => {}
         }
@@ -121,7 +127,8 @@ impl Keys {
             let value = node::evaluate(context, argument)?;
             if let Some(run) = Run::in_tag(context.tag()) {
                 let place = (context.source().map(str::to_owned), position);
-                *lock(&run.extension::<SecretCall>().0) = self.has_secret(context).then_some(place);
+                let secret_call = if self.has_secret(context) { Some(place) } else { None };
+                *lock(&run.extension::<SecretCall>().0) = secret_call;
             }
             Ok(value)
         });

@@ -9,7 +9,7 @@ use rhai::{ASTFlags, Expr, FlowControl, FnPtr, ImmutableString, ScriptFuncDef, S
 
 use super::CLOSURE_PREFIX;
 
-/// The statements and the functions of a text. Its closures are functions, too.
+/// The statements and the functions of a source. Its closures are functions, too.
 pub struct Code {
     pub(crate) statements: Vec<Stmt>,
     pub(crate) functions: Vec<ScriptFuncDef>,
@@ -49,7 +49,7 @@ pub enum Part<'a> {
 }
 
 impl Part<'_> {
-    /// Calls `visit` for each direct child, in the order of the text.
+    /// Calls `visit` for each direct child, in the order of the source.
     pub fn children(self, visit: &mut dyn FnMut(Part<'_>)) {
         match self {
             Self::Statement(statement) => children_of_statement(statement, visit),
@@ -123,14 +123,14 @@ pub fn chain(expression: &mut Expr) -> Vec<&mut Expr> {
 }
 
 /// A step of a chain, such as `.b`, `[c]` or `?.d(e)`.
-pub struct Step<'a> {
+pub struct ChainStep<'a> {
     /// The node of its dot or bracket. It holds the operand of the previous step, and the rest of the chain.
     pub(super) link: &'a Expr,
     /// The property, index or method call.
     pub(super) operand: &'a Expr,
 }
 
-impl Step<'_> {
+impl ChainStep<'_> {
     /// Returns whether it is written with `?.` or `?[`.
     pub fn is_optional(&self) -> bool {
         matches!(self.link, Expr::Dot(_, flags, _) | Expr::Index(_, flags, _) if flags.contains(ASTFlags::NEGATED))
@@ -173,18 +173,18 @@ pub(super) fn root(expression: &Expr) -> &Expr {
 }
 
 /// Returns the steps of a chain, without the value with which it begins. Any other expression has none.
-pub fn steps(expression: &Expr) -> Vec<Step<'_>> {
+pub fn steps(expression: &Expr) -> Vec<ChainStep<'_>> {
     let mut steps = Vec::new();
     let mut link = expression;
     while let Expr::Dot(pair, flags, _) | Expr::Index(pair, flags, _) = link {
         if flags.contains(ASTFlags::BREAK) {
-            steps.push(Step {
+            steps.push(ChainStep {
                 link,
                 operand: &pair.rhs,
             });
             break;
         }
-        steps.push(Step {
+        steps.push(ChainStep {
             link,
             operand: root(&pair.rhs),
         });

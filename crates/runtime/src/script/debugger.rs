@@ -88,6 +88,7 @@ pub(crate) fn pause(run: &NativeContext, reason: PauseReason<'_>, locals: impl F
     let progress = checks.replace_progress(Default::default());
     linker.set_paused(true);
 
+    // Each layer saves one part of the run's state, and restores it when the handler returns.
     let work = || with_named_stream(run, "pause", || handler(interpreter, reason, names));
     let work = || run.extension::<ExitRequest>().suspend_during(work);
     let work = || run.extension::<CurrentLine>().failed_locals.suspend_during(work);

@@ -78,7 +78,8 @@ pub(super) fn for_parsing(
         .set_optimization_level(rhai::OptimizationLevel::None);
 
     // The compilation stops at the deadline.
-    let (control, tokens) = (context.control.clone(), AtomicU32::new(0));
+    let control = context.control.clone();
+    let tokens = AtomicU32::new(0);
     #[allow(deprecated, reason = "rhai marks unstable functions as deprecated")]
     engine.on_parse_token(move |token, position, _| {
         let number = tokens.fetch_add(1, Ordering::Relaxed);

@@ -17,22 +17,23 @@ use crate::source::Sources;
 pub struct ExitRequest {
     /// Whether there is an `exit`; it can be read without the lock.
     is_set: AtomicBool,
-    exit: Mutex<Option<Exit>>,
+    exit: Mutex<Option<ExitReason>>,
     failed_cleanups: Mutex<Vec<String>>,
 }
 
 #[derive(Debug)]
-enum Exit {
+enum ExitReason {
     Code(i64),
     Error(Box<ScriptError>),
 }
 
 impl ExitRequest {
-    fn request(&self, exit: Exit) {
+    fn request(&self, exit: ExitReason) {
         // A cleanup may still fail after `exit(0)`.
         let mut requested = lock(&self.exit);
-        requested.take_if(|earlier| matches!(earlier, Exit::Code(0)));
-        requested.get_or_insert(exit);
+        if matches!(*requested, None | Some(ExitReason::Code(0))) {
+            *requested = Some(exit);
+        }
         self.is_set.store(true, Ordering::Release);
     }
 
@@ -44,7 +45,7 @@ impl ExitRequest {
     /// The exit code, if a script gave one.
     pub fn exit_code(&self) -> Option<i64> {
         match &*lock(&self.exit) {
-            Some(Exit::Code(code)) => Some(*code),
+            Some(ExitReason::Code(code)) => Some(*code),
             _ => None,
         }
     }
@@ -52,7 +53,7 @@ impl ExitRequest {
     /// The error of [`abort`], if that has ended the run.
     pub fn error(&self) -> Option<ScriptError> {
         match &*lock(&self.exit) {
-            Some(Exit::Error(error)) => Some(ScriptError::clone(error)),
+            Some(ExitReason::Error(error)) => Some(ScriptError::clone(error)),
             _ => None,
         }
     }
@@ -67,7 +68,7 @@ impl ExitRequest {
 
     /// Ends the run with an error that [`Self::recover`] has returned, whatever has been requested since.
     pub fn resume_abort(&self, error: ScriptError) {
-        *lock(&self.exit) = Some(Exit::Error(error.into()));
+        *lock(&self.exit) = Some(ExitReason::Error(error.into()));
         self.is_set.store(true, Ordering::Release);
     }
 
@@ -78,8 +79,11 @@ impl ExitRequest {
         let was_set = self.is_set.swap(false, Ordering::AcqRel);
         let result = cleanup();
 
-        if is_failing && !had_request && lock(&self.exit).take_if(|exit| matches!(exit, Exit::Code(0))).is_some() {
-            self.is_set.store(false, Ordering::Release);
+        if is_failing && !had_request {
+            let dropped = lock(&self.exit).take_if(|exit| matches!(exit, ExitReason::Code(0)));
+            if dropped.is_some() {
+                self.is_set.store(false, Ordering::Release);
+            }
         }
         self.is_set.fetch_or(was_set, Ordering::AcqRel);
         result
@@ -107,7 +111,11 @@ impl ExitRequest {
     /// Returns the messages of [`Self::add_failed_cleanup`] as one, if there are any.
     pub fn failed_cleanups(&self) -> Option<String> {
         let messages = lock(&self.failed_cleanups);
-        (!messages.is_empty()).then(|| messages.join("; "))
+        if messages.is_empty() {
+            None
+        } else {
+            Some(messages.join("; "))
+        }
     }
 
     /// Resets the request for the next run.
@@ -127,7 +135,7 @@ pub fn abort(call: &Call, kind: &str, message: &str) -> Box<EvalAltResult> {
         let mut error = ScriptError::new(kind, message);
         let sources = run.extension::<Sources>();
         error.location = call.call_source().and_then(|name| sources.location(name, position));
-        run.extension::<ExitRequest>().request(Exit::Error(error.into()));
+        run.extension::<ExitRequest>().request(ExitReason::Error(error.into()));
     }
     NativeError::plain(kind, message).into_engine_error(position)
 }
@@ -138,7 +146,7 @@ pub fn abort(call: &Call, kind: &str, message: &str) -> Box<EvalAltResult> {
 /// Always `ErrorTerminated`, which `try` does not catch.
 pub fn exit(call: &Call, code: i64) -> EngineResult<Dynamic> {
     if let Ok(run) = NativeContext::of(call) {
-        run.extension::<ExitRequest>().request(Exit::Code(code));
+        run.extension::<ExitRequest>().request(ExitReason::Code(code));
     }
     Err(EvalAltResult::ErrorTerminated(Dynamic::UNIT, call.call_position()).into())
 }

@@ -7,7 +7,7 @@ use rhai::{AST, ASTFlags, Engine, EvalAltResult, Expr, FnAccess, ParseError, Pos
 use super::engine::{self, ReplInput};
 use super::resolver::{ModuleSearch, Resolver};
 use crate::NativeContext;
-use crate::link::Role;
+use crate::link::SourceRole;
 use crate::rewrite::node::{self, Purpose};
 use crate::source::Sources;
 
@@ -66,7 +66,9 @@ impl Interpreter {
 
     /// Compiles a script and stores its source and functions for error reports.
     pub fn compile(&self, scope: &Scope<'_>, name: &str, text: &str) -> CompileResult {
-        let script = self.resolver.compile(&self.engine, scope, (name, text), Role::Script)?;
+        let script = self
+            .resolver
+            .compile(&self.engine, scope, name, text, SourceRole::Script)?;
         if !script.needs_linking {
             return Ok(script.ast);
         }
@@ -75,8 +77,8 @@ impl Interpreter {
 
     /// Compiles the next input of a session. It has to be linked together with the `earlier` functions.
     pub fn compile_input(&self, scope: &Scope<'_>, name: &str, text: &str, earlier: &AST) -> CompileResult {
-        let role = Role::Input(earlier.shared_lib());
-        Ok(self.resolver.compile(&self.engine, scope, (name, text), role)?.ast)
+        let role = SourceRole::Input(earlier.shared_lib());
+        Ok(self.resolver.compile(&self.engine, scope, name, text, role)?.ast)
     }
 
     /// Parses the next input of a session.

@@ -38,7 +38,9 @@ pub fn normalized(path: &Path) -> PathBuf {
     for part in path.components() {
         match part {
             Component::CurDir => {}
-            Component::ParentDir => drop(parts.pop()),
+            Component::ParentDir => {
+                parts.pop();
+            }
             other => parts.push(other),
         }
     }
@@ -49,9 +51,10 @@ pub fn normalized(path: &Path) -> PathBuf {
 pub fn absolute_file(file: &Path) -> PathBuf {
     let absolute = std::path::absolute(file).unwrap_or_else(|_| file.to_owned());
     let folder = absolute.parent().and_then(|folder| folder.canonicalize().ok());
-    folder
-        .zip(file.file_name())
-        .map_or(absolute, |(folder, name)| folder.join(name))
+    match (folder, file.file_name()) {
+        (Some(folder), Some(name)) => folder.join(name),
+        _ => absolute,
+    }
 }
 
 /// Returns a canonical path as messages show it: relative if it is below the working directory.

@@ -14,7 +14,7 @@ use super::engine::ReplInput;
 use super::parser::Parser;
 use super::paths::{Search, has_extension, is_file_path, normalized, shortest_path, suffixed};
 use super::{breakpoints, script_text};
-use crate::link::{File, Linker, Prepared, Role};
+use crate::link::{File, Linker, Prepared, SourceRole};
 use crate::prelude::Call;
 use crate::source::Sources;
 use crate::source::stdlib;
@@ -142,24 +142,25 @@ impl Resolver {
         &self,
         engine: &Engine,
         scope: &Scope<'_>,
-        (name, text): (&str, &str),
-        role: Role<'_>,
+        name: &str,
+        text: &str,
+        role: SourceRole<'_>,
     ) -> Result<Prepared, ParseError> {
         // Store the text first, so that a syntax error can show its line.
         self.sources.add_text(name, text);
 
         let prepare = || {
             let mut tree = match role {
-                Role::Library => self.parser.parse(scope, &without_comment_lines(text))?,
+                SourceRole::Library => self.parser.parse(scope, &without_comment_lines(text))?,
                 _ => self.parser.parse(scope, text)?,
             };
-            if let Role::Input(functions) = role {
+            if let SourceRole::Input(functions) = role {
                 tree.analysis.add_session(functions);
             }
             breakpoints::apply(&mut tree);
             Ok(self.linker.prepare(engine, tree, name, role))
         };
-        let prepared = if matches!(role, Role::Library) {
+        let prepared = if matches!(role, SourceRole::Library) {
             prepared_once(name, prepare)?
         } else {
             prepare()?
@@ -195,7 +196,9 @@ impl Resolver {
 
         let mut loading = lock(&self.loading);
         loading.clear();
-        loading.extend(script.map(|path| self.file_source(path.to_owned())));
+        if let Some(script) = script {
+            loading.push(self.file_source(script.to_owned()));
+        }
     }
 
     /// Identifies the current run. What has been found out about files is valid until this number changes.
@@ -400,7 +403,10 @@ impl Resolver {
         }
 
         let name = stdlib::module_name(path);
-        let Some(text) = stdlib::module_source(name).filter(|_| !is_file_path(name)) else {
+        if is_file_path(name) {
+            return Ok(None);
+        }
+        let Some(text) = stdlib::module_source(name) else {
             return Ok(None);
         };
         let module = ModuleSource::text(format!("{}{name}.rhai", stdlib::SOURCE_PREFIX), text);
@@ -411,7 +417,7 @@ impl Resolver {
             return Ok(Some(module));
         }
 
-        // A script called db.rhai cannot mean itself, and a copy of the module means the same.
+        // A file of the same name makes the import ambiguous, unless it is the importer or a copy of the module.
         if let Some(file) = self.find_file(importer, path)
             && let Ok(hidden) = self.permitted_source(&file)
             && hidden.id != self.file_source(importer.into()).id
@@ -475,9 +481,13 @@ impl Resolver {
             .map_err(|error| error.into_engine_error(Position::NONE))?;
         // Scripts choose the names of their files, so the name alone does not prove that this is our module.
         let is_library = module.name.starts_with(stdlib::SOURCE_PREFIX) && module.text.is_some();
-        let role = if is_library { Role::Library } else { Role::Module };
+        let role = if is_library {
+            SourceRole::Library
+        } else {
+            SourceRole::Module
+        };
         // A module does not see the variables of the importing script.
-        let Prepared { ast, .. } = self.compile(engine, &Scope::new(), (&module.name, &text), role)?;
+        let Prepared { ast, .. } = self.compile(engine, &Scope::new(), &module.name, &text, role)?;
 
         lock(&self.loading).push(module.clone());
         let exports = self.linker.load_module(engine, &ast);
@@ -540,7 +550,7 @@ impl Resolver {
         text: &str,
         prepare: impl FnOnce(&File),
     ) -> EngineResult<rhai::Dynamic> {
-        self.compile(call.engine(), &Scope::new(), (name, text), Role::Text)
+        self.compile(call.engine(), &Scope::new(), name, text, SourceRole::Text)
             .map_err(Into::into)
             .and_then(|text| self.linker.run_text(call, &text.ast, prepare))
             .map_err(|error| EvalAltResult::ErrorInModule(name.to_owned(), error, call.call_position()).into())

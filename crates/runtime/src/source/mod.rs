@@ -15,7 +15,7 @@ use crate::script_error::{Location, ScriptError};
 /// Source texts by the name that errors use for them.
 #[derive(Debug, Default)]
 pub struct Sources {
-    texts: Mutex<HashMap<String, Source>>,
+    texts: Mutex<HashMap<String, CompiledSource>>,
     /// Names of the REPL inputs, oldest first.
     repl_inputs: Mutex<Vec<String>>,
     /// The sources that were translated from another language.
@@ -23,7 +23,7 @@ pub struct Sources {
 }
 
 #[derive(Debug, Default)]
-struct Source {
+struct CompiledSource {
     text: Arc<str>,
     /// The parameters of the source's functions and closures, by name. Only one overload of each name is kept.
     functions: HashMap<String, Vec<String>>,
@@ -33,9 +33,9 @@ struct Source {
 impl Sources {
     /// Stores a source text before it is compiled.
     pub(crate) fn add_text(&self, name: &str, text: &str) {
-        let source = Source {
+        let source = CompiledSource {
             text: text.into(),
-            ..Source::default()
+            ..CompiledSource::default()
         };
         lock(&self.texts).insert(name.to_owned(), source);
     }

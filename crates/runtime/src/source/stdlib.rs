@@ -148,9 +148,14 @@ pub fn command_source_name(name: &str) -> String {
 
 /// Adds the names of the modules in a directory, at any depth.
 fn collect(folder: &'static Dir<'_>, sources: &mut HashMap<&'static str, &'static str>) {
-    let script =
-        |file: &'static include_dir::File<'_>| file.path().to_str()?.strip_suffix(".rhai").zip(file.contents_utf8());
-    sources.extend(folder.files().filter_map(script));
+    for file in folder.files() {
+        if let Some(path) = file.path().to_str()
+            && let Some(name) = path.strip_suffix(".rhai")
+            && let Some(source) = file.contents_utf8()
+        {
+            sources.insert(name, source);
+        }
+    }
     for inner in folder.dirs() {
         collect(inner, sources);
     }

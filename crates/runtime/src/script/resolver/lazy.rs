@@ -41,7 +41,11 @@ pub fn add_library_functions(module: &mut Module, path: &'static str, receiver: 
 
             // Rhai passes a pure function copies of all its arguments, even the first.
             let mut values = arguments.iter_mut().map(|argument| argument.take());
-            let mut this = receiver.and_then(|_| values.next()).unwrap_or_default();
+            let mut this = if receiver.is_some() {
+                values.next().unwrap_or_default()
+            } else {
+                Dynamic::UNIT
+            };
             function.call(&call, Some(&mut this), values)
         });
     }

@@ -1,30 +1,30 @@
-//! Looks at a member of a variable where it is. Evaluating `plan.shards[id]` would copy it.
+//! Reads a member of a variable by reference. Evaluating `plan.shards[id]` would copy it.
 
 use std::borrow::Cow;
 
 use rhai::{EvalContext, Expr, Namespace};
 
 use super::node::evaluate;
-use super::visit::{self, Step};
+use super::visit::{self, ChainStep};
 use crate::prelude::*;
 use crate::tree;
 
 /// A variable or `this`, and the properties and indexes that follow it.
-pub(super) struct Place {
+pub(super) struct MemberPath {
     pub(super) root: Expr,
     keys: Vec<Expr>,
     /// The values of `keys`, if all of them are literals.
     literal_keys: Option<Vec<Dynamic>>,
 }
 
-impl Place {
+impl MemberPath {
     /// Returns `None` if the chain has a method, or does not begin with a variable.
     pub(super) fn of(chain: &Expr) -> Option<Self> {
         Self::new(visit::root(chain), &visit::steps(chain))
     }
 
     /// As [`Self::of`], for some steps of a chain.
-    pub(super) fn new(root: &Expr, steps: &[Step<'_>]) -> Option<Self> {
+    pub(super) fn new(root: &Expr, steps: &[ChainStep<'_>]) -> Option<Self> {
         if !matches!(root, Expr::Variable(..) | Expr::ThisPtr(_)) {
             return None;
         }
