@@ -149,10 +149,8 @@ impl Object {
     /// Keys whose values differ from those in `newer`, in byte order, with both values. Skips shared memory, so that
     /// the cost depends on the changes since one was copied from the other. Equal values that are not shared may be
     /// included.
-    pub fn diff<'a>(
-        &'a self,
-        newer: &'a Self,
-    ) -> impl Iterator<Item = (&'a Arc<str>, Option<&'a Value>, Option<&'a Value>)> {
+    pub fn diff<'a>(&'a self, newer: &'a Self) -> impl Iterator<Item = Difference<'a>> {
+        // As in `iter`, at most one of the two iterators exists, and chaining them avoids a box.
         let (tree, merged) = match (&self.0, &newer.0) {
             (ObjectStorage::Tree(a), ObjectStorage::Tree(b)) => (Some(a.diff(b).map(tree_difference)), None),
             _ if self.ptr_eq(newer) => (None, None),
@@ -196,7 +194,8 @@ fn merge<'a>(
     old: impl Iterator<Item = (&'a Arc<str>, &'a Value)>,
     new: impl Iterator<Item = (&'a Arc<str>, &'a Value)>,
 ) -> impl Iterator<Item = Difference<'a>> {
-    let (mut old, mut new) = (old.peekable(), new.peekable());
+    let mut old = old.peekable();
+    let mut new = new.peekable();
     std::iter::from_fn(move || {
         let order = match (old.peek(), new.peek()) {
             (Some((a, _)), Some((b, _))) if Arc::ptr_eq(a, b) => Ordering::Equal,

@@ -53,6 +53,7 @@ fn find_tree(value: &Value, wrappers: usize) -> Option<&Value> {
 
     match object.get("result").filter(|result| result.as_object().is_some()) {
         Some(result) if wrappers > 0 => find_tree(result, wrappers - 1),
-        _ => object.get("log").is_none().then_some(value),
+        _ if object.get("log").is_some() => None,
+        _ => Some(value),
     }
 }

@@ -205,7 +205,7 @@ impl<'de> DeserializeSeed<'de> for ValueVisitor<'_> {
 /// A key that is borrowed from the input if it has no escapes.
 #[derive(Deserialize)]
 #[serde(transparent)]
-struct Key<'a>(#[serde(borrow)] Cow<'a, str>);
+struct BorrowedKey<'a>(#[serde(borrow)] Cow<'a, str>);
 
 impl<'de> Visitor<'de> for ValueVisitor<'_> {
     type Value = Value;
@@ -250,7 +250,7 @@ impl<'de> Visitor<'de> for ValueVisitor<'_> {
     fn visit_map<A: MapAccess<'de>>(self, mut members: A) -> Result<Value, A::Error> {
         let nested = self.nested("Object")?;
         let mut children = Vec::new();
-        while let Some(Key(key)) = members.next_key()? {
+        while let Some(BorrowedKey(key)) = members.next_key()? {
             children.push((intern(&key), members.next_value_seed(nested)?));
         }
 

@@ -80,7 +80,8 @@ mod tests {
     use super::*;
 
     fn both(a: &Json, b: &Json) -> (bool, bool) {
-        let (a, b) = (Value::from(a.clone()), Value::from(b.clone()));
+        let a = Value::from(a.clone());
+        let b = Value::from(b.clone());
         assert_eq!(equal(&a, &b), equal(&b, &a));
         assert_eq!(same_element(&a, &b), same_element(&b, &a));
         (equal(&a, &b), same_element(&a, &b))

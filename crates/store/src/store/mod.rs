@@ -105,7 +105,12 @@ impl Store {
         let mut undo = Vec::new();
         for (position, (path, operation)) in ordered.iter().enumerate() {
             // A failed operation changes nothing, so the last one needs no undo.
-            let old = (position + 1 < ordered.len()).then(|| old_node(&self.root, path));
+            let is_last = position + 1 == ordered.len();
+            let old = if is_last {
+                None
+            } else {
+                Some(old_node(&self.root, path))
+            };
             if let Err(error) = self.apply_one(path, operation, protocol) {
                 self.roll_back(undo);
                 return Err(error);

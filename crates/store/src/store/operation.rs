@@ -55,10 +55,14 @@ impl Store {
                 let new = argument("new")?;
                 self.array_mut(path).insert(0, new);
             }
-            ("pop", _) => drop(self.array_mut(path).pop()),
+            ("pop", _) => {
+                self.array_mut(path).pop();
+            }
             ("shift", _) => {
                 let elements = self.array_mut(path);
-                elements.drain(..elements.len().min(1));
+                if !elements.is_empty() {
+                    elements.remove(0);
+                }
             }
             ("push-queue", _) => {
                 let new = argument("new")?;
@@ -79,7 +83,8 @@ impl Store {
                 _ => return Err(failed()),
             },
             ("replace", Some(_)) => {
-                let (value, new) = (argument("val")?, argument("new")?);
+                let value = argument("val")?;
+                let new = argument("new")?;
                 for element in self.array_mut(path) {
                     if same_element(element, &value) {
                         *element = new.clone();
@@ -171,7 +176,11 @@ const INT_RANGE: f64 = 9_223_372_036_854_775_808.0;
 
 /// Truncates a double towards zero; `None` if it is out of range.
 fn truncated(double: f64) -> Option<i64> {
-    (-INT_RANGE..INT_RANGE).contains(&double).then_some(double as i64)
+    if (-INT_RANGE..INT_RANGE).contains(&double) {
+        Some(double as i64)
+    } else {
+        None
+    }
 }
 
 /// The argument `step` of `increment` and `decrement`; 1 if it is missing or not a number.

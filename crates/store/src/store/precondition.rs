@@ -43,15 +43,17 @@ fn operator_holds(operator: &str, argument: &Value, node: Option<&Value>) -> Res
             let holder = argument.as_str();
             holder.is_some() && node.and_then(Value::as_str) == holder
         }
-        "is-read-locked" => argument
-            .as_str()
-            .is_some_and(|reader| elements.is_some_and(|readers| readers.iter().any(|r| r.as_str() == Some(reader)))),
+        "is-read-locked" => match (elements, argument.as_str()) {
+            (Some(readers), Some(reader)) => readers.iter().any(|holder| holder.as_str() == Some(reader)),
+            _ => false,
+        },
         "can-write-lock" => node.is_none_or(|node| argument.as_str().is_some() && is_unlocked(node)),
-        "can-read-lock" => node.is_none_or(|node| {
-            argument.as_str().is_some_and(|reader| {
-                is_unlocked(node) || elements.is_some_and(|readers| can_read_lock(readers, reader))
-            })
-        }),
+        "can-read-lock" => match (node, argument.as_str()) {
+            (None, _) => true,
+            (Some(_), None) => false,
+            (Some(Value::Array(readers)), Some(reader)) => can_read_lock(readers, reader),
+            (Some(node), Some(_)) => is_unlocked(node),
+        },
         // An unknown operator is a failed precondition, not an error.
         _ => false,
     })

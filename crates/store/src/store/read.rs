@@ -25,12 +25,14 @@ pub(super) fn read(root: &Value, paths: &[&str]) -> Value {
 
 /// Copies the existing part of a path.
 fn copy(root: &Value, path: &str, result: &mut Value) {
-    let (mut node, mut copied) = (root, result);
+    let mut node = root;
+    let mut copied = result;
     for key in segments(path) {
         let Some(child) = node.as_object().and_then(|children| children.get(key)) else {
             return;
         };
-        (node, copied) = (child, copied.ensure_object().child_mut(key));
+        node = child;
+        copied = copied.ensure_object().child_mut(key);
     }
     *copied = node.clone();
 }

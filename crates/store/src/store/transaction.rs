@@ -63,7 +63,8 @@ fn try_apply(store: &mut Store, transaction: &Value) -> Result<TransactionOutcom
 
     let client_id = match elements.get(2) {
         None => None,
-        Some(Value::String(id)) => Some(id).filter(|id| !id.is_empty()).cloned(),
+        Some(Value::String(id)) if id.is_empty() => None,
+        Some(Value::String(id)) => Some(Arc::clone(id)),
         Some(_) => return Err(malformed("Expecting type String")),
     };
 

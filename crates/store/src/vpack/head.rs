@@ -27,6 +27,14 @@ pub(super) const STRING: u8 = 0x40;
 pub(super) const LONG_STRING: u8 = 0xbf;
 pub(super) const SHORT_STRING_MAX: usize = 126;
 
+// The last code of each range that begins above.
+pub(super) const LAST_ARRAY: u8 = 0x09;
+pub(super) const LAST_OBJECT: u8 = 0x12;
+pub(super) const LAST_INT: u8 = 0x27;
+pub(super) const LAST_UINT: u8 = 0x2f;
+pub(super) const LAST_SMALL_INT: u8 = 0x39;
+pub(super) const LAST_SMALL_NEGATIVE_INT: u8 = 0x3f;
+
 /// Maximum size of the header of an array or object, and offset of the members after padding.
 pub(super) const MAX_HEADER_BYTES: usize = 9;
 
@@ -39,8 +47,8 @@ pub(super) fn describe(byte: Option<u8>) -> String {
 
     let name = match byte {
         NONE => "no value",
-        EMPTY_ARRAY..=0x09 | COMPACT_ARRAY => "an array",
-        EMPTY_OBJECT..=0x12 | COMPACT_OBJECT => "an object",
+        EMPTY_ARRAY..=LAST_ARRAY | COMPACT_ARRAY => "an array",
+        EMPTY_OBJECT..=LAST_OBJECT | COMPACT_OBJECT => "an object",
         0x17 => "an illegal value",
         NULL => "a null",
         FALSE | TRUE => "a boolean",
@@ -49,7 +57,7 @@ pub(super) fn describe(byte: Option<u8>) -> String {
         0x1d => "an external value",
         0x1e => "the smallest key",
         0x1f => "the greatest key",
-        INT..=0x3f => "an integer",
+        INT..=LAST_SMALL_NEGATIVE_INT => "an integer",
         STRING..=LONG_STRING => "a string",
         0xc0..=0xc7 => "binary data",
         0xc8..=0xd7 => "a packed decimal",

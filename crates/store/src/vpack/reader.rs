@@ -96,7 +96,7 @@ impl ValueHead {
 }
 
 /// Layout of an array or object.
-struct Layout {
+struct ContainerLayout {
     /// Number of members; `None` if determined by the length.
     count: Option<usize>,
     /// Size of an entry of the index table; 0 without one.
@@ -131,12 +131,12 @@ impl<'a> VpackReader<'a> {
         let header = self.read_head()?;
 
         match header.head {
-            head::EMPTY_ARRAY..=0x09 | head::COMPACT_ARRAY => {
+            head::EMPTY_ARRAY..=head::LAST_ARRAY | head::COMPACT_ARRAY => {
                 let mut elements = Vec::<T>::new();
                 self.members(header, |reader| reader.value().map(|value| elements.push(value)))?;
                 Ok(elements.into())
             }
-            head::EMPTY_OBJECT..=0x12 | head::COMPACT_OBJECT => {
+            head::EMPTY_OBJECT..=head::LAST_OBJECT | head::COMPACT_OBJECT => {
                 let mut children = Vec::new();
                 self.members(header, |reader| {
                     let name = reader.name()?;
@@ -170,10 +170,12 @@ impl<'a> VpackReader<'a> {
                 })
             }
             head::DATE => self.int(header, 8),
-            head::INT..=0x27 => self.int(header, code - head::INT + 1),
-            head::UINT..=0x2f => self.uint(header, code - head::UINT + 1).map(Value::from),
-            head::SMALL_INT..=0x39 => Ok(Value::Int(i64::from(code - head::SMALL_INT))),
-            head::SMALL_NEGATIVE_INT..=0x3f => Ok(Value::Int(i64::from(code) - 0x40)),
+            head::INT..=head::LAST_INT => self.int(header, code - head::INT + 1),
+            head::UINT..=head::LAST_UINT => self.uint(header, code - head::UINT + 1).map(Value::from),
+            head::SMALL_INT..=head::LAST_SMALL_INT => Ok(Value::Int(i64::from(code - head::SMALL_INT))),
+            head::SMALL_NEGATIVE_INT..=head::LAST_SMALL_NEGATIVE_INT => {
+                Ok(Value::Int(-6 + i64::from(code - head::SMALL_NEGATIVE_INT)))
+            }
             head::STRING..=head::LONG_STRING => self.string(header).map(|text| Value::from(&*text)),
             _ => Err(header.error(VpackProblem::NoJsonForm)),
         }
@@ -226,8 +228,8 @@ impl<'a> VpackReader<'a> {
         let header = self.read_head()?;
         let number = match header.head {
             head::STRING..=head::LONG_STRING => return Ok(intern(&self.string(header)?)),
-            head::SMALL_INT..=0x39 => u64::from(header.head - head::SMALL_INT),
-            head::UINT..=0x2f => self.uint(header, header.head - head::UINT + 1)?,
+            head::SMALL_INT..=head::LAST_SMALL_INT => u64::from(header.head - head::SMALL_INT),
+            head::UINT..=head::LAST_UINT => self.uint(header, header.head - head::UINT + 1)?,
             // No name has the number 0.
             _ => 0,
         };
@@ -257,18 +259,20 @@ impl<'a> VpackReader<'a> {
         self.depth -= 1;
 
         // The index table is only for random access; a single member needs none.
-        let table = self.bytes.len() - self.at;
-        let is_table = table == decoded * layout.entry || (table, decoded) == (0, 1);
-        if !is_table || layout.count.is_some_and(|count| count != decoded) {
+        let table_bytes = self.bytes.len() - self.at;
+        let is_table_omitted = table_bytes == 0 && decoded == 1;
+        let is_table_valid = table_bytes == decoded * layout.entry || is_table_omitted;
+        if !is_table_valid || layout.count.is_some_and(|count| count != decoded) {
             return Err(header.error(VpackProblem::WrongCount));
         }
 
-        (self.bytes, self.at) = (outer, layout.end);
+        self.bytes = outer;
+        self.at = layout.end;
         Ok(())
     }
 
     /// Reads the layout of an array or object, and restricts the input to its members and index table.
-    fn layout(&mut self, header: ValueHead) -> Result<Layout> {
+    fn layout(&mut self, header: ValueHead) -> Result<ContainerLayout> {
         if matches!(header.head, head::COMPACT_ARRAY | head::COMPACT_OBJECT) {
             return self.compact_layout(header);
         }
@@ -300,7 +304,7 @@ impl<'a> VpackReader<'a> {
             self.at += 1;
         }
 
-        Ok(Layout {
+        Ok(ContainerLayout {
             count: count.map(to_size),
             entry: entry.into(),
             end,
@@ -308,7 +312,7 @@ impl<'a> VpackReader<'a> {
     }
 
     /// A compact array or object consists of length, members, and the number of members in reverse byte order.
-    fn compact_layout(&mut self, header: ValueHead) -> Result<Layout> {
+    fn compact_layout(&mut self, header: ValueHead) -> Result<ContainerLayout> {
         let length = varint(self.bytes[self.at..].iter());
         let (length, size) = length.ok_or_else(|| header.error(VpackProblem::Truncated))?;
         self.at += size;
@@ -318,7 +322,7 @@ impl<'a> VpackReader<'a> {
         let (count, size) = count.ok_or_else(|| header.error(VpackProblem::WrongLength))?;
         self.bytes = &self.bytes[..end - size];
 
-        Ok(Layout {
+        Ok(ContainerLayout {
             count: Some(to_size(count)),
             entry: 0,
             end,

@@ -351,10 +351,12 @@ fn four_byte_varint(number: usize) -> [u8; 4] {
 /// 38 GB.
 #[test]
 fn member_counts_are_not_trusted_for_allocations() {
-    let (levels, size) = (199, 8 << 20);
+    let levels = 199;
+    let size = 8 << 20;
     let mut bytes = vec![0x18; size];
     for level in 0..levels {
-        let (begin, end) = (level * 5, size - level * 4);
+        let begin = level * 5;
+        let end = size - level * 4;
         bytes[begin] = 0x13;
         bytes[begin + 1..begin + 5].copy_from_slice(&four_byte_varint(end - begin));
         bytes[end - 4..end].copy_from_slice(&four_byte_varint(end - begin - 9));
@@ -435,7 +437,8 @@ impl Mutation {
             }
             Self::Cut(at) => bytes.truncate(at.index(length)),
             Self::Repeat(from, to) => {
-                let (from, to) = (from.index(length), to.index(length));
+                let from = from.index(length);
+                let to = to.index(length);
                 bytes.extend_from_within(from.min(to)..from.max(to));
             }
         }

@@ -49,7 +49,7 @@ fn write(value: &Value, bytes: &mut Vec<u8>) {
 }
 
 fn write_array<T>(elements: &[T], write: fn(&T, &mut Vec<u8>), bytes: &mut Vec<u8>) {
-    let mut members = Members::default();
+    let mut members = EncodedMembers::default();
     for element in elements {
         members.offsets.push(members.bytes.len());
         write(element, &mut members.bytes);
@@ -67,7 +67,7 @@ fn write_object<'a, T: 'a>(
     write: fn(&T, &mut Vec<u8>),
     bytes: &mut Vec<u8>,
 ) {
-    let mut members = Members::default();
+    let mut members = EncodedMembers::default();
     let mut index = Vec::new();
     for (name, value) in attributes {
         let offset = members.bytes.len();
@@ -129,13 +129,13 @@ fn write_size(size: usize, width: usize, bytes: &mut Vec<u8>) {
 
 /// The encoded members of an array or object.
 #[derive(Default)]
-struct Members {
+struct EncodedMembers {
     bytes: Vec<u8>,
     /// Position of each member.
     offsets: Vec<usize>,
 }
 
-impl Members {
+impl EncodedMembers {
     fn have_equal_sizes(&self) -> bool {
         let size = self.bytes.len() / self.offsets.len();
         size * self.offsets.len() == self.bytes.len()

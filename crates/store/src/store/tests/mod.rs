@@ -49,7 +49,8 @@ fn fails(before: &Json, operations: &Json) {
 #[track_caller]
 fn becomes(before: Option<Json>, operation: &Json, expected: Option<Json>) {
     let tree = |node: Option<Json>| node.map_or_else(|| json!({}), |node| json!({ "v": node }));
-    let (before, expected) = (tree(before), tree(expected));
+    let before = tree(before);
+    let expected = tree(expected);
     let tree = after(&before, &json!({ "v": operation }));
     // serde_json distinguishes 1 from 1.0, which is what this test needs.
     assert_eq!(tree, expected, "{operation} on {before}");

@@ -210,7 +210,8 @@ fn change(node: Option<&Json>, operation: &Json) -> Result<Change, Failure> {
             _ => Err(Failure::Failed),
         },
         "replace" => {
-            let (val, new) = (required("val")?, required("new")?);
+            let val = required("val")?;
+            let new = required("new")?;
             array(
                 elements
                     .iter()

@@ -23,8 +23,13 @@ fn near_values() -> Vec<Json> {
 
 /// The values of one type, and a few others.
 fn arguments(kind: fn(&Json) -> bool) -> Vec<Json> {
-    let chosen = |(position, value): (usize, Json)| (kind(&value) || position % 9 == 0).then_some(value);
-    near_values().into_iter().enumerate().filter_map(chosen).collect()
+    let mut chosen = Vec::new();
+    for (position, value) in near_values().into_iter().enumerate() {
+        if kind(&value) || position % 9 == 0 {
+            chosen.push(value);
+        }
+    }
+    chosen
 }
 
 /// Trees with each of the values at `v`, and an empty one.

@@ -93,7 +93,7 @@ fn every_operator_works_on_the_root() {
 
 /// Spec: W45
 #[test]
-fn increment_and_decrement_on_every_kind_of_node() {
+fn increment_and_decrement_work_on_every_kind_of_node() {
     for (node, number) in [
         (None, 0),
         (Some(json!(7)), 7),
@@ -136,7 +136,7 @@ fn step_is_honoured_and_delta_ignored() {
 
 /// Spec: W47
 #[test]
-fn push_and_prepend_on_every_kind_of_node() {
+fn push_and_prepend_work_on_every_kind_of_node() {
     for node in [None].into_iter().chain(other_nodes().map(Some)) {
         becomes(node.clone(), &json!({"op": "push", "new": [1]}), Some(json!([[1]])));
         becomes(
@@ -192,7 +192,7 @@ fn erase_by_value_removes_all_occurrences() {
 
 /// Spec: W50
 #[test]
-fn erase_by_position() {
+fn erase_by_position_needs_a_non_negative_integer() {
     let erase = |position: Json| json!({"op": "erase", "pos": position});
     let array = || Some(json!([10, 11, 12]));
     becomes(array(), &erase(json!(0)), Some(json!([11, 12])));

@@ -140,7 +140,7 @@ fn old_empty_asks_for_presence() {
 
 /// Spec: PC8
 #[test]
-fn is_array() {
+fn is_array_tests_whether_the_node_is_an_array() {
     table(
         "isArray",
         &[
@@ -189,7 +189,7 @@ fn notin_holds_without_member_and_on_missing_nodes() {
 
 /// Spec: PC11
 #[test]
-fn intersection_empty() {
+fn intersection_empty_holds_without_a_common_element() {
     table(
         "intersectionEmpty",
         &[
@@ -237,7 +237,7 @@ fn conditions_are_anded() {
 
 /// Spec: PC14
 #[test]
-fn lock_conditions() {
+fn lock_conditions_depend_on_the_holders_of_the_lock() {
     table(
         "is-write-locked",
         &[
@@ -338,7 +338,7 @@ fn preconditions_come_before_the_operations_of_their_transaction() {
 
 /// Spec: PC18
 #[test]
-fn no_tolerance_and_case_matters() {
+fn numbers_and_strings_are_compared_exactly() {
     table(
         "old",
         &[

@@ -218,8 +218,10 @@ impl Condition {
             Self::Given(condition) => condition.clone(),
             Self::Present { operator, element } => {
                 let node = model::node(tree, path).unwrap_or(json!({}));
-                let first = node.get(0).filter(|_| *element).cloned();
-                let argument = first.unwrap_or_else(|| model::visible(&node));
+                let argument = match node.get(0) {
+                    Some(first) if *element => first.clone(),
+                    _ => model::visible(&node),
+                };
                 if operator.is_empty() {
                     argument
                 } else {
@@ -264,7 +266,8 @@ proptest! {
     #[test]
     fn transactions_do_what_the_model_does(tree in tree(), drafts in vec(draft(), 1..6)) {
         let original = store(&tree);
-        let (mut store, mut model) = (original.clone(), tree);
+        let mut store = original.clone();
+        let mut model = tree;
         let mut log = Vec::new();
         let mut copies = Vec::new();
 
@@ -316,7 +319,8 @@ proptest! {
     #[test]
     fn both_dialects_agree_on_what_line_3_12_accepts(tree in tree(), draft in draft()) {
         let operations = Value::from(transaction(&draft, &tree)[0].clone());
-        let (mut current, mut legacy) = (store(&tree), store(&tree));
+        let mut current = store(&tree);
+        let mut legacy = store(&tree);
         let operations = operations.as_object().unwrap();
         if current.apply(operations).is_ok() {
             prop_assert_eq!(legacy.apply_legacy(operations), Ok(()));

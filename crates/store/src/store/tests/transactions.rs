@@ -45,7 +45,7 @@ fn an_element_that_is_no_array_is_a_syntax_error() {
 
 /// Spec: W5
 #[test]
-fn malformed_transactions() {
+fn malformed_transactions_are_rejected() {
     for transaction in [json!([]), json!(["x"]), json!([7]), json!([{"a": 1}, null])] {
         let outcome = rejected(&transaction);
         assert!(
