@@ -1,8 +1,8 @@
 //! Cancels the calls that one thread makes for one piece of work.
 //!
-//! An interrupt belongs to a host or a client, and hits whatever that is doing. A token belongs to the work instead.
-//! Nothing is sent when it is cancelled: the waits of the working thread look at it. So it cannot hit another thread's
-//! run of the same host, and it cannot come too early.
+//! An interrupt applies to a host or a client, and stops whatever it is doing at that moment. A token applies to one
+//! piece of work instead. Cancelling only sets a flag, which the working thread polls while it waits. So it cannot stop
+//! another thread's run on the same host, and it is not lost if the work has not started yet.
 
 use std::cell::RefCell;
 use std::sync::Arc;
@@ -34,7 +34,7 @@ impl CancelToken {
         work()
     }
 
-    /// Cancels the work for good, and returns without waiting for its end.
+    /// Cancels the work permanently, and returns without waiting for it to stop.
     pub fn cancel(&self) {
         self.0.store(true, Ordering::SeqCst);
     }

@@ -115,15 +115,23 @@ struct Postponement {
 }
 
 impl Postponement {
-    /// Puts a deadline off for a cleanup that begins at `start`, unless the `previous` cleanup has done so for good.
+    /// Postpones a deadline for a cleanup that begins at `start`, unless the `previous` postponement still applies.
     fn of(deadline: Option<Instant>, start: Instant, previous: Option<Self>) -> Option<Self> {
         let original = deadline?;
-        let kept = previous.filter(|known| known.end == original || known.is_shared && known.original == original);
-        kept.or(Some(Self {
+        let end = original.max(start).checked_add(GRACE_PERIOD)?;
+        if let Some(previous) = previous {
+            let is_already_postponed = previous.end == original;
+            let shares_grace_period = previous.is_shared && previous.original == original;
+            if is_already_postponed || shares_grace_period {
+                return Some(previous);
+            }
+        }
+
+        Some(Self {
             original,
-            end: original.max(start).checked_add(GRACE_PERIOD)?,
+            end,
             is_shared: start >= original,
-        }))
+        })
     }
 }
 
@@ -142,8 +150,10 @@ struct RunState {
     /// When the outermost cleanup that is under way began.
     cleanup_start: Option<Instant>,
     grace: Grace,
-    /// What the latest cleanup has made of `script_end` and `operation_end`.
-    postponements: [Option<Postponement>; 2],
+    /// How the latest cleanup has postponed `script_end`.
+    script_postponement: Option<Postponement>,
+    /// How the latest cleanup has postponed `operation_end`.
+    operation_postponement: Option<Postponement>,
     interrupt_expires_script: bool,
     /// Reason for expiring the script's deadline early.
     reason: Option<String>,
@@ -291,7 +301,8 @@ impl RunControl {
     /// An independent control without a deadline, but with the same environment, hook and backoff policy.
     #[must_use]
     pub fn independent(&self) -> Self {
-        let (environment, wait_hook) = (self.environment().clone(), self.inner.wait_hook.clone());
+        let environment = self.environment().clone();
+        let wait_hook = self.inner.wait_hook.clone();
         Self {
             inner: Arc::new(ControlInner {
                 log: self.inner.log.clone(),
@@ -423,8 +434,10 @@ impl RunControl {
     pub fn start_run(&self, timeout: Option<Duration>) {
         let run_end = self.deadline_after(timeout);
         let is_simulated = self.environment().simulation().is_some();
-        let real_timeout = timeout.filter(|_| is_simulated);
-        let real_end = real_timeout.and_then(|timeout| Instant::now().checked_add(timeout));
+        let real_end = match timeout {
+            Some(timeout) if is_simulated => Instant::now().checked_add(timeout),
+            _ => None,
+        };
         let real_end = earlier(real_end, self.inner.real_limit.get().copied());
 
         self.inner.operations.store(0, Ordering::Relaxed);
@@ -444,7 +457,8 @@ impl RunControl {
     /// Sets the run aside during `work`, which may start other runs. Afterwards the run has as much time and as many
     /// operations left as before. Only the [limit in real time](Self::limit_real_time) does not move.
     pub fn suspend_during<T>(&self, work: impl FnOnce() -> T) -> T {
-        let (start, real_start) = (self.now(), Instant::now());
+        let start = self.now();
+        let real_start = Instant::now();
         let operations = self.inner.operations.load(Ordering::Relaxed);
         let mut outer = self.update(std::mem::take);
 
@@ -460,7 +474,8 @@ impl RunControl {
     /// Sets or clears the run's deadline, counted from now.
     pub fn set_run_timeout(&self, timeout: Option<Duration>) {
         self.update(|state| {
-            (state.run_end, state.real_end) = (self.deadline_after(timeout), None);
+            state.run_end = self.deadline_after(timeout);
+            state.real_end = None;
             // A new deadline clears every reason to stop except an interrupt.
             state.stopped.take_if(|stop| *stop != Stop::Interrupted);
         });
@@ -472,7 +487,9 @@ impl RunControl {
             let passed = state.script_end.is_some_and(|end| end <= self.now());
             state.script_end = self.deadline_after(timeout);
             let reason = state.reason.take().or(state.former_reason.take());
-            state.former_reason = reason.filter(|_| timeout.is_none());
+            if timeout.is_none() {
+                state.former_reason = reason;
+            }
             passed
         })
     }
@@ -513,7 +530,7 @@ impl RunControl {
         result
     }
 
-    /// Time until the [timeout](Self::with_timeout) of the current operation; `None` outside of operations.
+    /// Time until the [timeout](Self::with_timeout) of the current operation; `None` outside operations.
     pub fn operation_remaining(&self) -> Option<Duration> {
         let end = lock(&self.inner.state).operation_end?;
         Some(end.saturating_duration_since(self.now()))
@@ -530,22 +547,23 @@ impl RunControl {
     pub fn clean_up<T>(&self, cleanup: impl FnOnce() -> T) -> T {
         let start = self.now();
         let outer = lock(&self.inner.state).clone();
-        let postponements = [
-            Postponement::of(outer.script_end, start, outer.postponements[0]),
-            Postponement::of(outer.operation_end, start, outer.postponements[1]),
-        ];
-        let [script_end, operation_end] = postponements.map(|late| Some(late?.end));
+        let script_postponement = Postponement::of(outer.script_end, start, outer.script_postponement);
+        let operation_postponement = Postponement::of(outer.operation_end, start, outer.operation_postponement);
+        let script_end = script_postponement.map(|postponed| postponed.end);
         self.update(|state| {
             state.cleanup_start.get_or_insert(start);
-            state.postponements = postponements;
-            (state.script_end, state.operation_end) = (script_end, operation_end);
+            state.script_postponement = script_postponement;
+            state.operation_postponement = operation_postponement;
+            state.script_end = script_end;
+            state.operation_end = operation_postponement.map(|postponed| postponed.end);
         });
 
         let result = cleanup();
 
         self.update(|state| {
             state.cleanup_start = outer.cleanup_start;
-            state.postponements = postponements;
+            state.script_postponement = script_postponement;
+            state.operation_postponement = operation_postponement;
             state.operation_end = outer.operation_end;
             // The script's deadline may have been replaced or expired in the meantime.
             if state.script_end == script_end && state.reason == outer.reason {
@@ -633,7 +651,7 @@ impl RunControl {
         let calls = Cell::new(0_u64);
         move || {
             let is_due = calls.replace(calls.get() + 1).is_multiple_of(CALLS_PER_CHECK);
-            if self.is_stopped() || is_due && self.check_run().is_err() {
+            if self.is_stopped() || (is_due && self.check_run().is_err()) {
                 ControlFlow::Break(())
             } else {
                 ControlFlow::Continue(())
@@ -776,7 +794,10 @@ impl RunControl {
 }
 
 fn earlier(a: Option<Instant>, b: Option<Instant>) -> Option<Instant> {
-    [a, b].into_iter().flatten().min()
+    match (a, b) {
+        (Some(a), Some(b)) => Some(a.min(b)),
+        _ => a.or(b),
+    }
 }
 
 #[cfg(test)]

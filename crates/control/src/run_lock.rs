@@ -29,7 +29,10 @@ impl RunLock {
             .released
             .wait_timeout_while(holder, timeout, |holder| holder.is_some());
         let (holder, _) = waited.unwrap_or_else(PoisonError::into_inner);
-        holder.is_none().then(|| self.take(holder))
+        if holder.is_some() {
+            return None;
+        }
+        Some(self.take(holder))
     }
 
     fn take(&self, mut holder: MutexGuard<'_, Option<Holder>>) -> RunGuard<'_> {
@@ -40,7 +43,7 @@ impl RunLock {
         RunGuard(self)
     }
 
-    /// Returns whether the caller is inside of a run.
+    /// Returns whether the caller is inside a run.
     pub fn is_held_by_this_thread(&self) -> bool {
         lock(&self.holder).is_some_and(|holder| holder.thread == thread::current().id())
     }
