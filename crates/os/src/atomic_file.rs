@@ -54,7 +54,7 @@ impl StagedFile {
             return Err(not_a_file());
         }
 
-        let staged = Self::new_in(folder, 0o600)?;
+        let staged = Self::new_in(folder, OWNER_ONLY)?;
         let file = staged.0.as_file();
         // Only root may change the owner, and other users may only choose one of their own groups.
         let _ = fchown(file, Some(existing.uid()), Some(existing.gid()))

@@ -49,6 +49,8 @@ fn proc_stat(pid: Pid) -> Option<(u64, ForeignStatus)> {
 #[cfg(not(target_os = "linux"))]
 fn proc_stat(pid: Pid) -> Option<(u64, ForeignStatus)> {
     use nix::errno::Errno;
-    let exists = !matches!(nix::sys::signal::kill(pid, None), Err(Errno::ESRCH));
-    exists.then_some((0, ForeignStatus::Running))
+    match nix::sys::signal::kill(pid, None) {
+        Err(Errno::ESRCH) => None,
+        _ => Some((0, ForeignStatus::Running)),
+    }
 }

@@ -56,7 +56,7 @@ impl MemoryMeter {
 
         let page_bytes = sysconf(SysconfVar::PAGE_SIZE).ok().flatten();
         let page_bytes = page_bytes.map_or(DEFAULT_PAGE_BYTES, |bytes| bytes as u64);
-        let last = Reading::now(page_bytes).unwrap_or_default();
+        let last = MemoryReading::now(page_bytes).unwrap_or_default();
         let account = MemoryAccount {
             limit,
             page_bytes,
@@ -93,12 +93,12 @@ impl MemoryMeter {
             return Ok(());
         }
 
-        let mut reading = Reading::now(account.page_bytes);
+        let mut reading = MemoryReading::now(account.page_bytes);
         if reading.is_some_and(|reading| reading.resident > account.limit / 2)
             && let Some(handler) = lock(&PRESSURE_HANDLER).take()
         {
             handler();
-            reading = Reading::now(account.page_bytes);
+            reading = MemoryReading::now(account.page_bytes);
         }
         reading.map_or(Ok(()), |reading| account.add(reading))
     }
@@ -132,13 +132,13 @@ fn take_thread_faults() -> u64 {
 
 /// Counters of the process.
 #[derive(Clone, Copy, Default)]
-struct Reading {
+struct MemoryReading {
     faults: u64,
     /// Resident bytes without mapped files, such as the program itself.
     resident: u64,
 }
 
-impl Reading {
+impl MemoryReading {
     fn now(page_bytes: u64) -> Option<Self> {
         let text = std::fs::read_to_string("/proc/self/statm").ok()?;
         // The fields begin with the total, resident and shared pages; see `proc_pid_statm(5)`.
@@ -156,7 +156,7 @@ impl Reading {
 struct MemoryAccount {
     limit: u64,
     page_bytes: u64,
-    last: Reading,
+    last: MemoryReading,
     /// Page faults of the run since the last reading.
     new_faults: u64,
     /// Lower bound of the memory of all runs so far.
@@ -191,7 +191,7 @@ impl MemoryAccount {
     }
 
     /// Returns the limit as an error if the run has kept growing after it exceeded the limit.
-    fn add(&mut self, reading: Reading) -> Result<(), u64> {
+    fn add(&mut self, reading: MemoryReading) -> Result<(), u64> {
         let last = std::mem::replace(&mut self.last, reading);
         let faults = reading.faults.saturating_sub(last.faults).max(1);
         let own_faults = std::mem::take(&mut self.new_faults).min(faults);
@@ -222,7 +222,8 @@ impl MemoryAccount {
         self.has_unreported_excess |= self.exceeded_at.is_none();
         let exceeded_at = *self.exceeded_at.get_or_insert(self.touched);
         let has_ignored_error = self.touched.saturating_sub(exceeded_at) > self.limit / 4;
-        if has_ignored_error || self.held / 3 > self.limit.max(self.held_before_run) {
+        let is_far_over_limit = self.held / 3 > self.limit.max(self.held_before_run);
+        if has_ignored_error || is_far_over_limit {
             return Err(self.limit);
         }
         Ok(())
@@ -253,10 +254,10 @@ mod tests {
 
     /// Returns whether the script gets an error that it can catch; fails if the run ends.
     fn step(account: &mut MemoryAccount, own: u64, others: u64, freed: u64) -> Result<bool, u64> {
-        let Reading { faults, resident } = account.last;
+        let MemoryReading { faults, resident } = account.last;
         account.new_faults = own;
         let taken = own + others;
-        account.add(Reading {
+        account.add(MemoryReading {
             faults: faults + taken,
             resident: resident + taken - freed,
         })?;
@@ -305,7 +306,7 @@ mod tests {
             ..account()
         };
         assert_eq!(
-            account.add(Reading {
+            account.add(MemoryReading {
                 faults: 2,
                 resident: 120
             }),

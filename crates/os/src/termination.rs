@@ -37,8 +37,13 @@ pub fn terminate_tree(child: Pid, grace: Duration) {
 /// A process, and its descendants in the same session.
 fn tree_of(root: Pid) -> Vec<Pid> {
     let session = getsid(Some(root));
+    let Ok(entries) = std::fs::read_dir("/proc") else {
+        return vec![root];
+    };
+
+    // The processes of the session, each with its parent.
     let mut members = Vec::new();
-    for entry in std::fs::read_dir("/proc").into_iter().flatten().flatten() {
+    for entry in entries.flatten() {
         if let Ok(pid) = entry.file_name().to_string_lossy().parse().map(Pid::from_raw)
             && getsid(Some(pid)) == session
             && let Some(stat) = ProcessStat::of(pid.as_raw())
