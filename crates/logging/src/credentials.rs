@@ -60,7 +60,7 @@ impl Credentials {
     }
 
     pub(crate) fn replace_in(&self, mut text: String, replacement: &str) -> String {
-        // In this order, a credential comes before another one with which it begins.
+        // In reverse order, a credential is replaced before any other that is a prefix of it.
         for credential in lock(&self.0).iter().rev() {
             if text.contains(credential) {
                 text = text.replace(credential, replacement);

@@ -60,20 +60,20 @@ pub enum LogLevelError {
 }
 
 /// All log topics of `arangod`, grouped by their default level.
-const TOPICS: [(LogLevel, &str); 4] = [
-    (LogLevel::Default, "authorization backup bench config crash"),
-    (LogLevel::Fatal, "development requests views"),
-    (
-        LogLevel::Warning,
-        "agencystore authentication httpclient rep-state rep-wal replication2 rocksdb ssl threads \
-         trx ttl v8",
-    ),
-    (
-        LogLevel::Info,
-        "agency agencycomm aql arangosearch cache cluster communication deprecation dump engines \
-         flush general graphs heartbeat libiresearch license maintenance memory queries \
-         replication restore security startup statistics supervision syscall validation",
-    ),
+#[rustfmt::skip]
+const TOPICS: [(LogLevel, &[&str]); 4] = [
+    (LogLevel::Default, &["authorization", "backup", "bench", "config", "crash"]),
+    (LogLevel::Fatal, &["development", "requests", "views"]),
+    (LogLevel::Warning, &[
+        "agencystore", "authentication", "httpclient", "rep-state", "rep-wal", "replication2", "rocksdb", "ssl",
+        "threads", "trx", "ttl", "v8",
+    ]),
+    (LogLevel::Info, &[
+        "agency", "agencycomm", "aql", "arangosearch", "cache", "cluster", "communication", "deprecation", "dump",
+        "engines", "flush", "general", "graphs", "heartbeat", "libiresearch", "license", "maintenance", "memory",
+        "queries", "replication", "restore", "security", "startup", "statistics", "supervision", "syscall",
+        "validation",
+    ]),
 ];
 
 fn topic_names() -> String {
@@ -91,7 +91,7 @@ impl Default for TopicLevels {
     fn default() -> Self {
         let topics = TOPICS
             .into_iter()
-            .flat_map(|(level, topics)| topics.split_whitespace().map(move |topic| (topic, level)));
+            .flat_map(|(level, topics)| topics.iter().map(move |&topic| (topic, level)));
         Self {
             global: LogLevel::Info,
             topics: topics.collect(),

@@ -157,7 +157,8 @@ mod tests {
     fn dropped_lines_are_reported() {
         let log = LogQueue::default();
         for number in 0..MAX_LINES + 2 {
-            let (time, text) = (SystemTime::UNIX_EPOCH, number.to_string());
+            let time = SystemTime::UNIX_EPOCH;
+            let text = number.to_string();
             log.push(QueuedLine {
                 time,
                 level: LogLevel::Trace,

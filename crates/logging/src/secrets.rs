@@ -6,7 +6,7 @@
 //! 2. a value with the form of a JWT, of a private key, or of the credentials in a URL;
 //! 3. the value of a member, header or option for which [`is_secret_name`] is true.
 //!
-//! Whoever renders a value masks the third kind, because only then is the name known. Finished text is searched for
+//! The third kind is masked during formatting, because only then is the name known. Finished text is searched for
 //! the first two kinds alone, by [`mask`].
 
 use std::sync::LazyLock;
@@ -16,10 +16,10 @@ use serde_json::Value;
 
 use crate::credentials::Credentials;
 
-/// Stands for a secret in text. It is a plain word, so that a masked command line is still valid in a shell.
+/// Replaces a secret in text. It is a plain word, so that a masked command line is still valid in a shell.
 pub const MASK: &str = "SECRET";
 
-/// Stands for a secret in data that programs read again, which are dumps and snapshots.
+/// Replaces a secret in data that programs read again, which are dumps and snapshots.
 pub const DATA_MASK: &str = "***";
 
 /// The names under which a value is a secret, in lower case and without separators.
@@ -160,11 +160,12 @@ pub fn mask_json(name: &str, value: &mut Value, replacement: &str) {
             .iter_mut()
             .for_each(|(name, member)| mask_json(name, member, replacement)),
         Value::Array(elements) => {
-            let mut name = "";
+            let mut follows_secret_option = false;
             for element in elements {
-                let precedes_secret = element.as_str().is_some_and(is_secret_option);
+                // An element has no name, so the value of a secret option borrows one from `SECRET_NAMES`.
+                let name = if follows_secret_option { "secret" } else { "" };
+                follows_secret_option = element.as_str().is_some_and(is_secret_option);
                 mask_json(name, element, replacement);
-                name = if precedes_secret { "secret" } else { "" };
             }
         }
         Value::Bool(_) | Value::Number(_) => {}
@@ -205,7 +206,8 @@ fn mask_forms(forms: &[Regex], text: String, replacement: &str) -> String {
 
 fn mask_form(form: &Regex, text: &str, replacement: &str) -> String {
     let mut masked = String::new();
-    let (mut copied, mut position) = (0, 0);
+    let mut copied = 0;
+    let mut position = 0;
     while let Some(found) = form.captures_at(text, position) {
         let Some(secret) = found.iter().flatten().last() else {
             break;
@@ -217,7 +219,8 @@ fn mask_form(form: &Regex, text: &str, replacement: &str) -> String {
             continue;
         }
         masked.extend([&text[copied..secret.start()], replacement]);
-        (copied, position) = (secret.end(), secret.end());
+        copied = secret.end();
+        position = secret.end();
     }
     masked + &text[copied..]
 }
