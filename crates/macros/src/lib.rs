@@ -54,11 +54,7 @@ pub fn natives(namespace: TokenStream, module: TokenStream) -> TokenStream {
                 };
 
                 if function.sig.inputs.iter().any(is_options) {
-                    let name = format!("{namespace}::{}", function.sig.ident);
-                    let (comment, module_comment) = (comment_of(&function.attrs), comment_of(&attrs));
-                    let code = option_notation::signature(&name, &comment, &module_comment);
-                    let code = code.map_err(|message| syn::Error::new_spanned(&function.sig.ident, message));
-                    match code.and_then(|code| syn::parse_str::<Expr>(&code)) {
+                    match options_signature(&function, &namespace, &attrs) {
                         Ok(signature) => declarations.push(signature),
                         Err(error) => return error.into_compile_error().into(),
                     }
@@ -105,6 +101,14 @@ pub fn natives(namespace: TokenStream, module: TokenStream) -> TokenStream {
         }
     }
     .into()
+}
+
+/// Returns the entry of `OPTIONS` for a function, from its doc comment or the module's.
+fn options_signature(function: &ItemFn, namespace: &str, module_attributes: &[Attribute]) -> syn::Result<Expr> {
+    let name = format!("{namespace}::{}", function.sig.ident);
+    let code = option_notation::signature(&name, &comment_of(&function.attrs), &comment_of(module_attributes))
+        .map_err(|message| syn::Error::new_spanned(&function.sig.ident, message))?;
+    syn::parse_str(&code)
 }
 
 /// The parameters of an exported function.
@@ -201,7 +205,12 @@ fn exported(function: &ItemFn, namespace: &str) -> Option<ItemFn> {
     }
 
     // Engine errors only get a position added. In the `js` crate, `Result` is an alias for an engine result.
-    if returned_type == "NativeResult" || returned_type == "Result" && namespace != "js" {
+    let returns_native_error = match returned_type.as_str() {
+        "NativeResult" => true,
+        "Result" => namespace != "js",
+        _ => false,
+    };
+    if returns_native_error {
         let value = returned.map(|returned| &returned.arguments);
         output = quote!(-> ::agencysh_runtime::EngineResult #value);
         body = quote!(::agencysh_runtime::call(&call_context, #full_name, |run| #body));

@@ -2,7 +2,9 @@
 //!
 //! The build script of that crate includes this file, too, for the standard library.
 
-const TYPES: &str = "any array blob boolean function integer map number seconds string";
+const TYPES: &[&str] = &[
+    "any", "array", "blob", "boolean", "function", "integer", "map", "number", "seconds", "string",
+];
 
 /// Returns the Rust code of a function's `Signature`, or says which declaration does not parse.
 ///
@@ -30,13 +32,16 @@ pub(crate) fn signature(function: &str, comment: &str, module_comment: &str) -> 
 
 /// Returns the declarations in a comment, each with its indented lines.
 fn declarations(comment: &str) -> Vec<String> {
-    let (mut found, mut is_open) = (Vec::<String>::new(), false);
+    let mut found = Vec::<String>::new();
+    let mut is_open = false;
     for line in comment.lines() {
         match found.last_mut() {
             Some(last) if is_open && line.starts_with("  ") => *last += &format!(" {}", line.trim()),
             _ => {
                 is_open = line.starts_with(" Option `") || line.starts_with(" Options of `");
-                found.extend(is_open.then(|| line.trim().to_owned()));
+                if is_open {
+                    found.push(line.trim().to_owned());
+                }
             }
         }
     }
@@ -48,19 +53,22 @@ fn own(text: &str) -> Option<String> {
     let (code, rest) = text.split_once('`')?;
     let description = if rest == "." { "" } else { rest.strip_prefix(": ")? };
     let (name, rest) = code.split_once(": ")?;
-    let (types, default) = rest
-        .split_once(" = ")
-        .map_or((rest, None), |(types, json)| (types, Some(json)));
+    let (types, default) = match rest.split_once(" = ") {
+        Some((types, json)) => (types, Some(json)),
+        None => (rest, None),
+    };
 
-    // A handle has a capital letter.
-    let is_type = |name: &&str| TYPES.split(' ').any(|known| known == *name) || name.starts_with(char::is_uppercase);
+    // The types of handles, such as `Server`, begin with a capital letter.
+    let is_type = |name: &&str| TYPES.contains(name) || name.starts_with(char::is_uppercase);
     let types: Vec<&str> = types.split(" | ").collect();
-    (types.iter().all(is_type) && default.is_none_or(is_json)).then(|| {
-        format!(
-            "::agencysh_runtime::options::Entry::Own(::agencysh_runtime::options::Declaration {{ \
-             name: {name:?}, types: &{types:?}, default: {default:?}, description: {description:?} }})"
-        )
-    })
+    if !types.iter().all(is_type) || !default.is_none_or(is_json) {
+        return None;
+    }
+
+    Some(format!(
+        "::agencysh_runtime::options::Entry::Own(::agencysh_runtime::options::Declaration {{ \
+         name: {name:?}, types: &{types:?}, default: {default:?}, description: {description:?} }})"
+    ))
 }
 
 /// Accepts the JSON that defaults need: scalars, `{}`, and arrays of scalars.
@@ -82,8 +90,8 @@ fn shared(user: &str, text: &str) -> Option<String> {
     };
 
     // The rest alternates between words and names.
-    let (words, names): (Vec<_>, Vec<_>) = rest.split('`').enumerate().partition(|(index, _)| index % 2 == 0);
-    let words: Vec<&str> = words.into_iter().map(|(_, word)| word.trim()).collect();
+    let words: Vec<&str> = rest.split('`').step_by(2).map(str::trim).collect();
+    let names: Vec<&str> = rest.split('`').skip(1).step_by(2).collect();
     let is_only = match words[..] {
         ["."] => false,
         [first @ ("only" | "except"), ref between @ .., "."]
@@ -93,7 +101,6 @@ fn shared(user: &str, text: &str) -> Option<String> {
         }
         _ => return None,
     };
-    let names: Vec<&str> = names.into_iter().map(|(_, name)| name).collect();
     Some(format!(
         "::agencysh_runtime::options::Entry::Shared {{ function: \"{namespace}{function}\", \
          is_only: {is_only}, names: &{names:?} }}"
