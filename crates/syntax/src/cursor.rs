@@ -88,12 +88,17 @@ pub fn map_argument(line: &str) -> Option<usize> {
     let is_map = ["#{", "{"].contains(&map.text(line));
     let is_argument = ["(", ","].contains(&tokens[..bracket].last()?.text(line));
     let is_before_key = bracket + 1 == tokens.len() || tokens.last()?.text(line) == ",";
-    (is_map && is_argument && is_before_key && unfinished_call(&line[..map.start]).is_some()).then_some(map.start)
+    if is_map && is_argument && is_before_key && unfinished_call(&line[..map.start]).is_some() {
+        Some(map.start)
+    } else {
+        None
+    }
 }
 
 /// Index of the innermost unclosed bracket, and the number of commas after it.
 fn open_bracket(line: &str, tokens: &[Token]) -> Option<(usize, usize)> {
-    let (mut depth, mut commas) = (0_usize, 0);
+    let mut depth = 0_usize;
+    let mut commas = 0;
     for (index, token) in tokens.iter().enumerate().rev() {
         match token.kind {
             TokenKind::Close => depth += 1,
@@ -110,7 +115,10 @@ fn open_bracket(line: &str, tokens: &[Token]) -> Option<(usize, usize)> {
 /// Context and name of the function before an open parenthesis.
 fn callee<'a>(line: &'a str, before: &[Token]) -> Option<(CursorContext<'a>, &'a str)> {
     let (name, before) = before.split_last()?;
-    (name.kind == TokenKind::Word).then(|| (name_context(line, before), name.text(line)))
+    if name.kind != TokenKind::Word {
+        return None;
+    }
+    Some((name_context(line, before), name.text(line)))
 }
 
 /// The context of an unfinished string: an `import`, an index or a call. In a call, it may be inside an array.

@@ -189,7 +189,7 @@ impl Formatter<'_> {
         self.after_prefix = match text {
             "|" if self.in_parameters || is_prefix => {
                 self.in_parameters = !self.in_parameters;
-                self.in_parameters.then_some(Space::None)
+                if self.in_parameters { Some(Space::None) } else { None }
             }
             "!" => Some(Space::None),
             "-" | "+" if is_after_block => Some(Space::Unchanged),
@@ -208,34 +208,40 @@ impl Formatter<'_> {
 
         self.previous_code = Some(token);
         if token.kind == TokenKind::Open {
-            // The block after a condition of several lines belongs to the first of them.
-            let first = self
-                .statements
-                .last()
-                .copied()
-                .flatten()
-                .map(|first| first.text(self.text));
-            let mut indent = self.line_indent;
-            if text == "{" && matches!(first, Some("if" | "while" | "for")) {
-                indent = indent.min(self.brackets.last().map_or(0, |outer| outer.indent + 1));
-            }
-            self.brackets.push(Bracket { token, indent });
-            self.statements.push(None);
+            self.open_bracket(token);
         }
+    }
+
+    fn open_bracket(&mut self, token: Token) {
+        let statement = self.statements.last().copied().flatten();
+        let keyword = statement.map(|first| first.text(self.text));
+
+        // The block after a condition of several lines is indented like the first of them.
+        let mut indent = self.line_indent;
+        if token.text(self.text) == "{" && matches!(keyword, Some("if" | "while" | "for")) {
+            indent = indent.min(self.brackets.last().map_or(0, |outer| outer.indent + 1));
+        }
+        self.brackets.push(Bracket { token, indent });
+        self.statements.push(None);
     }
 
     /// Copies the tokens up to the end of the current interpolation unchanged, and returns how many there were.
     fn interpolation(&mut self, tokens: &[Token]) -> Result<usize, FormatError> {
         let mut depth = 1;
         for (index, token) in tokens.iter().enumerate() {
-            depth -= usize::from(token.closes_interpolation(self.text));
-            depth += usize::from(token.opens_interpolation(self.text));
+            if token.closes_interpolation(self.text) {
+                depth -= 1;
+            }
+            if token.opens_interpolation(self.text) {
+                depth += 1;
+            }
             self.output.push_str(token.text(self.text));
             if !token.is_closed {
                 break;
             }
             if depth == 0 {
-                (self.previous, self.previous_code) = (Some(*token), Some(*token));
+                self.previous = Some(*token);
+                self.previous_code = Some(*token);
                 self.after_prefix = None;
                 return Ok(index + 1);
             }
@@ -292,7 +298,10 @@ impl Formatter<'_> {
             }
             _ => Some(token),
         };
-        base + usize::from(first.is_some_and(|first| self.continues(first)))
+        match first {
+            Some(first) if self.continues(first) => base + 1,
+            _ => base,
+        }
     }
 
     /// Returns whether a line that begins with this token continues a statement or an element.
@@ -301,7 +310,8 @@ impl Formatter<'_> {
             return false;
         };
 
-        let (first_text, previous_text) = (first.text(self.text), previous.text(self.text));
+        let first_text = first.text(self.text);
+        let previous_text = previous.text(self.text);
         if matches!(first.kind, TokenKind::Close) || first_text == "{" {
             return false;
         }
@@ -348,7 +358,8 @@ impl Formatter<'_> {
             return Space::Unchanged;
         }
 
-        let (left, right) = (previous.text(self.text), token.text(self.text));
+        let left = previous.text(self.text);
+        let right = token.text(self.text);
         match (left, right) {
             // `- 1.abs()` and `-1.abs()` differ
             ("-" | "+", _) if self.after_prefix.is_some() && token.kind == TokenKind::Number => Space::Unchanged,

@@ -249,7 +249,10 @@ impl ScriptIndex {
             let path = token.text(&self.text).strip_prefix('"')?.strip_suffix('"')?;
             let call = (at.checked_sub(4)?..at).map(|at| self.token(at));
             let is_required = call.eq(["js", "::", "require", "("]) && self.token(at + 1) == ")";
-            (is_required && !path.contains('\\')).then_some((path, token.start))
+            if !is_required || path.contains('\\') {
+                return None;
+            }
+            Some((path, token.start))
         })
     }
 
@@ -283,9 +286,18 @@ impl ScriptIndex {
     pub fn argument_count(&self, name: &Range<usize>) -> Option<usize> {
         let open = self.code.partition_point(|token| token.end <= name.end);
         let (_, close) = self.brackets.iter().find(|(start, _)| *start == open)?;
-        // A trailing comma begins no further argument.
-        let is_list = open + 1 < *close && self.token(close - 1) != ",";
-        (self.token(open) == "(").then(|| self.commas_before(open, *close) + usize::from(is_list))
+        if self.token(open) != "(" {
+            return None;
+        }
+
+        let commas = self.commas_before(open, *close);
+        let is_empty = open + 1 == *close;
+        let has_trailing_comma = self.token(close - 1) == ",";
+        if is_empty || has_trailing_comma {
+            Some(commas)
+        } else {
+            Some(commas + 1)
+        }
     }
 
     fn commas_before(&self, open: usize, end: usize) -> usize {
@@ -338,7 +350,10 @@ mod tests {
             match &name.target {
                 Target::Local(position) => {
                     let declaration = &index.declarations[*position];
-                    (declaration.range != name.range).then(|| format!("{shown}:{}", line(declaration.range.start)))
+                    if declaration.range == name.range {
+                        return None;
+                    }
+                    Some(format!("{shown}:{}", line(declaration.range.start)))
                 }
                 Target::Function(_) => Some(format!("{shown}()")),
                 Target::Unknown(_) => Some(format!("?{shown}")),

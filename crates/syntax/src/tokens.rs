@@ -194,7 +194,8 @@ fn line_length(rest: &str) -> usize {
 
 /// Returns the length of a comment; comments nest.
 fn block_comment(rest: &str) -> usize {
-    let (mut at, mut depth) = (0, 0_usize);
+    let mut at = 0;
+    let mut depth = 0_usize;
     while let Some(offset) = rest[at..].find(['/', '*']) {
         at += offset;
         match rest.as_bytes()[at..] {

@@ -27,7 +27,7 @@ enum ScopeEnd {
 }
 
 #[derive(Debug)]
-struct Scope {
+struct OpenScope {
     end: ScopeEnd,
     /// Number of open brackets around it.
     depth: usize,
@@ -55,7 +55,7 @@ struct Scanner {
     visible: HashMap<String, Vec<usize>>,
     /// Open brackets: indices in `code`.
     open: Vec<usize>,
-    scopes: Vec<Scope>,
+    scopes: Vec<OpenScope>,
     /// Variables that become visible when their statement ends, each with the bracket depth of that statement.
     pending: Vec<(usize, usize)>,
     pending_blocks: Vec<PendingBlock>,
@@ -65,6 +65,11 @@ struct Scanner {
 impl Scanner {
     fn text(&self, at: usize) -> &str {
         self.index.token(at)
+    }
+
+    /// Returns the index after the token at `at` if that token is `optional`, and otherwise `at`.
+    fn skip(&self, at: usize, optional: &str) -> usize {
+        if self.text(at) == optional { at + 1 } else { at }
     }
 
     fn is_name(&self, at: usize) -> bool {
@@ -100,11 +105,12 @@ impl Scanner {
             let mut next = name + 2;
             while self.is_name(next) {
                 parameters.push(self.text(next).to_owned());
-                next += if self.text(next + 1) == "," { 2 } else { 1 };
+                next = self.skip(next + 1, ",");
             }
 
             let is_private = at > 0 && self.text(at - 1) == "private";
-            let start = self.range(at - usize::from(is_private)).start;
+            let first_keyword = if is_private { at - 1 } else { at };
+            let start = self.range(first_keyword).start;
             let declaration = self.declare(name, DeclarationKind::Function { parameters, is_private });
             let comment = self.comment_before(start);
             let declared = &mut self.index.declarations[declaration];
@@ -179,7 +185,7 @@ impl Scanner {
     fn open_scope(&mut self, end: ScopeEnd, offset: usize, pending: PendingBlock) {
         let outer_function = self.function;
         self.function = pending.function.or(self.function);
-        self.scopes.push(Scope {
+        self.scopes.push(OpenScope {
             end,
             depth: pending.depth,
             declarations: Vec::new(),
@@ -275,7 +281,9 @@ impl Scanner {
                 ";" => self.end_statement(depth, at),
                 "," => {
                     self.end_expressions(depth, token.start);
-                    self.index.commas.extend(self.open.last().map(|open| (*open, at)));
+                    if let Some(&open) = self.open.last() {
+                        self.index.commas.push((open, at));
+                    }
                 }
                 "|" | "||" if self.begins_closure(at) => return self.closure(at),
                 _ => {}
@@ -337,7 +345,7 @@ impl Scanner {
         let mut declarations = Vec::new();
         while self.is_name(at) {
             declarations.push(self.declare(at, DeclarationKind::Parameter));
-            at += if self.text(at + 1) == "," { 2 } else { 1 };
+            at = self.skip(at + 1, ",");
         }
         (declarations, at)
     }
@@ -352,15 +360,16 @@ impl Scanner {
             declarations,
             function,
         });
-        next + usize::from(self.text(next) == ")")
+        self.skip(next, ")")
     }
 
     /// Reads the parameters of a closure.
     fn closure(&mut self, at: usize) -> usize {
-        let (mut declarations, mut next) = (Vec::new(), at + 1);
+        let mut declarations = Vec::new();
+        let mut next = at + 1;
         if self.text(at) == "|" {
             (declarations, next) = self.declare_parameters(next);
-            next += usize::from(self.text(next) == "|");
+            next = self.skip(next, "|");
         }
 
         let depth = self.open.len();
@@ -389,28 +398,16 @@ impl Scanner {
         match self.text(at) {
             _ if is_member => {}
             "fn" => {
-                let function = self.functions.get(&at).copied();
-                let first = self.function_name(at) + 2;
-                return function.map_or(at + 1, |_| self.block_parameters(first, function));
-            }
-            word @ ("let" | "const") if self.is_name(at + 1) => {
-                let is_constant = word == "const";
-                let kind = if is_constant {
-                    DeclarationKind::Constant
-                } else {
-                    DeclarationKind::Variable
+                let Some(&function) = self.functions.get(&at) else {
+                    return at + 1;
                 };
-                let declaration = self.declare(at + 1, kind);
-                let start = self.range(at).start;
-                let declared = &mut self.index.declarations[declaration];
-                declared.full_range.start = start;
-                // The value begins after the name and `=`; its end is filled in when the statement ends.
-                declared.value = at + 3..at + 3;
-                self.pending.push((depth, declaration));
-                return at + 2;
+                let first = self.function_name(at) + 2;
+                return self.block_parameters(first, Some(function));
             }
+            "let" if self.is_name(at + 1) => return self.variable(at, DeclarationKind::Variable),
+            "const" if self.is_name(at + 1) => return self.variable(at, DeclarationKind::Constant),
             "for" => {
-                let first = at + 1 + usize::from(self.text(at + 1) == "(");
+                let first = self.skip(at + 1, "(");
                 return self.block_parameters(first, None);
             }
             "catch" if self.text(at + 1) == "(" && self.is_name(at + 2) => {
@@ -423,6 +420,18 @@ impl Scanner {
         }
 
         self.name(at, is_member)
+    }
+
+    /// Handles `let name` or `const name`, and returns the index of the next token.
+    fn variable(&mut self, at: usize, kind: DeclarationKind) -> usize {
+        let declaration = self.declare(at + 1, kind);
+        let start = self.range(at).start;
+        let declared = &mut self.index.declarations[declaration];
+        declared.full_range.start = start;
+        // The value begins after the name and `=`; its end is filled in when the statement ends.
+        declared.value = at + 3..at + 3;
+        self.pending.push((self.open.len(), declaration));
+        at + 2
     }
 
     /// Handles `import "path" as alias`, unless the path is computed, and returns the index of the next token.
@@ -484,11 +493,9 @@ impl Scanner {
         let name = self.text(at).to_owned();
         let is_called = self.text(at + 1) == "(";
         let is_function = self.function_names.contains_key(&name);
-        let is_key = self.text(at + 1) == ":"
-            && self.open.last().is_some_and(|open| self.text(*open) == "#{")
-            && at
-                .checked_sub(1)
-                .is_some_and(|before| ["#{", ","].contains(&self.text(before)));
+        let is_in_map = self.open.last().is_some_and(|open| self.text(*open) == "#{");
+        let begins_member = at > 0 && matches!(self.text(at - 1), "#{" | ",");
+        let is_key = is_in_map && begins_member && self.text(at + 1) == ":";
         let target = match self.local(&name) {
             _ if is_key => Target::Key(name),
             _ if is_called && is_function => Target::Function(name),

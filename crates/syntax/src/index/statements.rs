@@ -49,13 +49,17 @@ impl ScriptIndex {
             match token.kind {
                 TokenKind::Open => open.push(self.token(at)),
                 TokenKind::Close if open == ["{"] => break,
-                TokenKind::Close => drop(open.pop()),
+                TokenKind::Close => {
+                    open.pop();
+                }
                 TokenKind::Number | TokenKind::String if open == ["{"] => {
                     // The sign of a negative number is a token of its own.
                     let before = if self.token(at - 1) == "-" { at - 2 } else { at - 1 };
                     let is_case = matches!(self.token(before), "{" | "}" | "," | "|")
                         && matches!(self.token(at + 1), "=>" | "|" | "if");
-                    cases.extend(is_case.then_some(*token));
+                    if is_case {
+                        cases.push(*token);
+                    }
                 }
                 _ => {}
             }
@@ -66,8 +70,11 @@ impl ScriptIndex {
     /// Updates the `levels` of [`Self::statement_at`] for the token at an index.
     fn advance(&self, levels: &mut Vec<Option<usize>>, at: usize) {
         match self.code[at].kind {
-            TokenKind::Open => levels.push((self.token(at) == "{").then_some(at + 1)),
-            TokenKind::Close if levels.len() > 1 => drop(levels.pop()),
+            TokenKind::Open if self.token(at) == "{" => levels.push(Some(at + 1)),
+            TokenKind::Open => levels.push(None),
+            TokenKind::Close if levels.len() > 1 => {
+                levels.pop();
+            }
             _ => {}
         }
 
