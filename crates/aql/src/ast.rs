@@ -12,7 +12,7 @@ use crate::error::QueryError;
 #[derive(Debug, Default)]
 pub struct Query {
     pub(crate) operations: Vec<Operation>,
-    /// What follows RETURN; `None` if the query ends with a write.
+    /// The operand of RETURN; `None` if the query ends with a write.
     pub(crate) projection: Option<Projection>,
     pub(crate) read_collections: BTreeSet<String>,
     pub(crate) written_collections: BTreeSet<String>,
@@ -77,9 +77,9 @@ pub(crate) struct SortKey {
 pub(crate) struct Write {
     pub(crate) kind: WriteKind,
     pub(crate) collection: String,
-    /// What follows the keyword: a document, or a key.
+    /// The operand of the keyword: a document, or a key.
     pub(crate) subject: Expression,
-    /// What follows WITH.
+    /// The operand of WITH.
     pub(crate) content: Option<Expression>,
     pub(crate) options: WriteOptions,
 }

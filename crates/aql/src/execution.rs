@@ -16,14 +16,14 @@ use crate::values::{compare, from_count, is_true};
 type Row = Vec<Value>;
 
 /// The state in which a query has stopped.
-pub enum Progress {
+pub enum QueryProgress {
     /// The query has ended.
     Done(QueryResult),
     /// The query is waiting for the caller to write documents.
     Write(Box<PendingWrite>),
 }
 
-/// What a query returns.
+/// The result of a finished query.
 #[derive(Debug)]
 pub struct QueryResult {
     /// The values of RETURN.
@@ -31,12 +31,12 @@ pub struct QueryResult {
     /// The first [`MAX_WARNINGS`](crate::MAX_WARNINGS) warnings.
     pub warnings: Vec<QueryError>,
     /// Statistics of the query.
-    pub statistics: Statistics,
+    pub statistics: QueryStatistics,
 }
 
 /// Counters of a query.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Statistics {
+pub struct QueryStatistics {
     /// Successful writes of a document.
     pub writes_executed: usize,
     /// Failed writes under `ignoreErrors`.
@@ -70,7 +70,7 @@ impl PendingWrite {
     ///
     /// # Errors
     /// As [`Query::execute`].
-    pub fn resume(self, results: Vec<Option<Value>>) -> Result<Progress> {
+    pub fn resume(self, results: Vec<Option<Value>>) -> Result<QueryProgress> {
         let mut execution = self.execution;
         for (mut row, result) in mem::take(&mut execution.rows).into_iter().zip(results) {
             let Some(result) = result else {
@@ -91,7 +91,7 @@ impl Query {
     ///
     /// # Errors
     /// An operation gets a value of the wrong type, or a limit is exceeded.
-    pub fn execute(self: Arc<Self>, collections: Arc<Collections>, random: Random) -> Result<Progress> {
+    pub fn execute(self: Arc<Self>, collections: Arc<Collections>, random: Random) -> Result<QueryProgress> {
         if let Some(name) = &self.collection_operand {
             return Err(QueryError::CollectionAsOperand(name.clone()));
         }
@@ -106,7 +106,7 @@ impl Query {
             next_operation: 0,
             rows: vec![Row::new()],
             evaluator,
-            statistics: Statistics::default(),
+            statistics: QueryStatistics::default(),
         };
         execution.run()
     }
@@ -118,11 +118,11 @@ struct Execution {
     next_operation: usize,
     rows: Vec<Row>,
     evaluator: Evaluator,
-    statistics: Statistics,
+    statistics: QueryStatistics,
 }
 
 impl Execution {
-    fn run(mut self) -> Result<Progress> {
+    fn run(mut self) -> Result<QueryProgress> {
         let query = Arc::clone(&self.query);
         while let Some(operation) = query.operations.get(self.next_operation) {
             self.next_operation += 1;
@@ -143,7 +143,7 @@ impl Execution {
             None => Vec::new(),
         };
 
-        Ok(Progress::Done(QueryResult {
+        Ok(QueryProgress::Done(QueryResult {
             rows,
             warnings: self.evaluator.warnings,
             statistics: self.statistics,
@@ -239,7 +239,7 @@ impl Execution {
     }
 
     /// Computes the element to write for each row, and keeps only the rows that yield one.
-    fn stop_at(mut self, write: &Write) -> Result<Progress> {
+    fn stop_at(mut self, write: &Write) -> Result<QueryProgress> {
         let mut elements = Vec::with_capacity(self.rows.len());
         for row in mem::take(&mut self.rows) {
             let subject = self.evaluator.evaluate(&write.subject, &row)?;
@@ -257,7 +257,7 @@ impl Execution {
         }
 
         let is_last = self.next_operation == self.query.operations.len();
-        Ok(Progress::Write(Box::new(PendingWrite {
+        Ok(QueryProgress::Write(Box::new(PendingWrite {
             collection: write.collection.clone(),
             kind: write.kind,
             elements,

@@ -239,9 +239,10 @@ impl<'a> Lexer<'a> {
         let (digits, rest) = self.rest.split_at_checked(4)?;
         self.rest = rest;
         // `from_str_radix` accepts a sign
-        u16::from_str_radix(digits, 16)
-            .ok()
-            .filter(|_| !digits.starts_with('+'))
+        if digits.starts_with('+') {
+            return None;
+        }
+        u16::from_str_radix(digits, 16).ok()
     }
 
     /// Skips `prefix` if it comes next.

@@ -26,4 +26,4 @@ mod tests;
 pub use ast::{OverwriteMode, Query, WriteKind, WriteOptions};
 pub use error::QueryError;
 pub use evaluator::{Collections, MAX_WARNINGS, Random};
-pub use execution::{PendingWrite, Progress, QueryResult, Statistics};
+pub use execution::{PendingWrite, QueryProgress, QueryResult, QueryStatistics};

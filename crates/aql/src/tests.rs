@@ -9,7 +9,7 @@ use crate::error::Result;
 use crate::*;
 
 /// Starts a query. The collection `c` has three documents, and `RAND()` gives 1/2, 1/3, 1/4 and so on.
-fn start(text: &str, parameters: Json) -> Result<Progress> {
+fn start(text: &str, parameters: Json) -> Result<QueryProgress> {
     let parameters = Value::from(parameters).as_object().cloned().unwrap();
     let documents = [("a", 3), ("b", 1), ("c", 2)].map(|(key, n)| json!({"_key": key, "n": n}));
     let collections = Collections::from([("c".to_owned(), documents.map(Value::from).to_vec())]);
@@ -23,8 +23,8 @@ fn start(text: &str, parameters: Json) -> Result<Progress> {
 }
 
 #[track_caller]
-fn done(progress: Result<Progress>) -> QueryResult {
-    let Progress::Done(result) = progress.unwrap() else {
+fn done(progress: Result<QueryProgress>) -> QueryResult {
+    let QueryProgress::Done(result) = progress.unwrap() else {
         panic!("the query writes")
     };
     result
@@ -32,7 +32,7 @@ fn done(progress: Result<Progress>) -> QueryResult {
 
 #[track_caller]
 fn pending(text: &str) -> PendingWrite {
-    let Progress::Write(write) = start(text, json!({})).unwrap() else {
+    let QueryProgress::Write(write) = start(text, json!({})).unwrap() else {
         panic!("no write")
     };
     *write
@@ -78,7 +78,7 @@ fn assert_values(cases: &[(&str, &str)]) {
 #[test]
 fn statistics_count_scanned_filtered_and_limited_rows() {
     let text = "FOR i IN 1..2 FOR d IN c FILTER d.n > 1 LIMIT 3 LIMIT 1 RETURN d";
-    let expected = Statistics {
+    let expected = QueryStatistics {
         scanned: 6,
         filtered: 2,
         full_count: Some(3),
@@ -152,7 +152,7 @@ fn misused_operations_have_their_error_numbers() {
 
 /// Spec: DS26
 #[test]
-fn literals() {
+fn literals_evaluate_to_their_values() {
     assert_values(&[
         (
             "[NULL, True, false, .5, 1.5e1, 2E-1, 0xff, 0b11,]",
@@ -167,7 +167,7 @@ fn literals() {
 
 /// Spec: DS26
 #[test]
-fn precedence_and_associativity() {
+fn operators_have_the_precedence_and_associativity_of_aql() {
     assert_values(&[
         ("1 + 2 * 3 - 4", "3"),
         ("(1 + 2) * 3", "9"),
@@ -191,7 +191,7 @@ fn precedence_and_associativity() {
 
 /// Spec: DS26
 #[test]
-fn accessors_and_functions() {
+fn accessors_and_functions_accept_operands_of_any_type() {
     assert_values(&[
         ("{a: {b: [1, 2]}}.a['b'][-1]", "2"),
         (

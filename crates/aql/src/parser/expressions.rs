@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use agencysh_store::{Object, Value};
 
-use super::Parser;
+use super::QueryParser;
 use crate::ast::{Accessor, BinaryOperator, Expression, UnaryOperator};
 use crate::error::{QueryError, Result, unsupported};
 use crate::lexer::Token;
@@ -14,7 +14,7 @@ use crate::values::apply_unary;
 /// Levels of brackets and operands; protects the stack of parser and evaluator.
 const MAX_EXPRESSION_DEPTH: usize = 100;
 
-/// What `IN` means outside of brackets.
+/// What `IN` means outside brackets.
 #[derive(Clone, Copy, PartialEq)]
 enum InKeyword {
     Operator,
@@ -22,7 +22,7 @@ enum InKeyword {
     Terminator,
 }
 
-impl<'a> Parser<'a> {
+impl<'a> QueryParser<'a> {
     pub(super) fn expression(&mut self) -> Result<Expression> {
         self.ternary(InKeyword::Operator)
     }

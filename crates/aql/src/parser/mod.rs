@@ -13,7 +13,7 @@ mod writes;
 use std::collections::BTreeSet;
 
 use agencysh_store::{Object, Value};
-use scope::Scope;
+use scope::VariableScope;
 
 use crate::ast::Query;
 use crate::error::{QueryError, Result};
@@ -30,12 +30,12 @@ impl Query {
             return Err(QueryError::Empty);
         }
 
-        let mut parser = Parser {
+        let mut parser = QueryParser {
             text,
             tokens: &tokens,
             parameters,
             used_parameters: BTreeSet::new(),
-            scope: Scope::default(),
+            scope: VariableScope::default(),
             depth: 0,
             query: Self::default(),
         };
@@ -48,19 +48,19 @@ impl Query {
     }
 }
 
-struct Parser<'a> {
+struct QueryParser<'a> {
     text: &'a str,
     /// The remaining tokens with their offsets in the text.
     tokens: &'a [(Token, usize)],
     parameters: &'a Object,
     used_parameters: BTreeSet<&'a str>,
-    scope: Scope<'a>,
+    scope: VariableScope<'a>,
     /// Number of expressions around the current token.
     depth: usize,
     query: Query,
 }
 
-impl<'a> Parser<'a> {
+impl<'a> QueryParser<'a> {
     /// Returns the token after the next `skipped` ones, without consuming anything.
     fn peek(&self, skipped: usize) -> &'a Token {
         self.tokens.get(skipped).map_or(&Token::End, |(token, _)| token)

@@ -2,16 +2,22 @@
 
 use agencysh_store::Value;
 
-use super::Parser;
+use super::QueryParser;
 use crate::ast::{Expression, Operation, Projection, SortKey, WriteKind};
 use crate::error::{QueryError, Result, unsupported};
 use crate::lexer::Token;
 use crate::values::as_double;
 
+/// The keywords with which a query or a subquery can begin.
+const OPERATION_KEYWORDS: &[&str] = &[
+    "COLLECT", "FILTER", "FOR", "INSERT", "LET", "LIMIT", "REMOVE", "REPLACE", "RETURN", "SORT", "UPDATE", "UPSERT",
+    "WINDOW", "WITH",
+];
+
 /// The name of these constructs in errors.
 const GRAPH_SEARCH: &str = "graph traversals and path searches";
 
-impl<'a> Parser<'a> {
+impl<'a> QueryParser<'a> {
     pub(super) fn operations(&mut self) -> Result<()> {
         if self.accept("WITH") {
             return unsupported("WITH before a query");
@@ -42,12 +48,7 @@ impl<'a> Parser<'a> {
 
     /// Returns whether the next token begins a query.
     pub(super) fn is_at_operation(&self) -> bool {
-        let keyword = self.peek_reserved(0);
-        matches!(
-            keyword,
-            "FOR" | "FILTER" | "LET" | "SORT" | "LIMIT" | "COLLECT" | "WINDOW"
-        ) || matches!(keyword, "INSERT" | "UPDATE" | "REPLACE" | "REMOVE" | "UPSERT")
-            || matches!(keyword, "RETURN" | "WITH")
+        OPERATION_KEYWORDS.contains(&self.peek_reserved(0))
     }
 
     fn operation(&mut self) -> Result<()> {

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::error::{QueryError, Result, unsupported};
 
 #[derive(Default)]
-pub(super) struct Scope<'a> {
+pub(super) struct VariableScope<'a> {
     positions: BTreeMap<&'a str, usize>,
     /// Positions of `OLD` and `NEW`. A declared variable of the same name hides them.
     write_positions: BTreeMap<&'static str, usize>,
@@ -17,7 +17,7 @@ pub(super) struct Scope<'a> {
     discarded: BTreeSet<&'a str>,
 }
 
-impl<'a> Scope<'a> {
+impl<'a> VariableScope<'a> {
     pub(super) fn enter_loop(&mut self) {
         self.is_in_loop = true;
     }
@@ -39,12 +39,13 @@ impl<'a> Scope<'a> {
 
     /// Every write appends two values to a row, even if it has no use for one of them.
     pub(super) fn declare_write_results(&mut self, has_old: bool, has_new: bool) {
-        for (name, is_bound) in [("OLD", has_old), ("NEW", has_new)] {
-            if is_bound {
-                self.write_positions.insert(name, self.row_length);
-            }
-            self.row_length += 1;
+        if has_old {
+            self.write_positions.insert("OLD", self.row_length);
         }
+        if has_new {
+            self.write_positions.insert("NEW", self.row_length + 1);
+        }
+        self.row_length += 2;
     }
 
     pub(super) fn discard_all(&mut self) {

@@ -2,7 +2,7 @@
 
 use agencysh_store::{Object, Value};
 
-use super::Parser;
+use super::QueryParser;
 use crate::ast::{Expression, Operation, OverwriteMode, Write, WriteKind, WriteOptions};
 use crate::error::{QueryError, Result, unsupported};
 use crate::values::is_true;
@@ -21,7 +21,7 @@ const OPTIONS: &[&str] = &[
     "waitForSync",
 ];
 
-impl Parser<'_> {
+impl QueryParser<'_> {
     /// Parses what follows the keyword of a write.
     pub(super) fn write(&mut self, kind: WriteKind) -> Result<Operation> {
         let subject = self.expression_before_in()?;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use agencysh_aql::{Collections, PendingWrite, Progress, Query, QueryError, QueryResult};
+use agencysh_aql::{Collections, PendingWrite, Query, QueryError, QueryProgress, QueryResult};
 use agencysh_store::{ErrorCode, Value};
 use axum::http::StatusCode;
 use rand::rngs::StdRng;
@@ -110,8 +110,8 @@ impl Coordinator {
         let mut progress = compute(move || query.execute(documents, random)).await?;
         loop {
             let write = match progress {
-                Progress::Done(result) => return Ok(result),
-                Progress::Write(write) => write,
+                QueryProgress::Done(result) => return Ok(result),
+                QueryProgress::Write(write) => write,
             };
             let collection = &prepared.targets[&write.collection];
             let results = self.write_for_query(collection, &write, pass).await?;
