@@ -367,10 +367,6 @@ fn wait_for_convergence(tree: &Tree, job: &Job, log: &str, key: &'static str) ->
         return None;
     }
 
-    Some(
-        WaitReason::new(format!(
-            "replicated log {database}/{log} has not reached the requested state"
-        ))
-        .next("if this lasts, see its findings: agencysh doctor"),
-    )
+    let reason = format!("replicated log {database}/{log} has not reached the requested state");
+    Some(WaitReason::new(reason).next("if this lasts, see its findings: agencysh doctor"))
 }

@@ -216,7 +216,7 @@ pub(crate) fn add_to_all(program: Command) -> Command {
     program.mut_subcommands(|command| add(command, NONE, &options))
 }
 
-/// A shared option that precedes the last word of the command.
+/// A shared option that appears where a command or subcommand may still follow.
 struct LeadingOption<'a> {
     option: &'a Arg,
     token: ArgToken,

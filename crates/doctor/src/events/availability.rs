@@ -247,10 +247,8 @@ fn may_change_harm(report: &Changed<'_>) -> bool {
 }
 
 fn add_shard<'a>(changed: &mut ChangedShards<'a>, database: &'a str, id: &'a str, name: &'a str) {
-    if let ShardSelection::Named(names) = changed
-        .entry((database, id))
-        .or_insert(ShardSelection::Named(BTreeSet::new()))
-    {
+    let empty = ShardSelection::Named(BTreeSet::new());
+    if let ShardSelection::Named(names) = changed.entry((database, id)).or_insert(empty) {
         names.insert(name);
     }
 }

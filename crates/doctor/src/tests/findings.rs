@@ -49,9 +49,9 @@ fn faults() -> Vec<(&'static str, bool, Json)> {
     let clean_out = job("cleanOutServer", json!({"server": "PRMR-D"}));
     let log = "Plan/ReplicatedLogs/r/53";
     let target = "Target/ReplicatedLogs/r/53";
-let current = "Current/ReplicatedLogs/r/53";
+    let current = "Current/ReplicatedLogs/r/53";
     let plan = "Plan/Collections/d/30";
-let report = "Current/Collections/d/30/s31";
+    let report = "Current/Collections/d/30/s31";
     let at = |parent: &str, key: &str, value: Json| json!({format!("{parent}/{key}"): value});
 
     vec![

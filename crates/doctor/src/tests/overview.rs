@@ -262,9 +262,9 @@ fn events_date_the_harm_that_has_not_ended() {
 fn a_job_says_why_it_waits() {
     let clean_out = job("7", "cleanOutServer", json!({"server": "PRMR-A"}));
     let queued = "Target/ToDo/7";
-let running = "Target/Pending/7";
+    let running = "Target/Pending/7";
     let plan = "Plan/Collections/d/10/shards/s11";
-let shard_move = shard_job("7", "moveShard");
+    let shard_move = shard_job("7", "moveShard");
     for (changes, reason) in [
         (json!({queued: shard_move}), "the tree shows no obstacle"),
         (json!({queued: shard_move, "Supervision/Maintenance": FUTURE}), "the supervision is in maintenance"),

@@ -140,11 +140,11 @@ impl Generator {
             }
             _ => {
                 let planned = if cluster.get("Plan/Collections/d/10/shards/s11").is_array() {
-                    Some(cluster.planned(10))
+                    cluster.planned(10)
                 } else {
-                    None
+                    self.servers()
                 };
-                let planned = planned.unwrap_or_else(|| self.servers()).replace('_', "");
+                let planned = planned.replace('_', "");
                 self.report(cluster.clone_of_10(40, &planned), 40, &planned);
                 json!({})
             }

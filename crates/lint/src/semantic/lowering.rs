@@ -1,4 +1,4 @@
-//! Converts Rhai's syntax tree to the nodes of a [`AnalyzedScript`].
+//! Converts Rhai's syntax tree to the nodes of an [`AnalyzedScript`].
 
 use std::collections::{HashMap, HashSet};
 

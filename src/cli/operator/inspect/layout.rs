@@ -3,12 +3,11 @@
 use std::time::SystemTime;
 
 use agencysh_model::repair::find_server;
+use agencysh_model::timestamp::timestamp;
 use agencysh_model::words::duration;
 use agencysh_model::{Role, Server, Snapshot};
 use agencysh_natives::{self as natives, NativeResult};
 use serde_json::Value as Json;
-use time::OffsetDateTime;
-use time::macros::datetime;
 
 use super::{CommandContext, usage_error};
 
@@ -78,12 +77,9 @@ impl CommandContext<'_> {
 
 /// Formats the date and the time of day in UTC, such as `2026-11-28` and `15:09:23`.
 pub(super) fn date_and_clock(time: SystemTime) -> (String, String) {
-    // A damaged log can contain any time, and the conversion panics after the year 9999.
-    let latest = SystemTime::from(datetime!(9999-12-31 23:59:59 UTC));
-    let utc = OffsetDateTime::from(time.min(latest));
-
-    let (hour, minute, second) = utc.to_hms();
-    (utc.date().to_string(), format!("{hour:02}:{minute:02}:{second:02}"))
+    let timestamp = timestamp(time);
+    let (date, clock) = timestamp.trim_end_matches('Z').split_once('T').unwrap_or_default();
+    (date.to_owned(), clock.to_owned())
 }
 
 /// Formats a time in UTC, such as `2026-11-28 15:09:23`.
