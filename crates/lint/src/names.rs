@@ -7,7 +7,7 @@ use agencysh_natives::reference::{constants, reference};
 use agencysh_runtime::DataHandle;
 use agencysh_runtime::source::stdlib;
 use agencysh_runtime::tree::{ArrayTree, MapTree};
-use agencysh_syntax::index::{Declaration, DeclarationKind, Target};
+use agencysh_syntax::index::{Declaration, DeclarationKind, NameTarget};
 use rhai::{Dynamic, Engine, FnNamespace, FuncInfo};
 
 use crate::Linter;
@@ -289,6 +289,6 @@ impl<'a> KnownNames<'a> {
     /// Returns whether an imported module has a map key or function of this name, which may be called as a method.
     pub(crate) fn is_in_module(&self, method: &str) -> bool {
         let mut names = self.modules.iter().flat_map(|(_, source)| &source.index.names);
-        names.any(|name| matches!(&name.target, Target::Key(name) | Target::Function(name) if name == method))
+        names.any(|name| matches!(&name.target, NameTarget::Key(name) | NameTarget::Function(name) if name == method))
     }
 }

@@ -7,7 +7,7 @@ use agencysh_natives::handle;
 use agencysh_natives::reference::{NativeDoc, Signature, constants, functions_of, namespaces};
 use agencysh_runtime::source::stdlib;
 use agencysh_syntax::cursor::{self, CursorContext, Receiver};
-use agencysh_syntax::index::{Declaration, DeclarationKind, ScriptIndex, Target};
+use agencysh_syntax::index::{Declaration, DeclarationKind, NameTarget, ScriptIndex};
 use agencysh_syntax::tokens::KEYWORDS;
 use lsp_types::{CompletionItem, CompletionItemKind, InsertTextFormat, Range, TextEdit};
 
@@ -156,7 +156,7 @@ fn members(index: &ScriptIndex, receiver: &Receiver<'_>, start: usize) -> Vec<Co
         };
         // For other maps, offer every key that the script uses anywhere.
         let used = index.names.iter().filter_map(|name| match &name.target {
-            Target::Key(key) if name.range.end != start && !name.range.contains(&start) => Some(key.as_str()),
+            NameTarget::Key(key) if name.range.end != start && !name.range.contains(&start) => Some(key.as_str()),
             _ => None,
         });
         if own.is_empty() {

@@ -1,7 +1,7 @@
 //! Documentation on hover, and signatures while a call is typed.
 
 use agencysh_natives::reference::{NativeDoc, constants, functions_of};
-use agencysh_syntax::index::{Declaration, DeclarationKind, NameUse, Target};
+use agencysh_syntax::index::{Declaration, DeclarationKind, NameTarget, NameUse};
 use lsp_types::{ActiveParameter, Hover, ParameterInformation, SignatureHelp, SignatureInformation};
 
 use crate::protocol::{Positions, markdown};
@@ -27,18 +27,18 @@ impl Workspace {
     }
 
     /// Describes a name other than a function.
-    fn describe(&self, document: &Document, target: &Target) -> Option<String> {
+    fn describe(&self, document: &Document, target: &NameTarget) -> Option<String> {
         let index = &document.index;
         match target {
-            Target::Local(declaration) => Some(self.variable(document, &index.declarations[*declaration])),
-            Target::ModuleItem { module, name } if index.import_path(module).is_none() => {
+            NameTarget::Local(declaration) => Some(self.variable(document, &index.declarations[*declaration])),
+            NameTarget::ModuleItem { module, name } if index.import_path(module).is_none() => {
                 if constants(module)?.contains(name) {
                     Some(format!("`{module}::{name}`"))
                 } else {
                     None
                 }
             }
-            Target::Namespace(namespace) => {
+            NameTarget::Namespace(namespace) => {
                 let names: Vec<String> = functions_of(namespace).map(|doc| format!("`{}`", doc.name)).collect();
                 if names.is_empty() {
                     None
@@ -46,7 +46,7 @@ impl Workspace {
                     Some(format!("`{namespace}`: {}", names.join(" ")))
                 }
             }
-            Target::ModulePath(path) => self.module_header(document, path),
+            NameTarget::ModulePath(path) => self.module_header(document, path),
             _ => None,
         }
     }
@@ -55,18 +55,18 @@ impl Workspace {
     fn documentation(&self, document: &Document, name: &NameUse) -> Vec<NativeDoc> {
         let index = &document.index;
         match &name.target {
-            Target::Function(function) => index
+            NameTarget::Function(function) => index
                 .functions_named(function)
                 .map(|overload| function_doc(overload, ""))
                 .collect(),
-            Target::ModuleItem { module, name } => match self.imported(document, module) {
+            NameTarget::ModuleItem { module, name } => match self.imported(document, module) {
                 Some(imported) => {
                     let overloads = imported.index.functions_named(name);
                     overloads.map(|overload| function_doc(overload, module)).collect()
                 }
                 None => functions_of(module).filter(|doc| doc.name == *name).cloned().collect(),
             },
-            Target::Unknown(function) => {
+            NameTarget::Unknown(function) => {
                 let at = index.code.partition_point(|token| token.end <= name.range.start);
                 match at.checked_sub(1) {
                     Some(dot) if [".", "?."].contains(&index.token(dot)) => {

@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::ops::Range;
 use std::sync::Arc;
 
-use agencysh_syntax::index::{Declaration, DeclarationKind, ScriptIndex, Target};
+use agencysh_syntax::index::{Declaration, DeclarationKind, NameTarget, ScriptIndex};
 use agencysh_syntax::tokens::KEYWORDS;
 use lsp_types::{DocumentSymbol, FoldingRange, FoldingRangeKind, Location, SymbolKind, TextEdit, WorkspaceEdit};
 
@@ -32,7 +32,7 @@ impl Workspace {
         };
 
         match &name.target {
-            Target::Local(declaration) => match &index.declarations[*declaration] {
+            NameTarget::Local(declaration) => match &index.declarations[*declaration] {
                 Declaration {
                     kind: DeclarationKind::Import { path },
                     range,
@@ -40,7 +40,7 @@ impl Workspace {
                 } if *range != name.range => self.module_location(document, path).into_iter().collect(),
                 declared => vec![location(&document.uri, index, &declared.range)],
             },
-            Target::Function(function) => {
+            NameTarget::Function(function) => {
                 let overloads = index.functions_named(function).collect();
                 let called = called(overloads, index.argument_count(&name.range));
                 called
@@ -48,7 +48,7 @@ impl Workspace {
                     .map(|overload| location(&document.uri, index, &overload.range))
                     .collect()
             }
-            Target::ModuleItem { module, name: item } => {
+            NameTarget::ModuleItem { module, name: item } => {
                 let Some(imported) = self.imported(document, module) else {
                     return Vec::new();
                 };
@@ -62,8 +62,8 @@ impl Workspace {
                     .map(|overload| location(&uri, &imported.index, &overload.range))
                     .collect()
             }
-            Target::ModulePath(path) => self.module_location(document, path).into_iter().collect(),
-            Target::Namespace(_) | Target::Unknown(_) | Target::Key(_) => Vec::new(),
+            NameTarget::ModulePath(path) => self.module_location(document, path).into_iter().collect(),
+            NameTarget::Namespace(_) | NameTarget::Unknown(_) | NameTarget::Key(_) => Vec::new(),
         }
     }
 
@@ -94,7 +94,7 @@ impl Workspace {
 
         let mut uses = Vec::new();
         let (module, item) = match &name.target {
-            Target::ModuleItem { module, name: item } if let Some(imported) = self.imported(document, module) => {
+            NameTarget::ModuleItem { module, name: item } if let Some(imported) = self.imported(document, module) => {
                 let declared = imported.index.exports().find(|export| export.name == *item);
                 let declared = declared.and_then(|export| imported.index.name_at(export.range.start));
                 if let (Some(declared), Some(uri)) = (declared, self.module_uri(&imported)) {
@@ -136,8 +136,8 @@ impl Workspace {
         let name = index.name_at(offset).ok_or(RenameSymbolError::NoName)?;
         let text = &index.text[name.range.clone()];
         let is_declared = match &name.target {
-            Target::Local(_) | Target::Function(_) => true,
-            Target::ModuleItem { module, .. } => self
+            NameTarget::Local(_) | NameTarget::Function(_) => true,
+            NameTarget::ModuleItem { module, .. } => self
                 .imported(document, module)
                 .is_some_and(|module| !module.is_library()),
             _ => false,
@@ -181,10 +181,10 @@ impl Workspace {
     }
 }
 
-fn declares(index: &ScriptIndex, declaration: &Declaration, target: &Target) -> bool {
+fn declares(index: &ScriptIndex, declaration: &Declaration, target: &NameTarget) -> bool {
     match target {
-        Target::Local(local) => index.declarations[*local].range == declaration.range,
-        Target::Function(function) => declaration.name == *function,
+        NameTarget::Local(local) => index.declarations[*local].range == declaration.range,
+        NameTarget::Function(function) => declaration.name == *function,
         _ => false,
     }
 }
@@ -223,7 +223,7 @@ fn conflict(index: &ScriptIndex, ranges: &[Range<usize>], new_name: &str) -> Opt
     text.push_str(&index.text[end..]);
     let renamed = ScriptIndex::new(text);
 
-    let mut targets: Vec<&Target> = Vec::new();
+    let mut targets: Vec<&NameTarget> = Vec::new();
     for start in &starts {
         let target = &renamed.name_at(*start)?.target;
         if !targets.contains(&target) {

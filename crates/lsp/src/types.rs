@@ -3,7 +3,7 @@
 use agencysh_natives::handle;
 use agencysh_natives::reference::{NativeDoc, element_type, functions_of, module_reference};
 use agencysh_syntax::cursor::{self, Receiver};
-use agencysh_syntax::index::{Declaration, ScriptIndex, Target};
+use agencysh_syntax::index::{Declaration, NameTarget, ScriptIndex};
 use agencysh_syntax::tokens::TokenKind;
 
 use crate::reference::{REFERENCE, function_doc, result_type};
@@ -92,9 +92,9 @@ impl<'a> Inference<'a> {
             TokenKind::Number => "integer",
             TokenKind::Word if ["true", "false"].contains(&text) => "boolean",
             TokenKind::Word => match &index.name_at(token.start)?.target {
-                Target::Local(declaration) => return self.value_type(&index.declarations[*declaration], steps),
+                NameTarget::Local(declaration) => return self.value_type(&index.declarations[*declaration], steps),
                 // A property such as `server.cluster` is named after its type.
-                Target::Key(key) if key == "cluster" => {
+                NameTarget::Key(key) if key == "cluster" => {
                     handle::type_named(&self.operand_type(last.checked_sub(2)?, steps)?)?;
                     handle::type_named(key)?.name
                 }
@@ -123,19 +123,19 @@ impl<'a> Inference<'a> {
         let callee = open.checked_sub(1)?;
 
         let doc = match &index.name_at(index.code[callee].start)?.target {
-            Target::Function(function) => return Some(function_doc(index.functions_named(function).next()?, "")),
-            Target::ModuleItem { module, name } => match index.import_path(module) {
+            NameTarget::Function(function) => return Some(function_doc(index.functions_named(function).next()?, "")),
+            NameTarget::ModuleItem { module, name } => match index.import_path(module) {
                 Some(path) => module_reference(path).iter().find(|doc| doc.name == *name),
                 None => functions_of(module).find(|doc| doc.name == *name),
             },
-            Target::Unknown(function) if callee > 1 && [".", "?."].contains(&index.token(callee - 1)) => {
+            NameTarget::Unknown(function) if callee > 1 && [".", "?."].contains(&index.token(callee - 1)) => {
                 let methods = match self.operand_type(callee - 2, steps).as_deref() {
                     Some(module) if module.starts_with(ARANGOSH_PREFIX) => module_reference(module).iter().collect(),
                     receiver_type => REFERENCE.methods(receiver_type),
                 };
                 methods.into_iter().find(|doc| doc.name == *function)
             }
-            Target::Unknown(function) => REFERENCE.language_functions(function).next(),
+            NameTarget::Unknown(function) => REFERENCE.language_functions(function).next(),
             _ => None,
         };
         doc.cloned()

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use agencysh_runtime::script::read_script_bytes;
 use agencysh_runtime::source::stdlib;
-use agencysh_syntax::index::{DeclarationKind, ScriptIndex, Target};
+use agencysh_syntax::index::{DeclarationKind, NameTarget, ScriptIndex};
 use lsp_types::Location;
 use url::Url;
 
@@ -155,7 +155,7 @@ impl Workspace {
         for document in self.scripts_with(&format!("::{item}")) {
             let aliases = self.aliases_of(&document, module);
             let uses = document.index.names.iter().filter(|name| match &name.target {
-                Target::ModuleItem { module, name } => name == item && aliases.contains(module),
+                NameTarget::ModuleItem { module, name } => name == item && aliases.contains(module),
                 _ => false,
             });
 

@@ -67,7 +67,7 @@ impl Declaration {
 
 /// Target of a reference.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Target {
+pub enum NameTarget {
     /// A variable, constant, parameter or import: index of its declaration.
     Local(usize),
     /// All functions of the script with this name.
@@ -95,7 +95,7 @@ pub struct NameUse {
     /// Its bytes.
     pub range: Range<usize>,
     /// The thing that it names.
-    pub target: Target,
+    pub target: NameTarget,
 }
 
 /// A script with its declarations and names.
@@ -238,7 +238,7 @@ impl ScriptIndex {
     /// Paths of all imports that are not computed, with their offsets.
     pub fn imports(&self) -> impl Iterator<Item = (&str, usize)> {
         self.names.iter().filter_map(|name| match &name.target {
-            Target::ModulePath(path) => Some((path.as_str(), name.range.start)),
+            NameTarget::ModulePath(path) => Some((path.as_str(), name.range.start)),
             _ => None,
         })
     }
@@ -329,7 +329,7 @@ impl ScriptIndex {
     }
 
     /// Ranges of all names with this target.
-    pub fn references<'a>(&'a self, target: &'a Target) -> impl Iterator<Item = Range<usize>> + 'a {
+    pub fn references<'a>(&'a self, target: &'a NameTarget) -> impl Iterator<Item = Range<usize>> + 'a {
         self.names
             .iter()
             .filter(move |name| name.target == *target)
@@ -348,16 +348,16 @@ mod tests {
         let target = |name: &NameUse| {
             let shown = &text[name.range.clone()];
             match &name.target {
-                Target::Local(position) => {
+                NameTarget::Local(position) => {
                     let declaration = &index.declarations[*position];
                     if declaration.range == name.range {
                         return None;
                     }
                     Some(format!("{shown}:{}", line(declaration.range.start)))
                 }
-                Target::Function(_) => Some(format!("{shown}()")),
-                Target::Unknown(_) => Some(format!("?{shown}")),
-                Target::ModuleItem { module, .. } => Some(format!("{module}::{shown}")),
+                NameTarget::Function(_) => Some(format!("{shown}()")),
+                NameTarget::Unknown(_) => Some(format!("?{shown}")),
+                NameTarget::ModuleItem { module, .. } => Some(format!("{module}::{shown}")),
                 _ => None,
             }
         };

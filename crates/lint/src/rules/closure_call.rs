@@ -1,6 +1,6 @@
 //! `let max = |a, b| …; max(1, 2)` calls the built-in function: a call never looks at variables.
 
-use agencysh_syntax::index::Target;
+use agencysh_syntax::index::NameTarget;
 
 use crate::Linter;
 use crate::diagnostic::Diagnostic;
@@ -16,7 +16,7 @@ pub(super) fn check(call: Node<'_>, linter: &Linter<'_>) -> Option<Diagnostic> {
     };
 
     let index = &call.script.source.index;
-    let Target::Local(declaration) = index.name_at(call.offset())?.target else {
+    let NameTarget::Local(declaration) = index.name_at(call.offset())?.target else {
         return None;
     };
     if !index.holds_closure(&index.declarations[declaration]) {

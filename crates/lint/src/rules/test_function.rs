@@ -1,6 +1,6 @@
 //! `fn testLeader()` or `fn setUp()` in a test file: the test runner does not call them.
 
-use agencysh_syntax::index::Target;
+use agencysh_syntax::index::NameTarget;
 
 use crate::diagnostic::{Diagnostic, Fix, Hint, IndexedSource};
 use crate::hints::javascript::snake_case;
@@ -29,7 +29,7 @@ pub(super) fn check(source: &IndexedSource) -> Vec<Diagnostic> {
         };
 
         // The definition is one of the references.
-        let is_called = source.index.references(&Target::Function(name.clone())).count() > 1;
+        let is_called = source.index.references(&NameTarget::Function(name.clone())).count() > 1;
         if !is_called {
             let message = format!("'{name}' is not called by the test runner");
             let diagnostic = source.diagnostic("warning.test_function", function.range.start, message);

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::ops::Range;
 
-use super::{Declaration, DeclarationKind, NameUse, ScriptIndex, Target};
+use super::{Declaration, DeclarationKind, NameTarget, NameUse, ScriptIndex};
 use crate::tokens::{KEYWORDS, TokenKind};
 
 /// Adds declarations and names to an index that already has its tokens.
@@ -148,8 +148,8 @@ impl Scanner {
         let name = self.text(at).to_owned();
         let declaration = self.index.declarations.len();
         let target = match &kind {
-            DeclarationKind::Function { .. } => Target::Function(name.clone()),
-            _ => Target::Local(declaration),
+            DeclarationKind::Function { .. } => NameTarget::Function(name.clone()),
+            _ => NameTarget::Local(declaration),
         };
         let is_global = self.open.is_empty() && kind != DeclarationKind::Parameter;
 
@@ -274,7 +274,7 @@ impl Scanner {
                 let name = self.text(at).trim_matches(['"', '`']).to_owned();
                 let range = token.start + 1..token.end - 1;
                 if self.function_names.contains_key(&name) && range.len() == name.len() {
-                    self.use_name(range, Target::Function(name));
+                    self.use_name(range, NameTarget::Function(name));
                 }
             }
             TokenKind::Operator => match self.text(at) {
@@ -447,7 +447,7 @@ impl Scanner {
         }
 
         let path = self.text(at + 1).trim_matches(['"', '`']).to_owned();
-        self.use_name(self.range(at + 1), Target::ModulePath(path.clone()));
+        self.use_name(self.range(at + 1), NameTarget::ModulePath(path.clone()));
         if self.text(at + 2) == "as" && self.is_name(at + 3) {
             let import = self.declare(at + 3, DeclarationKind::Import { path });
             self.index.declarations[import].full_range.start = self.range(at).start;
@@ -458,7 +458,7 @@ impl Scanner {
         at + 2
     }
 
-    fn use_name(&mut self, range: Range<usize>, target: Target) {
+    fn use_name(&mut self, range: Range<usize>, target: NameTarget) {
         self.index.names.push(NameUse { range, target });
     }
 
@@ -468,7 +468,7 @@ impl Scanner {
         let import = self
             .local(&module)
             .filter(|local| self.index.declarations[*local].is_import());
-        let target = import.map_or_else(|| Target::Namespace(module.clone()), Target::Local);
+        let target = import.map_or_else(|| NameTarget::Namespace(module.clone()), NameTarget::Local);
         self.use_name(self.range(at), target);
         if !self.is_name(at + 2) {
             return at + 2;
@@ -478,7 +478,7 @@ impl Scanner {
         let target = if module == "global" {
             self.constant(&name)
         } else {
-            Target::ModuleItem { module, name }
+            NameTarget::ModuleItem { module, name }
         };
         self.use_name(self.range(at + 2), target);
         at + 3
@@ -497,13 +497,13 @@ impl Scanner {
         let begins_member = at > 0 && matches!(self.text(at - 1), "#{" | ",");
         let is_key = is_in_map && begins_member && self.text(at + 1) == ":";
         let target = match self.local(&name) {
-            _ if is_key => Target::Key(name),
-            _ if is_called && is_function => Target::Function(name),
-            _ if is_called && is_member => Target::Unknown(name),
-            _ if is_member => Target::Key(name),
-            Some(local) => Target::Local(local),
-            None if is_function => Target::Function(name),
-            None => Target::Unknown(name),
+            _ if is_key => NameTarget::Key(name),
+            _ if is_called && is_function => NameTarget::Function(name),
+            _ if is_called && is_member => NameTarget::Unknown(name),
+            _ if is_member => NameTarget::Key(name),
+            Some(local) => NameTarget::Local(local),
+            None if is_function => NameTarget::Function(name),
+            None => NameTarget::Unknown(name),
         };
 
         self.use_name(self.range(at), target);
@@ -520,10 +520,10 @@ impl Scanner {
     }
 
     /// A constant of the file, which functions see as `global::NAME`.
-    fn constant(&self, name: &str) -> Target {
+    fn constant(&self, name: &str) -> NameTarget {
         let constant = self.index.declarations.iter().position(|declaration| {
             declaration.name == name && declaration.kind == DeclarationKind::Constant && declaration.function.is_none()
         });
-        constant.map_or_else(|| Target::Unknown(name.to_owned()), Target::Local)
+        constant.map_or_else(|| NameTarget::Unknown(name.to_owned()), NameTarget::Local)
     }
 }
