@@ -1,7 +1,7 @@
 // agencysh run --simulated=3,3,1 --seed 1 scripts/incidents.rhai -- INCIDENT DIR
 //
-// Plays an incident of docs/guides/runbooks.md on a small shop, and dumps the agency to DIR/INCIDENT.zip. Then it
-// follows the runbook's remedy, and dumps it again to DIR/INCIDENT-solved.zip.
+// Reproduces an incident from docs/guides/runbooks.md on a small shop, and dumps the agency to DIR/INCIDENT.zip. Then
+// it follows the runbook's remedy, and dumps it again to DIR/INCIDENT-solved.zip.
 
 /// Creates the database. `carts` has a single copy, `products` one on each of the three DB-servers.
 fn open_shop() {

@@ -125,7 +125,7 @@ fn show_job(shard) {
     print(`  moveShard is ${job.state()}: ${shard.leader()} leads shard ${shard.name}`);
 }
 
-/// Creates a database for the tour, under a name that no other has.
+/// Creates a database for the tour, with a unique name.
 fn use_new_database(replication_version) {
     let name = `tour${agency::current().unique_id()}`;
     db::create_database(name, #{ replicationVersion: replication_version });

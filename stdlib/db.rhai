@@ -38,7 +38,7 @@ fn name() { arango::database() }
 ///
 /// `db::use_database(database: string, options?: map) -> ()`
 ///
-/// Errors: 1228 if it does not exist; nothing has changed then.
+/// Errors: 1228 if it does not exist; the current database is then unchanged.
 fn use_database(name) { use_database(name, #{}) }
 fn use_database(name, options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
@@ -120,7 +120,7 @@ fn create(collection_name, properties, options) {
     support::collection(created, database, ())
 }
 
-/// Returns the collection with a name or an id, in the current database or that of the option `database`.
+/// Returns the collection with the given name or id, in the current database or that of the option `database`.
 ///
 /// `db::collection(collection: string, options?: map) -> Collection`
 ///
@@ -146,7 +146,7 @@ fn collections(options) {
     sorted_names(get_body("/_api/collection", options).result)
 }
 
-/// Drops a collection, in the current database or that of the option `database`; a missing one is no error.
+/// Drops a collection, in the current database or that of the option `database`; a missing one is ignored.
 ///
 /// `db::drop(collection: Collection | string, options?: map) -> ()`
 ///
@@ -163,7 +163,7 @@ fn drop(target, options) {
     ()
 }
 
-/// Returns the document with an id: `NAME/KEY`, or a map with `_id`.
+/// Returns the document with the given id: `NAME/KEY`, or a map with `_id`.
 ///
 /// `db::document(selector: string | map, options?: map) -> map`
 ///
@@ -294,7 +294,7 @@ fn transactions(options) {
     get_body("/_api/transaction", options).transactions
 }
 
-/// Runs the text of a JavaScript function as a transaction in the server, and returns its result.
+/// Runs the source code of a JavaScript function as a transaction in the server, and returns its result.
 ///
 /// `db::execute_transaction(collections: map, action: string, options?: map) -> any`
 ///
@@ -349,7 +349,7 @@ fn view_properties(view_name, changes, options) {
     all.filter(|key, value| key !in ["globallyUniqueId", "id", "name", "type"])
 }
 
-/// Drops a view; a missing one is no error.
+/// Drops a view; a missing one is ignored.
 ///
 /// `db::drop_view(name: string, options?: map) -> ()`
 fn drop_view(name) { drop_view(name, #{}) }
@@ -469,7 +469,7 @@ private fn send(method, path, body, limit) { support::send(method, path, body, #
 private fn get_body(path, limit) { send("GET", path, (), limit) }
 
 private fn path(api, name) {
-    // Without the name, the path would stand for all of them.
+    // Without the name, the path would refer to all of them.
     if name == "" {
         throw errors::of_kind("argument.invalid", "the name must not be empty");
     }
@@ -496,7 +496,7 @@ private fn transaction_body(collections, given) {
     arango::parameters(given) + #{ collections: collections }
 }
 
-/// Throws the error that the server has for something that does not exist.
+/// Throws the same not-found error that the server would return.
 private fn missing(description, database) {
     let message = `there is no ${description} in database '${database}'`;
     throw support::error(errors::ARANGO_DATA_SOURCE_NOT_FOUND, message) + #{ code: 404 };

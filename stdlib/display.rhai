@@ -10,7 +10,7 @@ const TOTAL_SECONDS = 4;
 
 const EDGE_TYPE = 3;
 
-/// Returns the rows that a cursor has at hand, without moving it; `()` for a handle of another kind.
+/// Returns the rows that a cursor has already fetched, without moving it; `()` for a handle of another kind.
 ///
 /// `display::cursor(kind: string, handle: any) -> map | ()`
 ///

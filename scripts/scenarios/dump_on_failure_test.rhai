@@ -2,7 +2,7 @@
 
 fn cluster() { #{ agents: 3 } }
 
-/// The test runner takes such a dump by itself whenever a test fails.
+/// The test runner takes such a dump automatically whenever a test fails.
 fn test_a_dump_is_taken_although_an_agent_hangs() {
     let cluster = cluster::current();
     cluster.agency().set("Shop", #{ orders: 3, password: "secret" });

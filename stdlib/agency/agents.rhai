@@ -40,10 +40,10 @@ fn wait_until_ready(options) {
 ///
 /// `agents::elect_new_leader(options?: map) -> Server`
 ///
-/// The leader is suspended until the others have replaced it. It is resumed however the call ends. If it then wins
+/// The leader is suspended until the others have replaced it. It is resumed even if the call fails. If it then wins
 /// another election, this is repeated.
 /// Options of `wait_until_ready`.
-/// Option `meanwhile: function`: called without arguments, again and again, until another agent leads.
+/// Option `meanwhile: function`: called repeatedly, without arguments, until another agent leads.
 /// Errors: `cluster.not_enough_servers` with fewer than three agents; those of `wait_until_ready` and `server.suspend`.
 ///
 /// ```rhai

@@ -2,7 +2,7 @@
 //!
 //! A server is given as a `Server` or by any of its names. `agencysh doc job` lists the methods of a job.
 //!
-//! A job is started exactly once, also during an election, or else the `outcome` of the error is "unchanged" or
+//! A job is started exactly once, even during an election, or else the `outcome` of the error is "unchanged" or
 //! "unknown". The option `timeout` limits the start, not the job.
 //!
 //! The rules are those of the commands `shard move`, `server clean-out` and `server resign`. A job that they refuse
@@ -24,11 +24,11 @@ import "<stdlib>/agency/support/store" as store;
 const START_OPTIONS = #{ timeout: #{ type: "seconds", "default": 120 } };
 const READ_OPTIONS = #{ cluster: "Cluster", timeout: "seconds" };
 
-/// Starts to move a replica of a shard `from` one DB-server `to` another, and returns the job.
+/// Starts moving a replica of a shard `from` one DB-server `to` another, and returns the job.
 ///
 /// `jobs::move_shard(shard: Shard, options: map) -> Job`
 ///
-/// The shards that are distributed like it move, too. If `from` is the leader and `to` a follower, they change roles.
+/// The shards that are distributed like it move, too. If `from` is the leader and `to` a follower, they swap roles.
 /// Option `to: Server | string`: required.
 /// Option `from: Server | string`: the leader by default.
 /// Option `timeout: seconds = 120`.
@@ -55,7 +55,7 @@ fn move_shard(shard, options) {
     })
 }
 
-/// Starts to move all shards away from a DB-server, which gets no new ones afterwards, and returns the job.
+/// Starts moving all shards away from a DB-server, which gets no new ones afterwards, and returns the job.
 ///
 /// `jobs::clean_out(server: Server | string, options?: map) -> Job`
 ///
@@ -67,7 +67,7 @@ fn clean_out(server, options) {
     start_for(server, options, #{ type: "clean_out" })
 }
 
-/// Starts to hand over all shards and logs that a DB-server leads to their followers, and returns the job.
+/// Starts handing over all shards and logs that a DB-server leads to their followers, and returns the job.
 ///
 /// `jobs::resign_leadership(server: Server | string, options?: map) -> Job`
 ///
@@ -84,7 +84,7 @@ fn resign_leadership(server, options) {
     start_for(server, options, #{ type: "resign", undo_moves: options.undo_moves })
 }
 
-/// Returns the job with an id.
+/// Returns the job with the given id.
 ///
 /// `jobs::get(id: string | integer, options?: map) -> Job`
 ///

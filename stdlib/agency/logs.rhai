@@ -56,7 +56,7 @@ fn create(config, options) {
     })
 }
 
-/// Returns the log with an id.
+/// Returns the log with the given id.
 ///
 /// `logs::get(id: integer | string, options?: map) -> Log`
 ///

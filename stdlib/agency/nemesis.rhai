@@ -23,7 +23,7 @@ import "<stdlib>/agency/support/operation" as operation;
 import "<stdlib>/agency/support/store" as store;
 
 // `fields` are the keys of a step besides the common ones, and `actions` are what the run must be able to do to
-// servers. A fault that `needs_agency` is never drawn while another is active.
+// servers. A fault that `needs_agency` is never chosen while another is active.
 const FAULTS = #{
     kill: #{ fields: ["server"], actions: ["kill", "restart"] },
     stop: #{ fields: ["server"], actions: ["stop", "restart"], needs_agency: true },
@@ -40,7 +40,7 @@ const FAULTS = #{
 const DEFAULT_FAULTS = ["kill", "suspend", "restart", "election", "move_shard"];
 const NETWORK_FAULTS = ["partition", "cut", "delay", "lose_responses"];
 
-/// Draws a schedule of faults from the seed of the run. It changes nothing.
+/// Generates a fault schedule from the run's seed. It changes nothing.
 ///
 /// `nemesis::schedule(options?: map) -> array`
 ///
@@ -49,8 +49,8 @@ const NETWORK_FAULTS = ["partition", "cut", "delay", "lose_responses"];
 /// Option `count: integer = 10`.
 /// Option `faults: array`: by default those of "kill", "suspend", "restart", "election" and "move_shard" that the
 ///   cluster is large enough for, and whose actions a harness provides.
-/// Option `roles: array = ["agent", "dbserver", "coordinator"]`: those of the servers that are affected.
-/// Option `max_seconds: integer = 30`: of one fault.
+/// Option `roles: array = ["agent", "dbserver", "coordinator"]`: the server roles to target.
+/// Option `max_seconds: integer = 30`: the maximum duration of a fault.
 /// Option `max_active: integer = 1`: the number of faults that may overlap.
 /// Option `seed: integer`: `random::current_seed()` by default.
 /// Option `cluster: Cluster`: the current one by default.
@@ -107,13 +107,13 @@ fn schedule(options) {
 ///
 /// `nemesis::run(steps: array, work?: function, options?: map) -> ()`
 ///
-/// `work` is called without arguments, again and again with pauses of 0.05 s, while a fault is active: for its
+/// `work` is called repeatedly, without arguments and with pauses of 0.05 s, while a fault is active: for its
 /// `seconds`, during an election, and while a shard moves. After a `restart` it is called once. A fault lasts until the
-/// call in progress returns, so give its requests a `timeout`. An error of `work` ends the schedule; during an
-/// election, its message also says that the outcome of that is unknown.
+/// call in progress returns, so give its requests a `timeout`. An error in `work` aborts the schedule; during an
+/// election, its message also says that the election's outcome is unknown.
 /// The whole schedule is checked first. Each step is logged as it begins, and waits for a healthy cluster unless the
-/// one before it overlaps. A fault is healed however the call ends; after a deadline or an interrupt, that has to
-/// succeed within the time for cleanups. The end of a network fault also ends those that the script has injected
+/// one before it overlaps. A fault is healed even if the call fails; after a deadline or an interrupt, that has to
+/// succeed within the cleanup time limit. Healing a network fault also heals those that the script has injected
 /// itself. If the test or the script fails, even after this call, the schedule is printed.
 /// Option `timeout: seconds`: without it, each wait may take 120 s.
 /// Option `cluster: Cluster`: the current one by default.
@@ -152,7 +152,7 @@ fn run(steps, work, options) {
 fn run(steps, work) { if type_of(work) == "map" { run(steps, (), work) } else { run(steps, work, #{}) } }
 fn run(steps) { run(steps, (), #{}) }
 
-/// Returns a number below `limit` that depends only on `key`. The load may use the generator of `random` as it likes.
+/// Returns a number below `limit` that depends only on `key`. The workload can therefore use `random` freely.
 private fn draw(key, limit) { parse_int(crypto::sha256(key).sub_string(0, 12), 16) % limit }
 
 private fn pick(key, choices) { choices[draw(key, choices.len())] }
@@ -323,7 +323,7 @@ private fn run_group(cluster, group, total, work, limit) {
             cluster.heal();
         }
 
-        // A restart may use up the time for cleanups, so the suspended servers come first.
+        // A restart may use up the cleanup time limit, so the suspended servers come first.
         let suspended = group.filter(|step| step.fault == "suspend").map(|step| step.server);
         let is_suspended = |server| server.name in suspended;
         revive(victims.filter(is_suspended) + victims.filter(|server| !is_suspended.call(server)));

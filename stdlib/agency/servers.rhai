@@ -1,6 +1,6 @@
 //! Procedures for all servers of a cluster: maintenance mode and restarts.
 //!
-//! Whatever concerns one server is its method; `agencysh doc server` lists those.
+//! Operations on a single server are methods of `Server`; `agencysh doc server` lists them.
 
 import "<stdlib>/agency/support/operation" as operation;
 import "<stdlib>/agency/support/store" as store;
@@ -14,7 +14,7 @@ const ROLLING_RESTART_SECONDS = 3600;
 ///
 /// `servers::set_maintenance(on: boolean, options?: map) -> ()`
 ///
-/// The mode ends by itself after an hour. As with the command `maintenance`, it cannot change during a hot backup.
+/// The mode expires after an hour. As with the command `maintenance`, it cannot change during a hot backup.
 /// Option `force: boolean = false`: ends the mode and removes the lock of a hot backup, which may then be inconsistent.
 /// Option `wait: boolean = true`: returns when the supervision has changed its mode.
 /// Options of `revive_all`.
@@ -60,7 +60,7 @@ fn set_maintenance(on, options) {
 /// `servers::rolling_restart(options?: map) -> array`
 ///
 /// A DB-server first resigns its leaderships if another one can take them, and maintenance mode is on while an agent or
-/// a DB-server is down. Both steps are left out if the mode is on already. However the call ends, the mode is put back,
+/// a DB-server is down. Both steps are skipped if the mode is already on. Even if the call fails, the mode is restored,
 /// and a server that it has stopped is started.
 /// Option `roles: array = ["agent", "dbserver", "coordinator"]`.
 /// Option `upgrade: boolean = false`: runs a real arangod with `--database.auto-upgrade` before it starts again.
@@ -107,7 +107,7 @@ fn rolling_restart(options) {
     })
 }
 
-/// Resumes all suspended servers and restarts all that have ended. Returns them once they are healthy.
+/// Resumes all suspended servers and restarts all that have exited. Returns them once they are healthy.
 ///
 /// `servers::revive_all(options?: map) -> array`
 ///
@@ -177,7 +177,7 @@ private fn restart_without_failover(server, upgrade, limit) {
         jobs::resign_leadership(server, limit).wait_until_finished(limit);
     }
 
-    // The end of the mode is the more urgent cleanup, but it may need the agent.
+    // Turning maintenance mode off is the more urgent cleanup, but it may need the agent.
     if server.role == "agent" {
         during_maintenance(location, || errors::finally(restart, start_again, down));
     } else {
@@ -191,7 +191,7 @@ private fn during_maintenance(location, action) {
         action.call();
     };
 
-    // A hot backup holds the mode, and ends it by itself.
+    // A hot backup owns maintenance mode, and turns it off itself.
     let end = || {
         try {
             set_maintenance(false, location + #{ wait: false });

@@ -1,4 +1,4 @@
-//! Transactions that change the agency's state and raise its versions.
+//! Transactions that change the agency's state and increment its versions.
 //!
 //! Servers read Plan, Current and Target again only when the `Version` there has changed. So a change and its new
 //! version belong in one transaction:

@@ -58,7 +58,7 @@ fn getStructure() {
     js::assign(js::omit(js::value(config), ["agentNames"]), global::OVERRIDES)
 }
 
-/// Takes over a result of `getStructure`. As in arangosh, requests still go to `agencyInstances`.
+/// Adopts a result of `getStructure`. As in arangosh, requests still go to `agencyInstances`.
 ///
 /// `agency_mgr::setFromStructure(structure: Object) -> ()`
 fn setFromStructure(structure) { js::assign(global::OVERRIDES, js::pick(structure, global::STRUCTURE_MEMBERS)); () }

@@ -15,7 +15,7 @@ import "<stdlib>/arangosh/support/values" as values;
 
 const LOST = ["http.broken", "http.closed", "http.timeout", "http.truncated"];
 
-// Has the `secret` of `setJwtSecret`.
+// Holds the `secret` set by `setJwtSecret`.
 const STATE = js::object();
 
 /// Sends a GET request and returns the parsed body.
@@ -122,7 +122,7 @@ fn PUT_RAW(path, body, headers) { response_for("PUT", path, body, headers) }
 fn SEND_FILE(path, file) { SEND_FILE(path, file, ()) }
 fn SEND_FILE(path, file, headers) { POST(path, fs::read_blob(file), headers) }
 
-/// Sets the secret that `reconnect` uses if it is given none; an empty one ends this.
+/// Sets the secret that `reconnect` uses if it is given none; an empty string clears it.
 ///
 /// `arango::setJwtSecret(secret: string) -> boolean`
 fn setJwtSecret(secret) {
@@ -217,7 +217,7 @@ fn connectHandle(handle) { arango::use_handle(handle) }
 ///
 /// `arango::disconnectHandle(handle: string) -> boolean`
 ///
-/// The current connection stays usable, since scripts go on after they have released the handle of a restarted server.
+/// The current connection stays usable, since scripts continue after releasing the handle of a restarted server.
 fn disconnectHandle(handle) { handle == requests::if_connected(|| arango::handle()) || arango::drop_handle(handle) }
 
 /// Returns or sets the timeout of requests.

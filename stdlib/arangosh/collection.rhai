@@ -88,7 +88,7 @@ fn getResponsibleShard(document) {
 /// `collection.count(details?: boolean) -> integer | Object`
 fn count(details) { send(this, "GET", "/count", flags(#{ details: details })).count }
 
-/// Makes the server count the documents anew.
+/// Makes the server recount the documents.
 ///
 /// `collection.recalculateCount() -> any`
 fn recalculateCount() { send(this, "PUT", "/recalculateCount", #{}).result }
@@ -148,7 +148,7 @@ fn loadIndexesIntoMemory() { js::pick(send(this, "PUT", "/loadIndexesIntoMemory"
 /// `collection.compact() -> ()`
 fn compact() { send(this, "PUT", "/compact", #{}); () }
 
-/// Drops the collection, which may be gone already; a system collection needs the option `isSystem`.
+/// Drops the collection if it still exists; a system collection needs the option `isSystem`.
 ///
 /// `collection.drop(options?: Object) -> ()`
 fn drop(options) {
@@ -176,7 +176,7 @@ fn insert(first, second, third, fourth) {
     documents::insert(this, edge, fourth)
 }
 
-/// Another name of `insert`.
+/// Alias for `insert`.
 ///
 /// `collection.save(data: any, options?: Object) -> any`
 fn save(first, second, third, fourth) { this.insert(first, second, third, fourth) }
@@ -253,7 +253,7 @@ fn toArray() { js::apply_method(this.all(), "toArray", []) }
 /// `collection.all() -> example_cursor`
 fn all() { matching(this, #{}) }
 
-/// Returns a cursor over the documents that match an example: an object, or names and values in turn.
+/// Returns a cursor over the documents that match an example: an object, or alternating names and values.
 ///
 /// `collection.byExample(rest: List) -> example_cursor`
 fn byExample(rest) { matching(this, documents::example_of(rest)) }
@@ -416,7 +416,7 @@ fn indexes(withStats, withHidden) {
     api::send(this, "GET /_api/index", #{ query: query }).indexes
 }
 
-/// Another name of `indexes`.
+/// Alias for `indexes`.
 ///
 /// `collection.getIndexes(withStats?: boolean, withHidden?: boolean) -> List`
 fn getIndexes(withStats, withHidden) { this.indexes(withStats, withHidden) }
@@ -498,7 +498,7 @@ fn _revisionTreeVerification() {
 /// `collection._revisionTreePendingUpdates() -> Object`
 fn _revisionTreePendingUpdates() { api::send(this, "GET /_api/replication/revisions/treepending?collection={_name}") }
 
-/// Computes the revision tree anew.
+/// Rebuilds the revision tree.
 ///
 /// `collection._revisionTreeRebuild() -> Object`
 fn _revisionTreeRebuild() {

@@ -74,7 +74,7 @@ fn jwtDecode(key, token) { jwtDecode(key, token, ()) }
 fn jwtDecode(key, token, noVerify) {
     if js::truthy(noVerify) { jwt::decode_unverified(token) } else { jwt::decode(key, token) };
 
-    // The map of those functions has lost the order of the claims.
+    // The map that those functions return loses the order of the claims.
     js::parse(js::buffer(token.split(".")[1], "base64").toString())
 }
 

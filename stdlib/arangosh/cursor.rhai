@@ -60,7 +60,7 @@ fn next() {
     row
 }
 
-/// Returns the number of all rows; undefined without the option `count`.
+/// Returns the total number of rows; undefined without the option `count`.
 ///
 /// `cursor.count() -> integer | ()`
 fn count() { this._count }

@@ -49,7 +49,7 @@ fn toString() { `[object ArangoDatabase "${requests::if_connected(|| _name()) ??
 ///
 /// `db::_useDatabase(database: string) -> boolean`
 ///
-/// Errors: 1228 if it does not exist; nothing has changed then.
+/// Errors: 1228 if it does not exist; the current database is then unchanged.
 fn _useDatabase(name) {
     api::send(#{ _dbName: js::text(name) }, "GET /_api/database/current");
     js::handle(global::CONFIRMED).add(name);
@@ -200,7 +200,7 @@ fn _createDocumentCollection(name, properties) { _create(name, properties, globa
 fn _createEdgeCollection(name) { _createEdgeCollection(name, ()) }
 fn _createEdgeCollection(name, properties) { _create(name, properties, global::EDGE_TYPE) }
 
-/// Returns the collection with a name or an id; null if there is none. A name is remembered as for `member`.
+/// Returns the collection with the given name or id; null if there is none. A name is remembered as for `member`.
 ///
 /// `db::_collection(collection: string) -> collection`
 fn _collection(name) { data_source("collection", name_of(name)) }
@@ -219,7 +219,7 @@ fn _collections() {
     js::map(by_name(descriptions), |description| data_sources::handle_of("collection", description))
 }
 
-/// Drops a collection, given by name, id or handle; a missing one is no error.
+/// Drops a collection, given by name, id or handle; a missing one is ignored.
 ///
 /// `db::_drop(collection: any, options?: Object) -> ()`
 fn _drop(collection) { _drop(collection, ()) }
@@ -230,12 +230,12 @@ fn _drop(collection, options) { js::apply_method(handle_for(collection), "drop",
 /// `db::_truncate(collection: any) -> ()`
 fn _truncate(collection) { js::apply_method(handle_for(collection), "truncate", []) }
 
-/// Returns the document with an id: `NAME/KEY`, or an object with `_id`.
+/// Returns the document with the given id: `NAME/KEY`, or an object with `_id`.
 ///
 /// `db::_document(id: any) -> Object`
 fn _document(id) { collection_of(id).document(id) }
 
-/// Returns whether there is a document with an id.
+/// Returns whether there is a document with the given id.
 ///
 /// `db::_exists(id: any) -> boolean`
 fn _exists(id) {
@@ -243,17 +243,17 @@ fn _exists(id) {
     documents::read(collection_of(id), id, (), missing) != ()
 }
 
-/// Replaces the document with an id; the other arguments are those of a collection's `replace`.
+/// Replaces the document with the given id; the other arguments are those of a collection's `replace`.
 ///
 /// `db::_replace(id: any, rest: List) -> Object`
 fn _replace(id, rest) { change_document("replace", id, rest) }
 
-/// Updates the document with an id; the other arguments are those of a collection's `update`.
+/// Updates the document with the given id; the other arguments are those of a collection's `update`.
 ///
 /// `db::_update(id: any, rest: List) -> Object`
 fn _update(id, rest) { change_document("update", id, rest) }
 
-/// Removes the document with an id; the other arguments are those of a collection's `remove`.
+/// Removes the document with the given id; the other arguments are those of a collection's `remove`.
 ///
 /// `db::_remove(id: any, rest: List) -> Object`
 fn _remove(id, rest) { change_document("remove", id, rest) }
@@ -397,7 +397,7 @@ fn _createView(name, type, properties) {
     data_sources::handle_of("view", api::send(#{}, "POST /_api/view", #{ body: body }))
 }
 
-/// Returns the view with a name or an id; null if there is none.
+/// Returns the view with the given name or id; null if there is none.
 ///
 /// `db::_view(name: string) -> view`
 fn _view(name) { data_source("view", name) }
@@ -410,12 +410,12 @@ fn _views() {
     js::map(by_name(descriptions), |description| data_sources::handle_of("view", description))
 }
 
-/// Drops a view, given by name, id or handle; a missing one is no error.
+/// Drops a view, given by name, id or handle; a missing one is ignored.
 ///
 /// `db::_dropView(view: any) -> ()`
 fn _dropView(view) { js::apply_method(api::handle("view", #{ _name: name_of(view) }), "drop", []) }
 
-/// Returns the replicated log with an id; null if there is none.
+/// Returns the replicated log with the given id; null if there is none.
 ///
 /// `db::_replicatedLog(id: any) -> replicated_log`
 fn _replicatedLog(id) {

@@ -1,7 +1,7 @@
-//! The members of a result of `chai::expect`: words that mean nothing, flags, and assertions.
+//! The members of a result of `chai::expect`: chainable no-op words, flags, and assertions.
 //!
 //! An assertion throws an `AssertionError` of the kind `assert.expect` if it fails. The methods take a message as one
-//! more argument. Any other member ends the run, because an assertion that is missing would pass unnoticed.
+//! more argument. Any other member aborts the script, because an assertion that is missing would pass unnoticed.
 //!
 //! ```rhai
 //! import "arangosh/chai" as chai;
@@ -103,7 +103,7 @@ fn get_length() {
     callable(expectations::changed(this, #{ is_about_length: true }), |n, message| this.lengthOf(n, message))
 }
 
-/// Has no meaning; called with the name of a type, such as "array", it asserts that type.
+/// Does nothing; called with the name of a type, such as "array", it asserts that type.
 ///
 /// `expectation.get_a() -> expectation`
 fn get_a() { callable(link(this), |type, message| has_type(noted(this, message), type)) }
@@ -326,7 +326,7 @@ fn ownProperty(name, message) {
 /// `expectation.haveOwnProperty(name: string, message?: any) -> expectation`
 fn haveOwnProperty(name, message) { this.ownProperty(name, message) }
 
-/// Asserts a member, and its value if a second argument is given; the chain goes on with that member.
+/// Asserts a member, and its value if a second argument is given; the chain continues with that member.
 ///
 /// `expectation.property(name: string, rest: List) -> expectation`
 fn property(name, rest) {
@@ -405,7 +405,7 @@ fn throw_(expected, text, message) {
 /// `expectation.member(name: string) -> never`
 fn member(name) { js::unsupported(`chai's '${name}' has no translation`) }
 
-/// The result of a word without a meaning. After `length` and similar words it stays callable, as in `length.of(2)`.
+/// The result of a no-op word. After `length` and similar words it stays callable, as in `length.of(2)`.
 private fn link(expectation) {
     if js::is_function(expectation) { expectation } else { expectations::changed(expectation, #{}) }
 }

@@ -22,7 +22,7 @@ fn _create(name, edgeDefinitions, orphans, options) { graphs::create(name, edgeD
 /// `general_graph::_graph(name: string) -> graph`
 fn _graph(name) { graphs::handle_of(api::send(#{ name: name }, "GET /_api/gharial/{name}").graph) }
 
-/// Returns whether there is a graph.
+/// Returns whether a graph exists.
 ///
 /// `general_graph::_exists(name: string) -> boolean`
 fn _exists(name) {

@@ -8,7 +8,7 @@
 import "<stdlib>/arangosh/support/build" as build;
 import "<stdlib>/arangosh/support/values" as values;
 
-/// Returns the version of the build, or with `details` its facts as strings, such as `failure-tests`.
+/// Returns the version of the build, or with `details` its properties as strings, such as `failure-tests`.
 ///
 /// `globals::ARANGODB_CLIENT_VERSION(details?: boolean) -> string | Object`
 ///
@@ -43,19 +43,19 @@ fn exit(code) { process::exit(js::bit_or(code, 0)); }
 fn quit() { quit(()) }
 fn quit(code) { process::exit(js::bit_or(code, 0)); }
 
-/// Makes `print` format values on several lines; the change is never announced.
+/// Makes `print` format values on several lines; no confirmation is printed.
 ///
 /// `globals::start_pretty_print(silent?: boolean) -> ()`
 fn start_pretty_print() { start_pretty_print(()) }
 fn start_pretty_print(silent) { term::set_pretty(true); }
 
-/// Makes `print` format values on one line; the change is never announced.
+/// Makes `print` format values on one line; no confirmation is printed.
 ///
 /// `globals::stop_pretty_print(silent?: boolean) -> ()`
 fn stop_pretty_print() { stop_pretty_print(()) }
 fn stop_pretty_print(silent) { term::set_pretty(false); }
 
-/// Enables colours; there is only one scheme, and the change is never announced.
+/// Enables colours; there is only one scheme, and no confirmation is printed.
 ///
 /// `globals::start_color_print(scheme?: string, silent?: boolean) -> ()`
 fn start_color_print() { start_color_print((), ()) }
@@ -82,7 +82,7 @@ fn V8_TO_VPACK(value) { js::value(vpack::encode(values::ordered(value))) }
 /// `globals::VPACK_TO_V8(bytes: Buffer) -> any`
 fn VPACK_TO_V8(bytes) { js::parse_vpack(bytes) }
 
-/// Writes a format with its placeholders filled, without a newline.
+/// Writes a formatted string, without a newline.
 ///
 /// `globals::printf(rest: List) -> ()`
 fn printf(rest) { term::write(js::sprintf(rest)); }

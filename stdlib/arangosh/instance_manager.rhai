@@ -1,6 +1,6 @@
 //! `global.instanceManager` of arangosh's test runner: the cluster of the run, whether embedded, launched or attached.
 //!
-//! A server is given as its handle, id, short name, URL or endpoint. What the backend cannot do throws
+//! A server is given as its handle, id, short name, URL or endpoint. An unsupported operation throws
 //! `cluster.not_ours` or `cluster.unsupported`.
 //!
 //! ```rhai
@@ -231,7 +231,7 @@ fn debugTerminate() {
 
 /// Returns `true`, or the first server that is not running and GOOD; throws after a crash.
 private fn check_statuses(cluster) {
-    // Without a process, nothing shows that a server has crashed. It may be on its way back.
+    // Without a process, nothing shows that a server has crashed. It may be restarting.
     let crashes = cluster.check_alive().filter(|crash| crash.pid != ());
     if !crashes.is_empty() {
         let reports = crashes.map(|crash| `${crash.server} (process ${crash.pid}) crashed: ${crash.end}`);

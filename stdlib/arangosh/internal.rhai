@@ -76,7 +76,7 @@ fn SetGlobalExecutionDeadlineTo(seconds) { time::set_deadline(js::number(values:
 /// `internal::getDeadlineReasonString() -> string`
 fn getDeadlineReasonString() { time::deadline_reason() }
 
-/// Makes Ctrl-C expire the deadline instead of ending the run, so that the script can clean up.
+/// Makes Ctrl-C expire the deadline instead of aborting the script, so that it can clean up.
 ///
 /// `internal::SetSignalToImmediateDeadline() -> ()`
 fn SetSignalToImmediateDeadline() { time::interrupt_sets_deadline(true); }
@@ -280,7 +280,7 @@ fn isArangod() { false }
 ///
 /// `internal::executeScript(text: string, sandbox?: any, file?: string) -> any`
 ///
-/// `file` names the text in errors. An object as `sandbox` is not supported, and any other value is ignored.
+/// `file` is the file name shown in errors. An object as `sandbox` is not supported, and any other value is ignored.
 /// Errors: those of `js::execute_script`.
 fn executeScript(text) { executeScript(text, (), ()) }
 fn executeScript(text, sandbox) { executeScript(text, sandbox, ()) }
@@ -469,7 +469,7 @@ fn toArgv(options, equals) {
     js::list(words)
 }
 
-/// Converts command-line arguments, from an index on, to an object.
+/// Converts command-line arguments, starting at an index, to an object.
 ///
 /// `internal::parseArgv(words: List, start?: integer) -> Object`
 ///
@@ -525,7 +525,7 @@ fn executeExternalAndWait(program, words, usePipes, milliseconds, variables, cwd
     statusExternal(executeExternal(program, words, usePipes, variables, cwd), true, milliseconds)
 }
 
-/// Returns `pid`, `status`, and `exit` or `signal` of a child process, after waiting for its end if asked to.
+/// Returns `pid`, `status`, and `exit` or `signal` of a child process, optionally waiting for it to exit.
 ///
 /// `internal::statusExternal(pid: any, wait?: boolean, milliseconds?: number) -> Object`
 ///
@@ -545,7 +545,7 @@ fn statusExternal(pid, wait, milliseconds) {
     status_of(process::status(pid_of(pid), options))
 }
 
-/// Lists `pid`, `status`, `executable` and `arguments` of the child processes whose end has not been reported yet.
+/// Lists `pid`, `status`, `executable` and `arguments` of the child processes whose exit has not been reported yet.
 ///
 /// `internal::getExternalSpawned() -> List`
 fn getExternalSpawned() { js::list(process::children().map(|child| status_of(child))) }
@@ -580,14 +580,14 @@ fn thisProcessStatistics() { usage_object(process::statistics()) }
 /// Errors: those of `process::set_priority`.
 fn setPriorityExternal(pid, nice) { process::set_priority(pid_of(pid), max(-20, min(nice, 19))); }
 
-/// Lets the deadline expire when a child process exits.
+/// Makes the deadline expire when a child process exits.
 ///
 /// `internal::addPidToMonitor(pid: any) -> ()`
 ///
 /// Errors: those of `process::monitor`.
 fn addPidToMonitor(pid) { process::monitor(pid_of(pid)); }
 
-/// Undoes `addPidToMonitor`; a process that is not monitored, or null, is no error.
+/// Undoes `addPidToMonitor`; a process that is not monitored, or null, is ignored.
 ///
 /// `internal::removePidFromMonitor(pid: any) -> ()`
 fn removePidFromMonitor(pid) {
@@ -675,7 +675,7 @@ private fn colors() {
     colors
 }
 
-/// A method call would mean the function of this file with the same name.
+/// A method call would resolve to the function in this file with the same name.
 private fn call_instance_manager(name) { js::apply_method(js::require("arangosh/instance_manager"), name, []) }
 
 /// Scripts pass a number, or the result of `executeExternal`.

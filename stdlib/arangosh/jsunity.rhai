@@ -22,7 +22,7 @@ const HOOKS = #{ set_up: "setUp", set_up_all: "setUpAll", tear_down: "tearDown",
 ///
 /// `set_up_all`, `set_up`, `tear_down` and `tear_down_all` run as in `agencysh test`. A test is printed with its name
 /// in arangosh: `testSum` for `test_sum`, or the name in backquotes in the comment of the function. Under
-/// `agencysh test`, the tests also run at this place, and not at all if the script does not get here.
+/// `agencysh test`, the tests also run at this point, and not at all if the script does not get here.
 /// Errors: none. A test that throws has failed; the reason goes to stderr, and `agencysh run` exits with 1.
 fn run_tests() {
     let tests = [];

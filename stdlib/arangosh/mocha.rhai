@@ -154,7 +154,7 @@ private fn pending_names() {
     js::filter(js::filter(names_in_order(file), |name| tests[name].is_taken != true), is_selected)
 }
 
-/// Tells whether a group is the file's own one, and has to stay entered for another round.
+/// Returns whether a group is the file's root group, and has to stay entered for another round.
 private fn awaits_round(group) { js::identical(group, file_group()) && !js::is_empty(pending_names()) }
 
 private fn run_round() {
@@ -240,7 +240,7 @@ private fn run_function(context, body) {
 }
 
 private fn run_hooks(group, kind) {
-    // mocha ignores the groups of the file's `after`. A retry repeats its `before`, which would add groups without end.
+    // mocha ignores the groups of the file's `after`. A retry repeats its `before`, which would add groups forever.
     group.ignores_groups = group.has_started == true && kind in ["before", "after"];
     for hook in group.hooks[kind] {
         run_function(group.context, hook);

@@ -51,14 +51,14 @@ fn slice() { this.slice((), ()) }
 fn slice(start) { this.slice(start, ()) }
 fn slice(start, stop) { get(this, "/slice", #{ start: start, stop: stop }) }
 
-/// Waits for the entry with an index, and lists the entries from there on.
+/// Waits for the entry at the given index, and lists the entries from there on.
 ///
 /// `replicated_log.poll(first?: integer, limit?: integer) -> List`
 fn poll() { this.poll((), ()) }
 fn poll(first) { this.poll(first, ()) }
 fn poll(first, limit) { get(this, "/poll", #{ first: first, limit: limit }) }
 
-/// Returns the entry with an index.
+/// Returns the entry at the given index.
 ///
 /// `replicated_log.at(index: integer) -> Object`
 fn at(index) { get(this, "/entry/" + values::encoded(index), #{}) }

@@ -25,7 +25,7 @@ export const SemVer = js::class("SemVer", #{
 /// `semver::parse(version: any) -> Object`
 fn parse(version) { if parse_version(version) == () { js::NULL } else { js::construct(global::SemVer, version) } }
 
-/// Parses the first one to three numbers in a text as a version; null if there is no number.
+/// Parses the first one to three numbers in a string as a version; null if there is no number.
 ///
 /// `semver::coerce(text: any) -> Object`
 fn coerce(text) {

@@ -1,6 +1,6 @@
 //! The methods of a server in `instanceManager.arangods`.
 //!
-//! A handle also has the members `id`, `name`, `instanceRole`, `url`, `endpoint` and `port`. What the backend cannot do
+//! A handle also has the members `id`, `name`, `instanceRole`, `url`, `endpoint` and `port`. An unsupported operation
 //! throws `cluster.not_ours` or `cluster.unsupported`.
 //!
 //! ```rhai

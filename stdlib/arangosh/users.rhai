@@ -83,7 +83,7 @@ fn isValid(user, passwd) {
 /// `users::currentUser() -> string`
 fn currentUser() { arango::user() }
 
-/// Makes the server read its users anew.
+/// Makes the server reload its users.
 ///
 /// `users::reload() -> ()`
 fn reload() { api::send(#{}, "POST /_admin/auth/reload"); () }

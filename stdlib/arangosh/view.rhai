@@ -41,7 +41,7 @@ fn rename(name) {
     data_sources::rename("view", this, name);
 }
 
-/// Drops the view, which may be gone already.
+/// Drops the view if it still exists.
 ///
 /// `view.drop() -> ()`
 fn drop() {

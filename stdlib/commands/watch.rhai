@@ -5,7 +5,7 @@ fn command() {
         about: "Print a value in the agency now and after each change, or run a program with it",
         details: "Each value is one line of JSON; null means that the key does not exist. A program gets the value on \
                   stdin and the path in AGENCYSH_PATH. Several quick changes may be reported as one. The \
-                  watch outlasts the loss of the agency, and says on stderr when it loses and regains contact.",
+                  watch survives an agency outage, and reports on stderr when it loses and regains contact.",
         arguments: [
             #{
                 name: "path",

@@ -194,7 +194,7 @@ fn Collection.shards(options) {
 ///
 /// Each is a `Shard`. Writes in flight and followers that are not in sync do not count;
 /// `agencysh doc cluster::diverged_shards` has the details.
-/// Errors: `cluster.not_compared` if a shard does not hold still or a server does not answer.
+/// Errors: `cluster.not_compared` if a shard keeps changing or a server does not answer.
 fn Collection.diverged_shards() { this.diverged_shards(#{}) }
 fn Collection.diverged_shards(options) {
     let options = errors::check_options(options, support::REQUEST_OPTIONS);
@@ -223,7 +223,7 @@ fn Collection.shard_of(document, options) {
     send(this, "PUT", "/responsibleShard", body, options).shardId
 }
 
-/// Starts to write documents in the background; `writer.anomalies()` then checks that none was lost.
+/// Starts writing documents in the background; `writer.anomalies()` then checks that none was lost.
 ///
 /// `collection.start_writer(options?: map) -> Writer`
 ///
@@ -309,7 +309,7 @@ fn Collection.drop_index(index, options) {
     ()
 }
 
-/// Drops the collection, which may be gone already.
+/// Drops the collection if it still exists.
 ///
 /// `collection.drop(options?: map) -> ()`
 fn Collection.drop() { this.drop(#{}) }

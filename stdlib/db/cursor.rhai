@@ -52,7 +52,7 @@ fn Cursor.rest(options) {
     })
 }
 
-/// Returns the number of all rows; `()` without the option `count`.
+/// Returns the total number of rows; `()` without the option `count`.
 ///
 /// `cursor.count() -> integer | ()`
 fn Cursor.count() { this._count }

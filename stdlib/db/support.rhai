@@ -70,7 +70,7 @@ fn within(limit, action) {
 ///
 /// `support::plain(value: any) -> any`
 ///
-/// The value is on its way to a server, so its JSON is all that counts. `js::plain` would not do, because a host may
+/// The value will be sent to a server, so only its JSON matters. `js::plain` would not work, because a host may
 /// lack that library.
 fn plain(value) { if type_of(value) == "Object" { json::parse(json::stringify(value)) } else { take(value) } }
 
@@ -131,7 +131,7 @@ fn scope_of(transaction) {
 ///
 /// `support::shared_state(state: map) -> function`
 ///
-/// The properties of a handle are constant. This is how its copies get one state that can change.
+/// The properties of a handle are constant. This is how its copies share mutable state.
 fn shared_state(state) { |action| state.call(action) }
 
 /// Runs a query, and returns the response with its first batch. The last arguments are those of `db::query`.

@@ -1,6 +1,6 @@
 //! The methods of the result of `db::begin`, a stream transaction. The emulator has no transactions.
 //!
-//! A transaction has the property `id`. After its end, its queries and collections fail with 1650.
+//! A transaction has the property `id`. After a commit or abort, its queries and collections fail with 1650.
 //! Option `timeout: seconds`: for all requests together; by default each has `arango::timeout()`.
 //!
 //! ```rhai

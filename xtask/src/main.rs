@@ -1,4 +1,4 @@
-//! The tools of agencysh's developers: `cargo xtask --help` lists them.
+//! Development tools for agencysh: `cargo xtask --help` lists them.
 //!
 //! Each task is a module with a function `run`, and runs in the root of the repository. `workspace` and `cluster` have
 //! what several tasks need.
@@ -33,7 +33,7 @@ use clap::Parser;
 /// Prefixes of the variables with which `cargo run` describes this package.
 const PACKAGE_VARIABLE_PREFIXES: [&str; 2] = ["CARGO_PKG_", "CARGO_MANIFEST_"];
 
-/// The tools of agencysh's developers
+/// Development tools for agencysh
 #[derive(Parser)]
 #[command(bin_name = "cargo xtask")]
 enum Task {
@@ -41,7 +41,7 @@ enum Task {
     Features,
     /// Build the documentation, and compare the public signatures with tests/embedding/api.txt
     ///
-    /// With SNAPSHOTS=overwrite, it renews that file.
+    /// With SNAPSHOTS=overwrite, it updates that file.
     Api,
     /// Lint, build and test the Python package in a virtual environment
     ///
@@ -64,10 +64,10 @@ enum Task {
     ///
     /// Needs python3, node, npm, git, PyPI, the npm registry and GitHub.
     Compatibility(compatibility::Options),
-    /// Run the tour, the scenarios, the standard library's tests and a play of work and incidents on real servers
+    /// Run the tour, the scenarios, the standard library's tests and a workload with incidents on real servers
     ///
-    /// The play reads and writes each collection, and compares `status`, `shards` and `can-restart` with the result.
-    /// Its dumps, and those of failed tests, are in target/real.
+    /// The workload reads and writes each collection, and compares `status`, `shards` and `can-restart` with the
+    /// result. Its dumps, and those of failed tests, are in target/real.
     Real(real::Options),
     /// Port and run ArangoDB's own tests from a checkout, and run its `scripts/unittest` with agencysh as arangosh
     ///
@@ -85,7 +85,7 @@ enum Task {
     Book,
     /// Measure the program, and print the figures for docs/explanation/performance.md
     ///
-    /// Takes about six minutes after the build. The peers are arangosh, Python, curl and etcd, as far as they are
+    /// Takes about six minutes after the build. The peers are arangosh, Python, curl and etcd, if they are
     /// installed.
     Bench(bench::Options),
 }

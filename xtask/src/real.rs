@@ -16,17 +16,17 @@ pub(crate) struct Options {
     /// The server to test against [default: the emulator, `agencysh arangod`]
     #[arg(long, value_name = "PROGRAM", value_parser = workspace::parse_program)]
     arangod: Option<PathBuf>,
-    /// The real shell, whose answers the part `shell` records anew
+    /// The real shell, whose responses the `shell` part records again
     #[arg(long, value_name = "PROGRAM", value_parser = workspace::parse_program)]
     arangosh: Option<PathBuf>,
     /// Run only the tests, and the subjects of exchanges, with this word in their name
     #[arg(long, value_name = "WORD")]
     filter: Option<String>,
-    /// Save the exchanges, and the dumps and outcomes of the play, by default where the tests read them
+    /// Save the exchanges, and the dumps and outcomes of the workload, by default where the tests read them
     #[arg(long, value_name = "DIR", value_parser = workspace::parse_path, requires = "arangod")]
     #[arg(num_args = 0..=1, require_equals = true)]
     record: Option<Option<PathBuf>>,
-    /// The agencysh to run; the dumps are always judged by this checkout [default: a development build]
+    /// The agencysh to run; the dumps are always analysed by this checkout [default: a development build]
     #[arg(long, value_name = "PROGRAM", value_parser = workspace::parse_program)]
     program: Option<PathBuf>,
 }

@@ -77,14 +77,14 @@ pub mod natives {
         Ok(from_json(json!(diagnose(&model.0, &ids))))
     }
 
-    /// Tells what has happened to a cluster, the oldest first, as `agencysh events --format json` prints it.
+    /// Lists the events of a cluster, oldest first, as `agencysh events --format json` prints them.
     ///
     /// `doctor::events(source: Agency | Dump, options?: map) -> array`
     ///
     /// Each event is a map of `index` and `last_index` in the agency's log; `time`; `kind`, such as `server-failed` or
     /// `leader-changed`; `severity` (`error`, `warning`, `notice`); `text`; and the arrays `servers` (ids),
     /// `collections` (such as `shop/orders`) and `jobs`.
-    /// Option `timeout: seconds`: only for an agency; that of its client by default.
+    /// Option `timeout: seconds`: only for an agency; defaults to its client's timeout.
     /// Errors: `argument.type` (number 10); `doctor.no_log` if the leader's log cannot be read to its end; those of
     /// `agency.read` and `dump.log`.
     ///

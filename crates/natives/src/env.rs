@@ -220,7 +220,7 @@ pub(super) mod natives {
     ///
     /// `env::program() -> string`
     ///
-    /// This is agencysh, or the program that embeds it; `""` when the system does not tell.
+    /// This is agencysh, or the program that embeds it; `""` when the system does not report it.
     ///
     /// ```rhai
     /// let neighbour = fs::join(env::program(), "..", "arangod");

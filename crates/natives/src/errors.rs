@@ -145,7 +145,7 @@ pub(super) mod natives {
     ///
     /// Returns `kind`, `name`, `error_num`, `code`, `message` and `context`. A map keeps its `kind`, `name` and
     /// `message`.
-    /// arangosh equivalent: `e instanceof ArangoError` and its like.
+    /// arangosh equivalent: `e instanceof ArangoError` and similar checks.
     ///
     /// ```rhai
     /// let error = errors::normalize("the shop is closed");
@@ -198,7 +198,7 @@ pub(super) mod natives {
         Ok(with_context(&NativeError::arango(kind, number, message), context))
     }
 
-    /// Creates an error with a kind of its own and no ArangoDB error number, to throw or to return.
+    /// Creates an error with a custom kind and no ArangoDB error number, to throw or to return.
     ///
     /// `errors::of_kind(kind: string, message: string, context?: map) -> map`
     ///
@@ -228,16 +228,16 @@ pub(super) mod natives {
         Ok(())
     }
 
-    /// Calls `action` and returns its result, and calls `cleanup` however the action ends.
+    /// Calls `action` and returns its result, and calls `cleanup` whether or not the action succeeds.
     ///
     /// `errors::finally(action: function, cleanup: function, options?: map) -> any`
     ///
-    /// Unlike a `catch` block, the cleanup also runs after a timeout, a deadline, a signal and `exit`. It may outlast
-    /// these by 5 s. All cleanups after the same deadline share those 5 s, and a second signal ends them. No cleanup
-    /// runs after a limit of operations, output or memory has ended the run.
+    /// Unlike a `catch` block, the cleanup also runs after a timeout, a deadline, a signal and `exit`. It then has
+    /// 5 s to finish. All cleanups after the same deadline share those 5 s, and a second signal ends them. No cleanup
+    /// runs after the script has exceeded an operation, output or memory limit.
     /// Option `left_behind: string`: a clause for the error of a failed cleanup: what remains, and how to undo it.
     /// Errors: that of `action`, or else that of `cleanup`. If both fail, the message and `cleanup` in the context also
-    /// tell of the second error. A cleanup that fails after `exit` makes the run fail with `cleanup.failed`.
+    /// report the second error. A cleanup that fails after `exit` makes the run fail with `cleanup.failed`.
     ///
     /// ```rhai
     /// let file = fs::join(fs::temp_dir(), "shop.lock");

@@ -130,14 +130,14 @@ pub(super) mod natives {
         parse_text(run, text.as_bytes())
     }
 
-    /// Parses a JSON string as a read-only tree, for large texts.
+    /// Parses a JSON string as a read-only tree, for large inputs.
     ///
     /// `json::tree(text: string) -> Tree | any`
     ///
     /// Rhai copies a map or an array whenever it is passed on; a `Tree`, and each part of it, is passed in constant
     /// time. `type_of` reports it as a map or an array, and it is read like one: members, indexes, `in`, `for` (over
     /// the keys of a map), `==`, printing, and all methods that change nothing. `to_map()` and `to_array()`
-    /// return a copy to change. Note that `list += tree` adds one element; `list.append(tree)` adds the tree's
+    /// return a mutable copy. Note that `list += tree` adds one element; `list.append(tree)` adds the tree's
     /// elements.
     /// Errors: `json.malformed` (number 37) with line and column; `tree.read_only` for a change of the tree.
     ///

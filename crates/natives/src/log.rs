@@ -29,8 +29,8 @@ pub(super) mod natives {
     /// `log::fatal(topic?: string, message: any) -> ()`
     ///
     /// The topic comes first, `general` by default; an array as `message` logs one line per element. Values other than
-    /// strings are written as `term::compact` does. Besides ArangoDB's topics, any word will do that does not look like
-    /// a typo of one. Such a topic has the level of `general` until `log::set_level` gives it another.
+    /// strings are written as `term::compact` does. Besides ArangoDB's topics, any word is accepted unless it looks
+    /// like a typo of one. Such a topic has the level of `general` until `log::set_level` gives it another.
     /// Errors: `logging.unknown_topic` (number 10).
     /// arangosh equivalent: `SYS_LOG`, `console.fatal(message)`.
     ///

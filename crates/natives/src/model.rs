@@ -264,7 +264,7 @@ fn snapshot_of_cluster(cluster: &Cluster, agency: &AgencyClient, wanted: &[Immut
     })
 }
 
-/// Option `timeout: seconds`: limits the call with all its retries; by default that of the client, usually 30.
+/// Option `timeout: seconds`: limits the call with all its retries; defaults to the client's timeout, usually 30.
 #[natives("model")]
 pub mod natives {
     /// A cluster at one moment.
@@ -277,7 +277,7 @@ pub mod natives {
     /// A map is a tree with `arango` in it, such as the result of `agency.read`. If `paths` are given, only these are
     /// read from an agency. If the leader cannot be read, another agent's copy of the tree is used.
     /// A `Cluster` is read only from the leader, always with the state of its DB-servers and coordinators, and without
-    /// that of its agents. A server that is known not to run is BAD, even before the supervision has noticed.
+    /// that of its agents. A server that is known to be down is BAD, even before the supervision has noticed.
     /// Errors: `argument.type` (number 10); those of `agency.health`, `agency.read` and `dump.tree`.
     ///
     /// ```rhai
@@ -364,7 +364,7 @@ pub mod natives {
     /// Option `at: string`: a log index or a time in the dump.
     /// Option `agent: string`: whose tree to read from the dump; the leader's by default.
     /// Option `fallback: string = "/"`: the path to read if none is given.
-    /// Option `timeout: seconds`: that of the client by default.
+    /// Option `timeout: seconds`: defaults to the client's timeout.
     /// Errors: `usage.dump`, `usage.at`, `usage.agent`; those of `agency.read`.
     ///
     /// ```rhai
@@ -455,7 +455,7 @@ pub mod natives {
     ///
     /// Each is a map of `id`, `short_name`, `role` (`dbserver` or `coordinator`), `status` (`GOOD`, `BAD`, `FAILED`),
     /// `endpoint`, `reboot_id`, `registered`, `maintenance` (its end), `accepts_shards`, and `shards` and `logs`, the
-    /// numbers `led` and `followed` according to the Plan. What is unknown is `()`.
+    /// numbers `led` and `followed` according to the Plan. Unknown values are `()`.
     ///
     /// ```rhai
     /// let health = #{ "PRMR-1": #{ ShortName: "DBServer0001", Status: "FAILED" } };

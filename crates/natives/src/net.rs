@@ -197,7 +197,7 @@ pub(super) mod natives {
     ///
     /// `net::can_connect(address: string | integer, timeout?: integer | float) -> boolean`
     ///
-    /// `address` as for `net::port_free`; `timeout` in seconds (5), at most what the deadline leaves. False for an
+    /// `address` as for `net::port_free`; `timeout` in seconds (5), capped by the deadline. False for an
     /// unknown host name.
     /// Errors: `net.bad_address` and `argument.invalid` (number 10); `deadline.script` (36); `permission.network` (11).
     ///

@@ -96,7 +96,7 @@ pub(super) mod natives {
     ///
     /// `random::digits(length: integer) -> string`
     ///
-    /// The result follows from the seed, which a failed run prints. Use `salt` or `bytes` for secrets.
+    /// The result is determined by the seed, which a failed run prints. Use `salt` or `bytes` for secrets.
     ///
     /// `length` is 1 to 65536.
     /// Errors: `argument.invalid` for another length.
@@ -114,7 +114,7 @@ pub(super) mod natives {
     ///
     /// `random::alphanumeric(length: integer) -> string`
     ///
-    /// The result follows from the seed, which a failed run prints. Use `salt` or `bytes` for secrets.
+    /// The result is determined by the seed, which a failed run prints. Use `salt` or `bytes` for secrets.
     ///
     /// `length` is 1 to 65536.
     /// Errors: `argument.invalid` for another length.

@@ -127,7 +127,7 @@ pub(super) mod natives {
         Ok(())
     }
 
-    /// Escapes line breaks and other control characters, so that data cannot forge a line or control the terminal.
+    /// Escapes line breaks and other control characters, so that data cannot inject a line or control the terminal.
     ///
     /// `term::escape(text: string, keep_lines?: boolean) -> string`
     ///

@@ -262,7 +262,7 @@ pub(super) mod natives {
     ///
     /// `time::deadline_remaining() -> float | ()`
     ///
-    /// Never negative; `()` without a deadline. All waits and requests shorten their timeouts to it by themselves.
+    /// Never negative; `()` without a deadline. All waits and requests automatically cap their timeouts at this value.
     /// arangosh equivalent: `correctTimeoutToExecutionDeadline`.
     ///
     /// ```rhai
@@ -303,7 +303,7 @@ pub(super) mod natives {
         Ok(run.control.reason())
     }
 
-    /// Makes Ctrl-C (SIGINT) expire the script's deadline instead of ending the run, so that the script can clean up.
+    /// Makes Ctrl-C (SIGINT) expire the script's deadline instead of aborting the script, so that it can clean up.
     ///
     /// `time::interrupt_sets_deadline(enabled: boolean) -> ()`
     ///

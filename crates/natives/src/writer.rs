@@ -51,7 +51,7 @@ impl Handle for SharedWriter {
 /// Option `timeout: seconds`: limits the whole call; by default each request has its own timeout.
 #[natives("writer")]
 pub mod natives {
-    /// Starts to write documents in the background; `collection.start_writer()` checks its collection and calls this.
+    /// Starts writing documents in the background; `collection.start_writer()` checks its collection and calls this.
     ///
     /// `writer::start(database: string, collection: string, options?: map) -> Writer`
     ///
@@ -61,7 +61,7 @@ pub mod natives {
     /// choices come from the seed of the run, and do not affect `random`.
     /// Option `operations: array = ["insert"]`: you can add "update" and "remove".
     /// Option `per_second: number = 10`: the highest rate.
-    /// Option `timeout: seconds = 5`: after it, the outcome of a write is unknown.
+    /// Option `timeout: seconds = 5`: a write that takes longer has an unknown outcome.
     /// Errors: `argument.invalid` (10); `arango.no_connection`; `writer.start` (4) when no thread can be started.
     ///
     /// ```rhai

@@ -43,7 +43,7 @@ pub(crate) struct ConnectionArgs {
     /// [env: AGENCYSH_ENDPOINT, separated by commas]
     #[arg(long, value_name = "URL", alias = "server.endpoint")]
     endpoint: Vec<String>,
-    /// Read and write only at the given endpoints, and do not learn the other agents from them
+    /// Read and write only at the given endpoints, and do not discover the other agents
     #[arg(long, env = "AGENCYSH_NO_DISCOVERY")]
     no_discovery: bool,
     /// File that lists the servers, as `cluster up` writes it [env: AGENCYSH_TOPOLOGY]
@@ -112,7 +112,7 @@ pub(crate) struct ConnectionArgs {
     /// USER:PASSWORD@ before the host
     #[arg(long, value_name = "URL", env = "AGENCYSH_PROXY", hide_env_values = true)]
     proxy: Option<String>,
-    /// Connect to another address than a server's own, given as HOST:PORT:TO_HOST:TO_PORT; TLS still checks HOST;
+    /// Connect to a server at a different address, given as HOST:PORT:TO_HOST:TO_PORT; TLS still checks HOST;
     /// repeatable
     #[arg(long, value_name = "MAPPING", env = "AGENCYSH_CONNECT_TO", value_delimiter = ',')]
     connect_to: Vec<String>,
@@ -126,7 +126,7 @@ pub(crate) struct ConnectionArgs {
     #[arg(long, value_name = "NAME", env = "AGENCYSH_DATABASE", alias = "server.database")]
     #[arg(value_parser = clap::builder::NonEmptyStringValueParser::new())]
     pub(crate) database: Option<String>,
-    /// Let the `arango` functions send and accept JSON instead of VelocyPack
+    /// Make the `arango` functions send and accept JSON instead of VelocyPack
     #[arg(long, env = "AGENCYSH_FORCE_JSON")]
     pub(crate) force_json: bool,
     /// Timeout for connecting to a server [default: 5]

@@ -166,7 +166,7 @@ fn topic_page(topic: &Topic, shared: &[Arg]) -> StyledStr {
         .args(options);
     render(
         page,
-        "They may stand before or after the command. Aliases with a dot are arangosh's spellings.",
+        "They may appear before or after the command. Aliases with a dot are arangosh's spellings.",
     )
 }
 

@@ -58,7 +58,7 @@ const COMMANDS: &[CommandSpec] = &[
         name: ":continue",
         action: ReplAction::Continue,
         argument: "",
-        description: "lets a script go on that has paused at a breakpoint or a failure",
+        description: "resumes a script that is paused at a breakpoint or a failure",
     },
     CommandSpec {
         name: ":doc",
@@ -94,7 +94,7 @@ const COMMANDS: &[CommandSpec] = &[
         name: ":save",
         action: ReplAction::Save,
         argument: "FILE",
-        description: "writes all entries without an error into a new script",
+        description: "saves all successful entries as a new script",
     },
     CommandSpec {
         name: ":target",

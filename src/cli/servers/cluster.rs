@@ -96,10 +96,10 @@ pub(crate) struct UpArgs {
     /// New id for a server of the dump; repeatable
     #[arg(long, value_name = "OLD=NEW", requires = "from")]
     rename: Vec<ServerRename>,
-    /// Time without heartbeat until a server counts as failed
+    /// Time without a heartbeat before a server is considered failed
     #[arg(long, value_name = "SECONDS", default_value = "10", value_parser = parse_seconds)]
     supervision_grace_period: Duration,
-    /// Time after a heartbeat during which a server counts as good [default: 5, or half the grace period]
+    /// Time after a heartbeat during which a server is considered good [default: 5, or half the grace period]
     #[arg(long, value_name = "SECONDS", value_parser = parse_seconds)]
     supervision_ok_threshold: Option<Duration>,
     /// Interval of the supervision

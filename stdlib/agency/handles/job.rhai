@@ -27,8 +27,8 @@ fn Job.state(options) {
 ///
 /// `job.read(options?: map) -> map`
 ///
-/// Option `timeout: seconds`: that of the agency client by default.
-/// Errors: `jobs.not_found` if the job does not exist, for example because the supervision has deleted it as old.
+/// Option `timeout: seconds`: defaults to the agency client's timeout.
+/// Errors: `jobs.not_found` if the job does not exist, for example because the supervision has pruned it.
 fn Job.read() { this.read(#{}) }
 fn Job.read(options) {
     let options = errors::check_options(options, #{ timeout: "seconds" });
@@ -72,7 +72,7 @@ fn Job.wait_until_finished(options) {
 ///
 /// `job.abort(options?: map) -> ()`
 ///
-/// A job that has ended is left as it is, and one that is nearly done may still finish; `state()` tells which.
+/// A job that has ended is unaffected, and one that is nearly done may still finish; check `state()` for the outcome.
 /// Option `wait: boolean = true`: returns when the job has ended.
 /// Option `timeout: seconds = 120`.
 /// Errors: `change.refused` for an open job of another type; those of `agency.write`, `read` and `wait::poll`.

@@ -27,7 +27,7 @@ const READ_OPTIONS = #{ timeout: "seconds" };
 const OPERATION_OPTIONS = #{ timeout: #{ type: "seconds", "default": 120 } };
 const CHANGE_OPTIONS = OPERATION_OPTIONS + #{ wait: #{ type: "boolean", "default": true } };
 
-/// Returns `target`, `plan` and `current` as the agency has them at one moment; a missing part is `()`.
+/// Returns `target`, `plan` and `current` from a single agency read; a missing part is `()`.
 ///
 /// `log.read(options?: map) -> map`
 ///
@@ -264,7 +264,7 @@ fn Log.reconfigure(options) {
 ///
 /// `log.update_target(change: function, options?: map) -> map`
 ///
-/// `change` gets the Target and returns the new one. It is called again if somebody else has written meanwhile.
+/// `change` gets the Target and returns the new one. It is called again after a concurrent write.
 /// Option `timeout: seconds = 120`.
 /// Errors: `log.bad_spec` for a result that servers could not read.
 /// arangosh equivalent: `agencyMgr.replicatedLogSetTarget`, `agencyMgr.replicatedLogSetTargetParticipantsConfig`.
@@ -278,7 +278,7 @@ fn Log.update_target(change, options) {
 ///
 /// `log.update_plan(change: function, options?: map) -> map`
 ///
-/// Servers take notice of new participants and flags only if `participantsConfig.generation` grows, and of a new leader
+/// Servers pick up new participants and flags only if `participantsConfig.generation` increases, and a new leader
 /// only in a new term. The supervision reverts what contradicts the Target, unless the log was created `plan_only`.
 /// Option `timeout: seconds = 120`.
 /// Errors: as for `update_target`.
@@ -291,7 +291,7 @@ fn Log.update_plan(change, options) {
     edit_part(this, "Plan", change, options)
 }
 
-/// Removes the log from the agency, whereupon the servers delete its entries. A missing log is no error.
+/// Removes the log from the agency; the servers then delete its entries. A missing log is not an error.
 ///
 /// `log.drop(options?: map) -> ()`
 ///
@@ -323,11 +323,11 @@ fn Log.wait_until_ready(options) {
     wait_for(this, `${this} to be ready`, options, |log| status_of(log).problem ?? true)
 }
 
-/// Waits until the log is ready under another leader than `former`, and returns that server.
+/// Waits until the log is ready under a leader other than `former`, and returns that server.
 ///
 /// `log.wait_for_failover(former: Server | string, options?: map) -> Server`
 ///
-/// The agency does not record who has led before, so take `former` from `leader()` before the fault.
+/// The agency does not record previous leaders, so take `former` from `leader()` before the fault.
 /// Option `timeout: seconds = 120`.
 fn Log.wait_for_failover(former) { this.wait_for_failover(former, #{}) }
 fn Log.wait_for_failover(former, options) {
@@ -345,7 +345,7 @@ fn Log.wait_for_failover(former, options) {
     successor
 }
 
-/// Waits until a function returns true for the result of `read`. Until then, it returns what it saw.
+/// Waits until a function returns true for the result of `read`. Otherwise it should return the observed state.
 ///
 /// `log.wait_until(check: function, options?: map) -> ()`
 ///

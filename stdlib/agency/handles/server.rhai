@@ -58,9 +58,9 @@ fn Server.bump_reboot_id(options) {
 ///
 /// `server.remove(options?: map) -> ()`
 ///
-/// The rule is that of the command `server remove`. It is no error if the server has been removed already.
+/// The same rule applies as for the `server remove` command. It is not an error if the server has been removed already.
 /// Option `timeout: seconds = 120`.
-/// Errors: those of `wait::poll`, which say what is in the way; those of `agency.write`; `usage.role` for an agent.
+/// Errors: those of `wait::poll`, which name the obstacle; those of `agency.write`; `usage.role` for an agent.
 /// arangosh equivalent: `agencyMgr.removeServerFromAgency(serverId)`.
 fn Server.remove() { this.remove(#{}) }
 fn Server.remove(options) {

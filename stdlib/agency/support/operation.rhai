@@ -25,9 +25,9 @@ fn write_once(label, options, write, finish) { run(label, options, write, finish
 /// With `options.total`, that limits the whole call, and the timeout only `check`.
 fn run_steps(label, options, check, steps) { run(label, options, check, steps, "unknown") }
 
-/// Calls `work` at least once, and then again and again until `is_over` returns true. Does nothing if `work` is `()`.
+/// Calls `work` at least once, and then repeatedly until `is_over` returns true. Does nothing if `work` is `()`.
 ///
-/// Every error of `work` is passed on. The pause lets a simulation go on even if `work` takes no time.
+/// Every error of `work` is passed on. The pause lets a simulation advance even if `work` takes no time.
 fn keep_busy(work, is_over) {
     while work != () {
         work.call();
@@ -38,7 +38,7 @@ fn keep_busy(work, is_over) {
     }
 }
 
-/// Returns the cluster that options name, or else the current one. Finding that one may take a request.
+/// Returns the cluster given in the options, or else the current one. Finding that one may take a request.
 fn cluster_in(options) { options.cluster ?? cluster::current() }
 
 /// Like `cluster_in`, but throws unless this run can perform `actions`, such as "restart", on its servers.

@@ -1,7 +1,7 @@
 //! Reads and writes the agency keys that describe replicated logs and jobs.
 //!
-//! A `part` is "Target", "Plan" or "Current". Each write raises the version of its part in the same transaction, which
-//! makes the servers read it.
+//! A `part` is "Target", "Plan" or "Current". Each write increments the version of its part in the same transaction,
+//! which makes the servers read it.
 
 export const JOB_STATES = ["ToDo", "Pending", "Finished", "Failed"];
 

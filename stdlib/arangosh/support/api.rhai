@@ -35,7 +35,7 @@ fn send(target, route, parts) {
     if is_verbatim || js::is_undefined(result) { result } else { requests::checked(result) }
 }
 
-/// The core of `send`, which takes a finished path and returns the body as it is.
+/// The core of `send`, which takes a complete path and returns the body as it is.
 ///
 /// `api::exchange(target: any, method: string, path: string, body: any, parts: map) -> any`
 ///

@@ -1,4 +1,4 @@
-//! The requests for documents, and the queries that stand for arangosh's searches by example.
+//! The requests for documents, and the queries that implement arangosh's searches by example.
 //!
 //! A *selector* is a key, `NAME/KEY`, or an object with `_id` or else `_key`, and perhaps `_rev`.
 //!
@@ -84,7 +84,7 @@ fn collection_name(selector) {
     id.split("/")[0]
 }
 
-/// Returns the example for arguments that are either one object, or names and values in turn.
+/// Returns the example for arguments that are either one object, or alternating names and values.
 ///
 /// `documents::example_of(arguments: List) -> Object`
 fn example_of(arguments) {

@@ -52,7 +52,7 @@ fn native_options(options) {
     native
 }
 
-/// Returns the headers of a response, among which arangosh has the status line.
+/// Returns the headers of a response, including the status line, as in arangosh.
 ///
 /// `downloads::headers_of(response: map) -> map`
 fn headers_of(response) {

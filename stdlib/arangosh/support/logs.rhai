@@ -96,7 +96,7 @@ fn request_leader(log, method, suffix) {
     js::value(requests::to_coordinator(log.cluster, method, path, #{ json: #{} })?.result)
 }
 
-/// Returns the `shards` of the collection with a name or an id, and the ids of their logs as `shardsToLogs`.
+/// Returns the `shards` of the collection with the given name or id, and the ids of their logs as `shardsToLogs`.
 fn of_collection(database, collection) {
     let shards = store::planned_shards(cluster::current(), database);
     shards.retain(|shard| collection in [shard.collection, shard.collection_id]);

@@ -79,7 +79,7 @@ private fn json_or_text(text) {
     }
 }
 
-/// Makes the keys of reads and transactions absolute, as the client would take `arango/x` for `/arango/arango/x`.
+/// Makes the keys of reads and transactions absolute, as the client would interpret `arango/x` as `/arango/arango/x`.
 private fn from_root(items) {
     items.map(|item| {
         // The strings of a read are keys, whereas the string in a transaction is its client id.

@@ -8,7 +8,7 @@
 
 const STATE = js::object();
 
-// The framework does not take these members of a file's result for tests.
+// The framework does not treat these members of a file's result as tests.
 const RESERVED_NAMES = [
     "code", "crashed", "duration", "error", "failed", "message", "ok", "skipped", "status", "timeout", "total",
 ];
@@ -37,7 +37,7 @@ fn begin_suite() {
     }
 }
 
-/// Converts a filter of the framework, which is a string or a list, to a list. "undefined" stands for no filter.
+/// Converts a filter of the framework, which is a string or a list, to a list. "undefined" means no filter.
 ///
 /// `results::filters(filter: any) -> List`
 fn filters(filter) { js::without(js::compact(js::concat([], filter)), "undefined") }

@@ -1,4 +1,4 @@
-//! Random strings that do not follow from the seed. Ported scripts use them as passwords, and failures print the seed.
+//! Random strings that do not depend on the seed. Ported scripts use them as passwords, and failures print the seed.
 //!
 //! ```rhai
 //! import "<stdlib>/arangosh/support/secure_random" as secure_random;

@@ -122,11 +122,11 @@ fn structure() {
     })
 }
 
-/// Returns what the servers tell about their build.
+/// Returns the build details that the servers report.
 private fn build_details() {
     let build = global::BUILD;
     if !("details" in build) {
-        // A test may have stopped the frontend, and the others may be out of reach.
+        // A test may have stopped the frontend, and the others may be unreachable.
         let running = all_instances().filter(|instance| may_respond(instance));
         let instance = running.find(|instance| instance.role == "coordinator") ?? running.get(0);
         if instance == () {
@@ -169,5 +169,5 @@ fn privileged_request(method, path, body) {
     js::assign(js::pick(parsed, ["errorNum", "errorMessage"]), result)
 }
 
-/// Returns whether a server is worth a request.
+/// Returns whether a server might respond to a request.
 fn may_respond(instance) { instance.state() in ["running", "unknown"] }

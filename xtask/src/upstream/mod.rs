@@ -47,7 +47,7 @@ pub(crate) struct Options {
     /// The real shell. With it, the part `jobs` runs each job with both shells, and compares the verdicts of its tests
     #[arg(long, value_name = "FILE", value_parser = workspace::parse_path, requires = "arangod")]
     arangosh: Option<PathBuf>,
-    /// Draw files of a job at random until the real shell has run for this long [default: all files]
+    /// Pick random files from a job until the real shell has run for this long [default: all files]
     #[arg(long, value_name = "SECONDS", requires = "arangosh")]
     sample: Option<u32>,
     /// Run only the suites, tasks and jobs with this word in their name

@@ -102,7 +102,7 @@ fn call_with(ctx: &Call, function: &FnPtr, value: Option<&Value>) -> Result<Dyna
     Ok(function.call_within_context(ctx, (value,))?)
 }
 
-/// Option `timeout: seconds`: limits the call with all its retries; by default that of the client, usually 30.
+/// Option `timeout: seconds`: limits the call with all its retries; defaults to the client's timeout, usually 30.
 #[natives("agency")]
 pub mod natives {
     /// An agency client.
@@ -113,16 +113,16 @@ pub mod natives {
     /// `agency::connect(options: map) -> Agency`
     ///
     /// If all endpoints belong to the run's target, the client has its credentials, trust settings and proxy. The
-    /// client stays with the agency that it first reaches: another one at its endpoints is the error
+    /// client stays with the agency that it first reaches: finding a different one at its endpoints raises
     /// `agency.other_agency`.
     /// Option `endpoints: string | array`: required.
     /// Option `timeout: seconds = 30`: for one operation with all its retries.
     /// Option `connect_timeout: seconds = 5`.
-    /// Option `discovery: boolean = true`: learns the other agents; otherwise a redirect to one of them is an error.
+    /// Option `discovery: boolean = true`: discovers the other agents; otherwise a redirect to one of them is an error.
     /// Option `velocypack: boolean = false`: see `agency.with_velocypack`.
     /// Option `jwt_secret: string`: signs the tokens.
     /// Option `jwt_secret_file: string`: a file with that secret, or a directory whose first file is used.
-    /// Option `jwt_token: string`: a finished token; an empty one sends no credentials.
+    /// Option `jwt_token: string`: a signed token; an empty one sends no credentials.
     /// Option `username: string`.
     /// Option `password: string`.
     /// Option `ca_file: string`: a PEM file with the certificates to trust.
@@ -266,7 +266,7 @@ pub mod natives {
     /// once and redirects are returned as responses; without it redirects are followed and the request is retried while
     /// there is no leader.
     /// Options of `server::request` except `timeout`.
-    /// Option `timeout: seconds`: that of the client by default.
+    /// Option `timeout: seconds`: defaults to the client's timeout.
     /// Option `agent: any`: a `Server`, or any of its names.
     /// Errors: `argument.invalid` (10); `agency.unknown_agent` (10); `agency.no_leader` (503), `agency.redirect_loop`
     /// (503), `agency.redirect_unknown` (600), `agency.timeout` (408), `agency.unreachable` (2001), `agency.reset`

@@ -36,7 +36,7 @@ fn take_member(map: Dynamic, key: &str) -> Option<Dynamic> {
     map.try_cast::<Map>()?.remove(key)
 }
 
-/// Option `timeout: seconds`: limits the call with all its retries; by default that of the client, usually 30.
+/// Option `timeout: seconds`: limits the call with all its retries; defaults to the client's timeout, usually 30.
 #[natives("agency")]
 pub mod natives {
     /// Reads several paths in one request; returns one tree with everything found, at full paths.

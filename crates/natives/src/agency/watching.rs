@@ -16,7 +16,7 @@ const POLL_RESPONSE_TIME: Duration = Duration::from_secs(1);
 
 #[natives("agency")]
 pub mod natives {
-    /// Waits for log entries from an index on; index 0 returns a snapshot of the whole tree.
+    /// Waits for log entries starting at an index; index 0 returns a snapshot of the whole tree.
     ///
     /// `agency.poll(index: integer, options?: map) -> map`
     ///
@@ -69,7 +69,7 @@ pub mod natives {
     ///
     /// `changed` receives the value (`()` if there is none) and returns true to end the watch, false or `()` to
     /// continue. Changes in quick succession may be reported as one. Returns whether `changed` ended the watch.
-    /// Any error of `changed` ends the watch, also that of a missing key: use `?.` for a key that may not exist yet.
+    /// Any error in `changed` stops the watch, including a missing key: use `?.` for a key that may not exist yet.
     /// If contact with the agency is lost meanwhile, the watch logs a warning and keeps trying until its timeout.
     /// Option `timeout: seconds = 120`.
     /// Errors: `argument.invalid` if `changed` returns anything else; as for `get`; errors of `changed`.

@@ -24,7 +24,7 @@ fn parse_items(items: &Array) -> Result<Vec<Value>> {
         .collect()
 }
 
-/// Option `timeout: seconds`: limits the call with all its retries; by default that of the client, usually 30.
+/// Option `timeout: seconds`: limits the call with all its retries; defaults to the client's timeout, usually 30.
 #[natives("agency")]
 pub mod natives {
     /// Sends write transactions; `applied` in the returned map is false if a precondition has failed.
@@ -320,7 +320,7 @@ pub mod natives {
     ///
     /// `agency.cas(path: string, old: any, new_value: any, options?: map) -> boolean`
     ///
-    /// `()` stands for no value: as `old` it matches a missing key or null, and as `new_value` it removes the key.
+    /// `()` means no value: as `old` it matches a missing key or null, and as `new_value` it removes the key.
     /// Errors: as for `set`.
     /// arangosh equivalent: `agencyMgr.casValue`.
     ///

@@ -176,7 +176,7 @@ pub mod natives {
         Err(NativeError::arango("arango.error", code, code.message()).with_code(400))
     }
 
-    /// Returns a map with the names that ArangoDB has for its keys: `returnNew` for `return_new`.
+    /// Converts the keys of a map to ArangoDB's spelling: `returnNew` for `return_new`.
     ///
     /// `arango::parameters(given: map) -> map`
     ///

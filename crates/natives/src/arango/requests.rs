@@ -284,7 +284,7 @@ pub mod natives {
     ///
     /// `arango::get_raw(path: string, headers?: map) -> map`
     ///
-    /// Arguments are those of `arango::get`. Returns `code` (0 without a response), `error` (true from 400 on),
+    /// Arguments are those of `arango::get`. Returns `code` (0 without a response), `error` (true for 400 and above),
     /// `message` (the reason phrase), `headers` in lower case, `parsed_body` for JSON and VelocyPack, `body` as it was
     /// sent, and for errors `error_num` and `error_message`, from the body or else from the status line.
     /// Errors: as for `arango::get`.

@@ -12,7 +12,7 @@ pub(crate) mod natives {
     ///
     /// `assert::equal(actual: any, expected: any, message?: string) -> ()`
     ///
-    /// A failure shows the paths at which they differ. `message` is put before the text of the failure. For any other
+    /// A failure shows the paths at which they differ. `message` is prepended to the failure message. For any other
     /// comparison, write `assert(condition, message?)`: a failed `assert(a < b)` shows both operands.
     /// Two missing values are equal only if `()` is written in the call; otherwise compare `[a]` with `[b]`.
     /// Errors: `assert.equal`.
@@ -29,7 +29,7 @@ pub(crate) mod natives {
     ///
     /// `assert::close(actual: number, expected: number, tolerance: number, message?: string) -> ()`
     ///
-    /// `tolerance` is absolute. `message` is put before the text of the failure.
+    /// `tolerance` is absolute. `message` is prepended to the failure message.
     /// Errors: `assert.close`; `argument.type`; `argument.invalid` for a negative tolerance.
     ///
     /// ```rhai
@@ -43,7 +43,7 @@ pub(crate) mod natives {
     ///
     /// `assert::contains(container: any, item: any, message?: string) -> ()`
     ///
-    /// Elements are compared as by `assert::equal`. `message` is put before the text of the failure.
+    /// Elements are compared as by `assert::equal`. `message` is prepended to the failure message.
     /// Errors: `assert.contains`; `argument.type` if anything but a string is searched in a map or a string.
     ///
     /// ```rhai
@@ -57,7 +57,7 @@ pub(crate) mod natives {
     ///
     /// `assert::matches(actual: string, pattern: string, message?: string) -> ()`
     ///
-    /// `pattern` is as for `regex::is_match`. `message` is put before the text of the failure.
+    /// `pattern` is as for `regex::is_match`. `message` is prepended to the failure message.
     /// Errors: `assert.matches`; `regex.syntax` for an invalid regular expression.
     /// arangosh equivalent: `jsunity.jsUnity.assertions.assertMatch(pattern, actual)`.
     ///

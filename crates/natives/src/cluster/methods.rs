@@ -378,9 +378,9 @@ pub mod natives {
     /// `cluster.diverged_shards(collection: string, database?: string, options?: map) -> array`
     ///
     /// Each is a `Shard`. The DB-servers are asked for checksums of all keys, revisions and contents. Followers that
-    /// are not in sync are left out. A difference counts once it has held still for 3 s with no write in flight.
-    /// Option `timeout: seconds`: without it, a shard that has no verdict is tried again for 15 s.
-    /// Errors: `cluster.not_compared` (4) if a shard does not hold still or has no leader, or if a server does not
+    /// are not in sync are left out. A difference is reported once it has been stable for 3 s with no write in flight.
+    /// Option `timeout: seconds`: without it, an inconclusive comparison is retried for 15 s.
+    /// Errors: `cluster.not_compared` (4) if a shard keeps changing or has no leader, or if a server does not
     /// answer; those of `cluster.shards`.
     ///
     /// ```rhai
@@ -450,7 +450,7 @@ pub mod natives {
     ///
     /// The keys are `real_servers`, `collections` (they store documents), `coordinator_api`, `supervision`, `signals`
     /// (servers are processes), `control` (`actions` is not empty) and `faults` (`partition`, `cut`, `delay`,
-    /// `lose_responses`, `power_off`); each value is a boolean, or `()` if attached servers do not tell. `actions`
+    /// `lose_responses`, `power_off`); each value is a boolean, or `()` if attached servers do not report it. `actions`
     /// lists what this run can do to servers, out of "kill", "stop", "restart", "suspend" and "resume".
     ///
     /// ```rhai
@@ -497,7 +497,7 @@ pub mod natives {
     /// partition get no response and time out. A second call replaces the first.
     /// Errors: `cluster.unsupported` (9) unless the servers are inside this process, see `capabilities().faults`;
     /// `cluster.unknown_server` (10); `argument.invalid` (10) for a server that is named twice; `argument.type`
-    /// (10). The network is unchanged then.
+    /// (10). On error, the network is unchanged.
     ///
     /// ```rhai
     /// let cluster = cluster::current();
@@ -517,7 +517,7 @@ pub mod natives {
     /// `cluster.cut(from: Server | string, to: Server | string)`
     ///
     /// Requests that `from` sends to `to` time out. Requests in the other direction are executed, but their responses
-    /// are lost. Cuts add up, and last until `heal`.
+    /// are lost. Cuts accumulate, and last until `heal`.
     /// Errors: as for `partition`.
     ///
     /// ```rhai
@@ -555,7 +555,7 @@ pub mod natives {
         inject(run, cluster, Fault::Delay { server, delay })
     }
 
-    /// Lets a server execute requests, and then close the connection without a response.
+    /// Makes a server execute requests, and then close the connection without a response.
     ///
     /// `cluster.lose_responses(server: Server | string, probability?: float)`
     ///
@@ -632,7 +632,7 @@ pub mod natives {
     /// and `maintenance` (whether it was switched on). Clusters that are not shut down end with the run.
     /// Option `maintenance: boolean = true`: a coordinator switches the supervision to maintenance mode first.
     /// Option `dump: boolean = true`: dumps the agency, unless the cluster was launched with dumps disabled.
-    /// Option `timeout: seconds = 666`: after it, the remaining servers are killed.
+    /// Option `timeout: seconds = 666`: the remaining servers are killed after this time.
     /// Errors: `cluster.not_ours` (11) for a cluster that this run does not control.
     /// arangosh equivalent: `global.instanceManager.shutdownInstance()`.
     ///

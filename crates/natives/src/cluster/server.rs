@@ -209,7 +209,7 @@ pub mod natives {
         })
     }
 
-    /// Waits until the supervision says that a DB-server or coordinator is FAILED.
+    /// Waits until the supervision marks a DB-server or coordinator as FAILED.
     ///
     /// `server.wait_until_failed(options?: map) -> ()`
     ///
@@ -264,7 +264,7 @@ pub mod natives {
     ///
     /// `server.state() -> string`
     ///
-    /// It changes at once, unlike `server.health()`, which is the opinion of the supervision. A server of a harness
+    /// It changes at once, unlike `server.health()`, which is the supervision's view. A server of a harness
     /// or behind an endpoint is asked, for up to a second. It is "stopped" if its own port refuses the connection,
     /// "unreachable" if it does not respond, as when it is suspended or cut off, and "unknown" if it cannot be asked.
     /// Errors: `cluster.unknown_server` (10) when it is no longer part of the cluster.
@@ -280,9 +280,9 @@ pub mod natives {
     ///
     /// `server.status() -> map`
     ///
-    /// `pid` is `()` once the server has been stopped; servers inside this process have numbers from 2147483648 on in
-    /// place of one. `exit_status` is `()`, or a map with `exit` or `signal`. `arguments` is the command line. What is
-    /// unknown is `()`. The map also has the properties that are listed at `cluster.servers`, without `cluster` and
+    /// `pid` is `()` once the server has been stopped; servers inside this process have placeholder pids starting at
+    /// 2147483648. `exit_status` is `()`, or a map with `exit` or `signal`. `arguments` is the command line. Unknown
+    /// values are `()`. The map also has the properties that are listed at `cluster.servers`, without `cluster` and
     /// `short_name`.
     /// Errors: `cluster.unknown_server` (10) when it is no longer part of the cluster.
     /// arangosh equivalent: `instance.getStructure()`, `instance.status()`.

@@ -180,11 +180,11 @@ pub mod natives {
         })
     }
 
-    /// Waits until another server than `former` has taken over as the leader of a shard, and returns it.
+    /// Waits until a server other than `former` has taken over as the leader of a shard, and returns it.
     ///
     /// `shard.wait_for_failover(former: Server | string, options?: map) -> Server`
     ///
-    /// The agency does not record who has led before, so take `former` from `leader()` before the fault.
+    /// The agency does not record previous leaders, so take `former` from `leader()` before the fault.
     /// It does not matter how long ago the fault was. The new leader must be healthy, as for
     /// `server.wait_until_healthy`.
     /// Option `timeout: seconds = 120`.

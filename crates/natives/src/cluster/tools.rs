@@ -174,7 +174,7 @@ pub mod natives {
     /// Option `server: string`: any name of the server to connect to; the first running coordinator by default.
     /// Option `username: string`: by default `root`, but `arangodump` and `arangorestore` get the JWT secret.
     /// Option `password: string`: empty by default.
-    /// Option `timeout: seconds`: after it, the tool is killed; no limit by default.
+    /// Option `timeout: seconds`: the tool is killed after this time; no limit by default.
     /// Option `check: boolean = true`: if false, even a failed tool gives a result.
     /// Errors: `cluster.tool_failed` and `cluster.tool_timeout` (4), with `context.output`; `cluster.tool_not_found`
     /// (14); `cluster.tool_start` (4); `cluster.unsupported` (9) for a simulated cluster, or without a running
@@ -199,9 +199,9 @@ pub mod natives {
     /// `cluster.start_tool(tool: string, args: array, options?: map) -> map`
     ///
     /// `tool` and `args` are those of `cluster.run_tool`.
-    /// Returns `tool` and `pid`; pass this map to `cluster.wait_tool` or `cluster.stop_tool`, which check how the tool
-    /// has fared. A tool that is still running is killed at the end of the test file or the run, even if this process
-    /// is killed.
+    /// Returns `tool` and `pid`; pass this map to `cluster.wait_tool` or `cluster.stop_tool`, which check whether the
+    /// tool succeeded. A tool that is still running is killed at the end of the test file or the run, even if this
+    /// process is killed.
     /// Options of `run_tool` only `server`, `username` and `password`.
     /// Errors: those of `cluster.run_tool`, except `cluster.tool_failed` and `cluster.tool_timeout`.
     ///
@@ -245,8 +245,8 @@ pub mod natives {
     /// `cluster.stop_tool(started: map, options?: map) -> map`
     ///
     /// `started` is the result of `cluster.start_tool`. Returns the map of `cluster.run_tool`; its `stopped` is true if
-    /// the tool was still running. arangobench reports failed requests only at its own end, so use `wait_tool` to
-    /// judge a load.
+    /// the tool was still running. arangobench reports failed requests only when it finishes, so use `wait_tool`
+    /// to check its result.
     /// Option `check: boolean = true`: if false, even a tool that has failed before this call gives a result.
     /// Errors: `cluster.tool_failed` (4); `argument.invalid` (10) for a tool whose result has been returned before;
     /// `permission.processes` (11).

@@ -142,7 +142,7 @@ pub mod natives {
     ///
     /// `dump::open(path: string | map) -> Dump`
     ///
-    /// The result of `dump::agency` stands for the path of its archive.
+    /// The result of `dump::agency` can be passed instead of the path of its archive.
     /// Each file in it may have up to 4 GiB. `-` is the standard input; pipes and devices are read completely.
     /// Errors: `dump.unreadable` (number 14), `dump.malformed` (37), `permission.files` (11).
     ///
@@ -217,7 +217,7 @@ pub mod natives {
     ///
     /// `dump.tree(agent?: Server | string) -> Tree`
     ///
-    /// A `Tree` is read like a map and passed in constant time, see `json::tree`; `to_map()` returns a copy to change.
+    /// A `Tree` is read like a map and passed in constant time, see `json::tree`; `to_map()` returns a mutable copy.
     /// `agent` is an id, name, process or URL; by default the leader, or the agent with the most complete dump.
     /// Errors: `agency.unknown_agent` (number 10), `dump.missing` (14), `dump.malformed` (37).
     ///

@@ -26,14 +26,14 @@ pub(super) mod natives {
     ///
     /// `url` may contain credentials for Basic authentication, or be a path on the current server of `arango`.
     /// A server of the run's target gets the target's trust settings and proxy. It also gets its credentials, unless
-    /// the call has its own or an empty `jwt_token`. Other servers are verified with the machine's authorities, and are
-    /// reached as its proxy variables say. After a redirect, credentials go only to the same host or to the target.
+    /// the call has its own or an empty `jwt_token`. Other servers are verified against the system's CAs, and the proxy
+    /// environment variables apply. After a redirect, credentials go only to the same host or to the target.
     /// Returns `code`, `message`, `headers`, `url` and `body` (at most 1 GiB; VelocyPack is converted to JSON).
     /// Option `json: any`: the body, as JSON.
     /// Option `body: string | blob`.
     /// Option `headers: map`.
     /// Option `query: map`.
-    /// Option `timeout: seconds = 10`: at most what the deadline leaves.
+    /// Option `timeout: seconds = 10`: capped by the deadline.
     /// Option `connect_timeout: seconds`.
     /// Option `follow_redirects: boolean = true`.
     /// Option `max_redirects: integer = 5`.
@@ -41,7 +41,7 @@ pub(super) mod natives {
     /// Option `as_blob: boolean = false`.
     /// Option `user_agent: string`.
     /// Options of `agency::connect` except `endpoints`, `timeout`, `connect_timeout`, `discovery` and `velocypack`.
-    /// Option `verify_depth: integer`: the most intermediate authorities; 6 by default.
+    /// Option `verify_depth: integer`: the maximum number of intermediate CAs; 6 by default.
     /// Option `min_tls: string = "1.2"`: the only value.
     /// Option `arangosh_defaults: boolean = false`: accepts any certificate unless there is a CA file, and sends only
     ///   the call's own credentials, but after a redirect to any host. If there is no response, the result has the
@@ -244,11 +244,11 @@ pub(super) mod natives {
         }
     }
 
-    /// Encodes the text of a value for one segment of a path, or for a parameter of a query.
+    /// Percent-encodes a value for use as a path segment or query parameter.
     ///
     /// `http::percent_encode(value: any) -> string`
     ///
-    /// Only letters, digits and `-._~` stay as they are (RFC 3986). A handle stands for its name or id.
+    /// Only letters, digits and `-._~` stay as they are (RFC 3986). A handle is encoded as its name or id.
     /// Errors: `argument.invalid` unless the value is a string, a number or such a handle.
     /// arangosh equivalent: `encodeURIComponent(value)`.
     ///

@@ -141,7 +141,7 @@ pub(super) mod natives {
         Ok(status.unwrap_or_else(|| unknown_child_status(pid)))
     }
 
-    /// Lists the child processes whose end has not been reported yet.
+    /// Lists the child processes whose exit has not been reported yet.
     ///
     /// `process::children() -> array`
     ///
@@ -220,7 +220,7 @@ pub(super) mod natives {
         })
     }
 
-    /// Lets the script's deadline expire when a child exits.
+    /// Makes the script's deadline expire when a child exits.
     ///
     /// `process::monitor(pid: integer) -> ()`
     ///
@@ -251,7 +251,7 @@ pub(super) mod natives {
     ///
     /// `process::unmonitor(pid: integer) -> ()`
     ///
-    /// It is no error if the process is not monitored.
+    /// It is not an error if the process is not monitored.
     /// Errors: `process.group` (11); `deadline.script` (36); `permission.processes` (11).
     /// arangosh equivalent: `SYS_REMOVE_FROM_PID_MONITORING`, `internal.removePidFromMonitor(pid)`.
     ///
@@ -284,7 +284,7 @@ pub(super) mod natives {
         Ok(INT::from(std::process::id()))
     }
 
-    /// Ends the run like the global `exit`; `try` does not catch it.
+    /// Exits the script like the global `exit`; `try` does not catch it.
     ///
     /// `process::exit(code?: integer) -> ()`
     ///

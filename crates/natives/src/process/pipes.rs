@@ -197,7 +197,7 @@ pub(crate) mod natives {
     ///
     /// `process::close_pipe(pid: integer, side: string) -> ()`
     ///
-    /// `side` is "write" for the child's stdin, which then reaches its end, or "read" for its output. It is no error if
+    /// `side` is "write" for the child's stdin, which then reaches EOF, or "read" for its output. It is not an error if
     /// the pipe is already closed.
     /// Errors: `process.no_pipe` (1203) for an unknown child; `argument.invalid` (10) for another side;
     /// `permission.processes` (11).

@@ -206,7 +206,7 @@ pub(crate) mod natives {
     ///
     /// `pid` may be any process, not only a child; `signal` defaults to 15, and 0 only checks that the process exists.
     /// Returns a status as `process::status` does. A process that is not a child ends as `TERMINATED`; one that does
-    /// not exist, or whose end was already reported, is `NOT-FOUND`. The script's own deadline does not apply, so that
+    /// not exist, or whose exit was already reported, is `NOT-FOUND`. The script's own deadline does not apply, so that
     /// scripts can clean up after it.
     /// Option `wait: boolean`: by default true for all signals but SIGHUP, SIGCHLD, SIGCONT, SIGURG, SIGWINCH and those
     ///   that stop a process.

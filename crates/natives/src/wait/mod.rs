@@ -82,8 +82,8 @@ pub mod natives {
     ///
     /// `wait::poll(check: function, options?: map) -> ()`
     ///
-    /// Until then, `check` returns what it sees instead, such as a value or a sentence. A temporary error, such as a
-    /// missing leader, an unreachable server or status 503, also means "not yet", and so does a missing key.
+    /// Until then, `check` should return the observed state, such as a value or a description. A temporary error, such
+    /// as a missing leader, an unreachable server or status 503, also means "not yet", and so does a missing key.
     /// Option `timeout: seconds = 120`: it also limits the requests and pauses of the function.
     /// Option `label: string`: completes "waiting for …" in errors.
     /// Option `attempts: integer`: the maximum number of calls; no limit by default.
@@ -145,10 +145,10 @@ pub mod natives {
     ///
     /// An option that is not given stays as it is.
     /// Option `initial: seconds`: the first pause; 0.01 when a run starts.
-    /// Option `factor: number`: how many times as long each further pause is; 2 when a run starts.
+    /// Option `factor: number`: the multiplier for each subsequent pause; 2 when a run starts.
     /// Option `max: seconds`: the longest pause; 0.5 when a run starts.
-    /// Option `jitter: boolean`: shortens each pause at random by up to a half, in a way that the seed of a simulation
-    ///   repeats; true when a run starts.
+    /// Option `jitter: boolean`: shortens each pause at random by up to half, reproducibly in a seeded
+    ///   simulation; true when a run starts.
     /// Errors: `argument.invalid` (10) unless 0 < `initial` ≤ `max` and `factor` ≥ 1.
     ///
     /// ```rhai

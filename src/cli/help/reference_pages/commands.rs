@@ -13,7 +13,7 @@ command. A command refuses the [shared options](#shared-options) that have no ef
 [exit codes](command_line.md#exit-codes) unless their section says more.";
 
 const SHARED_INTRODUCTION: &str = "\
-These may stand before or after the command. Aliases with a dot are arangosh's spellings. See also
+These may appear before or after the command. Aliases with a dot are arangosh's spellings. See also
 [connecting](../guides/connecting.md) and [restrictions](../guides/restrictions.md).";
 
 pub(super) fn page() -> MarkdownPage {

@@ -55,7 +55,7 @@ Translated scripts also use [`js`](../js.md) and the [modules of arangosh](../ar
 
 ## Built-in namespaces
 
-These need no import. A signature with a dot, such as `agency.get(…)`, is that of a method.";
+These need no import. A signature with a dot, such as `agency.get(…)`, denotes a method.";
 
 const RESTRICTED_INTRODUCTION: &str = "\
 ## Restricted functions

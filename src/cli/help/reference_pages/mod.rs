@@ -25,8 +25,8 @@ value into such a map.
 
 | Key | Value |
 |---|---|
-| `kind` | A stable name of what went wrong, such as `fs.not_found` or `agency.no_leader` |
-| `message` | A text for people |
+| `kind` | A stable identifier for the error, such as `fs.not_found` or `agency.no_leader` |
+| `message` | A human-readable description |
 | `name` | The class that arangosh would throw: `ArangoError`, `TypeError`, `SyntaxError` or `Error` |
 | `error_num` | ArangoDB's error number, or `()` |
 | `code` | The HTTP status if a server has responded, or `()` |

@@ -61,7 +61,7 @@ pub(crate) enum ShardCommand {
     /// a follower, on the same or another server, which copies the shards from scratch.
     ///
     /// A follower that counts as in sync is accepted if its documents differ from the leader's, which
-    /// `shards --checksums` shows. THE FOLLOWER MAY HOLD THE BETTER COPY; the preview has both numbers of documents.
+    /// `shards --checksums` shows. THE FOLLOWER MAY HOLD THE BETTER COPY; the preview shows both document counts.
     #[command(after_help = after_help(&["shard resync", "shard resync s1234 DBServer0002"]))]
     Resync {
         /// A shard, such as s1234

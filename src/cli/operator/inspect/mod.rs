@@ -33,7 +33,7 @@ pub(crate) enum InspectCommand {
     /// List collections and shards with their replicas, the worst first
     #[command(add = READS_AGENCY)]
     Shards(shards::ShardsArgs),
-    /// List the jobs of the supervision, and why they wait
+    /// List supervision jobs and why they are waiting
     #[command(add = READS_AGENCY)]
     Jobs(jobs::JobsArgs),
     /// Show what makes an agency large
@@ -53,7 +53,7 @@ pub(crate) enum InspectCommand {
     /// Check whether servers can restart together without an outage
     ///
     /// Asks all servers whether they are alive, and lists the shards and logs that would get no new leader or could not
-    /// be written. For agents it tells whether a majority would be left.
+    /// be written. For agents, it checks whether a majority would remain.
     #[command(add = READS_AGENCY)]
     CanRestart(can_restart::CanRestartArgs),
 }

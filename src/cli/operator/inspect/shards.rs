@@ -38,7 +38,7 @@ pub(crate) struct ShardsArgs {
     /// Only shards with a replica on this DB-server
     #[arg(long)]
     server: Option<String>,
-    /// What a row stands for [default: shard with --collection or --server, else collection]
+    /// What to group the rows by [default: shard with --collection or --server, else collection]
     #[arg(long, value_enum, value_name = "ROW")]
     by: Option<Grouping>,
     /// Compare the replicas that are in sync; the DB-servers read all documents of the selected shards for this

@@ -38,7 +38,7 @@ pub(crate) struct TestArgs {
     /// Only tests with this word in their name, or that match a pattern with *
     #[arg(long, value_name = "WORD", help_heading = SELECTION)]
     filter: Vec<String>,
-    /// Print the names of the selected tests, and run none
+    /// List the selected tests without running them
     #[arg(long, help_heading = SELECTION)]
     #[arg(conflicts_with_all = ["watch", "keep", "report", "legacy_reports"])]
     pub(crate) list: bool,
@@ -63,8 +63,8 @@ pub(crate) struct TestArgs {
     /// Open the REPL at a failure, before tear_down
     #[arg(long, conflicts_with_all = ["watch", "list"])]
     pub(crate) debug: bool,
-    /// Leave the cluster of a failed file running until Ctrl-C, and say how to connect; uses
-    /// embedded servers instead of simulated ones
+    /// Leave the cluster of a failed file running until Ctrl-C, and print how to connect; uses
+    /// real time instead of simulated time
     #[arg(long, conflicts_with = "watch")]
     keep: bool,
     /// Number of files to run in parallel [default: number of cores]
@@ -77,7 +77,7 @@ pub(crate) struct TestArgs {
     /// Retry failed tests N times; a pass counts as flaky
     #[arg(long, value_name = "N", default_value_t = 0)]
     retries: u32,
-    /// Run each file with N seeds, from --seed on
+    /// Run each file with N seeds, starting at --seed
     #[arg(long, value_name = "N", default_value_t = 1)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..))]
     pub(super) seeds: u32,
@@ -87,7 +87,7 @@ pub(crate) struct TestArgs {
     /// Also fail files that leave something behind in their own cluster
     #[arg(long)]
     strict: bool,
-    /// Succeed even if tests need what the emulator does not support
+    /// Succeed even if tests need features the emulator lacks
     #[arg(long)]
     allow_unsupported: bool,
     /// Skip this check for leftovers of tests; see docs/guides/testing.md

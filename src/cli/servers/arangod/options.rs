@@ -112,11 +112,11 @@ pub(super) struct ArangodOptions {
     /// Interval of the supervision
     #[arg(long = "agency.supervision-frequency", value_name = "SECONDS", default_value_t = 1.0)]
     pub(super) supervision_frequency: f64,
-    /// Time without heartbeat until a server counts as failed
+    /// Time without a heartbeat before a server is considered failed
     #[arg(long = "agency.supervision-grace-period", value_name = "SECONDS")]
     #[arg(default_value_t = 10.0)]
     pub(super) supervision_grace_period: f64,
-    /// Time after a heartbeat during which a server counts as good
+    /// Time after a heartbeat during which a server is considered good
     #[arg(
         long = "agency.supervision-ok-threshold",
         value_name = "SECONDS",
@@ -178,7 +178,7 @@ pub(super) struct ArangodOptions {
     /// Give each new collection one shard, on the servers of the system collections
     #[arg(long = "cluster.force-one-shard")]
     pub(super) force_one_shard: bool,
-    /// Let the creation of a collection wait until its followers are in sync
+    /// Make collection creation wait until its followers are in sync
     #[arg(long = "cluster.create-waits-for-sync-replication", default_value = "true")]
     pub(super) create_waits_for_sync_replication: bool,
     /// Endpoint to listen on: tcp://HOST:PORT, or ssl://HOST:PORT for TLS; if repeated, the last one with a port is
