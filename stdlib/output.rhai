@@ -61,7 +61,7 @@ fn typed_strictly(text) {
     try {
         return json::parse(text);
     } catch (error) {
-        let message = `the value looks like JSON, but is broken: ${error.message}; correct it, or pass it as text`;
+        let message = `the value looks like JSON, but is broken: ${error.message}; correct it, or pass it as a string`;
         throw errors::of_kind("usage.value", message, #{});
     }
 }

@@ -317,7 +317,7 @@ fn parse_and_run(argv: &[OsString]) -> clap::error::Result<ExitCode> {
 fn seed_note(command: &str, seed: u64, has_seed: bool) -> String {
     // The arguments of other commands, such as `eval`, may be whole scripts.
     if command != "run" || has_seed {
-        return format!("note: the same command with `--seed {seed}` draws the same random numbers");
+        return format!("note: the same command with `--seed {seed}` generates the same random numbers");
     }
 
     // The option comes first, because the words after the file belong to the script.
@@ -456,7 +456,7 @@ fn dispatch(cli: Cli, name: &str, command: Option<Command>) -> ExitCode {
         Some(Command::Agency(command)) => command_context::run(&options, name, &command),
         Some(Command::Cluster(command)) => Ok(cluster::run(&options, &command)),
         Some(Command::Arangod) => {
-            let message = "`arangod` comes first on the command line, before all options";
+            let message = "`arangod` must come first on the command line, before all options";
             Ok(options.fail(message, ExitCode::USAGE))
         }
         Some(Command::Doc {

@@ -82,7 +82,7 @@ fn schedule(options) {
     names.sort();
 
     let faults = options.faults ?? default_faults(cluster, options.roles);
-    require(!faults.is_empty(), "there is no fault to draw from; name at least one in 'faults'");
+    require(!faults.is_empty(), "there is no fault to choose from; name at least one in 'faults'");
     for fault in faults {
         check_fault(cluster, fault);
     }
@@ -274,13 +274,13 @@ private fn checked_step(cluster, step) {
     require(type_of(step) == "map", `a step is a map such as #{ fault: "election" }, not ${term::compact(step)}`);
     check_fault(cluster, step?.fault);
     errors::check_options(step, keys_of(step));
-    require(is_amount(step.seconds ?? 0), "'seconds' must be a number that is not negative");
+    require(is_amount(step.seconds ?? 0), "'seconds' must be a non-negative number");
     require(type_of(step.overlap ?? false) == "bool", "'overlap' must be true or false");
 
     for field in global::FAULTS[step.fault].fields {
         let value = step?[field];
         if step.fault == "move_shard" {
-            require(value == () || (type_of(value) == "i64" && value >= 0), `'${field}' must be an integer from 0 up`);
+            require(value == () || (type_of(value) == "i64" && value >= 0), `'${field}' must be an integer >= 0`);
         } else if field == "latency" {
             require(is_amount(value), "'latency' must be a number of seconds");
         } else if field == "probability" {

@@ -73,7 +73,7 @@ fn _PRINT(context) {
 
 private fn checked(count) {
     if !js::is_integer(count) || count < 0 {
-        throw api::error(errors::BAD_PARAMETER, "limit and skip must be integers that are not negative");
+        throw api::error(errors::BAD_PARAMETER, "limit and skip must be non-negative integers");
     }
     count
 }

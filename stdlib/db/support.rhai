@@ -94,7 +94,7 @@ fn check_maps(usage, properties, given) {
 
     for key in properties?.keys() ?? [] {
         if camel_case(key) in option_names {
-            throw invalid.call(`'${key}' is no property: it belongs in the options`);
+            throw invalid.call(`'${key}' is not a property: it belongs in the options`);
         }
         if key != camel_case(key) {
             throw invalid.call(`'${key}' is not ArangoDB's spelling: write '${camel_case(key)}' in the properties`);

@@ -37,7 +37,7 @@ fn test_a_missed_update_is_found_although_the_counts_are_equal() {
     assert::equal(orders.diverged_shards(), [shard]);
 
     let writer = orders.start_writer();
-    assert_not_compared(orders, "did not hold still");
+    assert_not_compared(orders, "kept changing");
     writer.stop();
     assert::equal(orders.diverged_shards(), [shard]);
 }

@@ -182,7 +182,7 @@ pub unsafe extern "C" fn agencysh_builder_native(
         let native = Native::new(namespace, name, arity, function, UserPointer(user))?;
         if config.natives.iter().any(|known| known.has_same_signature(&native)) {
             return Err(invalid(format!(
-                "{namespace}::{name} with {arity} arguments is registered already"
+                "{namespace}::{name} with {arity} arguments is already registered"
             )));
         }
 

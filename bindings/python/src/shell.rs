@@ -98,7 +98,7 @@ impl Shell {
     fn __init__(slf: &Bound<'_, Self>, py: Python<'_>, settings: Option<&Bound<'_, PyDict>>) -> PyResult<()> {
         let settings = ShellSettings::new(settings)?;
         if lock(&slf.get().open).is_some() {
-            return Err(PyRuntimeError::new_err("the shell has been initialized already"));
+            return Err(PyRuntimeError::new_err("the shell has already been initialized"));
         }
 
         // An invalid value is ignored here, as the settings report it.

@@ -56,7 +56,7 @@ pub struct ToolCall {
 #[allow(missing_docs, reason = "the messages name the fields")]
 pub enum ToolError {
     /// No client tool has this name.
-    #[error("'{tool}' is no client tool; these are {}", TOOLS.map(|(name, _)| name).join(", "))]
+    #[error("'{tool}' is not a client tool; expected one of {}", TOOLS.map(|(name, _)| name).join(", "))]
     Unknown { tool: String },
     /// The tool is not installed.
     #[error("'{tool}' is neither beside arangod nor on the PATH: install ArangoDB's client tools, or give the path")]

@@ -114,7 +114,7 @@ fn lack_of_data(snapshot: &Snapshot, members: &[&str]) -> Option<String> {
     if members.is_empty() {
         None
     } else if !missing.is_empty() {
-        Some(format!("what was read lacks {}", listed(missing)))
+        Some(format!("the tree is missing {}", listed(missing)))
     } else if !tree.node("Plan/Singles").is_empty() {
         Some("this is an Active Failover deployment".to_owned())
     } else {
@@ -255,13 +255,13 @@ impl Downtime<'_> {
                 word(name)
             ))
         } else if server.is_listed_as_failed() || !server.is_alive() || !server.is_planned() {
-            Some(format!("{name} counts as failed already"))
+            Some(format!("{name} already counts as failed"))
         } else if !server.lock().holders().is_empty() {
             Some(format!("{name} is locked by job {}", listed(server.lock().holders())))
         } else if !server.entry("Target/MapUniqueToShortID").exists()
             && !tree.node("Target/MapUniqueToShortID").is_empty()
         {
-            Some(format!("{name} has no short name, so that its failure is not noticed"))
+            Some(format!("{name} has no short name, so its failure is not noticed"))
         } else {
             None
         }
@@ -280,7 +280,7 @@ impl Downtime<'_> {
         }
         if let Some((shard, job)) = group.busy_shard() {
             return Some(format!(
-                "job {job} is changing or locking {}, so that no failover is certain",
+                "job {job} is changing or locking {}, so a failover is not guaranteed",
                 shard.name
             ));
         }
@@ -291,7 +291,7 @@ impl Downtime<'_> {
             }
             if let Some(job) = self.queued_jobs.get(shard.name) {
                 return Some(format!(
-                    "job {job} is about to change {}, so that no failover is certain",
+                    "job {job} is about to change {}, so a failover is not guaranteed",
                     shard.name
                 ));
             }
@@ -303,7 +303,7 @@ impl Downtime<'_> {
         let leader = group.prototype().leader()?;
         if let Some(other) = group.visible_shards().find(|shard| shard.leader() != Some(leader)) {
             return Some(format!(
-                "{} has another leader than its prototype, and would not fail over",
+                "{} has a different leader from its prototype, and would not fail over",
                 other.name
             ));
         }

@@ -273,7 +273,7 @@ fn running_move(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
         let name = snapshot.tree.server(leader).name();
         return wait_for_good_server(snapshot, leader).or_else(|| {
             let wait = WaitReason::new(format!("the leader {name} has not resigned yet"));
-            Some(wait.next(format!("if this lasts, read the log of {name}")))
+            Some(wait.next(format!("if this persists, read the log of {name}")))
         });
     }
 
@@ -291,7 +291,7 @@ fn wait_for_takeover(snapshot: &Snapshot, leader: &str) -> Option<WaitReason> {
     let name = snapshot.tree.server(leader).name();
     wait_for_good_server(snapshot, leader).or_else(|| {
         let wait = WaitReason::new(format!("{name} has not taken over as the leader yet"));
-        Some(wait.next(format!("if this lasts, read the log of {name}")))
+        Some(wait.next(format!("if this persists, read the log of {name}")))
     })
 }
 
@@ -311,7 +311,7 @@ fn catching_up(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<WaitReason> {
         let verb = if behind.len() == 1 { "is" } else { "are" };
         let reason = format!(
             "{followers} {verb} not in sync with the leader {leader} yet; \
-             the agency cannot tell whether the copy advances"
+             the agency cannot tell whether the copy is making progress"
         );
         let follower = tree.server(first).name();
         Some(WaitReason::new(reason).next(format!(
@@ -368,5 +368,5 @@ fn wait_for_convergence(tree: &Tree, job: &Job, log: &str, key: &'static str) ->
     }
 
     let reason = format!("replicated log {database}/{log} has not reached the requested state");
-    Some(WaitReason::new(reason).next("if this lasts, see its findings: agencysh doctor"))
+    Some(WaitReason::new(reason).next("if this persists, see its findings: agencysh doctor"))
 }

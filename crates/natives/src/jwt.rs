@@ -125,10 +125,7 @@ fn encode(key: &[u8], claims: &Value, algorithm_name: Option<&str>) -> Result<St
 /// Rejects keys that anybody could sign with. HMAC pads keys with NUL bytes, so a key of only NULs is empty.
 fn check_secret(key: &[u8]) -> Result<()> {
     if key.iter().all(|byte| *byte == 0) {
-        return Err(error(
-            "empty_key",
-            "the key is empty, so that anybody could sign with it",
-        ));
+        return Err(error("empty_key", "the key is empty, so anyone could sign with it"));
     }
     Ok(())
 }

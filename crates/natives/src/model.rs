@@ -65,7 +65,7 @@ pub fn open_source(run: &Arc<Run>, dump: Option<&str>, at: Option<Moment>) -> Re
         if at.is_some() {
             return Err(NativeError::plain(
                 "usage.at",
-                "reading an earlier moment needs a dump; `agencysh dump` takes one",
+                "reading an earlier state needs a dump; `agencysh dump` takes one",
             ));
         }
         return Ok(Source::Live(current_client(run)?));

@@ -14,7 +14,7 @@ pub enum FormatError {
         bracket: String,
     },
     /// A string without its end.
-    #[error("line {line}: this string has no end")]
+    #[error("line {line}: this string is not terminated")]
     UnclosedString {
         /// Line of its beginning, from 1.
         line: usize,

@@ -45,7 +45,7 @@ pub(crate) fn write_files(host: &TestHost, folder: &Path, file: &Path, limit: Du
                 timeline_file = folder
                     .join(archive.file_name().unwrap_or_default())
                     .with_extension(TIMELINE_EXTENSION);
-                format!("the agency's dump is {}", archive.display())
+                format!("the agency dump is in {}", archive.display())
             }
             Err(error) => format!("cannot dump the agency: {}", error.message()),
         };

@@ -96,7 +96,7 @@ pub(crate) fn end_faults(host: &TestHost, before: &ActiveFaults) -> Result<(Vec<
     });
     if let Err(error) = restore_maintenance(host, before, &mut actions) {
         remaining.push(format!(
-            "maintenance mode may not be as it was: {}",
+            "maintenance mode may not have been restored: {}",
             with_causes(&error)
         ));
     }

@@ -111,7 +111,7 @@ pub(crate) fn check_entry_point(script: &TestScript) -> HostResult<()> {
 }
 
 fn refusal(protocol: &str, steps: &str) -> Box<ScriptError> {
-    let message = format!("agencysh does not have the protocol '{protocol}' of this file: {steps}");
+    let message = format!("agencysh does not support the protocol '{protocol}' of this file: {steps}");
     Box::new(ScriptError::new("test.protocol", message).with_hint("run this file with ArangoDB's scripts/unittest"))
 }
 

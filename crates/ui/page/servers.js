@@ -75,7 +75,7 @@ function agentCells(agent, agents) {
 }
 
 function agentStatus({ reachable, leading, error }) {
-    if (!reachable && error === null) return element("span", { class: "status" }, "Cannot be asked from here");
+    if (!reachable && error === null) return element("span", { class: "status" }, "Cannot be queried from here");
     if (!reachable) return element("span", { class: "status error", title: plain(error, 500) }, "Unreachable");
     if (leading) return element("span", { class: "status good leader" }, "Leader");
     return element("span", { class: "status good" }, "Follower");

@@ -298,7 +298,7 @@ impl SelectedCommand {
             if is_repeated && is_list && has_options && !rewritten.is_configured(option) {
                 let name = option.get_long().unwrap_or_default();
                 return Err(format!(
-                    "--{name} stands both before and after the command; give all its values in one place"
+                    "--{name} appears both before and after the command; give all its values in one place"
                 ));
             }
 
@@ -384,7 +384,7 @@ impl SelectedCommand {
     /// The message about a restriction that the command would break; `source` is an option or a variable.
     pub(crate) fn refusal(&self, source: &str) -> String {
         format!(
-            "`{}` cannot obey {source}; run it without this restriction",
+            "`{}` cannot enforce {source}; run it without this restriction",
             self.path.join(" ")
         )
     }

@@ -32,7 +32,7 @@ pub(crate) fn for_kind(kind: &str) -> Option<&'static str> {
         "http.tls" => "the options for the target are --ca-file and --insecure",
         "http.tls_client" => "--client-cert and --client-key name the certificate and its key",
         "http.wrong_server" | "agency.leader_out_of_reach" => {
-            "--proxy or --connect-to leads to the cluster's own addresses"
+            "--proxy or --connect-to gives access to the cluster's own addresses"
         }
         "http.plaintext_auth" => "--endpoint can be given several times",
 
@@ -43,10 +43,10 @@ pub(crate) fn for_kind(kind: &str) -> Option<&'static str> {
         "cluster.other_tls" => "--tls decides whether they use TLS",
 
         "import.not_found" => "--module-path and agencysh.toml name directories with modules",
-        "usage.at" => "--at chooses a moment in a dump",
+        "usage.at" => "--at selects a point in time in a dump",
         "usage.agent" => "--agent chooses an agent in a dump",
         "usage.force" => "--dry-run shows the change, --force accepts it",
-        "usage.value" => "--string takes the value as text",
+        "usage.value" => "--string treats the value as a string",
         _ => return None,
     })
 }

@@ -108,10 +108,10 @@ fn announce(options: &GlobalOptions, reason: PauseReason<'_>, test: Option<Strin
         PauseReason::Failure(error) => {
             options.reporter().script_error(&error.clone().without_secrets());
             output::note(&format!("paused at this failure{test}{seed}"));
-            "goes on without further pauses"
+            "resumes without pausing again"
         }
     };
     output::note(&format!(
-        "`:vars` lists the variables, `:continue` goes on, `exit` {effect_of_exit}"
+        "`:vars` lists the variables, `:continue` resumes, `exit` {effect_of_exit}"
     ));
 }

@@ -75,7 +75,7 @@ impl FileWatch {
             let mut files = lock(&self.0);
             if !is_announced {
                 let watched = files.existing(&scripts);
-                output::eprintln(&format!("waiting for changes of {}", name_list(&watched)));
+                output::eprintln(&format!("waiting for changes to {}", name_list(&watched)));
                 is_announced = true;
             }
 

@@ -98,7 +98,7 @@ fn run_json(run: &TestRun) -> Value {
         .map(failure_json)
         .collect();
     if run.stopped.is_some() {
-        failures.push(json!({"phase": "test", "report": "the tests were stopped before their end"}));
+        failures.push(json!({"phase": "test", "report": "the tests were stopped before they finished"}));
     }
 
     let tests: Value = run.files.iter().flat_map(FileResult::results).map(test_json).collect();

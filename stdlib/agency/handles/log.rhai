@@ -463,7 +463,7 @@ private fn participant_id(log, participants, server) {
 private fn newcomer_id(log, participants, server) {
     let id = store::dbserver_id(log.cluster, server);
     if id in participants {
-        throw errors::of_kind("log.already_a_participant", `${server} is a participant of ${log} already`);
+        throw errors::of_kind("log.already_a_participant", `${server} is already a participant of ${log}`);
     }
     id
 }

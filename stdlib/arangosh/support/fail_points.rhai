@@ -77,7 +77,7 @@ fn crash(instance) {
     }
 
     if !instance.supports_fail_points() {
-        throw errors::of_kind("cluster.unsupported", `${instance.name} has no failure points, and is not ours to kill`);
+        throw errors::of_kind("cluster.unsupported", `${instance.name} has no failure points, and cannot be killed`);
     }
 
     responds(instance, "PUT", "/_admin/debug/crash");

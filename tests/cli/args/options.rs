@@ -75,7 +75,7 @@ fn an_option_without_an_effect_is_refused() {
         ("--prompt x get a", "--prompt has no effect"),
         ("test --json", "use --report"),
         ("test --embedded --backend simulated", "another backend"),
-        ("dump --no-net", "cannot obey --no-net"),
+        ("dump --no-net", "cannot enforce --no-net"),
         ("--endpoint h:1 status --endpoint h:2", "before and after"),
         ("shard --endpoint h:1 move s1 a b --endpoint h:2", "before and after"),
         ("--embedded --jwt-secret-file s eval 1", "servers of --embedded"),
@@ -112,7 +112,7 @@ fn variables_and_files_are_refused_only_for_a_restriction_that_would_be_broken()
             .env("AGENCYSH_FS_ROOT", folder.path())
             .args(["fmt", "missing.rhai"]),
     );
-    assert_contains(&result.stderr, "cannot obey AGENCYSH_FS_ROOT");
+    assert_contains(&result.stderr, "cannot enforce AGENCYSH_FS_ROOT");
 }
 
 #[test]

@@ -105,13 +105,18 @@ fn a_forwarded_leader_is_the_way_in() {
     assert_output(
         &run(&port.url, &format!("can-restart {leader}")),
         5,
-        "cannot be asked",
+        "cannot be queried",
         "",
     );
 
     let folder = Folder::new();
     let dump = folder.path_of("dump.zip");
-    assert_output(&run(&port.url, &format!("dump --output {dump}")), 0, "", "out of reach");
+    assert_output(
+        &run(&port.url, &format!("dump --output {dump}")),
+        0,
+        "",
+        "unreachable and missing from the dump",
+    );
     assert_output(&agencysh(&["doctor", &dump]), 0, "no problems found", "");
 }
 
@@ -338,7 +343,7 @@ fn a_dump_is_read_at_a_moment() {
         &agencysh(&["doctor", "--embedded=1", "--at", "1"]),
         2,
         "",
-        "an earlier moment needs a dump",
+        "an earlier state needs a dump",
     );
 }
 

@@ -335,7 +335,7 @@ fn modules_of_the_module_path_go_below_the_output_folder_by_their_names() {
             "other",
         ],
     );
-    assert_contains(&result.stdout, "is the script of 'in/deep/a.js' already");
+    assert_contains(&result.stdout, "is already the translation of 'in/deep/a.js'");
 }
 
 #[test]

@@ -51,7 +51,7 @@ fn a_failover_reads_in_a_few_lines_and_can_be_filtered() {
     let lines: Vec<&str> = failover.stdout.lines().collect();
     assert_eq!(failover.code, Some(0), "{failover:?}");
     assert!(
-        lines[0].starts_with("the log reaches from 2025-01-01 00:00:00 to "),
+        lines[0].starts_with("the log covers 2025-01-01 00:00:00 to "),
         "{lines:#?}"
     );
     assert!(

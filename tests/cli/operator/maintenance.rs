@@ -269,7 +269,7 @@ fn an_interrupted_move_is_resumed_or_aborted() {
         cluster
             .run(&format!("{words} --deadline 0.5"))
             .stdout
-            .contains("does this already")
+            .contains("is already doing this")
     });
     let queued = cluster.get("Target/ToDo");
     let [job] = &Vec::from_iter(queued.as_object().unwrap().keys())[..] else {
@@ -331,7 +331,7 @@ fn can_restart_asks_the_servers_instead_of_their_health_records() {
     assert_exit(&other, 5, "does not respond");
     let itself = cluster.run(&format!("can-restart {}", ids[0]));
     assert!(
-        itself.code == Some(5) && itself.stdout.starts_with("no verdict"),
+        itself.code == Some(5) && itself.stdout.starts_with("cannot assess"),
         "{itself:?}"
     );
 }

@@ -521,13 +521,7 @@ fn watch_says_when_it_loses_and_regains_contact() {
     servers.0.kill("agent1").unwrap();
     assert!(notes.next().unwrap().unwrap().contains("has lost contact"));
     servers.0.restart("agent1").unwrap();
-    assert!(
-        notes
-            .next()
-            .unwrap()
-            .unwrap()
-            .contains("has contact with the agency again")
-    );
+    assert!(notes.next().unwrap().unwrap().contains("has reconnected to the agency"));
 
     servers.run(&["set", "Test/w", "1"]);
     assert_eq!(values.next().unwrap().unwrap(), "1");

@@ -137,7 +137,7 @@ fn the_timeline_has_the_changes_and_failed_requests_of_a_test_with_their_lines()
         let entries = own_entries(&results[0]);
         let expected = [
             ("4 POST /_db/_system/_api/collection to coordinator1", "status 200"),
-            ("6 lets the network lose responses of coordinator1", "probability 1"),
+            ("6 makes the network lose responses of coordinator1", "probability 1"),
             (
                 "7 POST /_db/_system/_api/document/orders to coordinator1",
                 "202, but the network lost the response",

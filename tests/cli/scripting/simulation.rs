@@ -95,7 +95,7 @@ fn assert_run_is_repeated(first: &ProgramOutput) {
     let words = shlex::split(command).unwrap();
     let again = agencysh(&words.iter().map(String::as_str).collect::<Vec<_>>());
     let note = format!(
-        "note: the same command with `--seed {}` draws the same random numbers\n",
+        "note: the same command with `--seed {}` generates the same random numbers\n",
         words[1]
     );
     assert_eq!(again.stderr, format!("{error}{note}"));

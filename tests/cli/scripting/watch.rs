@@ -66,7 +66,7 @@ fn a_script_runs_again_after_a_change_of_its_module() {
     let mut watch = Watch::start(&folder, &["run", "--watch", "main.rhai", "--watch"]);
     let errors = watch.wait_for_run(1);
     assert!(
-        errors.contains("changes of helper.rhai, inner.rhai, main.rhai\n"),
+        errors.contains("changes to helper.rhai, inner.rhai, main.rhai\n"),
         "{errors}"
     );
 

@@ -356,7 +356,7 @@ fn tools_that_cannot_run_name_the_reason() {
             "permission.processes",
         ),
         (EMBEDDED, "./none/arangodump", "neither beside arangod nor on the PATH"),
-        (EMBEDDED, "sh", "is no client tool"),
+        (EMBEDDED, "sh", "is not a client tool"),
     ] {
         let code = format!("c.run_tool({tool:?}, [])");
         assert_fails(&run_with_tool_on_path(options, &code), part);

@@ -117,7 +117,7 @@ def attach_to(item: pytest.Item, report: pytest.TestReport) -> None:
         archive = sources[-1].dump(folder_of(item.config, item.nodeid), item.nodeid)
     except Exception as error:
         # must not hide the failure of the test
-        report.sections.append((SECTION, f"no dump of the agency: {error}"))
+        report.sections.append((SECTION, f"cannot dump the agency: {error}"))
     else:
         attach(item, report, archive)
 

@@ -38,7 +38,7 @@ _NIGHTLY = "nightly"
 _RESERVED_MARKERS = {"filterwarnings", "parametrize", "skip", "skipif", "usefixtures", "xfail"}
 
 # Prefix of a note with the path of a dump.
-_DUMP_NOTE = "the agency's dump is "
+_DUMP_NOTE = "the agency dump is in "
 
 # The dumps of a failed test.
 _ARCHIVES = pytest.StashKey["list[Path]"]()

@@ -130,7 +130,7 @@ def test_a_failed_dump_is_reported_and_hides_nothing(suite):
     (suite.path / "file").write_text("")
     result = suite.run("--agencysh-dumps", "file", "-k", "test_a")
     result.assert_outcomes(failed=1, deselected=3)
-    result.stdout.fnmatch_lines(["*assert False*", "*agencysh dump*", "no dump of the agency: *"])
+    result.stdout.fnmatch_lines(["*assert False*", "*agencysh dump*", "cannot dump the agency: *"])
 
 
 def test_expected_failures_have_no_dump(suite):

@@ -30,7 +30,7 @@ pub enum JwtSecretError {
     EmptyFolder { path: PathBuf },
     /// The secret is empty, so that anybody could sign tokens.
     #[error(
-        "the JWT secret is empty, so that anybody could sign tokens with it; \
+        "the JWT secret is empty, so anyone could sign tokens with it; \
          use a random one, such as the output of `openssl rand -hex 32`"
     )]
     Empty,

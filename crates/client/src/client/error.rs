@@ -31,7 +31,7 @@ pub enum ClientError {
         source: Option<HttpError>,
     },
     /// The endpoint is the forwarded port of a follower, and the leader's address is internal.
-    #[error("'{endpoint}' is a follower, and the leader is out of reach; forward the port of {leader} ({address})")]
+    #[error("'{endpoint}' is a follower, and the leader is unreachable; forward the port of {leader} ({address})")]
     LeaderOutOfReach {
         endpoint: String,
         leader: String,
@@ -103,7 +103,7 @@ pub enum ClientError {
     },
     /// The server is not an agent.
     #[error(
-        "'{endpoint}' is not an agent (status {status}); a coordinator will do for reading the tree, \
+        "'{endpoint}' is not an agent (status {status}); a coordinator is enough to read the tree, \
          but a change needs the endpoint of an agent{}",
         server_says(.message.as_deref())
     )]

@@ -237,9 +237,9 @@ fn compare_with_leader(readings: &[ReplicaReading], is_settled: bool) -> Compari
 
         let obstacle = if !is_settled {
             let seconds = SETTLE_TIME.as_secs();
-            format!("it did not hold still for {seconds} s; pause the writes and try again")
+            format!("it kept changing for {seconds} s; pause the writes and try again")
         } else if follower.commit_index != leader.commit_index {
-            format!("writes are in flight: {server} is at another index of the log than the leader; try again later")
+            format!("writes are in flight: {server} is at a different log index than the leader; try again later")
         } else if revision_order(&follower.revision) > revision_order(&leader.revision) {
             comparison.ahead.push(id.clone());
             format!("{server} has a later write than the leader, which is in flight unless the leader has lost it")

@@ -463,7 +463,7 @@ fn leader_gap(agents: &Agents, copy: &Contact) -> Gap {
     );
     let (reason, next_step) = match agents.leader() {
         Some(AgentState { id, endpoint, .. }) if agents.is_indirect => (
-            format!("{} is a follower, and the leader is out of reach", copy.endpoint.url()),
+            format!("{} is a follower, and the leader is unreachable", copy.endpoint.url()),
             format!("forward the port of the leader {id} ({endpoint}), or use a coordinator"),
         ),
         Some(AgentState { id, endpoint, .. }) => (

@@ -266,10 +266,7 @@ impl AgencyClient {
         if result.is_err() {
             control.check()?;
         } else if has_warned {
-            log::warning(
-                control,
-                &format!("the watch of '{path}' has contact with the agency again"),
-            );
+            log::warning(control, &format!("the watch of '{path}' has reconnected to the agency"));
         }
         result
     }

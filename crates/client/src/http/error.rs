@@ -62,14 +62,14 @@ pub enum HttpError {
         found: String,
     },
     /// A server was asked for its id, and has not reported one; the request was not sent.
-    #[error("the server at '{endpoint}' has not shown that it is {expected}: {}", refusal(.answer.status))]
+    #[error("the server at '{endpoint}' has not identified itself as {expected}: {}", refusal(.answer.status))]
     Unidentified {
         endpoint: String,
         expected: String,
         answer: Box<super::Response>,
     },
     /// A given endpoint leads to another agency than the client first reached; the request was not sent.
-    #[error("'{endpoint}' leads to another agency than the one that this client first reached")]
+    #[error("'{endpoint}' leads to a different agency from the one this client first reached")]
     OtherAgency { endpoint: String },
     /// The check of the server's id got no response; the request was not sent.
     #[error(transparent)]
@@ -142,7 +142,7 @@ fn refusal(status: u16) -> String {
     match status {
         200 => "its response has no id".to_owned(),
         401 | 403 => format!("it rejects the credentials (status {status}); agents and DB-servers need the JWT secret"),
-        _ => format!("it responds to the question for its id with status {status}"),
+        _ => format!("it responds to the request for its id with status {status}"),
     }
 }
 

@@ -195,7 +195,7 @@ impl HarnessProbe {
             Err(ClusterError::Request { source, .. }) => {
                 return Err(format!("does not respond: {}", with_causes(&source)));
             }
-            Err(error) => return Err(format!("cannot be asked: {}", with_causes(&error))),
+            Err(error) => return Err(format!("cannot be queried: {}", with_causes(&error))),
         };
         match response.status {
             200 => Ok(serde_json::from_slice(&response.body).unwrap_or_default()),

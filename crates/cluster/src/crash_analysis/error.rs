@@ -9,7 +9,7 @@ const PATTERN_REMEDY: &str = "`sudo sysctl kernel.core_pattern=core` (for a cont
 /// Why there are no stacks of a process. Each message is complete, and names the remedy if there is one.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum AnalysisError {
-    #[error("the time for the analysis is used up")]
+    #[error("the time for the analysis has run out")]
     NoTimeLeft,
     #[error("cannot write '{}': {error}; choose another output directory", .path.display())]
     Output { path: PathBuf, error: io::Error },
@@ -54,7 +54,7 @@ pub(super) enum AnalysisError {
     DebuggerTimeout { debugger: &'static str, file: PathBuf },
     #[error(
         "{debugger} has no permission to attach; allow it with `sudo sysctl kernel.yama.ptrace_scope=0`, in a \
-         container with `--cap-add SYS_PTRACE`, and end other debuggers of the process"
+         container with `--cap-add SYS_PTRACE`, and detach other debuggers from the process"
     )]
     AttachDenied { debugger: &'static str },
     #[error("{debugger} shows no threads ({last_line}), see {}", .file.display())]

@@ -174,7 +174,7 @@ fn version_output(program: &Path, mut command: Command, interrupted: &dyn Fn() -
         }
         if begin.elapsed() > VERSION_TIMEOUT {
             return Err(failed(format!(
-                "it does not end within {} s",
+                "it did not exit within {} s",
                 VERSION_TIMEOUT.as_secs()
             )));
         }

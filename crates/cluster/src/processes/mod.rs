@@ -73,7 +73,7 @@ pub enum ProcessClusterError {
     #[error("'{}' is not a topology file", .path.display())]
     Topology { path: PathBuf, source: serde_json::Error },
     /// The topology file does not exist.
-    #[error("no topology file '{}': `cluster up` writes it and removes it at its end", .path.display())]
+    #[error("no topology file '{}': `cluster up` writes it and removes it on exit", .path.display())]
     NoTopology { path: PathBuf },
     /// The directory of the topology file does not exist.
     #[error("the directory of the topology file '{}' does not exist", .path.display())]
@@ -107,7 +107,7 @@ pub enum ProcessClusterError {
     #[error("cannot start '{program}'")]
     Start { program: String, source: std::io::Error },
     /// The binary of the servers does not report its version.
-    #[error("'{} --version' fails, so this is no working arangod: {problem}", .program.display())]
+    #[error("'{} --version' fails, so this is not a working arangod: {problem}", .program.display())]
     NoVersion { program: PathBuf, problem: String },
     /// The scripts that a coordinator with V8 needs are missing.
     #[error(
@@ -124,7 +124,7 @@ pub enum ProcessClusterError {
     #[error("cannot listen on a loopback port")]
     Port(#[source] std::io::Error),
     /// A server exited while the cluster was starting.
-    #[error("{name} ended while the cluster was starting ({exit}); the end of its log:\n{log}")]
+    #[error("{name} exited while the cluster was starting ({exit}); the end of its log:\n{log}")]
     EndedAtStart { name: String, exit: Exit, log: String },
     /// The port of a server is in use.
     #[error("{name} {problem}: stop the process that uses the port, such as a server left over from another cluster")]

@@ -73,7 +73,7 @@ fn agency_without_leader(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
     } else {
         let asked = agents.iter().filter(|agent| agent.reachable).map(|agent| &*agent.id);
         format!(
-            "no leader is known to {}; the other {unknown} of {} agents could not be asked",
+            "no leader is known to {}; the other {unknown} of {} agents could not be queried",
             listed(asked.collect::<Vec<_>>()),
             agents.len()
         )
@@ -210,8 +210,8 @@ fn agent_settings_mismatch(snapshot: &Snapshot, agent: &AgentState) -> Option<Pr
         return None;
     }
 
-    let consequence = "the agency may change its behaviour with its leader";
-    let cause = format!("{} has other settings than {}: {differing}", agent.id, leader.id);
+    let consequence = "the agency may change its behaviour when its leader changes";
+    let cause = format!("{} has different settings from {}: {differing}", agent.id, leader.id);
     Some(Note.at(&location(&snapshot.tree, agent), consequence, cause))
 }
 

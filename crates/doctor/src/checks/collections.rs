@@ -43,7 +43,7 @@ pub(super) fn abandoned_creation(tree: &Tree, entry: &Node<'_>) -> Option<Proble
         }
         None => "it has isBuilding, and names no coordinator that is creating it".to_owned(),
     };
-    Some(Note.at(entry, "can neither be used nor be created again for now", cause))
+    Some(Note.at(entry, "cannot be used or re-created for now", cause))
 }
 
 fn creation_stuck(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {

@@ -38,7 +38,7 @@ checks! {
 
 const SYSTEM_DATABASE: &str = "_system";
 const UNUSABLE: &str = "may be unusable";
-const DROPPED: &str = "what is dropped must not return";
+const DROPPED: &str = "dropped data must not reappear";
 
 pub(super) fn subject(name: &str) -> String {
     format!("database {name}")
@@ -143,7 +143,7 @@ fn without_collections(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Pro
     let cause = if has_entries(tree, "Current/Collections", entry.key) {
         "it has no collections in the Plan, although DB-servers report some"
     } else {
-        "it has no collections, not even system collections, as its creation did not end"
+        "it has no collections, not even system collections, as its creation did not finish"
     };
     Some(Degraded.at(&entry.node, UNUSABLE, cause).fix(deletion(tree, entry)))
 }
@@ -307,7 +307,7 @@ fn analyzer_revision_stuck(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option
         "analyzer revision {} is being built, but by no running coordinator",
         plain(building)
     );
-    Some(Note.at(&node, "cannot get or lose analyzers for now", cause))
+    Some(Note.at(&node, "cannot have analyzers added or removed for now", cause))
 }
 
 fn view_without_name(_: &Snapshot, view: &TreeEntry<'_>) -> Option<Problem> {

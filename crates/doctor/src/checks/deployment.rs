@@ -27,15 +27,12 @@ fn tree_incomplete(_: &Snapshot, tree: &Tree) -> Option<Problem> {
 
     let cause = match tree.missing_parts() {
         [] => "the keys directly below /arango, such as Readonly, are missing in what was read".to_owned(),
-        parts => format!(
-            "what was read is only a part of the tree; missing: {}",
-            parts.join(", ")
-        ),
+        parts => format!("only a part of the tree was read; missing: {}", parts.join(", ")),
     };
 
     let problem = Note.at(
         &tree.node(paths::ROOT),
-        "the cluster cannot be judged as a whole",
+        "the cluster cannot be assessed as a whole",
         cause,
     );
     Some(problem.next("agencysh dump --output dump.zip"))
@@ -48,7 +45,11 @@ fn deployment_unsupported(_: &Snapshot, tree: &Tree) -> Option<Problem> {
     }
 
     let cause = "this is an Active Failover deployment, of which only the health of the leader is checked";
-    Some(Note.at(&singles, "the replication between the servers cannot be judged", cause))
+    Some(Note.at(
+        &singles,
+        "the replication between the servers cannot be assessed",
+        cause,
+    ))
 }
 
 fn active_failover_leader_failed(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
@@ -107,10 +108,10 @@ fn version_unsupported(_: &Snapshot, tree: &Tree) -> Option<Problem> {
 
     let (oldest, newest) = KNOWN_VERSIONS.into_inner();
     let cause = format!(
-        "servers run version {}, and the checks know {oldest} to {newest}, nothing older or newer",
+        "servers run version {}, and the checks support only {oldest} to {newest}",
         listed(unknown)
     );
-    let consequence = "the cluster cannot be judged reliably, and findings may be wrong";
+    let consequence = "the cluster cannot be assessed reliably, and findings may be wrong";
     Some(Note.at(&tree.node("Current/ServersRegistered"), consequence, cause))
 }
 

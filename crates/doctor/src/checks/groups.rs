@@ -202,7 +202,7 @@ fn target_mismatch(snapshot: &Snapshot, group: &TreeEntry<'_>) -> Option<Problem
     }
 
     let cause = if !target.exists() {
-        "it is planned, but not in Target, so that the supervision does not maintain it".to_owned()
+        "it is planned, but not in Target, so the supervision does not maintain it".to_owned()
     } else if !differing.is_empty() {
         format!("the Plan differs from Target in {}", listed(differing))
     } else if version.value() != target.at("version").value() {
@@ -221,7 +221,7 @@ fn version_mismatch(snapshot: &Snapshot, database: &TreeEntry<'_>) -> Option<Pro
         return None;
     }
 
-    let cause = "it has collection groups, but not replication version 2, so that their logs are not maintained";
+    let cause = "it has collection groups, but not replication version 2, so their logs are not maintained";
     Some(Note.at(&database.node.at("replicationVersion"), "may not fail over", cause))
 }
 
@@ -378,5 +378,5 @@ fn log_unused(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
         "it belongs to collection group {}, which does not use it",
         plain(Some(id))
     );
-    Some(Leftover.at(&log.plan, "may use disk space for nothing", cause))
+    Some(Leftover.at(&log.plan, "may waste disk space", cause))
 }

@@ -282,7 +282,7 @@ fn mismatch(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
         }
 
         let cause = format!(
-            "the index {} has other fields than planned, or differs in \"unique\"",
+            "the index {} has different fields than planned, or differs in \"unique\"",
             label(planned)
         );
         Some(("may give wrong results in queries".to_owned(), cause))

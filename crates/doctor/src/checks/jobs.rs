@@ -105,7 +105,7 @@ fn malformed(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
     if job.blocks_all_jobs() {
         let key = if job.string("type").is_none() { "type" } else { "jobId" };
         let fault = job.get(key).map_or("missing", |_| "not a string");
-        let cause = format!("the {key} of a job is {fault}, so that the supervision cannot read it");
+        let cause = format!("the {key} of a job is {fault}, so the supervision cannot read it");
         let problem = Note.at(
             &tree.node(job.path()),
             "failovers and all other jobs may be held up",

@@ -176,7 +176,7 @@ fn id_above_latest(_: &Snapshot, tree: &Tree) -> Option<Problem> {
         .filter(|raised| i64::try_from(*raised).is_ok());
     let fix = raised.map(|raised| {
         let step = Step::new("raise", format!("Sync/LatestID to {raised}")).set(&counter, raised);
-        step.irreversible("a lower Sync/LatestID gives out ids a second time")
+        step.irreversible("a lower Sync/LatestID causes ids to be reused")
     });
 
     // Clients may choose some ids, such as those of jobs and logs. Only shard ids always come from the counter.
@@ -265,7 +265,7 @@ fn ill_typed_key(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
     }
 
     let interval = node("Sync/HeartbeatIntervalMs");
-    let expected = format!("1 to {MAX_HEARTBEAT_INTERVAL_MS}, or the supervision takes servers for failed");
+    let expected = format!("1 to {MAX_HEARTBEAT_INTERVAL_MS}, or the supervision treats servers as failed");
     let is_valid = interval
         .number()
         .is_some_and(|millis| (1..=MAX_HEARTBEAT_INTERVAL_MS).contains(&millis));
@@ -382,7 +382,7 @@ fn unreadable_log_plan(snapshot: &Snapshot, log: &TreeEntry<'_>) -> Option<Probl
         return None;
     }
 
-    let consequence = "servers cannot load the Plan, so that changes in any database may not take effect";
+    let consequence = "servers cannot load the Plan, so changes in any database may not take effect";
     let cause = format!(
         "the entry of replicated log {}/{} is missing {}",
         log.database,

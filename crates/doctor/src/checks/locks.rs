@@ -264,7 +264,7 @@ fn hot_backup_lock(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
         }
         Lease::Active { until: None } if may_be_running() => return None,
         Lease::Active { until: None } => (
-            "the lock of a hot backup has no end, and no backup runs".to_owned(),
+            "the lock of a hot backup never expires, and no backup is running".to_owned(),
             true,
         ),
         Lease::Active { until } => {
@@ -325,7 +325,7 @@ fn transfer_stale(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Vec<Problem> {
     for TransferPart { server, node: part, .. } in abandoned {
         let name = snapshot.tree.server(server).name();
         let cause = format!(
-            "transfer {} does not end, as {name} has failed or restarted since it began",
+            "transfer {} cannot finish, as {name} has failed or restarted since it began",
             entry.key
         );
         problems.push(Note.at(&part, NO_TRANSFER, cause));

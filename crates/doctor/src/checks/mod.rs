@@ -281,4 +281,4 @@ const NOT_AS_REQUESTED: &str = "may not be in the requested state yet";
 const REDUCED_REDUNDANCY: &str = "can tolerate fewer server failures than intended";
 
 /// The reason why the restoration of a database or collection cannot be undone.
-const IN_USE_AT_ONCE: &str = "clients may write to it at once, and taking it back deletes their data";
+const IN_USE_AT_ONCE: &str = "clients may write to it at once, and undoing this deletes their data";

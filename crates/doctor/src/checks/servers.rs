@@ -237,11 +237,7 @@ fn without_short_name(snapshot: &Snapshot, server: &Server<'_>) -> Option<Proble
     }
 
     let consequence = format!("a failure of {} would not be noticed", server.name());
-    Some(Note.at(
-        &node,
-        consequence,
-        "it has no short name, so that the supervision skips it",
-    ))
+    Some(Note.at(&node, consequence, "it has no short name, so the supervision skips it"))
 }
 
 fn record_mismatch(_: &Snapshot, server: &Server<'_>) -> Vec<Problem> {
@@ -378,7 +374,7 @@ fn cleanout_abandoned(snapshot: &Snapshot, server: &Server<'_>) -> Option<Proble
     let fix = Step::new("remove", format!("{name} from Target/ToBeCleanedServers")).erase(&list, &server.id.into());
     let consequence = format!("{name} gets no shards, and keeps those that it has");
     Some(
-        Note.at(&list, consequence, "it is to be cleaned out, but no job does it")
+        Note.at(&list, consequence, "it is to be cleaned out, but no job is doing that")
             .servers([server.id])
             .fix(fix),
     )
@@ -483,7 +479,7 @@ fn role_vacant(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
     let roles = [
         ("Current/Foxxmaster", "Foxx queues do not run"),
         ("Plan/Metrics/ServerId", "the metrics of the cluster are not collected"),
-        ("Bootstrap", "the bootstrap of the cluster does not end"),
+        ("Bootstrap", "the bootstrap of the cluster cannot finish"),
     ];
 
     let mut problems = Vec::new();
@@ -551,7 +547,7 @@ fn timestamp_ahead(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Vec<Problem> {
         let node = entry.node.at(key);
         if let Some(ahead) = snapshot.until(node.time()).filter(|ahead| *ahead >= MAX_CLOCK_SKEW) {
             let cause = format!(
-                "{key} is {} in the future, so that the clock of a server is wrong",
+                "{key} is {} in the future, so the clock of a server is wrong",
                 duration(ahead)
             );
             problems.push(Note.at(&node, CLOCK_CONSEQUENCE, cause));

@@ -135,7 +135,11 @@ fn health(before: Server<'_>, after: Server<'_>) -> Option<Occurrence> {
 fn new_status(server: Server<'_>, status: HealthStatus) -> Occurrence {
     let (kind, severity, words) = match status {
         HealthStatus::Good => (EventKind::ServerGood, Severity::Notice, "is GOOD again"),
-        HealthStatus::Bad => (EventKind::ServerBad, Severity::Warning, "is BAD: it misses heartbeats"),
+        HealthStatus::Bad => (
+            EventKind::ServerBad,
+            Severity::Warning,
+            "is BAD: it is missing heartbeats",
+        ),
         HealthStatus::Failed => (EventKind::ServerFailed, Severity::Error, "FAILED"),
     };
     Occurrence::new(kind, severity, format!("{} {words}", server.name()))

@@ -103,7 +103,7 @@ fn a_failover_is_reported_with_its_cause_its_harm_and_its_end() {
     assert_eq!(
         failover().texts(),
         [
-            "DBServer0001 is BAD: it misses heartbeats",
+            "DBServer0001 is BAD: it is missing heartbeats",
             "DBServer0001 FAILED",
             "d/c10 cannot be read or written: the leader DBServer0001 is gone",
             "d/c20 lost the follower on DBServer0001",

@@ -175,7 +175,7 @@ fn a_move_is_a_job_for_the_prototype_and_is_resumed_rather_than_repeated() {
     assert_refused(
         &cluster,
         |snapshot| shard::move_replica(snapshot, "s11", "PRMR-B", "PRMR-C"),
-        "has a replica of s11 already",
+        "already has a replica of s11",
     );
 
     repair(&mut cluster, to_d);
@@ -410,7 +410,7 @@ fn a_server_that_has_failed_in_its_maintenance_needs_a_job_for_its_failover() {
     let change = repair(&mut cluster, |snapshot| {
         maintenance::stop_for_server(snapshot, "PRMR-A")
     });
-    assert!(change.steps()[0].warnings[0].contains("starts no failover"));
+    assert!(change.steps()[0].warnings[0].contains("will not start a failover"));
 
     let transaction = start(&cluster).unwrap();
     assert!(!cluster.clone().health("A", "GOOD").apply(&transaction));

@@ -64,7 +64,7 @@ impl DumpAt {
             gaps.push(Gap {
                 what: "the state at that time".to_owned(),
                 reason: "the log ends earlier, and the agency had no leader when the dump was taken".to_owned(),
-                next_step: "read the dump without choosing a moment".to_owned(),
+                next_step: "read the dump without choosing a point in time".to_owned(),
             });
         }
         Ok(gaps)

@@ -297,7 +297,7 @@ fn caught_engine_message(ctx: &Call, message: &str) -> Result<String> {
     let advice = exact_form(innermost)
         .map(|advice| format!("\n{advice}"))
         .unwrap_or_default();
-    let message = format!("JavaScript has no such error, so no catch gets it: {innermost}{advice}");
+    let message = format!("JavaScript has no such error, so it cannot be caught: {innermost}{advice}");
     Err(unsupported(ctx, &message))
 }
 

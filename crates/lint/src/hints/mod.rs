@@ -56,7 +56,7 @@ pub(crate) fn explain(error: &EvalAltResult, offset: usize, names: &KnownNames<'
         return diagnostic.with_hint(Hint::new("this file runs as its translation into Rhai"));
     }
     if source.name.ends_with(".js") {
-        let hint = Hint::new(format!("this is a host of Rhai: {}", javascript::PORT_ADVICE));
+        let hint = Hint::new(format!("this is a Rhai host: {}", javascript::PORT_ADVICE));
         return diagnostic.with_hint(hint);
     }
     diagnostic

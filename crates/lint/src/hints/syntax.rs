@@ -98,16 +98,16 @@ fn hint(error: &ParseErrorType, index: &ScriptIndex, at: usize) -> Option<Hint> 
         ParseErrorType::WrongDocComment => "comments with /// belong to functions; begin others with //",
         ParseErrorType::ExprTooDeep => "use a variable or a function for a part of it",
         ParseErrorType::BadInput(LexError::MalformedEscapeSequence(_)) => {
-            "regular expressions are written in back-quotes, where a backslash stays as it is: `\\d+`"
+            "regular expressions are written in backticks, where a backslash is literal: `\\d+`"
         }
         ParseErrorType::BadInput(LexError::UnterminatedString) => {
-            "the closing quote is missing; strings of several lines are written in back-quotes"
+            "the closing quote is missing; strings of several lines are written in backticks"
         }
         ParseErrorType::BadInput(LexError::MalformedChar(_)) => {
             "strings are written in double quotes; single quotes are for one character"
         }
         ParseErrorType::BadInput(_) if token == "try" => {
-            "`try` is no value: declare the variable before it, and assign it in both blocks"
+            "`try` is not an expression: declare the variable before it, and assign it in both blocks"
         }
         ParseErrorType::BadInput(LexError::ImproperSymbol(..)) if token == "=" => "a comparison is written ==",
         // Rhai reads `??=` as two tokens.
@@ -166,7 +166,7 @@ mod tests {
     #[test]
     fn hints_say_how_it_is_written() {
         assert_hints(&[
-            ("let x = try { 1 } catch { 2 };", "`try` is no value"),
+            ("let x = try { 1 } catch { 2 };", "`try` is not an expression"),
             ("let x = (); x || \"none\"", "??"),
             ("log::debug(1);", "log::at(\"debug\""),
             ("let x; if x = 1 {}", "written =="),
@@ -175,7 +175,7 @@ mod tests {
             ("if true print(1);", "braces"),
             ("fn f(a = 1) {}", "default values"),
             ("let a = 1; #{ a }", "a: a"),
-            ("\"\\d\"", "back-quotes"),
+            ("\"\\d\"", "backticks"),
             ("const A = 1; switch 1 { A => 1 }", "literals and ranges"),
             ("if true { fn f() {} }", "name.call(1)"),
         ]);

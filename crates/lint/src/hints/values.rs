@@ -117,7 +117,7 @@ pub(super) fn hint(error: &EvalAltResult, offset: usize, names: &KnownNames<'_>)
             "the parts of a constant cannot be changed either: declare it with let"
         }
         EvalAltResult::ErrorArithmetic(message, _) if message.contains("negative power") => {
-            "a float has such powers: 10.0 ** -2, x.to_float() ** n"
+            "use a float for this power: 10.0 ** -2, x.to_float() ** n"
         }
         EvalAltResult::ErrorArithmetic(message, _) if message.contains("overflow") => {
             "integers have 64 bits: calculate with floats, or keep them small with %"
@@ -179,7 +179,7 @@ pub(super) fn operand_hint(operator: &str, types: &[&str]) -> Option<Hint> {
     Some(Hint::new(match operator {
         "!" => CONDITION,
         _ if has("()") => UNIT,
-        "&" | "|" | "^" if has("bool") => "comparisons are calculated before bit operations: write (x & 1) != 0",
+        "&" | "|" | "^" if has("bool") => "comparisons are evaluated before bitwise operations: write (x & 1) != 0",
         "+" if has("array") => "an element is added in brackets: list + [x]",
         _ if has("i64") && has("f64") => {
             "integers and floats cannot be mixed here: convert with x.to_int() or x.to_float()"

@@ -34,7 +34,7 @@ fn module_variable_hint(module: &str, item: &str, diagnostic: &Diagnostic, names
     match nearest(item, &names.variables_of(module).unwrap_or_default()) {
         Some(near) => Hint::did_you_mean(diagnostic.range.clone(), &format!("{module}::{near}")),
         None => Hint::new(format!(
-            "modules show variables that they export: export const {item} = …;"
+            "modules expose only exported variables: export const {item} = …;"
         )),
     }
 }

@@ -76,7 +76,7 @@ pub(super) fn error(call: Node<'_>) -> Option<Diagnostic> {
         return None;
     }
 
-    let diagnostic = call.diagnostic("warning.dropped_error", "this error is made, but not thrown");
+    let diagnostic = call.diagnostic("warning.dropped_error", "this error is created but never thrown");
     Some(diagnostic.with_hint(Hint::new("write `throw` before it")))
 }
 

@@ -44,7 +44,10 @@ pub(super) fn check(script: &AnalyzedScript<'_>) -> Vec<Diagnostic> {
             continue;
         }
 
-        let message = format!("'{}' in back-quotes stays as it is", &index.text[first.clone()]);
+        let message = format!(
+            "'{}' in backticks is not an escape sequence",
+            &index.text[first.clone()]
+        );
         let hint = Hint::new(format!("write {}", edits[0].text)).with_fix(Fix {
             title: "Replace the escape sequences".to_owned(),
             edits,

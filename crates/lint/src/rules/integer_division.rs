@@ -51,8 +51,9 @@ pub(super) fn check(division: Node<'_>) -> Option<Diagnostic> {
         return None;
     }
 
-    let hint = Hint::new("one float is enough for a float: a.to_float() / b; (a / b).to_int() says that this is meant");
-    let diagnostic = division.diagnostic("warning.integer_division", "integers are divided without remainder");
+    let hint =
+        Hint::new("convert one operand to get a float: a.to_float() / b; (a / b).to_int() makes the intent explicit");
+    let diagnostic = division.diagnostic("warning.integer_division", "integer division discards the remainder");
     Some(diagnostic.with_hint(hint.with_fix(float_literal_fix(divisor))))
 }
 

@@ -18,11 +18,11 @@ pub(super) fn check(closure: Node<'_>) -> Option<Diagnostic> {
     let body = variable.declaration().child(1);
     let fix = Fix::insert(body.range().end, format!(" {copy}"));
     let hint = Hint::new(format!(
-        "give each round a variable of its own: begin the loop with `{copy}`"
+        "give each iteration its own variable: begin the loop with `{copy}`"
     ))
     .with_fix(fix);
 
-    let message = format!("the closures of all rounds share '{name}', and will see its last value");
+    let message = format!("the closures of all iterations share '{name}', and will see its last value");
     Some(usage.diagnostic("warning.loop_closure", message).with_hint(hint))
 }
 

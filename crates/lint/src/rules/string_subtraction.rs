@@ -16,7 +16,7 @@ pub(super) fn check(node: Node<'_>) -> Option<Diagnostic> {
         return None;
     }
 
-    let hint = Hint::new("parse_int(text) converts to a number; text.replaced(part, \"\") says that this is meant");
+    let hint = Hint::new("parse_int(text) converts to a number; text.replaced(part, \"\") makes the intent explicit");
     let message = "'-' between strings removes a part";
     Some(node.diagnostic("warning.string_subtraction", message).with_hint(hint))
 }

@@ -113,7 +113,7 @@ fn set_missing_strategy(mut step: Step, collections: &[Collection<'_>], strategy
     }
 
     if !suited.is_empty() {
-        step = step.warn("with another strategy than the one that they were written with, documents are not found");
+        step = step.warn("documents that were written with a different strategy will not be found");
     }
     let nodes = suited.iter().map(|collection| collection.plan.at("shardingStrategy"));
     Ok(nodes.fold(step, |step, node| step.set(&node, strategy)))

@@ -13,7 +13,9 @@ pub(super) const CREATOR: &str = "agencysh";
 /// The refusal to change a server or shard on which the job `id` is working.
 pub(super) fn busy(id: &str, subject: &str) -> Refusal {
     let command = format!("agencysh jobs {}", word(id));
-    Refusal::WrongState(format!("job {id} is working on {subject}; wait for its end: {command}"))
+    Refusal::WrongState(format!(
+        "job {id} is working on {subject}; wait for it to finish: {command}"
+    ))
 }
 
 /// Adds the creation of a job to a step; `parameters` are the attributes that belong to its type.
@@ -26,7 +28,7 @@ pub(super) fn create<'a>(
     let tree = &snapshot.tree;
     let counter = tree.node(paths::LATEST_ID);
     let Some(id) = counter.number().map(|id| id.to_string()) else {
-        refuse!("Sync/LatestID is not a number, so that the job can get no id; see `agencysh doctor`");
+        refuse!("Sync/LatestID is not a number, so the job cannot get an id; see `agencysh doctor`");
     };
     if JobState::ALL
         .iter()

@@ -18,7 +18,7 @@ fn end(snapshot: &Snapshot, duration: Duration) -> Result<String, Refusal> {
     match snapshot.now {
         Some(now) if duration <= MAX_DURATION => Ok(timestamp(now + duration)),
         Some(_) => refuse!("a maintenance may last at most {}", words::duration(MAX_DURATION)),
-        None => refuse!("the present time is unknown"),
+        None => refuse!("the current time is unknown"),
     }
 }
 
@@ -29,7 +29,7 @@ fn end(snapshot: &Snapshot, duration: Duration) -> Result<String, Refusal> {
 pub fn start(snapshot: &Snapshot, duration: Duration) -> Decision {
     let tree = &snapshot.tree;
     if tree.hot_backup_lock(snapshot.now).is_active() {
-        refuse!("a hot backup is running, whose end would end this maintenance, too; try again afterwards");
+        refuse!("a hot backup is running, and would end this maintenance when it finishes; try again afterwards");
     }
 
     let step = Step::new(
@@ -66,7 +66,7 @@ pub fn stop(snapshot: &Snapshot, force: bool) -> Decision {
             .warn("if a hot backup is running, it may fail or be inconsistent")),
         Lease::Active { .. } => {
             refuse!(
-                "a hot backup holds its lock and needs the maintenance; wait for its end, or if none runs: \
+                "a hot backup holds its lock and needs the maintenance; wait for it to finish, or if none is running: \
                  agencysh maintenance off --force, or the option `force` in a script"
             )
         }
@@ -78,7 +78,7 @@ fn warn_of_delay(snapshot: &Snapshot, step: Step) -> Step {
     if !snapshot.tree.without_recording().maintenance(snapshot.now).is_active() {
         return step;
     }
-    step.warn("the supervision is in maintenance, so that this takes effect only after: agencysh maintenance off")
+    step.warn("the supervision is in maintenance, so this takes effect only after: agencysh maintenance off")
 }
 
 /// Puts a DB-server into maintenance, so that it can be down for a time without a failover.
@@ -125,7 +125,7 @@ pub fn stop_for_server(snapshot: &Snapshot, name: &str) -> Decision {
     let mut step = warn_of_delay(snapshot, step);
     if has_missed_failover(&snapshot.tree, &server) {
         step = step.warn(format!(
-            "it is FAILED already, so that this starts no failover; afterwards: {START_FAILOVER}"
+            "it is already FAILED, so this will not start a failover; afterwards: {START_FAILOVER}"
         ));
     }
 

@@ -85,7 +85,7 @@ fn server_job(
     }
 
     if server.is_cleaned() {
-        refuse!("{} is cleaned out already", server.name());
+        refuse!("{} is already cleaned out", server.name());
     }
 
     if server.is_listed_as_failed() {

@@ -170,7 +170,7 @@ pub fn move_replica(snapshot: &Snapshot, shard: &str, from: &str, to: &str) -> D
         );
     }
     if is_swap && (!is_leader || from.id == to.id) {
-        refuse!("{} has a replica of {} already", to.name(), shard.name);
+        refuse!("{} already has a replica of {}", to.name(), shard.name);
     }
     if !to.is_available() {
         refuse!("{} is cleaned out, being cleaned out, or listed as failed", to.name());
@@ -346,7 +346,7 @@ fn choose_leader<'a>(
         (Some(name), _) => find_server(snapshot, name, Some(Role::DbServer))?,
         (None, Some(successor)) => tree.server(successor),
         (None, None) if followers.is_empty() => {
-            refuse!("{} has no living follower; start its leader again", shard.name)
+            refuse!("{} has no running follower; start its leader again", shard.name)
         }
         (None, None) => {
             if let Some(complete) = group.complete_copies().into_iter().find(|id| followers.contains(id)) {
@@ -356,7 +356,7 @@ fn choose_leader<'a>(
                 );
             }
             refuse!(
-                "no living follower of {} has all writes; name the one to promote: {}",
+                "no running follower of {} has all writes; name the one to promote: {}",
                 shard.name,
                 names(snapshot, followers.iter().copied())
             )
@@ -365,7 +365,7 @@ fn choose_leader<'a>(
 
     if !followers.contains(&leader.id) {
         refuse!(
-            "{} is not a living follower of {}; these are: {}",
+            "{} is not a running follower of {}; these are: {}",
             leader.name(),
             shard.name,
             names(snapshot, followers.iter().copied())
@@ -403,7 +403,7 @@ pub fn failover(snapshot: &Snapshot, shard: &str, server: Option<&str>) -> Decis
     }
     if let Some(other) = group.shards().iter().find(|other| other.leader() != Some(former)) {
         refuse!(
-            "{} should have the same leader as {}, but has not; see `agencysh doctor`",
+            "{} should have the same leader as {}, but does not; see `agencysh doctor`",
             other.name,
             shard.name
         );

@@ -16,7 +16,10 @@ const MAX_KEY_BYTES: usize = 254;
 /// Sends a request, and fails if there is no response.
 fn exchange(run: &Run, method: &str, path: &str, body: &Dynamic, options: &CallOptions) -> Result<ServerResponse> {
     let Some(method) = HTTP_METHODS.into_iter().find(|known| *known == method) else {
-        bail!("'{method}' is no HTTP method; use one of {}", HTTP_METHODS.join(", "));
+        bail!(
+            "'{method}' is not an HTTP method; use one of {}",
+            HTTP_METHODS.join(", ")
+        );
     };
 
     let mut path = match options.string("database")? {

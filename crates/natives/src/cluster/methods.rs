@@ -163,7 +163,7 @@ fn check_setting(key: &str, value: &Dynamic) -> Result<()> {
         "supervision_failed_leader_adds_follower" => (value.is_bool(), "a boolean"),
         "supervision_delay_add_follower" | "supervision_delay_failed_follower" => (
             number.is_some_and(|number| number >= 0.0 && number.fract() == 0.0),
-            "a whole number of seconds from 0 on",
+            "a non-negative whole number of seconds",
         ),
         _ => (
             number.is_some_and(|number| number > 0.0 && number.is_finite()),

@@ -57,7 +57,8 @@ fn register_secrets(options: &CallOptions) -> Result<()> {
     for secret in options.strings("secrets")?.unwrap_or_default() {
         if secret.chars().count() < MIN_CREDENTIAL_CHARACTERS {
             return Err(crate::NativeError::bad_parameter(format!(
-                "each of the 'secrets' needs at least {MIN_CREDENTIAL_CHARACTERS} characters to be told from other text"
+                "each of the 'secrets' needs at least {MIN_CREDENTIAL_CHARACTERS} characters \
+                 to be distinguished from other text"
             )));
         }
         register(&secret);

@@ -41,7 +41,7 @@ pub fn describe(interpreter: &Interpreter, error: &EvalAltResult) -> ScriptError
         EvalAltResult::ErrorStackOverflow(_) => {
             let limits = &interpreter.context.limits;
             let levels = limits.call_depth.min(agencysh_runtime::MAX_CALL_DEPTH);
-            let message = format!("functions call each other more than {levels} levels deep");
+            let message = format!("function calls are nested more than {levels} levels deep");
             simple("script.stack_overflow", &message, "is there an infinite recursion?")
         }
         EvalAltResult::ErrorDataTooLarge(part, _) => simple(

@@ -25,7 +25,7 @@ const FIRST_REAL_TIME: INT = 34;
 /// `process.group` for 0 and less, which stand for process groups.
 pub(super) fn parse_pid(pid: INT) -> Result<Option<Pid>> {
     if pid <= 0 {
-        let message = format!("{pid} stands for a process group, not for a single process");
+        let message = format!("{pid} refers to a process group, not a single process");
         return Err(NativeError::arango("process.group", ErrorCode::Forbidden, message).with_context("pid", pid));
     }
     Ok(i32::try_from(pid).ok().map(Pid::from_raw))

@@ -200,7 +200,7 @@ impl<'a> Emitter<'a> {
             .values()
             .any(|member| matches!(member, ModuleMember::Function(_)));
         let advice = if has_functions {
-            format!("`agencysh doc {}` lists what there is", module.path)
+            format!("`agencysh doc {}` lists what is available", module.path)
         } else {
             "do without it".to_owned()
         };
@@ -291,7 +291,7 @@ impl<'a> Emitter<'a> {
         function: &ModuleFunction,
     ) -> rhai::Expr {
         let first_unused = function.counts.iter().max().map_or(1, |count| count + 1);
-        let advice = format!("`agencysh doc {}` lists the parameters that there are", module.path);
+        let advice = format!("`agencysh doc {}` lists the supported parameters", module.path);
         let construct = format!("argument {first_unused} of {}.{name}", module.name());
         self.unsupported(span, &construct, &advice)
     }

@@ -55,7 +55,7 @@ fn point_in(line: &str) -> Option<(usize, usize)> {
 /// The error for the first token from `offset` on.
 fn unexpected(source: &str, offset: usize) -> SyntaxError {
     if let Some(quote) = unclosed_string(source, offset) {
-        let message = "Invalid or unexpected token: this string has no end".to_owned();
+        let message = "Invalid or unexpected token: this string is not terminated".to_owned();
         return SyntaxError { offset: quote, message };
     }
 

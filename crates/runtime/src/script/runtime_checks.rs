@@ -183,7 +183,7 @@ impl RuntimeChecks {
 
     #[cold]
     fn stack_overflow(&self) -> Box<EvalAltResult> {
-        let message = format!("functions call each other more than {} levels deep", self.call_depth);
+        let message = format!("function calls are nested more than {} levels deep", self.call_depth);
         NativeError::plain("script.stack_overflow", message).into_engine_error(Position::NONE)
     }
 

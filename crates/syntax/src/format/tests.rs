@@ -79,7 +79,7 @@ fn code_that_is_not_closed_is_an_error() {
     let error = |text| format(text).unwrap_err().to_string();
     assert_eq!(error("f(1);\ng(]"), "line 2: no bracket matches this ']'");
     assert_eq!(error("f(\n"), "line 1: no bracket matches this '('");
-    assert_eq!(error("\n`a"), "line 2: this string has no end");
+    assert_eq!(error("\n`a"), "line 2: this string is not terminated");
     assert_eq!(format(""), Ok(String::new()));
 }
 

@@ -65,7 +65,7 @@ impl FileRun<'_> {
         };
         let note = match healing::end_faults(&host.host, &before.faults) {
             Ok((_, actions)) if actions.is_empty() => return,
-            Ok((_, actions)) => format!("in the end, the runner {}", actions.join(", ")),
+            Ok((_, actions)) => format!("during cleanup, the runner {}", actions.join(", ")),
             Err(error) => format!("the runner could not undo all faults: {}", with_causes(&error)),
         };
         self.result.notes.push(note);

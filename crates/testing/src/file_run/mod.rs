@@ -200,7 +200,7 @@ impl<'a> FileRun<'a> {
             && self.skip_reason().is_none()
         {
             let note = format!(
-                "the file is loaded again, because it could not go on after a failed test: {}",
+                "the file is loaded again, because it could not continue after a failed test: {}",
                 failure.error
             );
             self.result.notes.push(note);

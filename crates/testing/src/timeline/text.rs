@@ -101,7 +101,7 @@ fn fault_text(fault: &Fault) -> String {
         Fault::Cut { from, to } => format!("cuts the network from {from} to {to}"),
         Fault::Delay { server, delay } => format!("delays the messages of {server} by {} s", delay.as_secs_f64()),
         Fault::LoseResponses { server, probability } => {
-            format!("lets the network lose responses of {server} with probability {probability}")
+            format!("makes the network lose responses of {server} with probability {probability}")
         }
         Fault::Heal => "heals the network".to_owned(),
     }

@@ -126,7 +126,7 @@ impl CommandContext<'_> {
 
         let outcome = match job {
             Some(job) if change.transaction().is_none() => {
-                self.say(&format!("job {job} does this already"));
+                self.say(&format!("job {job} is already doing this"));
                 self.emit(json!({ "applied": false, "actions": [], "jobs": [job], "changes": [] }))?;
                 if options.dry_run {
                     ChangeOutcome::Shown

@@ -108,7 +108,7 @@ fn note_out_of_reach(agent: &Agent) {
         ""
     };
     output::note(&format!(
-        "{} ({}) is out of reach, and not in the dump{advice}",
+        "{} ({}) is unreachable and missing from the dump{advice}",
         agent.id, agent.endpoint
     ));
 }

@@ -146,7 +146,7 @@ fn live_verdict(
         && ids.iter().any(is_agent)
     {
         let reason = format!(
-            "{} cannot be asked from here; give an --endpoint for each agent",
+            "{} cannot be queried from here; give an --endpoint for each agent",
             agent.id
         );
         return Ok(RestartVerdict::Unknown(reason));
@@ -160,7 +160,7 @@ fn live_verdict(
         return verdict_of_supervision(context, client, snapshot, ids);
     }
     Ok(RestartVerdict::Unknown(format!(
-        "{} cannot be asked from here, and no heartbeats can be read; try again at the leading agent",
+        "{} cannot be queried from here, and no heartbeats can be read; try again at the leading agent",
         names(snapshot, unchecked.iter().map(String::as_str))
     )))
 }
@@ -174,7 +174,7 @@ fn verdict_of_supervision(
 ) -> NativeResult<RestartVerdict> {
     let wait = detection_time(snapshot).unwrap_or(DEFAULT_DETECTION_TIME);
     context.note(&format!(
-        "not all servers can be asked from here; waiting {:.0} s for the supervision to check them",
+        "not all servers can be queried from here; waiting {:.0} s for the supervision to check them",
         wait.as_secs_f64()
     ));
     client.control().sleep(wait)?;
@@ -216,7 +216,7 @@ fn report(context: &CommandContext<'_>, subject: &str, ids: &[&str], verdict: &R
         }
 
         RestartVerdict::Unknown(reason) => {
-            context.say_wrapped(&format!("no verdict about a restart of {subject}: {reason}"), 4);
+            context.say_wrapped(&format!("cannot assess a restart of {subject}: {reason}"), 4);
             result["unknown"] = json!(reason);
         }
     }

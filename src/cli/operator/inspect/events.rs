@@ -94,7 +94,7 @@ impl LogHistory {
         match self.first_time.zip(last.time) {
             Some((first, last)) => {
                 let [first, last] = [first, last].map(date_and_time);
-                format!("the log reaches from {first} to {last} UTC ({entries})")
+                format!("the log covers {first} to {last} UTC ({entries})")
             }
             None => format!("the log has the {entries}"),
         }
@@ -300,8 +300,8 @@ fn spelled_like<'a>(given: &str, full_name: &'a str) -> &'a str {
 
 fn unknown<'a>(noun: &str, name: &str, known: impl Iterator<Item = &'a str>, command: &str) -> natives::NativeError {
     let hint = agencysh_runtime::did_you_mean(name, known);
-    let hint = hint.unwrap_or_else(|| format!("`agencysh {command}` lists the present ones"));
-    usage_error("name", format!("the log knows no {noun} '{name}'; {hint}"))
+    let hint = hint.unwrap_or_else(|| format!("`agencysh {command}` lists the current ones"));
+    usage_error("name", format!("the log mentions no {noun} '{name}'; {hint}"))
 }
 
 /// Prints events, with a line for the date whenever that changes.

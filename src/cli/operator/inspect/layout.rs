@@ -58,9 +58,9 @@ impl CommandContext<'_> {
     pub(super) fn note_stale_health(&self, snapshot: &Snapshot) {
         let agents = &snapshot.agents;
         if !agents.agents.is_empty() && agents.leader_id.is_none() {
-            self.note("the agency has no leader, so that a failure of another server is not noticed");
+            self.note("the agency has no leader, so further server failures will go unnoticed");
         } else if snapshot.tree.maintenance(snapshot.now).is_active() {
-            self.note("the supervision is in maintenance, so that a failure of a server is not noticed");
+            self.note("the supervision is in maintenance, so server failures will go unnoticed");
         }
     }
 

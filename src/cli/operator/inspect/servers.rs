@@ -118,7 +118,7 @@ fn server_row(server: &ServerHealth) -> Json {
 
 fn agent_record(agents: &Agents, agent: &AgentState) -> Json {
     let (status, note) = match (&agent.error, &agent.leader_id) {
-        _ if agent.is_unknown() => ("UNKNOWN", "cannot be asked from here".to_owned()),
+        _ if agent.is_unknown() => ("UNKNOWN", "cannot be queried from here".to_owned()),
         (Some(error), _) => ("BAD", format!("unreachable: {error}")),
         _ if agent.leading => ("GOOD", "leader".to_owned()),
         (None, Some(_)) if agent.leader_id == agents.leader_id => ("GOOD", "follower".to_owned()),

@@ -63,7 +63,7 @@ pub(super) fn run(context: &CommandContext<'_>, args: &StatusArgs) -> NativeResu
     if !unasked.is_empty() {
         let coordinators = names(&snapshot, unasked.iter().map(String::as_str));
         context.note(&format!(
-            "note: cannot tell whether the DB-servers can be reached from {coordinators}, which cannot be asked"
+            "note: cannot tell whether the DB-servers can be reached from {coordinators}, which cannot be queried"
         ));
     }
 
@@ -277,7 +277,7 @@ fn agents_line(snapshot: &Snapshot) -> String {
     let line = format!("{working} of {} respond", agents.len());
     match agents.iter().filter(|agent| agent.is_unknown()).count() {
         0 => line,
-        unknown => format!("{line}; {unknown} cannot be asked from here"),
+        unknown => format!("{line}; {unknown} cannot be queried from here"),
     }
 }
 

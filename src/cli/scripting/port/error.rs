@@ -17,7 +17,7 @@ pub(super) enum PortError {
     OutsideOfOutput,
     #[error(transparent)]
     SymbolicLink(io::Error),
-    #[error("'{}' is the script of '{}' already", .path.display(), .other.display())]
+    #[error("'{}' is already the translation of '{}'", .path.display(), .other.display())]
     PathTaken { path: PathBuf, other: PathBuf },
     #[error("'{}' exists, and was not ported from this file; --force overwrites it", .0.display())]
     Exists(PathBuf),

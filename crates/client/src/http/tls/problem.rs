@@ -34,7 +34,9 @@ pub(super) enum CertificateProblem {
     NotValidYet(ASN1Time),
     #[error("has an issuer that has expired or is not valid yet; renew the server's chain")]
     IssuerOutOfDate,
-    #[error("is not an authority, so it cannot vouch for others; an issuer needs CA:TRUE and the usage keyCertSign")]
+    #[error(
+        "is not an authority, so it cannot sign other certificates; an issuer needs CA:TRUE and the usage keyCertSign"
+    )]
     NoAuthority,
     #[error("has an issuer that is not an authority; issue it again from a certificate with CA:TRUE")]
     IssuerIsNoAuthority,
@@ -46,7 +48,7 @@ pub(super) enum CertificateProblem {
     Extension(String),
     #[error("is not valid for name {0:?}; connect by one of its names, or add this one to its subjectAltName")]
     OtherHost(String),
-    #[error("has no subjectAltName that its issuer may vouch for; issue it again within the name constraints")]
+    #[error("has no subjectAltName that its issuer may certify; issue it again within the name constraints")]
     NameConstraints,
     #[error(
         "has X.509 version 1, which is not accepted from an authority; \
