@@ -431,7 +431,7 @@ fn undeclared_global(error: &ParseError) -> Option<&'static str> {
 /// Returns whether the parser failed at the end of the text, so that more input may complete it.
 fn is_error_at_end(text: &str, error: &ParseError) -> bool {
     if *error.err_type() == ParseErrorType::BadInput(LexError::UnterminatedString) {
-        // Only strings in back-quotes span several lines.
+        // Only strings in backticks span several lines.
         let unclosed = tokenize(text).into_iter().find(|token| !token.is_closed);
         return unclosed.is_some_and(|string| string.text(text).starts_with(['`', '}']));
     }

@@ -49,7 +49,7 @@ pub const MIN_CREDENTIAL_CHARACTERS: usize = 8;
 const JWT_START: &str = "eyJ";
 
 /// A string literal of Rhai or JavaScript, with one group for the contents of each kind of quotes. A line may show only
-/// the beginning of one in back-quotes.
+/// the beginning of one in backticks.
 const LITERAL: &str =
     r##"(?:#+"(.+)"#|"((?:[^"\\\n]|\\.|"")+)(?:"|\\$)|'((?:[^'\\\n]|\\.)+)'|`((?:[^`\\]|\\.|``)+)(?:`|$))"##;
 

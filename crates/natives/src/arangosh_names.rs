@@ -100,7 +100,7 @@ pub const UNMAPPED_NAMES: &[(&str, UnmappedName)] = &[
     ("SYS_SPLIT_WORDS_ICU", NotProvided(TEXT_RULES)),
     (
         "SYS_SPRINTF",
-        Alternative("strings in back-quotes: `\u{60}${a} of ${b}\u{60}`"),
+        Alternative("strings in backticks: `\u{60}${a} of ${b}\u{60}`"),
     ),
     ("SYS_START_PAGER", NotProvided(PAGER)),
     ("SYS_STOP_PAGER", NotProvided(PAGER)),

@@ -204,7 +204,7 @@ pub(super) mod natives {
     ///
     /// `pattern` has the syntax of Rust's `regex` crate: `^` and `$` are the ends of the string, `(?i)` at the
     /// beginning ignores the case, `(?m)` makes `^` and `$` match at the start and end of each line. `\d`, `\w`, `\b`
-    /// and `\B` recognize ASCII letters and digits only, as in JavaScript. In back-quotes its backslashes need no
+    /// and `\B` recognize ASCII letters and digits only, as in JavaScript. In backticks its backslashes need no
     /// escape.
     /// Errors: `regex.syntax`.
     /// arangosh equivalent: `/pattern/.test(text)`.

@@ -238,7 +238,7 @@ fn quoted(rest: &str, quote: char) -> Lexeme {
     Lexeme::unclosed_string(rest.len())
 }
 
-/// A string in back-quotes, or the rest of one after an interpolation, up to its end or the next interpolation.
+/// A string in backticks, or the rest of one after an interpolation, up to its end or the next interpolation.
 fn template(rest: &str) -> Lexeme {
     let mut at = 1;
     while let Some(offset) = rest[at..].find(['`', '$', '\\']) {

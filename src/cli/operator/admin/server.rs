@@ -64,6 +64,7 @@ pub(crate) enum ServerSubcommand {
     Maintenance {
         /// Id, short name or endpoint of the DB-server
         server: String,
+        /// Whether to begin or end the maintenance
         #[arg(value_enum)]
         mode: Switch,
         /// Duration of the maintenance
