@@ -1,4 +1,7 @@
 //! A parsed query. Bind parameters have been replaced by constants, and variables by their positions in a row.
+//!
+//! A *row* holds one value for each variable in scope, in the order of their declaration. In `FOR a IN 1..2 LET b = a *
+//! 10 RETURN b`, the rows are `[1, 10]` and `[2, 20]`, and `b` is position 1.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -19,6 +22,7 @@ pub struct Query {
     /// The first name that is used as a value but is not a variable. The right error depends on whether a collection
     /// has this name, so it is reported only when the query is executed.
     pub(crate) collection_operand: Option<String>,
+    /// Whether the query contains `LENGTH(collection)`.
     pub(crate) counts_collection: bool,
     /// The warnings of the parser.
     pub(crate) warnings: Vec<QueryError>,
@@ -41,6 +45,7 @@ impl Query {
     }
 }
 
+/// A step of a query, which turns the rows of the previous step into new rows.
 #[derive(Debug)]
 pub(crate) enum Operation {
     /// Appends a document to each copy of a row.

@@ -1,4 +1,8 @@
 //! The value of an expression in a row.
+//!
+//! An operand of the wrong type is never an error in AQL: it is converted, or the result is null. Evaluation therefore
+//! fails only when the query exceeds its budget, to which it charges the values that it builds (memory) and those that
+//! it compares or converts (work).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -40,6 +44,7 @@ impl Evaluator {
         }
     }
 
+    /// Computes the value of an expression. `row` must hold all variables that were in scope when it was parsed.
     pub(crate) fn evaluate(&mut self, expression: &Expression, row: &[Value]) -> Result<Value> {
         match expression {
             Expression::Constant(value) => Ok(value.clone()),
@@ -47,7 +52,7 @@ impl Evaluator {
             Expression::Array(elements) => self.array(elements, row),
             Expression::Object(members) => self.object(members, row),
             Expression::Access(base, accessors) => self.access(base, accessors, row),
-            Expression::Unary(operator, operand) => Ok(apply_unary(*operator, &self.visit(operand, row)?)),
+            Expression::Unary(operator, operand) => Ok(apply_unary(*operator, &self.evaluate_operand(operand, row)?)),
             Expression::Binary(first, rest) => {
                 let first = self.evaluate(first, row)?;
                 rest.iter().try_fold(first, |left, (operator, right)| {
@@ -59,15 +64,15 @@ impl Evaluator {
                 let condition = self.evaluate(condition, row)?;
                 self.evaluate(if is_true(&condition) { if_true } else { if_false }, row)
             }
-            Expression::Length(operand) => Ok(from_count(length(&self.visit(operand, row)?))),
+            Expression::Length(operand) => Ok(from_count(length(&self.evaluate_operand(operand, row)?))),
             Expression::CollectionLength(name) => Ok(from_count(self.collections.get(name).map_or(0, Vec::len))),
             Expression::Concat(arguments) => self.concat(arguments, row),
             Expression::Random => Ok(Value::Double((self.random)())),
         }
     }
 
-    /// Evaluates an operand that is going to be compared or converted.
-    pub(crate) fn visit(&mut self, operand: &Expression, row: &[Value]) -> Result<Value> {
+    /// Evaluates an operand that is going to be compared or converted, and charges that work to the budget.
+    pub(crate) fn evaluate_operand(&mut self, operand: &Expression, row: &[Value]) -> Result<Value> {
         let value = self.evaluate(operand, row)?;
         self.budget.charge_visit(&value)?;
         Ok(value)
@@ -91,6 +96,7 @@ impl Evaluator {
         Ok(object)
     }
 
+    /// Evaluates a chain such as `base.a[0].b`. A part that does not exist is null, and so is everything below it.
     fn access(&mut self, base: &Expression, path: &[Accessor], row: &[Value]) -> Result<Value> {
         let base = self.evaluate(base, row)?;
         let mut value = &base;
@@ -122,7 +128,8 @@ impl Evaluator {
         Ok(Value::String(text.into()))
     }
 
-    /// The right operand is evaluated only if it is needed.
+    /// Applies an operator. `right` is passed unevaluated, because `||` and `&&` may not need it, and `IN` can test a
+    /// range without building it.
     fn binary(&mut self, left: Value, operator: BinaryOperator, right: &Expression, row: &[Value]) -> Result<Value> {
         use BinaryOperator as Operator;
 
@@ -131,10 +138,14 @@ impl Evaluator {
             Operator::Or if is_true(&left) => return Ok(left),
             Operator::And if !is_true(&left) => return Ok(left),
             Operator::In | Operator::NotIn => {
-                let is_element = self.is_element(&left, right, row)?;
-                return Ok(Value::Bool(is_element == Some(operator == Operator::In)));
+                let holds = match self.is_element(&left, right, row)? {
+                    Some(true) => operator == Operator::In,
+                    Some(false) => operator == Operator::NotIn,
+                    None => false,
+                };
+                return Ok(Value::Bool(holds));
             }
-            _ => self.visit(right, row)?,
+            _ => self.evaluate_operand(right, row)?,
         };
 
         Ok(match operator {
@@ -144,7 +155,7 @@ impl Evaluator {
             Operator::LessOrEqual => Value::Bool(compare(&left, &right).is_le()),
             Operator::Greater => Value::Bool(compare(&left, &right).is_gt()),
             Operator::GreaterOrEqual => Value::Bool(compare(&left, &right).is_ge()),
-            Operator::Range => self.range(bound(&left), bound(&right))?,
+            Operator::Range => self.range(range_bound(&left), range_bound(&right))?,
             Operator::Add => from_double(to_double(&left) + to_double(&right)),
             Operator::Subtract => from_double(to_double(&left) - to_double(&right)),
             Operator::Multiply => from_double(to_double(&left) * to_double(&right)),
@@ -154,6 +165,7 @@ impl Evaluator {
             }
             Operator::Divide => from_double(to_double(&left) / to_double(&right)),
             Operator::Remainder => from_double(to_double(&left) % to_double(&right)),
+            // `||` and `&&` yield an operand, not a boolean. `IN` and `NOT IN` have returned above.
             Operator::Or | Operator::And | Operator::In | Operator::NotIn => right,
         })
     }
@@ -162,14 +174,14 @@ impl Evaluator {
     fn is_element(&mut self, value: &Value, array: &Expression, row: &[Value]) -> Result<Option<bool>> {
         // A filter would otherwise build the range again for each row.
         if let Some((from, to)) = array.as_range() {
-            let from = bound(&self.evaluate(from, row)?);
-            let to = bound(&self.evaluate(to, row)?);
+            let from = range_bound(&self.evaluate(from, row)?);
+            let to = range_bound(&self.evaluate(to, row)?);
             let range = i128::from(from.min(to))..=i128::from(from.max(to));
             let is_whole = as_double(value).is_some_and(|number| number.fract() == 0.0);
             return Ok(Some(is_whole && range.contains(&to_integer(value))));
         }
 
-        let array = self.visit(array, row)?;
+        let array = self.evaluate_operand(array, row)?;
         Ok(array
             .as_array()
             .map(|elements| elements.iter().any(|element| compare(element, value).is_eq())))
@@ -198,6 +210,6 @@ impl Evaluator {
 }
 
 /// Converts an operand of `..`.
-fn bound(value: &Value) -> i64 {
+fn range_bound(value: &Value) -> i64 {
     to_integer(value).clamp(i64::MIN.into(), i64::MAX.into()) as i64
 }

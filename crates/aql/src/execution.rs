@@ -1,4 +1,10 @@
 //! Runs the operations of a query in their order, each on all rows.
+//!
+//! A query starts with a single empty row, so that `RETURN 1` has one result. Each operation takes all rows and leaves
+//! new ones: FOR multiplies them, FILTER removes some, LET makes each one longer. Nothing is streamed.
+//!
+//! This crate does no I/O. At a write, the whole `Execution` moves into a `PendingWrite`, which the caller resumes once
+//! it has written the documents.
 
 use std::cmp::Ordering;
 use std::mem;
@@ -77,6 +83,7 @@ impl PendingWrite {
                 execution.statistics.writes_ignored += 1;
                 continue;
             };
+            // The parser has reserved two positions for `OLD` and `NEW`. A missing document becomes null.
             row.extend(["old", "new"].map(|name| result.get(name).cloned().unwrap_or_default()));
             execution.rows.push(row);
             execution.statistics.writes_executed += 1;
@@ -122,6 +129,7 @@ struct Execution {
 }
 
 impl Execution {
+    /// Continues at `next_operation`, up to the next write or the end of the query.
     fn run(mut self) -> Result<QueryProgress> {
         let query = Arc::clone(&self.query);
         while let Some(operation) = query.operations.get(self.next_operation) {
@@ -134,7 +142,7 @@ impl Execution {
                 Operation::Sort(keys) => self.sort(keys)?,
                 Operation::Limit { offset, count } => self.limit(*offset, *count),
                 Operation::Count => self.rows = vec![vec![from_count(self.rows.len())]],
-                Operation::Write(write) => return self.stop_at(write),
+                Operation::Write(write) => return self.suspend_for_write(write),
             }
         }
 
@@ -208,7 +216,7 @@ impl Execution {
         // Each sort key is evaluated once. That is faster, and otherwise `RAND()` would give no consistent order.
         let mut keyed_rows = Vec::with_capacity(self.rows.len());
         for row in mem::take(&mut self.rows) {
-            let values = keys.iter().map(|key| self.evaluator.visit(&key.value, &row));
+            let values = keys.iter().map(|key| self.evaluator.evaluate_operand(&key.value, &row));
             keyed_rows.push((values.collect::<Result<Vec<Value>>>()?, row));
         }
 
@@ -223,6 +231,7 @@ impl Execution {
         self.rows.truncate(count);
     }
 
+    /// Evaluates the operand of RETURN in each row.
     fn project(&mut self, projection: &Projection) -> Result<Vec<Value>> {
         let mut values = Vec::with_capacity(self.rows.len());
         for row in mem::take(&mut self.rows) {
@@ -239,7 +248,9 @@ impl Execution {
     }
 
     /// Computes the element to write for each row, and keeps only the rows that yield one.
-    fn stop_at(mut self, write: &Write) -> Result<QueryProgress> {
+    ///
+    /// Rows and elements thus correspond by position, which `PendingWrite::resume` relies on.
+    fn suspend_for_write(mut self, write: &Write) -> Result<QueryProgress> {
         let mut elements = Vec::with_capacity(self.rows.len());
         for row in mem::take(&mut self.rows) {
             let subject = self.evaluator.evaluate(&write.subject, &row)?;
@@ -268,6 +279,7 @@ impl Execution {
     }
 }
 
+/// Orders two rows by the first sort key in which they differ. `left` and `right` have one value for each of `keys`.
 fn compare_keys(keys: &[SortKey], left: &[Value], right: &[Value]) -> Ordering {
     for (position, key) in keys.iter().enumerate() {
         let ordering = compare(&left[position], &right[position]);
@@ -294,6 +306,9 @@ fn distinct(values: Vec<Value>) -> Vec<Value> {
 }
 
 /// Combines the operands of a write into one object.
+///
+/// In `UPDATE "a" WITH {n: 1}`, the subject is `"a"`, the content is `{n: 1}`, and the result is `{_key: "a", n: 1}`.
+/// Without WITH, the subject is also the content.
 fn write_element(kind: WriteKind, subject: Value, content: Option<Value>) -> Result<Value> {
     let mut element = match (kind, content.as_ref().unwrap_or(&subject)) {
         (WriteKind::Remove, _) => Object::new(),

@@ -1,4 +1,6 @@
 //! The order of values, and conversions between their types.
+//!
+//! `as_double` accepts only numbers. The `to_` functions follow AQL's implicit conversions, which never fail.
 
 use std::cmp::Ordering;
 
@@ -9,7 +11,8 @@ use crate::ast::UnaryOperator;
 /// 2^53: doubles represent all integers up to here.
 const MAX_EXACT_INTEGER: f64 = 9_007_199_254_740_992.0;
 
-/// A total order. It never converts, and compares strings by code points.
+/// AQL's total order of values. Operands are never converted: values of different types are ordered by `type_rank`, so
+/// that `2 < "1"`. Strings are compared by code points.
 pub(crate) fn compare(left: &Value, right: &Value) -> Ordering {
     match (left, right) {
         (Value::Int(left), Value::Int(right)) => left.cmp(right),
@@ -31,6 +34,7 @@ pub(crate) fn compare(left: &Value, right: &Value) -> Ordering {
     }
 }
 
+/// Compares the attributes of both objects in the order of their names. `{}` equals `{a: null}`.
 fn compare_objects(left: &Object, right: &Object) -> Ordering {
     let mut names: Vec<_> = left.keys().chain(right.keys()).collect();
     names.sort();
@@ -57,6 +61,7 @@ fn type_rank(value: &Value) -> u8 {
     }
 }
 
+/// Converts a condition. Only null, false, 0 and `""` are false; an empty array or object is true.
 pub(crate) fn is_true(value: &Value) -> bool {
     match value {
         Value::String(text) => !text.is_empty(),
@@ -75,7 +80,7 @@ pub(crate) fn as_double(value: &Value) -> Option<f64> {
     }
 }
 
-/// Converts an operand of arithmetic.
+/// Converts an operand of arithmetic: `true`, `" 1"` and `[1]` are all 1. Whatever has no numeric meaning is 0.
 pub(crate) fn to_double(value: &Value) -> f64 {
     let number = match value {
         Value::Bool(true) => Some(1.0),
@@ -134,6 +139,7 @@ pub(crate) fn element<'a>(base: &'a Value, index: &Value) -> Option<&'a Value> {
                 Value::String(digits) => digits.parse().ok()?,
                 _ => as_double(index)? as i64,
             };
+            // A negative index counts from the end.
             let position = if index < 0 {
                 index + elements.len() as i64
             } else {

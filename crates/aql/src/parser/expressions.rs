@@ -1,4 +1,9 @@
 //! Expressions, by precedence climbing. Literals that consist of constants become constants.
+//!
+//! Each method parses the construct that it is named after. From the loosest binding to the tightest, these are
+//! `ternary` (`a ? b : c`), `binary` (`a + b`), `unary` (`-a`), `access` (`a.b[c]`) and `primary`.
+//!
+//! LIMIT and OPTIONS accept only constants, so they rely on `{keepNull: false}` or `+1` being folded into one.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -32,7 +37,7 @@ impl<'a> QueryParser<'a> {
         self.ternary(InKeyword::Terminator)
     }
 
-    /// Every recursion of the parser passes through here.
+    /// Runs `parse` one level deeper, unless that exceeds the limit. Every recursion of the parser passes through here.
     fn nested<T>(&mut self, parse: impl FnOnce(&mut Self) -> Result<T>) -> Result<T> {
         if self.depth == MAX_EXPRESSION_DEPTH {
             return Err(QueryError::TooMuchNesting(MAX_EXPRESSION_DEPTH));
@@ -45,7 +50,8 @@ impl<'a> QueryParser<'a> {
     }
 
     fn ternary(&mut self, in_keyword: InKeyword) -> Result<Expression> {
-        let condition = self.binary(0, in_keyword)?;
+        let min_precedence = 0;
+        let condition = self.binary(min_precedence, in_keyword)?;
         if !self.accept("?") {
             return Ok(condition);
         }
@@ -65,6 +71,9 @@ impl<'a> QueryParser<'a> {
     }
 
     /// Parses operands as long as their operators have at least this precedence.
+    ///
+    /// The result is a flat list that is evaluated from left to right. Operators that bind tighter end up inside the
+    /// right operands: `a + b * c - d` becomes `a`, followed by `+ (b * c)` and `- d`.
     fn binary(&mut self, min_precedence: u8, in_keyword: InKeyword) -> Result<Expression> {
         let first = self.unary()?;
         let mut rest = Vec::new();
@@ -114,6 +123,7 @@ impl<'a> QueryParser<'a> {
         })
     }
 
+    /// Fails at a valid operator outside the subset, which would otherwise be reported as a syntax error.
     fn reject_unsupported_operator(&self) -> Result<()> {
         match (self.peek_reserved(0), self.peek_reserved(1)) {
             (operator @ ("LIKE" | "=~" | "!~"), _) | ("NOT", operator @ ("LIKE" | "=~" | "!~")) => {
@@ -181,6 +191,7 @@ impl<'a> QueryParser<'a> {
             .ok_or_else(|| QueryError::ParameterType(key.clone()))
     }
 
+    /// Parses the rest of `[index]`, after the opening bracket.
     fn index(&mut self) -> Result<Expression> {
         if let operator @ ("*" | "?") = self.peek_reserved(0) {
             return unsupported(format!("the array operator [{operator}]"));
@@ -191,6 +202,7 @@ impl<'a> QueryParser<'a> {
         Ok(index)
     }
 
+    /// Parses a literal, a bind parameter, a variable, a call, or an expression in parentheses.
     fn primary(&mut self) -> Result<Expression> {
         if self.is_at_collection() {
             let name = self.read_collection()?;
@@ -228,6 +240,7 @@ impl<'a> QueryParser<'a> {
         }
     }
 
+    /// Parses a call. The next token is the name of the function, which `function` has in upper case.
     fn call(&mut self, function: &str) -> Result<Expression> {
         if !matches!(function, "LENGTH" | "CONCAT" | "RAND") {
             return unsupported(format!("the function {function}()"));
@@ -235,6 +248,7 @@ impl<'a> QueryParser<'a> {
         self.advance();
         self.expect("(")?;
 
+        // `LENGTH(collection)` is the only expression that may have a collection as its operand.
         if function == "LENGTH" && self.is_at_collection() && self.peek_reserved(1) == ")" {
             let collection = self.read_collection()?;
             self.advance();
@@ -258,6 +272,7 @@ impl<'a> QueryParser<'a> {
         Ok(expression)
     }
 
+    /// Parses an expression at a place where AQL also allows a subquery, and reports the latter as unsupported.
     fn expression_or_subquery(&mut self) -> Result<Expression> {
         if self.is_at_operation() {
             unsupported("subqueries")
@@ -283,8 +298,10 @@ impl<'a> QueryParser<'a> {
 
         // AQL does not specify which value wins if a name is repeated.
         let mut names = BTreeSet::new();
-        if let Some((name, _)) = members.iter().find(|(name, _)| !names.insert(Arc::clone(name))) {
-            return unsupported(format!("an object with the attribute '{name}' twice"));
+        for (name, _) in &members {
+            if !names.insert(Arc::clone(name)) {
+                return unsupported(format!("an object with the attribute '{name}' twice"));
+            }
         }
 
         let constants: Option<Object> = members
@@ -297,6 +314,7 @@ impl<'a> QueryParser<'a> {
         })
     }
 
+    /// Parses one `name: value` of an object literal.
     fn member(&mut self) -> Result<(Arc<str>, Expression)> {
         let name = match self.peek(0) {
             // `{name}` is short for `{name: name}`

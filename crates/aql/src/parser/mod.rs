@@ -48,6 +48,7 @@ impl Query {
     }
 }
 
+/// Builds `query` in a single pass over the tokens. It looks ahead, but never backtracks.
 struct QueryParser<'a> {
     text: &'a str,
     /// The remaining tokens with their offsets in the text.
@@ -66,7 +67,8 @@ impl<'a> QueryParser<'a> {
         self.tokens.get(skipped).map_or(&Token::End, |(token, _)| token)
     }
 
-    /// As [`Self::peek`], if it is a keyword or symbol; otherwise empty.
+    /// As `peek`, but returns the text of a keyword or symbol, so that callers can match on string literals. Any other
+    /// token yields `""`, which equals no keyword or symbol.
     fn peek_reserved(&self, skipped: usize) -> &'static str {
         match self.peek(skipped) {
             Token::Reserved(text) => text,
@@ -100,6 +102,7 @@ impl<'a> QueryParser<'a> {
         }
     }
 
+    /// Consumes a name. `expected` describes it for the syntax error, as in "a collection".
     fn name(&mut self, expected: &str) -> Result<&'a str> {
         let Token::Name(name) = self.peek(0) else {
             return Err(self.unexpected(expected));

@@ -18,6 +18,7 @@ const OPERATION_KEYWORDS: &[&str] = &[
 const GRAPH_SEARCH: &str = "graph traversals and path searches";
 
 impl<'a> QueryParser<'a> {
+    /// Parses a whole query, which must end with RETURN or with a write.
     pub(super) fn operations(&mut self) -> Result<()> {
         if self.accept("WITH") {
             return unsupported("WITH before a query");
@@ -51,6 +52,8 @@ impl<'a> QueryParser<'a> {
         OPERATION_KEYWORDS.contains(&self.peek_reserved(0))
     }
 
+    /// Parses one operation and appends it to the query. The keyword is consumed here, so the method for each kind of
+    /// operation starts after it.
     fn operation(&mut self) -> Result<()> {
         let parse: fn(&mut Self) -> Result<Operation> = match self.peek_reserved(0) {
             "FOR" => Self::for_loop,
@@ -80,6 +83,7 @@ impl<'a> QueryParser<'a> {
         }
     }
 
+    /// Parses `variable IN source`. Only graph searches have several variables, as in `FOR vertex, edge IN …`.
     fn for_loop(&mut self) -> Result<Operation> {
         let variable = self.variable_name()?;
         if self.accept(",") {
@@ -110,6 +114,7 @@ impl<'a> QueryParser<'a> {
         matches!(self.peek_reserved(1), "." | "[" | "?") || self.binary_operator(1).is_some()
     }
 
+    /// Fails if the next token is the direction of a graph search, as in `FOR v IN 1..3 OUTBOUND start edges`.
     fn reject_direction(&self) -> Result<()> {
         match self.peek_reserved(0) {
             "OUTBOUND" | "INBOUND" | "ANY" => unsupported(GRAPH_SEARCH),
@@ -141,6 +146,7 @@ impl<'a> QueryParser<'a> {
             if matches!(self.peek(0), Token::Parameter(_) | Token::String(_)) {
                 return unsupported("a value as the direction of SORT");
             }
+            // At most one direction is consumed, and ascending is the default.
             let is_descending = !self.accept("ASC") && self.accept("DESC");
             keys.push(SortKey { value, is_descending });
 
@@ -150,6 +156,7 @@ impl<'a> QueryParser<'a> {
         }
     }
 
+    /// Parses `count` or `offset, count`. A count of null means that there is no limit.
     fn limit(&mut self) -> Result<Operation> {
         let first = self.expression()?;
         let (offset, count) = if self.accept(",") {
@@ -165,6 +172,7 @@ impl<'a> QueryParser<'a> {
         Ok(Operation::Limit { offset, count })
     }
 
+    /// Parses `WITH COUNT INTO variable`, the only supported form of COLLECT.
     fn collect(&mut self) -> Result<Operation> {
         if matches!(self.peek(0), Token::Name(_)) || self.accept("AGGREGATE") {
             return unsupported("forms of COLLECT other than COLLECT WITH COUNT INTO");

@@ -1,4 +1,7 @@
 //! The variables in scope at a point of a query, and their positions in a row.
+//!
+//! The scope mirrors what the execution will do to each row: FOR and LET append one value, a write appends two, and
+//! COLLECT starts a new row. The evaluator indexes rows with these positions, so the two must stay in step.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +12,9 @@ pub(super) struct VariableScope<'a> {
     positions: BTreeMap<&'a str, usize>,
     /// Positions of `OLD` and `NEW`. A declared variable of the same name hides them.
     write_positions: BTreeMap<&'static str, usize>,
+    /// The number of values in a row at this point, which is also the position of the next variable.
     row_length: usize,
+    /// Whether a FOR has been parsed. It is never reset, because a loop has no closing keyword.
     is_in_loop: bool,
     /// Variables that were declared before the first FOR.
     outer: BTreeSet<&'a str>,
@@ -37,7 +42,8 @@ impl<'a> VariableScope<'a> {
         Ok(())
     }
 
-    /// Every write appends two values to a row, even if it has no use for one of them.
+    /// Binds `OLD` and `NEW`, as far as the write provides them. Every write appends two values to a row, even if it
+    /// has no use for one of them.
     pub(super) fn declare_write_results(&mut self, has_old: bool, has_new: bool) {
         if has_old {
             self.write_positions.insert("OLD", self.row_length);
@@ -48,6 +54,7 @@ impl<'a> VariableScope<'a> {
         self.row_length += 2;
     }
 
+    /// Unbinds all variables, as COLLECT does. Their names are kept, so that a later use is not taken for a collection.
     pub(super) fn discard_all(&mut self) {
         self.discarded.extend(std::mem::take(&mut self.positions).into_keys());
         self.write_positions.clear();

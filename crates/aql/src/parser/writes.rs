@@ -22,7 +22,7 @@ const OPTIONS: &[&str] = &[
 ];
 
 impl QueryParser<'_> {
-    /// Parses what follows the keyword of a write.
+    /// Parses what follows the keyword of a write: `subject [WITH content] IN collection [OPTIONS {…}]`.
     pub(super) fn write(&mut self, kind: WriteKind) -> Result<Operation> {
         let subject = self.expression_before_in()?;
         let has_content = matches!(kind, WriteKind::Update | WriteKind::Replace) && self.accept("WITH");
@@ -40,7 +40,8 @@ impl QueryParser<'_> {
 
         let overwrites = matches!(options.overwrite_mode, OverwriteMode::Replace | OverwriteMode::Update);
         let has_old = kind != WriteKind::Insert || overwrites;
-        self.scope.declare_write_results(has_old, kind != WriteKind::Remove);
+        let has_new = kind != WriteKind::Remove;
+        self.scope.declare_write_results(has_old, has_new);
         self.query.written_collections.insert(collection.clone());
 
         Ok(Operation::Write(Write {
@@ -52,6 +53,7 @@ impl QueryParser<'_> {
         }))
     }
 
+    /// Parses the OPTIONS clause, if there is one, and adds a warning to the query for each unknown option.
     fn write_options(&mut self) -> Result<WriteOptions> {
         if !self.is_word(0, "OPTIONS") {
             return Ok(WriteOptions::default());
@@ -71,7 +73,7 @@ impl QueryParser<'_> {
     }
 }
 
-/// Options that are not read here only tune arangod.
+/// Extracts the options that affect the result of a write. The others only tune arangod, and are ignored.
 fn read_options(options: &Object) -> Result<WriteOptions> {
     if options.get("versionAttribute").is_some() {
         return unsupported("the option versionAttribute");
