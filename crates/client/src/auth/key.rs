@@ -85,10 +85,13 @@ impl JwtKey {
             return Err(KeyError::Unsupported);
         }
 
-        let main = keys.remove(keys.iter().position(|key| key.signing.is_some()).unwrap_or(0));
+        // If all keys are public, the first one becomes the main key.
+        let first_private = keys.iter().position(|key| key.signing.is_some());
+        let main = keys.remove(first_private.unwrap_or(0));
         Ok(Self { others: keys, ..main })
     }
 
+    /// Parses one PEM block. The labels `PRIVATE KEY` and `PUBLIC KEY` do not name the algorithm, so both are tried.
     fn from_section(kind: SectionKind, der: &[u8]) -> Result<Self, KeyError> {
         match kind {
             SectionKind::EcPrivateKey => {
@@ -140,7 +143,8 @@ impl JwtKey {
     }
 
     fn from_ec_public(key: &p256::PublicKey) -> Self {
-        let verifying = DecodingKey::from_ec_der(key.to_encoded_point(false).as_bytes());
+        let compress = false;
+        let verifying = DecodingKey::from_ec_der(key.to_encoded_point(compress).as_bytes());
         Self {
             algorithm: Algorithm::ES256,
             verifying,

@@ -1,5 +1,8 @@
 //! Superuser tokens: claims `iss` and `server_id`, signed with HS256, or as an extension with ES256 or
 //! RS256 (agency-protocol.md §11).
+//!
+//! A *session token* stands for a user instead, whose name it has in `preferred_username`. Both kinds are signed and
+//! verified here. `TokenSource` caches a superuser token, so that a client need not sign one for each request.
 
 use std::sync::Mutex;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
@@ -71,6 +74,7 @@ pub fn sign_session(secret: &JwtSecret, user: &str) -> Result<String, TokenError
     sign_claims(secret, json!({"preferred_username": user}), Some(TOKEN_LIFETIME))
 }
 
+/// Adds the issuer and the timestamps to the object `claims`, and encodes it as `header.claims.signature`.
 fn sign_claims(secret: &JwtSecret, mut claims: Value, lifetime: Option<Duration>) -> Result<String, TokenError> {
     let now = unix_now().as_secs();
     claims["iss"] = ISSUER.into();
@@ -92,6 +96,7 @@ fn sign_claims(secret: &JwtSecret, mut claims: Value, lifetime: Option<Duration>
 pub fn remaining_lifetime(token: &str) -> Option<Duration> {
     let claims: Map<String, Value> = jsonwebtoken::dangerous::insecure_decode_claims(token).ok()?;
     let end = claims.get("exp")?.as_f64()?;
+    // The difference is negative for an expired token, which has zero time left.
     Some(Duration::try_from_secs_f64(end - unix_now().as_secs_f64()).unwrap_or_default())
 }
 
@@ -114,6 +119,7 @@ pub(crate) fn token_problem(token: &str) -> Option<TokenError> {
 /// [`TokenError`].
 pub fn verify(token: &str, secrets: &[JwtSecret]) -> Result<Claims, TokenError> {
     let claims = decode(token, secrets)?;
+    // A user's session token must not pass for a superuser token.
     if claims.contains_key("preferred_username") {
         return Err(TokenError::Claim {
             claim: "preferred_username",

@@ -1,4 +1,7 @@
 //! Waits for changes in the tree.
+//!
+//! A subscription long-polls the agency's log and looks at the paths that new entries write to. It says only that
+//! something may have changed; the caller reads the tree to find out what.
 
 use std::time::Duration;
 
@@ -49,22 +52,24 @@ impl ChangeSubscription {
         let control = client.control();
         control.check()?;
 
-        let total = client.budget_for(control.clamp(timeout));
+        let budget = client.budget_for(control.clamp(timeout));
         loop {
-            let has_time = match self.poll(total.remaining()) {
+            let has_time = match self.poll(budget.remaining()) {
                 Ok(true) => return Ok(true),
                 Ok(false) => {
-                    let pause = DEBOUNCE_TIME.min(total.remaining());
-                    control.sleep(pause).map(|()| !total.remaining().is_zero())
+                    // Without a pause, a busy agency would cause one poll for each unrelated write.
+                    let pause = DEBOUNCE_TIME.min(budget.remaining());
+                    control.sleep(pause).map(|()| !budget.remaining().is_zero())
                 }
                 Err(ClientError::Stopped(stop)) => Err(stop),
-                Err(_) => finish(total.backoff()),
+                Err(_) => finish(budget.backoff()),
             };
 
             match has_time {
+                Ok(true) => continue,
                 Err(stop) if stop.ends_run() => return Err(stop),
-                Ok(true) => {}
-                _ => return Ok(false),
+                // Either `timeout` or the script's own deadline has passed.
+                Ok(false) | Err(_) => return Ok(false),
             }
         }
     }

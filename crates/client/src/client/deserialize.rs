@@ -38,6 +38,8 @@ impl AgencyClient {
         self.deserialize(&response, &response.body, seed)
     }
 
+    /// Deserializes `text`, which is all or part of the body of `response`. If this fails in a run that has been
+    /// stopped, the stop is reported instead of an invalid response.
     fn deserialize<T>(
         &self,
         response: &Response,

@@ -4,6 +4,8 @@
 //! the agents use among themselves. Behind a forwarded port or a proxy they lead nowhere, or to another agency that
 //! happens to use the same ports. So each request names its recipient, whose id the HTTP client checks. An address
 //! becomes an endpoint of the client once a member has responded there.
+//!
+//! The addresses of DB-servers and coordinators are learnt here too, from reads of the tree that contain them.
 
 use std::time::Duration;
 
@@ -36,6 +38,7 @@ struct Sections {
     supervision: ServerSection,
 }
 
+/// `Current` or `Supervision`. Both have a map of servers by id, under different keys.
 #[derive(Default, Deserialize)]
 struct ServerSection {
     #[serde(default, rename = "ServersRegistered", alias = "Health")]
@@ -87,6 +90,7 @@ impl AgencyClient {
         }
     }
 
+    /// Returns the server that must be found at `endpoint` before `call` is sent there; `None` if any will do.
     pub(super) fn recipient_of(&self, call: &ApiCall<'_>, endpoint: &Endpoint) -> Option<Recipient> {
         let known = self.known_servers();
         if call.recipient == Identity::AnyAgent {
@@ -117,6 +121,7 @@ impl AgencyClient {
             return self.attempt(call, endpoint, budget).await;
         }
 
+        // This call fetches the pool anyway, so no extra request is needed.
         if call.target == CONFIG_PATH {
             let attempt = self.attempt(call, endpoint, budget).await?;
             if matches!(attempt, Attempt::Done(_)) {
@@ -132,6 +137,7 @@ impl AgencyClient {
         };
         match self.attempt(&config_call, endpoint, budget).await? {
             Attempt::Done(response) => {
+                // A body that is not JSON becomes null, which names no leader.
                 let config = response.json().unwrap_or_default();
                 if call.needs_leader()
                     && let Some(leader) = self.find_leader(&config, budget).await?

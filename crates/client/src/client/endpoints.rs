@@ -1,4 +1,8 @@
 //! Endpoints of the agents, the likely leader first, and what earlier operations have found there.
+//!
+//! The order of the list is all that a client remembers about the leader: `promote` moves an endpoint to the front, and
+//! `rotate` moves one that has failed to the back. Failures are also collected across operations. Once every endpoint
+//! has failed, a *round* is over, and discovery tries the other members of the agency (the *pool*).
 
 use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, Mutex};
@@ -24,6 +28,7 @@ pub(super) struct Endpoints {
     failed: Mutex<HashMap<Endpoint, Duration>>,
     /// The coordinator through which the tree was last read.
     coordinator: Mutex<Option<Endpoint>>,
+    /// When the pool was last read. Unlike the other fields, this is shared with forks.
     pool_read_at: Arc<Mutex<Option<Instant>>>,
 }
 
@@ -55,6 +60,7 @@ impl Endpoints {
         lock(&self.failed).remove(endpoint);
     }
 
+    /// Counts `endpoint` as failed in this round. `waited` is the time that the operation has taken so far.
     pub(super) fn record_failure(&self, endpoint: &Endpoint, waited: Duration) {
         if self.contains(endpoint) {
             lock(&self.failed).insert(endpoint.clone(), waited);
@@ -159,6 +165,8 @@ impl Endpoints {
             return None;
         };
 
+        // There is no exact match. Another spelling, such as `localhost` for `127.0.0.1`, counts only if it is
+        // unambiguous.
         let same_port: Vec<&Endpoint> = list
             .iter()
             .filter(|known| matches!(known, Endpoint::Tcp { port: known_port, .. } if known_port == port))

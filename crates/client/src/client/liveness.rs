@@ -2,6 +2,11 @@
 //!
 //! A server that does not respond may only be out of reach from this machine, so its heartbeats decide. The check waits
 //! for a heartbeat to change instead of comparing it with the local time, as the clocks may differ.
+//!
+//! Every server starts as `Liveness::Unknown`, and the check gathers evidence in three steps. First it *probes* each
+//! server, that is, asks it for its version. Then it watches the heartbeats of those that are still in doubt, or has a
+//! coordinator probe them if no agent is in reach. Last, it asks the coordinators whether they reach the leaders of the
+//! shards, which reveals a broken *route* between two servers that are both alive.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -46,6 +51,7 @@ enum Liveness {
 }
 
 impl Liveness {
+    /// Returns whether a later step of the check should look for more evidence.
     fn is_in_doubt(&self) -> bool {
         matches!(self, Self::Unresponsive | Self::Unknown)
     }
@@ -91,6 +97,7 @@ impl AgencyClient {
         let responding = servers.iter().filter(|(_, liveness)| *liveness == Liveness::Alive);
         let responding: BTreeSet<&str> = responding.map(|(server, _)| server.id).collect();
 
+        // A server that the supervision has declared failed is of interest only if it responds nevertheless.
         let mut report = LivenessReport::default();
         for (server, liveness) in &servers {
             if server.is_failed() && *liveness == Liveness::Alive {
@@ -99,6 +106,7 @@ impl AgencyClient {
         }
         servers.retain(|(server, _)| !server.is_failed());
 
+        // Settle the remaining doubts by the heartbeats, or else through the coordinator.
         if let Some(first) = heartbeats {
             let missed = if is_network_open {
                 MISSED_HEARTBEATS
@@ -117,23 +125,7 @@ impl AgencyClient {
             self.probe_routes(tree, &alive, &responding, &mut report)?;
         }
 
-        let mut unchecked = Vec::new();
-        for (server, liveness) in servers {
-            let id = server.id.to_owned();
-            match liveness {
-                Liveness::Alive => {}
-                Liveness::Down(evidence) => {
-                    report.silent.insert(id, evidence);
-                }
-                Liveness::Unresponsive if is_network_open => {
-                    report.silent.insert(id, "does not respond".to_owned());
-                }
-                doubt if server.is_good() && (is_at_leader || doubt == Liveness::Unverified) => {
-                    report.unverified.insert(id);
-                }
-                _ => unchecked.push(id),
-            }
-        }
+        let unchecked = record_verdicts(servers, is_network_open, is_at_leader, &mut report);
         snapshot.add_liveness(report);
         Ok(unchecked)
     }
@@ -190,7 +182,8 @@ impl AgencyClient {
         }
 
         // The coordinator itself may have stopped meanwhile.
-        if self.probe_server(coordinator, true)? != Liveness::Alive {
+        let has_cluster_started = true;
+        if self.probe_server(coordinator, has_cluster_started)? != Liveness::Alive {
             return Ok(Liveness::Unknown);
         }
         client.relayed_probe(Some(coordinator), leader)
@@ -239,6 +232,7 @@ impl AgencyClient {
         }
     }
 
+    /// Probes all servers from this machine, and stores each result next to its server.
     fn probe_servers(&self, tree: &Tree, servers: &mut [(Server<'_>, Liveness)]) -> Result<()> {
         let bootstrap = tree.string(paths::BOOTSTRAP);
         let has_started = bootstrap.is_some_and(|state| state.ends_with(BOOTSTRAP_DONE_SUFFIX));
@@ -253,7 +247,10 @@ impl AgencyClient {
         Ok(())
     }
 
-    /// Only a server that has shown its id counts as alive. For that one, even status 401 is proof enough.
+    /// Asks a server for its version, without credentials.
+    ///
+    /// Only a server that has shown its id counts as alive. For that one, even status 401 is proof enough. Status 503
+    /// counts as down only once the cluster has finished its bootstrap.
     fn probe_server(&self, server: &Server<'_>, has_cluster_started: bool) -> Result<Liveness> {
         let Some(Ok(endpoint @ Endpoint::Tcp { .. })) = server.endpoint().map(Endpoint::parse) else {
             return Ok(Liveness::Unknown);
@@ -326,6 +323,36 @@ impl AgencyClient {
         let heartbeats = heartbeats.filter(|all| all.as_object().is_some_and(|all| !all.is_empty()));
         Ok(Some(heartbeats.cloned().unwrap_or_default()))
     }
+}
+
+/// Adds the servers that are down or unverified to `report`. Returns the ids of those about which nothing was learnt.
+///
+/// `is_network_open` says that some DB-server has responded to this machine; only then is the silence of another server
+/// evidence. `is_at_leader` says that the snapshot comes from the agency's leader, which has the heartbeats.
+fn record_verdicts(
+    servers: Vec<(Server<'_>, Liveness)>,
+    is_network_open: bool,
+    is_at_leader: bool,
+    report: &mut LivenessReport,
+) -> Vec<String> {
+    let mut unchecked = Vec::new();
+    for (server, liveness) in servers {
+        let id = server.id.to_owned();
+        match liveness {
+            Liveness::Alive => {}
+            Liveness::Down(evidence) => {
+                report.silent.insert(id, evidence);
+            }
+            Liveness::Unresponsive if is_network_open => {
+                report.silent.insert(id, "does not respond".to_owned());
+            }
+            doubt if server.is_good() && (is_at_leader || doubt == Liveness::Unverified) => {
+                report.unverified.insert(id);
+            }
+            _ => unchecked.push(id),
+        }
+    }
+    unchecked
 }
 
 /// The time in which a heartbeat changes: at least a second, as its timestamp has no fraction.

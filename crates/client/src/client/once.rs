@@ -6,6 +6,9 @@
 //! on the answer, and resend the rest.
 //!
 //! A leader responds to `transact` with log indices even if it could not commit them, so an inquiry confirms them.
+//!
+//! A request is a list of *items*: writes, and for `transact` also reads. The agency handles them in order, so the
+//! items whose results are final (*decided*) are always a prefix. `send_once` resends the rest until none is left.
 
 use std::time::Duration;
 
@@ -99,17 +102,18 @@ fn client_ids(items: &[Value]) -> Vec<String> {
     items.iter().filter_map(client_id).map(str::to_owned).collect()
 }
 
+/// An applied write has its log index as its result. A failed one has 0, or a tree in the case of `transact`.
 fn is_applied(result: &Value) -> bool {
     result.as_u64().is_some_and(|index| index > 0)
 }
 
 /// The number of results up to the last applied write: the agency has decided on all of them.
-fn decided(results: &[Value]) -> usize {
+fn decided_count(results: &[Value]) -> usize {
     results.iter().rposition(is_applied).map_or(0, |last| last + 1)
 }
 
 /// Adds the fence to all writes; `None` if one of them cannot have it.
-fn fenced(items: &[Value], term: u64) -> Option<Vec<Value>> {
+fn add_fence(items: &[Value], term: u64) -> Option<Vec<Value>> {
     let mut items = items.to_vec();
     for item in items.iter_mut().filter(|item| client_id(item).is_some()) {
         let preconditions = item[1].as_object_mut()?;
@@ -169,7 +173,8 @@ impl AgencyClient {
         budget: &RetryBudget<'_>,
     ) -> Result<DecidedResults> {
         let mut fence = self.fence(budget).await?;
-        let with_fence = fence.term.and_then(|term| fenced(items, term));
+        let with_fence = fence.term.and_then(|term| add_fence(items, term));
+        // If the request goes out without a fence, a change of the term proves nothing about it.
         if with_fence.is_none() {
             fence.term = None;
         }
@@ -189,20 +194,21 @@ impl AgencyClient {
             ..ApiCall::post(target, &body)
         };
 
+        // A clear success or failure returns here. What remains is the reason why the outcome is in doubt.
         let cause = match self.request(&request, budget).await {
-            Ok(response) => match parse(call, &response, items.len()) {
+            Ok(response) => match parse_results(call, &response, items.len()) {
                 Ok(received) if call == WriteCall::Transact && !self.is_committed(items, &received, budget).await? => {
                     // This is what `write` reports when its leader is deposed before the commit.
                     self.give_up(AttemptError::NoLeader(None), budget)
                 }
-                Ok(received) => return self.without_refused(items, received, fence, budget).await,
+                Ok(received) => return self.drop_fence_failures(items, received, fence, budget).await,
                 Err(error @ ClientError::InvalidResponse { .. }) => error,
                 Err(error) => return Err(error),
             },
             Err(ClientError::UnknownOutcome { source, .. }) => *source,
             // An agent stops at a malformed item, but keeps the effects of those before it.
             Err(error @ ClientError::Rejected { status: 400, .. }) if items.len() > 1 => {
-                return Err(unknown_outcome(Vec::new(), error));
+                return Err(unknown_outcome_of_attempt(error));
             }
             Err(error) => return Err(error),
         };
@@ -214,11 +220,12 @@ impl AgencyClient {
             earlier_indices,
         };
         match self.inquire_after_loss(&sent, &cause, budget).await {
+            // Either all items are decided, or there is time to resend the rest after a pause.
             Ok(Some(progress)) if progress.results.len() == items.len() || budget.backoff().await? => Ok(progress),
+            // The time is up, but nothing was applied, so this is an ordinary failure.
             Ok(Some(progress)) if progress.results.is_empty() => Err(cause),
             Err(ClientError::Stopped(stop)) if stop.ends_run() => Err(stop.into()),
-            // `send_once` adds the client ids
-            _ => Err(unknown_outcome(Vec::new(), cause)),
+            _ => Err(unknown_outcome_of_attempt(cause)),
         }
     }
 
@@ -235,12 +242,16 @@ impl AgencyClient {
         match self.inquire_with_budget(&[id.to_owned()], &budget).await {
             Ok(indices) => Ok(indices == [index]),
             Err(ClientError::Stopped(stop)) if stop.ends_run() => Err(stop.into()),
-            Err(error) => Err(unknown_outcome(Vec::new(), error)),
+            Err(error) => Err(unknown_outcome_of_attempt(error)),
         }
     }
 
     /// Drops the results of writes that may have failed only because of their fence.
-    async fn without_refused(
+    ///
+    /// The status is the same whether the fence or a precondition of the caller has failed, so this reads the term. If
+    /// it has changed, the items after the last applied write lose their results, and are therefore sent again. The
+    /// client's fence is brought up to date along the way.
+    async fn drop_fence_failures(
         &self,
         items: &[Value],
         mut received: DecidedResults,
@@ -251,14 +262,14 @@ impl AgencyClient {
         self.update_fence(|fence| fence.index = fence.index.max(highest.unwrap_or(0)));
 
         // An applied write shows that the fence still held for all writes before it.
-        let decided = decided(&received.results);
+        let decided = decided_count(&received.results);
         let last_write_failed = items[decided..].iter().any(|item| client_id(item).is_some());
         if received.status == 200 || !last_write_failed || fence.term.is_none() {
             return Ok(received);
         }
 
         let term = match self.read_term(budget).await {
-            Err(error) if decided > 0 => return Err(unknown_outcome(Vec::new(), error)),
+            Err(error) if decided > 0 => return Err(unknown_outcome_of_attempt(error)),
             term => term?,
         };
         if term != fence.term {
@@ -271,6 +282,9 @@ impl AgencyClient {
     }
 
     /// Asks the agency about a request that got no response; `None` if its outcome cannot be known.
+    ///
+    /// A write that the agency does not know may still be on its way. So the inquiry is repeated until it finds the
+    /// last write, or until the request can no longer apply, for at most `LATE_REQUEST_WAIT`.
     async fn inquire_after_loss(
         &self,
         sent: &SentWrite<'_>,
@@ -285,15 +299,7 @@ impl AgencyClient {
             ClientError::NoLeader { .. } | ClientError::Rejected { error_num: Some(_), .. }
         );
 
-        // The inquiry gets extra time if none is left, unless the agent was silent: more time rarely helps then.
-        let is_silent = matches!(cause, ClientError::Timeout { .. });
-        let min_timeout = if is_silent {
-            Duration::ZERO
-        } else {
-            MIN_ATTEMPT_TIMEOUT.min(self.timeout())
-        };
-        // A longer operation around this write could not repeat it either, so its time is best spent on the inquiry.
-        let budget = budget.extended_to(min_timeout.max(self.control().operation_remaining().unwrap_or_default()));
+        let budget = budget.extended_to(self.min_inquiry_time(cause));
 
         let mut waits_since = None;
 
@@ -305,17 +311,19 @@ impl AgencyClient {
             } else {
                 None
             };
-            let is_final = match fence.term {
-                Some(_) if term == fence.term => is_answered,
-                Some(_) => term > fence.term,
-                None => is_answered,
+            let is_final = match (fence.term, term) {
+                (Some(sent_in), Some(current)) if current == sent_in => is_answered,
+                (Some(sent_in), Some(current)) => current > sent_in,
+                (Some(_), None) => false,
+                // Without a fence, a late request can apply in any term.
+                (None, _) => is_answered,
             };
             let Some(indices) = sent.own_indices(&ids, self.inquire_with_budget(&ids, &budget).await?) else {
                 return Ok(None);
             };
 
             let mut results: Vec<Value> = indices.into_iter().map(Value::from).collect();
-            results.truncate(decided(&results));
+            results.truncate(decided_count(&results));
             let has_failed = !results.iter().all(is_applied);
             // `transact` would have returned trees for its reads and for its failed writes
             let lacks_trees = has_failed || ids.len() < items.len();
@@ -327,7 +335,7 @@ impl AgencyClient {
             if is_complete || is_final {
                 // A write that the inquiry does not find may have been applied, and compacted since.
                 let has_found_all = is_complete && !has_failed;
-                if !has_found_all && !self.retains(fence.index, &budget).await? {
+                if !has_found_all && !self.retains_log_from(fence.index, &budget).await? {
                     return Ok(None);
                 }
                 let status = if has_failed { 412 } else { 200 };
@@ -342,8 +350,22 @@ impl AgencyClient {
         }
     }
 
+    /// The time that the inquiry about a lost response gets, even if the write has used up its own timeout.
+    fn min_inquiry_time(&self, cause: &ClientError) -> Duration {
+        // If the agent was silent, more time rarely helps.
+        let is_silent = matches!(cause, ClientError::Timeout { .. });
+        let min_timeout = if is_silent {
+            Duration::ZERO
+        } else {
+            MIN_ATTEMPT_TIMEOUT.min(self.timeout())
+        };
+
+        // A longer operation around this write could not repeat it either, so its time is best spent on the inquiry.
+        min_timeout.max(self.control().operation_remaining().unwrap_or_default())
+    }
+
     /// Returns whether the leader still has its log from an index on. It knows no client ids of earlier entries.
-    async fn retains(&self, index: u64, budget: &RetryBudget<'_>) -> Result<bool> {
+    async fn retains_log_from(&self, index: u64, budget: &RetryBudget<'_>) -> Result<bool> {
         let client = self.clone().with_timeout(budget.remaining());
         let poll = client
             .send_poll::<serde::de::IgnoredAny>(index.max(1), Duration::ZERO)
@@ -387,7 +409,7 @@ impl AgencyClient {
     }
 }
 
-fn parse(call: WriteCall, response: &Response, count: usize) -> Result<DecidedResults> {
+fn parse_results(call: WriteCall, response: &Response, count: usize) -> Result<DecidedResults> {
     let results = match call {
         WriteCall::Write => log_indices(response, count)?.into_iter().map(Value::from).collect(),
         WriteCall::Transact => results(response, count)?,
@@ -396,6 +418,11 @@ fn parse(call: WriteCall, response: &Response, count: usize) -> Result<DecidedRe
         status: response.status,
         results,
     })
+}
+
+/// An unknown outcome that lacks its client ids. An attempt may see only some of the items, so `send_once` adds them.
+fn unknown_outcome_of_attempt(cause: ClientError) -> ClientError {
+    unknown_outcome(Vec::new(), cause)
 }
 
 fn has_failed_write(items: &[Value], results: &[Value]) -> bool {

@@ -1,6 +1,10 @@
 //! A method for each everyday operation.
 //!
 //! Paths are relative to `/arango` unless they begin with `/`.
+//!
+//! Most methods are a single read or a single transaction. Those whose write depends on the current value, such as
+//! `update` and `unique_id`, share the compare-and-swap loop in `swap_with_retries`. The parsers for transactions as
+//! scripts write them are here as well.
 
 use agencysh_model::paths;
 use agencysh_store::{absolute_path, segments};
@@ -30,6 +34,8 @@ impl AgencyClient {
         }
     }
 
+    /// Gets the unparsed response to a read, from the recorded snapshot, an agent, or else a coordinator. Addresses of
+    /// servers in a live response are remembered.
     pub(super) async fn send_read(&self, paths: &[&str], budget: &RetryBudget<'_>) -> Result<Response> {
         let paths: Vec<String> = paths.iter().map(|path| absolute_path(path)).collect();
         if let Some(recorded) = &self.recorded {
@@ -169,10 +175,11 @@ impl AgencyClient {
         }
 
         // No precondition holds for both a missing key and null, so look whether the key that exists is null.
-        self.within(&budget).swap_with_retries(path, |current| match current {
-            None | Some(Value::Null) => Ok((true, Some(change.clone()))),
-            Some(_) => Ok((false, None)),
-        })
+        self.with_remaining_time(&budget)
+            .swap_with_retries(path, |current| match current {
+                None | Some(Value::Null) => Ok((true, Some(change.clone()))),
+                Some(_) => Ok((false, None)),
+            })
     }
 
     /// Applies `change` if the key is exactly as [`Self::get`] has returned it in `old`.
@@ -187,7 +194,7 @@ impl AgencyClient {
     }
 
     /// Returns a client with the time that is left of a budget, but at least enough for an agent that responds.
-    fn within(&self, budget: &RetryBudget<'_>) -> Self {
+    fn with_remaining_time(&self, budget: &RetryBudget<'_>) -> Self {
         let min_timeout = MIN_ATTEMPT_TIMEOUT.min(self.timeout());
         self.clone().with_timeout(budget.remaining().max(min_timeout))
     }
@@ -211,8 +218,11 @@ impl AgencyClient {
         })
     }
 
-    /// Applies the change that `compute` derives from the current value, if there is one. Returns the first
-    /// element of the pair that `compute` returns.
+    /// Reads the value at `path`, and writes a change on the condition that the value is still the same. Starts over
+    /// after a conflict, until the timeout.
+    ///
+    /// `compute` is called with the current value in each attempt. It returns the result for the caller, and the change
+    /// to write, or `None` to finish without writing.
     fn swap_with_retries<T, E: From<ClientError>>(
         &self,
         path: &str,
@@ -223,10 +233,10 @@ impl AgencyClient {
 
         let mut tries = 0;
         loop {
-            let last = self.within(&budget).get(&path)?;
+            let last = self.with_remaining_time(&budget).get(&path)?;
             let (result, change) = compute(last.as_ref())?;
             let Some(change) = change else { return Ok(result) };
-            if self.within(&budget).swap(&path, last.as_ref(), change)? {
+            if self.with_remaining_time(&budget).swap(&path, last.as_ref(), change)? {
                 return Ok(result);
             }
 
@@ -310,7 +320,8 @@ impl AgencyClient {
         })
     }
 
-    /// `step` returns the result of the call and the new value, or `None` if the current value is not an integer.
+    /// Replaces a number by compare-and-swap. `step` returns the result of the call and the new value, or `None` if the
+    /// current value is not an integer or the new one would overflow.
     fn update_counter<N: Into<Value>>(&self, path: &str, step: impl Fn(Option<&Value>) -> Option<(N, N)>) -> Result<N> {
         self.swap_with_retries(path, |current| match step(current) {
             Some((result, new)) => Ok((result, Some(assignment(path, &new.into())))),

@@ -1,4 +1,8 @@
 //! The effect of transactions, without writing them.
+//!
+//! The affected parts of the tree are read into a local `Store`, and the transactions are applied to that. Comparing
+//! the store before and after yields the changes, the data that would be overwritten unseen, and two new transactions:
+//! a *guarded* one, which fails if the values have changed since the preview, and one that undoes the changes.
 
 use std::collections::BTreeSet;
 use std::mem::discriminant;
@@ -70,13 +74,16 @@ impl AgencyClient {
             }
         }
 
-        exact_changes("", Some(before.root()), Some(store.root()), &mut preview.changes);
-        preview.guarded = transactions.first().map(|first| guarded(first, &before));
-        preview.undo = undo(&preview.changes, &store);
+        add_exact_changes("", Some(before.root()), Some(store.root()), &mut preview.changes);
+        preview.guarded = transactions.first().map(|first| guarded_transaction(first, &before));
+        preview.undo = undo_transaction(&preview.changes, &store);
         Ok(preview)
     }
 
     /// Reads all values that transactions depend on or replace, from one state of the agency.
+    ///
+    /// A write to `/a/b` also replaces `/a` if that is not an object, which a read of `/a/b` does not reveal. Such
+    /// parents are added to the paths, and everything is read again, so that the result comes from a single request.
     fn read_affected(&self, transactions: &[Transaction]) -> Result<Store> {
         let written = || transactions.iter().flat_map(Transaction::operations);
         let checked = transactions.iter().flat_map(Transaction::preconditions);
@@ -128,13 +135,15 @@ fn replaced_node<'a>(store: &Store, path: &'a str) -> &'a str {
         .unwrap_or(path)
 }
 
-/// Unlike `diff_trees`, distinguishes `1` from `1.0`, and returns only paths that can be written to.
-fn exact_changes(path: &str, before: Option<&Value>, after: Option<&Value>, changes: &mut Vec<TreeChange>) {
+/// Appends the differences at and below `path`, which is empty for the root. `None` stands for a missing key.
+///
+/// Unlike `diff_trees`, this distinguishes `1` from `1.0`, and yields only paths that can be written to.
+fn add_exact_changes(path: &str, before: Option<&Value>, after: Option<&Value>, changes: &mut Vec<TreeChange>) {
     match (before, after) {
         // An empty key cannot be addressed by a path.
         (Some(Value::Object(before)), Some(Value::Object(after))) if before.get("") == after.get("") => {
             for (key, before, after) in before.diff(after) {
-                exact_changes(&format!("{path}/{key}"), before, after, changes);
+                add_exact_changes(&format!("{path}/{key}"), before, after, changes);
             }
         }
         _ if before == after => {}
@@ -158,6 +167,7 @@ fn lost_paths(transaction: &Transaction, before: &Store, after: &Store) -> BTree
         if node == path && is_replacement {
             add_lost_contents(node, old, new, &mut lost);
         } else if new.is_some_and(|new| discriminant(old) != discriminant(new)) {
+            // The old value had the wrong type and was discarded, as by a `push` to a string or a write below a number.
             lost.insert(node.to_owned());
         }
     }
@@ -199,6 +209,7 @@ fn add_lost_contents(path: &str, old: &Value, new: Option<&Value>, lost: &mut BT
     }
 }
 
+/// Returns whether `add_lost_contents` finds anything. The paths are discarded, so their prefix does not matter.
 fn loses_contents(old: &Value, new: &Value) -> bool {
     let mut lost = BTreeSet::new();
     add_lost_contents("", old, Some(new), &mut lost);
@@ -206,7 +217,7 @@ fn loses_contents(old: &Value, new: &Value) -> bool {
 }
 
 /// The precondition that a node has this value.
-fn unchanged(node: Option<&Value>) -> Json {
+fn equality_precondition(node: Option<&Value>) -> Json {
     // The agency ignores hidden keys when it compares, just as a query omits them. It treats a missing key as equal to
     // `{}`.
     match node.map(|node| Store::from_value(node.clone()).read(&["/"])) {
@@ -221,8 +232,8 @@ fn raises_version(path: &str, operation: &Json) -> bool {
     VERSIONS.contains(&path) && operation["op"] == "increment"
 }
 
-/// Builds [`Preview::guarded`].
-fn guarded(transaction: &Transaction, before: &Store) -> Json {
+/// Adds preconditions that each replaced node still has its value from `before`. The author's own take precedence.
+fn guarded_transaction(transaction: &Transaction, before: &Store) -> Json {
     let mut preconditions = transaction.preconditions().clone();
     for (path, operation) in transaction.operations() {
         if raises_version(path, operation) {
@@ -231,7 +242,7 @@ fn guarded(transaction: &Transaction, before: &Store) -> Json {
         let node = replaced_node(before, path);
         // A condition that is not an object already states the value.
         if let Json::Object(condition) = preconditions.entry(node).or_insert_with(|| json!({})) {
-            for (operator, argument) in members(&unchanged(before.get(node))) {
+            for (operator, argument) in members(&equality_precondition(before.get(node))) {
                 condition.entry(operator.clone()).or_insert_with(|| argument.clone());
             }
         }
@@ -251,8 +262,8 @@ fn is_raised_version(change: &TreeChange) -> bool {
     }
 }
 
-/// Builds [`Preview::undo`].
-fn undo(changes: &[TreeChange], after: &Store) -> Option<Json> {
+/// Builds the transaction that reverts `changes`, provided that the new values and the cluster's id are as in `after`.
+fn undo_transaction(changes: &[TreeChange], after: &Store) -> Option<Json> {
     if changes.is_empty() {
         return None;
     }
@@ -272,9 +283,9 @@ fn undo(changes: &[TreeChange], after: &Store) -> Option<Json> {
             Some(value) => undo.set(path, value),
             None => undo.delete(path),
         };
-        undo = undo.when(path, unchanged(change.after.as_ref()));
+        undo = undo.when(path, equality_precondition(change.after.as_ref()));
     }
 
-    let undo = undo.when(paths::CLUSTER_ID, unchanged(after.get(paths::CLUSTER_ID)));
+    let undo = undo.when(paths::CLUSTER_ID, equality_precondition(after.get(paths::CLUSTER_ID)));
     Some(json!([undo.operations(), undo.preconditions()]))
 }

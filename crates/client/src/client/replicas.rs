@@ -3,6 +3,9 @@
 //! Equal checksums settle the matter at once. Different ones may be due to a write in flight, so they count only if
 //! neither they nor the shard's servers change for a while. A write can be held up for much longer than that. However,
 //! a leader commits a write after its followers, so such a write shows as a follower with a later revision.
+//!
+//! Whatever prevents a verdict on a shard is called an *obstacle*. The comparison makes passes over the shards that
+//! still have one, until none is left or the time is up.
 
 use std::collections::{BTreeMap, HashMap};
 use std::time::{Duration, Instant};
@@ -47,20 +50,26 @@ impl AgencyClient {
     pub fn compare_replicas(&self, shards: &[&str]) -> Result<BTreeMap<String, Comparison>> {
         let control = self.control();
         let clock = control.environment();
-        let dropped = blocked("it is no longer in the Plan");
+        // A shard keeps this result only if no pass finds it in the tree.
+        let dropped = inconclusive("it is no longer in the Plan");
         let mut results: BTreeMap<_, _> = shards.iter().map(|&name| (name.to_owned(), dropped.clone())).collect();
+        // This has the last readings of each shard, and the time since which they have been the same.
         let mut earlier: HashMap<String, (Vec<ReplicaReading>, Instant)> = HashMap::new();
         let mut silent = HashMap::new();
         let mut retries_began = None;
 
         loop {
-            let began = clock.now();
+            let pass_began = clock.now();
             let tree = self.tree()?;
             let mut is_complete = true;
             for shard in tree.shards() {
-                let Some(result) = results.get_mut(shard.name).filter(|result| result.obstacle.is_some()) else {
+                let Some(result) = results.get_mut(shard.name) else {
                     continue;
                 };
+                if result.obstacle.is_none() {
+                    // An earlier pass has already reached a verdict.
+                    continue;
+                }
 
                 // The readings name their servers in order, so a change of the leader also restarts the settle time.
                 let readings = self.read_replicas(&shard, &mut silent)?;
@@ -68,7 +77,7 @@ impl AgencyClient {
                     Some((before, since)) if before == readings => since,
                     _ => clock.now(),
                 };
-                let is_settled = began.saturating_duration_since(since) >= SETTLE_TIME;
+                let is_settled = pass_began.saturating_duration_since(since) >= SETTLE_TIME;
                 *result = compare_with_leader(&readings, is_settled);
                 is_complete &= result.obstacle.is_none();
                 earlier.insert(shard.name.to_owned(), (readings, since));
@@ -76,8 +85,9 @@ impl AgencyClient {
 
             let retries_began = *retries_began.get_or_insert_with(|| clock.now());
             let is_over = match control.operation_remaining() {
-                Some(remaining) => remaining <= RETRY_DELAY * 2 + clock.since(began),
-                None => began.saturating_duration_since(retries_began) >= RETRY_TIMEOUT,
+                // Stop while there is still time to return the results: another pass takes about as long as this one.
+                Some(remaining) => remaining <= RETRY_DELAY * 2 + clock.since(pass_began),
+                None => pass_began.saturating_duration_since(retries_began) >= RETRY_TIMEOUT,
             };
             if is_complete || is_over {
                 return Ok(results);
@@ -125,6 +135,7 @@ impl AgencyClient {
         Ok(readings)
     }
 
+    /// Asks one DB-server for the state of its replica. `log` is the id of the shard's replicated log, if it has one.
     fn read_replica(
         &self,
         server: &Server<'_>,
@@ -178,6 +189,7 @@ impl AgencyClient {
         self.send_once_to(&endpoint, Identity::Server(vec![server.id.to_owned()]), &request)
     }
 
+    /// Fetches a JSON document. A body that cannot be parsed becomes null, so the caller reports a missing attribute.
     fn get_from_dbserver(&self, server: &Server<'_>, target: &str) -> Result<Json> {
         let response = self.send_to_member(server, target)?;
         match response.status {
@@ -207,7 +219,7 @@ fn in_sync_replicas<'a>(shard: &Shard<'a>) -> Vec<&'a str> {
     [vec![leader], followers].concat()
 }
 
-fn blocked(obstacle: &str) -> Comparison {
+fn inconclusive(obstacle: &str) -> Comparison {
     Comparison {
         obstacle: Some(obstacle.to_owned()),
         ..Comparison::default()
@@ -217,8 +229,8 @@ fn blocked(obstacle: &str) -> Comparison {
 /// Compares the followers with the leader. `is_settled` says that the readings have lasted for [`SETTLE_TIME`].
 fn compare_with_leader(readings: &[ReplicaReading], is_settled: bool) -> Comparison {
     let (leader, followers) = match readings {
-        [] => return blocked("it has no established leader; try again when it has one"),
-        [Err(problem), ..] => return blocked(problem),
+        [] => return inconclusive("it has no established leader; try again when it has one"),
+        [Err(problem), ..] => return inconclusive(problem),
         [Ok(leader), followers @ ..] => (leader, followers),
     };
 
@@ -253,6 +265,9 @@ fn compare_with_leader(readings: &[ReplicaReading], is_settled: bool) -> Compari
 }
 
 /// A key that sorts revisions by their time.
+///
+/// A revision is a number written with `REVISION_DIGITS`, which are not in ASCII order. A longer revision is the later
+/// one, and those of equal length are compared by the values of their digits.
 fn revision_order(revision: &str) -> (usize, Vec<Option<usize>>) {
     let digits = revision.chars().map(|digit| REVISION_DIGITS.find(digit));
     (revision.len(), digits.collect())

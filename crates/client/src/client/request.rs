@@ -1,4 +1,7 @@
 //! Any request to the leader, or to one agent.
+//!
+//! These methods are for requests that the caller has composed itself. `is_read_only_request` decides whether such a
+//! request may be repeated after a lost response, and whether a read-only client may send it at all.
 
 use percent_encoding::percent_decode_str;
 
@@ -53,6 +56,7 @@ impl AgencyClient {
         self.send_once_to(&self.agent_endpoint(agent)?, Identity::Agent(agent.to_owned()), request)
     }
 
+    /// Makes a single attempt, which may take the whole timeout, and returns the response whatever its status.
     pub(super) fn send_once_to(
         &self,
         endpoint: &Endpoint,
@@ -68,6 +72,7 @@ impl AgencyClient {
         finish(self.request_agent(endpoint, &call))
     }
 
+    /// Validates a request and converts it for the retry loop. Fails if it may write and the client is read-only.
     fn api_call<'a>(&self, request: &AgencyRequest<'a>) -> Result<ApiCall<'a>> {
         let AgencyRequest {
             method,
@@ -124,7 +129,8 @@ pub fn is_read_only_request(method: &str, target: &str) -> bool {
     let path = target.split(['?', '#']).next().unwrap_or_default();
     let path = Endpoint::split_url(path).map_or(path, |(_, path)| path);
     match method.to_ascii_uppercase().as_str() {
-        // Raft messages between agents are GET requests, too; HTTP clients drop white space, servers undo escapes
+        // Raft messages between agents (`agency_priv`) change state although they may be GET requests. The name could
+        // be disguised with escapes, which servers undo, or with white space, which HTTP clients drop.
         "GET" | "HEAD" | "OPTIONS" => {
             let path = percent_decode_str(path).decode_utf8_lossy();
             !path.replace(|letter| letter <= ' ', "").contains("agency_priv")

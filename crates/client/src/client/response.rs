@@ -1,4 +1,8 @@
 //! Responses of agents and their classification.
+//!
+//! `classify` tells the retry loop what a status means: the request is done, goes to another agent, can be repeated, or
+//! has failed for good. The rest of this file parses bodies within limits, and quotes them in errors. An *error object*
+//! is the body with which ArangoDB reports a failure; it has `errorNum` and `errorMessage`.
 
 use std::marker::PhantomData;
 
@@ -66,7 +70,7 @@ impl Response {
 
     /// The server's error if the body is an error object, else [`ClientError::InvalidResponse`] with `reason`.
     pub(super) fn rejected_or_invalid(&self, reason: &str) -> ClientError {
-        if self.has("errorNum") {
+        if self.has_key("errorNum") {
             self.rejection()
         } else {
             self.invalid(reason)
@@ -94,7 +98,7 @@ impl Response {
     }
 
     /// Returns whether the body is an object with this key.
-    fn has(&self, key: &str) -> bool {
+    fn has_key(&self, key: &str) -> bool {
         self.error_object().get(key).is_some()
     }
 
@@ -126,7 +130,7 @@ pub(super) fn classify(call: &ApiCall<'_>, auth: &ClientAuth, response: Response
         // These carry results: a failed precondition, a reserved path, or client ids that are not found.
         412 => call.is_write(),
         403 => call.target == WRITE_PATH,
-        404 => call.target == INQUIRE_PATH && response.has("results"),
+        404 => call.target == INQUIRE_PATH && response.has_key("results"),
         _ => false,
     };
     if is_final {
@@ -134,7 +138,7 @@ pub(super) fn classify(call: &ApiCall<'_>, auth: &ClientAuth, response: Response
     }
 
     match status {
-        307 | 308 => match response.header("location").and_then(leader) {
+        307 | 308 => match response.header("location").and_then(parse_leader_location) {
             Some(leader) => Attempt::Redirected(leader),
             None => {
                 let reason = "redirect without a valid Location header".to_owned();
@@ -157,7 +161,7 @@ pub(super) fn classify(call: &ApiCall<'_>, auth: &ClientAuth, response: Response
         }
         404 | 501 => {
             // ArangoDB only says that it does not know the path; a proxy may say more
-            let message = if response.has("errorNum") {
+            let message = if response.has_key("errorNum") {
                 None
             } else {
                 response.server_message()
@@ -168,27 +172,30 @@ pub(super) fn classify(call: &ApiCall<'_>, auth: &ClientAuth, response: Response
                 message,
             })
         }
-        // A gateway may send another message after it has passed the request on.
+        // Only this exact message shows that an agent has refused the request without executing it. Any other 503 may
+        // come from a gateway that has already passed the request on.
         503 if response.error_object()["message"] == "No leader" => Attempt::Retry(AttemptError::NoLeader(None)),
-        _ if is_temporary_status(status) => Attempt::MaybeExecuted(match response.rejection() {
-            // This comes from an agent that has lost its leadership.
-            ClientError::Rejected {
-                error_num: Some(number),
-                message,
-                ..
-            } if number == i64::from(ErrorCode::HttpServiceUnavailable)
-                && message.eq_ignore_ascii_case("no leader") =>
-            {
-                AttemptError::NoLeader(None)
-            }
-            other => AttemptError::Status(other),
-        }),
+        _ if is_temporary_status(status) => Attempt::MaybeExecuted(temporary_failure(&response)),
         _ => Attempt::Rejected(response.rejection()),
     }
 }
 
+/// The error for a response with a temporary status. Recognizes that of an agent that has lost its leadership.
+fn temporary_failure(response: &Response) -> AttemptError {
+    match response.rejection() {
+        ClientError::Rejected {
+            error_num: Some(number),
+            message,
+            ..
+        } if number == i64::from(ErrorCode::HttpServiceUnavailable) && message.eq_ignore_ascii_case("no leader") => {
+            AttemptError::NoLeader(None)
+        }
+        other => AttemptError::Status(other),
+    }
+}
+
 /// The leader in a `Location` header; it must be an absolute URL.
-fn leader(location: &str) -> Option<Endpoint> {
+fn parse_leader_location(location: &str) -> Option<Endpoint> {
     if !location.contains("://") {
         return None;
     }
@@ -246,8 +253,8 @@ mod tests {
             "unix:///tmp/x",
             "http://",
         ] {
-            assert_eq!(leader(location), None, "{location}");
+            assert_eq!(parse_leader_location(location), None, "{location}");
         }
-        assert!(leader("https://h:1/_api/agency/read").is_some());
+        assert!(parse_leader_location("https://h:1/_api/agency/read").is_some());
     }
 }

@@ -1,4 +1,11 @@
 //! Sends requests with retries, until an agent has responded.
+//!
+//! There are three levels. An *operation* is one call of the client, and has a `RetryBudget` for its time. It sends one
+//! or more *requests*, each described by an `ApiCall`. A request takes one or more *attempts*, each of which is an HTTP
+//! exchange with the endpoint that an `EndpointSelector` has chosen.
+//!
+//! A request that is not idempotent is repeated only if it has certainly not been executed. Otherwise it ends with an
+//! unknown outcome, which `once` tries to resolve.
 
 use std::fmt;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -96,6 +103,7 @@ impl fmt::Display for ApiCall<'_> {
     }
 }
 
+/// The result of one attempt, classified by what may be done next.
 pub(super) enum Attempt {
     Done(Response),
     Redirected(Endpoint),
@@ -118,6 +126,7 @@ enum NextStep {
     },
 }
 
+/// The reason for a failed attempt. It becomes a `ClientError` only when the client gives up.
 pub(super) enum AttemptError {
     /// There is no leader. The error is set if the agents name a leader that cannot be reached.
     NoLeader(Option<HttpError>),
@@ -175,7 +184,7 @@ impl AgencyClient {
                 return Err(error);
             }
 
-            let (endpoint, reason) = match self.step(call, &mut selector, budget).await? {
+            let (endpoint, reason) = match self.try_next_endpoint(call, &mut selector, budget).await? {
                 NextStep::Return(response) => return Ok(response),
                 NextStep::Continue => continue,
                 NextStep::BackOff { endpoint, reason } => (endpoint, reason),
@@ -190,7 +199,7 @@ impl AgencyClient {
     }
 
     /// Makes one attempt at the endpoint that `selector` chooses, and records the result in it.
-    async fn step(
+    async fn try_next_endpoint(
         &self,
         call: &ApiCall<'_>,
         selector: &mut EndpointSelector<'_>,
@@ -201,6 +210,7 @@ impl AgencyClient {
         let attempt = self.attempt_with_discovery(call, &mut choice.endpoint, budget).await?;
         let endpoint = choice.endpoint.clone();
 
+        // Most results return from here. What remains is an error that rules out this endpoint, but not the others.
         let rejection = match attempt {
             Attempt::Done(response) => {
                 selector.succeeded(&endpoint);
@@ -264,6 +274,7 @@ impl AgencyClient {
             }
             // A gateway may have passed a write on before it sent this response.
             ClientError::InvalidResponse { .. } => call.is_idempotent,
+            // These are Forbidden, Method Not Allowed, Misdirected Request and Too Many Requests.
             ClientError::Rejected { status, .. } => matches!(status, 403 | 405 | 421 | 429),
             _ => true,
         }
@@ -295,20 +306,18 @@ impl AgencyClient {
         if let Some(known) = self.inner.endpoints.find(&location) {
             return Ok(known);
         }
-        if self.inner.options.discovery != Discovery::Off {
-            if self.is_downgrade(&location) {
-                return Err(HttpError::PlaintextAuth {
-                    endpoint: location.to_string(),
-                }
-                .into());
-            }
-            return Ok(location);
+        if self.inner.options.discovery == Discovery::Off {
+            return Err(ClientError::RedirectUnknown {
+                endpoint: from.url(),
+                location: location.url(),
+                known: self.endpoints().join(", "),
+            });
         }
-        Err(ClientError::RedirectUnknown {
-            endpoint: from.url(),
-            location: location.url(),
-            known: self.endpoints().join(", "),
-        })
+        if self.is_downgrade(&location) {
+            let endpoint = location.to_string();
+            return Err(HttpError::PlaintextAuth { endpoint }.into());
+        }
+        Ok(location)
     }
 
     /// Sends a request once to one agent.
@@ -381,6 +390,7 @@ impl AgencyClient {
             request = request.header("content-type", "application/json").body(call.body);
         }
 
+        // The caller's headers replace ours, including the credentials.
         for (name, value) in call.headers {
             request.headers.retain(|(known, _)| !known.eq_ignore_ascii_case(name));
             request.headers.push((name.clone(), value.clone()));
@@ -406,6 +416,7 @@ impl AgencyClient {
                 classify(call, self.auth(), response)
             }
             Err(HttpError::Stopped(stop)) => return Err(stop.into()),
+            // Only the request for the server's id was sent, so the call itself cannot have been executed.
             Err(HttpError::Unanswered(cause)) => match *cause {
                 HttpError::Protocol { .. } => Attempt::Rejected((*cause).into()),
                 _ => Attempt::Retry(AttemptError::Http(*cause)),
@@ -428,12 +439,13 @@ impl AgencyClient {
         })
     }
 
+    /// The limit of one attempt. The default is a third of the operation's timeout, which leaves time for other agents.
     pub(super) fn attempt_timeout(&self, call: &ApiCall<'_>) -> Duration {
         call.attempt_timeout
             .unwrap_or_else(|| (self.runtime().request_timeout(self.timeout()) / 3).max(MIN_ATTEMPT_TIMEOUT))
     }
 
-    /// [`no_response`] from any endpoint.
+    /// Builds the final error of a request, which names all endpoints as tried.
     pub(super) fn give_up(&self, error: AttemptError, budget: &RetryBudget<'_>) -> ClientError {
         no_response(error, budget, self.endpoints().join(", "))
     }

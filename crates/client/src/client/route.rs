@@ -211,30 +211,17 @@ impl AgencyClient {
         }
     }
 
+    /// Collects the states of all agents, starting from one that has responded, and chooses the route.
+    ///
+    /// The route leads to the leader if that has responded itself, in which case it may also become the current
+    /// endpoint. Otherwise it leads to the copy with the highest commit index.
     fn probe_from(&self, first: &Contact) -> Result<(Agents, Route)> {
         let members = self.agents_in(&first.config)?;
-        let mut contacts = self.forwarded_contacts(first)?;
-
-        let agents = if contacts.is_empty() {
-            let mut states = Vec::new();
-            for health in self.health_of(members, &[])?.agents {
-                if own_id(&health.config) == Some(&health.agent.id)
-                    && let Ok(endpoint) = self.pool_endpoint(&health.agent)
-                {
-                    contacts.push(Contact {
-                        endpoint,
-                        config: health.config.clone(),
-                    });
-                }
-                let config = match health.error {
-                    Some(error) => Err(error),
-                    None => Ok(health.config.into()),
-                };
-                states.push(AgentState::new(health.agent.id, health.agent.endpoint, config));
-            }
-            Agents::new(states)
+        let forwarded = self.forwarded_contacts(first)?;
+        let (agents, contacts) = if forwarded.is_empty() {
+            self.probe_pool(members)?
         } else {
-            agents_behind(&contacts, members)
+            (agents_behind(&forwarded, members), forwarded)
         };
 
         let leader = contacts
@@ -253,6 +240,30 @@ impl AgencyClient {
         let newest = newest.unwrap_or(first);
         let route = Route::Copy(newest.endpoint.clone(), leader_gap(&agents, newest));
         Ok((agents, route))
+    }
+
+    /// Asks each member at its address in the pool. Returns the states of all, and the contacts of those that have
+    /// responded with the expected id.
+    fn probe_pool(&self, members: Vec<Agent>) -> Result<(Agents, Vec<Contact>)> {
+        let mut states = Vec::new();
+        let mut contacts = Vec::new();
+        for health in self.health_of(members, &[])?.agents {
+            if own_id(&health.config) == Some(&health.agent.id)
+                && let Ok(endpoint) = self.pool_endpoint(&health.agent)
+            {
+                contacts.push(Contact {
+                    endpoint,
+                    config: health.config.clone(),
+                });
+            }
+
+            let config = match health.error {
+                Some(error) => Err(error),
+                None => Ok(health.config.into()),
+            };
+            states.push(AgentState::new(health.agent.id, health.agent.endpoint, config));
+        }
+        Ok((Agents::new(states), contacts))
     }
 
     /// The body of the response to a GET request, for an endpoint that is a coordinator or a single server.
@@ -336,6 +347,7 @@ impl AgencyClient {
         }
     }
 
+    /// Asks a coordinator for the agency's state, with retries. A refusal by another kind of server is `NotAnAgent`.
     async fn request_coordinator_state(&self, budget: &RetryBudget<'_>) -> Result<Response> {
         let result = self.request(&self.state_call(COORDINATOR_STATE_PATH), budget).await;
 
@@ -360,6 +372,7 @@ impl AgencyClient {
         budget: &RetryBudget<'_>,
         not_an_agent: ClientError,
     ) -> Result<Response> {
+        // The endpoint is remembered as a coordinator only if this read succeeds.
         self.inner.endpoints.set_coordinator(None);
         let response = match self.request_coordinator_state(budget).await {
             Err(ClientError::NotAnAgent { .. }) => return Err(not_an_agent),
@@ -402,7 +415,8 @@ pub fn agents_of_pool(asked: &[AgentState]) -> Option<Agents> {
 
 /// All members of the agency, based on what the reachable agents know about the others.
 fn agents_behind(contacts: &[Contact], members: Vec<Agent>) -> Agents {
-    // If both an old and a new leader respond, the new one counts.
+    // The witness is the agent with the most recent knowledge: it has the highest term, and within that term a leader
+    // is preferred. So if both an old and a new leader respond, the new one counts.
     let witness = contacts
         .iter()
         .max_by_key(|contact| (contact.number("term"), contact.is_leader()));
@@ -415,6 +429,7 @@ fn agents_behind(contacts: &[Contact], members: Vec<Agent>) -> Agents {
         if let Some(contact) = find_contact(contacts, &id, &endpoint) {
             return AgentState::new(id, endpoint, Ok(contact.config.clone().into()));
         }
+        // This member has not responded. The leader knows how it is doing, whereas a follower only knows who leads.
         match leader_contact {
             Some(contact) => {
                 let problem = lost_contact(contact, &id);

@@ -29,6 +29,7 @@ pub(super) struct EndpointSelector<'a> {
     elapsed_before: Duration,
     /// Whether the caller can turn to a coordinator if it learns that an endpoint is not an agent.
     accepts_coordinator: bool,
+    /// The target of a redirect that has not been followed yet.
     redirect: Option<Choice>,
     redirects: usize,
     max_redirects: usize,
@@ -41,6 +42,9 @@ pub(super) struct EndpointSelector<'a> {
 }
 
 /// The most that the attempts have shown about the agency.
+///
+/// The variants go from the least to the most informative, and the evidence of a request only ever rises: no connection
+/// was accepted, some server was reached, or an agent has shown that there is no usable leader.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Evidence {
     Unreachable,
@@ -74,6 +78,7 @@ impl<'a> EndpointSelector<'a> {
         })
     }
 
+    /// Records a final response. This is when the target of a redirect becomes an endpoint of the client.
     pub(super) fn succeeded(&self, endpoint: &Endpoint) {
         if !self.endpoints.contains(endpoint) {
             self.endpoints.promote(endpoint.clone());
@@ -107,6 +112,8 @@ impl<'a> EndpointSelector<'a> {
         self.endpoints.rotate(endpoint);
 
         let elapsed = self.budget.elapsed();
+        // An agent that responds during what may be an election does not count as failed. Otherwise every election
+        // would start a search for further members.
         let may_be_electing = elapsed < ELECTION_TIME.min(self.budget.remaining());
         if matches!(error, AttemptError::Http(_)) || !may_be_electing {
             self.endpoints.record_failure(endpoint, elapsed);
@@ -195,6 +202,9 @@ impl<'a> EndpointSelector<'a> {
         Some(self.take_rejection())
     }
 
+    /// Removes and returns the rejection to report; there must be at least one.
+    ///
+    /// If the caller can use a coordinator, a server that may be one wins, and becomes the current endpoint.
     fn take_rejection(&mut self) -> ClientError {
         if self.accepts_coordinator
             && let Some(index) = self.possible_coordinator()

@@ -1,4 +1,6 @@
 //! Reads the leader's tree into the model.
+//!
+//! A snapshot also needs the time of the cluster, against which the timestamps in the tree are judged.
 
 use std::time::{Duration, SystemTime};
 
@@ -80,6 +82,7 @@ impl AgencyClient {
         }
     }
 
+    /// Parses a body that may be very large, and gives up if the run is stopped meanwhile.
     pub(super) fn parse_value(&self, response: &Response) -> Result<Value> {
         response.check_value_count()?;
 

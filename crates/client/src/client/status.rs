@@ -1,4 +1,7 @@
 //! Configuration, state and health of the agents.
+//!
+//! Nearly everything here comes from `GET /_api/agency/config`, which any agent answers, even without a leader. It has
+//! that agent's view of the leader and the term, and the *pool*: the ids and addresses of all members.
 
 use std::time::Duration;
 
@@ -115,7 +118,7 @@ impl AgencyClient {
                     return Ok(leader);
                 }
                 if let Ok(endpoint) = self.pool_endpoint(&leader)
-                    && self.is_leader(&endpoint, &leader.id, HEALTH_TIMEOUT.min(budget.remaining()))?
+                    && self.confirms_leadership(&endpoint, &leader.id, HEALTH_TIMEOUT.min(budget.remaining()))?
                 {
                     self.log_leader(&endpoint);
                     self.adopt(endpoint);
@@ -123,6 +126,7 @@ impl AgencyClient {
                 }
             }
 
+            // This agent knows no leader, or one that does not confirm it, so the next agent is asked.
             endpoints.rotate(&endpoints.current());
             if !finish(budget.backoff())? {
                 return Err(self.give_up(AttemptError::NoLeader(None), &budget));
@@ -134,7 +138,7 @@ impl AgencyClient {
     ///
     /// # Errors
     /// Fails if sending the credentials to this agent is not allowed. Any other failure counts as `false`.
-    fn is_leader(&self, endpoint: &Endpoint, id: &str, timeout: Duration) -> Result<bool> {
+    fn confirms_leadership(&self, endpoint: &Endpoint, id: &str, timeout: Duration) -> Result<bool> {
         match finish(self.fetch_config(endpoint, timeout)) {
             Err(error @ ClientError::Http(HttpError::PlaintextAuth { .. })) => Err(error),
             config => Ok(config.is_ok_and(|config| leader_id(&config) == Some(id))),
@@ -154,6 +158,7 @@ impl AgencyClient {
         self.agents_in(&self.first_contact()?.config)
     }
 
+    /// The members in a configuration. An oversized pool is rejected, because a health check takes a thread for each.
     pub(super) fn agents_in(&self, config: &Value) -> Result<Vec<Agent>> {
         let agents = parse_agents(config);
         if agents.len() > MAX_AGENTS {
@@ -180,7 +185,7 @@ impl AgencyClient {
         let agents = environment.map_concurrently(members, |agent| self.agent_health(agent, forwarded));
         let mut agents = agents.into_iter().collect::<Result<Vec<_>>>()?;
 
-        let leader_id = majority(&agents);
+        let leader_id = majority_leader(&agents);
         for member in &mut agents {
             member.agent.is_leader = leader_id.as_ref() == Some(&member.agent.id);
         }
@@ -192,6 +197,7 @@ impl AgencyClient {
         })
     }
 
+    /// Checks one agent. A failure to reach it is part of the result; only a stopped run is an error.
     fn agent_health(&self, agent: Agent, forwarded: &[Contact]) -> Result<AgentHealth> {
         let config = match forwarded.iter().find(|contact| contact.id() == Some(&agent.id)) {
             Some(contact) => Ok(contact.config.clone()),
@@ -245,7 +251,7 @@ impl AgencyClient {
 }
 
 /// The leader that more than half of the agents know.
-fn majority(agents: &[AgentHealth]) -> Option<String> {
+fn majority_leader(agents: &[AgentHealth]) -> Option<String> {
     let named: Vec<&String> = agents.iter().filter_map(|member| member.leader_id.as_ref()).collect();
     for &candidate in &named {
         let votes = named.iter().filter(|id| **id == candidate).count();

@@ -1,4 +1,8 @@
 //! Polls the log, watches values, waits for conditions.
+//!
+//! Each of these builds on the one before. A *poll* is a request that the agent holds until the log has entries from a
+//! given index on. A *watch* polls in a loop, and reads its value again whenever an entry may have touched its path; it
+//! never applies entries itself. `wait_until` is a watch that ends once the value meets a condition.
 
 use std::ops::ControlFlow;
 use std::time::Duration;
@@ -127,21 +131,23 @@ impl AgencyClient {
 
         // Each request has its usual timeout, and ends with the watch.
         let budget = |minimum: Duration| self.budget_for(total.remaining().max(minimum).min(max_timeout));
-        let first_read = if timeout.is_zero() { max_timeout } else { Duration::ZERO };
+        // With a timeout of zero, the value still has to be read once.
+        let min_first_timeout = if timeout.is_zero() { max_timeout } else { Duration::ZERO };
         // The index is read before the value, so that no change between the two requests is missed.
-        let mut next = match self.commit_index(&budget(first_read)) {
+        let mut next = match self.commit_index(&budget(min_first_timeout)) {
             Err(ClientError::NotAnAgent { .. }) => {
                 return self.watch_by_reading(&path, &total, changed);
             }
             index => index?.saturating_add(1),
         };
 
-        let mut value = finish(self.get_with_budget(&path, &budget(first_read)))?;
+        let mut value = finish(self.get_with_budget(&path, &budget(min_first_timeout)))?;
         if changed(value.as_ref())?.is_break() {
             return Ok(true);
         }
 
-        let mut idle = self.budget_for(total.remaining());
+        // This budget paces polls that return nothing. It is replaced on progress, which resets its backoff.
+        let mut idle_budget = self.budget_for(total.remaining());
         loop {
             let left = total.remaining();
             if left.is_zero() {
@@ -151,7 +157,8 @@ impl AgencyClient {
             // The last poll gets little extra time, so that the watch ends on time.
             let wait = self.inner.control.clamp(left.min(WATCH_POLL_TIMEOUT));
             let slack = POLL_GRACE.min(left.saturating_sub(wait) + WATCH_GRACE);
-            let polling = self.budget();
+            let poll_timer = self.budget();
+            // The first attempt has no retries, so that a loss of contact is noticed and reported at once.
             let poll = finish(self.poll_within(&self.budget_for(wait + slack).without_retries(), next, wait, slack));
             let poll = self.regain_contact(&path, &total, poll, || {
                 finish(self.poll_within(&budget(WATCH_GRACE), next, Duration::ZERO, POLL_GRACE))
@@ -164,16 +171,17 @@ impl AgencyClient {
             };
 
             if poll.commit_index >= next {
-                idle = self.budget_for(total.remaining());
-            } else if polling.elapsed() < IMMEDIATE_RESPONSE_TIME {
+                idle_budget = self.budget_for(total.remaining());
+            } else if poll_timer.elapsed() < IMMEDIATE_RESPONSE_TIME {
                 // The agent has returned at once without new entries, so polling again would be a busy loop.
-                let has_time = finish(idle.backoff()).map_err(ClientError::from)?;
+                let has_time = finish(idle_budget.backoff()).map_err(ClientError::from)?;
                 if !has_time {
                     return Ok(false);
                 }
             }
 
             let has_changed = may_have_changed(&poll, next, &path);
+            // The position moves only past entries that were received, or that the following read covers.
             if has_changed || poll.first_index.is_some() {
                 next = poll.commit_index.saturating_add(1);
             }
@@ -206,6 +214,7 @@ impl AgencyClient {
     ) -> Result<bool, E> {
         let mut last = None;
         loop {
+            // A failure of the first read is an error. Only later reads wait for the agency to come back.
             let value = match last {
                 None => self.get(path)?,
                 Some(_) => self.read_watched(path, total, || self.budget())?,
@@ -224,7 +233,8 @@ impl AgencyClient {
         }
     }
 
-    /// Reads the value of a watch that has begun.
+    /// Reads the value of a watch that has begun, and outlasts a loss of contact. `total` is the time of the whole
+    /// watch, and `budget` makes the budget of each read.
     fn read_watched<'a>(
         &self,
         path: &str,
@@ -331,11 +341,13 @@ pub(super) fn may_have_changed(poll: &PollResult, next: u64, path: &str) -> bool
     }
 }
 
+/// Returns whether the poll has every entry from `first` up to its commit index.
 fn has_all_entries(poll: &PollResult, first: u64) -> bool {
     let indices = poll.log.iter().map(|entry| entry.index);
     !poll.log.is_empty() && indices.eq(first..=poll.commit_index)
 }
 
+/// Returns whether an entry writes at, above or below `path`. An entry of an unknown form is assumed to do so.
 fn affects(entry: &PollEntry, path: &str) -> bool {
     let operations = entry.operations.as_object();
     operations.is_none_or(|operations| operations.keys().any(|changed| overlap(path, changed)))

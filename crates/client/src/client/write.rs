@@ -1,4 +1,7 @@
 //! Writes. Every transaction has a client id, so that the client can look up its outcome if the response is lost.
+//!
+//! This file validates transactions, assigns the ids and interprets the results; `once` does the sending. The exception
+//! is the transient store, which has no log, so its requests have no ids and are simply retried.
 
 use agencysh_store::store::transaction::is_reserved_path;
 use agencysh_store::{Object, OperationError, Store};
@@ -74,26 +77,27 @@ impl AgencyClient {
     }
 
     pub(super) async fn send_transact(&self, items: &[Value]) -> Result<(u16, Vec<Value>)> {
-        if !items.iter().all(is_read) {
-            self.check_writable()?;
-
-            let mut items = items.to_vec();
-            let mut origin = IdOrigin::Client;
-            for item in items.iter_mut().filter(|item| !is_read(item)) {
-                if item[2].as_str().is_some_and(|id| !id.is_empty()) {
-                    origin = IdOrigin::Caller;
-                } else if let Value::Array(parts) = item {
-                    // The id is the third element, so missing preconditions become `{}`.
-                    parts.resize(parts.len().max(3), json!({}));
-                    parts[2] = new_client_id(self.runtime()).into();
-                }
-                check_transact_write(item)?;
-            }
-            return self.send_once(WriteCall::Transact, &items, origin).await;
+        // Reads are safe to repeat, so they need no client ids.
+        if items.iter().all(is_read) {
+            let response = self.post_json(TRANSACT_PATH, items, &self.budget()).await?;
+            return Ok((response.status, results(&response, items.len())?));
         }
+        self.check_writable()?;
 
-        let response = self.post_json(TRANSACT_PATH, items, &self.budget()).await?;
-        Ok((response.status, results(&response, items.len())?))
+        // Each write is `[operations, preconditions, id]`, and gets an id unless the caller has chosen one.
+        let mut items = items.to_vec();
+        let mut origin = IdOrigin::Client;
+        for item in items.iter_mut().filter(|item| !is_read(item)) {
+            if item[2].as_str().is_some_and(|id| !id.is_empty()) {
+                origin = IdOrigin::Caller;
+            } else if let Value::Array(parts) = item {
+                // The id is the third element, so missing preconditions become `{}`.
+                parts.resize(parts.len().max(3), json!({}));
+                parts[2] = new_client_id(self.runtime()).into();
+            }
+            check_transact_write(item)?;
+        }
+        self.send_once(WriteCall::Transact, &items, origin).await
     }
 
     /// Runs reads and writes on the leader's transient store. Returns a boolean for each write and a tree for each
@@ -200,6 +204,7 @@ pub(super) fn log_indices(response: &Response, expected: usize) -> Result<Vec<u6
         .ok_or_else(|| response.rejected_or_invalid(WRONG_RESULT_COUNT))
 }
 
+/// Parses the response of `transact` or `transient`: an array with one result for each of the `expected` items.
 pub(super) fn results(response: &Response, expected: usize) -> Result<Vec<Value>> {
     match response.json()? {
         Value::Array(items) if items.len() == expected => Ok(items),

@@ -1,4 +1,7 @@
-//! One connection.
+//! A connection to one ArangoDB server, with its options and errors.
+//!
+//! A `Connection` is not a socket: its HTTP client opens and pools those. It adds the database to each path and the
+//! credentials to each request. With a user and a password, it logs in first and reuses the resulting token.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -135,8 +138,10 @@ impl Connection {
                 if self.credentials.current().is_none() {
                     let body = json!({ "username": username, "password": password });
                     let login = ServerRequest::new("POST", LOGIN_PATH).body(RequestBody::Text(body.to_string()));
-                    let response = self.exchange(login, LOGIN_PATH, None, remaining(), settings, control)?;
-                    if !self.credentials.store_login(&response, user, self.endpoint())? {
+                    let no_auth = None;
+                    let response = self.exchange(login, LOGIN_PATH, no_auth, remaining(), settings, control)?;
+                    let is_logged_in = self.credentials.store_login(&response, user, self.endpoint())?;
+                    if !is_logged_in {
                         return Ok(response);
                     }
                 }
@@ -148,6 +153,7 @@ impl Connection {
 
         let path = self.full_path(&request.path);
         let response = self.exchange(request, &path, auth, remaining(), settings, control)?;
+        // The token may no longer be valid, so the next request logs in again.
         if response.status == 401 {
             self.credentials.forget();
         }
@@ -191,6 +197,8 @@ impl Connection {
         }
     }
 
+    /// Encodes a request, sends it with exactly these credentials, and parses the response. It goes to `path`, which
+    /// unlike the request's own path has to be complete.
     fn exchange(
         &self,
         request: ServerRequest,

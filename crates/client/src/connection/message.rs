@@ -66,7 +66,9 @@ impl ServerRequest {
         self
     }
 
-    /// Encodes headers and body.
+    /// Returns the headers and the body to send. Headers that the caller has set take precedence over the defaults.
+    ///
+    /// The body is compressed if the settings ask for that at its size, and if it actually gets smaller.
     pub(super) fn encode(self, settings: SharedConnectionSettings) -> (Vec<(String, String)>, Vec<u8>) {
         let accepted = if settings.force_json { JSON } else { VELOCYPACK };
         let (media_type, body) = match self.body {
@@ -175,7 +177,7 @@ impl ServerResponse {
                 }
                 let parsed = json::parse_ordered(&bytes);
                 let parsed = parsed.map_err(|error| invalid(format!("{error} in {}", excerpt(&bytes))))?;
-                (text(bytes), Some(parsed))
+                (lossy_text(bytes), Some(parsed))
             }
             VELOCYPACK if bytes == VELOCYPACK_NONE => (ResponseContent::Empty, None),
             VELOCYPACK => match vpack::decode_lenient(&bytes) {
@@ -191,7 +193,7 @@ impl ServerResponse {
                 Err(error) => return Err(invalid(error.to_string())),
                 Ok(decoded) => (ResponseContent::Bytes(bytes), Some(decoded)),
             },
-            name if name.starts_with("text/") => (text(bytes), None),
+            name if name.starts_with("text/") => (lossy_text(bytes), None),
             _ => (ResponseContent::Bytes(bytes), None),
         };
 
@@ -251,7 +253,7 @@ impl ServerResponse {
 }
 
 /// Replaces invalid UTF-8 by U+FFFD.
-fn text(bytes: Vec<u8>) -> ResponseContent {
+fn lossy_text(bytes: Vec<u8>) -> ResponseContent {
     let text = String::from_utf8(bytes);
     ResponseContent::Text(text.unwrap_or_else(|error| String::from_utf8_lossy(error.as_bytes()).into_owned()))
 }

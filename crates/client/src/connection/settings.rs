@@ -11,7 +11,8 @@ pub struct SharedConnectionSettings {
     pub connect_timeout: Duration,
     /// True if bodies are JSON instead of VelocyPack.
     pub force_json: bool,
-    /// True to request compressed responses. False also keeps requests from being compressed.
+    /// `Some(true)` asks for compressed responses, and `Some(false)` turns off all compression. With `None`, only
+    /// requests are compressed, according to `compress_from_bytes`.
     pub compress: Option<bool>,
     /// The size from which the body of a request is compressed; 0 means never.
     pub compress_from_bytes: usize,

@@ -1,4 +1,9 @@
 //! Sends requests: timeouts, redirects, bodies, errors.
+//!
+//! A request passes through four layers. `transfer` follows redirects and checks that each target is allowed. `deliver`
+//! takes a connection from the pool and, where required, has the server show its id first. `exchange` sends the request
+//! on that connection. `receive` decompresses the body into a *sink*, a writer that the caller chooses once the status
+//! is known.
 
 use std::borrow::Cow;
 use std::io::{Read, Write};
@@ -137,6 +142,7 @@ impl HttpClient {
         // The body of a redirect is read and discarded, so that the connection can be reused.
         let follows_redirects = request.max_redirects > 0;
         let is_followed = |status| follows_redirects && matches!(status, 301 | 302 | 307);
+        // The caller's function can be called only once, so it is saved for the response that is not followed.
         let mut final_sink = Some(sink);
         let mut sink = |status| {
             if is_followed(status) {
@@ -164,7 +170,7 @@ impl HttpClient {
                     }
                 }
                 // Each redirect has its own connect timeout.
-                time = time.rest();
+                time = time.restarted();
             }
 
             let response = client.deliver(&request, &endpoint, time, &mut sink)?;
@@ -173,6 +179,7 @@ impl HttpClient {
             }
 
             let mut location = redirect_target(&request.url, &response)?;
+            // The scheme `h2` selects HTTP/2. A redirect within the same server keeps that version.
             if endpoint.is_http2() && endpoint.serves(&location) && location.starts_with("http") {
                 location.replace_range(.."http".len(), "h2");
             }
@@ -199,6 +206,9 @@ impl HttpClient {
     }
 
     /// Sends a request to one server, which has to show its id first if its address is a learnt one.
+    ///
+    /// A pooled connection may turn out to be closed. Nothing has been sent then, so the loop starts over with a new
+    /// one.
     fn deliver(
         &self,
         request: &Request,
@@ -213,6 +223,7 @@ impl HttpClient {
 
         loop {
             if let Some(recipient) = &recipient {
+                // If the caller asks for the id itself, one response serves both the check and the caller.
                 if recipient.is_identity_request(request) {
                     let answer = self.send_identity_request(&mut connection, request.clone(), time)?;
                     self.verify_identity(&mut connection, recipient, &answer, request)?;
@@ -230,7 +241,7 @@ impl HttpClient {
                     let answer = self.request_identity(request, &mut connection, recipient, time)?;
                     self.verify_identity(&mut connection, recipient, &answer, request)?;
                     has_asked = true;
-                    time = time.rest();
+                    time = time.restarted();
                 }
             }
 
@@ -368,7 +379,7 @@ impl HttpClient {
             match connection.send(&self.dialer, head, &request.body) {
                 Ok(Some(response)) => response,
                 Ok(None) => return Ok(None),
-                Err(error) => return Err(translate(error, &request.url)),
+                Err(error) => return Err(error_from_ureq(error, &request.url)),
             }
         };
 
@@ -396,8 +407,8 @@ impl RequestDeadline<'_> {
         self.control.environment().now()
     }
 
-    /// The limit of a further request with the same end.
-    fn rest(self) -> Self {
+    /// The same deadline counted from now, which gives the next exchange a full connect timeout.
+    fn restarted(self) -> Self {
         Self {
             start: self.now(),
             ..self
@@ -419,7 +430,7 @@ fn move_body(mut response: Response, sink: &mut SinkForStatus<'_, '_>) -> Result
 
 /// The request line and the headers.
 fn head_of(request: &Request, endpoint: &Endpoint) -> Result<http::Request<()>> {
-    let invalid = |reason: http::Error| translate(ureq::Error::Http(reason), request.url.as_str());
+    let invalid = |reason: http::Error| error_from_ureq(ureq::Error::Http(reason), request.url.as_str());
     let mut builder = http::Request::builder()
         .method(request.method.as_bytes())
         .uri(parse_uri(&with_http_scheme(&request.url))?);
@@ -487,12 +498,12 @@ fn receive(
         missing: length.unwrap_or(0),
     };
     let encoding = parts.headers.get(header::CONTENT_ENCODING).map(HeaderValue::as_bytes);
-    let mut decoded = decoder(encoding, &mut raw).map_err(|error| translate(error.into(), &url))?;
-    copy(&mut decoded, sink.unwrap_or(&mut std::io::sink()), limit, &url)?;
+    let mut decoded = decoder(encoding, &mut raw).map_err(|error| error_from_ureq(error.into(), &url))?;
+    copy_body(&mut decoded, sink.unwrap_or(&mut std::io::sink()), limit, &url)?;
 
     // A decoder stops at the end of its data, where it has not yet seen whether the body ends as it should.
     drop(decoded);
-    std::io::copy(&mut raw, &mut std::io::sink()).map_err(|error| translate(error.into(), &url))?;
+    std::io::copy(&mut raw, &mut std::io::sink()).map_err(|error| error_from_ureq(error.into(), &url))?;
 
     let headers = parts
         .headers
@@ -525,6 +536,7 @@ fn announced_length(method: &str, response: &http::response::Parts) -> Option<u6
 /// Fails if a body ends before its announced length.
 struct CompleteBody<R> {
     body: R,
+    /// The announced bytes that have not been read yet; 0 if no length was announced.
     missing: u64,
 }
 
@@ -539,8 +551,8 @@ impl<R: Read> Read for CompleteBody<R> {
     }
 }
 
-/// Copies a body in chunks.
-fn copy(reader: &mut dyn Read, sink: &mut dyn Write, limit: u64, url: &str) -> Result<()> {
+/// Copies a decompressed body to `sink`. Fails once it exceeds `limit` bytes, or the request's time is up.
+fn copy_body(reader: &mut dyn Read, sink: &mut dyn Write, limit: u64, url: &str) -> Result<()> {
     let mut remaining = limit;
     let mut buffer = [0; CHUNK_BYTES];
     loop {
@@ -548,7 +560,7 @@ fn copy(reader: &mut dyn Read, sink: &mut dyn Write, limit: u64, url: &str) -> R
             Ok(0) => return Ok(()),
             Ok(amount) => amount,
             Err(error) if error.kind() == std::io::ErrorKind::Interrupted => continue,
-            Err(error) => return Err(translate(error.into(), url)),
+            Err(error) => return Err(error_from_ureq(error.into(), url)),
         };
 
         // A small compressed body can expand to a large one.
@@ -637,7 +649,7 @@ fn decoder<'r>(encoding: Option<&[u8]>, mut compressed: impl Read + 'r) -> std::
 }
 
 /// Converts an error of ureq.
-fn translate(error: ureq::Error, url: &str) -> HttpError {
+fn error_from_ureq(error: ureq::Error, url: &str) -> HttpError {
     let endpoint = current_request::endpoint_name();
     match error {
         // Errors of our own connector and transport come back as `Other`.
@@ -648,7 +660,7 @@ fn translate(error: ureq::Error, url: &str) -> HttpError {
                 reason: other.to_string(),
             },
         },
-        ureq::Error::Io(source) => translate_io(source, endpoint),
+        ureq::Error::Io(source) => error_from_io(source, endpoint),
         ureq::Error::BadUri(reason) => HttpError::BadUrl {
             url: url.to_owned(),
             reason,
@@ -671,7 +683,8 @@ fn translate(error: ureq::Error, url: &str) -> HttpError {
     }
 }
 
-fn translate_io(source: std::io::Error, endpoint: String) -> HttpError {
+/// Converts an I/O error, which may also wrap an error of rustls or come from a decompressor.
+fn error_from_io(source: std::io::Error, endpoint: String) -> HttpError {
     use std::io::ErrorKind;
     if let Some(error) = source.get_ref().and_then(|inner| inner.downcast_ref::<rustls::Error>()) {
         return tls::error_from_rustls(error, endpoint);

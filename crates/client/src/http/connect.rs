@@ -1,4 +1,7 @@
 //! Resolves host names and connects, giving up when the request times out or is stopped.
+//!
+//! No wait here may block for long, or Ctrl-C would go unnoticed. TCP connects are therefore non-blocking and polled.
+//! Calls that cannot be polled, such as the resolver, run on a thread that can be abandoned.
 
 use std::io::{self, Error, ErrorKind};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpStream, ToSocketAddrs};
@@ -54,6 +57,7 @@ impl Dialer {
         tls::handshake(config, host, adapter(plain))
     }
 
+    /// Opens the unencrypted connection, by way of a mapped address or a proxy if the routing says so.
     fn open(&self, endpoint: &Endpoint) -> Result<PollingTransport> {
         match endpoint {
             Endpoint::Unix { path } => {
@@ -62,8 +66,8 @@ impl Dialer {
                 }
                 // This blocks while the server's backlog is full.
                 let path = path.clone();
-                let stream = run_until_deadline(|| UnixStream::connect(path))?.map_err(unreachable)?;
-                PollingTransport::new(OwnedFd::from(stream).into()).map_err(unreachable)
+                let stream = run_until_deadline(|| UnixStream::connect(path))?.map_err(connect_error)?;
+                PollingTransport::new(OwnedFd::from(stream).into()).map_err(connect_error)
             }
             Endpoint::Tcp { host, port, tls, .. } => {
                 let (host, port) = self.routing.address(host, *port);
@@ -78,7 +82,7 @@ impl Dialer {
 
 /// Connects through a proxy. Every error names it.
 fn tunnel(proxy: &Proxy, host: &str, port: u16) -> Result<PollingTransport> {
-    let failure = |reason: &str| unreachable(Error::other(format!("the proxy {proxy} {reason}")));
+    let failure = |reason: &str| connect_error(Error::other(format!("the proxy {proxy} {reason}")));
     let name_proxy = |error| match error {
         HttpError::Unreachable { source, .. } | HttpError::Resolve { source, .. } => {
             failure(&format!("cannot be reached: {source}"))
@@ -92,6 +96,7 @@ fn tunnel(proxy: &Proxy, host: &str, port: u16) -> Result<PollingTransport> {
         Ok(()) => Ok(transport),
         Err(TunnelError::Refused(reason)) => Err(refusal(proxy, reason)),
         Err(error) => {
+            // A timeout or a stop also ends the handshake with an error, and is then the real cause.
             current_request::remaining(HttpPhase::Connect).map_err(name_proxy)?;
             Err(failure(&error.to_string()))
         }
@@ -107,14 +112,14 @@ fn refusal(proxy: &Proxy, reason: String) -> HttpError {
 }
 
 fn connect(host: &str, port: u16) -> Result<PollingTransport> {
-    let stream = first_to_accept(&addresses(host, port)?)?;
-    stream.set_nonblocking(false).map_err(unreachable)?;
-    stream.set_nodelay(true).map_err(unreachable)?;
-    PollingTransport::new(stream).map_err(unreachable)
+    let stream = first_to_accept(&resolve(host, port)?)?;
+    stream.set_nonblocking(false).map_err(connect_error)?;
+    stream.set_nodelay(true).map_err(connect_error)?;
+    PollingTransport::new(stream).map_err(connect_error)
 }
 
 /// Resolves a host name; IP addresses and `localhost` need no resolver, and so no thread.
-fn addresses(host: &str, port: u16) -> Result<Vec<SocketAddr>> {
+fn resolve(host: &str, port: u16) -> Result<Vec<SocketAddr>> {
     let host = host.trim_start_matches('[').trim_end_matches(']');
     if let Ok(address) = host.parse::<IpAddr>() {
         return Ok(vec![SocketAddr::new(address, port)]);
@@ -152,15 +157,16 @@ fn first_to_accept(addresses: &[SocketAddr]) -> Result<TcpStream> {
                 Ok(stream) => pending.push(stream),
                 Err(error) => last_error = error,
             }
+            // If time is short, this address and the untried ones share it, so that each gets its turn.
             let fair_share = remaining.div_f64((untried.len() + 1) as f64);
             next_start = Instant::now() + fair_share.min(CONNECTION_ATTEMPT_DELAY);
             continue;
         }
         if pending.is_empty() {
-            return Err(unreachable(last_error));
+            return Err(connect_error(last_error));
         }
 
-        if let Some(index) = finished_attempt(&pending).map_err(unreachable)? {
+        if let Some(index) = wait_for_attempt(&pending).map_err(connect_error)? {
             let stream = pending.remove(index);
             match stream.take_error() {
                 Ok(None) => return Ok(stream),
@@ -170,6 +176,7 @@ fn first_to_accept(addresses: &[SocketAddr]) -> Result<TcpStream> {
     }
 }
 
+/// Starts to connect without waiting. The socket becomes writable once the attempt has succeeded or failed.
 fn begin_connect(address: SocketAddr) -> io::Result<TcpStream> {
     let socket = Socket::new(Domain::for_address(address), Type::STREAM, None)?;
     socket.set_nonblocking(true)?;
@@ -180,13 +187,14 @@ fn begin_connect(address: SocketAddr) -> io::Result<TcpStream> {
 }
 
 /// Waits briefly for one of the attempts to succeed or fail, and returns its index.
-fn finished_attempt(pending: &[TcpStream]) -> io::Result<Option<usize>> {
+fn wait_for_attempt(pending: &[TcpStream]) -> io::Result<Option<usize>> {
     let mut sockets: Vec<_> = pending
         .iter()
         .map(|stream| PollFd::new(stream.as_fd(), PollFlags::POLLOUT))
         .collect();
     let timeout = PollTimeout::try_from(POLL_INTERVAL).expect("the interval is a few milliseconds");
     match poll(&mut sockets, timeout) {
+        // `any` returns `None` for events that nix does not know, which count as well.
         Ok(_) => Ok(sockets.iter().position(|socket| socket.any() != Some(false))),
         Err(Errno::EINTR) => Ok(None),
         Err(error) => Err(error.into()),
@@ -199,12 +207,12 @@ fn run_until_deadline<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'stat
         "http-connect",
         work,
         || current_request::remaining(HttpPhase::Connect),
-        unreachable,
+        connect_error,
     )
 }
 
 /// The error for a failed connect. A socket timeout is reported as a request timeout if the request's time is up.
-fn unreachable(source: Error) -> HttpError {
+fn connect_error(source: Error) -> HttpError {
     if source.kind() == ErrorKind::TimedOut
         && let Err(timeout) = current_request::remaining(HttpPhase::Connect)
     {

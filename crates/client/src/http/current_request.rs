@@ -62,6 +62,7 @@ pub(super) fn enter(request: CurrentRequest) -> CurrentRequestGuard {
     CurrentRequestGuard(CURRENT.replace(Some(request)))
 }
 
+/// Applies `read` to the request of this thread. Returns `None` outside a request.
 fn current<T>(read: impl FnOnce(&CurrentRequest) -> T) -> Option<T> {
     CURRENT.with_borrow(|request| request.as_ref().map(read))
 }
@@ -103,6 +104,7 @@ pub(super) fn remaining(phase: HttpPhase) -> Result<Duration> {
     // The values are cloned, because the wait hook of the `RunControl` may send a request on this thread.
     let request = current(|request| (request.control.clone(), request.time_window(phase)));
     let Some((control, Range { start, end })) = request else {
+        // Outside a request there is no deadline, so some time is always left.
         return Ok(Duration::from_secs(1));
     };
 

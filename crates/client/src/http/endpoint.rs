@@ -1,4 +1,8 @@
 //! Server endpoints in all notations of ArangoDB.
+//!
+//! `tcp://db:8529`, `http+tcp://db:8529`, `http://db:8529` and `db` all parse to the same `Endpoint`. Requests are
+//! addressed by URL, so an endpoint can also be turned into one, and be found in one. A Unix socket has no host, so its
+//! URL has a made-up one that encodes the socket's path in hex.
 
 use std::path::PathBuf;
 
@@ -102,7 +106,7 @@ impl Endpoint {
     /// # Errors
     /// [`EndpointError`].
     pub fn parse(text: &str) -> Result<Self, EndpointError> {
-        Self::with_ports(text, DEFAULT_PORT, DEFAULT_PORT)
+        Self::parse_with_default_ports(text, DEFAULT_PORT, DEFAULT_PORT)
     }
 
     /// Splits a URL into endpoint and path with query; the default ports are 80 and 443.
@@ -115,7 +119,7 @@ impl Endpoint {
             .find(['/', '?', '#'])
             .map_or(url.len(), |at| after_scheme + at);
 
-        let endpoint = Self::with_ports(&url[..end], 80, 443)?;
+        let endpoint = Self::parse_with_default_ports(&url[..end], 80, 443)?;
         let path = &url[end..];
 
         if let Self::Tcp { host, tls: false, .. } = &endpoint
@@ -127,7 +131,7 @@ impl Endpoint {
     }
 
     /// Parses an endpoint, with the default ports for connections without and with TLS.
-    fn with_ports(text: &str, plain_port: u16, tls_port: u16) -> Result<Self, EndpointError> {
+    fn parse_with_default_ports(text: &str, plain_port: u16, tls_port: u16) -> Result<Self, EndpointError> {
         let (scheme, rest) = match text.split_once("://") {
             Some((scheme, rest)) => (scheme.to_ascii_lowercase(), rest),
             None => ("tcp".to_owned(), text),
@@ -159,13 +163,8 @@ impl Endpoint {
             }
         };
 
-        let rest = rest.strip_suffix('/').unwrap_or(rest);
-        let (address, prefix) = match rest.find('/').map(|at| rest.split_at(at)) {
-            Some((authority, path)) if !path.contains('@') => (parse_address(authority), path),
-            // A slash before an `@` may be part of a password, but `h:1/@other` could name either host.
-            Some((authority, _)) if parse_address(authority).is_some() => (None, ""),
-            _ => (parse_address(rest), ""),
-        };
+        let (address, prefix) = split_address(rest);
+        // The prefix is empty or begins with a slash, so the first piece is always empty.
         if !prefix.split('/').skip(1).all(is_prefix_segment) {
             return Err(EndpointError::Path {
                 path: prefix.to_owned(),
@@ -221,6 +220,8 @@ impl Endpoint {
     }
 
     /// The endpoint, with its prefix, in the URL of one of ArangoDB's APIs.
+    ///
+    /// The paths of these APIs begin with `/_`, so `http://db:80/graphs/_api/version` yields `http://db:80/graphs`.
     pub(crate) fn of_api_url(url: &str) -> Result<Self, EndpointError> {
         let (origin, path) = Self::split_url(url)?;
         match path.split_once("/_") {
@@ -264,6 +265,20 @@ impl Endpoint {
     }
 }
 
+/// Splits what follows the scheme into the result of `parse_address` and the path prefix, which is empty if there is
+/// none. For example, `db:8529/graphs/` has the prefix `/graphs`.
+fn split_address(text: &str) -> (Option<(String, Option<u16>)>, &str) {
+    let text = text.strip_suffix('/').unwrap_or(text);
+    match text.find('/').map(|at| text.split_at(at)) {
+        Some((authority, path)) if !path.contains('@') => (parse_address(authority), path),
+        // A slash before an `@` may be part of a password, but `h:1/@other` could name either host.
+        Some((authority, _)) if parse_address(authority).is_some() => (None, ""),
+        _ => (parse_address(text), ""),
+    }
+}
+
+/// Returns whether a segment is allowed in a path prefix.
+///
 /// Permissions are checked on the path of a request, so a prefix must not be able to select one of ArangoDB's APIs.
 /// Those begin with an underscore.
 fn is_prefix_segment(segment: &str) -> bool {

@@ -53,6 +53,7 @@ impl HostPattern {
             Err(_) => parse_address(domain).ok_or_else(bad)?,
         };
 
+        // This is the `*.` that was stripped above, if there was one.
         let wildcard = &text[..text.len() - domain.len()];
         Ok(Self::Host {
             name: format!("{wildcard}{}", normalize(&host)),
@@ -60,6 +61,8 @@ impl HostPattern {
         })
     }
 
+    /// Compares the pattern with a host that has been normalized. `*.a.b` matches subdomains of any depth, but not
+    /// `a.b` itself. `localhost` also matches all loopback addresses.
     fn matches(&self, host: &str, host_port: u16) -> bool {
         let Self::Host { name, port } = self else { return false };
         if port.is_some_and(|port| port != host_port) {

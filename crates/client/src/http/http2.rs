@@ -61,6 +61,8 @@ impl Http2Connection {
     }
 }
 
+/// An open connection. A request takes it out of its `Http2Connection`, and it is put back only once the response has
+/// been read to its end. A request that fails or is abandoned thus closes the connection.
 struct Session {
     sender: SendRequest<Full<Bytes>>,
     driver: SessionDriver,
@@ -103,13 +105,15 @@ impl SessionDriver {
         let mut context = Context::from_waker(&waker);
         loop {
             self.shared.0.is_woken.store(false, Ordering::Relaxed);
+            // The tasks are polled outside the lock, because one of them may spawn another.
             let mut tasks = std::mem::take(&mut *lock(&self.shared.0.tasks));
             tasks.retain_mut(|task| task.as_mut().poll(&mut context).is_pending());
             lock(&self.shared.0.tasks).append(&mut tasks);
 
             if let Poll::Ready(result) = operation.as_mut().poll(&mut context) {
-                return result.map_err(|error| self.convert(&error));
+                return result.map_err(|error| self.convert_error(&error));
             }
+            // Blocking on the socket is safe only when no task can go on without input.
             if !self.shared.0.is_woken.load(Ordering::Relaxed) {
                 self.exchange_bytes()?;
             }
@@ -131,7 +135,8 @@ impl SessionDriver {
         Ok(())
     }
 
-    fn convert(&self, error: &hyper::Error) -> ureq::Error {
+    /// Converts an error of hyper. What happened on the transport explains it better, and so takes precedence.
+    fn convert_error(&self, error: &hyper::Error) -> ureq::Error {
         let endpoint = current_request::endpoint_name();
         if current_request::is_tls_only() {
             return to_ureq_error(HttpError::TlsOnly { endpoint });
@@ -148,7 +153,8 @@ impl SessionDriver {
 
 impl Drop for SessionDriver {
     fn drop(&mut self) {
-        // The tasks refer to the state that holds them.
+        // The tasks refer to the state that holds them, so this cycle has to be broken or it would leak. They are
+        // dropped after the lock has been released.
         let tasks = std::mem::take(&mut *lock(&self.shared.0.tasks));
         drop(tasks);
     }
@@ -218,7 +224,9 @@ impl hyper::rt::Write for HyperIo {
 /// Reads the body of a response. At its end, the session goes back to its connection.
 struct BodyReader {
     body: Incoming,
+    /// Whether the response has announced its length.
     has_length: bool,
+    /// The unread part of the last data frame.
     chunk: Bytes,
     /// The mutex is there only because ureq requires `Sync`.
     session: Mutex<Option<Session>>,
@@ -233,6 +241,7 @@ impl Read for BodyReader {
         {
             let frame = poll_fn(|context| Pin::new(&mut self.body).poll_frame(context).map(Option::transpose));
             match session.driver.run(frame).map_err(ureq::Error::into_io)? {
+                // A frame without data, such as trailers, leaves the chunk empty and is thus skipped.
                 Some(frame) => self.chunk = frame.into_data().unwrap_or_default(),
                 // hyper takes a reset without an error for an end. Only a length could show that nothing is missing.
                 None if !self.has_length && !self.body.is_end_stream() => return Err(ErrorKind::UnexpectedEof.into()),

@@ -4,6 +4,9 @@
 //! cluster may listen there. So on each connection to such a *learnt* address, the first request asks the server for
 //! its id. The addresses that the user has *given* are trusted, except that an agency client stays with the agency that
 //! it first reached. [`HttpClient`](super::HttpClient) requests the id, and [`KnownServers`] checks the response.
+//!
+//! An agency is recognized by its *pool*, the list of members that each agent reports. Members can be replaced, so two
+//! pools count as the same agency if they share at least one id.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, Mutex};
@@ -76,6 +79,7 @@ pub(super) struct ShownIdentity {
 }
 
 impl ShownIdentity {
+    /// Extracts id and pool from a response. They stay empty if it is an error or cannot be decoded.
     pub(super) fn new(recipient: &Recipient, answer: &Response) -> Self {
         let mut shown = Self {
             identity_url: recipient.identity_url(),
@@ -234,6 +238,8 @@ impl KnownServers {
         let known = lock(&self.0);
         let (auth, required) = known.credentials.as_ref()?;
 
+        // With TLS, the certificate must be checked as the target would check it. Without TLS, the user must have given
+        // this very endpoint, or none with TLS.
         let is_protected = if endpoint.is_tls() {
             required.insecure || (!tls.insecure && tls.ca_file == required.ca_file)
         } else {
@@ -248,17 +254,21 @@ impl KnownServers {
             return false;
         }
         match &recipient.identity {
-            Identity::Agent(id) => return shown.id.as_ref() == Some(id),
-            Identity::Server(ids) => return shown.id.as_ref().is_some_and(|id| ids.contains(id)),
-            Identity::AnyAgent => {}
+            Identity::Agent(id) => shown.id.as_ref() == Some(id),
+            Identity::Server(ids) => shown.id.as_ref().is_some_and(|id| ids.contains(id)),
+            Identity::AnyAgent => self.admits_as_agent(recipient, shown, request),
         }
+    }
 
+    /// Returns whether a server may get a request that is meant for any member of the agency.
+    fn admits_as_agent(&self, recipient: &Recipient, shown: &ShownIdentity, request: &Request) -> bool {
         let known = lock(&self.0);
         let is_member = known.pool.iter().any(|member| shown.id.as_ref() == Some(&member.id));
         // Without a pool, there is no id to expect. A reverse proxy may withhold it, for example.
         if is_member || known.shares_an_id(&shown.pool) || known.pool.is_empty() {
             return true;
         }
+        // A stranger is refused at a learnt address, and a member of another agency at any address.
         if !known.given.contains(&recipient.endpoint) || !shown.pool.is_empty() {
             return false;
         }
@@ -323,6 +333,7 @@ impl Knowledge {
         true
     }
 
+    /// Records which server is expected at an address. Given addresses are trusted, and so are never recorded.
     fn learn(&mut self, address: &Endpoint, identity: Identity) {
         if !self.given.contains(address) && self.learnt.len() < MAX_LEARNT_ADDRESSES {
             self.learnt.insert(address.clone(), identity);

@@ -54,6 +54,7 @@ pub(super) struct PooledConnection {
     pub(super) endpoint: Endpoint,
     /// The identity that the server has reported on this connection.
     pub(super) identity: Option<ShownIdentity>,
+    /// `None` until the first request has opened the connection.
     protocol: Option<Protocol>,
 }
 
@@ -71,6 +72,7 @@ impl PooledConnection {
         }
     }
 
+    /// Endpoints are equal whatever their version of HTTP, but a connection speaks only one, so that is compared too.
     fn leads_to(&self, endpoint: &Endpoint) -> bool {
         self.endpoint == *endpoint && self.endpoint.is_http2() == endpoint.is_http2()
     }
@@ -97,12 +99,14 @@ impl PooledConnection {
             Protocol::Http2(connection) => connection.send(head.map(|()| body.to_vec())),
         };
         match result {
+            // This is how `SingleConnector` and `Http2Connection` report that the connection had already ended.
             Err(ureq::Error::ConnectionFailed) => Ok(None),
             result => result.map(Some),
         }
     }
 }
 
+/// Wraps an open connection in a ureq `Agent`, which is ureq's HTTP client and has nothing to do with the agency.
 fn agent_for(transport: Box<dyn Transport>) -> Agent {
     let config = Config::builder()
         .http_status_as_error(false)

@@ -16,8 +16,10 @@ use super::endpoint::parse_address;
 
 /// The port of a proxy whose URL has none, as in curl.
 const DEFAULT_PORT: u16 = 1080;
+/// Maximum size of the status line and headers in a response to CONNECT.
 const MAX_HEAD_BYTES: usize = 64 * 1024;
 
+// These values are defined by RFC 1928, and `LOGIN_VERSION` by RFC 1929.
 const SOCKS_VERSION: u8 = 5;
 const METHOD_NONE: u8 = 0;
 const METHOD_PASSWORD: u8 = 2;
@@ -26,6 +28,9 @@ const COMMAND_CONNECT: u8 = 1;
 const ADDRESS_IPV4: u8 = 1;
 const ADDRESS_NAME: u8 = 3;
 const ADDRESS_IPV6: u8 = 4;
+const RESERVED: u8 = 0;
+const SUCCEEDED: u8 = 0;
+const PORT_BYTES: usize = 2;
 
 /// A proxy, parsed from `http://[USER:PASSWORD@]HOST:PORT` or `socks5://…`. It is shown without its credentials.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize, derive_more::Display, derive_more::Debug)]
@@ -149,6 +154,10 @@ impl Proxy {
         }
     }
 
+    /// Agrees on a method of authentication, and sends user and password if the proxy asks for them.
+    ///
+    /// The greeting has the version, the number of methods on offer, and these methods. The proxy replies with the
+    /// version and its choice.
     fn socks_login(&self, stream: &mut (impl Read + Write)) -> Result<(), TunnelError> {
         match self.login {
             Some(_) => stream.write_all(&[SOCKS_VERSION, 2, METHOD_NONE, METHOD_PASSWORD])?,
@@ -167,7 +176,7 @@ impl Proxy {
         push_with_length(&mut request, password)?;
         stream.write_all(&request)?;
         match read_bytes(stream)? {
-            [_, 0] => Ok(()),
+            [_version, SUCCEEDED] => Ok(()),
             _ => Err(self.login_error()),
         }
     }
@@ -192,8 +201,9 @@ fn read_status(stream: &mut impl Read) -> io::Result<Option<u16>> {
     Ok(head.split_whitespace().nth(1).and_then(|status| status.parse().ok()))
 }
 
+/// Asks the proxy to connect to a server (RFC 1928 §4). The login must have succeeded.
 fn socks_connect(stream: &mut (impl Read + Write), host: &str, port: u16) -> Result<(), TunnelError> {
-    let mut request = vec![SOCKS_VERSION, COMMAND_CONNECT, 0];
+    let mut request = vec![SOCKS_VERSION, COMMAND_CONNECT, RESERVED];
     match host.trim_matches(['[', ']']).parse() {
         Ok(IpAddr::V4(address)) => {
             request.push(ADDRESS_IPV4);
@@ -211,10 +221,15 @@ fn socks_connect(stream: &mut (impl Read + Write), host: &str, port: u16) -> Res
     request.extend(port.to_be_bytes());
     stream.write_all(&request)?;
 
+    read_socks_reply(stream)
+}
+
+/// Reads the whole reply to a SOCKS request (RFC 1928 §6), so that the next byte of the stream is the server's.
+fn read_socks_reply(stream: &mut impl Read) -> Result<(), TunnelError> {
     let [_version, reply, _reserved, address_type] = read_bytes(stream)?;
     let unreachable = |reason: &str| Err(TunnelError::ServerUnreachable(reason.to_owned()));
     match reply {
-        0 => {}
+        SUCCEEDED => {}
         1 => return unreachable("general failure"),
         2 => return Err(refused("does not allow this connection")),
         3 => return unreachable("network unreachable"),
@@ -231,10 +246,11 @@ fn socks_connect(stream: &mut (impl Read + Write), host: &str, port: u16) -> Res
         ADDRESS_NAME => u8::from_be_bytes(read_bytes(stream)?),
         _ => return Err(refused("does not speak SOCKS5")),
     };
-    stream.read_exact(&mut vec![0; usize::from(address_bytes) + 2])?;
+    stream.read_exact(&mut vec![0; usize::from(address_bytes) + PORT_BYTES])?;
     Ok(())
 }
 
+/// Appends a string as SOCKS encodes it: one byte for the length, and then the bytes.
 fn push_with_length(request: &mut Vec<u8>, text: &str) -> Result<(), TunnelError> {
     let length = u8::try_from(text.len()).map_err(|_| refused("takes names and passwords of at most 255 bytes"))?;
     request.push(length);

@@ -158,7 +158,7 @@ pub(super) fn recorded(
     send: impl FnOnce(Request) -> Result<Response>,
 ) -> Result<Response> {
     control.check().map_err(HttpError::Stopped)?;
-    let send = |request| logged(request, control, send);
+    let send = |request| send_and_log(request, control, send);
 
     let listener = control.extension::<RequestListener>();
     let Some(listener) = listener.0.get() else {
@@ -168,6 +168,7 @@ pub(super) fn recorded(
         return send(request);
     };
 
+    // `send` consumes the request, so all that the record needs is taken from it first.
     let mut hasher = DefaultHasher::new();
     (&request.method, target, &request.body).hash(&mut hasher);
     let method = request.method.clone();
@@ -210,7 +211,12 @@ fn is_read(request: &Request, path: &str) -> bool {
     is_shard_lookup || is_read_only_request(&request.method, path)
 }
 
-fn logged(request: Request, control: &RunControl, send: impl FnOnce(Request) -> Result<Response>) -> Result<Response> {
+/// Calls `send`, and logs the start of the request at trace level and its result at debug level.
+fn send_and_log(
+    request: Request,
+    control: &RunControl,
+    send: impl FnOnce(Request) -> Result<Response>,
+) -> Result<Response> {
     if !log::is_enabled(control, LogTopic::HttpClient) {
         return send(request);
     }
@@ -253,6 +259,7 @@ fn error_number(response: &Response) -> Option<i64> {
     decode(&response.body)?.get("errorNum")?.as_i64()
 }
 
+/// Parses a body as JSON, or else as VelocyPack, without regard to its media type.
 pub(super) fn decode(body: &[u8]) -> Option<Value> {
     let json = serde_json::from_slice(body).ok();
     json.or_else(|| vpack::decode_lenient(body).ok())

@@ -70,14 +70,14 @@ impl Routing {
             return Ok(self.proxy().cloned());
         }
 
-        let exceptions = variable("no_proxy").unwrap_or_default();
+        let exceptions = proxy_variable("no_proxy").unwrap_or_default();
         if bypasses_proxy(host, port, &exceptions) {
             return Ok(None);
         }
 
         let for_scheme = if is_tls { "https_proxy" } else { "http_proxy" };
         for name in [for_scheme, "all_proxy"] {
-            if let Some(url) = variable(name) {
+            if let Some(url) = proxy_variable(name) {
                 return url.parse().map(Some).map_err(|error| HttpError::Proxy {
                     endpoint: format!("{host}:{port}"),
                     proxy: format!("${name}"),
@@ -89,13 +89,16 @@ impl Routing {
     }
 }
 
-/// The value of a variable in lower case, or else in upper case. An empty one counts as unset.
-fn variable(name: &str) -> Option<String> {
+/// Reads an environment variable by its lower-case name, or else its upper-case one. An empty value counts as unset.
+fn proxy_variable(name: &str) -> Option<String> {
     let read = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty());
     read(name).or_else(|| read(&name.to_ascii_uppercase()))
 }
 
 /// Returns whether a server is on this machine, or among the `exceptions`, which have the format of `no_proxy`.
+///
+/// Entries are separated by commas or spaces. Each is `*`, `HOST:PORT`, an IP address, a range such as `10.0.0.0/8`, or
+/// a domain, which includes its subdomains. Names are not resolved, so a range matches only literal addresses.
 fn bypasses_proxy(host: &str, port: u16, exceptions: &str) -> bool {
     let name = host.trim_matches(['[', ']']);
     let address = name.parse::<IpAddr>().ok();
@@ -160,6 +163,7 @@ struct PartialAddress {
 impl PartialAddress {
     fn parse(text: &str) -> Option<Self> {
         let (host, port) = text.rsplit_once(':')?;
+        // `parse_address` would accept an empty port or a user name, neither of which belongs to a host.
         if host.ends_with(':') || host.contains('@') {
             return None;
         }

@@ -27,6 +27,9 @@ impl<'a> Certificate<'a> {
     }
 
     /// Returns whether this certificate names `issuer` as its issuer, which may be the certificate itself.
+    ///
+    /// Several authorities may have the same name. So if the certificate also states the key id or the serial number of
+    /// its issuer, those must not contradict `issuer`.
     pub(super) fn names_issuer(&self, issuer: &Certificate<'_>) -> bool {
         let key_id = issuer.extensions().find_map(|extension| match extension {
             ParsedExtension::SubjectKeyIdentifier(id) => Some(id.0),
@@ -77,7 +80,8 @@ impl<'a> Certificate<'a> {
         })
     }
 
-    /// Checks what servers and authorities have in common.
+    /// Checks what servers and authorities have in common: the period of validity, and the extensions. An extension
+    /// that we do not understand is acceptable only if it is not marked as critical (RFC 5280 §4.2).
     fn check_usable(&self, now: UnixTime) -> Result<(), Rejection> {
         let now = i64::try_from(now.as_secs()).unwrap_or(i64::MAX);
         let start = self.0.validity().not_before;
@@ -139,6 +143,7 @@ impl<'a> Certificate<'a> {
         }
     }
 
+    /// Rejects this certificate with `problem` unless `condition` holds.
     pub(super) fn require(&self, condition: bool, problem: CertificateProblem) -> Result<(), Rejection> {
         if condition {
             Ok(())

@@ -1,4 +1,7 @@
 //! TLS of clients: whom they trust, and the certificate that they present.
+//!
+//! `TlsOptions` becomes a configuration of rustls with our own `verifier`, which uses the checks in `certificate` and
+//! explains a refusal with a `problem`. `key_file` reads client certificates, and `transport` does the handshake.
 
 mod certificate;
 mod key_file;
@@ -107,23 +110,23 @@ impl TlsOptions {
 /// Converts an error of the handshake.
 pub(super) fn error_from_rustls(error: &rustls::Error, endpoint: String) -> HttpError {
     let reason = error.to_string();
-    let explanation = match error {
-        rustls::Error::InvalidMessage(_) => return HttpError::NoTls { endpoint },
-        _ if rejects_client(error) => return HttpError::ClientCertRejected { endpoint, reason },
-        // TLS 1.2 has no alert for a missing certificate
-        rustls::Error::AlertReceived(AlertDescription::HandshakeFailure) => {
-            "; the server may require a client certificate, or have a key other than RSA, P-256, P-384 or Ed25519"
-        }
-        rustls::Error::InvalidCertificate(CertificateError::Other(rejection)) => {
-            let reason = rejection.to_string();
-            return HttpError::Tls { endpoint, reason };
-        }
-        _ => "",
-    };
-    HttpError::Tls {
-        endpoint,
-        reason: reason + explanation,
+    if rejects_client(error) {
+        return HttpError::ClientCertRejected { endpoint, reason };
     }
+
+    let reason = match error {
+        rustls::Error::InvalidMessage(_) => return HttpError::NoTls { endpoint },
+        // TLS 1.2 has no alert for a missing certificate.
+        rustls::Error::AlertReceived(AlertDescription::HandshakeFailure) => {
+            let hint =
+                "the server may require a client certificate, or have a key other than RSA, P-256, P-384 or Ed25519";
+            format!("{reason}; {hint}")
+        }
+        // This is a `Rejection` by our own verifier, whose message is complete.
+        rustls::Error::InvalidCertificate(CertificateError::Other(rejection)) => rejection.to_string(),
+        _ => reason,
+    };
+    HttpError::Tls { endpoint, reason }
 }
 
 /// Returns whether the server has refused the client's certificate, or the lack of one.
