@@ -83,6 +83,8 @@ impl UnsupportedRecord {
 }
 
 /// Adds entries to those in the headers of a response.
+///
+/// Duplicates are merged, and only the first `MAX_HEADERS` entries in sorted order are kept.
 pub fn add_to_headers(headers: &mut HeaderMap, mut entries: BTreeSet<String>) {
     entries.extend(from_headers(headers));
     headers.remove(HEADER);

@@ -1,4 +1,8 @@
 //! One connection: sends buffered output in one write, and checks the `RunControl` while it waits.
+//!
+//! A blocking read or write would not notice that the run was interrupted. So the socket has a short timeout, and each
+//! call is repeated for as long as `current_request::remaining` succeeds. That function enforces the real time limits,
+//! which is why the timeouts that ureq passes in are ignored.
 
 use std::io::{ErrorKind, Read, Write};
 use std::net::TcpStream;
@@ -54,6 +58,7 @@ impl PollingTransport {
         matches!(recv(self.socket.as_raw_fd(), &mut [0], flags), Err(Errno::EAGAIN))
     }
 
+    /// Sends all buffered output. The buffer is empty afterwards, even if a write has failed.
     fn flush_output(&mut self) -> UreqResult<()> {
         self.used = true;
         let output = std::mem::take(&mut self.output);
@@ -64,7 +69,8 @@ impl PollingTransport {
             match self.socket.write(rest) {
                 Ok(0) => return Err(broken(HttpPhase::Write, ErrorKind::WriteZero.into())),
                 Ok(written) => {
-                    current_request::record_progress(None);
+                    let received = None;
+                    current_request::record_progress(received);
                     rest = &rest[written..];
                 }
                 Err(error) if is_poll_timeout(&error) => {}
@@ -90,7 +96,8 @@ impl Transport for PollingTransport {
     }
 
     fn await_input(&mut self, _: NextTimeout) -> UreqResult<bool> {
-        // An early response explains a failed write better than the error.
+        // A server may respond and close the connection before it has read the whole request. That response explains
+        // the failed write better than the error does, so the error is returned only if there is nothing to read.
         if !self.output.is_empty()
             && let Err(error) = self.flush_output()
             && self.is_idle()
@@ -123,7 +130,8 @@ impl Transport for PollingTransport {
 
     /// ureq calls this twice per request: right after use, when there is nothing to check, and before reuse.
     fn is_open(&mut self) -> bool {
-        std::mem::take(&mut self.used) || self.is_idle()
+        let was_just_used = std::mem::take(&mut self.used);
+        was_just_used || self.is_idle()
     }
 }
 
@@ -146,6 +154,7 @@ impl Write for HandshakeStream<'_> {
     }
 }
 
+/// Repeats a read or write until it completes, the time for connecting is over, or the run is stopped.
 fn while_connecting(mut transfer: impl FnMut() -> std::io::Result<usize>) -> std::io::Result<usize> {
     loop {
         current_request::remaining(HttpPhase::Connect).map_err(std::io::Error::other)?;
@@ -169,6 +178,7 @@ fn is_poll_timeout(error: &std::io::Error) -> bool {
     )
 }
 
+/// Returns the error for an established connection that has failed during the current request.
 pub(super) fn broken(phase: HttpPhase, source: std::io::Error) -> ureq::Error {
     to_ureq_error(HttpError::Broken {
         endpoint: current_request::endpoint_name(),
@@ -177,6 +187,7 @@ pub(super) fn broken(phase: HttpPhase, source: std::io::Error) -> ureq::Error {
     })
 }
 
+/// Wraps one of our errors, so that it can pass through ureq.
 pub(super) fn to_ureq_error(error: HttpError) -> ureq::Error {
     ureq::Error::Other(Box::new(error))
 }

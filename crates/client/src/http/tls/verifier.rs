@@ -1,4 +1,9 @@
 //! Verifies the certificates of servers.
+//!
+//! A certificate passes three checks: it must be usable for a server at this time, it must be trusted, and it must name
+//! the host. It is trusted if the CA file lists it, or if a chain of issuers leads from it to a trusted authority.
+//! webpki finds such chains and verifies their signatures. But it reduces each root to an *anchor*, which has no
+//! validity period, so we check the issuers again ourselves.
 
 use std::cell::Cell;
 use std::path::Path;
@@ -21,6 +26,7 @@ use crate::http::{HttpError, PemError};
 /// rustls alone refuses most self-signed certificates, because OpenSSL marks them as CA certificates.
 #[derive(Debug)]
 pub(super) struct ServerVerifier {
+    /// Set by the option `insecure`. Neither certificates nor handshake signatures are verified then.
     accepts_any: bool,
     max_intermediates: usize,
     /// The content of the CA file. If there is none, the machine's authorities are trusted.
@@ -82,8 +88,10 @@ impl ServerVerifier {
             .chain(chain)
             .filter_map(|der| Certificate::parse(der).ok());
         let issuers = known.filter(|issuer| server.names_issuer(issuer));
+        // One valid issuer is enough, and having none at all is fine, too.
+        let intermediates_below = 0;
         issuers
-            .map(|issuer| issuer.check_authority(0, now))
+            .map(|issuer| issuer.check_authority(intermediates_below, now))
             .reduce(Result::or)
             .unwrap_or(Ok(()))
     }
@@ -99,6 +107,7 @@ impl ServerVerifier {
         let server = Certificate::parse(der)?;
         server.require(!server.names_issuer(&server), CertificateProblem::Untrusted)?;
 
+        // The two lists are parallel, so that an anchor leads back to its certificate in the CA file.
         let (roots, anchors): (Vec<_>, Vec<TrustAnchor<'_>>) = self
             .trusted
             .iter()
@@ -128,8 +137,17 @@ impl ServerVerifier {
 
         let result = EndEntityCert::try_from(der).and_then(|parsed| {
             let usage = KeyUsage::server_auth();
+            let revocation = None;
             parsed
-                .verify_for_usage(self.algorithms.all, anchors, chain, now, usage, None, Some(&check))
+                .verify_for_usage(
+                    self.algorithms.all,
+                    anchors,
+                    chain,
+                    now,
+                    usage,
+                    revocation,
+                    Some(&check),
+                )
                 .map(drop)
         });
         result.map_err(|error| rejection.take().unwrap_or_else(|| server.rejection(error.into())))
@@ -186,7 +204,8 @@ impl ServerCertVerifier for ServerVerifier {
             self.verify_chain(der, chain, now)?;
         }
 
-        // Public authorities always write alternative names.
+        // Only a certificate that is trusted through the CA file may name its host in the common name alone, because
+        // public authorities always write alternative names.
         let has_name = if server.has_alternative_hosts() || self.trusted.is_empty() {
             let parsed = EndEntityCert::try_from(der).map_err(|error| server.rejection(error.into()))?;
             parsed.verify_is_valid_for_subject_name(name).is_ok()
@@ -249,6 +268,7 @@ impl ServerCertVerifier for ServerVerifier {
     }
 }
 
+/// Reads the certificates of a PEM file. The result is never empty, as an empty list means that there is no CA file.
 fn read_ca_file(path: &Path) -> Result<Vec<CertificateDer<'static>>, HttpError> {
     let failed = |reason: String| HttpError::CaFile {
         path: path.to_owned(),
