@@ -1,4 +1,8 @@
 //! The handle of a cluster.
+//!
+//! `Cluster` does the work that is the same for all backends. It resolves the various names of a server to the one that
+//! the `Backend` knows, checks that an action or fault is possible before passing it on, and provides clients with the
+//! right credentials. The ways to create a cluster, to probe its servers and to dump it are in other modules.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicI64, Ordering};
@@ -40,6 +44,7 @@ fn is_listed_name(server: &Server, name: &str) -> bool {
         || Endpoint::parse(name).is_ok_and(|endpoint| endpoint.url() == server.url)
 }
 
+/// Returns whether a server runs on this host or Kubernetes pod. Without an id, only its host can match.
 fn runs_on(server: &Server, host_or_pod: &str) -> bool {
     is_host_or_pod(host_or_pod, server.id.as_deref().unwrap_or_default(), &server.endpoint)
 }
@@ -203,6 +208,12 @@ impl Cluster {
             return Ok(client.clone());
         }
 
+        let client = self.new_agency_client()?;
+        Ok(agency.insert(client).clone())
+    }
+
+    /// Creates a client for all agents, with the timeout and the host restrictions of this handle.
+    fn new_agency_client(&self) -> Result<AgencyClient> {
         let urls = self.agent_urls()?;
         let endpoints = urls.iter().map(|url| Endpoint::parse(url)).collect::<Result<_, _>>()?;
         let access = self.backend.access()?;
@@ -226,7 +237,7 @@ impl Cluster {
         if let Some(hosts) = &self.hosts {
             client = client.restrict_hosts(hosts);
         }
-        Ok(agency.insert(client).clone())
+        Ok(client)
     }
 
     /// The URLs of all agents, whatever their states.
@@ -265,11 +276,12 @@ impl Cluster {
     /// # Errors
     /// As [`Self::servers`]. Also fails if there are no servers.
     pub fn frontend(&self) -> Result<Server> {
-        let first = self
-            .servers()?
-            .into_iter()
-            .min_by_key(|server| !server.role.is_frontend());
-        first.ok_or(ClusterError::Unsupported("the cluster has no servers"))
+        let mut servers = self.servers()?;
+        if let Some(index) = servers.iter().position(|server| server.role.is_frontend()) {
+            return Ok(servers.swap_remove(index));
+        }
+        let first_agent = servers.into_iter().next();
+        first_agent.ok_or(ClusterError::Unsupported("the cluster has no servers"))
     }
 
     /// Omits the servers that are down and were removed from the Plan. If the agency does not respond, it omits none.
@@ -311,6 +323,7 @@ impl Cluster {
             .collect()
     }
 
+    /// Reads paths that the caller can do without. Gives up after a short timeout, and returns `None` on any error.
     fn look_up(&self, paths: &[&str]) -> Option<Tree> {
         let agency = self.agency().ok()?.with_timeout(LOOKUP_TIMEOUT);
         agency.read_value(paths).ok().map(Tree::new)
@@ -592,6 +605,10 @@ impl Cluster {
         self.send_to(&self.find(server)?, request)
     }
 
+    /// Sends a request to a server that has been looked up already. Adds the cluster's credentials, unless the request
+    /// has an `authorization` header.
+    ///
+    /// A discovered address may lead to another server from here, so the client is told which server to expect.
     pub(crate) fn send_to(&self, server: &Server, mut request: Request) -> Result<Response> {
         let access = self.backend.access()?;
         request.url = format!("{}/{}", server.url, request.url.trim_start_matches('/'));
@@ -604,7 +621,7 @@ impl Cluster {
                 // A coordinator endpoint that the user has given may be a load balancer, so its id is not checked.
                 if let Some(identity) = server.identity()
                     && let Ok(endpoint) = Endpoint::parse(&server.url)
-                    && !(server.role == Role::Coordinator && access.known.is_given(&endpoint))
+                    && (server.role != Role::Coordinator || !access.known.is_given(&endpoint))
                 {
                     request.recipient = agency.recipient(&endpoint, identity);
                 }

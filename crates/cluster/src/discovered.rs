@@ -1,5 +1,8 @@
 //! The backend `attached` when only an endpoint is known: the servers are those that the agency or the coordinator
 //! there lists, or the single server itself.
+//!
+//! An agency is asked anew for each listing, whereas a coordinator is asked only once. Neither knows names such as
+//! `dbserver2`, so these are made up here, if possible with the number in the short name (`DBServer0002`).
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -53,7 +56,7 @@ impl Cluster {
     pub fn discover_agents(client: AgencyClient) -> Result<(Self, Vec<Server>)> {
         let mut seen = ServersByRole::new();
         for agent in client.agents()? {
-            record(&mut seen, Role::Agent, &agent.id, Some(&agent.endpoint), None);
+            record_agent(&mut seen, &agent);
         }
 
         let agents = seen.values().cloned().collect();
@@ -80,6 +83,8 @@ struct DiscoveredCluster {
 }
 
 impl DiscoveredCluster {
+    /// Discovers the servers through the coordinator or single server at `url`. Later requests for the agency go
+    /// directly to the agents if they are usable, and otherwise through `client`.
     fn at_frontend(client: AgencyClient, url: &str) -> Result<Self> {
         let servers = match client.server_report("/_admin/server/role")?["role"].as_str() {
             Some("SINGLE") => vec![Server::new(format!("{}1", Role::Single), Role::Single, url.to_owned())],
@@ -148,6 +153,8 @@ fn learn_addresses(client: &AgencyClient, servers: &[Server]) {
 }
 
 /// Records a server. A new one gets the first free number, starting at the number in its short name.
+///
+/// This resets its state to unknown. Its URL is empty if no valid endpoint has been seen for it yet.
 fn record(seen: &mut ServersByRole, role: Role, id: &str, endpoint: Option<&str>, short_name: Option<&str>) {
     let known = seen.iter().find(|(_, server)| server.id.as_deref() == Some(id));
     let number = match known {
@@ -163,6 +170,11 @@ fn record(seen: &mut ServersByRole, role: Role, id: &str, endpoint: Option<&str>
         ..Server::new(format!("{role}{number}"), role, url.unwrap_or_default())
     };
     seen.insert((role, number), server);
+}
+
+fn record_agent(seen: &mut ServersByRole, agent: &Agent) {
+    let short_name = None;
+    record(seen, Role::Agent, &agent.id, Some(&agent.endpoint), short_name);
 }
 
 fn first_free_number(seen: &ServersByRole, role: Role, start: usize) -> usize {
@@ -206,14 +218,14 @@ impl Backend for DiscoveredCluster {
         let agents = self.agency.agents()?;
         let tree = Tree::new(self.agency.read_value(&SERVER_PATHS)?);
 
-        // Servers that the agency no longer lists count as stopped.
+        // Servers that the agency no longer lists count as stopped. All are marked, and `record` resets the others.
         let mut seen = lock(&self.seen);
         for server in seen.values_mut() {
             server.state = State::Stopped;
         }
 
         for agent in agents {
-            record(&mut seen, Role::Agent, &agent.id, Some(&agent.endpoint), None);
+            record_agent(&mut seen, &agent);
         }
         for (role, member_role) in [
             (Role::DbServer, MemberRole::DbServer),

@@ -1,5 +1,11 @@
 //! The backends `simulated` and `embedded`: emulated servers inside this process. They differ in their environment
 //! only.
+//!
+//! `InProcess` is the backend. On first use it starts the agents, then the *members* (DB-servers and coordinators), and
+//! last the supervision. From then on, `Running` has a `Slot` for each server, which outlives its restarts.
+//!
+//! The servers are asynchronous, but a backend is called synchronously. So each change is handed to the
+//! `EnvironmentDriver` as a task, and the caller blocks until it is done.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, Once, Weak};
@@ -177,6 +183,7 @@ impl Running {
         lock(&self.slots).iter().map(|(key, slot)| slot.status(*key)).collect()
     }
 
+    /// Returns the key and a copy of the slot of a server such as `agent1`, so that the caller holds no lock.
     fn slot(&self, name: &str) -> Result<((Role, usize), Slot)> {
         let slots = lock(&self.slots);
         let (key, slot) = slots
@@ -228,7 +235,8 @@ impl Running {
         let own_address = address.clone();
         let own_config = config.clone();
 
-        // After an interrupt nobody would record the server, so its start is abandoned when this call returns.
+        // After an interrupt nobody would record the server, so its start is abandoned when this call returns. Nothing
+        // is sent on this channel: dropping `_waiting` is the signal.
         let (_waiting, abandoned) = tokio::sync::oneshot::channel::<()>();
         let starting = async move {
             tokio::select! {
@@ -336,7 +344,7 @@ impl InProcess {
     }
 
     /// The servers. They are started first if they are not running yet.
-    fn running(&self, control: &RunControl) -> Result<Arc<Running>> {
+    fn ensure_running(&self, control: &RunControl) -> Result<Arc<Running>> {
         let mut phase = lock(&self.phase);
         match &*phase {
             ClusterPhase::Running(running) => Ok(Arc::clone(running)),
@@ -489,6 +497,7 @@ impl InProcess {
         Ok(())
     }
 
+    /// Waits until these members are registered, and also GOOD if the cluster is supervised.
     fn wait_good(&self, running: &Running, members: &[(Role, usize)], control: &RunControl) -> Result<()> {
         for (role, number) in members {
             let name = format!("{role}{number}");
@@ -499,6 +508,17 @@ impl InProcess {
             })?;
         }
         Ok(())
+    }
+}
+
+/// Applies an action to the current instance of a server. For a restart, the caller has to start the next instance.
+async fn apply_action(server: InProcessServer, action: Action) {
+    match action {
+        Action::Suspend => server.suspend(),
+        Action::Resume => server.resume(),
+        Action::Kill(_) => server.kill().await,
+        Action::PowerOff => server.power_off().await,
+        Action::Stop | Action::Restart(_) => server.stop().await,
     }
 }
 
@@ -546,13 +566,13 @@ impl Backend for InProcess {
         if let ClusterPhase::Ended(servers) = &*lock(&self.phase) {
             return Ok(servers.clone());
         }
-        Ok(self.running(control)?.servers())
+        Ok(self.ensure_running(control)?.servers())
     }
 
     fn start_deferred_members(&self, control: &RunControl) -> Result<()> {
         let mut has_deferred_members = lock(&self.has_deferred_members);
         if *has_deferred_members {
-            let running = self.running(control)?;
+            let running = self.ensure_running(control)?;
             self.complete_cluster(&running, control)?;
             *has_deferred_members = false;
         }
@@ -560,11 +580,11 @@ impl Backend for InProcess {
     }
 
     fn agent_urls(&self, control: &RunControl) -> Result<Vec<String>> {
-        Ok(agent_urls(&self.running(control)?.servers()))
+        Ok(agent_urls(&self.ensure_running(control)?.servers()))
     }
 
     fn act(&self, name: &str, action: &Action, control: &RunControl) -> Result<()> {
-        let running = self.running(control)?;
+        let running = self.ensure_running(control)?;
         let (key, slot) = running.slot(name)?;
         let Slot {
             address,
@@ -573,16 +593,18 @@ impl Backend for InProcess {
             ..
         } = slot;
 
+        if let Action::Restart(arguments) = action
+            && !arguments.is_empty()
+        {
+            let feature = "a restart with arguments without the backend `processes`";
+            agencysh_client::unsupported::add(control, feature.to_owned());
+            return Err(ClusterError::Unsupported(
+                "servers inside this process have no command line",
+            ));
+        }
+
+        // No real signal is sent. It is only recorded, so that the exit status looks like that of a process.
         let signal = match action {
-            Action::Restart(arguments) if !arguments.is_empty() => {
-                agencysh_client::unsupported::add(
-                    control,
-                    "a restart with arguments without the backend `processes`".to_owned(),
-                );
-                return Err(ClusterError::Unsupported(
-                    "servers inside this process have no command line",
-                ));
-            }
             Action::Kill(signal) => Some(*signal),
             Action::PowerOff => Some(SIGKILL),
             _ => None,
@@ -594,17 +616,7 @@ impl Backend for InProcess {
             slot.signal = signal;
         }
 
-        let own_action = action.clone();
-        let acting = async move {
-            match own_action {
-                Action::Suspend => server.suspend(),
-                Action::Resume => server.resume(),
-                Action::Kill(_) => server.kill().await,
-                Action::PowerOff => server.power_off().await,
-                Action::Stop | Action::Restart(_) => server.stop().await,
-            }
-        };
-        let acted = running.run_until_deadline(acting, control);
+        let acted = running.run_until_deadline(apply_action(server, action.clone()), control);
         if acted.is_err() && matches!(action, Action::Stop | Action::Restart(_)) {
             // Otherwise a cleanup would find the server running, although it is about to end.
             let server = running.server(name)?;
@@ -624,7 +636,7 @@ impl Backend for InProcess {
     }
 
     fn inject(&self, fault: &Fault, control: &RunControl) -> Result<()> {
-        let running = self.running(control)?;
+        let running = self.ensure_running(control)?;
         let address = |name: &String| running.slot(name).map(|(_, slot)| slot.address);
         let network = running.driver.environment().network().clone();
 
@@ -678,7 +690,7 @@ impl Backend for InProcess {
     }
 
     fn add_dbserver(&self, control: &RunControl) -> Result<String> {
-        let running = self.running(control)?;
+        let running = self.ensure_running(control)?;
         let servers = running.servers();
         let number = servers.iter().filter(|server| server.role == Role::DbServer).count() + 1;
 

@@ -54,7 +54,7 @@ impl Cluster {
             return Ok(server);
         }
 
-        let result = self.send_to(&server, self.probe("/_api/version"));
+        let result = self.send_to(&server, self.probe_request("/_api/version"));
         self.control().check()?;
         server.state = match result {
             // Bad Gateway and Gateway Timeout come from a proxy, not from the server.
@@ -70,6 +70,10 @@ impl Cluster {
         Ok(server)
     }
 
+    /// Concludes the state of a server from a failed probe.
+    ///
+    /// Only a refused connection proves that it has stopped. Errors that say nothing about the server, such as our own
+    /// lack of time, leave the state unknown. After any other error it counts as unreachable.
     fn state_after(&self, error: &HttpError, server: &Server) -> Result<State> {
         Ok(match error {
             HttpError::Unreachable { source, .. } if source.kind() == ErrorKind::ConnectionRefused => {
@@ -123,11 +127,13 @@ impl Cluster {
             return capabilities;
         }
 
+        // The first server that answers a question settles it. If none does, the capability stays unknown.
         for server in self.servers().unwrap_or_default() {
             if capabilities.real_servers.is_none() {
                 let Some(version) = self.get_json(&server, "/_api/version?details=true") else {
                     continue;
                 };
+                // Only the emulator lists `agencysh-version` among its details.
                 let details = version["details"].as_object();
                 capabilities.real_servers = details.map(|details| !details.contains_key("agencysh-version"));
             }
@@ -142,12 +148,12 @@ impl Cluster {
     }
 
     fn get_json(&self, server: &Server, path: &str) -> Option<Value> {
-        let response = self.send_to(server, self.probe(path)).ok()?;
+        let response = self.send_to(server, self.probe_request(path)).ok()?;
         serde_json::from_slice(&response.body).ok()
     }
 
     /// A GET request whose timeout is a quarter of the caller's remaining time, within fixed bounds.
-    fn probe(&self, path: &str) -> Request {
+    fn probe_request(&self, path: &str) -> Request {
         let share = self
             .control()
             .operation_remaining()

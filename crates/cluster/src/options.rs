@@ -1,4 +1,7 @@
 //! Options of `cluster::launch`.
+//!
+//! `LaunchOptions` describes a cluster for any backend. This module parses it from a script's map, validates it, and
+//! derives what the backends need: the settings of the supervision, the root directory and the options of processes.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -256,6 +259,7 @@ impl LaunchOptions {
     /// # Errors
     /// An option is unknown or has an invalid value.
     pub fn from_map(map: &Map<String, Value>) -> Result<Self, LaunchError> {
+        // Serializing the defaults yields the names of all options, without a second list to maintain.
         let defaults = serde_json::to_value(Self::default())?;
         let known = defaults.as_object().into_iter().flat_map(Map::keys);
         let known: Vec<&str> = known.map(String::as_str).collect();

@@ -23,6 +23,8 @@ pub(crate) fn member_problem(agency: &AgencyClient, role: Role, id: &str, superv
     }
 }
 
+/// Judges a member by its entries at three paths in `tree`. The result continues a sentence that begins with the
+/// member's name, as in "is not registered".
 fn registration_problem(tree: &Value, [current, registered, health]: [&str; 3], supervised: bool) -> Option<String> {
     if tree.pointer(registered).is_none() || tree.pointer(current).is_none() {
         return Some("is not registered".to_owned());

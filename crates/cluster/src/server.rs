@@ -263,6 +263,7 @@ impl Action {
             Self::Stop => (state.is_alive(), "stopped"),
             Self::Restart(_) => (true, "restarted"),
         };
+        // An attached server that has not responded may be in any state, so its owner gets to try the action.
         if is_possible || matches!(state, State::Unreachable | State::Unknown) {
             Ok(())
         } else {

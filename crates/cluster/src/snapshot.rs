@@ -1,5 +1,8 @@
 //! Clusters that belong to other processes, as described by a script's `snapshot()`, or by `getStructure()` in
 //! ArangoDB's test framework. Their servers can be sent requests and signals, but cannot be restarted.
+//!
+//! The framework's format is converted to ours when it is parsed. Since a snapshot may be out of date, the state of a
+//! server is looked up in the operating system each time that it is needed.
 
 use std::collections::HashMap;
 use std::path::PathBuf;
@@ -28,6 +31,7 @@ const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
+/// The backend for the servers of a snapshot.
 struct SnapshotCluster {
     snapshot: ClusterSnapshot,
     access: ServerAccess,
@@ -37,6 +41,7 @@ struct SnapshotCluster {
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ClusterSnapshot {
+    /// The number of the cluster in the process that has started it. `None` marks a description from the framework.
     instance_count: Option<i64>,
     #[serde(default)]
     options: Map<String, Value>,
@@ -96,22 +101,29 @@ impl InstanceSnapshot {
 /// Converts the description of ArangoDB's test framework to a snapshot. Its names contain ports, as in `agent - 8531`,
 /// so the servers get the names that they have in any other cluster, such as `agent1`.
 fn from_framework(structure: &Value) -> Value {
-    let mut counts = HashMap::new();
-    let convert = |server: &Value| {
-        let role = server["instanceRole"].as_str().unwrap_or_default();
-        let number = counts.entry(role.to_owned()).or_insert(0);
-        *number += 1;
-
-        server_from_framework(server, &format!("{role}{number}"))
-    };
-
-    let servers = structure["arangods"].as_array();
+    // The supervision counts as enabled unless it is turned off, by a boolean or by a string.
     let supervision = &structure["agencyConfig"]["supervision"];
+    let is_supervised = *supervision != json!(false) && supervision != "false";
+    let servers = structure["arangods"].as_array().map(Vec::as_slice);
     json!({
         "rootDir": structure["rootDir"],
-        "options": {"supervision": *supervision != json!(false) && supervision != "false"},
-        "arangods": servers.map(|servers| servers.iter().map(convert).collect::<Value>()),
+        "options": {"supervision": is_supervised},
+        "arangods": servers.map(servers_from_framework),
     })
+}
+
+/// Converts the framework's `arangods`, and numbers the servers of each role from 1.
+fn servers_from_framework(servers: &[Value]) -> Vec<Value> {
+    let mut counts = HashMap::new();
+    let mut converted = Vec::new();
+    for server in servers {
+        // A missing role is reported later, when the snapshot is deserialized.
+        let role = server["instanceRole"].as_str().unwrap_or_default();
+        let number = counts.entry(role).or_insert(0);
+        *number += 1;
+        converted.push(server_from_framework(server, &format!("{role}{number}")));
+    }
+    converted
 }
 
 /// Converts one element of the framework's `arangods`.
@@ -152,7 +164,8 @@ impl ClusterSnapshot {
     /// The snapshot is invalid.
     pub fn parse(snapshot: &Map<String, Value>) -> Result<Self> {
         let mut description = Value::from(snapshot.clone());
-        if !snapshot.contains_key("instanceCount") {
+        let is_from_framework = !snapshot.contains_key("instanceCount");
+        if is_from_framework {
             description = from_framework(&description);
         }
         serde_json::from_value(description).map_err(ClusterError::Description)
@@ -211,6 +224,8 @@ impl ClusterSnapshot {
 }
 
 impl SnapshotCluster {
+    /// Returns the current status of a server. A running agent without a known id is asked for it, until it has told
+    /// us.
     fn status(&self, instance: &InstanceSnapshot, control: &RunControl) -> Server {
         let mut server = instance.status();
         let is_running = server.state == State::Running && instance.process().is_some();
@@ -337,6 +352,7 @@ impl Backend for SnapshotCluster {
             Action::Restart(_) => return Err(no_restart()),
         };
 
+        // The process is looked up first, as it may be gone right after the signal.
         let process = ForeignProcess::find(pid);
         kill(pid, signal).map_err(|error| not_ours(&format!("{instance} cannot get a signal: {error}")))?;
 

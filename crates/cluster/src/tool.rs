@@ -1,4 +1,7 @@
 //! ArangoDB's client tools, such as `arangodump`, connected to a cluster.
+//!
+//! `Cluster::start_tool` takes a `ToolCall`, picks the server, finds the program and adds the options for connecting.
+//! The resulting `ToolProcess` collects the output, and ensures that the tool does not outlive this process.
 
 use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
@@ -129,6 +132,8 @@ impl Cluster {
         Ok(())
     }
 
+    /// Chooses the server to connect to: the one in the call, or the first coordinator or single server that is not
+    /// down.
     fn tool_server(&self, call: &ToolCall) -> Result<Server> {
         if self.backend().kind() == BackendKind::Simulated {
             return Err(ClusterError::Unsupported(
@@ -175,6 +180,8 @@ impl ToolCall {
             .any(|argument| argument.split('=').next() == Some(option))
     }
 
+    /// Returns the options for the endpoint and the credentials. Credentials in the call take precedence. Without any,
+    /// the tool uses `secret_file`, or else logs in as `root` with an empty password.
     fn connection_options(&self, server: &Server, secret_file: Option<PathBuf>) -> Vec<(&'static str, OsString)> {
         let mut options = vec![("--server.endpoint", OsString::from(&server.endpoint))];
         if !self.has_argument("-c") {
@@ -232,6 +239,7 @@ impl ToolProcess {
             .stdout(output.try_clone()?)
             .stderr(output.try_clone()?);
 
+        // `read` returns when our end of the pipe is closed, and the pid 0 stands for the shell's own process group.
         let mut guard = Command::new("/bin/sh")
             .args(["-c", "read line; kill -s KILL 0"])
             .env_clear()

@@ -49,6 +49,7 @@ impl Attachment {
     }
 }
 
+/// The `cluster up` process as an owner of servers. It is reached through the control socket in its topology file.
 struct ClusterUp {
     topology: PathBuf,
     /// The response to the shutdown, after which there is no `cluster up` to ask.
@@ -87,6 +88,7 @@ impl ServerOwner for ClusterUp {
 
     fn act(&self, server: &str, action: &Action, control: &RunControl) -> Result<()> {
         let server = server.to_owned();
+        // A restart has its own request, which unlike `Act` waits until the server is ready.
         let request = match action.clone() {
             Action::Restart(arguments) => ControlRequest::Restart { server, arguments },
             action => ControlRequest::Act { server, action },

@@ -1,4 +1,8 @@
 //! Servers that the embedding harness owns, and controls on our request.
+//!
+//! A harness is a test framework that embeds this library and starts the servers itself. It implements `ServerControl`,
+//! which covers only the bare actions. This module adds the steps around them, such as resuming a server before it is
+//! stopped, and waiting until it is ready after a restart.
 
 use std::error::Error;
 use std::sync::Arc;
@@ -13,6 +17,8 @@ use crate::server::FIRST_PSEUDO_PID;
 use crate::{Action, Capabilities, Cluster, ClusterError, Result, Server, State};
 
 /// The servers get pseudo process ids, so that JavaScript's `suspendExternal(server.pid)` reaches the harness.
+///
+/// Their range lies above that of in-process servers, so that the two do not collide.
 const FIRST_PID: i64 = 2 * FIRST_PSEUDO_PID;
 
 /// How a harness kills, stops, restarts, suspends and resumes its own servers. See [`Cluster::attach`].
@@ -51,6 +57,8 @@ impl Cluster {
         let control = RunControl::default();
         control.obey_cancellation(agencysh_control::OnCancel::FailCall);
 
+        // The probe only sends requests, so it gets a cluster without an owner. The real one is attached below, once
+        // the ids of the servers are known.
         let probe = HarnessProbe::new(
             attachment.clone().attach(access.clone(), control.clone()),
             start_timeout,
@@ -70,11 +78,13 @@ impl Cluster {
             probe,
         }));
         let cluster = attachment.attach(access, control);
+        // Servers that were down from the beginning must not be reported as missing later.
         agencysh_os::lock(&cluster.taken_down).extend(down);
         Ok(cluster)
     }
 }
 
+/// A harness as an owner of servers.
 struct HarnessServers {
     harness: Box<dyn ServerControl>,
     /// The actions that the harness supports.
@@ -155,6 +165,7 @@ impl ServerOwner for HarnessServers {
         match action {
             Action::Stop => self.stop(&server, &probe),
             Action::Restart(_) => {
+                // This is read first, because only a higher id proves that the new process has registered.
                 let reboot_id = probe.reboot_id(&server);
                 control.check()?;
 

@@ -1,5 +1,9 @@
 //! The backend `attached`: servers with known endpoints. They can be controlled only through their [`ServerOwner`],
 //! which is a `cluster up` or the harness that embeds this library.
+//!
+//! Attaching takes two steps. First a description or a topology file is parsed into an `Attachment`, whose paths the
+//! caller can check. Then `Attachment::attach` turns it into a cluster. Without an owner, that cluster can still send
+//! requests to its servers, but it refuses all actions.
 
 #[cfg(feature = "emulator")]
 mod cluster_up;
@@ -86,6 +90,7 @@ struct ClusterDescription {
     insecure: bool,
 }
 
+/// A server in a description: either just its endpoint, or an object with further details.
 #[derive(Debug, Deserialize)]
 #[serde(untagged)]
 enum ServerDescription {
@@ -99,6 +104,7 @@ enum ServerDescription {
 }
 
 impl ServerDescription {
+    /// Converts the description of a server. Without a name of its own, it gets one like `agent2`.
     fn into_server(self, role: Role, number: usize) -> Result<Server> {
         let default_name = format!("{role}{number}");
         match self {
@@ -219,6 +225,7 @@ impl Attachment {
     }
 }
 
+/// The backend. It passes actions on to the owner, and falls back to the initial list of servers if there is none.
 struct Attached {
     servers: Vec<Server>,
     owner: Option<Arc<dyn ServerOwner>>,
@@ -289,7 +296,7 @@ impl Backend for Attached {
         }
     }
 
-    /// The agents may have outlived their `cluster up`.
+    /// Does not ask the owner, because the agents may have outlived their `cluster up`.
     fn agent_urls(&self, _control: &RunControl) -> Result<Vec<String>> {
         Ok(agent_urls(&self.servers))
     }

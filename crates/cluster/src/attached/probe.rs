@@ -1,4 +1,7 @@
 //! Waits for servers that a harness has started. Their responses are all that we can see of them.
+//!
+//! An agent is ready when it knows a leader. A DB-server or coordinator has to be registered in the agency, and GOOD if
+//! there is a supervision. In a cluster with DB-servers, a coordinator also needs the system collections.
 
 use std::time::{Duration, Instant};
 
@@ -20,6 +23,14 @@ const AGENT_CONFIG: &str = "/_api/agency/config";
 /// A value, or else why the server is not ready, such as "is not registered".
 type Readiness<T> = Result<T, String>;
 
+/// The id of a server, and how it was found.
+struct Identified {
+    id: String,
+    /// True if the server does not respond, so that the id comes from the agency.
+    is_down: bool,
+}
+
+/// Polls the servers of a harness until they are ready, after their first start or a restart.
 pub(super) struct HarnessProbe {
     /// The servers as they are known by their endpoints.
     pub(super) cluster: Cluster,
@@ -49,16 +60,12 @@ impl HarnessProbe {
         let agency = self.agency()?;
         let has_dbservers = servers.iter().any(|server| server.role == Role::DbServer);
 
+        // The agents tell us this, which is why they must come before the other servers.
         let mut is_supervised = false;
         let mut down = Vec::new();
         for server in servers {
-            let (id, is_down) = self.wait(server, start, || match self.id(server) {
-                Ok(id) => Ok((id, false)),
-                Err(problem) => match self.id_if_down(&agency, server, is_supervised) {
-                    Some(id) => Ok((id, true)),
-                    None => Err(problem),
-                },
-            })?;
+            let Identified { id, is_down } =
+                self.wait(server, start, || self.identify(&agency, server, is_supervised))?;
 
             if is_down {
                 down.push(server.name.clone());
@@ -75,6 +82,17 @@ impl HarnessProbe {
             server.id = Some(id);
         }
         Ok(down)
+    }
+
+    /// Asks a server for its id, and falls back to the agency in case the server is down.
+    fn identify(&self, agency: &AgencyClient, server: &Server, is_supervised: bool) -> Readiness<Identified> {
+        match self.request_id(server) {
+            Ok(id) => Ok(Identified { id, is_down: false }),
+            Err(problem) => match self.id_if_down(agency, server, is_supervised) {
+                Some(id) => Ok(Identified { id, is_down: true }),
+                None => Err(problem),
+            },
+        }
     }
 
     /// Returns the id of a server that has been part of the cluster, and is down now.
@@ -123,11 +141,13 @@ impl HarnessProbe {
                 return self.get(server, VERSION).map(drop);
             }
 
-            let id = self.id(server)?;
+            let id = self.request_id(server)?;
             if server.id.as_ref() != Some(&id) {
                 return Err(format!("has the new id {id}: restart it with its old data"));
             }
-            if reboot_id.is_some() && self.reboot_id(server) <= reboot_id {
+            if let Some(before) = reboot_id
+                && self.reboot_id(server).is_none_or(|current| current <= before)
+            {
                 return Err("is not registered again".to_owned());
             }
             Ok(())
@@ -146,6 +166,8 @@ impl HarnessProbe {
         reboot_id?.as_i64()
     }
 
+    /// Repeats `check` until it succeeds, or fails with its last problem. The timeout counts from `start`, so that
+    /// several waits can share it.
     fn wait<T>(&self, server: &Server, start: Instant, check: impl Fn() -> Readiness<T>) -> Result<T> {
         loop {
             match check() {
@@ -165,7 +187,7 @@ impl HarnessProbe {
         Ok(self.cluster.agency()?.probe(REQUEST_TIMEOUT))
     }
 
-    fn id(&self, server: &Server) -> Readiness<String> {
+    fn request_id(&self, server: &Server) -> Readiness<String> {
         // A starting server may reveal its id before it serves other requests.
         self.get(server, VERSION)?;
 
@@ -189,6 +211,7 @@ impl HarnessProbe {
         Ok(config["configuration"]["supervision"] == true)
     }
 
+    /// Sends a GET request and returns the body of a successful response, or null if that is not JSON.
     fn get(&self, server: &Server, path: &str) -> Readiness<Value> {
         let response = match self.cluster.request(&server.name, "GET", path, None, REQUEST_TIMEOUT) {
             Ok(response) => response,

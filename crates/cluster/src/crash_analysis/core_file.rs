@@ -1,4 +1,8 @@
 //! Finds the core file of a process by the system's core pattern; see core(5). No setting of the system is changed.
+//!
+//! The pattern either hands the core to a program, or is a path with fields such as `/cores/core.%e.%p`. Of the
+//! programs, only systemd-coredump is supported. A path cannot simply be expanded, because we do not know all values
+//! that the kernel has filled in. So it is matched like a glob, and the newest file wins.
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -152,15 +156,18 @@ fn entries(folder: &Path, pattern: &str, pids: Pids) -> Vec<PathBuf> {
 }
 
 /// Returns whether the kernel could have expanded `pattern` to `name` for this process.
+///
+/// Each call consumes the text up to the first field and that field, and recurses for the rest. For example,
+/// `core.%e.%p` matches `core.arangod.17` if the pid is 17.
 fn matches(pattern: &str, name: &str, pids: Pids) -> bool {
-    let Some((literal, field)) = pattern.split_once('%') else {
+    let Some((literal, after_percent)) = pattern.split_once('%') else {
         return pattern == name;
     };
     let Some(name) = name.strip_prefix(literal) else {
         return false;
     };
 
-    let mut characters = field.chars();
+    let mut characters = after_percent.chars();
     let field = characters.next();
     let rest = characters.as_str();
     let after = |text: &str| name.strip_prefix(text).is_some_and(|name| matches(rest, name, pids));
@@ -174,9 +181,9 @@ fn matches(pattern: &str, name: &str, pids: Pids) -> bool {
             matches_after(char::is_ascii_digit, rest, name, pids)
         }
         // The names of the executable and the host.
-        Some('e' | 'E' | 'f' | 'h') => matches_after(|_| true, rest, name, pids),
+        Some('e' | 'E' | 'f' | 'h') => matches_after(|_any_character| true, rest, name, pids),
         // The kernel drops unknown fields.
-        _ => after(""),
+        _ => matches(rest, name, pids),
     }
 }
 
@@ -188,6 +195,8 @@ fn matches_after(is_allowed: fn(&char) -> bool, pattern: &str, name: &str, pids:
 }
 
 /// Lets `coredumpctl` write the newest core of a process to `core`.
+///
+/// A failure may only mean that systemd has not stored the core yet, so the command is retried for a while.
 fn from_systemd(program: &Path, pid: i64, core: &Path, limit: AnalysisDeadline<'_>) -> Result<(), AnalysisError> {
     let messages = core.with_extension("log");
     let waiting = limit.at_most(SYSTEMD_TIMEOUT);

@@ -57,6 +57,8 @@ impl NativeDebugger {
         }
     }
 
+    /// Builds a command that prints all stacks and exits. It skips the user's init files and fixes the format of the
+    /// output, on which `parse` relies.
     fn command(self, debuggee: Debuggee<'_>) -> Command {
         let mut command = Command::new(self.name());
         // Downloads of debug information can take minutes.
@@ -93,6 +95,8 @@ impl NativeDebugger {
 }
 
 /// The threads of a process, and the name of the debugger, whose whole output is written to `file`.
+///
+/// The first debugger that is installed is used. If it fails, the other one is not tried.
 pub(super) fn threads(
     debuggee: Debuggee<'_>,
     file: &Path,
@@ -111,6 +115,7 @@ pub(super) fn threads(
             Err(error) => return Err(AnalysisError::Start { program: name, error }),
         };
 
+        // There is no exit status if we had to kill the debugger.
         if status.is_none() {
             if let Debuggee::Process(pid) = debuggee {
                 // A debugger that is killed can leave its SIGSTOP behind.

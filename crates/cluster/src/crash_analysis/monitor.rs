@@ -1,4 +1,8 @@
 //! Finds the crashes, hangs and sanitizer reports of clusters, and describes them.
+//!
+//! Crashes come from the backend, and get their stacks from the core file. Sanitizer reports are read from the files of
+//! each server as they grow. Hangs are found by sending a request, and by attaching a debugger to the live process. The
+//! analysis itself never fails: if there are no stacks, the incident says why.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{ErrorKind, Write};
@@ -75,6 +79,7 @@ pub struct IncidentMonitor {
     readers: BTreeMap<(i64, String), ReportReader>,
 }
 
+/// Identifies a crash. It includes the pid, because a restarted server can crash again.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct CrashId {
     cluster: i64,
@@ -102,8 +107,8 @@ impl IncidentMonitor {
     /// Ignores everything that has happened so far. This is for clusters that earlier runs have used.
     pub fn ignore_past(&mut self, clusters: &[Cluster]) {
         for cluster in clusters {
-            self.new_crashes(cluster);
-            self.new_reports(cluster, &processes(cluster));
+            self.take_new_crashes(cluster);
+            self.take_new_reports(cluster, &processes(cluster));
         }
     }
 
@@ -113,14 +118,14 @@ impl IncidentMonitor {
         let mut incidents = Vec::new();
         for cluster in clusters {
             let servers = settled_processes(cluster, limit);
-            let crashes = self.new_crashes(cluster);
-            let mut reports = self.new_reports(cluster, &servers);
+            let crashes = self.take_new_crashes(cluster);
+            let mut reports = self.take_new_reports(cluster, &servers);
 
             for crash in crashes {
                 let server = servers.iter().find(|server| server.name == crash.server);
                 // The sanitizer report of a crashed server is part of the crash, not a separate incident.
                 let report = reports.remove(&crash.server);
-                incidents.push(self.crash(&crash, server, report.as_deref(), limit));
+                incidents.push(self.analyse_crash(&crash, server, report.as_deref(), limit));
             }
 
             for server in &servers {
@@ -128,11 +133,12 @@ impl IncidentMonitor {
                     continue;
                 };
                 let reader = self.readers.get(&(cluster.number(), server.name.clone()));
+                // The pid only names the output file, so 0 will do if it is unknown.
                 let pid = reader.and_then(|reader| reader.pid).or(server.pid).unwrap_or_default();
                 incidents.push(ServerIncident {
                     kind: IncidentKind::Sanitizer,
                     message: format!("{}: {}", server.name, sanitizer::headline(&report)),
-                    details: self.report_details(&server.name, pid, &report),
+                    details: self.save_report(&server.name, pid, &report),
                 });
             }
         }
@@ -172,11 +178,12 @@ impl IncidentMonitor {
         suspects.sort_by_key(|suspect| suspect.responds);
         suspects
             .iter()
-            .map(|suspect| self.hang(&suspect.name, suspect.pid, suspect.responds, limit))
+            .map(|suspect| self.analyse_hang(&suspect.name, suspect.pid, suspect.responds, limit))
             .collect()
     }
 
-    fn new_crashes(&mut self, cluster: &Cluster) -> Vec<Crash> {
+    /// Returns the crashes that have not been reported yet, and marks them as reported.
+    fn take_new_crashes(&mut self, cluster: &Cluster) -> Vec<Crash> {
         // If `cluster up` is gone, nothing records crashes; the next action on the cluster reports its absence.
         let mut crashes = cluster.crashes().unwrap_or_default();
         crashes.retain(|crash| {
@@ -190,7 +197,7 @@ impl IncidentMonitor {
     }
 
     /// New sanitizer errors, keyed by server name.
-    fn new_reports(&mut self, cluster: &Cluster, servers: &[Server]) -> BTreeMap<String, String> {
+    fn take_new_reports(&mut self, cluster: &Cluster, servers: &[Server]) -> BTreeMap<String, String> {
         let mut reports = BTreeMap::new();
         for server in servers {
             let reader = self.readers.entry((cluster.number(), server.name.clone())).or_default();
@@ -201,7 +208,9 @@ impl IncidentMonitor {
         reports
     }
 
-    fn crash(
+    /// Describes a crash with its sanitizer report, the stacks in its core file and the end of its log, as far as these
+    /// exist. `server` is `None` unless it was a process on this machine.
+    fn analyse_crash(
         &self,
         crash: &Crash,
         server: Option<&Server>,
@@ -210,7 +219,7 @@ impl IncidentMonitor {
     ) -> ServerIncident {
         let mut details = Vec::new();
         if let Some(report) = report {
-            details.extend(self.report_details(&crash.server, crash.pid, report));
+            details.extend(self.save_report(&crash.server, crash.pid, report));
         }
 
         let home = server.and_then(|server| server.log_file.as_deref()?.parent());
@@ -235,6 +244,7 @@ impl IncidentMonitor {
         }
     }
 
+    /// Finds the core file of a server that ran in the directory `home`, and runs a debugger on it.
     fn core_details(
         &self,
         crash: &Crash,
@@ -247,7 +257,7 @@ impl IncidentMonitor {
             Err(error) => return no_stacks(&error),
         };
 
-        let file = self.file(&crash.server, crash.pid, "stacks");
+        let file = self.output_path(&crash.server, crash.pid, "stacks");
         let debuggee = Debuggee::Core { program, core: &core };
         let mut details = match debugger::threads(debuggee, &file, limit.at_most(DEBUGGER_TIMEOUT)) {
             Ok((threads, _)) if is_other_process(&threads, crash.pid) => {
@@ -260,8 +270,9 @@ impl IncidentMonitor {
         details
     }
 
-    fn hang(&self, server: &str, pid: u32, responds: bool, limit: AnalysisDeadline<'_>) -> ServerIncident {
-        let file = self.file(server, pid.into(), "stacks");
+    /// Attaches a debugger to a live server, which pauses it, and decides whether it hangs or is merely idle.
+    fn analyse_hang(&self, server: &str, pid: u32, responds: bool, limit: AnalysisDeadline<'_>) -> ServerIncident {
+        let file = self.output_path(server, pid.into(), "stacks");
         let begin = Instant::now();
         let threads = debugger::threads(Debuggee::Process(pid), &file, limit.at_most(DEBUGGER_TIMEOUT));
         let was_paused = matches!(threads, Ok(_) | Err(AnalysisError::DebuggerTimeout { .. }));
@@ -291,8 +302,10 @@ impl IncidentMonitor {
     }
 
     /// Appends a report to the server's file in the output directory, as the server's own directory may be removed.
-    fn report_details(&self, server: &str, pid: i64, report: &str) -> Vec<(&'static str, String)> {
-        let path = self.file(server, pid, "sanitizer");
+    ///
+    /// Returns the sections for the incident: an excerpt, and the path of that file.
+    fn save_report(&self, server: &str, pid: i64, report: &str) -> Vec<(&'static str, String)> {
+        let path = self.output_path(server, pid, "sanitizer");
         let written = std::fs::create_dir_all(&self.output)
             .and_then(|()| std::fs::File::options().create(true).append(true).open(&path))
             .and_then(|mut file| writeln!(file, "{report}"));
@@ -303,7 +316,7 @@ impl IncidentMonitor {
         vec![("sanitizer", sanitizer::excerpt(report)), ("whole report", place)]
     }
 
-    fn file(&self, server: &str, pid: i64, content: &str) -> PathBuf {
+    fn output_path(&self, server: &str, pid: i64, content: &str) -> PathBuf {
         self.output.join(format!("{server}_{pid}_{content}.txt"))
     }
 }
@@ -315,6 +328,7 @@ fn no_stacks(error: &AnalysisError) -> Vec<(&'static str, String)> {
 /// The cluster mistakes a long pause for a failure, which then appears in the test's events and dump. Maintenance mode
 /// would not prevent an election among the agents, and cannot be turned on if it is the agency that hangs.
 fn pause_detail(duration: Duration) -> (&'static str, String) {
+    // This rounds up, as the text gives an upper bound.
     let seconds = duration.as_secs() + 1;
     let text =
         format!("up to {seconds} s, by the debugger; this can cause failed servers and new leaders after the timeout");
@@ -326,7 +340,8 @@ fn stack_details(summary: String, debugger: &str, file: &Path) -> Vec<(&'static 
     vec![("stacks", summary), ("all stacks", source)]
 }
 
-/// On Linux the main thread has the id of the process.
+/// Returns whether the threads of a core file certainly do not belong to `pid`. This can be told only on Linux, where
+/// the main thread has the id of the process.
 fn is_other_process(threads: &[Thread], pid: i64) -> bool {
     cfg!(target_os = "linux") && threads.iter().all(|thread| thread.id.is_some_and(|id| id != pid))
 }
@@ -380,7 +395,8 @@ fn is_suspended(pid: u32) -> bool {
 
 /// Returns whether a process is writing its core file or has released its memory. Both happen before its sockets close.
 fn is_ending(pid: u32) -> bool {
-    // A zombie waits for its parent, which may be another process.
+    // A process is a zombie (`Z`) once its main thread has ended. If no other thread is left, it only waits for its
+    // parent, which may be another process, so we must not wait for it.
     let is_alive = process_status(pid, "State:").is_some_and(|state| !state.starts_with('Z'));
     let has_threads = process_status(pid, "Threads:").is_some_and(|threads| threads != "1");
     let is_dumping = process_status(pid, "CoreDumping:").is_some_and(|flag| flag == "1");

@@ -15,7 +15,7 @@ pub(super) fn gdb(text: &str) -> Vec<Thread> {
 
     let current = between(text, "[Current thread is ", " ").and_then(|number| number.parse().ok());
     for thread in &mut threads {
-        // gdb does not name the only thread.
+        // gdb omits that line if there is only one thread, which has the number 1.
         thread.is_current = thread.number == current.unwrap_or(1);
     }
     threads.sort_by_key(|thread| thread.number);
@@ -38,6 +38,7 @@ fn gdb_thread(line: &str) -> Option<Thread> {
 /// Parses `#1  0x00007f2c in function (argument=...) at file.c:25`, or `… from library`.
 fn gdb_frame(line: &str) -> Option<StackFrame> {
     let (number, rest) = line.strip_prefix('#')?.split_once(' ')?;
+    // Only lines with a frame number count, but the number itself is not needed.
     number.parse::<u32>().ok()?;
 
     let rest = rest.trim();
@@ -60,9 +61,9 @@ fn gdb_frame(line: &str) -> Option<StackFrame> {
 /// The threads in the output of `thread backtrace all`, with the formats that `debugger` sets.
 pub(super) fn lldb(text: &str) -> Vec<Thread> {
     // Before the command, lldb shows the top frame of each stopped thread.
-    let text = text
-        .rsplit_once("(lldb) thread backtrace")
-        .map_or("", |(_, output)| output);
+    let Some((_, text)) = text.rsplit_once("(lldb) thread backtrace") else {
+        return Vec::new();
+    };
 
     let mut threads: Vec<Thread> = Vec::new();
     for line in text.lines() {
@@ -89,11 +90,13 @@ fn lldb_frame(line: &str) -> Option<StackFrame> {
 
     let (function, place) = rest.rsplit_once(" from ").unwrap_or((rest, ""));
     let place = place.split_once(" at ").map_or(place, |(_library, source)| source);
+    // A function without a symbol is called `??`, as in gdb.
     let function = if function.trim().is_empty() { "??" } else { function };
     let location = if place.is_empty() { None } else { Some(place) };
     Some(StackFrame::new(function, location))
 }
 
+/// Returns the text between the first `begin` and the next `end`.
 fn between<'a>(text: &'a str, begin: &str, end: &str) -> Option<&'a str> {
     let (_, rest) = text.split_once(begin)?;
     let (inner, _) = rest.split_once(end)?;

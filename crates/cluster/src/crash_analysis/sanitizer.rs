@@ -1,4 +1,7 @@
 //! Options and reports of ASan, LSan, TSan and UBSan.
+//!
+//! Each server is started with options that send its reports to files in its own directory. A `ReportReader` collects
+//! what has been added to them, and `headline` and `excerpt` shorten that text for a test report.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -20,6 +23,8 @@ const MAX_LINE_CHARS: usize = 240;
 const UBSAN_MARKER: &str = ": runtime error: ";
 
 /// Without one of these, a file has only notices, such as the suppressions that were used.
+///
+/// The order matters: `headline` takes the line with the first of these markers that the report contains.
 const ERROR_MARKERS: [&str; 7] = [
     "SUMMARY: ",
     "ERROR: ",
@@ -45,7 +50,8 @@ pub(crate) fn environment(home: &Path) -> [(&'static str, std::ffi::OsString); 4
     ]
 }
 
-/// If an option occurs several times, the last occurrence counts.
+/// Builds the value of one variable. The last occurrence of an option counts, so the user's `given` options override
+/// our `defaults`, but not the path of the log.
 #[cfg(feature = "emulator")]
 fn options(defaults: &str, given: &str, log: &Path) -> String {
     let suppressions = absolute_suppressions(given);
@@ -87,6 +93,7 @@ pub(crate) fn report_name(name: &str) -> Option<&str> {
 pub(super) struct ReportReader {
     /// Bytes that have been read, by [`report_name`].
     offsets: BTreeMap<String, u64>,
+    /// Bytes that have been read from the server's own log.
     log_offset: u64,
     /// The process that has written the last report file; the server may have been restarted since.
     pub(super) pid: Option<i64>,
@@ -98,6 +105,7 @@ impl ReportReader {
         let log = server.log_file.as_deref()?;
         let in_home = std::fs::read_dir(log.parent()?).into_iter().flatten().flatten();
         let mut files: Vec<PathBuf> = in_home.map(|entry| entry.path()).collect();
+        // When a server ends, its reports may be moved to the output directory. They keep their offsets there.
         files.extend(server.crash_files.iter().cloned());
 
         let mut reports = Vec::new();

@@ -1,4 +1,8 @@
 //! The stacks of the threads of a process, and their summary for a report.
+//!
+//! A server has many threads, and most of them only wait for work. To find the others, frames are divided by their
+//! names into those of the *runtime* (system and standard libraries) and the server's *own*. A thread is *idle* if the
+//! runtime frames at the top of its stack include a known wait. This is a heuristic, so idle threads are still listed.
 
 use std::fmt;
 
@@ -124,7 +128,8 @@ impl Thread {
         !self.handles_signal() && runtime.any(|frame| IDLE_WAITS.iter().any(|wait| frame.function.contains(wait)))
     }
 
-    /// A crash handler may suspend the faulting thread while another thread ends the process.
+    /// Returns whether the thread is inside a signal handler. Such a thread never counts as idle, because a crash
+    /// handler may suspend the faulting thread while another thread ends the process.
     fn handles_signal(&self) -> bool {
         let handlers = ["<signal handler called>", "__restore_rt", "_sigtramp"];
         self.frames
@@ -146,33 +151,50 @@ pub(super) enum Origin {
 pub(super) fn summary(threads: &[Thread], origin: Origin) -> String {
     let has_crashed = origin == Origin::CoreDump;
     let (crashed, others): (Vec<_>, Vec<_>) = threads.iter().partition(|thread| has_crashed && thread.is_current);
-    let (idle, mut busy): (Vec<_>, Vec<_>) = others.into_iter().partition(|thread| thread.is_idle());
-    // A thread in a signal handler is probably the one with the fault, so it comes first.
-    busy.sort_by_key(|thread| !thread.handles_signal());
+    let (idle, busy): (Vec<_>, Vec<_>) = others.into_iter().partition(|thread| thread.is_idle());
 
     let mut lines = Vec::new();
     for thread in crashed {
         lines.push(format!("{} crashed:", title(&[thread])));
-        lines.extend(frame_lines(&thread.frames, 0));
+        let innermost = 0;
+        lines.extend(frame_lines(&thread.frames, innermost));
     }
+    lines.extend(busy_lines(busy));
+    lines.extend(idle_lines(idle));
+    lines.join("\n")
+}
 
-    let busy = group_by(busy, |thread| thread.frames.clone());
-    for (frames, threads) in busy.iter().take(MAX_STACKS) {
-        // Of the innermost runtime frames, only the one that the server called is of interest.
-        let own = frames.iter().position(|frame| !frame.is_runtime());
+/// Shows the stacks of busy and blocked threads frame by frame. Threads with equal stacks share one entry.
+fn busy_lines(mut busy: Vec<&Thread>) -> Vec<String> {
+    // A thread in a signal handler is probably the one with the fault, so it comes first.
+    busy.sort_by_key(|thread| !thread.handles_signal());
+    let groups = group_by(busy, |thread| thread.frames.clone());
+
+    let mut lines = Vec::new();
+    for (frames, threads) in groups.iter().take(MAX_STACKS) {
+        // Of the innermost runtime frames, only the one that the server called is of interest. A stack without any
+        // of the server's own frames is shown from the top.
+        let first_own = frames.iter().position(|frame| !frame.is_runtime());
+        let first_shown = first_own.map_or(0, |index| index.saturating_sub(1));
         lines.push(format!("{}:", title(threads)));
-        lines.extend(frame_lines(frames, own.unwrap_or_default().saturating_sub(1)));
+        lines.extend(frame_lines(frames, first_shown));
     }
-    lines.extend(omitted(&busy, MAX_STACKS, "other"));
+    lines.extend(omitted(&groups, MAX_STACKS, "other"));
+    lines
+}
 
+/// Counts the idle threads, with one line for each place in which they wait.
+fn idle_lines(idle: Vec<&Thread>) -> Vec<String> {
     // A thread that is stuck on a condition variable looks idle, so rare stacks are listed first.
-    let mut idle = group_by(idle, idle_place);
-    idle.sort_by_key(|(_, threads)| threads.len());
-    for (place, threads) in idle.iter().take(MAX_IDLE_LINES) {
+    let mut groups = group_by(idle, idle_place);
+    groups.sort_by_key(|(_, threads)| threads.len());
+
+    let mut lines = Vec::new();
+    for (place, threads) in groups.iter().take(MAX_IDLE_LINES) {
         lines.push(format!("{} in {place}", count(threads.len(), "idle")));
     }
-    lines.extend(omitted(&idle, MAX_IDLE_LINES, "other idle"));
-    lines.join("\n")
+    lines.extend(omitted(&groups, MAX_IDLE_LINES, "other idle"));
+    lines
 }
 
 /// Groups threads with equal keys. The groups are in the order of their first threads.

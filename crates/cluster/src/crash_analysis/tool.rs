@@ -18,6 +18,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// A tool that writes more is killed.
 const MAX_OUTPUT_BYTES: u64 = 32 << 20;
 
+/// The time limit of an analysis, which an interrupt ends early. It is separate from the deadline of the run, because
+/// hangs are analysed after that has passed.
 #[derive(Clone, Copy)]
 pub(super) struct AnalysisDeadline<'a> {
     end: Instant,

@@ -17,11 +17,13 @@ use crate::{
     ServerAccess,
 };
 
+/// Adapts a `WatchedCluster` to the trait `Backend`, and owns its temporary directory.
 pub(crate) struct Processes {
     options: LaunchOptions,
     state: Mutex<LaunchState>,
 }
 
+/// The phase of a cluster. Before its first use, neither `running` nor `ended` is set; afterwards exactly one is.
 #[derive(Default)]
 struct LaunchState {
     /// Declared before the directory, so that the servers are stopped first.
@@ -29,6 +31,7 @@ struct LaunchState {
     /// Last status and crashes of a cluster that has been shut down.
     ended: Option<(Vec<Server>, Vec<Crash>)>,
     root: Option<PathBuf>,
+    /// Deletes `root` when it is dropped. This is `None` if the user has chosen the directory.
     temporary: Option<tempfile::TempDir>,
 }
 
@@ -41,7 +44,7 @@ impl Processes {
     }
 
     /// The servers. They are started first if they are not running yet.
-    fn start(&self, control: &RunControl) -> Result<Arc<WatchedCluster>> {
+    fn ensure_running(&self, control: &RunControl) -> Result<Arc<WatchedCluster>> {
         let mut state = lock(&self.state);
         if let Some(running) = &state.running {
             return Ok(Arc::clone(running));
@@ -102,6 +105,7 @@ impl Drop for Processes {
     fn drop(&mut self) {
         let has_crashed = !self.recorded_crashes().is_empty();
         let mut state = lock(&self.state);
+        // This stops the servers, before their directory is kept or deleted.
         state.running = None;
         if (has_crashed || !self.options.cleanup)
             && let Some(folder) = state.temporary.take()
@@ -173,7 +177,7 @@ impl Backend for Processes {
     }
 
     fn agent_urls(&self, control: &RunControl) -> Result<Vec<String>> {
-        let topology = self.start(control)?.cluster().topology();
+        let topology = self.ensure_running(control)?.cluster().topology();
         Ok(topology.agents.into_iter().map(|agent| agent.url).collect())
     }
 
@@ -198,11 +202,11 @@ impl Backend for Processes {
         if let Some((servers, _)) = &lock(&self.state).ended {
             return Ok(servers.clone());
         }
-        Ok(servers(&*self.start(control)?))
+        Ok(servers(&*self.ensure_running(control)?))
     }
 
     fn act(&self, server: &str, action: &Action, control: &RunControl) -> Result<()> {
-        let running = self.start(control)?;
+        let running = self.ensure_running(control)?;
         let mut cluster = running.cluster();
         let Action::Restart(arguments) = action else {
             return cluster.act(server, action);
@@ -219,7 +223,7 @@ impl Backend for Processes {
             ));
         }
 
-        let running = self.start(control)?;
+        let running = self.ensure_running(control)?;
         let added = running.cluster().add_dbserver(&|| control.check().is_err());
         added.map_err(|error| stop_or(error, control))
     }
@@ -237,7 +241,7 @@ impl Backend for Processes {
             return Ok(());
         }
 
-        let running = self.start(control)?;
+        let running = self.ensure_running(control)?;
         running.cluster().shutdown(timeout);
 
         let servers = servers(&running);

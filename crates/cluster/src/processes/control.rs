@@ -1,5 +1,9 @@
 //! A running cluster: the thread that monitors it, and the requests that other programs send to `cluster up`. Each
 //! exchange is one line of JSON in each direction over a Unix socket.
+//!
+//! `send_request` is the client. In `cluster up`, the `ControlSocket` reads each connection on a thread of its own, and
+//! queues a `PendingRequest`. The thread of the `WatchedCluster` handles these one at a time, and checks in between
+//! whether a server has ended.
 
 use std::io::{BufRead, BufReader, ErrorKind, Read, Write};
 use std::os::unix::net::{UnixListener, UnixStream};
@@ -114,6 +118,7 @@ impl From<ServerStatus> for Server {
         Self {
             name: server.name,
             role: server.role,
+            // A topology entry has an empty id and the pid 0 until they are known.
             id: if server.id.is_empty() { None } else { Some(server.id) },
             pid: if server.pid == 0 { None } else { Some(server.pid.into()) },
             url: server.url,
@@ -206,22 +211,25 @@ fn serve(mut stream: &UnixStream, requests: &Sender<PendingRequest>) {
     let (_written, written) = mpsc::channel();
     let response = match serde_json::from_str(&line) {
         Err(error) => ControlResponse::Refused(format!("invalid request: {error}")),
-        Ok(request) => {
-            let (response, receiver) = mpsc::channel();
-            let sent = requests.send(PendingRequest {
-                request,
-                response,
-                written,
-            });
-            let response = sent.ok().and_then(|()| receiver.recv().ok());
-            response.unwrap_or_else(|| ControlResponse::Refused("the cluster is shutting down".to_owned()))
-        }
+        Ok(request) => forward(request, written, requests),
     };
 
     if let Ok(text) = serde_json::to_string(&response) {
         // The client may have disconnected.
         let _ = writeln!(stream, "{text}");
     }
+}
+
+/// Passes a request to the cluster's thread and waits for its response. If that thread has ended, it is refused.
+fn forward(request: ControlRequest, written: Receiver<()>, requests: &Sender<PendingRequest>) -> ControlResponse {
+    let (sender, receiver) = mpsc::channel();
+    let sent = requests.send(PendingRequest {
+        request,
+        response: sender,
+        written,
+    });
+    let response = sent.ok().and_then(|()| receiver.recv().ok());
+    response.unwrap_or_else(|| ControlResponse::Refused("the cluster is shutting down".to_owned()))
 }
 
 /// Sends a request to the `cluster up` of a topology file. Returns the state of all servers.
@@ -246,6 +254,7 @@ pub fn send_request(
     let text = serde_json::to_string(request).map_err(|error| not_running(error.into()))?;
     writeln!(&stream, "{text}").map_err(not_running)?;
 
+    // Each read times out quickly, so that the deadline can be checked. `line` keeps what has arrived so far.
     let sent = Instant::now();
     let mut reader = BufReader::new(&stream);
     let mut line = Vec::new();
@@ -282,6 +291,7 @@ pub struct WatchedCluster {
     thread: Option<JoinHandle<()>>,
 }
 
+/// The state that a `WatchedCluster` shares with its thread.
 struct WatchedState {
     cluster: Mutex<ProcessCluster>,
     on_exit: Box<dyn Fn(&UnexpectedExit) + Send + Sync>,

@@ -1,4 +1,7 @@
 //! Writes a tree into an empty agency.
+//!
+//! A dump can be too large for one transaction. So large objects are broken up into their members, and the resulting
+//! paths are packed into several transactions.
 
 use std::path::Path;
 
@@ -21,6 +24,7 @@ pub(super) fn is_agency_empty(client: &AgencyClient) -> Result<bool> {
     Ok(client.read(&["/"])?.as_object().is_some_and(Map::is_empty))
 }
 
+/// Writes all of `tree` except the agents' own key. This is not atomic: after an error, a part may have been written.
 pub(super) fn write_tree(client: &AgencyClient, tree: &Map<String, Value>) -> Result<()> {
     for operations in split(tree, MAX_TRANSACTION_BYTES) {
         let names: Vec<String> = operations.keys().cloned().collect();

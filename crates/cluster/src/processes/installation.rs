@@ -50,7 +50,8 @@ pub fn is_enterprise(program: &Path) -> bool {
 
     let mut command = Command::new(program);
     command.envs(layout::data_variables(program));
-    version_output(program, command, &|| false).is_ok_and(|output| detail(&output, "license") == Some("enterprise"))
+    let interrupted = || false;
+    version_output(program, command, &interrupted).is_ok_and(|output| detail(&output, "license") == Some("enterprise"))
 }
 
 impl Installation {
@@ -75,8 +76,8 @@ impl Installation {
             });
         };
 
-        let v8_version = detail(&output, "v8-version").unwrap_or_default();
-        let has_javascript = v8_version.starts_with(|first: char| first.is_ascii_digit());
+        let has_javascript =
+            detail(&output, "v8-version").is_some_and(|v8| v8.starts_with(|first: char| first.is_ascii_digit()));
         let mut installation = Self {
             version,
             has_javascript,
@@ -96,6 +97,8 @@ impl Installation {
         Ok(installation)
     }
 
+    /// Sets the directories of the server's scripts, if they can be found. Looks in the program's package first, then
+    /// in the sources above its build directory, and last in the working directory.
     fn find_javascript(&mut self, program: &Path, is_enterprise: bool) {
         if let Some(package) = layout::package_folders(program)
             .into_iter()
@@ -132,7 +135,8 @@ fn has_server_scripts(folder: &Path) -> bool {
     folder.join("js/server").is_dir()
 }
 
-/// Only coordinators run JavaScript by default, and their own arguments may name the directory.
+/// Returns whether we have to supply the directory of the scripts. Only coordinators and single servers run JavaScript
+/// by default, and the user's arguments for them may already name the directory or turn JavaScript off.
 fn needs_startup_directory(launch: &LaunchOptions) -> bool {
     let options = [
         "--javascript.startup-directory",

@@ -1,5 +1,8 @@
 //! Options of a cluster of processes, and the command lines derived from them. These use arangod's options, which the
 //! emulator accepts too, and are modelled on the starter (`arangodb-helper/arangodb`) and ArangoDB's test runner.
+//!
+//! A command line has three layers. `server_arguments` gives the options that follow from the settings of one server,
+//! `default_arguments` adds those that depend on the whole cluster, and the user's arguments replace any of them.
 
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
@@ -61,6 +64,7 @@ impl ClusterOptions {
             Role::Single => 1,
         };
         let percent = match role {
+            // Without members, there is no other role to share the memory with.
             _ if self.member_count() == 0 => 100,
             Role::Agent => 8,
             Role::DbServer => 69,
@@ -165,6 +169,7 @@ impl ClusterOptions {
         let mut environment = environment(&self.data, &home, self.memory_of(role));
         environment.extend(installation.variables.iter().cloned());
 
+        // The first word is the binary. Any others, such as the subcommand `arangod`, precede the options.
         let mut program = self.program.iter().cloned();
         SpawnCommand {
             server,
@@ -192,6 +197,7 @@ fn absolute_program(program: OsString) -> OsString {
     }
 }
 
+/// Returns the additional variables of the server with the directory `home`, in the cluster below `root`.
 fn environment(root: &Path, home: &Path, memory: Option<u64>) -> Vec<(&'static str, OsString)> {
     let mut environment: Vec<(&'static str, OsString)> = vec![
         ("TMPDIR", home.join("tmp").into()),

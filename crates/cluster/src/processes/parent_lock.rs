@@ -40,6 +40,7 @@ pub fn lock_after_parent_exit(lock: &Path) -> io::Result<File> {
     loop {
         match file.try_lock_shared() {
             Err(TryLockError::WouldBlock) if !has_ended(&parent) => std::thread::sleep(POLL_INTERVAL),
+            // Either we have the lock, or the parent has ended and only a forked child still holds it.
             Ok(()) | Err(TryLockError::WouldBlock) => return Ok(file),
             Err(TryLockError::Error(error)) => return Err(error),
         }

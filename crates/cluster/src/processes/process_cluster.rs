@@ -27,6 +27,7 @@ pub struct ProcessCluster {
     /// Unexpected exits so far.
     pub(super) exits: Vec<UnexpectedExit>,
     pub(super) control: ControlSocket,
+    /// Keeps other clusters out of the data directory.
     pub(super) _lock: DirectoryLock,
 }
 
@@ -59,7 +60,7 @@ impl ProcessCluster {
         self.topology().write(&self.options.topology)
     }
 
-    /// Returns true if the request has stopped the cluster.
+    /// Executes a control request and sends its response. Returns true if it has stopped the cluster.
     pub(super) fn handle_request(&mut self, pending: &PendingRequest) -> bool {
         let PendingRequest {
             request,
@@ -80,9 +81,11 @@ impl ProcessCluster {
         let result = match request {
             ControlRequest::Act { server, action } => self.act(server, action),
             ControlRequest::Restart { server, arguments } => {
-                self.restart(server, arguments, &|| false).map_err(Into::into)
+                let interrupted = || false;
+                self.restart(server, arguments, &interrupted).map_err(Into::into)
             }
-            _ => Ok(()),
+            // Every successful response has the status, and `Down` was handled above.
+            ControlRequest::Status | ControlRequest::Down => Ok(()),
         };
         // The client may have disconnected.
         let _ = response.send(match result {
@@ -120,14 +123,17 @@ impl ProcessCluster {
         self.processes.truncate(first);
     }
 
-    /// Returns the servers that have ended unexpectedly since the last call.
+    /// Polls all processes, records those that have ended unexpectedly since the last call, and returns them.
     pub(super) fn check_processes(&mut self) -> &[UnexpectedExit] {
         let known = self.exits.len();
         for process in &mut self.processes {
             self.exits.append(&mut process.crashes_at_stop);
         }
-        self.exits
-            .extend(self.processes.iter_mut().filter_map(ServerProcess::unexpected_exit));
+        self.exits.extend(
+            self.processes
+                .iter_mut()
+                .filter_map(ServerProcess::poll_unexpected_exit),
+        );
         &self.exits[known..]
     }
 
@@ -205,7 +211,9 @@ impl ProcessCluster {
             let process = &processes[0];
             let problem = if !readiness.responds(process) {
                 "does not respond"
-            } else if reboot_id.is_some() && readiness.reboot_id(process) <= reboot_id {
+            } else if let Some(before) = reboot_id
+                && readiness.reboot_id(process).is_none_or(|current| current <= before)
+            {
                 "is not registered again"
             } else {
                 return None;
@@ -235,7 +243,8 @@ impl ProcessCluster {
 
         let servers = [(role, number)];
         let first = self.processes.len();
-        let reserved = ports::reserve(&self.options, &servers, None)?;
+        let fixed_ports = None;
+        let reserved = ports::reserve(&self.options, &servers, fixed_ports)?;
         self.start_servers(&servers, reserved, &self.agents())?;
 
         let ready = self.wait_members(first, START_TIMEOUT, interrupted);
@@ -269,7 +278,7 @@ fn stop(mut processes: Vec<&mut ServerProcess>, timeout: Duration) {
 
     let begin = Instant::now();
     for process in &mut processes {
-        while !process.has_stopped() {
+        while !process.poll_stopped() {
             if begin.elapsed() > timeout {
                 process.status.was_killed = true;
                 process.signal(Signal::SIGKILL);

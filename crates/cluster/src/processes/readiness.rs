@@ -18,6 +18,7 @@ use crate::readiness::member_problem;
 pub(super) const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 const MAX_PROBE_BYTES: u64 = 1 << 20;
 
+/// Asks starting servers and their agency whether they are ready. The caller repeats a check until it passes.
 pub(super) struct ReadinessProbe {
     http: HttpClient,
     auth: ClientAuth,
@@ -36,7 +37,10 @@ impl ReadinessProbe {
         Ok(Self { http, auth, agency })
     }
 
-    /// Reason why a member is not ready, or `None`. Sets its server id.
+    /// Returns why a member is not ready, or `None` if it is.
+    ///
+    /// The agency knows a member only by its id, which is empty in a new `process`. So this first asks the server for
+    /// its id, and stores it there.
     pub(super) fn problem(&self, process: &mut ServerProcess) -> Option<String> {
         if process.status.server.id.is_empty() {
             process.status.server.id = match self.server_id(process) {

@@ -72,9 +72,10 @@ pub fn rename_servers(
         }
     }
 
-    let tree = renamer.object(tree);
+    let tree = renamer.rename_in_object(tree);
     let Renamer { new_ids, seen } = renamer;
 
+    // The renames can be validated only now, because the walk has found out which ids the dump contains.
     let mut assigned = BTreeSet::new();
     for (old, new) in &new_ids {
         if !seen.contains(*old) {
@@ -90,6 +91,7 @@ pub fn rename_servers(
     Ok(tree)
 }
 
+/// Walks a tree, replaces the ids in it, and records which of them it has come across.
 struct Renamer<'a> {
     /// New ids by old ids.
     new_ids: BTreeMap<&'a str, &'a str>,
@@ -98,23 +100,26 @@ struct Renamer<'a> {
 }
 
 impl Renamer<'_> {
-    fn value(&mut self, value: Value) -> Value {
+    fn rename_in_value(&mut self, value: Value) -> Value {
         match value {
-            Value::Object(members) => Value::Object(self.object(members)),
-            Value::Array(elements) => elements.into_iter().map(|element| self.value(element)).collect(),
-            Value::String(text) => Value::String(self.string(&text)),
+            Value::Object(members) => Value::Object(self.rename_in_object(members)),
+            Value::Array(elements) => elements
+                .into_iter()
+                .map(|element| self.rename_in_value(element))
+                .collect(),
+            Value::String(text) => Value::String(self.rename_in_string(&text)),
             other => other,
         }
     }
 
-    fn object(&mut self, members: Map<String, Value>) -> Map<String, Value> {
+    fn rename_in_object(&mut self, members: Map<String, Value>) -> Map<String, Value> {
         members
             .into_iter()
-            .map(|(key, value)| (self.string(&key), self.value(value)))
+            .map(|(key, value)| (self.rename_in_string(&key), self.rename_in_value(value)))
             .collect()
     }
 
-    fn string(&mut self, mut rest: &str) -> String {
+    fn rename_in_string(&mut self, mut rest: &str) -> String {
         let mut renamed = String::with_capacity(rest.len());
         while let Some(first) = rest.chars().next() {
             // The text is cut into runs of characters that can be part of an id, and runs of others.

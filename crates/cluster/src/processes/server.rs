@@ -1,4 +1,8 @@
 //! One server process.
+//!
+//! A `SpawnCommand` says how to start it, and is kept for restarts. The status of a `ServerProcess` does not follow the
+//! process by itself: the cluster has to poll it. Once an exit is noticed, core files and sanitizer reports are moved
+//! to the output directory, since the server's own directory may be temporary.
 
 use std::ffi::OsString;
 use std::fs::{File, OpenOptions};
@@ -56,6 +60,7 @@ pub(super) struct SpawnCommand {
 }
 
 impl SpawnCommand {
+    /// Starts the process with core files enabled. Its stdout and stderr are appended to its log.
     fn spawn(&self) -> Result<Child> {
         let log = &self.server.log;
         let file = OpenOptions::new().create(true).append(true).open(log);
@@ -195,7 +200,7 @@ impl ServerProcess {
     pub(super) fn detect_suspension(&mut self) {}
 
     /// Reports that the process has ended without being asked to. Each such exit is reported only once.
-    pub(super) fn unexpected_exit(&mut self) -> Option<UnexpectedExit> {
+    pub(super) fn poll_unexpected_exit(&mut self) -> Option<UnexpectedExit> {
         if !self.is_alive() {
             return None;
         }
@@ -226,8 +231,9 @@ impl ServerProcess {
         }
     }
 
-    /// Returns whether a process has ended after SIGTERM. If a signal such as SIGSEGV has ended it, it has crashed.
-    pub(super) fn has_stopped(&mut self) -> bool {
+    /// Checks whether the process has ended after SIGTERM, and records its exit if so. If a signal such as SIGSEGV has
+    /// ended it, that counts as a crash.
+    pub(super) fn poll_stopped(&mut self) -> bool {
         let Ok(Some(status)) = self.child.try_wait() else {
             return false;
         };
@@ -249,6 +255,7 @@ impl ServerProcess {
         }
     }
 
+    /// Stores the exit status, and moves the crash files to the output directory if there is one.
     fn record_exit(&mut self, status: ExitStatus, state: State) {
         self.status.state = state;
         self.status.exit = Some(Exit {

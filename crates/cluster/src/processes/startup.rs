@@ -1,4 +1,8 @@
 //! Startup of a cluster: first the agents, then the initial content of the agency, then the members.
+//!
+//! The *members* are the DB-servers and coordinators. Each group of servers goes through the same steps: reserve the
+//! ports, spawn the processes, and poll with `wait_ready` until no problem is left. The topology file is written last,
+//! so that other programs find it only when the cluster can be used.
 
 use std::ops::Range;
 use std::path::PathBuf;
@@ -150,6 +154,7 @@ impl ProcessCluster {
         let may_miss_members = has_contents || self.agent_has_data(1);
 
         self.start_agents(interrupted)?;
+        // The tree is moved out, but the option stays `Some`, because the coordinators' arguments depend on that.
         if let Some(contents) = self.options.contents.as_mut().map(std::mem::take) {
             let client = self.client(IMPORT_TIMEOUT)?;
             if !import::is_agency_empty(&client)? {
@@ -200,12 +205,17 @@ impl ProcessCluster {
         })
     }
 
-    /// Members may get new ports each time, because they register their endpoints in the agency.
+    /// Starts the members and waits until they are ready. With `in_order`, each one starts only when the previous one
+    /// of its role has a short name, so that the numbers in both kinds of names agree.
+    ///
+    /// Unlike agents, members may get new ports each time, because they register their endpoints in the agency.
     fn start_members(&mut self, in_order: bool, timeout: Duration, interrupted: &dyn Fn() -> bool) -> Result<()> {
         let servers = self.options.launch.members();
         let offset = self.options.launch.agents;
-        let fixed = self.options.port_base;
-        let fixed = fixed.map(|base| ports::consecutive_ports(base, offset, servers.len()));
+        let fixed = self
+            .options
+            .port_base
+            .map(|base| ports::consecutive_ports(base, offset, servers.len()));
 
         self.retry_if_port_taken(fixed.is_some(), |cluster| {
             let reserved = ports::reserve(&cluster.options, &servers, fixed.as_deref())?;
@@ -215,7 +225,8 @@ impl ProcessCluster {
                 }
                 cluster.start_server((role, number), port, &cluster.agents())?;
             }
-            cluster.wait_members(0, timeout, interrupted)
+            let first_process = 0;
+            cluster.wait_members(first_process, timeout, interrupted)
         })
     }
 
@@ -229,7 +240,8 @@ impl ProcessCluster {
         let client = self.client(PROBE_TIMEOUT)?;
         self.wait_ready(0..self.processes.len(), START_TIMEOUT, interrupted, |_| {
             let taken = client.wait_until(&path, POLL_INTERVAL, |latest| {
-                Ok::<_, ClientError>(latest.and_then(Value::as_u64) >= Some(number as u64))
+                let latest = latest.and_then(Value::as_u64);
+                Ok::<_, ClientError>(latest.is_some_and(|latest| latest >= number as u64))
             });
             match taken {
                 Ok(_) => None,
@@ -241,6 +253,7 @@ impl ProcessCluster {
     /// Repeats `start` with other ports if a port was taken, unless the ports are fixed.
     fn retry_if_port_taken(&mut self, has_fixed_ports: bool, start: impl Fn(&mut Self) -> Result<()>) -> Result<()> {
         let first = self.processes.len();
+        // The last attempt follows the loop, as its error is returned in any case.
         for _ in 1..MAX_START_ATTEMPTS {
             match start(self) {
                 Err(ProcessClusterError::PortTaken { .. }) if !has_fixed_ports => {
@@ -265,6 +278,7 @@ impl ProcessCluster {
         Ok(())
     }
 
+    /// Spawns one server without waiting for it. `agents` are the endpoints of all agents, whether started yet or not.
     fn start_server(&mut self, server: (Role, usize), port: PortReservation, agents: &[String]) -> Result<()> {
         let endpoint = self.options.endpoint(port.port());
         let mut command = self
@@ -305,7 +319,7 @@ impl ProcessCluster {
         let processes = &mut self.processes[processes];
         let begin = Instant::now();
         loop {
-            if let Some(exit) = processes.iter_mut().find_map(ServerProcess::unexpected_exit) {
+            if let Some(exit) = processes.iter_mut().find_map(ServerProcess::poll_unexpected_exit) {
                 return Err(start_error(exit));
             }
             if interrupted() {
@@ -378,6 +392,7 @@ impl ProcessCluster {
         ReadinessProbe::new(agency, self.access()?)
     }
 
+    /// The endpoints of the agents that have been started.
     pub(super) fn agents(&self) -> Vec<String> {
         let agents = self.processes.iter().filter(|process| process.is_agent());
         agents.map(|agent| agent.status.server.endpoint.clone()).collect()
@@ -409,6 +424,7 @@ impl ProcessCluster {
     }
 }
 
+/// Explains why a server has ended during its start. A port in use has its own error, which allows a retry.
 fn start_error(exit: UnexpectedExit) -> ProcessClusterError {
     let UnexpectedExit { status, log } = exit;
     let name = status.server.name;

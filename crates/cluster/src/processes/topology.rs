@@ -56,6 +56,7 @@ pub(super) const INSTANCE_INFO_VARIABLE: &str = "INSTANCEINFO";
 pub(super) fn instance_info(root: &Path, servers: &[TopologyServer], supervision: bool) -> String {
     let agents = with_role(servers, Role::Agent);
     let mut frontends: Vec<_> = servers.iter().filter(|server| server.role.is_frontend()).collect();
+    // Without a coordinator or a single server, clients connect to the agents.
     if frontends.is_empty() {
         frontends.clone_from(&agents);
     }

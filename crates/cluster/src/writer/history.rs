@@ -19,11 +19,14 @@ pub(super) enum RequestKind {
     Read,
 }
 
+/// What the client knows about the effect of a request. The strings are error messages.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase", tag = "outcome", content = "error")]
 pub(super) enum RequestOutcome {
     Acknowledged,
+    /// The request has certainly had no effect.
     Failed(String),
+    /// The request may have been applied, or may still be.
     Unknown(String),
 }
 
@@ -85,6 +88,9 @@ impl RecordedRequest {
     }
 
     /// Returns whether a later state of its document includes this write; `None` if that cannot be determined.
+    ///
+    /// `may_be_removed` says that a removal may have come before that state, which would explain a missing document.
+    /// Without one, a missing document is blamed on the insert alone, and not on each of its updates.
     fn is_applied_in(&self, found: &DocumentState, may_be_removed: bool) -> Option<bool> {
         match (self.operation, found) {
             (RequestKind::Insert, DocumentState::Missing) if !may_be_removed => Some(false),
@@ -95,6 +101,7 @@ impl RecordedRequest {
         }
     }
 
+    /// Compares the outcome of this write with its actual effect. An unknown outcome is consistent with anything.
     fn contradiction(&self, is_applied: bool) -> Option<AnomalyKind> {
         match (&self.outcome, is_applied) {
             (RequestOutcome::Acknowledged, false) if self.operation == RequestKind::Remove => {
@@ -154,6 +161,7 @@ pub(super) fn anomalies(key: &str, history: &[RecordedRequest]) -> Vec<Anomaly> 
             } else if let Some(anomaly) = anomalies.get_mut(&write.number)
                 && anomaly.kind == AnomalyKind::Lost
             {
+                // The write has reappeared, so it was not lost: the earlier response was out of date.
                 anomaly.kind = AnomalyKind::StaleRead;
             }
         }

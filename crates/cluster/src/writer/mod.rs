@@ -3,6 +3,9 @@
 //! Several workers share one schedule, so that the rate holds while requests hang. Only one of them has a key at a
 //! time, which keeps its history in order. A simulation runs each worker as a task, so that a seed reproduces it. In
 //! real time, each has a thread, on which requests and sleeps block.
+//!
+//! A `Writer` is the caller's handle, each worker runs a copy of the `Workload`, and they meet in the `WriterState`. In
+//! the end the writer reads all documents back, and `history` compares them with the recorded outcomes.
 
 mod history;
 
@@ -69,6 +72,7 @@ impl WriterOptions<'_> {
 
     /// Enough workers that one is free even if every request runs into its timeout, up to [`MAX_WORKERS`].
     fn worker_count(&self) -> u32 {
+        // One worker waits for the next start, so the intervals of the others have to span a whole timeout.
         let mut count: u32 = 0;
         while count < MAX_WORKERS && self.interval * count.saturating_sub(1) < self.timeout {
             count += 1;
@@ -303,6 +307,7 @@ impl Writer {
             histories.entry(key).or_default().push(event);
         }
 
+        // Each history ends with the final read, which is numbered after all requests of the workers.
         let number = lock(&self.progress).requests + 1;
         let mut histories: Vec<_> = histories.into_iter().collect();
         let mut anomalies = Vec::new();
@@ -383,6 +388,7 @@ impl Drop for Writer {
     }
 }
 
+/// All that a worker needs. Each worker has a clone, and they share only `progress`.
 #[derive(Clone)]
 struct Workload {
     documents: Documents,
@@ -398,6 +404,7 @@ impl Workload {
     /// The loop of one worker.
     async fn run(self, transport: Arc<dyn AsyncTransport>) {
         let transport = &*transport;
+        // The first worker draws the prefix for all of them; 32 bits give the eight hex digits in a key.
         let prefix = *lock(&self.progress)
             .prefix
             .get_or_insert_with(|| transport.random() >> 32);
@@ -426,10 +433,12 @@ impl Workload {
         // A removal with an unknown outcome would hide an earlier loss, so the document is read first.
         if operation == RequestKind::Remove {
             let read = self.perform(transport, number, RequestKind::Read, key).await;
-            if !matches!(read.found, Some(DocumentState::Updates(_))) {
-                return read.found.is_none();
+            match read.found {
+                Some(DocumentState::Updates(_)) => number = lock(&self.progress).begin_request(),
+                Some(DocumentState::Missing) => return false,
+                // The read has shown nothing, so the removal is skipped and the document stays.
+                None => return true,
             }
-            number = lock(&self.progress).begin_request();
         }
 
         let event = self.perform(transport, number, operation, key).await;
@@ -448,6 +457,7 @@ impl Workload {
         key: &str,
     ) -> RecordedRequest {
         let time = seconds_between(self.started, transport.now());
+        // Requests are numbered from 1, and the first one goes to the first server.
         let turn = number - 1;
         let documents = &self.documents;
         let request = match operation {
