@@ -36,14 +36,16 @@ impl Backoff {
     /// Returns the pause that follows `retries` earlier ones. `random` is drawn evenly from all values of its type.
     pub fn pause(&self, retries: u32, random: u64) -> Duration {
         let seconds = self.initial.as_secs_f64() * self.factor.powf(retries.into());
+        // After many retries the product no longer fits a `Duration`, which also means the longest pause.
         let full = Duration::try_from_secs_f64(seconds).map_or(self.max, |pause| pause.min(self.max));
 
-        let share = if self.jitter {
-            random as f64 / u64::MAX as f64
-        } else {
-            0.0
-        };
-        full.saturating_sub(full.mul_f64(share / 2.0)).max(MIN_PAUSE)
+        if !self.jitter {
+            return full.max(MIN_PAUSE);
+        }
+
+        let fraction = random as f64 / u64::MAX as f64;
+        let jitter = full.mul_f64(fraction / 2.0);
+        full.saturating_sub(jitter).max(MIN_PAUSE)
     }
 }
 

@@ -65,6 +65,7 @@ pub(crate) fn inherit_tokens() -> impl Fn() + Sync {
     move || TOKENS.set(tokens.clone())
 }
 
+/// Returns whether this thread works under any token. Its sleeps have to poll then, as cancelling wakes nobody.
 pub(crate) fn is_work_cancellable() -> bool {
     has_token(|_| true)
 }

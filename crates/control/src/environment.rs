@@ -100,6 +100,7 @@ impl Environment {
             return items.into_iter().map(work).collect();
         }
 
+        // Credentials and cancel tokens belong to a thread, so each new thread has to take over those of the caller.
         let credentials = agencysh_logging::credentials::Credentials::current();
         let inherit_tokens = crate::cancel::inherit_tokens();
         let work = |item| {

@@ -2,6 +2,16 @@
 //!
 //! All waits of a run share one [`RunControl`]. They shorten their timeouts with [`RunControl::clamp`]
 //! and end as soon as [`RunControl::check`] returns an error.
+//!
+//! There are three time limits. The *run's deadline* is set by the host and, like an interrupt or an exceeded limit,
+//! cannot be caught. The *script's deadline* is set by the script itself, and the *timeout of an operation* covers one
+//! call with all its retries; scripts can catch both. No timer watches them: each check compares them with the clock.
+//!
+//! A *cleanup* has to work even when the time is up, so it gets a *grace period*. For the run's deadline and for
+//! interrupts, the stop is recorded but held back during that period (`Grace`). The other two limits are moved for the
+//! duration of the cleanup, and put back afterwards (`Postponement`).
+//!
+//! All instants are on the clock of the environment, which may be virtual, unless their names say `real`.
 
 use std::any::Any;
 use std::cell::Cell;
@@ -116,6 +126,10 @@ struct Postponement {
 
 impl Postponement {
     /// Postpones a deadline for a cleanup that begins at `start`, unless the `previous` postponement still applies.
+    ///
+    /// It applies to a nested cleanup, which finds the deadline moved already, and to a series of cleanups after the
+    /// same expired deadline. Otherwise each of them would gain another grace period. Returns `None` without a
+    /// deadline.
     fn of(deadline: Option<Instant>, start: Instant, previous: Option<Self>) -> Option<Self> {
         let original = deadline?;
         let end = original.max(start).checked_add(GRACE_PERIOD)?;
@@ -135,6 +149,7 @@ impl Postponement {
     }
 }
 
+/// The deadlines of the current run, and its reason to stop.
 #[derive(Debug, Default, Clone)]
 struct RunState {
     /// The run's deadline, on the clock of the environment.
@@ -178,6 +193,8 @@ impl RunState {
         }
     }
 
+    /// Makes the script's deadline pass now. A cleanup that is under way gets a grace period first, unless the deadline
+    /// has been expired before, as with a second interrupt.
     fn expire_script(&mut self, now: Instant, reason: String) {
         let has_grace = self.cleanup_start.is_some() && self.reason.is_none();
         self.script_end = Some(if has_grace { now + GRACE_PERIOD } else { now });
@@ -188,12 +205,14 @@ impl RunState {
     /// period.
     fn due_stop(&mut self, now: Instant) -> Option<&Stop> {
         let stop = self.stopped.as_ref()?;
+        // Only a cleanup gets a grace period, and only after a deadline or an interrupt.
         let (Some(start), Stop::Deadline | Stop::Interrupted) = (self.cleanup_start, stop) else {
             return Some(stop);
         };
 
         if let Grace::NotBegun = self.grace {
-            // A cleanup may have slept through the deadline.
+            // A cleanup may have slept through the deadline. So the period counts from the deadline or from the start
+            // of the cleanup, whichever is later, but from now if the run was stopped before its deadline.
             let stopped_at = self.run_end.map_or(now, |end| end.max(start).min(now));
             self.grace = Grace::Until {
                 end: stopped_at + GRACE_PERIOD,
@@ -206,6 +225,8 @@ impl RunState {
         }
     }
 
+    /// Records that the run's deadline has passed, and returns the most severe reason to stop: that of the run, then
+    /// the script's deadline, then the timeout of the operation.
     fn check(&mut self, now: Instant) -> Result<(), Stop> {
         let is_overdue = self.real_end.is_some_and(|end| end <= Instant::now());
         if is_overdue || self.run_end.is_some_and(|end| end <= now) {
@@ -224,6 +245,7 @@ impl RunState {
         Ok(())
     }
 
+    /// The instant that lies `overrun` after the timeout of the current operation; `None` outside operations.
     fn timeout_plus(&self, overrun: Duration) -> Option<Instant> {
         self.operation_end?.checked_add(overrun)
     }
@@ -251,6 +273,7 @@ pub struct RunControl {
 #[derive(Default)]
 struct ControlInner {
     state: Mutex<RunState>,
+    /// Wakes sleeping threads when `state` has changed.
     changed: Condvar,
     environment: Environment,
     backoff: Mutex<Backoff>,
@@ -486,6 +509,7 @@ impl RunControl {
         self.update(|state| {
             let passed = state.script_end.is_some_and(|end| end <= self.now());
             state.script_end = self.deadline_after(timeout);
+            // Clearing the deadline keeps its reason for `Self::reason`, whereas a new deadline forgets it.
             let reason = state.reason.take().or(state.former_reason.take());
             if timeout.is_none() {
                 state.former_reason = reason;
@@ -565,7 +589,8 @@ impl RunControl {
             state.script_postponement = script_postponement;
             state.operation_postponement = operation_postponement;
             state.operation_end = outer.operation_end;
-            // The script's deadline may have been replaced or expired in the meantime.
+            // The script's deadline is put back only if nothing has touched it. If it was expired in the meantime, that
+            // takes effect when the outermost cleanup ends. If it was replaced, the new one stays.
             if state.script_end == script_end && state.reason == outer.reason {
                 state.script_end = outer.script_end;
             } else if state.reason.is_some() && state.cleanup_start.is_none() {
@@ -650,7 +675,8 @@ impl RunControl {
     pub fn cancel_check(&self) -> impl Fn() -> ControlFlow<()> {
         let calls = Cell::new(0_u64);
         move || {
-            let is_due = calls.replace(calls.get() + 1).is_multiple_of(CALLS_PER_CHECK);
+            let is_due = calls.get().is_multiple_of(CALLS_PER_CHECK);
+            calls.set(calls.get() + 1);
             if self.is_stopped() || (is_due && self.check_run().is_err()) {
                 ControlFlow::Break(())
             } else {
@@ -693,6 +719,7 @@ impl RunControl {
         self.check()?;
         let wake = self.now().checked_add(duration);
         let has_hook = self.inner.wait_hook.get().is_some();
+        // Neither a hook nor a cancel token can wake this thread, so they have to be polled.
         let max_wait = if has_hook || is_work_cancellable() {
             WAIT_HOOK_INTERVAL
         } else {
@@ -762,6 +789,7 @@ impl RunControl {
         self.now().checked_add(timeout?)
     }
 
+    /// Checks the cancel tokens of this thread and then the locked state, and refreshes the flag behind `is_stopped`.
     fn check_state(&self, state: &mut RunState, now: Instant) -> Result<(), Stop> {
         if let Some(on_cancel) = self.inner.on_cancel.get()
             && is_work_cancelled()
@@ -779,6 +807,8 @@ impl RunControl {
         result
     }
 
+    /// Changes the state under its lock, and brings up to date all that depends on it: the grace period, the flag
+    /// behind `is_stopped`, and the sleeping threads, which have to compute their waits again.
     fn update<T>(&self, change: impl FnOnce(&mut RunState) -> T) -> T {
         let mut state = lock(&self.inner.state);
         let result = change(&mut state);
@@ -793,6 +823,7 @@ impl RunControl {
     }
 }
 
+/// The earlier of two deadlines, where `None` means never.
 fn earlier(a: Option<Instant>, b: Option<Instant>) -> Option<Instant> {
     match (a, b) {
         (Some(a), Some(b)) => Some(a.min(b)),
