@@ -1,4 +1,7 @@
 //! The agents: their leader, their progress and their settings.
+//!
+//! These checks look at what each agent reports about itself in `/_api/agency/config`. That includes its *pool*: the
+//! ids and endpoints of all agents that it knows.
 
 use std::collections::BTreeMap;
 
@@ -57,6 +60,7 @@ fn reference(snapshot: &Snapshot) -> Option<&AgentState> {
         .or_else(|| configured(snapshot).next())
 }
 
+/// Reports that the agents have no common leader. A snapshot without agents says nothing about that.
 fn agency_without_leader(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
     let agents = &snapshot.agents.agents;
     if agents.is_empty() || snapshot.agents.leader_id.is_some() {
@@ -81,7 +85,7 @@ fn agency_without_leader(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
 
     // An agent that has lost its data knows nothing of the others, which may well have a leader.
     let size = reference(snapshot).and_then(|agent| settings(agent).at("agency size").number());
-    let next_step = if size > Some(agents.len() as u64) {
+    let next_step = if size.is_some_and(|size| size > agents.len() as u64) {
         "give the endpoints of the other agents, which this one has not joined; start those that are down"
     } else {
         "start the missing agents"
@@ -108,6 +112,7 @@ fn agent_unreachable(snapshot: &Snapshot, agent: &AgentState) -> Option<Problem>
     Some(problem.next(format!("start {} again", agent.id)))
 }
 
+/// Reports a running agent that does not follow the leader of the majority, or that has lost its identity.
 fn agent_astray(snapshot: &Snapshot, agent: &AgentState) -> Option<Problem> {
     let leader = snapshot.agents.leader_id.as_ref()?;
     if let Some(problem) = agent_without_data(snapshot, agent) {
@@ -187,6 +192,7 @@ fn agent_term_mismatch(snapshot: &Snapshot, agent: &AgentState) -> Option<Proble
     Some(Note.at(&location(&snapshot.tree, agent), ONE_AGENT_LESS, cause))
 }
 
+/// Reports an agent whose compaction is overdue by more than twice the number of entries that a compaction keeps.
 fn agent_log_not_compacted(snapshot: &Snapshot, agent: &AgentState) -> Option<Problem> {
     let keep = settings(agent).at("compaction keep size").number()?;
     let due = agent.config.number("/nextCompactionAfter")?;
@@ -233,6 +239,8 @@ fn differing_settings(agent: &AgentState, leader: &AgentState) -> Vec<String> {
     differing
 }
 
+/// Reports agents that disagree about who is in the agency. A first pass collects the actual endpoints and finds
+/// duplicate ids. A second one compares the pool of each agent with these endpoints and with the agency's size.
 fn agent_pool_mismatch(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
     let Some(leader) = reference(snapshot) else {
         return Vec::new();
@@ -267,6 +275,7 @@ fn agent_pool_mismatch(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
     problems
 }
 
+/// Reports a pool or a list of active agents that does not have the configured size. An empty list is accepted.
 fn pool_size_mismatch(tree: &Tree, agent: &AgentState) -> Option<Problem> {
     let known = pool(agent).len() as u64;
     let active = settings(agent).at("active").strings().len() as u64;
@@ -321,6 +330,7 @@ fn pool_differences(agent: &AgentState, endpoints: &BTreeMap<&str, &str>) -> Vec
     differences
 }
 
+/// Reports an empty range of election timeouts. Raft needs random timeouts to resolve split votes.
 fn agent_timeouts_invalid(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
     let leader = reference(snapshot)?;
     let min = seconds_setting(leader, "min ping")?;

@@ -1,4 +1,7 @@
 //! Collections: their attributes, and their agreement with the prototype in `distributeShardsLike`.
+//!
+//! The *prototype* of a collection is another one whose shard placement it follows, so that joins between them can run
+//! locally. A collection that *has logs* uses replication version 2, to which several checks and fixes do not apply.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -56,6 +59,7 @@ fn creation_stuck(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem>
     Some(problem.of_collection(&collection))
 }
 
+/// Reports each required attribute that the collection's Plan entry lacks.
 fn member_missing(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
     let keys = [
         "name",
@@ -127,6 +131,8 @@ fn reported_shards<'a>(tree: &Tree, collection: &Collection<'a>) -> BTreeMap<&'a
     reported
 }
 
+/// Reports a collection without planned shards. They can be restored from Current only if all of them are reported
+/// there, with leaders that are not lost.
 fn without_shards(snapshot: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
     let node = collection.plan.at("shards");
     if !node.is_empty() || !parts(collection).is_empty() {
@@ -179,17 +185,18 @@ fn id_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
     Some(Note.at(&node, NOT_LOADED, cause))
 }
 
+/// Reports collection ids and shard names that occur twice in the cluster, even in different databases.
 fn id_not_unique(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
     // Collections and views share one id space.
-    let mut databases: HashMap<&str, &str> = HashMap::new();
+    let mut database_by_id: HashMap<&str, &str> = HashMap::new();
     for (database, views) in tree.node("Plan/Views").unrecorded().children() {
-        databases.extend(views.keys().into_iter().map(|id| (id, database)));
+        database_by_id.extend(views.keys().into_iter().map(|id| (id, database)));
     }
 
     let mut problems = Vec::new();
-    let mut collections: HashMap<&str, &str> = HashMap::new();
+    let mut collection_by_shard: HashMap<&str, &str> = HashMap::new();
     for collection in tree.collections() {
-        if let Some(other) = databases.insert(collection.id, collection.database) {
+        if let Some(other) = database_by_id.insert(collection.id, collection.database) {
             let cause = format!(
                 "database {other} has a collection or view with the same id, {}",
                 collection.id
@@ -203,7 +210,7 @@ fn id_not_unique(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
         }
 
         for name in collection.plan.at("shards").keys() {
-            if let Some(other) = collections.insert(name, collection.id) {
+            if let Some(other) = collection_by_shard.insert(name, collection.id) {
                 let node = collection.plan.at("shards").child(name);
                 let consequence = format!("may mix its data with that of collection {other}");
                 let problem = Degraded.at(&node, consequence, format!("both have a shard {name}"));
@@ -269,6 +276,7 @@ fn satellite_replication_factor(_: &Snapshot, collection: &Collection<'_>) -> Op
 fn write_concern_too_high(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
     let write_concern = collection.write_concern();
     let factor = collection.replication_factor()?;
+    // A factor of 0 stands for a satellite collection.
     if factor == 0 || factor >= write_concern {
         return None;
     }
@@ -308,6 +316,8 @@ fn write_concern_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Option<P
     Some(Note.at(&node, "may be written with either write concern", cause))
 }
 
+/// Checks a collection against its prototype, which must exist and must not follow a prototype itself. Only then are
+/// their attributes and servers compared. Shards with a running job are left out, as their servers may be changing.
 fn unlike_prototype(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
     let Some(id) = collection.distribute_shards_like() else {
         return Vec::new();
@@ -354,6 +364,7 @@ fn can_follow<'a>(collection: &Collection<'a>, prototype: &Collection<'a>) -> bo
         && differing_shards(collection, prototype).is_empty()
 }
 
+/// Reports the sharding attributes in which a collection is incompatible with its prototype.
 fn differing_attributes(collection: &Collection<'_>, prototype: &Collection<'_>) -> Vec<Problem> {
     // Other strategies belong to smart graphs, and with one shard the strategy makes no difference.
     let is_simple = |node: &Node<'_>| matches!(node.string(), Some("hash" | "community-compat" | "enterprise-compat"));
@@ -362,8 +373,12 @@ fn differing_attributes(collection: &Collection<'_>, prototype: &Collection<'_>)
     for key in ["numberOfShards", "shardKeys", "shardingStrategy"] {
         let own = collection.plan.at(key);
         let theirs = prototype.plan.at(key);
+        if own.value() == theirs.value() {
+            continue;
+        }
+
         let differs = match key {
-            _ if own.value() == theirs.value() => false,
+            // The keys may have other names, but there must be equally many.
             "shardKeys" => own.elements().len() != theirs.elements().len(),
             "shardingStrategy" => is_simple(&own) && is_simple(&theirs) && collection.shard_names().len() > 1,
             _ => true,
@@ -400,6 +415,7 @@ fn placement<'a>(shard: &Shard<'a>) -> (Option<&'a str>, Vec<&'a str>) {
     (shard.leader(), servers)
 }
 
+/// Reports shards that are in Current but not in the Plan. If none is planned, `without_shards` applies instead.
 fn shard_leftover(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
     let planned = collection.plan.at("shards");
     let mut reported = collection.current.unrecorded().keys();

@@ -1,4 +1,8 @@
 //! Databases: their entries in all parts of the agency, their system collections, analyzers and views.
+//!
+//! A database exists if it is in `Plan/Databases`. Entries elsewhere without that one mean either that the database is
+//! *lost* and should be restored, or that they are *leftovers* of a drop. Reads of the tree are recorded as the
+//! preconditions of a fix, unless they are marked as `unrecorded`.
 
 use std::collections::BTreeMap;
 
@@ -38,6 +42,7 @@ checks! {
 
 const SYSTEM_DATABASE: &str = "_system";
 const UNUSABLE: &str = "may be unusable";
+/// The reason why a fix that deletes entries cannot be undone.
 const DROPPED: &str = "dropped data must not reappear";
 
 pub(super) fn subject(name: &str) -> String {
@@ -77,6 +82,7 @@ fn reported_id<'a>(tree: &'a Tree, name: &'a str) -> Option<&'a Value> {
     if ids.all(|id| id == first) { Some(first) } else { None }
 }
 
+/// Reports a lost database. Its Plan entry can be restored if the DB-servers agree on its id.
 fn missing(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
     let tree = &snapshot.tree;
     let name = entry.key;
@@ -177,6 +183,7 @@ fn reports<'a>(tree: &'a Tree, name: &'a str) -> impl Iterator<Item = (Server<'a
         .map(move |server| (server, reports.child(server.id)))
 }
 
+/// Reports the healthy DB-servers that have no entry for a database in Current.
 fn missing_on_server(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Vec<Problem> {
     let tree = &snapshot.tree;
     if tree.node("Current/Databases").is_empty() {
@@ -198,6 +205,7 @@ fn unusable_on(impact: Impact, server: &Server<'_>, report: &Node<'_>, cause: &s
     impact.at(report, format!("cannot have shards on {}", server.name()), cause)
 }
 
+/// Reports the DB-servers that have failed to create a database.
 fn error(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Vec<Problem> {
     let failed = reports(&snapshot.tree, entry.key).filter(|(_, report)| report.at("error").is_true());
 
@@ -217,6 +225,7 @@ fn id_mismatch(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Vec<Problem> {
     let id = entry.node.at("id").non_null();
     let mut problems = Vec::new();
 
+    // The Plan entry must repeat its key as the name, and must have an id if the DB-servers agree on one.
     let own_name = Value::from(name);
     for (key, expected) in [
         ("name", Some(&own_name)),
@@ -229,6 +238,7 @@ fn id_mismatch(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Vec<Problem> {
         }
     }
 
+    // Each DB-server must report the planned id. Those with an error are covered by another check.
     for (server, report) in reports(tree, name).filter(|(_, report)| !report.at("error").is_true()) {
         let reported = report.at("id");
         if id.is_some() && reported.exists() && reported.value() != id {
@@ -350,6 +360,8 @@ fn has_index(tree: &Tree, database: &str, collection: &str, index: &str) -> bool
     indexes.any(|planned| child_str(planned, "name") == Some(index) || child_str(planned, "id") == Some(index))
 }
 
+/// Reports an entry of a database that does not exist. Its removal is offered only if there can be no data, and if the
+/// entry should have gone together with the database.
 fn leftover(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
     let tree = &snapshot.tree;
     let name = entry.key;
