@@ -1,4 +1,7 @@
 //! Waiting for commits, both in writes and in polls. Polls get their responses before the writers do.
+//!
+//! A poll is a request to `/_api/agency/poll` that waits for a log index. It stays in `PendingPolls` until its response
+//! is dropped. A committed write waits until no poll is left there for an index that is committed.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -38,6 +41,7 @@ impl Agent {
 
             tokio::select! {
                 biased;
+                // The timeout limits the time without progress, not the whole wait.
                 _ = progress.changed() => deadline = Instant::now() + self.config.commit_timeout,
                 _ = role.changed() => {}
                 () = tokio::time::sleep_until(deadline) => return Err(ApiError::CommitTimeout),
@@ -89,6 +93,7 @@ impl PendingPolls {
     pub(super) fn register(&self, index: u64) -> ResponseGuard {
         let mut key = (index, 0);
         self.polls.send_modify(|polls| {
+            // Polls for the same index are told apart by ascending numbers.
             let last = polls.range((index, 0)..=(index, u64::MAX)).next_back();
             key = (index, last.map_or(0, |(_, number)| number + 1));
             polls.insert(key);

@@ -28,7 +28,8 @@ const MIN_CHECK_INTERVAL: Duration = Duration::from_millis(5);
 pub enum RaftRole {
     /// No leader is known.
     Leaderless,
-    /// Another agent is the leader, named by its agency id; `endpoint` is absent if it is not in the pool.
+    /// Another agent is the leader, named by its agency id; if it is not in the pool, the id is empty and `endpoint`
+    /// is absent.
     Follower { leader: String, endpoint: Option<String> },
     /// This agent was elected for a term, but does not serve clients yet.
     Preparing { term: u64 },
@@ -55,7 +56,11 @@ impl RaftRole {
     }
 }
 
-/// Updates the agent's [`RaftRole`] from openraft's state.
+/// Updates the agent's [`RaftRole`] from openraft's state, until openraft ends.
+///
+/// While openraft considers this agent the leader, there are three cases. If the agent has resigned in this term,
+/// openraft is asked to step down until it does. If the leadership is new, it is prepared in another task. Otherwise
+/// the agent resigns once it has lost its majority; no event announces that, so the loop also runs on a timer.
 pub(super) async fn track_role(agent: Arc<Agent>) {
     let mut metrics = agent.raft.server_metrics();
     let mut resigned = agent.resigned_term.subscribe();

@@ -1,5 +1,11 @@
 //! Gossip before Raft starts: agents that know only each other's addresses exchange ids and endpoints
 //! until the pool is complete (agency-protocol.md §1.8).
+//!
+//! In each round, `discover` sends all that it knows to every address that it knows, and merges the responses.
+//! Meanwhile a temporary HTTP server merges and answers the messages of the others. Once Raft runs,
+//! `api::legacy_peers` answers them instead.
+//!
+//! `announce_endpoint` uses the same message to tell a complete pool that an agent has moved.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -68,6 +74,7 @@ pub(super) struct GossipMessage {
     pub(super) commit_index: Option<u64>,
 }
 
+/// The state that the sending and the receiving side of `discover` share.
 struct GossipState {
     config: AgentConfig,
     known: Mutex<DiscoveredPool>,
@@ -91,7 +98,9 @@ impl GossipState {
 
     /// The response to `GET /_api/agency/config` of an agent that belongs to no agency.
     fn describe(&self) -> Json {
-        let mut configuration = self.config.to_json(false, 1);
+        let restarted = false;
+        let version = 1;
+        let mut configuration = self.config.to_json(restarted, version);
         configuration["pool"] = json!(lock(&self.known).members);
         configuration["active"] = json!([]);
         configuration["agency size"] = json!(self.size);
@@ -181,7 +190,8 @@ pub async fn announce_endpoint(config: AgentConfig, peers: Vec<String>) {
     let message = json!({ "id": config.id, "endpoint": config.endpoint, "pool": pool });
 
     let mut informed = BTreeSet::new();
-    while informed.len() + 1 < config.size() {
+    let other_agents = config.size() - 1;
+    while informed.len() < other_agents {
         for url in urls.clone() {
             let Ok((_, Some(response))) = send_gossip(&client, &url, &message).await else {
                 continue;
@@ -288,7 +298,7 @@ async fn serve(listener: &TcpListener, state: &Arc<GossipState>) -> std::convert
     let authenticated = Arc::clone(state);
     let config = ListenerConfig {
         handler: listener::handler(state, handle),
-        is_peer: Arc::new(move |head| check(&authenticated, head).is_ok()),
+        is_peer: Arc::new(move |head| require_gossip_request(&authenticated, head).is_ok()),
         limits: ServerLimits::default(),
         statistics: Arc::default(),
         certificate: state.config.certificate.clone(),
@@ -297,8 +307,8 @@ async fn serve(listener: &TcpListener, state: &Arc<GossipState>) -> std::convert
     std::future::pending().await
 }
 
-/// Checks the authentication and the endpoint of a request.
-fn check(state: &GossipState, head: &Parts) -> ApiResult<()> {
+/// Fails if a request is not authenticated, or with `ApiError::Starting` if it is anything but gossip.
+fn require_gossip_request(state: &GossipState, head: &Parts) -> ApiResult<()> {
     auth::authenticate(state.config.authentication.as_ref(), None, head)?;
     if head.method == Method::POST && head.uri.path() == GOSSIP_ROUTE {
         Ok(())
@@ -307,14 +317,14 @@ fn check(state: &GossipState, head: &Parts) -> ApiResult<()> {
     }
 }
 
+/// Merges another agent's gossip, and responds with all that this agent knows.
 async fn handle(state: Arc<GossipState>, request: Request<Body>) -> Response {
     let (head, body) = request.into_parts();
-    match check(&state, &head) {
-        Ok(()) => {}
-        Err(ApiError::Starting) if state.is_rejected.load(Ordering::Relaxed) => {
+    if let Err(error) = require_gossip_request(&state, &head) {
+        if matches!(error, ApiError::Starting) && state.is_rejected.load(Ordering::Relaxed) {
             return response::encode_json(respond_as_rejected(&state, &head));
         }
-        Err(error) => return response::encode_json(Err(error)),
+        return response::encode_json(Err(error));
     }
 
     // A body that cannot be read counts as empty, which is a bad parameter below.

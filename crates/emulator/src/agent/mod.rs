@@ -109,7 +109,9 @@ pub(crate) struct Agent {
     role: watch::Sender<RaftRole>,
     /// The last term in which this agent resigned as the leader.
     resigned_term: watch::Sender<Option<u64>>,
+    /// The leader's tree, which includes writes that are not committed yet.
     spearhead: Mutex<Spearhead>,
+    /// Sends accepted writes to the task that proposes them to openraft.
     proposals: mpsc::UnboundedSender<Batch>,
     /// The transient tree, which only the leader has.
     transient: Mutex<Store>,
@@ -284,6 +286,7 @@ pub async fn start(listener: impl Into<Listener>, config: AgentConfig) -> Result
         }
     }
 
+    // This is the tree that the agent shows until it becomes the leader.
     let snapshot = machine.read(|state| state.tree_at(state.last_compaction_at()));
     let (proposals, proposed) = mpsc::unbounded_channel();
     let tasks = BackgroundTasks::default();
@@ -371,6 +374,7 @@ async fn check_pool(raft: &Raft, config: &AgentConfig) -> Result<(), AgentError>
     let before = before.await.map_err(|error| AgentError::Raft(Box::new(error)))?;
 
     let pool: BTreeSet<NodeId> = config.pool.iter().map(|(id, _)| node_id(id)).collect();
+    // There are no voters if the agent stopped before the agency was initialized.
     if before.is_empty() || before == pool {
         return Ok(());
     }
@@ -457,6 +461,7 @@ impl AgentGuard {
     /// Waits until Raft has stopped by itself: after a write error, the agent cannot continue.
     pub(super) fn raft_stopped(&self) -> impl Future<Output = ()> + Send + 'static {
         let mut metrics = self.agent.raft.server_metrics();
+        // The channel closes when openraft ends.
         async move { while metrics.changed().await.is_ok() {} }
     }
 

@@ -43,6 +43,7 @@ impl Rejoin {
         *self.finished.borrow()
     }
 
+    /// Waits until the agent has caught up; forever if it stops before that.
     pub(super) fn finished(&self) -> impl Future<Output = ()> + Send + 'static {
         let mut finished = self.finished.subscribe();
         async move {
@@ -62,10 +63,14 @@ impl Agent {
         message: AppendEntriesRequest<TypeConfig>,
     ) -> Result<AppendEntriesResponse<NodeId>, RaftError<NodeId>> {
         let last = message.entries.last().map(|entry| entry.log_id).or(message.prev_log_id);
-        let has_everything = message.leader_commit.is_some() && last >= message.leader_commit;
+        let has_everything = match (last, message.leader_commit) {
+            (Some(last), Some(committed)) => last >= committed,
+            _ => false,
+        };
         let response = self.raft.append_entries(message).await?;
 
         if !self.rejoin.is_finished() && response == AppendEntriesResponse::Success && has_everything {
+            // Acknowledgements from before the loss get the duration of a lease to reach the leader.
             let first = *lock(&self.rejoin.first_contact).get_or_insert_with(Instant::now);
             if first.elapsed() >= self.config.lease() {
                 tracing::info!("agent {} has caught up after the loss of its data", self.config.id);
@@ -92,10 +97,13 @@ impl Agent {
                 .peer_client
                 .send_json::<Option<LogId>>(&endpoint, Method::GET, &target, None::<&()>, REQUEST_TIMEOUT)
                 .await;
-            match response {
-                Ok((status, last)) if status.is_success() && last <= candidate_last => {}
-                // An agent that does not respond may have a newer log.
-                _ => return false,
+            // An agent that does not respond may have a newer log.
+            let Ok((status, last)) = response else {
+                return false;
+            };
+            let is_candidate_up_to_date = status.is_success() && last <= candidate_last;
+            if !is_candidate_up_to_date {
+                return false;
             }
         }
 

@@ -3,6 +3,9 @@
 //!
 //! The result of a transaction is returned only when everything that it depends on is committed. That includes a failed
 //! precondition, because the write that made it fail could still be lost with its leader.
+//!
+//! This file also tracks client ids, by which a client inquires whether its write has arrived. An id is first in
+//! `WritesInProgress`, then in the `Spearhead` once its transaction is accepted, and finally in the committed state.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, Weak};
@@ -24,6 +27,7 @@ const MAX_PATH_SEGMENTS: usize = 200;
 /// Message for a deeper path.
 pub(super) const PATH_TOO_DEEP: &str = "Too deep nesting in path";
 
+/// The tree after the last accepted entry, `last_index`. "Spearhead" is arangod's name for it.
 #[derive(Debug, Default)]
 pub(super) struct Spearhead {
     /// Term of the leadership; `None` while the agent is not the leader.
@@ -90,7 +94,7 @@ pub(super) enum TransactionResult {
 }
 
 impl TransactionResult {
-    /// The log index, or 0.
+    /// The log index, or 0, by which the protocol reports a transaction that was not applied.
     pub(super) fn index(&self) -> u64 {
         match self {
             Self::Applied(index) => *index,
@@ -130,12 +134,7 @@ impl Agent {
                 }
             }
 
-            if spearhead.clients.len() > spearhead.cleanup_threshold {
-                // The committed state has the client ids of committed entries.
-                let committed = self.machine.read(|state| state.commit_index());
-                spearhead.clients.retain(|_, index| *index > committed);
-                spearhead.cleanup_threshold = MIN_CLEANUP_SIZE.max(2 * spearhead.clients.len());
-            }
+            self.prune_client_ids(&mut spearhead);
 
             let entries = entries.into_iter().map(Arc::new).collect();
             // This fails only at shutdown, when the proposer has ended.
@@ -150,6 +149,18 @@ impl Agent {
             results,
             depends_on_index: spearhead.last_index,
         })
+    }
+
+    /// Once there are many client ids, removes those of committed entries, which the committed state has too. The
+    /// threshold grows with the ids that remain, so that a backlog does not cause a scan for each write.
+    fn prune_client_ids(&self, spearhead: &mut Spearhead) {
+        if spearhead.clients.len() <= spearhead.cleanup_threshold {
+            return;
+        }
+
+        let committed = self.machine.read(|state| state.commit_index());
+        spearhead.clients.retain(|_, index| *index > committed);
+        spearhead.cleanup_threshold = MIN_CLEANUP_SIZE.max(2 * spearhead.clients.len());
     }
 
     /// Evaluates a chunk of transactions. If one is malformed, none is accepted.
@@ -180,6 +191,7 @@ impl Agent {
                 .map(|id| spearhead.clients.get(*id).copied())
                 .collect();
         }
+        // The scan of the log does not need this lock.
         drop(spearhead);
 
         // A leader that does not serve clients yet finds the entries of earlier leaders in its log.
@@ -246,7 +258,8 @@ pub(super) fn has_too_deep_path(operations: &Object) -> bool {
     })
 }
 
-/// Client ids of write requests that are not in the log yet.
+/// Client ids of write requests that are not in the log yet. Each request owns its list, so the weak reference here
+/// expires however the request ends.
 #[derive(Debug, Default)]
 pub(super) struct WritesInProgress(Mutex<Vec<Weak<[Arc<str>]>>>);
 

@@ -1,7 +1,7 @@
 //! Agent-to-agent endpoints of the original protocol.
 //!
-//! The emulated agents do not use them; see `peers`. A client of these endpoints is a foreign agent: it
-//! gets valid responses, but no vote and no log entries, and is not added to the pool.
+//! The emulated agents use only `gossip`; their Raft messages go to `peers`. A client of the other endpoints is a
+//! foreign agent: it gets valid responses, but no vote and no log entries, and is not added to the pool.
 
 use std::sync::Arc;
 
@@ -96,6 +96,7 @@ pub(super) async fn gossip(agent: Arc<Agent>, mut request: ApiRequest) -> ApiRes
 
     super::config::change_endpoint(&agent, &id, &endpoint).await?;
 
+    // An incarnation is the random id of one run of an agent. If it is unchanged, the sender has not been restarted.
     let incarnation = agent.config.incarnations.get(&id);
     let is_starting = incarnation.is_some() && incarnations.get(&id) == incarnation;
     let commit_index = if is_starting {

@@ -20,6 +20,7 @@ pub(super) async fn append_entries(agent: Arc<Agent>, request: ApiRequest) -> Ap
     respond(agent.append_entries(message).await)
 }
 
+/// A candidate's vote request. An agent that has lost its data may have to abstain; see `rejoin`.
 pub(super) async fn request_vote(agent: Arc<Agent>, request: ApiRequest) -> ApiResult {
     let message: VoteRequest<NodeId> = decode(&agent, request).await?;
     if !agent.may_vote(message.last_log_id).await {
@@ -70,6 +71,7 @@ fn check_address(agent: &Agent, request: &ApiRequest) -> ApiResult<()> {
     }
 }
 
+/// Checks that a message is meant for this agent, and parses its body.
 async fn decode<T: DeserializeOwned + Send + 'static>(agent: &Agent, request: ApiRequest) -> ApiResult<T> {
     check_address(agent, &request)?;
     let decoded = body::decode(request.body()?, |bytes| decode_any_depth(bytes)).await?;

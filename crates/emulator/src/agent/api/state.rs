@@ -1,4 +1,7 @@
 //! `/_api/agency/state`, `stores`, `store` and `poll`: the trees and the log of an agent.
+//!
+//! An agent that does not lead shows a *frozen* tree in `state` and `stores`: the one from its start or from the end of
+//! its last leadership. See `spearhead`.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -105,7 +108,7 @@ pub(super) fn stores(agent: &Agent) -> Response {
 
 /// `POST store`: the tree at a log index.
 pub(super) async fn store(agent: Arc<Agent>, mut request: ApiRequest) -> ApiResult {
-    // Without a valid index, respond with the current tree.
+    // Without a valid index, respond with the current tree, which any index beyond the commit index selects.
     let index = match request.parse_body().await? {
         Ok(Some(Value::Int(index))) => u64::try_from(index).unwrap_or(u64::MAX),
         Ok(_) => u64::MAX,
@@ -165,7 +168,7 @@ fn poll_timeout(request: &ApiRequest) -> Duration {
     Duration::from_secs_f64(seconds.clamp(0.0, MAX_POLL_SECONDS))
 }
 
-/// The log from `index` on, or the whole tree if the log does not reach back that far.
+/// The log from `index` on, or the whole tree if `index` is 0 or the log does not reach back that far.
 fn entries_from(agent: &Agent, index: u64) -> Response {
     agent.machine.read(|state| {
         if index == 0 || index < state.first_retained_index() {

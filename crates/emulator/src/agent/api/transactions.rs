@@ -1,5 +1,8 @@
 //! `POST /_api/agency/write`, `transact`, `transient`, `read` and `inquire`: reads and writes of the tree.
 //!
+//! A client that got no response to a write makes an *inquiry*: it asks whether the client id of its transaction is in
+//! the log.
+//!
 //! If an inquiry finds nothing in a later term, the client sends its transaction again. That answer therefore needs the
 //! same lease as a read, and a new leader gives it only after it has caught up. Requests that are waiting for this
 //! leader count as in progress, and the inquiry waits for them.
@@ -118,11 +121,12 @@ enum TransactItem<'a> {
     Ignored,
 }
 
+/// A transaction of the form `[operations, preconditions, client id]`, of which the last two are optional.
 struct WriteItem<'a> {
     operations: &'a Object,
     transaction: &'a Value,
-    /// Preconditions and client id.
-    optional: &'a [Value],
+    /// The elements after the operations, not validated yet.
+    trailing: &'a [Value],
 }
 
 impl<'a> TransactItem<'a> {
@@ -131,10 +135,10 @@ impl<'a> TransactItem<'a> {
             None => Err(ApiError::agency_bad_request("Expecting type Array")),
             Some([]) => Err(ApiError::agency_bad_request("Index out of bounds")),
             Some(paths @ [Value::String(_), ..]) => Ok(Self::Read(paths)),
-            Some([Value::Object(operations), optional @ ..]) => Ok(Self::Write(WriteItem {
+            Some([Value::Object(operations), trailing @ ..]) => Ok(Self::Write(WriteItem {
                 operations,
                 transaction,
-                optional,
+                trailing,
             })),
             Some(_) => Ok(Self::Ignored),
         }
@@ -145,7 +149,7 @@ impl WriteItem<'_> {
     /// Applies the write. If that fails, the store does not change, and the result for the client is
     /// returned: the current values of the failed preconditions, or `{}` after another failure.
     fn apply(&self, store: &mut Store) -> ApiResult<Option<Value>> {
-        if self.optional.len() > 2 {
+        if self.trailing.len() > 2 {
             return Err(ApiError::agency_bad_request("Too many elements in transaction"));
         }
         if self.operations.is_empty() {
@@ -155,7 +159,7 @@ impl WriteItem<'_> {
             return Err(ApiError::agency_bad_request(PATH_TOO_DEEP));
         }
 
-        if let Some(preconditions) = self.optional.first() {
+        if let Some(preconditions) = self.trailing.first() {
             let preconditions = preconditions.as_object();
             let preconditions = preconditions.ok_or_else(|| ApiError::agency_bad_request("Expecting Object slice"))?;
             let failed = store
@@ -206,6 +210,7 @@ pub(super) async fn transact(agent: Arc<Agent>, mut request: ApiRequest) -> ApiR
             tokio::task::yield_now().await;
         }
 
+        // `index` is the last log entry that the result depends on. It is also the result of a successful write.
         let (result, index) = match TransactItem::parse(element)? {
             TransactItem::Ignored => continue,
             TransactItem::Read(paths) => {
@@ -233,6 +238,7 @@ pub(super) async fn transact(agent: Arc<Agent>, mut request: ApiRequest) -> ApiR
         results.push(result);
         depends_on_index = depends_on_index.max(index);
     }
+    // All entries are logged, so an inquiry finds their client ids.
     drop(in_progress);
 
     if has_writes {
@@ -253,10 +259,12 @@ pub(super) async fn transient(agent: Arc<Agent>, mut request: ApiRequest) -> Api
             TransactItem::Ignored => {}
             TransactItem::Read(paths) => results.push(run_query(&transient, paths)?),
             TransactItem::Write(write) => {
-                results.push(Value::Bool(write.apply(&mut transient)?.is_none()));
+                let failure = write.apply(&mut transient)?;
+                results.push(Value::Bool(failure.is_none()));
             }
         }
     }
+    // Other requests need not wait while the response is built.
     drop(transient);
 
     Ok(response::value(StatusCode::OK, &results.into()))
@@ -273,6 +281,7 @@ pub(super) async fn read(agent: Arc<Agent>, mut request: ApiRequest) -> ApiResul
             "Expecting array of arrays as body for reads",
         ));
     };
+    // A query that is not an array is an error only if it is the only one. Otherwise it is skipped below.
     if let [query] = queries.as_slice()
         && query.as_array().is_none()
     {
@@ -320,7 +329,9 @@ pub(super) async fn inquire(agent: Arc<Agent>, mut request: ApiRequest) -> ApiRe
     let highest = indices.iter().copied().max().unwrap_or(0);
     let is_uncommitted = highest > agent.machine.read(|state| state.commit_index());
     if waits {
-        agent.wait_for_commit(highest, None).await?;
+        // The entries may stem from an earlier leader.
+        let any_term = None;
+        agent.wait_for_commit(highest, any_term).await?;
         // Another leader may have replaced the entries.
         if is_uncommitted && agent.role().leader_term() != Some(term) {
             return Err(ApiError::LeadershipLost);

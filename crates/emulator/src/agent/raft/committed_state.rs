@@ -1,5 +1,12 @@
 //! The committed state of an agent: the tree, the retained part of the agency's log, its snapshots and
 //! the client ids in the log. Independent of openraft.
+//!
+//! The agency's log is the one that clients see. It has one entry per transaction, whereas an entry of the Raft log can
+//! hold a whole batch. Its indices are consecutive, and it is never empty: a new log starts with an entry 0, and
+//! compaction keeps the last entry.
+//!
+//! An entry is *available* while it is in memory, and *retained* while polls can also receive it. The two differ only
+//! after a restart; see `forget_before_snapshot`.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
@@ -137,7 +144,7 @@ impl CommittedState {
         for entry in entries {
             self.append(entry);
         }
-        self.compact();
+        self.compact_if_due();
     }
 
     /// Client ids in commands that are not applied yet, with the highest index that each will get.
@@ -185,6 +192,7 @@ impl CommittedState {
         self.client_ids.retain(|_, index| *index >= from);
     }
 
+    /// Applies an entry to the tree, and adds it to the log and to the client ids.
     fn append(&mut self, committed: CommittedEntry) {
         let CommittedEntry { index, entry, .. } = &committed;
         if let Value::Object(operations) = &entry.request {
@@ -202,7 +210,8 @@ impl CommittedState {
         self.log.push_back(committed);
     }
 
-    fn compact(&mut self) {
+    /// If a compaction is due, takes a snapshot and drops the entries and snapshots that are no longer retained.
+    fn compact_if_due(&mut self) {
         let AgencyLogPosition { index, term } = self.position();
         if self.rule.step == 0 || index < self.next_compaction_after {
             return;
@@ -218,6 +227,7 @@ impl CommittedState {
         let first_retained_index = index.saturating_sub(self.rule.keep);
         // The last entry stays, as the commit index is read from it.
         while self.log.len() > 1 && self.first_index() < first_retained_index {
+            // A client id stays known if a later entry has it too.
             if let Some(dropped) = self.log.pop_front()
                 && let Some(id) = &dropped.entry.client_id
                 && self.client_ids.get(id) == Some(&dropped.index)
@@ -319,8 +329,9 @@ impl CommittedState {
     /// The state at the newest snapshot, to be sent to an agent that lags behind.
     pub fn at_last_compaction(&self) -> Option<Self> {
         let newest = self.snapshots.back()?;
-        let entries = usize::try_from(newest.index + 1 - self.first_index()).ok()?;
-        let log = self.log.range(..entries.min(self.log.len())).cloned().collect();
+        // The log is cut off after the snapshot's own entry.
+        let entry_count = usize::try_from(newest.index + 1 - self.first_index()).ok()?;
+        let log = self.log.range(..entry_count.min(self.log.len())).cloned().collect();
         Some(Self {
             tree: newest.tree.clone(),
             leader_term: newest.term,

@@ -7,11 +7,13 @@
 
 use super::{Raft, StateMachine};
 
-/// Runs until openraft ends.
+/// Requests the snapshot and the purge that are due whenever openraft's data changes. Runs until openraft ends, which
+/// is also the only reason for a request to fail.
 pub async fn run(raft: Raft, machine: StateMachine) {
     let mut metrics = raft.data_metrics();
+    // These are the positions of the last requests. `None` compares as less than any position.
     let mut requested = None;
-    let mut purged = None;
+    let mut purged: Option<u64> = None;
     loop {
         let snapshot = metrics.borrow_and_update().snapshot;
         let due = machine.snapshot_due(snapshot);
@@ -25,12 +27,11 @@ pub async fn run(raft: Raft, machine: StateMachine) {
             }
         }
 
-        let purgeable = machine.purgeable_index(snapshot);
-        if purgeable > purged {
-            purged = purgeable;
-            if let Some(index) = purgeable
-                && raft.trigger().purge_log(index).await.is_err()
-            {
+        if let Some(index) = machine.purgeable_index(snapshot)
+            && purged.is_none_or(|purged| purged < index)
+        {
+            purged = Some(index);
+            if raft.trigger().purge_log(index).await.is_err() {
                 return;
             }
         }

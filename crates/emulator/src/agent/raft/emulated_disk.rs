@@ -19,6 +19,7 @@ pub(crate) struct AgentDisk(watch::Sender<AgentDiskContents>);
 
 #[derive(Debug, Default)]
 struct AgentDiskContents {
+    /// True once an agent has opened the disk, which makes the next start a restart.
     is_used: bool,
     vote: Option<Vote>,
     log: LogContents,
@@ -63,6 +64,7 @@ impl AgentDisk {
         });
     }
 
+    /// Performs and confirms the jobs one by one, until the log is closed or dropped.
     async fn write_all(self, mut jobs: mpsc::UnboundedReceiver<WriteJob>) {
         while let Some(job) = jobs.recv().await {
             let done = match job {
@@ -96,6 +98,7 @@ impl AgentDisk {
                     }
                     continue;
                 }
+                // A purge watches the disk itself, so it needs no notification.
                 WriteJob::Snapshot(_) => continue,
                 WriteJob::Close(closed) => {
                     // The caller may have stopped waiting.

@@ -1,4 +1,8 @@
 //! openraft's log: in memory, and on disk if the agent has a data directory.
+//!
+//! All reads are served from memory. Each change is also sent to the disk's writer as a `WriteJob`. Votes, truncations
+//! and purges wait for their job. An append returns at once and notifies openraft through a callback, and meanwhile a
+//! leader already sends the entries to the other agents (see `network::outbox`).
 
 use std::fmt::Debug;
 use std::io;
@@ -40,6 +44,7 @@ impl RaftLogState {
     fn append_request(&self, entries: &[Entry]) -> Option<(Outboxes, AppendRequest)> {
         let (own_id, outboxes) = self.outboxes.as_ref()?;
         let vote = self.vote?;
+        // openraft calls a vote committed once a majority has granted it.
         let is_leader = vote.committed && vote.leader_id.voted_for == Some(*own_id);
         if !is_leader {
             return None;
@@ -261,6 +266,7 @@ impl RaftLogStorage<TypeConfig> for RaftLog {
             None => flushed.log_io_completed(Ok(())),
             Some(writer) => {
                 let done = Box::new(|result| flushed.log_io_completed(result));
+                // If the writer has ended, take the callback back out of the job to tell openraft.
                 if let Err(unsent) = writer.send(WriteJob::Append { entries, done })
                     && let WriteJob::Append { done, .. } = unsent.0
                 {

@@ -2,6 +2,13 @@
 //!
 //! A command is applied only if it belongs to the current leadership and continues the agency's log without a gap.
 //! Otherwise all agents skip it.
+//!
+//! There are two logs with different indices, because one entry of openraft's log can hold many entries of the agency's
+//! log. The agency's log compacts itself as commands are applied, and each compaction leaves a *checkpoint*: its
+//! position in both logs. Checkpoints determine where openraft takes snapshots and how far it purges. After a restart,
+//! they allow the agency's entries before the snapshot to be rebuilt from openraft's log.
+//!
+//! Positions of type `Option<LogId>` are compared directly; `None` is less than any entry.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::{Arc, Mutex, OnceLock};
@@ -73,6 +80,7 @@ pub struct CompactionPosition {
     pub agency: AgencyLogPosition,
 }
 
+/// The result of applying openraft's log up to `last_applied`.
 #[derive(Debug)]
 struct AppliedState {
     committed: CommittedState,
@@ -180,6 +188,9 @@ impl StateMachine {
     }
 
     /// Index in openraft's log up to which compaction has dropped all entries, given the newest snapshot.
+    ///
+    /// That index is always a checkpoint's, so that a restart can number the entries after it. As a side effect, the
+    /// checkpoints before that one are forgotten.
     pub fn purgeable_index(&self, snapshot: Option<LogId>) -> Option<u64> {
         let checkpoints = &mut lock(&self.0.state).checkpoints;
         let newest = checkpoints
@@ -222,7 +233,8 @@ impl StateMachine {
         self.0.progress.subscribe()
     }
 
-    /// The agency log index of an agent that has openraft's log up to `raft_index`.
+    /// The agency log index of an agent that has openraft's log up to `raft_index`, or 0 if that is older than all
+    /// remembered index pairs.
     pub fn to_agency_index(&self, raft_index: u64) -> u64 {
         let state = lock(&self.0.state);
         if state.last_applied.is_some_and(|last| raft_index >= last.index) {
@@ -254,7 +266,8 @@ impl AppliedState {
         }
     }
 
-    /// The state at a stored snapshot.
+    /// The state at a stored snapshot. A snapshot that this agent took itself is stored with only its last entry, so
+    /// the earlier ones are rebuilt from the commands in `log`.
     fn restored(
         description: SnapshotDescription,
         snapshot: CommittedState,
@@ -293,6 +306,14 @@ impl AppliedState {
         self.checkpoints.clear();
         self.record_checkpoint();
         self.snapshot = Some((meta.clone(), snapshot));
+    }
+
+    /// Remembers which agency index corresponds to the entry that has just been applied, for `to_agency_index`.
+    fn record_index_pair(&mut self, raft_index: u64) {
+        if self.indices.len() == MAX_INDEX_PAIRS {
+            self.indices.pop_front();
+        }
+        self.indices.push_back((raft_index, self.committed.commit_index()));
     }
 
     /// Records a checkpoint if the last command caused a compaction.
@@ -392,11 +413,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
                 }
             }
 
-            if state.indices.len() == MAX_INDEX_PAIRS {
-                state.indices.pop_front();
-            }
-            let commit_index = state.committed.commit_index();
-            state.indices.push_back((entry.log_id.index, commit_index));
+            state.record_index_pair(entry.log_id.index);
             responses.push(());
         }
 

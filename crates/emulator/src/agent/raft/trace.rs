@@ -104,7 +104,8 @@ impl RaftTrace {
         });
     }
 
-    /// The term, the vote or the leader has changed. openraft keeps all three in one value.
+    /// The term, the vote or the leader has changed. openraft keeps all three in one value: once a vote is
+    /// `committed`, a majority has granted it and its candidate is the leader.
     pub(crate) fn vote_saved(&self, before: Option<Vote>, vote: Vote, last: Option<LogId>) {
         let term = vote.leader_id.term;
         let is_new_term = before.map_or(0, |before| before.leader_id.term) < term;
@@ -175,6 +176,8 @@ impl RaftTrace {
         }
     }
 
+    /// Infers why this agent has denied a vote. openraft's response has no reason, only the agent's own vote and the
+    /// end of its log. A vote for `NO_NODE` is the way in which a leader steps down.
     fn denial_reason(&self, request: &VoteRequest<NodeId>, response: &VoteResponse<NodeId>) -> String {
         let own = response.vote.leader_id;
         let term = request.vote.leader_id.term;

@@ -33,7 +33,7 @@ use serde::{Deserialize, Serialize};
 
 use super::state_machine::SnapshotTarget;
 use super::storage::OpenedStorage;
-use super::{CompactionRule, RaftLog, StateMachine, Vote, node_id};
+use super::{CompactionRule, LogId, RaftLog, StateMachine, Vote, node_id};
 use crate::directory_lock::{DirectoryLock, LOCK_FILE};
 use crate::environment;
 use crate::wal::{self, DataDirectoryError, FORMAT_VERSION, Result};
@@ -53,6 +53,7 @@ const VOTE_FILE: &str = "vote.json";
 const LOG_FOLDER: &str = "raft-log";
 const SNAPSHOT_FOLDER: &str = "snapshots";
 
+/// The contents of `agent.json`.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 struct AgentIdentity {
@@ -85,6 +86,7 @@ pub(crate) fn agent_id_or_create(directory: &Path, new_id: &str) -> Result<Strin
     Ok(create_identity(directory, new_id)?.id)
 }
 
+/// Returns `None` if there is no identity file, and fails if the directory has another format version.
 fn read_identity(directory: &Path) -> Result<Option<AgentIdentity>> {
     let path = directory.join(IDENTITY_FILE);
     match files::read_checksummed(&path)? {
@@ -97,6 +99,7 @@ fn read_identity(directory: &Path) -> Result<Option<AgentIdentity>> {
     }
 }
 
+/// Writes the identity file of a new agent, marked as incomplete. The caller holds the directory's lock.
 fn create_identity(directory: &Path, id: &str) -> Result<AgentIdentity> {
     let path = directory.join(IDENTITY_FILE);
     // Data without an identity file must not be mistaken for a new agent's data.
@@ -159,19 +162,7 @@ pub(super) fn open(directory: &Path, id: &str, rule: CompactionRule, sync: bool)
         .as_ref()
         .and_then(|(description, _)| description.meta.last_log_id);
 
-    // Purged entries must be covered by a snapshot.
-    if log.purged > in_snapshot {
-        return Err(DataDirectoryError::Missing {
-            path: snapshots_path.join("*.snapshot"),
-        });
-    }
-
-    // The vote is saved before any entry of its term.
-    let newest_term = log.last().max(in_snapshot).map_or(0, |log_id| log_id.leader_id.term);
-    if vote.map_or(0, |vote| vote.leader_id.term) < newest_term {
-        let reason = format!("the log has entries of term {newest_term}");
-        return Err(files::damaged(&vote_path, reason));
-    }
+    check_consistency(directory, vote, &log, in_snapshot)?;
 
     let writer = RaftLogWriter {
         segments,
@@ -188,4 +179,28 @@ pub(super) fn open(directory: &Path, id: &str, rule: CompactionRule, sync: bool)
         machine,
         restarted,
     })
+}
+
+/// Checks that the vote, the log and the snapshot fit together, which reveals a file that is lost or outdated.
+/// `in_snapshot` is the last entry that the snapshot covers.
+fn check_consistency(
+    directory: &Path,
+    vote: Option<Vote>,
+    log: &LogContents,
+    in_snapshot: Option<LogId>,
+) -> Result<()> {
+    // Purged entries must be covered by a snapshot. `None` compares as less than any entry.
+    if log.purged > in_snapshot {
+        return Err(DataDirectoryError::Missing {
+            path: directory.join(SNAPSHOT_FOLDER).join("*.snapshot"),
+        });
+    }
+
+    // The vote is saved before any entry of its term.
+    let newest_term = log.last().max(in_snapshot).map_or(0, |log_id| log_id.leader_id.term);
+    if vote.map_or(0, |vote| vote.leader_id.term) < newest_term {
+        let reason = format!("the log has entries of term {newest_term}");
+        return Err(files::damaged(&directory.join(VOTE_FILE), reason));
+    }
+    Ok(())
 }

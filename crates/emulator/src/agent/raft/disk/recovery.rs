@@ -1,4 +1,10 @@
 //! Reads openraft's log from its segments.
+//!
+//! Segments are numbered from 1. Each is a sequence of frames, and a frame holds the records of one write. Replaying
+//! all records in order rebuilds the log.
+//!
+//! The oldest segments may have been removed after a purge whose record comes much later. So a gap before the first
+//! entry is only noted during the replay, and is an error if no purge has covered it by the end.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::path::{Path, PathBuf};
@@ -9,6 +15,7 @@ use super::segments::{ActiveSegment, ClosedSegment, FORMAT, SegmentFiles, newest
 use crate::agent::raft::{Entry, LogId, decode_any_depth};
 use crate::wal::{self, DataDirectoryError, ReplayedFile, Result};
 
+/// openraft's log in memory, with the entries by index.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct LogContents {
     pub(crate) entries: BTreeMap<u64, Entry>,
@@ -93,8 +100,10 @@ fn missing_segment(directory: &Path, number: u64) -> DataDirectoryError {
 fn list_segments(directory: &Path) -> Result<Vec<(u64, PathBuf)>> {
     let newest: u64 = files::read_required(&newest_segment_path(directory))?;
     let files = files::clean_and_list_files(directory, "segment")?;
-    if let Some(pair) = files.windows(2).find(|pair| pair[0].0 + 1 != pair[1].0) {
-        return Err(missing_segment(directory, pair[0].0 + 1));
+    for ((number, _), (next_number, _)) in files.iter().zip(files.iter().skip(1)) {
+        if *next_number != number + 1 {
+            return Err(missing_segment(directory, number + 1));
+        }
     }
 
     match files.last() {
@@ -108,13 +117,14 @@ fn list_segments(directory: &Path) -> Result<Vec<(u64, PathBuf)>> {
 #[derive(Default)]
 struct LogReplay {
     log: LogContents,
+    /// The frame number that the next segment has to start with; unknown for the first segment.
     next_frame: Option<u64>,
     /// Last missing index before an entry; a later record has to purge it.
     gap: Option<u64>,
 }
 
 impl LogReplay {
-    /// Returns the file and the highest index of its entries.
+    /// Replays the records of a segment. Returns the file and the highest index of its entries.
     fn read_segment(&mut self, path: &Path, is_last: bool) -> Result<(ReplayedFile, Option<u64>)> {
         let mut highest = None;
         let file = wal::replay(path, FORMAT, self.next_frame, |json, is_first| {
@@ -139,6 +149,8 @@ impl LogReplay {
         Ok((file, highest))
     }
 
+    /// Applies a record to the log, or says why it cannot be at this place. `is_first` is true for the first record of
+    /// a segment, which has to be its only `Base`.
     fn apply(&mut self, record: RaftLogRecord, is_first: bool) -> Result<(), &'static str> {
         let log = &mut self.log;
         match record {
@@ -155,6 +167,7 @@ impl LogReplay {
                 let index = entry.log_id.index;
                 let next = log.last().map_or(0, |last| last.index + 1);
                 if index > next && log.entries.is_empty() {
+                    // The entries before this one may have been in a segment that was removed.
                     self.gap = self.gap.max(Some(index - 1));
                 } else if index > next {
                     return Err("entries are missing");

@@ -25,6 +25,7 @@ pub(super) const FORMAT: FileFormat = FileFormat {
     remedy: files::REMEDY,
 };
 
+/// The segments of an open log. They are written in frames, each of which holds the records of one write.
 #[derive(Debug)]
 pub(super) struct SegmentFiles {
     pub(super) directory: PathBuf,
@@ -69,8 +70,10 @@ impl SegmentFiles {
     /// Creates the first segment of a new agent.
     pub(super) fn create(directory: &Path, size: u64) -> Result<()> {
         create_directory(directory)?;
-        new_segment(directory, 1, 1, &SegmentBase::default(), size)?;
-        files::write_checksummed(&newest_segment_path(directory), &1_u64)
+        let number: u64 = 1;
+        let first_frame = 1;
+        new_segment(directory, number, first_frame, &SegmentBase::default(), size)?;
+        files::write_checksummed(&newest_segment_path(directory), &number)
     }
 
     /// Writes a frame; `highest` is the highest index of its entries.

@@ -34,6 +34,7 @@ pub(crate) struct SnapshotDescription {
     pub(crate) checkpoints: Vec<CompactionPosition>,
 }
 
+/// The directory of an agent's snapshots. Each file is named after the last index of openraft's log that it covers.
 #[derive(Clone, Debug)]
 pub(crate) struct SnapshotFiles {
     directory: PathBuf,
@@ -93,6 +94,7 @@ impl SnapshotFiles {
                 Ok((description, state)) if damage.is_none() || purged <= description.meta.last_log_id => {
                     return Ok(Some((description, state)));
                 }
+                // Entries after this snapshot have been purged, so neither it nor an older one can be used.
                 Ok(_) => break,
                 Err(error @ DataDirectoryError::Damaged { .. }) => {
                     tracing::error!(%error, "ignoring a damaged snapshot");
@@ -102,6 +104,7 @@ impl SnapshotFiles {
             }
         }
 
+        // Without a snapshot, only a log that was never purged can restore the state.
         match damage {
             Some(error) if purged.is_some() => Err(error),
             _ => Ok(None),
@@ -109,6 +112,7 @@ impl SnapshotFiles {
     }
 }
 
+/// Returns the contents of a snapshot file. The header is filled in last, as it has the body's length and checksum.
 fn encode(description: &SnapshotDescription, state: &CommittedState) -> io::Result<Vec<u8>> {
     let mut bytes = encode_state(vec![0; FILE_HEADER_BYTES], description, state)?;
     let body = &bytes[FILE_HEADER_BYTES..];
@@ -121,6 +125,7 @@ fn encode(description: &SnapshotDescription, state: &CommittedState) -> io::Resu
     Ok(bytes)
 }
 
+/// Reads and verifies a snapshot file; `index` is the number in its name.
 fn read_file(path: &Path, index: u64) -> Result<(SnapshotDescription, CommittedState)> {
     let bytes = fs::read(path).map_err(io_error("read", path))?;
     let fields = FORMAT.check_header(path, &bytes, FILE_HEADER_BYTES)?;

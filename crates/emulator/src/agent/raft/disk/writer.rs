@@ -1,5 +1,8 @@
 //! The thread that writes openraft's log. Combines waiting jobs into one frame.
 //!
+//! A frame is a group of records that is written and synced at once. The jobs that arrive during one write thus share
+//! the next sync, and their callbacks are called after it.
+//!
 //! With `wait_for_sync: false`, frames are not synced, but votes and snapshots still are. openraft purges entries while
 //! a snapshot is still being installed, so the writer holds back the purge, and the entries that build on the snapshot,
 //! until the snapshot is on disk.
@@ -87,7 +90,9 @@ struct PendingFrame {
     records: WalFrame,
     /// Highest index of its entries.
     highest: Option<u64>,
+    /// The purge among its records. Segments are removed only after it has been written.
     purge: Option<LogId>,
+    /// The commit position among its records.
     committed: Option<LogId>,
     completions: Vec<WriteCallback>,
 }
@@ -113,23 +118,28 @@ impl WriterThread {
         while closed.is_none()
             && let Some(first) = self.wait_for_job()
         {
-            let mut next = Some(first);
-            while let Some(job) = next.take() {
-                if let WriteJob::Close(sender) = job {
-                    closed = Some(sender);
-                    break;
-                }
-                self.process(job);
-                if self.frame.records.length() < FRAME_FLUSH_BYTES as u64 {
-                    next = self.try_next_job();
-                }
-            }
+            closed = self.fill_frame(first);
             self.write_frame();
         }
 
         self.add_committed();
         self.write_frame();
         closed
+    }
+
+    /// Processes `job` and those behind it, until none is waiting or the frame is full. Also stops at a `Close`, and
+    /// returns its sender.
+    fn fill_frame(&mut self, mut job: WriteJob) -> Option<oneshot::Sender<()>> {
+        loop {
+            if let WriteJob::Close(sender) = job {
+                return Some(sender);
+            }
+            self.process(job);
+            if self.frame.records.length() >= FRAME_FLUSH_BYTES as u64 {
+                return None;
+            }
+            job = self.try_next_job()?;
+        }
     }
 
     fn wait_for_job(&mut self) -> Option<WriteJob> {
@@ -140,6 +150,7 @@ impl WriterThread {
         self.postponed.pop_front().or_else(|| self.jobs.try_recv().ok())
     }
 
+    /// Adds the records of a job to the pending frame. Only a vote is written at once, since it has its own file.
     fn process(&mut self, job: WriteJob) {
         match job {
             WriteJob::Append { entries, done } => {
@@ -178,6 +189,9 @@ impl WriterThread {
     }
 
     /// Entries that follow an installed snapshot may arrive before the snapshot is on disk, but are useless without it.
+    ///
+    /// So this blocks while a purge is held back and an entry at `first` would leave a gap in the log. The purge closes
+    /// that gap once the snapshot is reported as durable. All other jobs are postponed, in their order.
     fn wait_for_snapshot_before(&mut self, first: u64) {
         let mut later = VecDeque::new();
         while !self.has_failed && self.requested_purge.is_some() && self.next_index() < first {
@@ -202,7 +216,7 @@ impl WriterThread {
     /// Purges only entries that a durable snapshot covers, because the installation of a snapshot may still fail.
     fn purge_if_covered_by_snapshot(&mut self) {
         let Some(upto) = self.requested_purge else { return };
-        if self.writer.snapshot < Some(upto.index) {
+        if self.writer.snapshot.is_none_or(|covered| covered < upto.index) {
             return;
         }
 
@@ -213,10 +227,11 @@ impl WriterThread {
         }
     }
 
+    /// Adds the commit position to the frame once the log reaches it. Recovery rejects a position beyond the log.
     fn add_committed(&mut self) {
         // The entries of a snapshot may be committed before the snapshot is on disk.
         if let Some(committed) = self.committed
-            && Some(committed.index) <= self.writer.last
+            && self.writer.last.is_some_and(|last| committed.index <= last)
             && self.add([RaftLogRecord::Committed(committed)], None)
         {
             self.committed = None;

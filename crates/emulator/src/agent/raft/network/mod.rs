@@ -178,8 +178,10 @@ impl RaftPeer {
         outbox.append_entries(message, on_slow_response).await
     }
 
+    /// Returns the response to a heartbeat. If openraft has stopped waiting for an equivalent heartbeat, the response
+    /// to that one counts, so that an agent that always responds late does not appear unreachable.
     async fn send_heartbeat(&mut self, message: AppendRequest) -> RaftAppendResult {
-        if self.outbox.can_skip_heartbeat(&message) {
+        if self.outbox.try_skip_heartbeat(&message) {
             return Ok(AppendEntriesResponse::Success);
         }
 
@@ -232,7 +234,8 @@ async fn encode_snapshot(
 
 type RaftPeerError = RPCError<NodeId, AgentNode, RaftError<NodeId>>;
 
-fn unreachable(error: PeerError) -> RaftPeerError {
+/// Reports a failure as `Unreachable`, which makes openraft back off before it retries.
+fn unreachable_error(error: PeerError) -> RaftPeerError {
     RPCError::Unreachable(Unreachable::new(&error))
 }
 
@@ -257,7 +260,7 @@ impl RaftNetwork<TypeConfig> for RaftPeer {
         if matches!(response, Ok(AppendEntriesResponse::Conflict)) {
             self.outbox.reset_match_position();
         }
-        response.map_err(unreachable)
+        response.map_err(unreachable_error)
     }
 
     async fn full_snapshot(
@@ -299,8 +302,12 @@ impl RaftNetwork<TypeConfig> for RaftPeer {
         request: VoteRequest<NodeId>,
         _option: RPCOption,
     ) -> Result<VoteResponse<NodeId>, RaftPeerError> {
-        let body = self.outbox.connection.encode(&request).map_err(unreachable)?;
-        self.outbox.connection.post(VOTE_ROUTE, body).await.map_err(unreachable)
+        let body = self.outbox.connection.encode(&request).map_err(unreachable_error)?;
+        self.outbox
+            .connection
+            .post(VOTE_ROUTE, body)
+            .await
+            .map_err(unreachable_error)
     }
 
     fn backoff(&self) -> Backoff {

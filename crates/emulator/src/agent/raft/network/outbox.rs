@@ -3,6 +3,14 @@
 //! A leader sends its entries while it still writes them to its own disk (Ongaro's dissertation, §10.2.1). openraft
 //! requests their replication only after the write, by which time the message is in flight or has been answered. The
 //! leader's own copy still counts only once it is written.
+//!
+//! So a message starts either in `Outboxes::replicate_early` or, if the agent was not ready for it then, in
+//! `Outbox::append_entries`. A task sends it and records the result in the `ReplicationState`, from which
+//! `append_entries` answers openraft. The outbox also skips heartbeats that closely follow a response, and delays their
+//! commit position in the hope that the next entries will carry it.
+//!
+//! As in openraft, a log position is an `Option<LogId>`. `None` is the position before the first entry, and compares as
+//! less than any other.
 
 use std::pin::pin;
 use std::sync::{Arc, Mutex};
@@ -32,9 +40,10 @@ pub(super) struct Outbox {
     result_received: Notify,
 }
 
+/// What the leader knows about one other agent's log, and what it is sending there.
 #[derive(Default)]
 struct ReplicationState {
-    /// Identifies the leadership. When it changes, all other fields are reset.
+    /// Identifies the leadership. When it changes, all knowledge about the agent is reset.
     vote: Option<Vote>,
     /// The last entry that the agent is known to have.
     match_log_id: Option<LogId>,
@@ -49,6 +58,7 @@ struct ReplicationState {
     last_append: Option<Instant>,
     /// The message in flight. A failed one stays here until openraft has received its result.
     in_flight: Option<InFlightAppend>,
+    /// Numbers the messages across leaderships, so that a late result is not taken for that of a newer message.
     append_count: u64,
 }
 
@@ -62,6 +72,7 @@ struct InFlightAppend {
     _cancel: oneshot::Sender<()>,
 }
 
+/// The sending task's counterpart of the `InFlightAppend` with the same number.
 struct OutgoingAppend {
     number: u64,
     sent: Instant,
@@ -92,6 +103,7 @@ impl ReplicationState {
         }
     }
 
+    /// Registers a message as in flight, which cancels the previous one. The caller has to send it.
     fn start_append(&mut self, message: &AppendRequest, was_requested: bool) -> OutgoingAppend {
         let (cancel, cancelled) = oneshot::channel();
         let sent = Instant::now();
@@ -136,7 +148,8 @@ impl Outbox {
         if !is_ready {
             return None;
         }
-        Some(state.start_append(message, false))
+        let was_requested = false;
+        Some(state.start_append(message, was_requested))
     }
 
     /// Sends entries, unless the agent has them or they are in flight. openraft waits only for one
@@ -211,19 +224,23 @@ impl Outbox {
             };
         }
 
-        let append = state.start_append(&message, true);
-
+        let was_requested = true;
+        let append = state.start_append(&message, was_requested);
+        // The sending task needs the lock to record its result.
         drop(state);
+
         let number = append.number;
         let outbox = Arc::clone(self);
         environment::spawn(boxed(async move {
             let body = outbox.connection.encode(&message);
+            // Only the encoded copy has to stay in memory during the request.
             drop(message);
             outbox.send(append, body).await;
         }));
         AppendStatus::InFlight { number, is_slow: false }
     }
 
+    /// Posts a message, records its result and wakes those who wait for it. A cancelled message has no result.
     async fn send(&self, mut append: OutgoingAppend, body: Result<Bytes, PeerError>) {
         self.connection.peers.record_append(self.connection.target);
         let post = async { self.connection.post(APPEND_ROUTE, body?).await };
@@ -236,6 +253,8 @@ impl Outbox {
         self.result_received.notify_waiters();
     }
 
+    /// Records the contact with the agent and, unless the leadership has changed, the result. A success advances the
+    /// known positions and frees the outbox. A failure is kept for `append_entries` to hand to openraft.
     fn record_result(&self, append: &OutgoingAppend, result: RaftAppendResult) {
         let PeerConnection { peers, target, .. } = &*self.connection;
         let is_success = matches!(result, Ok(AppendEntriesResponse::Success));
@@ -275,9 +294,9 @@ impl Outbox {
         lock(&self.state).match_log_id = None;
     }
 
-    /// Returns whether a heartbeat is unnecessary, as the agent has responded recently. Its commit position
-    /// is sent soon.
-    pub(super) fn can_skip_heartbeat(self: &Arc<Self>, message: &AppendRequest) -> bool {
+    /// Returns true if a heartbeat need not be sent, because the agent is caught up and has responded recently. The
+    /// outbox then takes over the heartbeat's commit position, and starts a task to send it if necessary.
+    pub(super) fn try_skip_heartbeat(self: &Arc<Self>, message: &AppendRequest) -> bool {
         let contact = self.connection.peers.contact(self.connection.target);
         let recent = HEARTBEAT_SKIP_TIME.min(self.connection.heartbeat_interval / 4);
         let mut state = lock(&self.state);
@@ -298,6 +317,7 @@ impl Outbox {
 
     /// Sends the commit position when no entries were sent for a while.
     async fn send_commit(&self) {
+        // Every append during the sleep extends the wait.
         loop {
             let send_at = lock(&self.state).last_append.map(|at| at + COMMIT_DELAY);
             match send_at.filter(|at| *at > Instant::now()) {
@@ -495,11 +515,11 @@ mod tests {
             let (_outboxes, outbox, mut received) = one_agent(&environment);
             let mut heartbeat = message(1);
             heartbeat.entries.clear();
-            assert!(!outbox.can_skip_heartbeat(&heartbeat), "no response yet");
+            assert!(!outbox.try_skip_heartbeat(&heartbeat), "no response yet");
 
             assert!(outbox.append_entries(message(0), never_slow).await.is_ok());
             received.recv().await.unwrap();
-            assert!(outbox.can_skip_heartbeat(&heartbeat));
+            assert!(outbox.try_skip_heartbeat(&heartbeat));
 
             let commit = received.recv().await.unwrap();
             assert_eq!(commit.leader_commit, Some(log_id(0)));
