@@ -12,8 +12,10 @@ use super::{Coordinator, fallback_error};
 use crate::web::analyzers::built_in_analyzers;
 use crate::web::{ApiRequest, ApiResult, Routes, response};
 
+/// Responds to a read of one list.
 type List = fn(&Coordinator, &ApiRequest) -> ApiResult;
 
+/// The path and the handler of each list. Their responses differ in how the array is wrapped.
 const LISTS: [(&str, List); 7] = [
     ("/_api/analyzer", |_, _| http_json::result(built_in_analyzers())),
     ("/_api/aqlfunction", |_, _| http_json::result(json!([]))),

@@ -1,4 +1,7 @@
 //! `/_api/cursor`: starts queries, and hands out their results in batches.
+//!
+//! A query always runs to its end first, even as a stream, and its cursor holds the remaining rows in memory. Each
+//! request takes the cursor out of `Cursors`, and puts it back if rows are left.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -134,11 +137,13 @@ struct QueryCursor {
 pub(super) struct Cursors(Mutex<BTreeMap<CursorKey, QueryCursor>>);
 
 impl Cursors {
+    /// Responds with the next batch. The path may omit the batch id, which is then empty. Any id but the next one is
+    /// refused and leaves the cursor as it is, because batches are not kept for retries.
     fn next_batch(&self, request: &ApiRequest) -> ApiResult {
         let (key, cursor) = self.take(request)?;
         let batch = request.path_parameter("batch");
         if !batch.is_empty() && batch.parse() != Ok(cursor.next_batch_id) {
-            self.unexpired().insert(key, cursor);
+            self.lock_and_expire().insert(key, cursor);
             return Err(retry_not_emulated());
         }
         Ok(self.respond_with_batch(key, cursor, StatusCode::OK))
@@ -153,7 +158,7 @@ impl Cursors {
     fn take(&self, request: &ApiRequest) -> ApiResult<(CursorKey, QueryCursor)> {
         reject_transaction(request)?;
         let key = CursorKey::new(request, request.path_parameter("id"));
-        let entry = self.unexpired().remove_entry(&key);
+        let entry = self.lock_and_expire().remove_entry(&key);
         entry.ok_or_else(|| ApiError::from(ErrorCode::CursorNotFound))
     }
 
@@ -169,14 +174,15 @@ impl Cursors {
             ("hasMore", Value::Bool(has_more)),
             ("cached", Value::Bool(false)),
         ]);
-        if !(cursor.is_stream && has_more) {
+        let is_last_batch = !has_more;
+        if is_last_batch || !cursor.is_stream {
             body.ensure_object().insert("extra".into(), cursor.extra.clone());
         }
         if let Some(count) = cursor.count {
             body.ensure_object().insert("count".into(), (count as u64).into());
         }
 
-        let mut cursors = self.unexpired();
+        let mut cursors = self.lock_and_expire();
         if has_more {
             body.ensure_object().insert("id".into(), key.id.as_str().into());
             cursor.next_batch_id += 1;
@@ -189,7 +195,7 @@ impl Cursors {
     }
 
     /// Drops the expired cursors, and returns the others. Every request does this, so no timer is needed.
-    fn unexpired(&self) -> MutexGuard<'_, BTreeMap<CursorKey, QueryCursor>> {
+    fn lock_and_expire(&self) -> MutexGuard<'_, BTreeMap<CursorKey, QueryCursor>> {
         let mut cursors = lock(&self.0);
         cursors.retain(|_, cursor| cursor.last_use.elapsed() < cursor.ttl);
         cursors
@@ -216,7 +222,7 @@ mod tests {
             .respond(request("ann", "POST /_api/cursor", Some(body)))
             .await
             .unwrap();
-        let id = coordinator.cursors.unexpired().keys().next().unwrap().id.clone();
+        let id = coordinator.cursors.lock_and_expire().keys().next().unwrap().id.clone();
 
         for (method, status) in [("PUT", 200), ("DELETE", 202)] {
             let line = format!("{method} /_api/cursor/{id}");

@@ -95,25 +95,25 @@ impl JsonBody {
     }
 
     pub(super) fn string(&self, name: &str) -> ApiResult<Option<&str>> {
-        self.typed(name, "a string", Json::as_str)
+        self.get_as(name, "a string", Json::as_str)
     }
 
     pub(super) fn number(&self, name: &str) -> ApiResult<Option<u64>> {
-        self.typed(name, "a number that is whole and not negative", as_unsigned)
+        self.get_as(name, "a number that is whole and not negative", as_unsigned)
     }
 
     pub(super) fn bool(&self, name: &str) -> ApiResult<Option<bool>> {
-        self.typed(name, "a bool", Json::as_bool)
+        self.get_as(name, "a bool", Json::as_bool)
     }
 
     pub(super) fn strings(&self, name: &str) -> ApiResult<Option<Vec<&str>>> {
-        self.typed(name, "an array of strings", |value| {
+        self.get_as(name, "an array of strings", |value| {
             value.as_array()?.iter().map(Json::as_str).collect()
         })
     }
 
     pub(super) fn object(&self, name: &str) -> ApiResult<Option<Self>> {
-        self.typed(name, "an object", |value| value.as_object().cloned().map(Self))
+        self.get_as(name, "an object", |value| value.as_object().cloned().map(Self))
     }
 
     pub(super) fn required_string(&self, name: &str) -> ApiResult<&str> {
@@ -121,7 +121,8 @@ impl JsonBody {
             .ok_or_else(|| bad_request(format!("'{name}' is missing")))
     }
 
-    fn typed<'a, T>(
+    /// Converts an optional field. If `convert` rejects its value, the error says that it must be `expected`.
+    fn get_as<'a, T>(
         &'a self,
         name: &str,
         expected: &str,

@@ -26,7 +26,8 @@ impl Coordinator {
     pub(super) async fn unique_ids(&self, count: u64) -> ApiResult<u64> {
         let mut reserved = self.reserved_ids.lock().await;
         if reserved.end - reserved.start < count {
-            *reserved = self.reserve_ids(ID_BLOCK_SIZE.max(count), 0).await?;
+            let minimum = 0;
+            *reserved = self.reserve_ids(ID_BLOCK_SIZE.max(count), minimum).await?;
         }
 
         let first = reserved.start;
@@ -44,7 +45,8 @@ impl Coordinator {
         Ok(self.reserve_ids(count, minimum).await?.start)
     }
 
-    /// Increases the agency's latest id by compare-and-swap.
+    /// Reserves `count` ids, none below `minimum`, by a compare-and-swap of the agency's latest id. That is the last id
+    /// already taken: with a latest id of 10 and a count of 3, the result is `11..14` and the latest id becomes 13.
     async fn reserve_ids(&self, count: u64, minimum: u64) -> ApiResult<Range<u64>> {
         self.read_and_write(|tree| {
             let latest = tree.number(paths::LATEST_ID).ok_or_else(|| {

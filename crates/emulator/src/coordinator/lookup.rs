@@ -1,6 +1,9 @@
 //! Finds servers and databases by the names that clients use.
 //!
 //! Such a name may contain a `/`, so it is looked up as a key before it becomes part of a path.
+//!
+//! Here are also the rules that databases and collections share: which names are valid, which DB-servers may get
+//! shards, and how the reports of several servers add up to one result.
 
 use agencysh_model::collection::is_true;
 use agencysh_model::{ServerId, Tree, child_str, paths};
@@ -16,8 +19,8 @@ pub(super) fn child_at<'a>(tree: &'a Tree, path: &str, key: &str) -> Option<&'a 
     tree.get(path)?.get(key)
 }
 
-/// The result of an operation that runs on several servers, based on their reports in Current: `None` while a report is
-/// missing, otherwise the first error.
+/// The result of an operation that runs on several servers, based on their reports in Current. The first error is
+/// returned at once; without one, the result is `None` while a report is missing.
 pub(super) fn combined_result<'a>(reports: impl Iterator<Item = Option<&'a Value>>) -> Option<ApiResult<()>> {
     let mut is_complete = true;
     for report in reports {

@@ -71,7 +71,7 @@ impl Coordinator {
     /// Writes the next transaction, if it is due. A failed precondition only means that the local tree is outdated.
     async fn advance_bootstrap(&self, tree: &Tree, placement: &mut SystemPlacement, version: &str) -> ApiResult<()> {
         let transaction = if !can_create_collections(tree) {
-            finish(tree, &self.id, version)
+            done_transaction(tree, &self.id, version)
         } else if !is_name_taken(tree, SYSTEM_DATABASE, GRAPHS_COLLECTION) {
             let serving = self.serving_db_servers(tree).await?;
             let Some(servers) = placement.choose(serving, Instant::now()) else {
@@ -81,7 +81,7 @@ impl Coordinator {
                 .await?
                 .set(paths::BOOTSTRAP, &*self.id)
         } else if are_reported(tree) {
-            finish(tree, &self.id, version).set(paths::SYSTEM_COLLECTIONS_CREATED, true)
+            done_transaction(tree, &self.id, version).set(paths::SYSTEM_COLLECTIONS_CREATED, true)
         } else {
             return Ok(());
         };
@@ -148,7 +148,7 @@ fn are_reported(tree: &Tree) -> bool {
 }
 
 /// Marks the bootstrap as done, and records the version without its patch level.
-fn finish(tree: &Tree, id: &str, version: &str) -> Transaction {
+fn done_transaction(tree: &Tree, id: &str, version: &str) -> Transaction {
     let done = Transaction::new().set(paths::BOOTSTRAP, format!("{id}{BOOTSTRAP_DONE_SUFFIX}"));
     // The last two digits are the patch level: 3.12.6 is 31206.
     let number = version_number(version) / 100 * 100;

@@ -58,19 +58,19 @@ pub(super) fn routes() -> Routes<Coordinator> {
             Coordinator::wait_for_plan_version,
         )
         .get(&path("get_max_number_of_shards"), async |this, _| {
-            plain(json!({ "maxNumberOfShards": this.policy.max_number_of_shards }))
+            plain_response(json!({ "maxNumberOfShards": this.policy.max_number_of_shards }))
         })
         // The lowercase `f` matches arangod.
         .get(&path("get_max_replication_factor"), async |this, _| {
-            plain(json!({ "maxReplicationfactor": this.policy.max_replication_factor }))
+            plain_response(json!({ "maxReplicationfactor": this.policy.max_replication_factor }))
         })
         .get(&path("get_min_replication_factor"), async |this, _| {
-            plain(json!({ "minReplicationfactor": this.policy.min_replication_factor }))
+            plain_response(json!({ "minReplicationfactor": this.policy.min_replication_factor }))
         })
 }
 
 /// Status 200, without `error` and `code` in the body.
-fn plain(body: Json) -> ApiResult {
+fn plain_response(body: Json) -> ApiResult {
     Ok(response::ok(&body))
 }
 
@@ -89,7 +89,7 @@ impl Coordinator {
 
         let result = tokio::time::timeout(self.timing.completion_timeout, catch_up).await;
         result.map_err(|_| request_timeout("timeout: the agency does not respond"))?;
-        plain(json!({ "OK": true }))
+        plain_response(json!({ "OK": true }))
     }
 
     async fn wait_for_plan_version(self: Arc<Self>, request: ApiRequest) -> ApiResult {
@@ -103,12 +103,16 @@ impl Coordinator {
         let version = version.map_err(|_| bad_request("the version must be a number"))?;
 
         let message = format!("timeout: the Plan has not reached version {version}");
-        self.wait_until(message, |tree| tree.number(paths::PLAN_VERSION) >= Some(version))
-            .await?;
-        plain(json!({ "OK": true }))
+        self.wait_until(message, |tree| {
+            tree.number(paths::PLAN_VERSION)
+                .is_some_and(|current| current >= version)
+        })
+        .await?;
+        plain_response(json!({ "OK": true }))
     }
 }
 
+/// `GET get_collection_info`: the properties, indexes and shards of a collection in the Plan.
 fn planned_collection(tree: &Tree, request: &ApiRequest) -> ApiResult {
     let database = request.path_parameter("database");
     let name = request.path_parameter("name");
@@ -134,14 +138,18 @@ fn planned_collection(tree: &Tree, request: &ApiRequest) -> ApiResult {
         "shards": shards,
         "shardShorts": shard_short_names,
     })));
-    plain(body.into())
+    plain_response(body.into())
 }
 
+/// Returns whether a name is `s` followed by digits, such as `s10042`.
 fn is_shard_name(name: &str) -> bool {
-    let number = name.strip_prefix('s').unwrap_or_default();
+    let Some(number) = name.strip_prefix('s') else {
+        return false;
+    };
     !number.is_empty() && number.bytes().all(|byte| byte.is_ascii_digit())
 }
 
+/// `GET get_collection_info_current`: a shard's entry in Current. Without an entry, the lists are empty.
 fn current_shard(tree: &Tree, request: &ApiRequest) -> ApiResult {
     let database = request.path_parameter("database");
     let name = request.path_parameter("name");
@@ -175,9 +183,10 @@ fn current_shard(tree: &Tree, request: &ApiRequest) -> ApiResult {
         body["errorNum"] = json!(report.at("errorNum").number());
         body["errorMessage"] = json!(report.at("errorMessage").string());
     }
-    plain(body)
+    plain_response(body)
 }
 
+/// `POST get_responsible_servers`: the leader of each shard that the body lists.
 fn responsible_servers(tree: &Tree, body: &Json) -> ApiResult {
     let names = body.as_array().filter(|names| !names.is_empty());
     let names = names.ok_or_else(|| bad_request("the body must be an array of one or more shards"))?;
@@ -198,7 +207,7 @@ fn responsible_servers(tree: &Tree, body: &Json) -> ApiResult {
         leaders.insert(name.to_owned(), json!(leader));
     }
 
-    plain(leaders.into())
+    plain_response(leaders.into())
 }
 
 /// In a complete document, a missing shard key counts as null; in a partial one, its value is unknown.
@@ -218,7 +227,7 @@ fn responsible_shard(tree: &Tree, request: &ApiRequest, document: &Value) -> Api
         return Err(bad_request("the document lacks a shard key"));
     }
 
-    plain(json!({
+    plain_response(json!({
         "shardId": sharding.shard_of(document),
         "usesDefaultShardingAttributes": sharding.is_by_key(),
     }))
@@ -231,7 +240,7 @@ fn analyzers_revision(tree: &Tree, database: &str) -> ApiResult {
 
     // A database without an entry has never had an analyzer.
     let entry = child_at(tree, paths::PLAN_ANALYZERS, database).map(Json::from);
-    plain(entry.unwrap_or_else(|| json!({ "revision": 0, "buildingRevision": 0 })))
+    plain_response(entry.unwrap_or_else(|| json!({ "revision": 0, "buildingRevision": 0 })))
 }
 
 #[cfg(test)]

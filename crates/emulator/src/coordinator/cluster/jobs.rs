@@ -129,6 +129,7 @@ impl Coordinator {
             return Err(ApiError::forbidden(message));
         }
 
+        // A leader that has to resign has the prefix `_`. It still has the shard, but does not count as its leader.
         let mut planned = servers.iter().filter_map(Value::as_str);
         if !planned.any(|id| id.trim_start_matches('_') == &*from) {
             return Err(not_found(format!("shard '{shard}' is not on the server '{from}'")));

@@ -18,18 +18,26 @@ const DEFAULT_MAINTENANCE_SECONDS: u64 = 3600;
 /// Ten years.
 const MAX_MAINTENANCE_SECONDS: u64 = 10 * 365 * 24 * 3600;
 
-/// Reads `"on"`, `"off"` or a duration in seconds; returns 0 for `"off"`.
-fn maintenance_seconds(body: &Json) -> Option<u64> {
-    let seconds = match body.as_str() {
-        Some("on") => DEFAULT_MAINTENANCE_SECONDS,
-        Some("off") => return Some(0),
-        Some(number) => number.parse().ok()?,
-        None => as_unsigned(body)?,
-    };
-    if !(1..=MAX_MAINTENANCE_SECONDS).contains(&seconds) {
-        return None;
+/// What a client asks the supervision to do.
+enum SupervisionRequest {
+    Resume,
+    Suspend { seconds: u64 },
+}
+
+impl SupervisionRequest {
+    /// Reads the maintenance mode: `"on"`, `"off"` or a duration in seconds. Returns `None` if it is invalid.
+    fn parse(body: &Json) -> Option<Self> {
+        let seconds = match body.as_str() {
+            Some("on") => DEFAULT_MAINTENANCE_SECONDS,
+            Some("off") => return Some(Self::Resume),
+            Some(number) => number.parse().ok()?,
+            None => as_unsigned(body)?,
+        };
+        if seconds == 0 || seconds > MAX_MAINTENANCE_SECONDS {
+            return None;
+        }
+        Some(Self::Suspend { seconds })
     }
-    Some(seconds)
 }
 
 fn timestamp_in(seconds: u64) -> String {
@@ -45,14 +53,13 @@ impl Coordinator {
     /// `PUT maintenance`.
     pub(super) async fn set_supervision_mode(self: Arc<Self>, request: ApiRequest) -> ApiResult {
         let body = http_json::read_json(&request).await?;
-        let seconds = body.as_ref().and_then(maintenance_seconds);
-        let (transaction, mode, warning) = match seconds {
+        let (transaction, mode, warning) = match body.as_ref().and_then(SupervisionRequest::parse) {
             None => return Err(bad_request("the body must be \"on\", \"off\" or seconds")),
-            Some(0) => {
+            Some(SupervisionRequest::Resume) => {
                 let warning = "supervision resumed: servers that do not respond become FAILED";
                 (Transaction::new().delete(MAINTENANCE), "Normal", warning.to_owned())
             }
-            Some(seconds) => {
+            Some(SupervisionRequest::Suspend { seconds }) => {
                 let until = timestamp_in(seconds);
                 let warning = format!("supervision suspended until {until}: no failover");
                 // The agency removes the key after `ttl`, which ends the maintenance.
@@ -92,7 +99,7 @@ impl Coordinator {
         };
 
         let seconds = body.number("timeout")?.unwrap_or(DEFAULT_MAINTENANCE_SECONDS);
-        if !(1..=MAX_MAINTENANCE_SECONDS).contains(&seconds) {
+        if seconds == 0 || seconds > MAX_MAINTENANCE_SECONDS {
             return Err(bad_request("'timeout' must be a number of seconds"));
         }
 

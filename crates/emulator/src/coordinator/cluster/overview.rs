@@ -62,7 +62,7 @@ impl Coordinator {
         })))
     }
 
-    /// `PUT uniqId`.
+    /// `PUT uniqId`: reserves `number` consecutive ids, none below `minimum`, and responds with the inclusive range.
     pub(super) async fn allocate_ids(self: Arc<Self>, request: ApiRequest) -> ApiResult {
         let minimum = request.number("minimum")?;
         let count = match request.number("number")? {
@@ -70,7 +70,7 @@ impl Coordinator {
             None if minimum.is_some() => 1,
             None => return Err(bad_request("'number' or 'minimum' is required")),
         };
-        if !(1..=ID_BLOCK_SIZE).contains(&count) {
+        if count == 0 || count > ID_BLOCK_SIZE {
             return Err(bad_request(format!("'number' must be from 1 to {ID_BLOCK_SIZE}")));
         }
 
@@ -128,6 +128,7 @@ impl Coordinator {
         ok(json!({ "ClusterId": id, "Health": health }))
     }
 
+    /// Asks each agent for its configuration, since agents have no health records in the tree.
     async fn probe_agents(&self) -> Vec<ProbedAgent> {
         let tree = self.view().tree();
         let pool = tree
@@ -185,6 +186,7 @@ fn can_be_deleted(tree: &Tree, id: &str, role: MemberRole, record: &Value) -> bo
     child_str(record, "Status") == Some("FAILED") && (role == MemberRole::Coordinator || !is_responsible(tree, id))
 }
 
+/// The entries of the agents, by id. One that has not responded is BAD, and its engine, version and leader are empty.
 fn agent_health(agents: &[ProbedAgent]) -> impl Iterator<Item = (String, Json)> {
     let leader = agents.iter().find(|agent| agent.config["leaderId"] == *agent.id);
     // Only the leader knows when the others acknowledged last.

@@ -1,4 +1,11 @@
 //! Balance of the shards among the DB-servers: `/_admin/cluster/rebalance`.
+//!
+//! The *weight* of a shard is the number of shards that move with it through `distributeShardsLike`, itself included;
+//! the size of its data plays no part. The *load* of a server is the total weight of its shards, and is computed once
+//! for leaders and once for all replicas.
+//!
+//! The search is greedy. It applies the best single move to a copy of the distribution, and repeats that until no move
+//! helps or there are enough. Executing a move means creating a `moveShard` job for the supervision.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -74,11 +81,13 @@ impl BalancedShard {
     /// Returns whether the options allow the replica on `from` to move to `to`.
     fn may_move(&self, from: &ServerId, to: &ServerId, options: &RebalanceOptions) -> bool {
         let is_leader = self.servers.first() == Some(from);
-        match (is_leader, self.servers.contains(to)) {
-            (true, true) => options.leader_changes && self.in_sync.contains(to) && to != from,
-            (true, false) => options.move_leaders,
-            (false, false) => options.move_followers,
-            (false, true) => false,
+        if self.servers.contains(to) {
+            // A server cannot have two replicas, but an in-sync follower can swap roles with the leader.
+            is_leader && options.leader_changes && self.in_sync.contains(to) && to != from
+        } else if is_leader {
+            options.move_leaders
+        } else {
+            options.move_followers
         }
     }
 
@@ -144,6 +153,7 @@ impl ProposedMove {
     }
 }
 
+/// Reads a required attribute of a move as a string; a number is accepted too.
 fn move_attribute(step: &Json, name: &str) -> ApiResult<String> {
     match &step[name] {
         Json::String(text) => Ok(text.clone()),
@@ -158,6 +168,7 @@ struct ScoredMove {
     step: ProposedMove,
     /// Position in [`Distribution::shards`].
     shard_index: usize,
+    /// The load of the source before the move, less that of the destination after it. Always positive.
     gain: u64,
 }
 
@@ -321,6 +332,9 @@ impl Distribution {
     }
 
     /// The allowed move that improves the balance most; the first of several equally good ones.
+    ///
+    /// Tries every replica on every available server. A leader's move is judged by the load of leaders, a follower's
+    /// by the load of all replicas. Replicas on unavailable servers have no load to compare, and stay where they are.
     fn best_move(&self, options: &RebalanceOptions) -> Option<ScoredMove> {
         let leaders = self.leader_load();
         let replicas = self.replica_load();
@@ -342,6 +356,7 @@ impl Distribution {
                     if is_leader {
                         let led_by = |server| leader_counts.get(&(server, &*shard.collection)).copied().unwrap_or(0);
                         source += led_by(from);
+                        // The destination is counted as after the move, when it also leads this shard.
                         destination += led_by(to) + 1;
                     }
 

@@ -17,6 +17,7 @@ fn leader_and_followers(tree: &Tree, servers: &[ServerId]) -> Json {
     json!({ "leader": names.first(), "followers": names.get(1..).unwrap_or_default() })
 }
 
+/// The leader and the followers of each shard, both as planned and as currently in sync.
 fn distribution(tree: &Tree, collection: &PlannedCollection) -> Json {
     let mut plan = Map::new();
     let mut current = Map::new();
@@ -82,8 +83,11 @@ fn requested_server(tree: &Tree, request: &ApiRequest) -> ApiResult<Option<Serve
 }
 
 /// Counts the replicas of shards, optionally restricted to one database or server.
-pub(super) fn statistics(tree: &Tree, database: Option<&str>, server: Option<&str>) -> Json {
-    let is_counted = |id: &ServerId| server.is_none_or(|server| *server == **id);
+///
+/// Databases, collections and servers count if they have one of these replicas. `realLeaders` omits the leaders of
+/// collections with `distributeShardsLike`, whose place another collection determines.
+pub(super) fn statistics(tree: &Tree, only_database: Option<&str>, only_server: Option<&str>) -> Json {
+    let is_counted = |id: &ServerId| only_server.is_none_or(|server| *server == **id);
     let mut databases = BTreeSet::new();
     let mut collections = BTreeSet::new();
     let mut servers = BTreeSet::new();
@@ -92,7 +96,7 @@ pub(super) fn statistics(tree: &Tree, database: Option<&str>, server: Option<&st
     let mut followers = 0;
 
     let names = tree.children(paths::PLAN_DATABASES).map(|(name, _)| name);
-    for database in names.filter(|name| database.is_none_or(|database| database == *name)) {
+    for database in names.filter(|name| only_database.is_none_or(|database| database == *name)) {
         for collection in all_collections(tree, database) {
             let is_independent = collection.distribute_shards_like(tree).is_none();
             for shard in collection.shards() {

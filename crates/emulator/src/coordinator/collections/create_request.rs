@@ -1,4 +1,9 @@
 //! Validated body of `POST /_api/collection`, and the collections that it creates.
+//!
+//! The body is called a *definition*. `inherit` completes it from the collection in `distributeShardsLike`, and
+//! `CreateCollection::parse` validates it, with defaults from the database and from the coordinator's `CreationPolicy`.
+//! `CreateCollection::collections` then yields the entries for the agency, still without shards. Changes of properties
+//! and the creation of databases share some of the checks.
 
 use agencysh_model::collection::{EDGE_COLLECTION, SHARDING_STRATEGIES};
 use agencysh_store::{ErrorCode, Object, Value};
@@ -152,6 +157,8 @@ pub(super) struct CreateCollection {
 }
 
 impl CreateCollection {
+    /// Validates a definition, and records the options in it that are not emulated. A missing name is reported as an
+    /// illegal one, and any type other than that of edges means a document collection.
     pub(super) fn parse(body: &JsonBody, defaults: DatabaseDefaults, policy: &CreationPolicy) -> ApiResult<Self> {
         note_unserved_members(body, &[]);
 
@@ -167,6 +174,7 @@ impl CreateCollection {
             return Err(ApiError::new(ErrorCode::ArangoIllegalName, message));
         }
 
+        // Satellite collections have the factor 0 internally, but a client has to write "satellite".
         if body.get("replicationFactor").and_then(as_unsigned) == Some(0) {
             return Err(invalid_definition(
                 ErrorCode::OnlyEnterprise,
@@ -304,13 +312,13 @@ pub(super) fn inherit(body: &mut JsonBody, prototype: &JsonBody, one_shard: bool
     }
 
     let mut inherited = vec!["numberOfShards", "replicationFactor", "shardingStrategy"];
-    match write_concern(body)? {
-        None => inherited.push("writeConcern"),
-        own if prototype.has_field("groupId") && own != write_concern(prototype)? => {
-            let message = "'writeConcern' must be that of the collection in 'distributeShardsLike'";
-            return Err(bad_request(message));
-        }
-        Some(_) => {}
+    let own_write_concern = write_concern(body)?;
+    if own_write_concern.is_none() {
+        inherited.push("writeConcern");
+    } else if prototype.has_field("groupId") && own_write_concern != write_concern(prototype)? {
+        // With replication version 2, the write concern belongs to the group that both collections are in.
+        let message = "'writeConcern' must be that of the collection in 'distributeShardsLike'";
+        return Err(bad_request(message));
     }
 
     for name in inherited {
@@ -336,6 +344,8 @@ fn shard_keys(body: &JsonBody) -> ApiResult<Vec<&str>> {
     Ok(if keys.is_empty() { vec!["_key"] } else { keys })
 }
 
+/// Validates `numberOfShards`. A value that is not a number is rejected like 0. If the policy forces one shard, any
+/// larger number becomes 1.
 fn number_of_shards(body: &JsonBody, policy: &CreationPolicy) -> ApiResult<u64> {
     let limit = policy.shard_limit();
     // ArangoDB truncates a fractional number.
@@ -419,7 +429,7 @@ fn key_options(given: &JsonBody) -> ApiResult<Json> {
         "traditional" | "padded" => json!({ "lastValue": last_value }),
         "autoincrement" => {
             let increment = given.number("increment")?.unwrap_or(1);
-            if !(1..=u64::from(u16::MAX)).contains(&increment) {
+            if increment == 0 || increment > u64::from(u16::MAX) {
                 return invalid("'increment' must be from 1 to 65535");
             }
             let offset = given.number("offset")?.unwrap_or(0);
@@ -505,6 +515,7 @@ fn properties(body: &JsonBody, collection_type: u64) -> ApiResult<Map<String, Js
     for (name, value) in mutable_properties(body)? {
         properties.insert(name.to_owned(), value);
     }
+    // Key options that are not an object are ignored.
     if let Ok(Some(given)) = body.object("keyOptions") {
         properties.insert("keyOptions".to_owned(), key_options(&given)?);
     }

@@ -1,4 +1,7 @@
 //! Finds collections in the Plan, lists them and shows their properties: `GET /_api/collection`.
+//!
+//! A collection that is still being created (`isBuilding`) is not found. Its name counts as taken, however, and
+//! `creation_state` tells from Current how far the DB-servers have come with its shards.
 
 use std::sync::Arc;
 
@@ -74,6 +77,7 @@ impl PlannedCollection {
             })
             .collect();
 
+        // As strings, `s10` would precede `s9`. Malformed names go last.
         shards.sort_by_key(|shard| shard.name.trim_start_matches('s').parse().unwrap_or(u64::MAX));
         shards
     }
@@ -98,6 +102,7 @@ impl PlannedCollection {
             Some(group) => child_str(group.target, "leader")?,
             None => self.entry.get("distributeShardsLike")?.as_str()?,
         };
+        // The leader of a group names itself, and a smart edge collection may name one of its hidden collections.
         let is_own = like.is_empty() || like == self.id || self.shadow_collections().contains(&like);
         if is_own { None } else { Some(like.to_owned()) }
     }
@@ -209,7 +214,9 @@ impl Coordinator {
     pub(super) async fn list_collections(self: Arc<Self>, request: ApiRequest) -> ApiResult {
         let exclude_system = request.flag("excludeSystem", false);
         let mut collections = all_collections(&self.view().tree(), &request.database);
-        collections.retain(|collection| !(exclude_system && collection.is_system()));
+        if exclude_system {
+            collections.retain(|collection| !collection.is_system());
+        }
         collections.sort_by(|a, b| a.name.cmp(&b.name));
         http_json::result(collections.iter().map(summary).collect::<Vec<_>>())
     }
@@ -301,6 +308,7 @@ pub(crate) fn properties(tree: &Tree, collection: &PlannedCollection) -> Map<Str
         properties.insert("minReplicationFactor".to_owned(), write_concern);
     }
 
+    // The agency has the id of the other collection, but clients get its name if it can be found.
     if let Some(like) = collection.distribute_shards_like(tree) {
         let name = child_at(tree, paths::PLAN_COLLECTIONS, &collection.database)
             .and_then(|planned| PlannedCollection::new(&collection.database, &like, planned.get(&like)?))

@@ -50,23 +50,54 @@ const IDENTITY: [&str; 8] = [
 const MAX_NAME_BYTES: usize = 256;
 const MAX_STORED_VALUES: usize = 32;
 
+/// The `fields` that a type of index accepts.
+#[derive(Clone, Copy)]
+struct FieldLimits {
+    max_count: usize,
+    /// How often each field may contain `[*]`, which indexes the elements of an array.
+    max_expansions: usize,
+}
+
+impl FieldLimits {
+    const PERSISTENT: Self = Self {
+        max_count: usize::MAX,
+        max_expansions: 1,
+    };
+    const SINGLE: Self = Self {
+        max_count: 1,
+        max_expansions: 0,
+    };
+    const GEO: Self = Self {
+        max_count: 2,
+        max_expansions: 0,
+    };
+    const MULTI_DIMENSIONAL: Self = Self {
+        max_count: usize::MAX,
+        max_expansions: 0,
+    };
+}
+
 /// Returns the entry for the Plan. As in ArangoDB, a flag that is not a boolean gets its default.
 pub(super) fn parse(body: &JsonBody, id: u64) -> ApiResult<Json> {
     let flag = |name, default| body.get(name).and_then(Json::as_bool).unwrap_or(default);
     let kind = body.required_string("type")?;
 
+    // These members depend on the type, and override the common ones below.
     let specific = match kind {
         "persistent" | "hash" | "skiplist" => json!({
-            "fields": fields(body, usize::MAX, 1)?, "unique": flag("unique", false), "sparse": flag("sparse", false),
+            "fields": fields(body, FieldLimits::PERSISTENT)?,
+            "unique": flag("unique", false), "sparse": flag("sparse", false),
             "deduplicate": flag("deduplicate", true), "estimates": flag("estimates", true),
             "cacheEnabled": flag("cacheEnabled", false),
         }),
-        "ttl" => json!({ "fields": fields(body, 1, 0)?, "expireAfter": expire_after(body)?, "estimates": false }),
-        "fulltext" => {
-            json!({ "fields": fields(body, 1, 0)?, "minLength": body.number("minLength")?.unwrap_or(2).max(1) })
-        }
+        "ttl" => json!({
+            "fields": fields(body, FieldLimits::SINGLE)?, "expireAfter": expire_after(body)?, "estimates": false,
+        }),
+        "fulltext" => json!({
+            "fields": fields(body, FieldLimits::SINGLE)?, "minLength": body.number("minLength")?.unwrap_or(2).max(1),
+        }),
         "geo" => {
-            let fields = fields(body, 2, 0)?;
+            let fields = fields(body, FieldLimits::GEO)?;
             let mut geo = json!({ "fields": fields, "legacyPolygons": flag("legacyPolygons", false) });
             if fields.len() == 1 {
                 geo["geoJson"] = json!(flag("geoJson", false));
@@ -74,7 +105,8 @@ pub(super) fn parse(body: &JsonBody, id: u64) -> ApiResult<Json> {
             geo
         }
         "mdi" | "zkd" if body.string("fieldValueTypes")? == Some("double") => json!({
-            "fields": fields(body, usize::MAX, 0)?, "unique": flag("unique", false), "sparse": flag("sparse", false),
+            "fields": fields(body, FieldLimits::MULTI_DIMENSIONAL)?,
+            "unique": flag("unique", false), "sparse": flag("sparse", false),
             "fieldValueTypes": "double", "estimates": false,
         }),
         "mdi" | "zkd" => return Err(bad_request("'fieldValueTypes' must be \"double\"")),
@@ -112,6 +144,7 @@ fn name(body: &JsonBody, id: u64) -> ApiResult<String> {
     }
 }
 
+/// Validates the options of a TTL index, and returns its `expireAfter`.
 fn expire_after(body: &JsonBody) -> ApiResult<&Json> {
     if body.get("unique") == Some(&Json::Bool(true)) {
         return Err(bad_request("a TTL index cannot be unique"));
@@ -138,8 +171,12 @@ fn attribute_paths<'a>(body: &'a JsonBody, member: &str) -> ApiResult<Vec<&'a st
     Ok(paths)
 }
 
-/// The indexed attributes. Each may contain `[*]` at most `max_expansions` times.
-fn fields(body: &JsonBody, max_count: usize, max_expansions: usize) -> ApiResult<Vec<&str>> {
+/// Reads and validates the indexed attributes.
+fn fields(body: &JsonBody, limits: FieldLimits) -> ApiResult<Vec<&str>> {
+    let FieldLimits {
+        max_count,
+        max_expansions,
+    } = limits;
     let fields = attribute_paths(body, "fields")?;
     if fields.is_empty() {
         return Err(bad_request("'fields' must not be empty"));
@@ -157,6 +194,7 @@ fn fields(body: &JsonBody, max_count: usize, max_expansions: usize) -> ApiResult
         }
     }
 
+    // `a[*].x` and `a[*].y` expand the same array, whereas `a[*]` and `b[*]` do not.
     let arrays: BTreeSet<_> = fields
         .iter()
         .filter_map(|field| Some(field.split_once("[*]")?.0))

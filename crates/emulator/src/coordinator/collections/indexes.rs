@@ -38,10 +38,12 @@ fn to_response(collection: &PlannedCollection, index: &Json) -> Json {
     response
 }
 
-/// The indexes as clients see them, with the Plan's two edge indexes merged into one.
+/// The indexes as clients see them, with the Plan's two edge indexes merged into one. Hidden indexes are those that are
+/// still being built.
 fn visible_indexes(collection: &PlannedCollection, with_hidden: bool) -> Vec<Json> {
     let mut indexes = indexes(collection);
     indexes.retain(|index| index.is_object() && (with_hidden || index["isBuilding"] != true));
+    // The edge index on `_from` is dropped, and the one on `_to` stands for both.
     indexes.retain(|index| index["type"] != "edge" || index["fields"] != json!(["_from"]));
 
     for index in &mut indexes {
@@ -112,13 +114,16 @@ impl Coordinator {
         let name = request.path_parameter("collection");
         let id = request.path_parameter("id");
         let collection = find_collection(&self.view().tree(), &request.database, name)?;
-        let index = visible_indexes(&collection, false)
+        let with_hidden = false;
+        let index = visible_indexes(&collection, with_hidden)
             .into_iter()
             .find(|index| has_id_or_name(index, id));
         let index = index.ok_or_else(|| ApiError::from(ErrorCode::ArangoIndexNotFound))?;
         ok(to_response(&collection, &index))
     }
 
+    /// `POST /_api/index`: adds an index, or responds with an identical one that exists. For a unique index, the
+    /// documents are checked both before and after it is added, and it is dropped again if the second check fails.
     async fn create_index(self: Arc<Self>, request: ApiRequest) -> ApiResult {
         let name = &collection_parameter(&request)?;
         let collection = self.known_collection(&request.database, name).await?;
@@ -201,7 +206,8 @@ impl Coordinator {
             let planned = find_collection(tree, database, &collection.id);
             planned.is_ok_and(|planned| {
                 // A new index must be fully built. A dropped one must be gone even from the hidden indexes.
-                contains_index(&visible_indexes(&planned, !should_exist), &index) == should_exist
+                let with_hidden = !should_exist;
+                contains_index(&visible_indexes(&planned, with_hidden), &index) == should_exist
             })
         })
         .await?;

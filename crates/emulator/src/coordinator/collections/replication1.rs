@@ -40,8 +40,10 @@ pub(super) fn plan_entries(
     let mut entries = Vec::new();
     for collection in collections {
         let servers = if collection.has_shards() { shard_servers } else { &[] };
-        let shards = servers.iter().zip(&mut numbers);
-        let shards: Map<String, Json> = shards
+        // The numbers continue from one collection to the next.
+        let shards: Map<String, Json> = servers
+            .iter()
+            .zip(&mut numbers)
             .map(|(servers, number)| (format!("s{number}"), json!(servers)))
             .collect();
 

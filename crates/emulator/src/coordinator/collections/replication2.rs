@@ -1,4 +1,8 @@
 //! Collections with replication version 2: the Target entries for collections, their names and their groups.
+//!
+//! A *group* holds collections whose shards are on the same servers, and the attributes that they share. Its *leader*
+//! is the collection that the others are distributed like. Each change increments the group's version in Target, and
+//! the supervision reports in Current which version it has carried out.
 
 use agencysh_model::{Transaction, Tree, paths};
 use agencysh_store::{Value, from_value};
@@ -9,7 +13,8 @@ use super::find::PlannedCollection;
 
 /// Returns whether the supervision has reached a version of a group's Target.
 pub(super) fn has_reached_version(tree: &Tree, database: &str, group: u64, version: u64) -> bool {
-    tree.target_version(&paths::current_group(database, group)) >= Some(version)
+    tree.target_version(&paths::current_group(database, group))
+        .is_some_and(|reached| reached >= version)
 }
 
 /// Adds collections and their names to Target.

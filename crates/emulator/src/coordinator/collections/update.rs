@@ -20,6 +20,7 @@ use crate::web::{ApiError, ApiRequest, ApiResult};
 /// Validated body of the request. As in ArangoDB, the properties that cannot change are ignored.
 #[derive(Clone, Debug, Default)]
 struct UpdateProperties {
+    /// The properties that never belong to a collection group, such as `schema`.
     own_properties: Vec<(&'static str, Json)>,
     replication_factor: Option<ReplicationFactor>,
     write_concern: Option<u64>,
@@ -43,7 +44,9 @@ impl UpdateProperties {
         })
     }
 
-    fn check(&self, tree: &Tree, collection: &PlannedCollection, policy: &CreationPolicy) -> ApiResult<()> {
+    /// Checks that the collection may have the requested replication factor and write concern. If only one of them
+    /// changes, it has to fit the current value of the other.
+    fn check_replication(&self, tree: &Tree, collection: &PlannedCollection, policy: &CreationPolicy) -> ApiResult<()> {
         if self.replication_factor.is_none() && self.write_concern.is_none() {
             return Ok(());
         }
@@ -125,7 +128,7 @@ impl Coordinator {
         let (id, group) = self
             .read_and_write(|tree| {
                 let collection = find_collection(tree, database, name)?;
-                update.check(tree, &collection, &self.policy)?;
+                update.check_replication(tree, &collection, &self.policy)?;
 
                 let mut ids = collection.shadow_collections();
                 ids.push(&collection.id);
@@ -180,7 +183,8 @@ impl Coordinator {
         ok(json!({ "id": id }))
     }
 
-    /// Returns once Current no longer has any shard of the dropped collections.
+    /// Returns once Current no longer has any shard of the dropped collections. The DB-servers get some time to
+    /// remove their entries; those that remain, for example of a server that is down, are deleted here.
     async fn remove_reports(&self, database: &str, dropped: &[PlannedCollection]) -> ApiResult<()> {
         let reports: Vec<String> = dropped
             .iter()

@@ -1,4 +1,9 @@
 //! Databases: `/_api/database` (cluster-model.md §6.1).
+//!
+//! A database is created in two steps. Its entry is first written to the Plan with `isBuilding` and the id and reboot
+//! id of this coordinator, which hides it from clients. Once the DB-servers have reported it in Current and its system
+//! collections exist, these marks are removed. After an error the entry is deleted again; after a crash, the marks let
+//! the restarted coordinator or the supervision do that.
 
 use agencysh_model::{Transaction, Tree, paths};
 use agencysh_store::{ErrorCode, Object};
@@ -165,7 +170,7 @@ impl Coordinator {
     }
 
     /// Waits until all DB-servers have the database, creates its system collections, and marks it
-    /// as complete.
+    /// as complete. `building` is its entry with the marks of the creation, which `entry` replaces.
     async fn complete_creation(
         &self,
         name: &str,
@@ -254,6 +259,7 @@ fn replication(options: &JsonBody, policy: &CreationPolicy, db_servers: usize) -
     };
     factor.check_limits(policy)?;
 
+    // `minReplicationFactor` is the old name of `writeConcern`.
     let write_concern = match (options.number("writeConcern")?, options.number("minReplicationFactor")?) {
         (Some(new), Some(old)) if new != old => {
             return Err(bad_request("'writeConcern' and 'minReplicationFactor' must be equal"));
@@ -270,6 +276,22 @@ fn replication(options: &JsonBody, policy: &CreationPolicy, db_servers: usize) -
     Ok((factor, write_concern))
 }
 
+/// Checks that each of the optional `users` has a name, in `username` or else in `user`.
+fn check_users(body: &JsonBody) -> ApiResult<()> {
+    let Some(users) = body.get("users") else {
+        return Ok(());
+    };
+
+    let has_name = |user: &Json| {
+        let name = user["username"].as_str().or(user["user"].as_str());
+        name.is_some_and(|name| !name.is_empty())
+    };
+    if users.as_array().is_some_and(|users| users.iter().all(has_name)) {
+        return Ok(());
+    }
+    Err(malformed("'users' must be an array of objects with a 'username'"))
+}
+
 /// Validates the body of `POST /_api/database`. Returns the entry for the Plan.
 fn plan_entry(body: &JsonBody, id: u64, policy: &CreationPolicy, db_servers: usize) -> ApiResult<Map<String, Json>> {
     let name = body.get("name").and_then(Json::as_str).unwrap_or_default();
@@ -278,15 +300,7 @@ fn plan_entry(body: &JsonBody, id: u64, policy: &CreationPolicy, db_servers: usi
         return Err(ApiError::with_detail(ErrorCode::ArangoIllegalName, &detail));
     }
 
-    let has_name = |user: &Json| {
-        let name = user["username"].as_str().or(user["user"].as_str());
-        name.is_some_and(|name| !name.is_empty())
-    };
-    if let Some(users) = body.get("users")
-        && !users.as_array().is_some_and(|users| users.iter().all(has_name))
-    {
-        return Err(malformed("'users' must be an array of objects with a 'username'"));
-    }
+    check_users(body)?;
 
     let options = body.object("options").map_err(malformed)?.unwrap_or_default();
     unsupported::note_unserved("database attribute", body.names(), &["name", "options", "users"]);

@@ -1,4 +1,7 @@
 //! `/_api/document`, and the routes of a collection that count or remove its documents.
+//!
+//! A request for one document is run as a list with one *element*. Only the responses differ: the error of a single
+//! document becomes the HTTP status, whereas a list succeeds and has each error in the place of its element.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -86,7 +89,8 @@ impl Coordinator {
     async fn read_single(self: Arc<Self>, request: ApiRequest) -> ApiResult {
         let collection = self.addressed_collection(&request, CollectionAccess::Read).await?;
         let selector = with_key_and_revision(&request, Value::Null);
-        let outcome = single_outcome(self.read_documents(&collection, &[selector], true).await?);
+        let check_revisions = true;
+        let outcome = single_outcome(self.read_documents(&collection, &[selector], check_revisions).await?);
 
         Ok(match outcome {
             Ok(document) if is_unchanged(&request, &document) => {
@@ -152,6 +156,7 @@ impl Coordinator {
         Ok(list_response(status, outcomes))
     }
 
+    /// Writes one document, and responds with its `ETag` and `Location` unless the request is `silent`.
     async fn write_element(
         &self,
         request: &ApiRequest,
@@ -173,6 +178,7 @@ impl Coordinator {
         })
     }
 
+    /// The status of a successful write, which tells the client whether it has been synced: 202 means that it has not.
     fn write_status(
         &self,
         collection: &PlannedCollection,
@@ -198,6 +204,7 @@ impl Coordinator {
         let counts = counts.collect::<Result<Vec<_>, _>>()?;
 
         let count = if request.flag("details", false) {
+            // Only then do the counts depend on the hash function.
             if counts.len() > 1 && counts.iter().any(|count| *count != 0) {
                 super::sharding::note_other_hash();
             }
@@ -270,7 +277,8 @@ async fn body(request: &ApiRequest) -> ApiResult<Value> {
     let body = request.value().await?.unwrap_or_default();
     let text = request.body()?;
 
-    // The parser would hide a duplicate member. A VelocyPack object or array never starts like JSON.
+    // The parser hides a duplicate member, which shows only in that the text has more members than the value.
+    // A VelocyPack object or array never starts like JSON.
     if matches!(text.first(), Some(b'{' | b'[')) && members_in_json(&text) > members(&body) {
         return Err(ApiError::new(
             ErrorCode::HttpCorruptedJson,

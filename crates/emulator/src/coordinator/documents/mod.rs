@@ -1,5 +1,8 @@
 //! Documents: a coordinator splits a request by shards, and sends each part to the leader of its shard.
 //!
+//! Each element of a request is validated and becomes an *item*: a key, an optional revision and a body. Each has its
+//! own *outcome*, so an invalid element does not fail the others.
+//!
 //! * `api`: `/_api/document`, and the routes of a collection that count or remove its documents
 //! * `routing`: one request to a shard, which is held while the shard gets a new leader
 //! * `sharding`: which shard has a document
@@ -150,25 +153,29 @@ impl Coordinator {
         options.wait_for_sync |= self.always_syncs(collection);
 
         // Reserve one id for the write, and one key for each new document.
-        let keys = if kind == WriteKind::Insert {
+        let key_count = if kind == WriteKind::Insert {
             elements.len() as u64
         } else {
             0
         };
-        let id = self.unique_ids(1 + keys).await?;
+        let id = self.unique_ids(1 + key_count).await?;
+        let first_key = id + 1;
 
         let items = elements
             .iter()
-            .zip(id + 1..)
-            .map(|(element, key)| match kind {
-                WriteKind::Remove => selected_item(collection, element, options.check_revisions),
-                _ if element.as_object().is_none() => Err(DocumentError::NotAnObject),
-                _ if is_deeper(element, MAX_DEPTH) => Err(DocumentError::TooDeep),
-                WriteKind::Insert => inserted_item(collection, &sharding, element, key),
-                WriteKind::Replace | WriteKind::Update => {
-                    let mut item = selected_item(collection, element, options.check_revisions)?;
-                    item.body = element.clone();
-                    Ok(item)
+            .zip(first_key..)
+            .map(|(element, key)| {
+                if kind != WriteKind::Remove {
+                    check_document(element)?;
+                }
+                match kind {
+                    WriteKind::Remove => selected_item(collection, element, options.check_revisions),
+                    WriteKind::Insert => inserted_item(collection, &sharding, element, key),
+                    WriteKind::Replace | WriteKind::Update => {
+                        let mut item = selected_item(collection, element, options.check_revisions)?;
+                        item.body = element.clone();
+                        Ok(item)
+                    }
                 }
             })
             .collect();
@@ -202,6 +209,9 @@ impl Coordinator {
     }
 
     /// Sends each valid item to its shard, and returns the outcomes in the order of the items.
+    ///
+    /// An item whose shard is unknown goes to all shards. So every outcome starts as "not found", and any other
+    /// response replaces it. `operation` builds the request for the items of one shard.
     async fn distribute(
         &self,
         collection: &PlannedCollection,
@@ -235,6 +245,7 @@ impl Coordinator {
             }
         }
 
+        // A shard responds with one outcome per item, so `positions` lines up with the concatenated responses.
         let mut positions = Vec::new();
         let mut requests = Vec::new();
         for (shard, batch) in sharding.shards.into_iter().zip(batches) {
@@ -308,6 +319,17 @@ fn is_enabled(collection: &PlannedCollection, property: &str) -> bool {
         Some(Value::Object(members)) => !members.is_empty(),
         Some(_) => true,
     }
+}
+
+/// Checks that a value can be stored as a document.
+fn check_document(element: &Value) -> Result<(), DocumentError> {
+    if element.as_object().is_none() {
+        return Err(DocumentError::NotAnObject);
+    }
+    if is_deeper(element, MAX_DEPTH) {
+        return Err(DocumentError::TooDeep);
+    }
+    Ok(())
 }
 
 /// The item for a key, an id, or an object with one of them.

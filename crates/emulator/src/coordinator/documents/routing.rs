@@ -135,9 +135,9 @@ async fn ask_leader(
                 response = backend.send(endpoint, &Method::POST, &target, Some(&body), timeout) => response,
                 () = view.wait_until(|tree| shard.leader(tree) != Some(leader)) => continue,
             };
-            match shard_response(response)? {
-                Err(ShardRefusal::NotLeader) => {}
-                response => return Ok(response),
+            let response = shard_response(response)?;
+            if !matches!(response, Err(ShardRefusal::NotLeader)) {
+                return Ok(response);
             }
         }
 
@@ -147,6 +147,8 @@ async fn ask_leader(
 }
 
 /// Reads a response. A server that is down, starting or shutting down counts as no leader.
+///
+/// The outer error ends the request. The inner one is a refusal, after which `ask_leader` may try again.
 fn shard_response(response: PeerResponse) -> ApiResult<ShardResponse> {
     match response {
         Ok((StatusCode::OK, body)) => from_value(&body).map_err(|error| ApiError::internal(error.to_string())),

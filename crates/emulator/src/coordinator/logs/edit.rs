@@ -18,6 +18,9 @@ use crate::dbserver::log_name;
 use crate::environment;
 use crate::web::{ApiError, ApiRequest, ApiResult};
 
+/// The Target version of a new log. The log is ready once the supervision reports this version in Current.
+const FIRST_VERSION: u64 = 1;
+
 /// The members of a request to create a log.
 const LOG_MEMBERS: [&str; 7] = [
     "id",
@@ -46,7 +49,7 @@ impl Coordinator {
             return Err(server_error(ErrorCode::Deserialize, &message));
         }
 
-        let (servers, leader) = read_servers(&body, &self.view().tree())?;
+        let (servers, leader) = choose_servers(&body, &self.view().tree())?;
         let id = match body.number("id")? {
             Some(id) => id,
             None => self.unique_id().await?,
@@ -66,8 +69,11 @@ impl Coordinator {
         if wait_for_ready {
             let message = format!("timeout: replicated log {id} is not ready");
             let current = paths::current_log(&request.database, id);
-            self.wait_until(message, |tree| tree.target_version(&current) >= Some(1))
-                .await?;
+            self.wait_until(message, |tree| {
+                tree.target_version(&current)
+                    .is_some_and(|reached| reached >= FIRST_VERSION)
+            })
+            .await?;
         }
 
         http_json::result(json!({ "id": id, "servers": servers }))
@@ -119,6 +125,7 @@ impl Coordinator {
         let new = server_key(&tree, new)?;
         let target = log.target();
 
+        // This is the requested leader, or its absence, on which the last rejected transaction was based.
         let mut rejected = None;
         loop {
             let index = self.view().index();
@@ -164,7 +171,10 @@ const DEFAULT_WRITE_CONCERN: u64 = 2;
 
 /// Reads the servers of a new log; those that the client leaves open are chosen at random. Returns
 /// the requested leader, too.
-fn read_servers(body: &JsonBody, tree: &Tree) -> ApiResult<(Vec<ServerId>, Option<ServerId>)> {
+///
+/// The listed `servers` and the `leader` always take part, even if they exceed `numberOfServers`. That number defaults
+/// to the length of the list, if there is one.
+fn choose_servers(body: &JsonBody, tree: &Tree) -> ApiResult<(Vec<ServerId>, Option<ServerId>)> {
     let mut servers = Vec::new();
     for name in body.strings("servers")?.unwrap_or_default() {
         let id = server_key(tree, name)?;
@@ -217,7 +227,7 @@ fn log_target(body: &JsonBody, id: u64, servers: &[ServerId], leader: Option<Ser
 
     Ok(LogTarget {
         id,
-        version: Some(1),
+        version: Some(FIRST_VERSION),
         leader,
         owner: None,
         participants: servers

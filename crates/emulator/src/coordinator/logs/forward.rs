@@ -40,8 +40,8 @@ impl Coordinator {
         let body = request.value().await?;
 
         // Inserts skip `catch_up`, which waits for the agency's latest commits, so the local Plan may be stale.
-        let stale = planned_log(&self.view().tree(), log).ok().cloned();
-        if stale.is_some()
+        let cached_plan = planned_log(&self.view().tree(), log).ok().cloned();
+        if cached_plan.is_some()
             && let Some(response) = self.send_to_leader(request, log, call, body.as_ref()).await?
         {
             return Ok(response);
@@ -49,7 +49,7 @@ impl Coordinator {
 
         // A second attempt makes sense only if the Plan of the log has changed.
         self.catch_up().await;
-        if Some(planned_log(&self.view().tree(), log)?) == stale.as_ref() {
+        if Some(planned_log(&self.view().tree(), log)?) == cached_plan.as_ref() {
             return Err(no_leader());
         }
 
@@ -84,11 +84,12 @@ impl Coordinator {
         let target = database_path(&log.database, &format!("{}{query}", request.path.text));
 
         let timeout = self.timing.forward_timeout;
+        // If the term ends first, the request may have had an effect, so it must not be sent again.
         let sending = self.backend.send(leader, &request.method, &target, body, timeout);
         let response = tokio::select! {
             biased;
             response = sending => response,
-            () = self.term_ended(log, plan.term()) => return Err(no_leader()),
+            () = self.wait_for_end_of_term(log, plan.term()) => return Err(no_leader()),
         };
 
         match response {
@@ -104,7 +105,7 @@ impl Coordinator {
 
     /// Waits until the Plan no longer shows `term`. Then waits another `probe_timeout`, to give the old leader time to
     /// respond. A suspended leader never responds.
-    async fn term_ended(&self, log: &LogName, term: Option<u64>) {
+    async fn wait_for_end_of_term(&self, log: &LogName, term: Option<u64>) {
         let ended = self.wait_for_condition(Duration::MAX, |tree| {
             let plan = planned_log(tree, log).ok().and_then(|plan| from_value(plan).ok());
             plan.as_ref().and_then(LogPlan::term) != term

@@ -69,7 +69,8 @@ impl Coordinator {
         participants
     }
 
-    /// `GET /_api/log/collection-status/<collection>`.
+    /// `GET /_api/log/collection-status/<collection>`: the status of the log of each shard. The collections of a group
+    /// share their logs, so each log is listed with its shards from the whole group.
     pub(super) async fn collection_status(self: Arc<Self>, request: ApiRequest) -> ApiResult {
         let name = request.path_parameter("name");
         let tree = self.view().tree();
@@ -119,6 +120,8 @@ impl Coordinator {
     }
 }
 
+/// The entry of one participant. The error code 0 means success, so an error without a positive number is reported as
+/// a lost connection.
 fn participant_status(response: PeerResponse) -> Json {
     match response {
         Ok((status, body)) if status.is_success() => {

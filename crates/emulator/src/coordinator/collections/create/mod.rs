@@ -1,6 +1,12 @@
 //! Creates collections: `POST /_api/collection`.
 //!
 //! This file handles the requests of clients; `system` creates the system collections of a database.
+//!
+//! With replication version 1, the coordinator places the shards and writes the Plan itself. With version 2, it writes
+//! to Target and leaves both to the supervision. Either way, it then waits until the shards appear in Current.
+//!
+//! One request can create several collections, as a smart edge collection has three hidden ones. A *prototype* is the
+//! collection that `distributeShardsLike` names.
 
 pub(super) mod system;
 
@@ -58,6 +64,7 @@ impl Coordinator {
         self.create_collections(&request.database, create, &collections).await?;
 
         let tree = self.view().tree();
+        // There is at least one collection, and the last one has the requested name.
         let visible = collections.last().map(|collection| &*collection.id).unwrap_or_default();
         ok(properties(&tree, &find_collection(&tree, &request.database, visible)?).into())
     }
@@ -87,9 +94,11 @@ impl Coordinator {
             .read_and_write(|tree| {
                 check_names(tree, database, collections)?;
                 let Some(like) = prototype(tree, database, create.distribute_shards_like.as_deref())? else {
-                    check_servers(tree, create)?;
+                    // This only checks that there are enough servers; the supervision chooses among them.
+                    candidate_servers(tree, create)?;
                     let transaction = replication2::create_group(database, new_group, create, collections);
-                    return Ok((transaction, (new_group, 1)));
+                    let first_version = 1;
+                    return Ok((transaction, (new_group, first_version)));
                 };
 
                 let group = like.group(tree).ok_or_else(|| invalid_prototype(&like.name))?;
@@ -139,8 +148,10 @@ impl Coordinator {
         // Reserve the ids up front: the transaction is built synchronously, and possibly several times.
         let like = prototype(&self.view().tree(), database, create.distribute_shards_like.as_deref())?;
         let shards = like.map_or(create.number_of_shards, |like| like.shards().len() as u64);
-        let shard_ids = shards.max(MIN_RESERVED_SHARD_IDS);
-        let first_shard = self.unique_ids(shard_ids * collections.len() as u64).await?;
+        let reserved_per_collection = shards.max(MIN_RESERVED_SHARD_IDS);
+        let first_shard = self
+            .unique_ids(reserved_per_collection * collections.len() as u64)
+            .await?;
 
         let building = self.building_attributes();
         let prepare = |tree: &Tree| {
@@ -149,13 +160,13 @@ impl Coordinator {
 
             let shard_servers = match &like {
                 None => {
-                    let servers = check_servers(tree, create)?;
+                    let servers = candidate_servers(tree, create)?;
                     replication1::distribute_shards(create.number_of_shards, create.replication_factor, &servers)
                 }
                 Some(like) => like.shards().into_iter().map(|shard| shard.servers).collect(),
             };
 
-            if shard_servers.len() as u64 > shard_ids {
+            if shard_servers.len() as u64 > reserved_per_collection {
                 return Err(ApiError::internal(
                     "the collection in distributeShardsLike was replaced",
                 ));
@@ -194,13 +205,15 @@ fn check_names(tree: &Tree, database: &str, collections: &[NewCollection]) -> Ap
 }
 
 /// Returns the available DB-servers in random order, except those in `avoidServers`. Fails if there are too few.
-fn check_servers(tree: &Tree, create: &CreateCollection) -> ApiResult<Vec<ServerId>> {
+fn candidate_servers(tree: &Tree, create: &CreateCollection) -> ApiResult<Vec<ServerId>> {
     let mut servers = available_db_servers(tree);
     servers.retain(|id| !create.avoid_servers.iter().any(|avoided| **avoided == **id));
 
-    let required = match create.replication_factor {
-        ReplicationFactor(number @ 1..) if create.enforce_replication_factor => number,
-        _ => 1,
+    let is_satellite = create.replication_factor == ReplicationFactor::SATELLITE;
+    let required = if create.enforce_replication_factor && !is_satellite {
+        create.replication_factor.0
+    } else {
+        1
     };
     check_server_count(required, servers.len())?;
 

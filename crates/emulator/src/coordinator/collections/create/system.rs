@@ -60,10 +60,12 @@ impl Coordinator {
     pub(crate) async fn create_system_collections(&self, name: &str) -> ApiResult<()> {
         let tree = self.view().tree();
         let mut defaults = DatabaseDefaults::from_plan(database(&tree, name), &self.policy);
+        // The database's factor is raised to that for system collections, as far as there are DB-servers for it.
         let requested = self.system_replication_factor.unwrap_or(SYSTEM_REPLICATION_FACTOR);
         let minimum = available_db_servers(&tree).len().min(requested).max(1);
         defaults.replication_factor = ReplicationFactor(defaults.replication_factor.0.max(minimum as u64));
 
+        // All system collections have the same sharding and replication, so one request describes them all.
         let mut create = CreateCollection::system(GRAPHS_COLLECTION, defaults)?;
         create.wait_for_sync_replication = self.policy.wait_for_sync_replication;
 
@@ -86,7 +88,8 @@ impl Coordinator {
         let missing = system_database_collections().filter(|name| !is_name_taken(tree, SYSTEM_DATABASE, name));
         let collections = self.new_collections(missing.collect(), defaults).await?;
         let first_shard = self.unique_ids(collections.len() as u64).await?;
-        let entries = replication1::plan_entries(&create, &collections, None, &[servers], first_shard);
+        let distribute_like = None;
+        let entries = replication1::plan_entries(&create, &collections, distribute_like, &[servers], first_shard);
 
         let mut transaction = Transaction::new().increment(paths::PLAN_VERSION);
         for (id, entry) in entries {
@@ -95,6 +98,7 @@ impl Coordinator {
         Ok(transaction)
     }
 
+    /// Allocates an id for each of these system collections, and builds its entry with its secondary indexes.
     async fn new_collections(&self, names: Vec<&str>, defaults: DatabaseDefaults) -> ApiResult<Vec<NewCollection>> {
         let mut collections = Vec::new();
         for name in names {
