@@ -64,6 +64,7 @@ enum RunningServer {
 }
 
 impl RunningServer {
+    /// Starts a server of the configured role, and waits for the registration of a member.
     async fn start(listener: Listener, config: ServerConfig) -> Result<Self, StartError> {
         let member = match config {
             ServerConfig::Agent(config) => {
@@ -106,7 +107,7 @@ impl RunningServer {
     }
 }
 
-/// Kills a server whose start is abandoned.
+/// Kills a server if the future that starts it is dropped. Setting the node to `None` disarms this guard.
 struct Starting(Option<Arc<ServerNode>>);
 
 impl Drop for Starting {
@@ -158,7 +159,8 @@ impl InProcessServer {
             handle: Arc::new(Mutex::new(Some(handle))),
         };
 
-        // This must not be a task of the server, because it could not wait for its own end.
+        // This task carries out a client's request for a shutdown, or releases the handle if the server ends first.
+        // It must not be a task of the server, because it could not wait for its own end.
         let watched = server.clone();
         environment::spawn(async move {
             tokio::select! {
@@ -224,6 +226,8 @@ impl InProcessServer {
         self.shut_down(ShutdownMode::KeepRegistered).await;
     }
 
+    /// Runs the graceful shutdown as a task of the server, which is why a suspended server is resumed first. Then kills
+    /// whatever tasks remain.
     async fn shut_down(&self, mode: ShutdownMode) {
         self.node.resume();
         let Some(handle) = lock(&self.handle).take() else {

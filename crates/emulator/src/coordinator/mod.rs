@@ -146,7 +146,9 @@ impl Coordinator {
         Ok(response)
     }
 
-    /// Updates the local tree, and checks whether the database permits the request.
+    /// Brings the local tree up to date, so that a client sees what it has changed through another coordinator. Then
+    /// rejects the request if its database does not exist, or if it would change a database, collection or index while
+    /// the cluster is read-only.
     async fn prepare(&self, request: &ApiRequest) -> ApiResult<()> {
         let segments = request.path.decoded_segments();
         let segments: Vec<&str> = segments.iter().map(|segment| &**segment).collect();
@@ -315,6 +317,8 @@ impl Coordinator {
 }
 
 /// The error for a path without a route.
+///
+/// It tells apart a path that is wrong from a part of ArangoDB's API that is not emulated.
 fn fallback_error(request: &ApiRequest) -> ApiError {
     let path = &request.path.text;
     let segments = request.path.decoded_segments();

@@ -1,4 +1,7 @@
 //! Runs AQL on the coordinator: reads the collections of a query, and does its writes.
+//!
+//! All documents that a query reads are fetched from the DB-servers first. The query then runs on this copy, once as a
+//! trial in which writes are only checked, and, if it writes, a second time for real.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -54,10 +57,13 @@ impl Coordinator {
             return Ok(trial);
         }
 
+        // The result may be large, so it is freed before the real run builds another one.
         drop(trial);
         self.execute_query(&prepared, Pass::Real).await
     }
 
+    /// Looks up the collections of a query, checks the user's access to them, and fetches the documents that it reads.
+    /// Unless `shards` is empty, only those shards are read.
     async fn prepare_query(&self, request: &ApiRequest, query: Query, shards: &[String]) -> ApiResult<PreparedQuery> {
         if !shards.is_empty() && !query.only_scans() {
             return Err(not_emulated(
@@ -100,6 +106,7 @@ impl Coordinator {
         })
     }
 
+    /// Runs a query once. The evaluator does no I/O: it pauses at each write, and is resumed with the results.
     async fn execute_query(&self, prepared: &PreparedQuery, pass: Pass) -> ApiResult<QueryResult> {
         let query = Arc::clone(&prepared.query);
         let documents = Arc::clone(&prepared.documents);
@@ -157,6 +164,7 @@ impl Coordinator {
 /// Runs a step of a query on a thread where it does not delay heartbeats and other requests.
 async fn compute<T: Send + 'static>(step: impl FnOnce() -> Result<T, QueryError> + Send + 'static) -> ApiResult<T> {
     let result = tasks::run_blocking(step).await;
+    // The outer error is a failure of the thread, and the inner one is the query's own.
     Ok(result.map_err(|error| ApiError::internal(format!("the query has failed: {error}")))??)
 }
 

@@ -58,7 +58,7 @@ pub(super) struct QueryRequest {
 }
 
 impl QueryRequest {
-    /// As in ArangoDB, most members of the wrong type count as absent.
+    /// Validates a body and fills in the defaults. As in ArangoDB, most members of the wrong type count as absent.
     pub(super) fn parse(body: &Value) -> ApiResult<Self> {
         if body.as_object().is_some_and(Object::is_empty) {
             return Err(ApiError::new(
@@ -88,6 +88,8 @@ impl QueryRequest {
     }
 }
 
+/// Rejects the options that cannot safely be ignored. Other unsupported options are only noted, and the query runs
+/// without them.
 fn check_support(body: &Value, options: &Value) -> ApiResult<()> {
     // A client that repeats a request would silently miss a batch.
     if is_true(options, "allowRetry") {
@@ -98,7 +100,7 @@ fn check_support(body: &Value, options: &Value) -> ApiResult<()> {
         return Err(not_emulated("memory limits of queries (memoryLimit)"));
     }
 
-    if number(options, "maxWarningCount") > Some(MAX_WARNINGS as f64) {
+    if number(options, "maxWarningCount").is_some_and(|count| count > MAX_WARNINGS as f64) {
         unsupported::note(&format!("a maxWarningCount above {MAX_WARNINGS}"));
     }
     unsupported::note_unserved("query option", enabled_members(body), MEMBERS);

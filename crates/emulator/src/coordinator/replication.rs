@@ -39,6 +39,10 @@ impl Coordinator {
     }
 }
 
+/// Builds the inventory's entry for a collection from its Plan entry and its properties.
+///
+/// The collection is *ready* if each shard has at least one server in sync, and *all in sync* if every planned server
+/// is.
 fn describe(tree: &Tree, collection: &PlannedCollection) -> Json {
     let mut parameters = object(Json::from(&collection.entry));
     let mut indexes = parameters.remove("indexes").unwrap_or_else(|| json!([]));

@@ -1,6 +1,9 @@
 //! Users: login with a password, `/_api/user`, and the access levels of users.
 //!
 //! Users are in the agency, outside of `/arango`. A new cluster has the user `root` with an empty password.
+//!
+//! Access is checked in two steps. `authorize` compares the path of a request with the user's level for a database, and
+//! `authorize_documents` checks the level for a collection once that is known. A request without a user passes both.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -33,7 +36,7 @@ const ROOT_USER: &str = "root";
 /// Matches all databases and collections without an access level of their own.
 const WILDCARD: &str = "*";
 
-/// Access level of a user.
+/// Access level of a user. The variants are ordered: each permits everything that the previous one does.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 enum AccessLevel {
@@ -45,6 +48,7 @@ enum AccessLevel {
     Rw,
 }
 
+/// The levels that were explicitly granted for a database and its collections. Absent ones are inherited.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 struct DatabaseAccess {
     level: Option<AccessLevel>,
@@ -179,15 +183,20 @@ impl User {
         self
     }
 
+    /// The effective level for a database: the one granted for it, else the one for `*`, else no access.
     fn level(&self, database: &str) -> AccessLevel {
         let level = |name| self.databases.get(name)?.level;
         level(database).or_else(|| level(WILDCARD)).unwrap_or_default()
     }
 
+    /// The effective level for a collection: the one granted for it, else the one for `*` in its database, else the
+    /// effective level for the database.
     fn collection_level(&self, database: &str, collection: &str) -> AccessLevel {
         // The levels of system collections cannot be granted.
+        if is_users_collection(database, collection) {
+            return AccessLevel::None;
+        }
         match collection {
-            _ if is_users_collection(database, collection) => return AccessLevel::None,
             "_queues" => return AccessLevel::Ro,
             "_frontend" => return AccessLevel::Rw,
             _ if collection.starts_with('_') => return self.level(database),
@@ -374,6 +383,9 @@ impl Coordinator {
     }
 
     /// Checks whether the user of a request may send it.
+    ///
+    /// With few exceptions, the user needs at least read access to the request's database, or is unauthorized.
+    /// Administrative requests also need write access, to that database or to `_system`, or are forbidden.
     pub(crate) fn authorize(&self, request: &ApiRequest) -> ApiResult<()> {
         let Some(name) = &request.user else { return Ok(()) };
         let unauthorized = ApiError::Unauthorized { silent: false };
@@ -388,6 +400,7 @@ impl Coordinator {
 
         let needs_write_access_to = match segments.as_slice() {
             ["_api", "database", "user"] | ["_open", ..] => return Ok(()),
+            // Users may read and change their own account, but not delete it.
             ["_api", "user", own] if **name == **own && request.method != Method::DELETE => {
                 return Ok(());
             }
@@ -431,7 +444,8 @@ impl Coordinator {
         }
     }
 
-    /// Writes a user; false if `condition` does not hold.
+    /// Writes a user. `condition` is given the transaction and the user's path, and adds a precondition, as
+    /// `Transaction::when_missing` does. Returns false if that precondition fails.
     async fn write_user(
         &self,
         user: &User,
@@ -475,7 +489,8 @@ impl Coordinator {
                 Err(_) => User::new(name).apply(&fields),
             };
             user.grant(database, AccessLevel::Rw);
-            self.write_user(&user, |transaction, _| transaction).await?;
+            let unconditionally = |transaction: Transaction, _path: String| transaction;
+            self.write_user(&user, unconditionally).await?;
         }
 
         if let Some(name) = &request.user
@@ -504,8 +519,10 @@ impl Coordinator {
     /// The paths below a user that do not concern access levels.
     async fn other_user_path(self: Arc<Self>, request: ApiRequest) -> ApiResult {
         match request.path.segments()[..] {
-            [_, _, _, "config"] if request.is_read() => self.named_user(&request).and(http_json::result(Json::Null)),
-            [_, _, _, "config", ..] => Err(not_emulated("settings of users for the web interface")),
+            [_, _, _user, "config"] if request.is_read() => {
+                self.named_user(&request).and(http_json::result(Json::Null))
+            }
+            [_, _, _user, "config", ..] => Err(not_emulated("settings of users for the web interface")),
             _ => Err(unknown_operation(&request)),
         }
     }

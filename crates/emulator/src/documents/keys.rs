@@ -6,7 +6,9 @@ use serde::{Deserialize, Serialize};
 /// How the leader of a shard generates the next key from the highest one so far.
 #[derive(Clone, Copy, Debug, Deserialize, Serialize)]
 pub(crate) enum KeySequence {
+    /// The decimal numbers `offset`, `offset + increment`, and so on.
     Autoincrement { offset: u64, increment: u64 },
+    /// Consecutive numbers as 16 hexadecimal digits.
     Padded,
 }
 
@@ -17,6 +19,8 @@ impl KeySequence {
             Self::Padded => last.checked_add(1).map(padded_key),
             Self::Autoincrement { offset, .. } if last < offset => Some(offset.to_string()),
             Self::Autoincrement { offset, increment } => {
+                // A client's own key may lie between two keys of the sequence. With offset 1 and increment 5, the key
+                // after 8 is 11.
                 let step = increment - (last - offset).checked_rem(increment)?;
                 Some(last.checked_add(step)?.to_string())
             }

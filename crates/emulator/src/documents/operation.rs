@@ -1,4 +1,7 @@
 //! Reads and writes of a shard, and their evaluation.
+//!
+//! Evaluating an operation leaves the replica's documents as they are. It yields the *outcomes*, which are the results
+//! for the client, and for a write a *change*, which the caller replicates and applies.
 
 use std::sync::Arc;
 
@@ -6,6 +9,7 @@ use agencysh_aql::{OverwriteMode, WriteKind};
 use agencysh_store::{Object, Value};
 use serde::{Deserialize, Serialize};
 
+use super::unique::UniqueEntries;
 use super::{DocumentError, DocumentResult, KeySequence, Replica, ShardChange, UniqueIndex, is_valid_key};
 use crate::lock;
 
@@ -200,58 +204,88 @@ struct Versions {
     new: Option<Value>,
 }
 
+/// The working copy of a shard during a write, in which each item sees the effects of the earlier ones.
+struct Draft {
+    documents: Object,
+    last_key: Option<u64>,
+    /// The keys that go into the change. They include those that make an item fail, because a retried write must find
+    /// these documents as the first attempt did.
+    keys: Vec<Arc<str>>,
+    /// True once an item has been written.
+    has_effect: bool,
+}
+
 impl DocumentWrite {
     /// Returns the outcomes, and puts the effect into `change`.
     fn evaluate(&self, replica: &Replica, change: &mut ShardChange) -> Vec<DocumentResult> {
-        let ignores_existing = self.kind == WriteKind::Insert && self.options.overwrite_mode == OverwriteMode::Ignore;
-        let mut documents = replica.documents.clone();
-        let mut last_key = replica.last_key;
+        let mut draft = Draft {
+            documents: replica.documents.clone(),
+            last_key: replica.last_key,
+            keys: Vec::new(),
+            has_effect: false,
+        };
         let mut unique_entries = lock(&replica.unique_entries);
-        // Include the keys that make an item fail: a retried write must find them as the first attempt did.
-        let mut keys = Vec::new();
-        let mut has_effect = false;
 
-        let outcomes = self.items.iter().enumerate().map(|(position, item)| {
-            let item = self.with_key(item.clone(), &mut last_key)?;
-            keys.push(item.key.clone());
-            if ignores_existing && let Some(stored) = documents.get(&item.key) {
-                return Ok(meta(stored));
-            }
+        let mut outcomes = Vec::with_capacity(self.items.len());
+        for (position, item) in self.items.iter().enumerate() {
+            outcomes.push(self.write_item(item, position, &mut draft, &mut unique_entries));
+        }
 
-            let versions = self.versions(&item, position, &documents)?;
-            if let Some(new) = &versions.new {
-                let checked = unique_entries.check(&self.unique_indexes, &documents, &item.key, new);
-                if let Err(DocumentError::NotUnique { key, .. }) = &checked {
-                    keys.push(key.clone());
-                }
-                checked?;
-                documents.insert(item.key, new.clone());
-            } else {
-                documents.remove(&item.key);
-            }
-            has_effect = true;
-            Ok(self.response(versions))
-        });
-        let outcomes = outcomes.collect();
-
-        if has_effect && !self.options.dry_run {
-            change.documents = keys
+        if draft.has_effect && !self.options.dry_run {
+            change.documents = draft
+                .keys
                 .iter()
-                .map(|key| (key.clone(), documents.get(key).cloned()))
+                .map(|key| (key.clone(), draft.documents.get(key).cloned()))
                 .collect();
-            change.last_key = last_key;
+            change.last_key = draft.last_key;
         }
         outcomes
     }
 
+    /// Applies the item at `position` of the request to `draft`. An item that fails changes no document.
+    fn write_item(
+        &self,
+        item: &DocumentItem,
+        position: usize,
+        draft: &mut Draft,
+        unique_entries: &mut UniqueEntries,
+    ) -> DocumentResult {
+        let item = self.assign_key(item.clone(), &mut draft.last_key)?;
+        draft.keys.push(item.key.clone());
+
+        let ignores_existing = self.kind == WriteKind::Insert && self.options.overwrite_mode == OverwriteMode::Ignore;
+        if ignores_existing && let Some(stored) = draft.documents.get(&item.key) {
+            return Ok(meta(stored));
+        }
+
+        let versions = self.versions(&item, position, &draft.documents)?;
+        if let Some(new) = &versions.new {
+            if let Err(error) = unique_entries.check(&self.unique_indexes, &draft.documents, &item.key, new) {
+                if let DocumentError::NotUnique { key, .. } = &error {
+                    draft.keys.push(key.clone());
+                }
+                return Err(error);
+            }
+            draft.documents.insert(item.key, new.clone());
+        } else {
+            draft.documents.remove(&item.key);
+        }
+        draft.has_effect = true;
+        Ok(self.response(versions))
+    }
+
     /// Gives the sequence's next key to a new document without one. An explicit key advances the sequence too.
-    fn with_key(&self, mut item: DocumentItem, last_key: &mut Option<u64>) -> Result<DocumentItem, DocumentError> {
+    fn assign_key(&self, mut item: DocumentItem, last_key: &mut Option<u64>) -> Result<DocumentItem, DocumentError> {
         if let Some(sequence) = self.key_sequence {
             if item.key.is_empty() {
                 let next = sequence.after(last_key.unwrap_or(0));
                 item.key = next.ok_or(DocumentError::OutOfKeys)?.into();
             }
-            *last_key = sequence.number(&item.key).max(*last_key);
+            if let Some(number) = sequence.number(&item.key)
+                && last_key.is_none_or(|last| number > last)
+            {
+                *last_key = Some(number);
+            }
         }
         Ok(item)
     }
@@ -309,6 +343,7 @@ impl DocumentWrite {
             if *value == Value::Null && !self.options.keep_null {
                 merged.remove(name);
             } else {
+                // Merging into null replaces the stored value, but still applies `keep_null` to nested objects.
                 let base = match merged.get(name) {
                     Some(stored) if self.options.merge_objects => stored,
                     _ => &Value::Null,

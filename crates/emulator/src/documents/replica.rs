@@ -46,12 +46,16 @@ impl ShardChange {
     /// Applies this change and returns the one that undoes it.
     fn apply_to(&self, replica: &mut Replica) -> Self {
         let documents = &mut replica.documents;
-        let undo = self.documents.iter().map(|(key, document)| match document {
-            Some(document) => (key.clone(), documents.insert(key.clone(), document.clone())),
-            None => (key.clone(), documents.remove(key)),
-        });
-        let mut undo: Vec<_> = undo.collect();
-        // A key may occur several times.
+        let mut undo = Vec::with_capacity(self.documents.len());
+        for (key, document) in &self.documents {
+            let previous = match document {
+                Some(document) => documents.insert(key.clone(), document.clone()),
+                None => documents.remove(key),
+            };
+            undo.push((key.clone(), previous));
+        }
+
+        // A key may occur several times, and its oldest version has to be restored last.
         undo.reverse();
         Self {
             write_id: self.write_id,

@@ -40,8 +40,11 @@ impl UniqueIndex {
     pub(crate) fn check(&self, documents: &[Value]) -> Result<(), DocumentError> {
         let mut seen = BTreeSet::new();
         for document in documents {
-            if !self.entries(document).into_iter().all(|entry| seen.insert(entry)) {
-                return Err(self.violation(document.get("_key").and_then(Value::as_str).unwrap_or_default()));
+            for entry in self.entries(document) {
+                if !seen.insert(entry) {
+                    // Every stored document has a key.
+                    return Err(self.violation(document.get("_key").and_then(Value::as_str).unwrap_or_default()));
+                }
             }
         }
         Ok(())
@@ -66,12 +69,14 @@ impl UniqueIndex {
                 None => attribute(document, field),
             });
             let values: Vec<Value> = values.cloned().collect();
-            if !(self.sparse && values.contains(&Value::Null)) {
+            let is_left_out = self.sparse && values.contains(&Value::Null);
+            if !is_left_out {
                 entries.push(json::to_string(&values.into()));
             }
         }
 
         entries.sort();
+        // `deduplicate` is true by default.
         if self.deduplicate != Some(false) {
             entries.dedup();
         }
@@ -139,6 +144,7 @@ impl UniqueEntries {
 
         for (position, index) in indexes.iter().enumerate() {
             let entries = index.entries(new);
+            // Without `deduplicate`, equal elements of an array make a document conflict with itself.
             if entries.windows(2).any(|pair| pair[0] == pair[1]) {
                 return Err(index.violation(key));
             }

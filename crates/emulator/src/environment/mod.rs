@@ -163,6 +163,7 @@ pub struct Environment {
     runtime: Handle,
     network: Network,
     elections: ElectionRecord,
+    /// The clock, randomness and ports of a simulation; `None` in an embedded environment.
     world: Option<Arc<World>>,
 }
 
@@ -235,7 +236,7 @@ impl Environment {
         })
     }
 
-    /// Must be called by a task of this environment.
+    /// Listens on a reserved address. Must be called by a task of this environment.
     pub(crate) fn listen(&self, address: &Address) -> io::Result<Listener> {
         match (&self.world, &address.reservation) {
             (Some(world), _) => Ok(Listener::Simulated(world.ports.listen(address.port))),
@@ -262,6 +263,7 @@ impl EnvironmentDriver {
     ) -> Result<T, Stop> {
         let node = ServerNode::outside(self.environment.clone());
         let (sender, result) = mpsc::channel();
+        // Sending fails only if the caller has stopped waiting.
         let task = node.spawn(async move { drop(sender.send(task.await)) });
 
         // A simulation runs only while it is driven.

@@ -61,6 +61,7 @@ struct NetworkFaults {
 }
 
 impl NetworkFaults {
+    /// Returns whether messages get through in this direction. Two unlisted servers are both in the group `None`.
     fn is_open(&self, from: u16, to: u16) -> bool {
         self.groups.get(&from) == self.groups.get(&to) && !self.cuts.contains(&(from, to))
     }
@@ -255,6 +256,7 @@ impl Ports {
         request.headers_mut().insert(header::CONTENT_LENGTH, length.into());
 
         latency().await;
+        // The connection is refused if nobody has ever listened on the port, or if its latest listener is gone.
         let listener = super::with_world(|world| lock(&world.ports.0).get(&url.port_u16()?)?.clone());
         let listener = listener.flatten().ok_or(SimulatedError::Refused)?;
         let (sender, response) = oneshot::channel();

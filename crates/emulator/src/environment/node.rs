@@ -2,6 +2,9 @@
 //!
 //! A suspended node does not poll its tasks, and a killed one drops them. That includes openraft's tasks, so no server
 //! needs code of its own for these faults.
+//!
+//! To that end, each spawned future is wrapped in a `Task`, which checks the state of its node before every poll.
+//! During the poll the node is in a task-local variable, which is how new tasks find the node that they belong to.
 
 use std::any::Any;
 use std::collections::BTreeMap;
@@ -28,7 +31,7 @@ pub(crate) struct ServerNode {
     port: Option<u16>,
     tasks: Mutex<Tasks>,
     next_task: AtomicU64,
-    /// Each task holds this while it runs.
+    /// Each task holds a read lock while it is polled, so taking the write lock waits for all polls in progress.
     running: RwLock<()>,
     /// Set when all tasks have been dropped after a kill.
     has_ended: watch::Sender<bool>,
@@ -130,6 +133,7 @@ impl ServerNode {
     fn record(&self, number: u64, handle: AbortHandle) {
         let mut tasks = lock(&self.tasks);
         if tasks.is_killed {
+            // Dropping a `Task` takes this lock too.
             drop(tasks);
             handle.abort();
         } else if let Some(entry) = tasks.all.get_mut(&number) {
@@ -213,7 +217,8 @@ impl ServerNode {
         let _ = self.has_ended.subscribe().wait_for(|has_ended| *has_ended).await;
     }
 
-    /// Calls `step` as a part of one of the tasks.
+    /// Calls `step` with this node as the current one. In a simulation, the wake-ups that `step` causes are held back
+    /// until it returns, and then delivered in a reproducible order.
     fn enter<T>(self: &Arc<Self>, step: impl FnOnce() -> T) -> T {
         let _ordered = self.environment.world.as_ref().map(|world| world.wakes.collect());
         CURRENT.sync_scope(Arc::clone(self), step)
@@ -245,6 +250,7 @@ impl<T> Future for Task<T> {
         let _running = node.running.read().unwrap_or_else(PoisonError::into_inner);
         {
             let mut tasks = lock(&node.tasks);
+            // `resume` wakes the tasks that are held here. Those of a killed node wait for their abort.
             if tasks.is_suspended || tasks.is_killed {
                 tasks.held.insert(*number, context.waker().clone());
                 return Poll::Pending;
@@ -273,6 +279,8 @@ impl<T> Drop for Task<T> {
             node, number, future, ..
         } = self;
         node.enter(|| {
+            // The future is dropped within the node, so that its destructors see the server's environment, and before
+            // the node can count as ended.
             drop(future.take());
 
             let mut tasks = lock(&node.tasks);

@@ -100,6 +100,7 @@ impl Drop for CollectedWakes<'_> {
     }
 }
 
+/// Wraps tokio's waker of a task. During a step it leaves the wake-up to `WakeOrder`; otherwise it wakes at once.
 struct OrderedWaker {
     order: Arc<WakeOrder>,
     task: u64,
@@ -310,6 +311,8 @@ impl SimulatedNetwork for Simulation {
         let endpoint = format!("{scheme}://{authority}");
 
         let (sender, result) = mpsc::channel();
+        // The request runs as a task of the simulation, which is driven until that task ends. The response comes back
+        // through the channel, unless this caller has been stopped by then.
         let exchange = ServerNode::outside(self.environment()).spawn(async move {
             let response = tokio::time::timeout(timeout, Ports::request(request.map(Into::into)));
             drop(sender.send(response.await));

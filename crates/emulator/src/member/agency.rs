@@ -83,6 +83,8 @@ async fn write_all(client: AsyncAgencyClient, mut queue: mpsc::UnboundedReceiver
     }
 }
 
+/// Returns a result for each transaction, in order. If the agency rejects the request as a whole, the transactions are
+/// sent again one by one.
 async fn write_batch(client: &AsyncAgencyClient, transactions: &[Transaction]) -> Vec<WriteResult> {
     match client.write(transactions).await {
         Ok(outcome) => (0..transactions.len())
@@ -193,6 +195,7 @@ impl<'a> RetryingAgency<'a> {
             match self.write_once(transaction).await? {
                 Some(Outcome::Applied { index }) => return Ok(Some(index)),
                 Some(_) => return Ok(None),
+                // The outcome is unknown, but the transaction is safe to repeat.
                 None => {}
             }
         }

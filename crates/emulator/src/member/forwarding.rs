@@ -28,6 +28,8 @@ const LOCAL_ID_BITS: u32 = 40;
 static USER_HEADER: HeaderName = HeaderName::from_static("x-agencysh-forwarded-user");
 
 /// The smallest id that belongs to a coordinator.
+///
+/// A server without a short id counts as number 0, which is never assigned.
 pub(super) fn first_id(tree: &Tree, coordinator: &str) -> u64 {
     let number = tree.number(&format!("{}/TransactionID", paths::short_id(coordinator)));
     number.unwrap_or(0) << LOCAL_ID_BITS
@@ -75,6 +77,8 @@ pub(super) async fn forward_to_owner(member: &Member, request: &mut ApiRequest) 
     Some(send(member, tree.endpoint(owner)?, request).await)
 }
 
+/// Repeats a request at the owning coordinator on behalf of its user. Only the method and the path are passed on, not
+/// the query or the body.
 async fn send(member: &Member, endpoint: &str, request: &ApiRequest) -> ApiResult {
     let user = utf8_percent_encode(request.user.as_deref().unwrap_or_default(), NON_ALPHANUMERIC).to_string();
     let database = request.path.database.as_deref().unwrap_or("_system");

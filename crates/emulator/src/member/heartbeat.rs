@@ -97,6 +97,9 @@ pub(super) async fn watch_tree(member: Arc<Member>) {
 }
 
 /// Transaction that makes this coordinator the Foxxmaster, if there is none.
+///
+/// The Foxxmaster is the one coordinator that runs Foxx queues in ArangoDB. The role is vacant if its key is missing or
+/// holds an empty string. The precondition lets only one of several claims succeed.
 fn foxxmaster_claim(tree: &Tree, id: &str) -> Option<Transaction> {
     let claim = Transaction::new().set(FOXXMASTER, id).increment(CURRENT_VERSION);
     match tree.get(FOXXMASTER) {

@@ -1,4 +1,7 @@
 //! HTTP server of a member. The endpoints that all members share are here; the role-specific ones are in `service`.
+//!
+//! A request enters at `respond`, passes through `authenticate` and `respond_authenticated`, and ends in
+//! `RunningMember::handle`, which forwards or routes it.
 
 use std::sync::{Arc, LazyLock, OnceLock};
 
@@ -105,13 +108,15 @@ impl RunningMember {
         }
     }
 
+    /// Checks the user's rights and the database, and then routes a request. A coordinator instead forwards a request
+    /// that names another server in `serverId`, or that concerns a cursor or job of another coordinator.
     async fn handle(self: Arc<Self>, mut request: ApiRequest) -> ApiResult {
         if let Some(registered) = self.registered.get() {
             registered.service.authorize(&request)?;
         }
 
         let is_log = matches!(request.path.segments().as_slice(), ["_api", "log", ..]);
-        // `/_api/log` handlers check the database themselves
+        // The handlers of `/_api/log` check the database themselves.
         if request.database != "_system" && !is_log {
             self.registered()?.service.check_database(&request.database).await?;
         }
@@ -183,6 +188,8 @@ impl RunningMember {
         })
     }
 
+    /// `GET /_admin/status`. It also works before the registration, and then reports the configured agents and the
+    /// reboot id 0.
     fn status(&self) -> Response {
         let member = self.registered.get().map(|registered| &registered.member);
         let agents = member.map(|member| member.agency.client.endpoints());
@@ -308,6 +315,7 @@ pub(super) async fn respond(member: Arc<RunningMember>, request: Request<Body>) 
     }
 }
 
+/// Wraps `respond_authenticated` in the layers for CORS, authentication and async jobs.
 async fn authenticate(member: Arc<RunningMember>, request: Request<Body>) -> Response {
     let jobs = Arc::clone(&member.jobs);
     let unsupported = member.config.unsupported.clone();

@@ -1,4 +1,8 @@
 //! Joining a cluster: registration in the agency.
+//!
+//! A member initializes the agency if it is the first, adds itself to Plan and Current, gets a short id, and finally
+//! registers its endpoint. The transactions are built in `registration`. Those of the first steps have preconditions
+//! that make them do nothing if they have been done before.
 
 use std::time::Duration;
 
@@ -31,7 +35,7 @@ pub(super) async fn join_cluster(
     agency.write(&registration::add_to_plan(role, id)).await?;
     agency.write(&registration::add_to_current(role, id)).await?;
     assign_short_id(&mut agency, role, id).await?;
-    let registered = register(&mut agency, config, identity).await?;
+    let registration_index = register(&mut agency, config, identity).await?;
 
     let reboot_id = reboot_id(id);
     let tree = agency
@@ -39,11 +43,12 @@ pub(super) async fn join_cluster(
         .await?;
     member.adopt_reboot_id(tree.number(&reboot_id).unwrap_or(1));
 
-    // Wait until the local tree shows the registration. If the log index is unknown (0), wait for the first poll.
-    member.view.wait_for_index(registered.max(1)).await;
+    // Wait until the local tree shows the registration. If the log index is unknown, wait for the first poll.
+    member.view.wait_for_index(registration_index.unwrap_or(1)).await;
     Ok(heartbeat_interval(&tree))
 }
 
+/// Takes the next free short id, such as `DBServer0001`, unless this is a DB-server that has one already.
 async fn assign_short_id(agency: &mut RetryingAgency<'_>, role: MemberRole, id: &str) -> Result<()> {
     loop {
         let paths = [paths::short_id(id), registration::latest_short_id_path(role)];
@@ -58,21 +63,25 @@ async fn assign_short_id(agency: &mut RetryingAgency<'_>, role: MemberRole, id: 
     }
 }
 
-/// Registers the member exactly once. Returns the log index, or 0 if it is unknown.
-async fn register(agency: &mut RetryingAgency<'_>, config: &MemberConfig, identity: &MemberIdentity) -> Result<u64> {
+/// Registers the member exactly once. Returns the log index, or `None` if it is unknown.
+async fn register(
+    agency: &mut RetryingAgency<'_>,
+    config: &MemberConfig,
+    identity: &MemberIdentity,
+) -> Result<Option<u64>> {
     let id = &*identity.id;
     let registration = Registration::new(config, HostInfo::read(), environment::system_now());
 
     let step = registration::register(id, &registration, identity.is_new);
     loop {
         match agency.write_once(&step).await? {
-            Some(Outcome::Applied { index }) => return Ok(index),
+            Some(Outcome::Applied { index }) => return Ok(Some(index)),
             Some(_) => return Err(MemberError::DuplicateId { id: id.to_owned() }),
             None => {}
         }
         // The response was lost: registering twice would increment the reboot id twice.
         if registration.is_registered_in(&agency.read([paths::registered_server(id)]).await?, id) {
-            return Ok(0);
+            return Ok(None);
         }
     }
 }

@@ -1,5 +1,7 @@
 //! The server id of a member, persisted in its data directory, and the transactions that register it in the agency and
 //! remove it, each with its preconditions.
+//!
+//! `join` runs the transactions in the order of their step numbers.
 
 use std::fs;
 use std::io::{self, ErrorKind};
@@ -199,6 +201,7 @@ impl MemberIdentity {
         }
     }
 
+    /// Locks a data directory and reads or creates the id in it. Fails if the directory belongs to another role.
     fn load_from(directory: &Path, role: MemberRole) -> Result<Self> {
         fs::create_dir_all(directory).map_err(failed("create", directory))?;
         let lock = DirectoryLock::acquire(directory, LOCK_FILE)?;

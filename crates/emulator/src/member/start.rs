@@ -1,4 +1,8 @@
 //! Startup and shutdown of a member.
+//!
+//! `start` returns once the server id is known, and leaves the rest to two tasks: one joins the cluster, and the other
+//! accepts connections as soon as the member is ready. The owner of the `MemberHandle` learns the result from
+//! `wait_serving` or `failed`.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -55,6 +59,7 @@ async fn listen(listener: Listener, running: Arc<RunningMember>) {
     let shutdown = running.tasks.shutdown.clone();
     let mut readiness = running.is_ready.subscribe();
     let is_early = running.config.early_connections;
+    // This task lives as long as the port is open, and needs no reference of its own to the member's state.
     drop(running);
 
     let ready = async move { readiness.wait_for(|is_ready| *is_ready || is_early).await.is_ok() };
@@ -70,7 +75,7 @@ async fn join_and_report(running: Arc<RunningMember>, identity: Arc<MemberIdenti
         tracing::info!("{} serves at {}", identity.id, running.config.endpoint);
     }
 
-    // The member may have failed since.
+    // The task of `spawn_service` may have published an error already, which must not be overwritten.
     running.started.send_if_modified(|started| {
         let is_starting = started.is_none();
         if is_starting {
@@ -122,17 +127,7 @@ async fn join_and_serve(running: &RunningMember, identity: &MemberIdentity) -> R
     // The value is set only here.
     let _ = running.registered.set(registered);
 
-    // The only background task of a coordinator is the bootstrap of the cluster.
-    let started = running.started.clone();
-    let is_ready = running.is_ready.clone();
-    is_ready.send_replace(config.role == MemberRole::DbServer);
-    let config = config.clone();
-    tasks.spawn(async move {
-        match service.run_background_tasks(&config).await {
-            Ok(()) => is_ready.send_modify(|is_ready| *is_ready = true),
-            Err(error) => drop(started.send_replace(Some(Err(Arc::new(error))))),
-        }
-    });
+    spawn_service(running, service);
 
     heartbeats.send(&member, STATUS_SERVING).await;
     tasks.spawn(heartbeats.run(member.clone(), interval));
@@ -140,6 +135,26 @@ async fn join_and_serve(running: &RunningMember, identity: &MemberIdentity) -> R
 
     let serving = Transaction::new().increment(CURRENT_VERSION);
     RetryingAgency::new(&member.agency).write(&serving).await.map(drop)
+}
+
+/// Starts the background work of the member's role, and publishes its error if it fails.
+///
+/// A DB-server is ready at once, and its work never ends. A coordinator becomes ready when its work, the bootstrap of
+/// the cluster, is done.
+fn spawn_service(running: &RunningMember, service: MemberService) {
+    let started = running.started.clone();
+    let is_ready = running.is_ready.clone();
+    let config = running.config.clone();
+
+    is_ready.send_replace(config.role == MemberRole::DbServer);
+    running.tasks.spawn(async move {
+        match service.run_background_tasks(&config).await {
+            Ok(()) => is_ready.send_modify(|is_ready| *is_ready = true),
+            Err(error) => {
+                started.send_replace(Some(Err(Arc::new(error))));
+            }
+        }
+    });
 }
 
 impl MemberHandle {

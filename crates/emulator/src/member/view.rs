@@ -89,6 +89,9 @@ impl AgencyView {
     }
 
     /// Applies the result of a poll for the index `requested`.
+    ///
+    /// A poll returns either the whole tree, or nothing, or log entries. The new tree is published before its index, so
+    /// whoever reads the index first gets a tree that is at least that new.
     fn apply(&self, poll: PollResult<Value>, requested: u64) {
         let before = self.tree();
         let mut store = Store::from_value(before.root().clone());

@@ -1,4 +1,10 @@
 //! An agent as a process.
+//!
+//! Before it can start, an agent needs the *pool*: the ids and endpoints of all agents. It finds them by gossip on its
+//! first start, and in its data directory later. An agent without data whose agency is already in use *rejoins*: it
+//! gets the data from the others.
+//!
+//! Throughout this file, `directory` is `None` for an agent without a data directory, for which nothing is saved.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -138,16 +144,18 @@ impl AgentProcess {
         runtime.block_on(self.serve())
     }
 
+    /// Starts the agent and its background tasks, and waits for a reason to shut down. A signal also interrupts the
+    /// start, which may be waiting for other agents.
     async fn serve(self) -> Result<(), ServerProcessError> {
         let directory = self.directory().map(Path::to_owned);
         let terminated = termination_signal()?;
         tokio::pin!(terminated);
-        let (agent, moved) = tokio::select! {
+        let (agent, announcement) = tokio::select! {
             started = self.start() => started?,
             () = &mut terminated => return Ok(()),
         };
 
-        if let Some(announcement) = moved {
+        if let Some(announcement) = announcement {
             environment::spawn(ResumableTask::Move.finish(directory.clone(), announcement));
         }
         environment::spawn(ResumableTask::Rejoin.finish(directory.clone(), agent.caught_up()));
@@ -201,14 +209,15 @@ impl AgentProcess {
         let listener = tokio_listener(self.listener)?;
 
         let config = &self.config;
-        let known = match &directory {
+        let saved_pool = match &directory {
             Some(directory) => read_pool(directory)?,
             None => None,
         };
+        // An agent that rejoins cannot tell under which endpoint the others know it, so it always announces its own.
         let mut rejoins = ResumableTask::Rejoin.exists(directory.as_deref());
-        let mut has_moved = rejoins || ResumableTask::Move.exists(directory.as_deref());
+        let mut must_announce = rejoins || ResumableTask::Move.exists(directory.as_deref());
         let mut incarnations = BTreeMap::new();
-        let mut pool = match known {
+        let mut pool = match saved_pool {
             Some(pool) => pool,
             None => {
                 let discovered = discover(&listener, config, &self.peers, self.size).await?;
@@ -219,7 +228,7 @@ impl AgentProcess {
                         config.id
                     );
                     rejoins = true;
-                    has_moved = true;
+                    must_announce = true;
                 }
 
                 let pool = discovered.members.into_iter().collect();
@@ -232,11 +241,11 @@ impl AgentProcess {
             && *known != config.endpoint
         {
             tracing::info!("agent {} has moved from {known} to {}", config.id, config.endpoint);
-            has_moved = true;
+            must_announce = true;
             known.clone_from(&config.endpoint);
         }
 
-        if has_moved {
+        if must_announce {
             ResumableTask::Move.create(directory.as_deref())?;
         }
 
@@ -246,7 +255,7 @@ impl AgentProcess {
             incarnations,
             ..self.config
         };
-        let announcement = if has_moved {
+        let announcement = if must_announce {
             Some(announce_endpoint(config.clone(), self.peers))
         } else {
             None

@@ -39,14 +39,15 @@ impl AgencyAccess for InMemoryAgency {
     }
 
     fn write(&mut self, transactions: &[Transaction]) -> RoundResult<Vec<bool>> {
-        let results = transactions.iter().map(|transaction| {
+        let mut results = Vec::new();
+        for transaction in transactions {
             let applied = apply_transaction(&mut self.persisted, transaction);
             if applied {
                 self.written.push(transaction.clone());
             }
-            applied
-        });
-        Ok(results.collect())
+            results.push(applied);
+        }
+        Ok(results)
     }
 
     fn write_transient(&mut self, transaction: &Transaction) -> bool {

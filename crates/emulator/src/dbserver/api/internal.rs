@@ -22,6 +22,8 @@ pub(super) struct CompactRequest {
     pub(super) log: LogName,
 }
 
+/// Handles a call from the leader of a log: `append` replicates entries, and `compact` passes on a client's request for
+/// compaction.
 pub(super) async fn respond(server: Arc<DbServer>, request: ApiRequest) -> ApiResult {
     let body = request.value().await?.unwrap_or_default();
 

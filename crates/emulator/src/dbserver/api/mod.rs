@@ -70,7 +70,7 @@ pub(crate) fn log_name(request: &ApiRequest) -> ApiResult<LogName> {
 }
 
 /// Waits for a commit until the timeout.
-async fn committed(server: &DbServer, commit: CommitReceiver) -> ApiResult<CommitState> {
+async fn await_commit(server: &DbServer, commit: CommitReceiver) -> ApiResult<CommitState> {
     match tokio::time::timeout(server.timing.commit_timeout, commit).await {
         // The engine drops a waiter without a result only when it ends.
         Ok(committed) => Ok(committed.unwrap_or(Err(ReplicatedLogError::ShuttingDown))?),

@@ -7,7 +7,7 @@ use agencysh_store::ErrorCode;
 use axum::http::StatusCode;
 use serde_json::{Map, Value as Json, json};
 
-use super::{committed, log_name, result};
+use super::{await_commit, log_name, result};
 use crate::dbserver::DbServer;
 use crate::dbserver::log::message::{EntryContent, ReplicatedLogEntry};
 use crate::dbserver::log::persistent_state::PersistentState;
@@ -46,6 +46,8 @@ async fn entries(
     result(StatusCode::OK, json!(selected_entries(server, log, select).await?))
 }
 
+/// Runs `select` on the stored entries of a log, committed or not. Reading the writes to a shard this way works, but is
+/// noted as unsupported.
 async fn selected_entries(
     server: &DbServer,
     log: LogName,
@@ -64,6 +66,7 @@ async fn selected_entries(
     Ok(entries)
 }
 
+/// Returns the first `limit` entries that have not been compacted.
 pub(super) async fn head(server: Arc<DbServer>, request: ApiRequest) -> ApiResult {
     let log = log_name(&request)?;
     let limit = request.number("limit")?.unwrap_or(DEFAULT_LIMIT);
@@ -74,6 +77,7 @@ pub(super) async fn head(server: Arc<DbServer>, request: ApiRequest) -> ApiResul
     .await
 }
 
+/// Returns the last `limit` entries.
 pub(super) async fn tail(server: Arc<DbServer>, request: ApiRequest) -> ApiResult {
     let log = log_name(&request)?;
     let limit = request.number("limit")?.unwrap_or(DEFAULT_LIMIT);
@@ -111,12 +115,12 @@ pub(super) async fn poll(server: Arc<DbServer>, request: ApiRequest) -> ApiResul
     let commit = server
         .engine
         .with_log(log.clone(), move |running| running.wait_for_commit(first));
-    let committed = committed(&server, commit.await?).await?.commit_index;
+    let commit_index = await_commit(&server, commit.await?).await?.commit_index;
 
     entries(&server, log, move |state| {
         let requested = state.entries_from(first).take_while(|entry| entry.index < end);
         requested
-            .take_while(|entry| entry.index <= committed)
+            .take_while(|entry| entry.index <= commit_index)
             .cloned()
             .collect()
     })

@@ -20,7 +20,10 @@ async fn read_body<T: DeserializeOwned>(request: &ApiRequest) -> ApiResult<T> {
     from_value(&body).map_err(|error| ApiError::invalid_request(format!("invalid body: {error}")))
 }
 
-/// A coordinator's request to the leader of a shard.
+/// Handles a coordinator's request to the leader of a shard, with either replication version.
+///
+/// The parameter `to` is the intended receiver, and `index` is the log index of the coordinator's copy of the agency's
+/// tree. If the shard refuses the request, the status is still 200, and the refusal is in the body.
 pub(super) async fn execute(server: Arc<DbServer>, request: ApiRequest) -> ApiResult {
     check_receiver(&server, &request.parameter("to").unwrap_or_default().into())?;
     let index = request.number("index")?.unwrap_or_default();
@@ -66,6 +69,7 @@ async fn execute_in_log(server: &DbServer, log: LogName, request: ShardRequest) 
     });
     let (outcomes, commit) = executing.await.map_err(|_| ShardRefusal::NotLeader)??;
 
+    // The outcomes of a write are valid only once its entry is committed.
     if let Some(commit) = commit
         && !matches!(commit.await, Ok(Ok(_)))
     {

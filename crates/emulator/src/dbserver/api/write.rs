@@ -10,7 +10,7 @@ use agencysh_store::{ErrorCode, Value};
 use axum::http::{Method, StatusCode};
 use serde_json::{Map, Value as Json, json};
 
-use super::{committed, internal, log_name, result};
+use super::{await_commit, internal, log_name, result};
 use crate::dbserver::DbServer;
 use crate::dbserver::engine::ReplicatedLogError;
 use crate::dbserver::log::message::{EntryContent, MetaPayload};
@@ -21,7 +21,8 @@ use crate::web::{ApiError, ApiRequest, ApiResult, response};
 
 const COMPACT_TIMEOUT: Duration = Duration::from_secs(5);
 
-async fn body(request: &ApiRequest) -> ApiResult<Option<Value>> {
+/// Parses the body, unless it is too large or too deeply nested for a log entry.
+async fn read_body(request: &ApiRequest) -> ApiResult<Option<Value>> {
     // The size is checked before parsing: values take many times the memory of their text.
     if request.body()?.len() > MAX_INSERT_BYTES {
         return Err(ApiError::BodyTooLarge);
@@ -37,7 +38,7 @@ async fn body(request: &ApiRequest) -> ApiResult<Option<Value>> {
 
 pub(super) async fn insert(server: Arc<DbServer>, request: ApiRequest) -> ApiResult {
     let log = log_name(&request)?;
-    let payload = body(&request).await?;
+    let payload = read_body(&request).await?;
     let payload = payload.ok_or_else(|| ApiError::invalid_request("the body is missing"))?;
     check_writable(&server, &log).await?;
     let contents = vec![EntryContent::Payload(payload)];
@@ -46,7 +47,7 @@ pub(super) async fn insert(server: Arc<DbServer>, request: ApiRequest) -> ApiRes
 
 pub(super) async fn multi_insert(server: Arc<DbServer>, request: ApiRequest) -> ApiResult {
     let log = log_name(&request)?;
-    let payloads = match body(&request).await? {
+    let payloads = match read_body(&request).await? {
         Some(Value::Array(payloads)) if !payloads.is_empty() => payloads,
         _ => {
             return Err(ApiError::new(
@@ -64,7 +65,7 @@ pub(super) async fn multi_insert(server: Arc<DbServer>, request: ApiRequest) -> 
 /// Appends an entry without a payload.
 pub(super) async fn ping(server: Arc<DbServer>, request: ApiRequest) -> ApiResult {
     let log = log_name(&request)?;
-    let body = body(&request).await?;
+    let body = read_body(&request).await?;
     let message = body
         .as_ref()
         .and_then(Value::as_object)
@@ -76,6 +77,7 @@ pub(super) async fn ping(server: Arc<DbServer>, request: ApiRequest) -> ApiResul
     append(&server, &request, log, vec![EntryContent::Meta(ping)], single_index).await
 }
 
+/// The name and value of the response's field for a request that appends exactly one entry.
 fn single_index(indices: &[u64]) -> (&'static str, Json) {
     ("index", json!(indices.first()))
 }
@@ -92,26 +94,28 @@ async fn check_writable(server: &DbServer, log: &LogName) -> ApiResult<()> {
     Ok(check.await?)
 }
 
-/// Appends entries. `indices` returns the field of the response with their indices.
+/// Appends entries and, unless the request has `dontWaitForCommit`, waits until they are committed.
+///
+/// `index_field` turns the indices of the new entries into the name and value of a field of the response.
 async fn append(
     server: &DbServer,
     request: &ApiRequest,
     log: LogName,
     contents: Vec<EntryContent>,
-    indices: impl FnOnce(&[u64]) -> (&'static str, Json),
+    index_field: impl FnOnce(&[u64]) -> (&'static str, Json),
 ) -> ApiResult {
     let sync = request.flag("waitForSync", false);
-    let inserted = server
+    let inserting = server
         .engine
         .with_log(log, move |running| running.insert(contents, sync));
-    let (inserted, commit) = inserted.await?;
-    let (name, indices) = indices(&inserted);
+    let (inserted, commit) = inserting.await?;
+    let (name, indices) = index_field(&inserted);
 
     if request.flag("dontWaitForCommit", false) {
         return result(StatusCode::ACCEPTED, json!({ name: indices }));
     }
 
-    let committed = committed(server, commit).await?;
+    let committed = await_commit(server, commit).await?;
     result(StatusCode::CREATED, json!({ name: indices, "result": committed }))
 }
 
@@ -174,6 +178,7 @@ enum CompactionError {
     Status(StatusCode),
 }
 
+/// Asks a follower to compact its log. The future does not borrow `server`, so that it can be spawned.
 fn compact_follower(
     server: &DbServer,
     to: ServerId,

@@ -44,8 +44,9 @@ pub(super) struct LogEngine {
     logs: BTreeMap<LogName, RunningLog>,
     /// The agency's tree at the last check.
     tree: Tree,
-    /// 0 before the first tree.
+    /// The reboot id with which this server's participants run; 0 until the first tree has been adopted.
     reboot_id: u64,
+    /// The reboot ids of all servers according to `tree`.
     reboot_ids: BTreeMap<ServerId, u64>,
     /// Logs that may have changed since the last check.
     dirty: BTreeSet<LogName>,
@@ -87,8 +88,12 @@ impl LogEngine {
     }
 
     /// Runs until the store fails.
+    ///
+    /// Each round waits for work, adopts the latest tree, executes the commands, and then stores and publishes the
+    /// changes of the logs in `dirty`. So all commands of a round share one write to the store.
     pub(super) async fn run(mut self) -> Result<(), StoreError> {
         let mut changes = self.member.view.changes();
+        // The tree has to be read once even if it never changes.
         changes.mark_changed();
         let mut next_refresh = Instant::now() + self.timing.refresh_interval;
 
@@ -109,6 +114,7 @@ impl LogEngine {
             }
 
             let now = Instant::now();
+            // A periodic refresh checks all logs and reports, whether or not a change was noticed.
             if now >= next_refresh {
                 next_refresh = now + self.timing.refresh_interval;
                 self.dirty.extend(self.logs.keys().cloned());
@@ -144,6 +150,8 @@ impl LogEngine {
         checks.fold(next_refresh, Instant::min)
     }
 
+    /// Passes a leader's request to a log. If the log does not run here, or still has to report a new reboot id, the
+    /// request is rejected, and the leader retries it later.
     fn append(&mut self, name: &LogName, message: &AppendEntries) -> AppendResponse {
         match self.logs.get_mut(name) {
             Some(running) if !running.is_reboot_unreported => {

@@ -1,6 +1,9 @@
 //! Requests to other servers: one at a time to each server, with the messages of all logs.
+//!
+//! A queue holds the names of logs rather than messages. A message is created only when its batch is sent, so it
+//! includes the entries that were appended while the previous request was in flight.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use agencysh_model::{LogName, ServerId};
@@ -8,7 +11,7 @@ use axum::http::{Method, StatusCode};
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
-use super::{EngineCommand, LogEngine};
+use super::{EngineCommand, LogEngine, RunningLog};
 use crate::dbserver::log::message::{AppendEntries, AppendResponse};
 use crate::environment;
 use crate::member::PeerError;
@@ -46,7 +49,34 @@ pub(crate) struct BatchResponse {
 #[derive(Debug, Default)]
 pub(super) struct PeerQueue {
     pub(super) pending_logs: BTreeSet<LogName>,
+    /// True while a request to the server is in flight.
     is_busy: bool,
+}
+
+impl PeerQueue {
+    /// Takes logs off the queue and creates their next messages, until the queue is empty or a batch is full.
+    fn take_messages(
+        &mut self,
+        logs: &mut BTreeMap<LogName, RunningLog>,
+        to: &ServerId,
+        now: Instant,
+    ) -> Vec<BatchedAppend> {
+        let mut messages = Vec::new();
+        let mut bytes = 0;
+        while messages.len() < MAX_BATCH_MESSAGES && bytes < MAX_BATCH_BYTES {
+            let Some(log) = self.pending_logs.pop_first() else {
+                break;
+            };
+            if let Some(running) = logs.get_mut(&log)
+                && let Some(append) = running.participant.next_append_entries(to, now)
+            {
+                let sizes = append.entries.iter().map(|entry| entry.approximate_bytes());
+                bytes += sizes.sum::<usize>();
+                messages.push(BatchedAppend { log, append });
+            }
+        }
+        messages
+    }
 }
 
 impl LogEngine {
@@ -63,6 +93,7 @@ impl LogEngine {
         }
     }
 
+    /// Sends one batch in a separate task. If the server is known but has no endpoint, its logs stay in the queue.
     fn send_batch(&mut self, to: ServerId, now: Instant) {
         let Some(peer) = self.peers.get_mut(&to) else { return };
         let Some(endpoint) = self.tree.endpoint(&to).map(str::to_owned) else {
@@ -73,27 +104,10 @@ impl LogEngine {
             return;
         };
 
-        let mut batch = AppendBatch {
+        let batch = AppendBatch {
             to: to.clone(),
-            messages: Vec::new(),
+            messages: peer.take_messages(&mut self.logs, &to, now),
         };
-        let mut bytes = 0;
-        while batch.messages.len() < MAX_BATCH_MESSAGES && bytes < MAX_BATCH_BYTES {
-            let Some(log) = peer.pending_logs.pop_first() else {
-                break;
-            };
-            let running = self.logs.get_mut(&log);
-            let message = running.and_then(|running| running.participant.next_append_entries(&to, now));
-            if let Some(append) = message {
-                bytes += append
-                    .entries
-                    .iter()
-                    .map(|entry| entry.approximate_bytes())
-                    .sum::<usize>();
-                batch.messages.push(BatchedAppend { log, append });
-            }
-        }
-
         if batch.messages.is_empty() {
             return;
         }
@@ -109,6 +123,8 @@ impl LogEngine {
         });
     }
 
+    /// Passes each response to the log that sent the message. Responses are matched by position, so unless there is
+    /// exactly one for each message, all messages count as failed.
     fn handle_batch_response(
         &mut self,
         to: &ServerId,

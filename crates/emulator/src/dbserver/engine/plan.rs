@@ -1,4 +1,7 @@
 //! Starts, configures and drops logs as planned.
+//!
+//! Each new tree is compared with the previous one, and only the logs that the difference may affect are looked at. A
+//! log runs on this server while its Plan has a term and lists the server as a participant.
 
 use std::collections::BTreeSet;
 
@@ -42,6 +45,7 @@ impl LogEngine {
             self.apply_plan(&name, now);
         }
 
+        // A log whose entry in Current has changed may have to report again.
         let reported = changed_database_entries(&before, &self.tree, paths::CURRENT_LOGS).into_iter();
         self.dirty
             .extend(reported.filter_map(|(database, id)| LogName::parse(&database, &id)));
@@ -135,6 +139,7 @@ impl LogEngine {
         match self.logs.get_mut(name) {
             None => {
                 let persisted = self.store.get(name);
+                // A record without changes creates the log in the store.
                 if persisted.is_none() {
                     let record = ReplicatedLogRecord {
                         log: name.clone(),
@@ -144,7 +149,9 @@ impl LogEngine {
                 }
 
                 let persisted = persisted.unwrap_or_default();
-                let participant = Participant::start(me, planned, persisted, 0, now);
+                // The commit index is not stored, so the participant has to learn it again.
+                let commit_index = 0;
+                let participant = Participant::start(me, planned, persisted, commit_index, now);
                 let is_writable = plan.properties.implementation.accepts_client_entries();
                 self.logs
                     .insert(name.clone(), RunningLog::new(participant, is_writable));
@@ -158,6 +165,7 @@ impl LogEngine {
         }
     }
 
+    /// Stops a log and deletes it from the store. Does nothing if it is neither running nor stored.
     fn drop_log(&mut self, name: &LogName) {
         if let Some(mut running) = self.logs.remove(name) {
             running.fail_waiters(ReplicatedLogError::NoLeader);

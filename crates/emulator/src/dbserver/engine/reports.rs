@@ -56,6 +56,7 @@ impl LogEngine {
 
     /// Reports databases and shards where Current is outdated.
     pub(super) fn report_databases_and_shards(&mut self) {
+        // The engine has not adopted a tree yet.
         if self.reboot_id == 0 {
             return;
         }

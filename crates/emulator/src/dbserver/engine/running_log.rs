@@ -65,6 +65,8 @@ impl RunningLog {
         }
     }
 
+    /// Continues with the participant of a new term or reboot id. Waiting clients get an error, because another leader
+    /// may overwrite the entries that they wait for.
     pub(super) fn replace_participant(&mut self, participant: Participant) {
         self.fail_waiters(ReplicatedLogError::NoLeader);
         self.is_reboot_unreported |= self.participant.me.reboot_id != participant.me.reboot_id;
@@ -75,6 +77,8 @@ impl RunningLog {
     pub(crate) fn insert(&mut self, contents: Vec<EntryContent>, sync: bool) -> LogResult<(Vec<u64>, CommitReceiver)> {
         let indices = self.participant.insert(contents, sync, Instant::now());
         let indices = indices.ok_or_else(|| self.not_leader())?;
+        // Entries are committed in order, so the last one stands for all. Without entries, any commit satisfies index
+        // 0.
         let committed = self.wait_for_commit(indices.last().copied().unwrap_or(0))?;
         Ok((indices, committed))
     }

@@ -21,6 +21,9 @@ pub(crate) struct Voter {
 }
 
 /// Decides which entries are committed.
+///
+/// An entry is committed once `write_concern` *eligible* participants, and all participants with the flag `forced`,
+/// have acknowledged it. A participant is eligible unless an `IneligibleReason` applies to it.
 #[derive(Clone, Debug)]
 pub(crate) struct CommitRule {
     /// The term of the leader.
@@ -76,7 +79,7 @@ pub(crate) enum IneligibleReason {
 }
 
 impl CommitRule {
-    fn ineligible(&self, voter: &Voter) -> Option<IneligibleReason> {
+    fn ineligible_reason(&self, voter: &Voter) -> Option<IneligibleReason> {
         if !voter.flags.allowed_in_quorum {
             Some(IneligibleReason::NotAllowedInQuorum)
         } else if voter.acknowledged.term != self.term {
@@ -89,7 +92,9 @@ impl CommitRule {
     }
 
     fn eligible(&self) -> impl Iterator<Item = (&ServerId, &Voter)> {
-        self.voters.iter().filter(|(_, voter)| self.ineligible(voter).is_none())
+        self.voters
+            .iter()
+            .filter(|(_, voter)| self.ineligible_reason(voter).is_none())
     }
 
     fn forced(&self) -> impl Iterator<Item = (&ServerId, &Voter)> {
@@ -104,6 +109,7 @@ impl CommitRule {
     /// The last entry that a quorum has, regardless of forced servers.
     fn quorum_index(&self) -> Option<u64> {
         let mut indices: Vec<u64> = self.eligible().map(|(_, voter)| voter.acknowledged.index).collect();
+        // The n-th highest index is the last one that n servers have: of 9, 7 and 4, two servers have entry 7.
         indices.sort_unstable_by(|a, b| b.cmp(a));
         indices.get(self.required_count() - 1).copied()
     }
@@ -128,6 +134,7 @@ impl CommitRule {
             .eligible()
             .filter(|(_, voter)| voter.acknowledged.index >= index)
             .collect();
+        // `false` sorts first, which is why both preferences are negated.
         servers.sort_by_key(|(id, voter)| (!voter.flags.forced, *id != leader));
         let servers = servers.into_iter().take(self.required_count());
         let mut quorum: Vec<_> = servers.map(|(id, _)| id.clone()).collect();
@@ -152,29 +159,32 @@ impl CommitRule {
         }
 
         if eligible >= self.required_count() {
-            let lagging = self
-                .voters
-                .iter()
-                .filter(|(_, voter)| self.ineligible(voter).is_some() || voter.acknowledged.index < newest.index);
-            let lagging = lagging.map(|(id, voter)| {
-                let participant = LaggingParticipant {
-                    is_allowed_in_quorum: voter.flags.allowed_in_quorum,
-                    snapshot_available: voter.snapshot_available,
-                    last_acknowledged: voter.acknowledged,
-                };
-                (id.clone(), participant)
-            });
-
             return CommitStatus::QuorumSizeNotReached {
-                who: lagging.collect(),
+                who: self.lagging_participants(newest.index),
                 spearhead: newest,
             };
         }
 
         let candidates = self.voters.iter();
-        let candidates = candidates.filter_map(|(id, voter)| Some((id.clone(), self.ineligible(voter)?)));
+        let candidates = candidates.filter_map(|(id, voter)| Some((id.clone(), self.ineligible_reason(voter)?)));
         CommitStatus::NonEligibleServerRequiredForQuorum {
             candidates: candidates.collect(),
         }
+    }
+
+    /// The servers that do not count for the entry at `index`, because they lack it or are not eligible.
+    fn lagging_participants(&self, index: u64) -> BTreeMap<ServerId, LaggingParticipant> {
+        let mut lagging = BTreeMap::new();
+        for (id, voter) in &self.voters {
+            if self.ineligible_reason(voter).is_some() || voter.acknowledged.index < index {
+                let participant = LaggingParticipant {
+                    is_allowed_in_quorum: voter.flags.allowed_in_quorum,
+                    snapshot_available: voter.snapshot_available,
+                    last_acknowledged: voter.acknowledged,
+                };
+                lagging.insert(id.clone(), participant);
+            }
+        }
+        lagging
     }
 }

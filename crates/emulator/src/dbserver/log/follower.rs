@@ -1,4 +1,8 @@
 //! Handles requests from the leader.
+//!
+//! As in Raft, a follower accepts entries only if it has the entry before them. Otherwise it responds with a
+//! *conflict*, which tells the leader how far to step back. If the leader has compacted the entries that are needed, it
+//! sends a snapshot instead, in two requests: an announcement, and then the snapshot itself.
 
 use agencysh_model::{ServerId, TermIndex};
 
@@ -31,11 +35,14 @@ impl Participant {
         let is_current = message.incarnation <= self.me.reboot_id;
         let is_acceptable = is_from_leader && is_current && message.term == self.term;
 
-        let result = match message.snapshot {
-            _ if !is_acceptable => AppendResult::NotFollowing,
-            Some(snapshot) if snapshot.last.index >= MAX_SNAPSHOT_INDEX => AppendResult::NotFollowing,
-            Some(snapshot) => self.install_snapshot(snapshot),
-            None => self.append_entries(message),
+        let result = if is_acceptable {
+            match message.snapshot {
+                Some(snapshot) if snapshot.last.index >= MAX_SNAPSHOT_INDEX => AppendResult::NotFollowing,
+                Some(snapshot) => self.install_snapshot(snapshot),
+                None => self.append_entries(message),
+            }
+        } else {
+            AppendResult::NotFollowing
         };
         if let AppendResult::Stored(up_to) = result {
             self.update_indices(message, up_to);
@@ -50,6 +57,8 @@ impl Participant {
         }
     }
 
+    /// Replaces the log by a snapshot, unless the log already covers it. An announcement is acknowledged with index 0,
+    /// upon which the leader sends the snapshot itself.
     fn install_snapshot(&mut self, snapshot: LogSnapshot) -> AppendResult {
         let is_known = self.persisted.last_compacted().index >= snapshot.last.index
             || self.persisted.term_at(snapshot.last.index) == Some(snapshot.last.term);
@@ -72,6 +81,8 @@ impl Participant {
         AppendResult::Stored(snapshot.last)
     }
 
+    /// Appends the leader's entries if the entry before them matches. Entries that are already there are skipped, so
+    /// that a repeated request removes nothing.
     fn append_entries(&mut self, message: &AppendEntries) -> AppendResult {
         let previous = message.previous;
         let base = self.persisted.last_compacted();
@@ -80,7 +91,7 @@ impl Participant {
             return AppendResult::Conflict(last.index);
         }
         if previous.index >= base.index && self.persisted.term_at(previous.index) != Some(previous.term) {
-            return self.conflict(previous.index);
+            return self.handle_conflict(previous.index);
         }
 
         for entry in &message.entries {
@@ -89,6 +100,7 @@ impl Participant {
                 // Compacted entries were committed, so the leader has the same ones.
                 None if entry.index < base.index && entry.term <= base.term => {}
                 _ if entry.index <= base.index => return self.reset_log(),
+                // An entry of another term is replaced, and all later ones are removed with it.
                 Some(_) => {
                     self.apply(LogChange::Truncate(entry.index));
                     self.apply(LogChange::Append(entry.clone()));
@@ -109,7 +121,7 @@ impl Participant {
     }
 
     /// Handles an entry at `index` that differs from the leader's, by skipping all entries of its term.
-    fn conflict(&mut self, index: u64) -> AppendResult {
+    fn handle_conflict(&mut self, index: u64) -> AppendResult {
         let base = self.persisted.last_compacted().index;
         if index <= base {
             return self.reset_log();
@@ -123,8 +135,8 @@ impl Participant {
         AppendResult::Conflict(before)
     }
 
-    /// Compacted entries differ from the leader's. That happens only if a user writes a leader
-    /// into the Plan.
+    /// Discards the whole log, and makes the leader start from the beginning, because compacted entries differ from the
+    /// leader's. That happens only if a user writes a leader into the Plan.
     fn reset_log(&mut self) -> AppendResult {
         self.apply(LogChange::Reset(TermIndex::default()));
         self.apply(LogChange::Snapshot(false));

@@ -1,4 +1,10 @@
 //! The leader: replicates and commits entries, activates configurations.
+//!
+//! A leader begins its term with an entry that contains the configuration, and is *established* once that entry is
+//! committed. A configuration is *active*, which means that the commit rule uses it, as soon as it is appended.
+//!
+//! The caller drives replication: `followers_due` says who needs a request, `next_append_entries` creates it, and
+//! `handle_response` or `request_failed` ends it. Each follower has at most one request in flight.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -62,7 +68,8 @@ impl LeaderState {
         }
     }
 
-    /// The last entry that all followers have acknowledged. A restarted follower may have lost entries.
+    /// The last entry that all followers have acknowledged, which limits compaction. A restarted follower counts as 0,
+    /// because it may have lost entries. Without followers there is no limit, and the result is `u64::MAX`.
     pub(super) fn lowest_acknowledged(&self) -> u64 {
         self.followers
             .values()
@@ -82,13 +89,16 @@ impl LeaderState {
         self.uncommitted.front().map(|(_, time)| *time)
     }
 
+    /// The commit rule for the active configuration and the followers' progress. `last` is the leader's last entry.
     pub(super) fn commit_rule(&self, term: u64, last: TermIndex) -> CommitRule {
         let config = &self.active.config;
         let voters = config.participants.iter().map(|(id, flags)| {
-            let (acknowledged, snapshot_available) = match self.followers.get(id) {
-                _ if *id == self.me => (last, true),
-                Some(progress) => (progress.acknowledged, progress.snapshot_available),
-                None => (TermIndex::default(), false),
+            let (acknowledged, snapshot_available) = if *id == self.me {
+                (last, true)
+            } else if let Some(progress) = self.followers.get(id) {
+                (progress.acknowledged, progress.snapshot_available)
+            } else {
+                (TermIndex::default(), false)
             };
             let voter = Voter {
                 flags: *flags,
@@ -131,6 +141,7 @@ impl LeaderState {
 }
 
 impl Configuration {
+    /// Adds the participants' reboot ids to the planned configuration. An unknown reboot id is recorded as 0.
     fn new(me: &ServerInstance, plan: PlannedConfig<'_>) -> Self {
         let ids = plan.config.participants.keys().map(|id| {
             let known = plan.reboot_ids.get(id).copied().unwrap_or(0);
@@ -144,7 +155,7 @@ impl Configuration {
 }
 
 impl Participant {
-    /// Appends entries of clients and returns their indices.
+    /// Appends entries of clients and returns their indices; `None` if this is not the leader.
     pub(crate) fn insert(&mut self, contents: Vec<EntryContent>, sync: bool, now: Instant) -> Option<Vec<u64>> {
         self.leader()?;
         let indices = contents.into_iter().map(|content| self.propose(content, now)).collect();
@@ -155,6 +166,7 @@ impl Participant {
         Some(indices)
     }
 
+    /// Takes the leader's role and appends the first entry of the term.
     pub(super) fn become_leader(&mut self, plan: PlannedConfig<'_>, now: Instant) {
         if !self.persisted.snapshot_available() {
             self.apply(LogChange::Snapshot(true));
@@ -201,6 +213,7 @@ impl Participant {
         self.propose_configuration(Arc::new(next), update, now);
     }
 
+    /// Activates a configuration and appends its entry. The new commit rule may permit a commit at once.
     fn propose_configuration(&mut self, configuration: Arc<Configuration>, entry: MetaPayload, now: Instant) {
         let next = self.persisted.last().index.saturating_add(1);
         if let ParticipantRole::Leader(leader) = &mut self.role {
@@ -210,6 +223,7 @@ impl Participant {
         self.advance_commit_index();
     }
 
+    /// Appends an entry, tracks it as uncommitted, and returns its index.
     fn propose(&mut self, content: EntryContent, now: Instant) -> u64 {
         let index = self.push(content);
         if let ParticipantRole::Leader(leader) = &mut self.role {
@@ -240,6 +254,7 @@ impl Participant {
             quorum: rule.quorum(index, &leader.me),
         };
 
+        // Both queues are ordered by index, so what is now committed is at their fronts.
         while leader.uncommitted.pop_front_if(|(entry, _)| *entry <= index).is_some() {}
         let pending = &mut leader.pending_configurations;
         while let Some((_, configuration)) = pending.pop_front_if(|(entry, _)| *entry <= index) {
@@ -267,6 +282,8 @@ impl Participant {
         due.map(|(id, _)| id.clone()).collect()
     }
 
+    /// Returns whether a follower without a request in flight lacks entries or indices, or has yet to acknowledge this
+    /// leader. There are no heartbeats: a follower that is up to date gets no requests.
     fn has_updates_for(&self, progress: &FollowerProgress) -> bool {
         if progress.in_flight.is_some() {
             return false;
@@ -276,6 +293,7 @@ impl Participant {
         !progress.has_acknowledged || lacks_entries || progress.known_indices != self.published_indices()
     }
 
+    /// The commit and release index to send to followers. Both are 0 until this leader is established.
     fn published_indices(&self) -> PublishedIndices {
         match self.leader() {
             Some(leader) if leader.is_established() => PublishedIndices {
@@ -392,6 +410,7 @@ impl Participant {
                     progress.acknowledged = TermIndex::default();
                 }
             }
+            // An acknowledgement beyond the end of the leader's log is treated like a rejection.
             AppendResult::Stored(_) | AppendResult::NotFollowing => progress.back_off(now),
         }
     }

@@ -52,6 +52,7 @@ impl Participant {
     ) -> Self {
         let is_leader = plan.term.leader.as_ref() == Some(&me);
         let leader = plan.term.leader.as_ref().map(|leader| leader.server_id.clone());
+        // Only committed entries are compacted, so the log itself gives a lower bound.
         let commit_index = commit_index.clamp(persisted.last_compacted().index, persisted.last().index);
 
         let mut participant = Self {
@@ -122,7 +123,7 @@ impl Participant {
         (std::mem::take(&mut self.changes), sync)
     }
 
-    /// Allows the entries before an index to be compacted.
+    /// Allows the committed entries before an index to be compacted. Returns `None` if this is not the leader.
     pub(crate) fn release(&mut self, index: u64) -> Option<()> {
         self.leader()?;
         let index = index.min(self.commit_index);

@@ -69,13 +69,15 @@ impl PersistentState {
         self.entries.get(self.position(index)?)
     }
 
-    /// The entries from an index on.
+    /// The entries from an index on, or all retained entries if that index is compacted.
     pub(crate) fn entries_from(&self, index: u64) -> impl Iterator<Item = &Arc<ReplicatedLogEntry>> {
         let start = self.position(index.max(self.base.index.saturating_add(1)));
+        // A position that does not fit into `usize` is after the end.
         self.entries.iter().skip(start.unwrap_or(usize::MAX))
     }
 
-    /// Position in `entries`; may be after the end.
+    /// The position of a log index in `entries`, which begins with the entry after `base`. It may be after the end.
+    /// Returns `None` for a compacted index.
     fn position(&self, index: u64) -> Option<usize> {
         usize::try_from(index.checked_sub(self.base.index)?.checked_sub(1)?).ok()
     }

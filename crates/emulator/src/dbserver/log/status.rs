@@ -12,6 +12,7 @@ use super::leader::LeaderState;
 use super::participant::{Participant, ParticipantRole};
 
 impl Participant {
+    /// The result of `GET /_api/log/<id>/local-status`. *Spearhead* is ArangoDB's term for the last entry of a log.
     pub(crate) fn status(&self) -> Json {
         let mut status = match &self.role {
             ParticipantRole::Leader(leader) => self.status_of_leader(leader),
@@ -41,7 +42,13 @@ impl Participant {
     }
 
     fn status_of_leader(&self, leader: &LeaderState) -> Json {
-        let own = replica_status(self.persisted.last(), self.commit_index, true, "up-to-date");
+        let leader_has_snapshot = true;
+        let own = replica_status(
+            self.persisted.last(),
+            self.commit_index,
+            leader_has_snapshot,
+            "up-to-date",
+        );
         let mut followers = Map::from_iter([(self.me.server_id.to_string(), own)]);
         for (id, progress) in &leader.followers {
             let has_snapshot = progress.snapshot_available;
@@ -134,6 +141,8 @@ impl Participant {
         Some(report.increment(paths::CURRENT_VERSION).when_equal(term, self.term))
     }
 
+    /// The value for `leader` in Current; `None` for a follower. It has a commit status only while an entry is overdue,
+    /// so that ordinary inserts cause no writes to the agency.
     fn leader_report(&self, warning_delay: Duration, now: Instant) -> Option<CurrentLeader> {
         let leader = self.leader()?;
         let overdue = leader

@@ -12,6 +12,9 @@ use super::InSyncServers;
 use crate::web::response::object;
 
 /// Returns the reports that are due, with their paths.
+///
+/// `in_sync` returns `None` for a log of which this server is not the established leader. The shards of such a log are
+/// left to its leader.
 pub(super) fn reports(
     tree: &Tree,
     database: &str,
@@ -34,6 +37,7 @@ pub(super) fn reports(
             continue;
         };
 
+        // With a replicated log, the failover candidates are exactly the servers in sync.
         let entry = shard_entry(tree, &planned, &servers, &servers);
         let path = format!("{}/{shard}", paths::current_collection(database, id));
         if tree.get(&path) == Some(&entry) {

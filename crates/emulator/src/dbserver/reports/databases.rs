@@ -11,10 +11,14 @@ const DATABASE_KEYS: [&str; 3] = ["Collections", "ReplicatedLogs", "CollectionGr
 
 /// Returns whether the changes between two trees may require a report.
 pub(super) fn are_affected(before: &Tree, after: &Tree) -> bool {
+    if !after.is_same_at(before, &[paths::PLAN_DATABASES, paths::CURRENT_DATABASES]) {
+        return true;
+    }
+
+    // In the other sections, only the leftovers of a dropped database matter.
     let sections = [paths::CURRENT_COLLECTIONS, paths::CURRENT_LOGS, paths::CURRENT_GROUPS];
     let mut changed = sections.iter().flat_map(|path| changed_keys(before, after, path));
-    !after.is_same_at(before, &[paths::PLAN_DATABASES, paths::CURRENT_DATABASES])
-        || changed.any(|database| !after.has(&paths::plan_database(&database)))
+    changed.any(|database| !after.has(&paths::plan_database(&database)))
 }
 
 /// Returns the reports that are due, with their paths.

@@ -1,5 +1,8 @@
 //! Reports databases and shards of a DB-server to Current.
 //!
+//! A *report* is an agency transaction that brings one path in Current up to date. To avoid comparing everything after
+//! each change, the engine *marks* what may be outdated, and `pending_reports` checks only that.
+//!
 //! * `collections`: `Current/Collections`
 //! * `databases`: `Current/Databases`, and entries that dropped databases leave in Current
 
@@ -87,6 +90,7 @@ impl ReportTracker {
         }
 
         for (database, id) in std::mem::take(&mut self.collections) {
+            // Remember the logs of this collection for `mark_log`.
             for (_, log) in tree.shard_logs(&database, &id) {
                 let log = LogName {
                     database: database.clone(),

@@ -1,4 +1,8 @@
 //! The follower of a shard, and the messages that it receives from the leader.
+//!
+//! A follower gets in sync by a *catch-up*: one or more `Copy` messages, which it stages in memory, and a `Join`, which
+//! makes the staged copy its own. After that it gets a `Write` for each change. All these messages carry the same
+//! random *session* number.
 
 use std::sync::Arc;
 
@@ -47,13 +51,15 @@ pub(super) enum ReplicationStep {
     },
 }
 
+/// The state of a follower. It is not stored, so a restarted follower refuses writes until it has caught up again.
 #[derive(Default)]
 pub(super) struct Following {
     /// The session of the last complete catch-up.
     session: Option<u64>,
     /// The number of the last write that was applied in that session.
     last_write: u64,
-    /// The catch-up in progress. The old documents stay until it ends, as this server may be a failover candidate.
+    /// The session and the documents of the catch-up in progress. The old documents stay until it ends, as this server
+    /// may be a failover candidate.
     staged: Option<(u64, ShardChange)>,
 }
 
@@ -71,6 +77,7 @@ impl LocalShard {
             return None;
         }
 
+        // The Plan names the sender as the leader, so any leadership of this server is over.
         if matches!(*role, ShardRole::Leader(_)) {
             *role = ShardRole::default();
         }
@@ -117,6 +124,7 @@ impl LocalShard {
                 if fails || following.session != Some(message.session) {
                     return None;
                 }
+                // A repeated message is confirmed again, but applied only once.
                 if number > following.last_write {
                     self.store(ReplicaChange::Apply(change), wait_for_sync).await.ok()?;
                     following.last_write = number;

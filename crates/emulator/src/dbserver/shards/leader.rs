@@ -95,11 +95,12 @@ impl LocalShard {
         index: u64,
     ) -> ShardResponse {
         if operation.is_read() {
-            return Ok(self.evaluate(operation)?.0);
+            let (outcomes, _) = self.evaluate(operation)?;
+            return Ok(outcomes);
         }
 
         let mut role = self.role.lock().await;
-        let leadership = self.leadership(&mut role).ok_or(ShardRefusal::NotLeader)?;
+        let leadership = self.update_leadership(&mut role).ok_or(ShardRefusal::NotLeader)?;
 
         // An attempt that was meant for an earlier leadership has been abandoned, and may have succeeded elsewhere.
         if index < leadership.since.min(self.context.member.view.index()) {
@@ -125,6 +126,8 @@ impl LocalShard {
         written.map(|()| outcomes)
     }
 
+    /// Computes the outcomes of an operation and the change that it would make, without applying it. Fails unless this
+    /// server is the planned leader and is not resigning.
     fn evaluate(&self, operation: &ShardOperation) -> Result<(Vec<DocumentResult>, Option<ShardChange>), ShardRefusal> {
         if !self.placement(&self.tree()).is_served_by(self.me()) {
             return Err(ShardRefusal::NotLeader);
@@ -138,7 +141,7 @@ impl LocalShard {
     }
 
     /// Returns this server's leadership of the shard, after starting or ending it if necessary.
-    fn leadership<'a>(&self, role: &'a mut ShardRole) -> Option<&'a mut ShardLeadership> {
+    fn update_leadership<'a>(&self, role: &'a mut ShardRole) -> Option<&'a mut ShardLeadership> {
         let index = self.context.member.view.index();
         let tree = self.tree();
         if !self.placement(&tree).is_led_by(self.me()) {
@@ -157,6 +160,7 @@ impl LocalShard {
                 leadership.followers.retain(|id, _| in_sync.contains(id));
             }
             _ => {
+                // This server was a follower, or Current shows that its earlier leadership was interrupted.
                 *role = ShardRole::Leader(ShardLeadership {
                     since: index,
                     began_at: Instant::now(),
@@ -175,6 +179,10 @@ impl LocalShard {
         }
     }
 
+    /// Refuses a write if too few servers, counting the leader, are in sync.
+    ///
+    /// If the shortage is likely to be temporary, the refusal is `NotLeader` rather than `WriteConcern`, because that
+    /// makes the coordinator try again.
     fn check_write_concern(&self, leadership: &ShardLeadership, write_id: u64) -> Result<(), ShardRefusal> {
         let tree = self.tree();
         let collection = self.name.planned_collection();
@@ -261,7 +269,8 @@ impl LocalShard {
         }
 
         while let Some(confirmation) = confirmations.join_next().await {
-            if let (None, id) = confirmation.map_err(|_| ShardRefusal::NotLeader)? {
+            let (accepted, id) = confirmation.map_err(|_| ShardRefusal::NotLeader)?;
+            if accepted.is_none() {
                 tracing::warn!(shard = %self.name.shard, "dropping the follower {id}: it has not confirmed a write");
                 leadership.followers.remove(&id);
                 leadership.dropped.retain(|earlier| *earlier != id);
@@ -333,6 +342,7 @@ impl LocalShard {
 
             let entry = self.entry(leadership, &placement, &tree);
             let path = self.name.current();
+            // The local tree can be trusted only if it includes this leader's last report.
             let is_certain = leadership.reported_at.is_some_and(|reported| reported <= index);
             if is_certain && tree.get(&path) == Some(&entry) {
                 return Some(());
@@ -362,6 +372,8 @@ impl LocalShard {
         let is_candidate = |id: &&ServerId| is_in_sync(id) || leadership.former_candidates.contains(id);
         let unplanned = leadership.followers.keys().filter(|id| !placement.has(id));
         let mut all: Vec<&ServerId> = placement.servers.iter().chain(unplanned).collect();
+        // `None` sorts first and the sort is stable, so servers that were never dropped keep their order at the front.
+        // In particular, the leader stays first.
         all.sort_by_key(|id| leadership.dropped.iter().position(|dropped| dropped == *id));
 
         let mut servers: Vec<ServerId> = all.iter().copied().filter(is_in_sync).cloned().collect();
@@ -378,7 +390,7 @@ impl LocalShard {
     /// catch up. A follower that is down or has restarted stays in sync until it misses a write.
     pub(super) async fn check_followers(&self) -> Vec<ServerId> {
         let mut role = self.role.lock().await;
-        let Some(leadership) = self.leadership(&mut role) else {
+        let Some(leadership) = self.update_leadership(&mut role) else {
             return Vec::new();
         };
         let tree = self.tree();
@@ -418,7 +430,7 @@ impl LocalShard {
         }
 
         let mut role = self.role.lock().await;
-        let leadership = self.leadership(&mut role)?;
+        let leadership = self.update_leadership(&mut role)?;
         let rest = ShardChange::between(&copied, &self.replica());
         self.send(id, follower, ReplicationStep::Join(rest)).await?;
 

@@ -186,19 +186,7 @@ impl LocalShards {
         let known = &mut *lock(&self.known);
         self.update(known);
 
-        let mut ended = Vec::new();
-        for (name, (_, task)) in &mut known.shards {
-            if task.try_join_next().is_some() {
-                ended.push(name.clone());
-            }
-        }
-        for name in ended {
-            known.shards.remove(&name);
-            // Its collection may have been restored.
-            if self.is_planned(&known.tree, &name) || self.context.store.get(&name).is_some() {
-                self.wake_or_start(known, name);
-            }
-        }
+        self.remove_ended(known);
 
         if known.next_to_refresh >= known.shards.len() {
             known.next_to_refresh = 0;
@@ -208,6 +196,24 @@ impl LocalShards {
             shard.wake();
         }
         known.next_to_refresh += SHARDS_PER_REFRESH;
+    }
+
+    /// Removes the shards whose tasks have ended, and starts those again that are planned or stored here.
+    fn remove_ended(&self, known: &mut KnownShards) {
+        let mut ended = Vec::new();
+        for (name, (_, task)) in &mut known.shards {
+            if task.try_join_next().is_some() {
+                ended.push(name.clone());
+            }
+        }
+
+        for name in ended {
+            known.shards.remove(&name);
+            // Its collection may have been restored.
+            if self.is_planned(&known.tree, &name) || self.context.store.get(&name).is_some() {
+                self.wake_or_start(known, name);
+            }
+        }
     }
 
     fn wake_or_start(&self, known: &mut KnownShards, name: ShardName) {

@@ -1,4 +1,7 @@
 //! One shard on this server, and its task.
+//!
+//! The task sleeps until the shard is woken. It then deletes a copy that is no longer needed or, as leader, reports to
+//! Current and starts a catch-up for each follower that needs one. Reads and writes do not go through this task.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -152,6 +155,7 @@ impl LocalShard {
         let mut catching_up = BTreeSet::new();
 
         loop {
+            // This is read first, so that the task ends only after an attempt to delete the copy has seen the drop.
             let exists = self.tree().has(&collection);
             self.delete_unneeded_copy().await;
             if !exists {
@@ -166,12 +170,16 @@ impl LocalShard {
 
             tokio::select! {
                 biased;
-                Some(Ok(follower)) = copies.join_next() => drop(catching_up.remove(&follower)),
+                Some(Ok(follower)) = copies.join_next() => {
+                    catching_up.remove(&follower);
+                }
                 () = self.changed.notified() => {}
             }
         }
     }
 
+    /// Tries once to get a follower in sync, and returns its id either way. A failure delays the return, because `run`
+    /// starts the next attempt right afterwards.
     async fn attempt_catch_up(self: Arc<Self>, follower: ServerId) -> ServerId {
         if self.catch_up(&follower).await.is_none() {
             tracing::debug!(shard = %self.name.shard, "the follower {follower} has not caught up");
@@ -196,8 +204,9 @@ impl LocalShard {
 
         *role = ShardRole::default();
         if self.context.store.get(&self.name).is_some() {
+            let sync = false;
             // `store` has already reported any error, which shuts the server down.
-            let _ = self.store(ReplicaChange::Delete, false).await;
+            let _ = self.store(ReplicaChange::Delete, sync).await;
         }
     }
 }

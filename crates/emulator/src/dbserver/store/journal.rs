@@ -1,4 +1,7 @@
 //! The journal: a [log file](crate::wal) to which every change is appended as a record.
+//!
+//! Opening the journal replays its records. So that it does not grow without end, it is rewritten from time to time
+//! with a single record for each log or shard.
 
 use std::path::Path;
 

@@ -42,7 +42,8 @@ pub(crate) type ShardStore = LocalStore<Replica>;
 pub(crate) type LogDisk = Disk<PersistentState>;
 pub(crate) type ShardDisk = Disk<Replica>;
 
-/// Clones share the contents.
+/// A map of logs or shards. Reads are always served from memory; the medium only makes writes survive a restart. Clones
+/// share the contents.
 #[derive(Clone, Debug)]
 pub(crate) struct LocalStore<T: Stored> {
     contents: Arc<Mutex<StoreContents<T>>>,
@@ -119,6 +120,8 @@ impl<T: Stored> LocalStore<T> {
         Ok(())
     }
 
+    /// Appends records to the journal and applies them. Both happen under the journal's lock, so that a rewrite, which
+    /// is made from the contents in memory, cannot miss a record.
     fn write_journal(&self, journal: &mut Journal, records: Vec<T::Record>, sync: bool) -> Result<()> {
         journal.write(&records, sync)?;
         self.apply(records);

@@ -98,6 +98,7 @@ fn contains_index(indexes: &[Value], index: &Value) -> bool {
     index_id(index).is_some_and(|id| indexes.iter().any(|listed| index_id(listed) == Some(id)))
 }
 
+/// Returns whether each planned shard has reported an index to Current.
 fn is_on_all_shards(collection: &GroupCollection, index: &Value) -> bool {
     let Some(id) = index_id(index) else { return false };
     let mut reports = collection.shards().iter().map(|shard| collection.current_shard(shard));
@@ -115,6 +116,7 @@ pub(super) fn update_shards(group: &CollectionGroup) -> Option<GroupAction> {
     let mut changes = BTreeMap::new();
     for (id, collection) in &group.collections {
         let Some(plan) = &collection.plan else { continue };
+        // The n-th shard of each collection is stored in the n-th log.
         let shards = collection.shards().iter().zip(&servers).filter_map(|(shard, servers)| {
             // The servers of a log that is not in the Plan stay the same.
             let servers = servers.as_ref().or_else(|| plan.shards.as_ref()?.get(shard));

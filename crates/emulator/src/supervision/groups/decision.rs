@@ -1,4 +1,8 @@
 //! The decision table: the first row that applies to a group is executed.
+//!
+//! The rows are, in order: remove a group without collections, create one that is not planned, copy its attributes,
+//! adjust its logs, add or drop a collection, copy properties, copy the servers of shards, and report that the group
+//! has *converged*, which means that it has reached the version of its Target.
 
 use agencysh_model::{GroupPlan, LogTarget, MutableAttributes, ServerId};
 use rand::rngs::StdRng;
@@ -91,6 +95,9 @@ enum RemovalOrder {
 }
 
 /// Returns the Target of a log after its next step; `None` if it complies with the attributes of its group.
+///
+/// A step makes one change: it corrects the configuration, or else removes a server that is no longer known, or else
+/// adds or removes one participant. The result is also `None` if there is no server to add.
 fn next_target(
     log: &LogTarget,
     planned_leader: Option<&ServerId>,

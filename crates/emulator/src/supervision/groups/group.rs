@@ -1,4 +1,7 @@
 //! Reads a group with its collections and logs.
+//!
+//! Anyone can write to the agency, so entries may be invalid. An invalid collection or log is recorded as an error, and
+//! the rest of its group is still supervised.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -49,7 +52,7 @@ impl CollectionGroup {
     /// Reads a group; `None` if it has no valid Target, an invalid Plan, or so many shards that it needs more than
     /// [`MAX_NEW_IDS`] ids. Adds each invalid entry to `errors`.
     pub(super) fn read(tree: &Tree, database: &str, id: &str, errors: &mut Vec<InvalidEntry>) -> Option<Self> {
-        let (target, plan) = valid(read_target_and_plan(tree, database, id), errors).flatten()?;
+        let (target, plan) = ok_or_record(read_target_and_plan(tree, database, id), errors).flatten()?;
 
         let sheaves = plan.iter().flat_map(|plan| &plan.shard_sheaves);
         let logs = sheaves
@@ -62,7 +65,7 @@ impl CollectionGroup {
         for id in ids.into_iter().filter(|id| !id.is_empty()) {
             let is_in_target = target.collections.contains_key(id);
             let group = if is_in_target { Some(target.id) } else { None };
-            if let Some(collection) = valid(GroupCollection::read(tree, database, id, group), errors) {
+            if let Some(collection) = ok_or_record(GroupCollection::read(tree, database, id, group), errors) {
                 collections.insert(id.clone(), collection);
             }
         }
@@ -157,9 +160,11 @@ impl GroupCollection {
 }
 
 impl GroupLog {
+    /// Reads a log of a group. A Target that names another group or has the wrong id is left out, so that it is never
+    /// changed on behalf of this group.
     fn read(tree: &Tree, database: &str, group: u64, id: u64, errors: &mut Vec<InvalidEntry>) -> Self {
         let path = paths::target_log(database, id);
-        let target: Option<LogTarget> = valid(tree.read(&path), errors).flatten();
+        let target: Option<LogTarget> = ok_or_record(tree.read(&path), errors).flatten();
         let has_other_group = target.as_ref().and_then(group_of).is_some_and(|owner| owner != group);
         if has_other_group || !tree.has(&path) {
             errors.push(InvalidEntry::NotInGroup { path });
@@ -169,7 +174,7 @@ impl GroupLog {
             id,
             has_other_group,
             target: target.filter(|target| !has_other_group && target.id == id),
-            plan: valid(tree.read(&paths::plan_log(database, id)), errors).flatten(),
+            plan: ok_or_record(tree.read(&paths::plan_log(database, id)), errors).flatten(),
             target_version: tree.target_version(&paths::current_log(database, id)),
         }
     }
@@ -200,7 +205,7 @@ fn group_of(log: &LogTarget) -> Option<u64> {
 }
 
 /// Returns a valid entry, or else adds its error to `errors`.
-fn valid<T>(entry: Result<T, impl Into<InvalidEntry>>, errors: &mut Vec<InvalidEntry>) -> Option<T> {
+fn ok_or_record<T>(entry: Result<T, impl Into<InvalidEntry>>, errors: &mut Vec<InvalidEntry>) -> Option<T> {
     match entry {
         Ok(entry) => Some(entry),
         Err(error) => {

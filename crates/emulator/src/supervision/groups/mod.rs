@@ -3,6 +3,9 @@
 //! A group is checked when it or the health of servers has changed; at most one row of the decision table applies to
 //! it, and becomes one transaction.
 //!
+//! All collections of a group have the same number of shards. Their n-th shards form a *shard sheaf*, which is stored
+//! in the group's n-th log. The Target says what a group should be, and the supervision moves the Plan towards it.
+//!
 //! * `stage`: the stage of a round; finds the groups that have to be checked
 //! * `group`: reads a group with its collections and logs
 //! * `servers`: the DB-servers that a group can use

@@ -30,6 +30,8 @@ impl ClusterServers {
 }
 
 /// Returns the configuration of the logs of a group.
+///
+/// A satellite group has a replica on every known server, and its write concern is a majority of them.
 pub(super) fn log_config(attributes: &MutableAttributes, servers: &ClusterServers) -> LogTargetConfig {
     let (write_concern, soft_write_concern) = if attributes.is_satellite() {
         let known = servers.known().count() as u64;

@@ -40,6 +40,7 @@ impl GroupSupervisor {
         };
 
         // All groups may depend on the health of the servers.
+        // When it changes, comparing with an empty tree makes every group count as changed.
         let before = if servers.health == self.health {
             &self.tree
         } else {

@@ -1,5 +1,9 @@
 //! `cleanOutServer` moves all shards and logs away from a server that is to be removed; `resignLeadership` only hands
 //! their leadership to other servers, for example ahead of a restart.
+//!
+//! Both jobs lock the server, list it in `ToBeCleanedServers`, and leave the work to subjobs: `moveShard` for shards
+//! and `reconfigureReplicatedLog` for logs. `shrink_cluster` creates a `cleanOutServer` job on its own when the cluster
+//! has more DB-servers than requested.
 
 use agencysh_model::{JobKind, JobState, LogTarget, Role, Server, Shard, Transaction, Tree, paths, server_id};
 use rand::rngs::StdRng;
@@ -38,6 +42,8 @@ impl Goal {
 /// Maximum duration of `resignLeadership` in seconds.
 const RESIGN_TIMEOUT_SECONDS: u64 = 86_400;
 
+/// Executes a step of either job: starts it, waits for its subjobs, or ends it. Here, only `cleanOutServer` can be
+/// aborted on request, and only `resignLeadership` times out.
 pub(super) fn step(context: &JobContext<'_>, random: &mut StdRng) -> StepResult {
     let job = context.job;
     let ServerParameters { server, undo_moves } = job.parameters()?;
@@ -89,6 +95,11 @@ fn start(context: &JobContext<'_>, server: String, goal: Goal, random: &mut StdR
     Ok(vec![started.push(paths::TO_BE_CLEANED_SERVERS, server)])
 }
 
+/// Adds a subjob for each log that the server has to leave or to stop leading. A log without another healthy
+/// participant is skipped.
+///
+/// A cleanout names a new leader only if the Target requests this server as the leader. A resignation also does so if
+/// the server merely leads according to the Plan.
 fn add_log_subjobs(start: &mut JobStart<'_>, tree: &Tree, server: &str, goal: Goal, random: &mut StdRng) {
     let is_cleanout = goal == Goal::CleanOut;
     for (database, log) in logs(tree) {
@@ -122,6 +133,8 @@ fn add_log_subjobs(start: &mut JobStart<'_>, tree: &Tree, server: &str, goal: Go
     }
 }
 
+/// Adds a `moveShard` subjob for each shard that the server has to give up or to stop leading. If no server can take
+/// over a shard, a cleanout fails, whereas a resignation skips that shard.
 fn add_shard_subjobs(
     start: &mut JobStart<'_>,
     tree: &Tree,
@@ -276,6 +289,8 @@ pub(crate) fn shrink_cluster(round: &mut Round<'_>, ids: &mut IdPool) -> RoundRe
     Ok(())
 }
 
+/// Chooses the last available server, provided that there are more than requested, that no job is open, and that the
+/// remaining servers suffice for every replication factor.
 fn server_to_remove(tree: &Tree) -> Option<&str> {
     let requested = tree.number(paths::NUMBER_OF_DB_SERVERS)?;
     let has_no_jobs = |state: JobState| tree.children(&state.path()).next().is_none();

@@ -1,5 +1,8 @@
 //! Failover of a DB-server: the `failedServer` job, and its subjobs `failedLeader` and `failedFollower` for shards with
 //! replication version 1.
+//!
+//! `failedServer` locks the server, creates the subjobs and waits for them. `failedLeader` plans another leader, and
+//! waits until Current shows it. `failedFollower` plans a new follower and finishes in the same step.
 
 use std::time::SystemTime;
 
@@ -25,15 +28,19 @@ struct FailedServer {
     not_before: Option<String>,
 }
 
+/// Executes a step of `failedServer`. It finishes when all subjobs have ended, whether or not they succeeded.
 pub(super) fn step(context: &JobContext<'_>) -> StepResult {
     let parameters: FailedServer = context.job.parameters()?;
-    match context.job.state {
-        JobState::ToDo => start(context, &parameters),
-        _ if context.has_open_subjobs() => Err(EarlyExit::Wait),
-        _ => Ok(vec![context.finish()]),
+    if context.job.state == JobState::ToDo {
+        return start(context, &parameters);
     }
+    if context.has_open_subjobs() {
+        return Err(EarlyExit::Wait);
+    }
+    Ok(vec![context.finish()])
 }
 
+/// Starts `failedServer`. If other jobs hold the server's lock, it only aborts those that move shards or leaderships.
 fn start(context: &JobContext<'_>, parameters: &FailedServer) -> StepResult {
     let JobContext { job, tree, .. } = *context;
     let server = &*parameters.server;
@@ -56,6 +63,23 @@ fn start(context: &JobContext<'_>, parameters: &FailedServer) -> StepResult {
     }
 
     tracing::info!(server, job = job.id, "starting the failover of a server");
+    let mut started = create_subjobs(context, parameters)
+        .transaction
+        .lock_server(server, &job.id)
+        .when_equal(paths::health_status(server), HealthStatus::Failed);
+
+    // A new reboot id makes the cluster treat the server as restarted, even if it was only unreachable.
+    let reboot_id = paths::reboot_id(server);
+    if tree.has(&reboot_id) {
+        started = started.increment(reboot_id).increment(paths::CURRENT_VERSION);
+    }
+    Ok(vec![started])
+}
+
+/// Prepares the start of `failedServer`, with a subjob for each shard in which the server can be replaced.
+fn create_subjobs<'a>(context: &JobContext<'a>, parameters: &FailedServer) -> JobStart<'a> {
+    let JobContext { job, tree, .. } = *context;
+    let server = &*parameters.server;
     let no_delay = timestamp(SystemTime::UNIX_EPOCH);
     let not_before = parameters.not_before.as_ref().unwrap_or(&no_delay);
     let mut start = JobStart::new(context);
@@ -84,15 +108,7 @@ fn start(context: &JobContext<'_>, parameters: &FailedServer) -> StepResult {
         start.add_shard_subjob(kind, &shard, subjob);
     }
 
-    let mut started = start
-        .transaction
-        .lock_server(server, &job.id)
-        .when_equal(paths::health_status(server), HealthStatus::Failed);
-    let reboot_id = paths::reboot_id(server);
-    if tree.has(&reboot_id) {
-        started = started.increment(reboot_id).increment(paths::CURRENT_VERSION);
-    }
-    Ok(vec![started])
+    start
 }
 
 #[derive(Debug, Deserialize)]
@@ -141,6 +157,8 @@ pub(super) fn replace_leader(context: &JobContext<'_>, random: &mut StdRng) -> S
     }
 }
 
+/// Starts `failedLeader`: plans one of the possible successors as the leader of the shard and of the shards that are
+/// distributed like it. A `moveShard` job that holds the shard's lock is aborted first.
 fn start_replacement(
     context: &JobContext<'_>,
     parameters: &FailedLeader,
@@ -171,6 +189,8 @@ fn start_replacement(
     // The failed leader stays planned, as the last follower.
     planned.push(from);
 
+    // `planned` includes the failed leader, so a list as long as the factor is still one working replica short. Without
+    // a factor, no follower is added.
     let replication_factor = shard.collection.replication_factor().unwrap_or(0);
     if parameters.adds_follower && planned.len() as u64 <= replication_factor {
         planned.extend(choose_random(group.new_followers(), random));
@@ -236,6 +256,7 @@ pub(super) fn replace_follower(context: &JobContext<'_>, random: &mut StdRng) ->
     shard.servers[index] = new;
     shard.servers.push(from);
 
+    // This job is never pending, so what a start would record is added to its final entry.
     let mut entry = context.entry();
     entry["timeStarted"] = json!(timestamp(context.now));
     entry["toServer"] = json!(new);
