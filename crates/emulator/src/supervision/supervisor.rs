@@ -41,6 +41,7 @@ pub(crate) async fn run(agent: SupervisionHandle) {
     }
 }
 
+/// Runs rounds until the leadership ends or a round panics. The writes of a round are committed before the next starts.
 async fn run_rounds(leadership: Leadership) -> RoundResult {
     let mut supervisor = Supervisor::default();
     let mut random = environment::rng();
@@ -51,7 +52,8 @@ async fn run_rounds(leadership: Leadership) -> RoundResult {
         let started = Instant::now();
 
         if settings.enabled {
-            // A round over many logs would block other tasks for too long.
+            // A round over many logs would block other tasks for too long. The supervisor and the random number
+            // generator move to the blocking thread, and come back with its result.
             let mut agency = leadership.clone();
             let settings = settings.clone();
             let task = run_blocking(move || {
@@ -82,7 +84,8 @@ async fn run_rounds(leadership: Leadership) -> RoundResult {
     }
 }
 
-/// Remaining time until the next round.
+/// Remaining time until the next round. Despite its name, `frequency` is the pause in seconds after a round that took
+/// no time. The pause shrinks linearly, down to zero after a round that took a second.
 fn delay(settings: &SupervisionConfig, took: Duration) -> Duration {
     let seconds = (1.0 - took.as_secs_f64()).max(0.0) * settings.frequency.max(0.0);
     Duration::try_from_secs_f64(seconds).unwrap_or(Duration::from_secs(1))
@@ -119,14 +122,17 @@ pub(super) struct Supervisor {
 }
 
 impl Supervisor {
+    /// Runs all stages once, unless the cluster is in maintenance. The order matters: later stages decide by the new
+    /// health, and the jobs run last so that they can start in the round that creates them.
     pub(super) fn round(&mut self, round: &mut Round<'_>) -> RoundResult {
         // The first server of a cluster has not written the initial tree yet.
         if round.tree()?.children(paths::SUPERVISION).next().is_none() {
             return Ok(());
         }
 
+        // Refill the pool if it is empty. If that fails, the stages that need ids leave their work to a later round.
         self.ids.reserve(round, 1)?;
-        if self.maintenance.is_on(round)? {
+        if self.maintenance.update_and_check(round)? {
             return persist_mode(round, "Maintenance");
         }
         round.agency.write_transient(&set_mode(round, "Normal"));

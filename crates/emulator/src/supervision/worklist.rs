@@ -21,6 +21,7 @@ impl Worklist {
     pub(super) fn update(&mut self, tree: &Tree, sections: &[&str], shared_paths: &[&str]) {
         let mut before = std::mem::replace(&mut self.tree, tree.clone());
         if !before.is_same_at(tree, shared_paths) {
+            // Compared with an empty tree, every collection has changed.
             before = Tree::default();
         }
 

@@ -64,12 +64,12 @@ impl FileFormat {
     }
 }
 
-/// Reads four little-endian bytes.
+/// Reads four little-endian bytes. Callers pass a field of exactly that length; any other length gives 0.
 pub(crate) fn read_u32(bytes: &[u8]) -> u32 {
     bytes.try_into().map(u32::from_le_bytes).unwrap_or_default()
 }
 
-/// Reads eight little-endian bytes.
+/// Reads eight little-endian bytes. Callers pass a field of exactly that length; any other length gives 0.
 pub(crate) fn read_u64(bytes: &[u8]) -> u64 {
     bytes.try_into().map(u64::from_le_bytes).unwrap_or_default()
 }

@@ -2,6 +2,10 @@
 //!
 //! A frame has a header of 24 bytes and a payload without zero bytes (lines of JSON). After the last frame
 //! the file ends, or contains zeros. So an incomplete write can be distinguished from later damage.
+//!
+//! That difference decides whether a server can start. A *torn* frame is a last write that a crash interrupted, and is
+//! dropped. A *damaged* frame may have been complete once, so dropping it could lose acknowledged records. `WalFrame`
+//! builds a frame, and `read` tells these cases apart.
 
 use std::io;
 use std::ops::Range;
@@ -104,6 +108,7 @@ impl WalFrame {
 /// Writes the header of a frame whose payload begins at [`HEADER_BYTES`].
 fn write_header(frame: &mut [u8], number: u64) {
     let (header, payload) = frame.split_at_mut(HEADER_BYTES);
+    // `WalFrame::add` rejects a payload whose length does not fit.
     let length = u32::try_from(payload.len()).unwrap_or(u32::MAX);
     header[MAGIC_FIELD].copy_from_slice(&MAGIC);
     header[PAYLOAD_LENGTH].copy_from_slice(&length.to_le_bytes());
@@ -175,14 +180,17 @@ pub(super) fn read(bytes: &[u8]) -> FrameRead<'_> {
         return FrameRead::End;
     }
 
-    // A frame is written only after the previous one is on disk.
+    // A frame is written only after the previous one is on disk, so a torn frame has no valid one after it.
     if contains_valid_frame(bytes) || !is_torn(bytes, header) {
         return FrameRead::Damaged;
     }
     FrameRead::Torn
 }
 
-/// Returns whether an invalid last frame is an incomplete write.
+/// Returns whether an invalid last frame is an incomplete write. `header` is `None` if it is invalid itself.
+///
+/// The sectors of a write may reach the device in any order, and those that did not read as zeros. So a frame is torn
+/// if it has zeros where a complete one would not, rather than just wrong bytes.
 fn is_torn(bytes: &[u8], header: Option<FrameHeader>) -> bool {
     let written = bytes.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1);
     let length = match header {

@@ -1,4 +1,7 @@
 //! A log file: a header, and frames with consecutive numbers.
+//!
+//! A new file comes from `LogFile::create`. An existing one has to go through `replay`, which finds the end of its
+//! complete frames without changing it. `ReplayedFile::reopen` then removes a torn frame and allows appending.
 
 use std::fs::{self, File, OpenOptions};
 use std::io;
@@ -24,7 +27,7 @@ pub(crate) enum FileSize {
 }
 
 impl FileSize {
-    /// The field in the file header.
+    /// The field in the file header, where 0 stands for a growing file.
     fn encode(self) -> [u8; 8] {
         match self {
             Self::Fixed(size) => size.to_le_bytes(),
@@ -184,8 +187,9 @@ pub(crate) fn replay(
             return Err(replayed.damaged("a frame is missing before this one"));
         }
 
+        let is_first_frame = !replayed.has_frames();
         for record in frame::records(payload) {
-            apply(record, !replayed.has_frames()).map_err(|reason| replayed.damaged(reason.to_string()))?;
+            apply(record, is_first_frame).map_err(|reason| replayed.damaged(reason.to_string()))?;
         }
         replayed.next_frame = Some(number + 1);
         replayed.end = align((replayed.end + frame::HEADER_BYTES + payload.len()) as u64) as usize;
@@ -200,6 +204,7 @@ pub(crate) struct ReplayedFile {
     size: FileSize,
     /// Position after the last complete frame.
     end: usize,
+    /// `None` if the file has no frame and continues no other file. The numbers then start at 1.
     next_frame: Option<u64>,
     is_torn: bool,
 }

@@ -1,4 +1,11 @@
 //! Async jobs: requests with the header `x-arango-async`, and `/_api/job`.
+//!
+//! Such a request gets status 202 at once and runs in the background. With the value `true`, its response is dropped.
+//! With `store`, the client gets a job id, and the response stays in the `JobTable` until it is fetched or deleted,
+//! expires, or has to make room for newer ones.
+//!
+//! Ordinary requests pass through this file too: `authenticate_and_run` authenticates a request before it decides how
+//! to run it, because only authenticated clients may start jobs, and a job belongs to its user.
 
 use std::any::Any;
 use std::collections::BTreeMap;
@@ -55,6 +62,7 @@ pub(crate) struct AsyncJobs {
     /// Set if the server has users.
     users: OnceLock<Arc<dyn UserDirectory>>,
     table: Mutex<JobTable>,
+    /// Each running job holds one permit, which enforces `max_jobs`.
     permits: Arc<Semaphore>,
     tasks: BackgroundTasks,
 }
@@ -65,7 +73,9 @@ struct JobTable {
     jobs: BTreeMap<u64, AsyncJob>,
     /// The users that have started jobs; absent for jobs of superusers.
     owners: BTreeMap<u64, Arc<str>>,
+    /// Number of jobs that are `Done`.
     results: usize,
+    /// Total size of their response bodies.
     result_bytes: usize,
 }
 
@@ -215,7 +225,8 @@ impl AsyncJobs {
         let lifetime = self.limits.job_result_lifetime;
         loop {
             tokio::time::sleep(lifetime.min(MAX_CLEANUP_INTERVAL)).await;
-            lock(&self.table).remove_done(None, |since| since + lifetime < environment::system_now());
+            let superuser = None;
+            lock(&self.table).remove_done(superuser, |since| since + lifetime < environment::system_now());
         }
     }
 }
@@ -306,12 +317,14 @@ async fn start_job(jobs: Arc<AsyncJobs>, request: Request<Body>, next: NextHandl
         if let Some(id) = id {
             owner.store_result(id, response).await;
         }
+        // This moves the permit into the future, so that the job counts as running until it ends or is cancelled.
         drop(permit);
     });
 
     let mut response = response::empty(StatusCode::ACCEPTED);
     if let Some(job) = poll_once(job).await {
         let task = jobs.tasks.spawn(job);
+        // The job may have finished or been cancelled in the meantime.
         if let Some(id) = id
             && let Some(AsyncJob::Running(handle)) = lock(&jobs.table).jobs.get_mut(&id)
         {
@@ -325,8 +338,10 @@ async fn start_job(jobs: Arc<AsyncJobs>, request: Request<Body>, next: NextHandl
     Ok(response)
 }
 
-/// Runs a job until it has to wait; `None` if it is finished. So a poll is registered before its client
-/// gets the job id, and no later write of this client can precede it.
+/// Runs a job until it has to wait; `None` if it is finished.
+///
+/// This matters for a long poll of the agency: it is registered before its client gets the job id, so no later write
+/// of this client can precede it.
 async fn poll_once(mut job: BoxFuture<'static, ()>) -> Option<BoxFuture<'static, ()>> {
     let first = poll_fn(|context| Poll::Ready(job.as_mut().poll(context))).await;
     match first {

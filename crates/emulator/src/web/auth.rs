@@ -1,4 +1,8 @@
-//! Authentication of requests with superuser tokens (agency-protocol.md §11).
+//! Authentication of requests.
+//!
+//! All servers accept superuser tokens (agency-protocol.md §11). Coordinators also accept the password or session token
+//! of a user. Without either, only `OPTIONS` and public paths are allowed. A server without secrets treats everyone as
+//! a superuser, but refuses writes from foreign web pages.
 
 use std::fmt::Debug;
 use std::sync::Arc;
@@ -19,6 +23,7 @@ const PUBLIC_PATHS: [&str; 3] = ["/_admin/server/availability", "/_open/", "/_ad
 /// JWT secrets of a server; never shown by `Debug`.
 #[derive(Clone, Debug)]
 pub struct JwtSecrets {
+    /// Never empty: if there is no secret, `new` adds a random one, which no client knows.
     secrets: Arc<[JwtSecret]>,
     own_tokens: Arc<TokenSource>,
 }
@@ -126,6 +131,8 @@ fn authenticate_user(header: &HeaderValue, secrets: &[JwtSecret], users: &dyn Us
     Some(user.to_owned())
 }
 
+/// Returns whether a path needs no token: it does not start with `/_`, or it starts with one of `PUBLIC_PATHS`.
+///
 /// Coordinators percent-decode a path for the lookup, so `/%5fapi` has to be as protected as `/_api`.
 fn is_public(raw_path: &str) -> bool {
     let path = RequestPath::new(raw_path).text;

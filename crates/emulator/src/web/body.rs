@@ -26,6 +26,8 @@ static LOGINS: Semaphore = Semaphore::const_new(1024);
 const MAX_INLINE_DECODE_BYTES: usize = 256 << 10;
 
 /// Reads a body and undoes its content encoding. `limit` applies before and after decompression.
+///
+/// A body of the type `application/x-arango-dump` is received, but counts as empty.
 pub(crate) async fn read(headers: &HeaderMap, body: Body, limit: usize) -> ApiResult<Bytes> {
     let bytes = receive(headers, body, limit).await?;
     let bytes = match decoder_for(headers, &bytes)? {
@@ -171,6 +173,8 @@ pub(crate) enum MalformedBody {
 }
 
 /// Parses a body in the format of its content type; `None` if it is empty.
+///
+/// The outer error is a failure of the server, as for `decode`. The inner one is the client's fault.
 pub(crate) async fn parse(headers: &HeaderMap, body: Bytes) -> ApiResult<Result<Option<Value>, MalformedBody>> {
     let format = BodyFormat::named(headers.get(header::CONTENT_TYPE));
     decode(body, move |bytes| parse_as(format, bytes)).await

@@ -44,13 +44,13 @@ impl FailurePoints {
 
 pub(super) fn routes<S: MonitoredServer>() -> Routes<S> {
     Routes::<S>::new()
-        .get("/_admin/debug/failat", async |_, _| confirmed())
+        .get("/_admin/debug/failat", async |_, _| respond_true())
         .delete("/_admin/debug/failat", async |server, _| {
             let names = lock(&server.info().failure_points.0).clone();
             for name in &names {
                 remove(&*server, name);
             }
-            confirmed()
+            respond_true()
         })
         .get("/_admin/debug/failat/{name}", async |server, request| {
             list(&*server, &request)
@@ -60,10 +60,10 @@ pub(super) fn routes<S: MonitoredServer>() -> Routes<S> {
         })
         .delete("/_admin/debug/failat/{name}", async |server, request| {
             remove(&*server, &name(&request));
-            confirmed()
+            respond_true()
         })
         // The emulator has no race control, so there is none to reset.
-        .delete("/_admin/debug/raceControl", async |_, _| confirmed())
+        .delete("/_admin/debug/raceControl", async |_, _| respond_true())
         .put("/_admin/debug/crash", async |server, _| {
             tracing::warn!("{} crashes, as a client has requested", server.info().id);
             environment::crash().await;
@@ -94,7 +94,7 @@ fn set(server: &impl MonitoredServer, request: &ApiRequest) -> ApiResult {
     }
 
     info.failure_points.set(&name);
-    confirmed()
+    respond_true()
 }
 
 fn remove(server: &impl MonitoredServer, name: &str) {
@@ -113,6 +113,6 @@ fn name(request: &ApiRequest) -> String {
         .into_owned()
 }
 
-fn confirmed() -> ApiResult {
+fn respond_true() -> ApiResult {
     Ok(response::ok(&json!(true)))
 }

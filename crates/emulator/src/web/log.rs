@@ -22,7 +22,7 @@ pub use agencysh_logging::{LogLevel, LogLevelError, TopicLevels};
 /// Number of log messages that are kept for clients.
 const MAX_ENTRIES: usize = 2048;
 
-/// The numbers that clients use for levels, by position.
+/// All levels. The position of each is the number that clients use for it.
 const LEVELS: [LogLevel; 6] = [
     LogLevel::Fatal,
     LogLevel::Error,
@@ -151,6 +151,7 @@ async fn change_levels(control: &LogControl, request: &ApiRequest) -> ApiResult<
     Ok(levels)
 }
 
+/// Applies an object such as `{"all": "info", "agency": "trace"}`. After an error, `levels` may be partly changed.
 fn apply(levels: &mut TopicLevels, changes: &Json) -> ApiResult<()> {
     let changes = changes.as_object().into_iter().flatten();
     // `all` comes first, so that it does not override single topics

@@ -26,8 +26,11 @@ pub(super) fn unserved(path: &RequestPath, query: &str) -> Vec<String> {
 /// The parameters that are served, or that have no effect on ArangoDB's responses; `None` if all are.
 #[rustfmt::skip]
 fn served(path: &RequestPath) -> Option<&'static [&'static str]> {
+    if path.text == REQUEST_PATH {
+        return None;
+    }
+
     Some(match path.segments()[..] {
-        _ if path.text == REQUEST_PATH => return None,
         ["_admin", "echo"] | ["_api", "agency" | "agency_priv", ..] => return None,
         ["_admin", "cluster", ..] => &["DBserver", "ServerID", "details", "id", "minimum", "number"],
         ["_admin", "log", ..] => &["level", "offset", "search", "size", "sort", "start", "upto"],

@@ -1,4 +1,7 @@
 //! Responses of request handlers, encoded as JSON or VelocyPack as the request's headers ask.
+//!
+//! Handlers do not know the format. Functions such as `ok` and `value` leave the body empty, and attach the value to
+//! the response as an extension. `encode` turns it into the body afterwards, so such a response must pass through it.
 
 use std::sync::Arc;
 

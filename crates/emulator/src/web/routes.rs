@@ -2,6 +2,10 @@
 //!
 //! Routing comes after authentication, async jobs and the normalization of the path, which apply to unknown paths as
 //! well.
+//!
+//! By then the request has been parsed into an `ApiRequest`, so axum is only used to select the handler. It gets a
+//! stand-in request with the method and the normalized path, which carries the server and the real request as an
+//! extension. `ErasedHandler` takes them out again, and adds the path parameters that axum has matched.
 
 use std::any::Any;
 use std::borrow::Cow;
@@ -151,6 +155,7 @@ fn router_path(path: &RequestPath, segments: Segments) -> String {
     uri
 }
 
+/// Sends the stand-in request through the router.
 async fn call(router: &Router, segments: Segments, routed: RoutedRequest) -> ApiResult {
     let ApiRequest { method, path, .. } = &routed.request;
     let uri = router_path(path, segments);

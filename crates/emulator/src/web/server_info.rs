@@ -176,12 +176,13 @@ impl ServerInfo<'_> {
     }
 }
 
-/// Converts `3.12.7` to 31207.
+/// Converts `3.12.7` to 31207. Each part gets two digits; a missing or invalid one counts as 0.
 pub(crate) fn version_number(version: &str) -> u64 {
-    let mut parts = version.split(['.', '-']).map(|part| part.parse::<u64>().unwrap_or(0));
-    // Each part has two digits.
-    let [major, minor, patch] = std::array::from_fn(|_| parts.next().unwrap_or(0).min(99));
-    major * 10_000 + minor * 100 + patch
+    let part = |index: usize| {
+        let digits = version.split(['.', '-']).nth(index).unwrap_or("0");
+        digits.parse::<u64>().unwrap_or(0).min(99)
+    };
+    part(0) * 10_000 + part(1) * 100 + part(2)
 }
 
 /// A response in the text format of Prometheus.

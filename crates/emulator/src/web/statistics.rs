@@ -1,4 +1,8 @@
 //! Statistics of a server: as JSON for `/_admin/statistics`, as text for Prometheus.
+//!
+//! The listener counts connections and requests in `ServerStatistics`. For a report, these counts and the state of the
+//! process become *figures*, ArangoDB's term for single values, each of which has a name in both formats. The response
+//! times are a histogram rather than a single value, so each format adds them separately.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
@@ -174,7 +178,8 @@ impl ServerStatistics {
     /// Counts a request with the time until its response.
     pub(super) fn record_request(&self, method: &Method, is_async: bool, duration: Duration) {
         let position = METHODS.iter().position(|figure| figure.method == method.as_str());
-        self.requests[position.unwrap_or(METHODS.len() - 1)].fetch_add(1, Ordering::Relaxed);
+        let other_methods = METHODS.len() - 1;
+        self.requests[position.unwrap_or(other_methods)].fetch_add(1, Ordering::Relaxed);
         if is_async {
             self.async_requests.fetch_add(1, Ordering::Relaxed);
         }

@@ -79,6 +79,7 @@ impl UnsupportedRecorder {
         lock(&self.record).active.clone()
     }
 
+    /// Edits the record and saves it. The lock is held for both, so that an older version cannot replace a newer file.
     fn change(&self, edit: impl FnOnce(&mut UnsupportedRecord)) {
         let mut record = lock(&self.record);
         edit(&mut record);
@@ -95,7 +96,8 @@ impl UnsupportedRecorder {
 fn write(record: &UnsupportedRecord, folder: &Path) -> io::Result<()> {
     let mut staged = StagedFile::new_in(folder, 0o600)?;
     staged.file().write_all(&serde_json::to_vec(record)?)?;
-    staged.rename(&folder.join(FILE_NAME), true)
+    let overwrite = true;
+    staged.rename(&folder.join(FILE_NAME), overwrite)
 }
 
 fn printable(entry: &str) -> String {
@@ -167,6 +169,7 @@ impl RequestEntries {
         Box::new(|request| Box::pin(self.run(request, next)))
     }
 
+    /// Runs the handler, and then records what it does not report itself: a missing route, or ignored query parameters.
     async fn run(self: Arc<Self>, request: Request<Body>, next: NextHandler) -> Response {
         let method = request.method().clone();
         let uri = request.uri().clone();

@@ -1,5 +1,11 @@
 //! `addFollower` and `removeFollower`: adjust the number of replicas of a shard; replication version 1. The supervision
 //! creates these jobs for shards with too few or too many replicas.
+//!
+//! The first half of this file executes the jobs. Each changes the Plan once and finishes without becoming `Pending`.
+//! The second half, `ReplicationFactorCheck`, is the stage of a round that creates them. The cluster may change in
+//! between, so a job decides again whether it is needed.
+//!
+//! In every list of servers, the first one is the leader.
 
 use std::collections::HashSet;
 
@@ -12,7 +18,7 @@ use super::eligibility::{choose_random, eligible_servers, is_prototype};
 use super::{EarlyExit, JobContext, Lock, ShardParameters, StepResult};
 use crate::supervision::{IdPool, Round, RoundResult, Worklist};
 
-/// The replication factor of satellite collections.
+/// The replication factor of satellite collections, which get a replica on every eligible server.
 pub(super) const SATELLITE: u64 = 0;
 
 #[derive(Debug, Deserialize)]
@@ -48,6 +54,7 @@ fn lacks_follower(tree: &Tree, shard: &Shard<'_>, replication_factor: u64) -> bo
     ((shard.servers.len() - failed_followers(tree, shard)) as u64) < replication_factor
 }
 
+/// Executes `addFollower`: appends a random server to the planned ones, or waits if none is available.
 pub(super) fn add_follower(context: &JobContext<'_>, random: &mut StdRng) -> StepResult {
     let parameters: AddFollower = context.job.parameters()?;
     replan_shard(context, &parameters.shard, |shard, replication_factor| {
@@ -62,6 +69,7 @@ pub(super) fn add_follower(context: &JobContext<'_>, random: &mut StdRng) -> Ste
     })
 }
 
+/// Executes `removeFollower`. Despite its name, one job may remove several followers.
 pub(super) fn remove_follower(context: &JobContext<'_>) -> StepResult {
     let parameters: ShardParameters = context.job.parameters()?;
     replan_shard(context, &parameters, |shard, replication_factor| {
@@ -105,6 +113,7 @@ fn remaining<'a>(
     let mut remaining = servers.to_vec();
     let alive = servers.iter().filter(|server| is_alive(server)).count() as u64;
     if alive < replication_factor {
+        // No replica can be spared, not even a failed one.
         return Some(remaining);
     }
 
@@ -130,7 +139,10 @@ fn remaining<'a>(
     Some(remaining)
 }
 
-/// Plans other servers for a shard and finishes the job.
+/// Plans other servers for a shard and the shards that are distributed like it, and finishes the job.
+///
+/// `decide` gets the shard and its replication factor, and returns the new list of servers. It is only called while no
+/// job holds the lock of the shard.
 fn replan_shard<'a>(
     context: &JobContext<'a>,
     parameters: &'a ShardParameters,
@@ -173,9 +185,11 @@ impl ReplicationFactorCheck {
         let tree = round.tree()?;
 
         // Compare by value: the list depends on the server locks, which change with each move of a shard.
-        let eligible: Vec<_> = eligible_servers(&tree, |_| false).map(str::to_owned).collect();
+        let exclude_none = |_: &str| false;
+        let eligible: Vec<_> = eligible_servers(&tree, exclude_none).map(str::to_owned).collect();
         if eligible != self.eligible_servers {
             self.eligible_servers = eligible;
+            // To a new worklist, every collection has changed, so all are checked again.
             self.worklist = Worklist::default();
         }
         self.worklist.update(&tree, &[paths::PLAN_COLLECTIONS], &SERVER_PATHS);
@@ -203,37 +217,56 @@ fn new_job(round: &Round<'_>, tree: &Tree, kind: JobKind, shard: &Shard<'_>) -> 
     job
 }
 
+/// The shards and servers that open jobs work on. The check leaves their replicas to those jobs.
+struct OpenWork<'a> {
+    shards: HashSet<&'a str>,
+    /// Servers whose `failedServer` job has not started, and so has no subjobs for their shards yet.
+    failing_servers: HashSet<&'a str>,
+}
+
+impl<'a> OpenWork<'a> {
+    fn read(tree: &'a Tree) -> Self {
+        let mut shards = HashSet::new();
+        let mut failing_servers = HashSet::new();
+        for state in JobState::OPEN {
+            for (_, job) in tree.children(&state.path()) {
+                match JobKind::of(job) {
+                    // As in ArangoDB, this job does not keep the check away from its shard.
+                    Some(JobKind::FailedFollower) => {}
+                    Some(JobKind::FailedServer) if state == JobState::ToDo => {
+                        failing_servers.extend(child_str(job, "server"));
+                    }
+                    _ => shards.extend(child_str(job, "shard")),
+                }
+            }
+        }
+        Self {
+            shards,
+            failing_servers,
+        }
+    }
+
+    fn affects(&self, shard: &Shard<'_>) -> bool {
+        self.shards.contains(shard.name)
+            || shard
+                .servers
+                .iter()
+                .any(|server| self.failing_servers.contains(server_id(server)))
+            || shard.lock() != Lock::Free
+    }
+}
+
 /// Returns the jobs that are needed, up to `MAX_JOBS` in `ToDo`.
+///
+/// A collection leaves the worklist only when none of its shards needs a job. So a shard that is busy now, or whose job
+/// exceeds the limit, is checked again in a later round.
 fn needed_jobs(round: &Round<'_>, tree: &Tree, worklist: &mut Worklist) -> Vec<Json> {
     let todo = tree.children(paths::TODO_JOBS).map(|(_, job)| job);
     let waiting = todo
         .filter(|job| matches!(JobKind::of(job), Some(JobKind::AddFollower | JobKind::RemoveFollower)))
         .count();
 
-    // Shards that other jobs work on are left to those jobs. As in ArangoDB, `failedFollower` is an exception.
-    let mut busy_shards = HashSet::new();
-    let mut failing_servers = HashSet::new();
-    for state in JobState::OPEN {
-        for (_, job) in tree.children(&state.path()) {
-            match JobKind::of(job) {
-                Some(JobKind::FailedFollower) => {}
-                Some(JobKind::FailedServer) if state == JobState::ToDo => {
-                    failing_servers.extend(child_str(job, "server"));
-                }
-                _ => busy_shards.extend(child_str(job, "shard")),
-            }
-        }
-    }
-
-    let is_busy = |shard: &Shard<'_>| {
-        busy_shards.contains(shard.name)
-            || shard
-                .servers
-                .iter()
-                .any(|server| failing_servers.contains(server_id(server)))
-            || shard.lock() != Lock::Free
-    };
-
+    let open_work = OpenWork::read(tree);
     let limit = MAX_JOBS.saturating_sub(waiting);
     let mut jobs = Vec::new();
     worklist.retain_while(|database, id| {
@@ -246,7 +279,7 @@ fn needed_jobs(round: &Round<'_>, tree: &Tree, worklist: &mut Worklist) -> Vec<J
         for shard in collection.into_iter().flat_map(|collection| collection.shards()) {
             let Some(kind) = needed_job(tree, &shard) else { continue };
             needs_work = true;
-            if !is_busy(&shard) {
+            if !open_work.affects(&shard) {
                 jobs.push(new_job(round, tree, kind, &shard));
             }
         }

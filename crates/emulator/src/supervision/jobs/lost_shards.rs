@@ -6,6 +6,10 @@ use serde_json::json;
 
 use crate::supervision::{IdPool, Round, RoundResult, Worklist};
 
+/// Removes the lost shards of all collections that may have changed.
+///
+/// A collection stays on the worklist until a round finds no lost shard in it. That retries the removals that got no
+/// job id or failed a precondition.
 pub(crate) fn remove_lost_shards(round: &mut Round<'_>, ids: &mut IdPool, worklist: &mut Worklist) -> RoundResult {
     let tree = round.tree()?;
     let sections = [CURRENT_COLLECTIONS, paths::PLAN_COLLECTIONS];
@@ -40,7 +44,8 @@ fn removal(round: &Round<'_>, job_id: u64, database: &str, collection: &str, sha
         .increment(paths::CURRENT_VERSION)
 }
 
-/// Returns the names of the lost shards of a collection.
+/// Returns the names of the lost shards of a collection. A shard is lost if it is still in Current although its
+/// collection has left the Plan, and its last reported leader has failed or left the cluster.
 fn lost_shards<'a>(tree: &'a Tree, database: &str, collection: &str) -> Vec<&'a str> {
     if tree.has(&paths::plan_collection(database, collection)) || tree.uses_replication2(database) {
         return Vec::new();

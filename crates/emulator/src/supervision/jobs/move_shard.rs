@@ -1,4 +1,8 @@
-//! `moveShard`: moves a shard from one server to another. This file handles replication version 2.
+//! `moveShard`: moves a shard from one server to another.
+//!
+//! This file has the parameters and checks that both replication versions share, and the move for version 2. There a
+//! shard belongs to a replicated log, so the job only changes the Target of that log and waits until the log
+//! supervision has carried it out. The steps for version 1 are in `move_shard_replication1`.
 
 use agencysh_model::{HealthStatus, JobKind, JobState, LogTarget, ParticipantFlags, Transaction, Tree, paths};
 use serde::Deserialize;
@@ -24,11 +28,13 @@ pub(super) struct MoveShard {
     /// True if the leadership returns after a restart of `from_server`.
     #[serde(default)]
     try_undo: bool,
+    /// The version of the log's Target that contains the move. Set when the job starts; replication version 2 only.
     expected_target_version: Option<u64>,
 }
 
+/// Starts, advances or aborts the job.
 pub(super) fn step(context: &JobContext<'_>) -> StepResult {
-    let JobContext { job, tree, now } = *context;
+    let JobContext { job, tree, .. } = *context;
     let parameters: MoveShard = job.parameters()?;
     if job.abort_requested() {
         return Ok(abort(context, "aborted on request"));
@@ -46,6 +52,14 @@ pub(super) fn step(context: &JobContext<'_>) -> StepResult {
         };
     }
 
+    step_replication2(context, &parameters)
+}
+
+/// Writes the move to the Target of the shard's log if the job is in `ToDo`. Otherwise finishes the job as soon as the
+/// log has converged to that Target.
+fn step_replication2(context: &JobContext<'_>, parameters: &MoveShard) -> StepResult {
+    let JobContext { job, tree, now } = *context;
+    let database = &*parameters.shard.database;
     let mut shards = tree.shard_logs(database, &parameters.shard.collection).into_iter();
     let (_, log) = shards
         .find(|(shard, _)| *shard == parameters.shard.shard)
@@ -54,7 +68,7 @@ pub(super) fn step(context: &JobContext<'_>) -> StepResult {
     let target = read_target(tree, database, &log)?;
 
     if job.state == JobState::ToDo {
-        let changed = target_after_move(&target, &parameters)?;
+        let changed = target_after_move(&target, parameters)?;
         let started = job
             .start(now, json!({ "expectedTargetVersion": changed.version }))
             .lock_shard(&parameters.shard.shard, &job.id)
@@ -64,7 +78,7 @@ pub(super) fn step(context: &JobContext<'_>) -> StepResult {
 
     wait_for_convergence(tree, database, &log, parameters.expected_target_version)?;
     let from_server_has_replica = target.participants.contains_key(&*parameters.from_server);
-    Ok(vec![finish_move(context, &parameters, from_server_has_replica)])
+    Ok(vec![finish_move(context, parameters, from_server_has_replica)])
 }
 
 /// Finishes the job. If requested, the leadership returns to the old leader after a restart, provided that server
@@ -74,7 +88,8 @@ pub(super) fn finish_move(
     parameters: &MoveShard,
     from_server_has_replica: bool,
 ) -> Transaction {
-    if !(parameters.try_undo && parameters.is_leader && from_server_has_replica) {
+    let returns_leadership = parameters.try_undo && parameters.is_leader && from_server_has_replica;
+    if !returns_leadership {
         return context.finish();
     }
 
@@ -83,6 +98,8 @@ pub(super) fn finish_move(
     finish_and_return_leadership(context, shard, from, JobKind::MoveShard, context.entry())
 }
 
+/// Fails the job. With replication version 1, this also reverts the Plan if possible; the Target of a log stays as the
+/// job has left it.
 pub(super) fn abort(context: &JobContext<'_>, reason: &str) -> Vec<Transaction> {
     let mut failed = context.fail(reason);
     if context.job.state == JobState::Pending
@@ -93,7 +110,8 @@ pub(super) fn abort(context: &JobContext<'_>, reason: &str) -> Vec<Transaction> 
     vec![failed]
 }
 
-/// Checks whether the job can start.
+/// Checks whether the job can start. It waits for obstacles that may pass, such as a lock or a `BAD` server, and fails
+/// for the others.
 fn check_start(tree: &Tree, parameters: &MoveShard) -> Result<(), EarlyExit> {
     let to = tree.server(&parameters.to_server);
     let status = to.status();

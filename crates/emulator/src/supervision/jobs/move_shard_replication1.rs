@@ -1,14 +1,29 @@
 //! `moveShard` with replication version 1: the new server gets a replica, the old leader resigns, the new one takes
 //! over, the old replica is removed.
+//!
+//! The job does not store its progress, but derives it from the planned servers of the shard, of which the first is
+//! the leader. Moving the leader from A to C takes these steps, and Current has to confirm each before the next:
+//!
+//! ```text
+//! [A, B]       before the job
+//! [A, B, C]    C copies the data
+//! [_A, B, C]   the `_` asks A to resign
+//! [C, B, A]    C takes over
+//! [C, B]       A drops its replica, unless `remainsFollower` is set
+//! ```
+//!
+//! Moving a follower needs only the first and the last step. Each step applies to the whole group of the shard: itself
+//! and the shards that are distributed like it.
 
 use std::iter::once;
 
 use agencysh_model::{Shard, Transaction, Tree, server_id};
 use serde_json::json;
 
-use super::followers::is_alive;
+use super::followers::{SATELLITE, is_alive};
 use super::{EarlyExit, JobContext, MoveShard, StepResult, finish_move};
 
+/// Locks the shard and the new server, and plans that server as the last follower unless it has a replica already.
 pub(super) fn start(context: &JobContext<'_>, parameters: &MoveShard) -> StepResult {
     let JobContext { job, tree, now } = *context;
     let from = &*parameters.from_server;
@@ -21,7 +36,8 @@ pub(super) fn start(context: &JobContext<'_>, parameters: &MoveShard) -> StepRes
 
     let index = shard.servers.iter().position(|server| *server == from);
     let index = index.ok_or("the old server has no replica")?;
-    if (index == 0) != parameters.is_leader {
+    let from_is_leader = index == 0;
+    if from_is_leader != parameters.is_leader {
         return Err("`isLeader` does not match the Plan".into());
     }
 
@@ -91,6 +107,7 @@ fn next_servers<'a>(
     // A failed follower is not replaced before this job has released the shard.
     let all_in_sync = servers.iter().all(|server| is_in_sync(server) || has_failed(server));
     let plan_is_executed = all_in_sync && current.iter().flatten().all(|server| is_planned(server));
+    // The default has no effect: an empty list lacks `to`, which fails the job below.
     let leader = servers.first().copied().unwrap_or_default();
 
     let has_unexpected_leader = parameters.is_leader && ![from, resigned, to].contains(&leader);
@@ -171,6 +188,8 @@ pub(super) fn revert(transaction: Transaction, context: &JobContext<'_>, paramet
 /// a follower before, so this decides whether the destination stays after an abort.
 fn is_surplus(tree: &Tree, shard: &Shard<'_>, server: &str) -> bool {
     let complete = shard.group().complete_copies();
+    // A replica that is in sync can only be replaced by others that are in sync and alive. For one that is not, all
+    // other planned servers count.
     let others = if complete.contains(&server) {
         complete
             .iter()
@@ -181,7 +200,7 @@ fn is_surplus(tree: &Tree, shard: &Shard<'_>, server: &str) -> bool {
     };
 
     let replication_factor = shard.collection.replication_factor();
-    replication_factor.is_some_and(|factor| (1..=others as u64).contains(&factor))
+    replication_factor.is_some_and(|factor| factor != SATELLITE && others as u64 >= factor)
 }
 
 #[cfg(test)]

@@ -13,6 +13,7 @@ struct ReconfigureLog {
     log_id: u64,
     operations: Vec<LogOperation>,
     undo_set_leader: Option<UndoSetLeader>,
+    /// The version of the Target that contains the operations. Set when the job starts.
     expected_version: Option<u64>,
     /// The leader at the start of the job, if `undoSetLeader` is true.
     former_leader: Option<ServerId>,
@@ -41,6 +42,8 @@ enum OperationKind {
     RemoveParticipant,
 }
 
+/// Starts the job, or finishes it once the log has converged. With `undoSetLeader`, finishing also adds an entry to
+/// `Target/ReturnLeadership`.
 pub(super) fn step(context: &JobContext<'_>) -> StepResult {
     let parameters: ReconfigureLog = context.job.parameters()?;
     let tree = context.tree;
@@ -67,6 +70,7 @@ pub(super) fn step(context: &JobContext<'_>) -> StepResult {
     Ok(vec![finish_and_return_leadership(context, &id, &leader, kind, reverse)])
 }
 
+/// Applies all operations in one new version of the Target, and stores in the job what `step` needs to finish it.
 fn start(context: &JobContext<'_>, parameters: &ReconfigureLog, target: &LogTarget) -> StepResult {
     let mut changed = target.with_next_version();
     for LogOperation { operation, participant } in &parameters.operations {
@@ -116,7 +120,7 @@ pub(super) fn wait_for_convergence(
 ) -> Result<(), EarlyExit> {
     let expected = expected_version.ok_or("unreadable: the expected version is missing")?;
     let converged = tree.target_version(&paths::current_log(database, id));
-    if converged >= Some(expected) {
+    if converged.is_some_and(|version| version >= expected) {
         Ok(())
     } else {
         Err(EarlyExit::Wait)

@@ -1,4 +1,9 @@
 //! `Target/ReturnLeadership`: returns the leadership of logs and shards to a server after its restart.
+//!
+//! A job that takes the leadership from a server can leave an entry there, whose key is the name of the shard or the id
+//! of the log. Once the server is `GOOD` with a higher reboot id, the entry gets a job that moves the leadership back.
+//! The entry is removed when that job has ended, when there is nothing to return, or after `RESTART_TIMEOUT` without
+//! a restart.
 
 use std::time::{Duration, SystemTime};
 
@@ -16,6 +21,7 @@ use crate::supervision::{IdPool, Round, RoundResult};
 /// Maximum time until the restart of the server.
 const RESTART_TIMEOUT: Duration = Duration::from_secs(20 * 60);
 
+/// An entry. A valid one has either `reconfigure_replicated_log` or `move_shard`.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct LeadershipReturn {
@@ -98,7 +104,10 @@ pub(crate) fn return_leadership(round: &mut Round<'_>, ids: &mut IdPool) -> Roun
     round.apply_all(&transactions)
 }
 
-/// Returns the job that returns the leadership.
+/// Returns the job that gives the leadership back, if it is time to create it.
+///
+/// The early exits refer to the entry rather than to a job: it stays (`Wait`), is obsolete (`Finish`), or is unreadable
+/// (`Fail`).
 fn next_job(key: &str, entry: &Value, tree: &Tree, now: SystemTime) -> Result<Json, EarlyExit> {
     const OBSOLETE: EarlyExit = EarlyExit::Finish("expired, or nothing to return");
 
@@ -121,7 +130,8 @@ fn next_job(key: &str, entry: &Value, tree: &Tree, now: SystemTime) -> Result<Js
     }
     let job = job.ok_or(OBSOLETE)?;
 
-    let has_restarted = tree.number(&paths::reboot_id(server)) > Some(entry.reboot_id);
+    let reboot_id = tree.number(&paths::reboot_id(server));
+    let has_restarted = reboot_id.is_some_and(|id| id > entry.reboot_id);
     if has_restarted && tree.server(server).is_good() {
         Ok(job)
     } else {

@@ -1,6 +1,11 @@
 //! Executes all jobs of a round, and removes old ones.
 //!
-//! Subjobs have the id `<parent>-<n>`.
+//! A job advances in steps. A step is a function that gets a `JobContext` and returns either transactions or an
+//! `EarlyExit`, so `?` can make a job wait, finish or fail. Steps write nothing themselves and keep no state outside
+//! the tree, which lets a new leader continue any job.
+//!
+//! `JobRunner` selects the jobs and writes their transactions. The rest of this file is what the job types share:
+//! `JobContext`, `ShardParameters`, and `JobStart` for jobs with subjobs. Subjobs have the id `<parent>-<n>`.
 
 use std::collections::HashSet;
 use std::time::{Duration, SystemTime};
@@ -29,22 +34,24 @@ const RETENTION_INTERVAL: Duration = Duration::from_secs(10);
 pub(crate) struct JobRunner {
     /// Age of the leadership at the last search for old jobs.
     last_retention: Option<Duration>,
-    /// The tree that the last step has read.
+    /// The tree that the last step has read. The next step reuses its shard groups.
     last_tree: Tree,
     /// The last tree in which all open jobs were found valid.
     validated: Tree,
 }
 
 impl JobRunner {
-    /// Executes one step of each job: first the `failed*` jobs, then the other jobs in `ToDo` (only if there was no
-    /// `failed*` job), then those in `Pending`.
+    /// Executes one step of each job: first the `failed*` jobs, then the other jobs in `ToDo` (only if no
+    /// `failed*` job wrote anything), then those in `Pending`.
     pub(crate) fn run(&mut self, round: &mut Round<'_>) -> RoundResult {
         discard_invalid(round, &mut self.validated)?;
 
-        if !execute(round, &mut self.last_tree, JobState::ToDo, is_failover)? {
+        let failover_has_written = execute(round, &mut self.last_tree, JobState::ToDo, is_failover)?;
+        if !failover_has_written {
             execute(round, &mut self.last_tree, JobState::ToDo, |kind| !is_failover(kind))?;
         }
-        execute(round, &mut self.last_tree, JobState::Pending, |_| true)?;
+        let any_kind = |_: &str| true;
+        execute(round, &mut self.last_tree, JobState::Pending, any_kind)?;
 
         self.remove_old_jobs(round)
     }
@@ -92,6 +99,7 @@ fn discard_invalid(round: &mut Round<'_>, validated: &mut Tree) -> RoundResult {
         }
     }
 
+    // The transactions may fail, so a tree with invalid jobs has to be checked again.
     if invalid.is_empty() {
         *validated = tree;
     }
@@ -186,6 +194,8 @@ fn validate(job: &Job) -> Result<(), EarlyExit> {
     Ok(())
 }
 
+/// Fails a job, with the cleanup that its type needs. An invalid `moveShard` gets none, because its parameters cannot
+/// be used in paths.
 pub(super) fn abort(context: &JobContext<'_>, reason: &str) -> Vec<Transaction> {
     match context.job.kind() {
         Some(JobKind::CleanOutServer | JobKind::ResignLeadership) => clean_out_server::abort(context, reason),
@@ -194,7 +204,7 @@ pub(super) fn abort(context: &JobContext<'_>, reason: &str) -> Vec<Transaction> 
     }
 }
 
-/// Minimum time since the end of a job.
+/// A job counts as old, and may be removed, this long after its end.
 const MIN_FINISHED_JOB_AGE: Duration = Duration::from_secs(3600);
 
 /// Number of old jobs that are kept in `Finished`, and in `Failed`. Recent ones do not count.
@@ -207,6 +217,7 @@ fn remove_old(tree: &Tree, state: JobState, now: SystemTime) -> Option<Transacti
         return None;
     }
 
+    // A running job may still have to find out whether one of its subjobs has failed.
     let pending: HashSet<&str> = tree.children(&JobState::Pending.path()).map(|(id, _)| id).collect();
     let has_pending_parent = |id: &str| id.rsplit_once('-').is_some_and(|(parent, _)| pending.contains(parent));
     let mut old: Vec<_> = jobs
@@ -214,6 +225,8 @@ fn remove_old(tree: &Tree, state: JobState, now: SystemTime) -> Option<Transacti
         .filter(|(id, job)| !id.is_empty() && !has_pending_parent(id) && is_old(job, now))
         .map(|(id, job)| (child_str(job, "timeCreated"), id))
         .collect();
+
+    // Timestamps sort chronologically, so this spares the newest jobs and leaves those to be removed.
     old.sort();
     old.truncate(old.len().saturating_sub(MAX_OLD_JOBS));
 

@@ -1,5 +1,10 @@
 //! The supervision's actions and their effects on Plan and Current. Also defines `StatusReport`, and the transactions
 //! that write actions and reports.
+//!
+//! The checks of a log yield a `LogDecision`: at most one `LogAction`, and reports that explain what the log is waiting
+//! for. `transactions` applies the decision to copies of the Plan and of `supervision` in Current, and writes the
+//! differences. If the Target asks for it, the action is also appended to the trace, a list of the latest actions in
+//! Current. See `checks` for the effective and the assumed values.
 
 use agencysh_model::{
     CurrentSupervision, LogName, LogPlan, LogPlanConfig, LogProperties, LogTerm, ParticipantFlags, Participants,
@@ -14,7 +19,7 @@ use super::election::Election;
 /// The owner of logs that were created from a Target.
 pub(super) const TARGET_OWNER: &str = "target";
 
-/// A change of a log.
+/// A change of a log. Its serialized form appears in the trace.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(tag = "type", rename_all_fields = "camelCase")]
 pub(super) enum LogAction {
@@ -113,6 +118,7 @@ impl LogAction {
         }
 
         let mut plan = plan?.clone();
+        // Terms start at 1, so a log without a term gets that one next.
         let term = plan.term().unwrap_or(0);
         let ParticipantsConfig {
             generation,
@@ -156,6 +162,7 @@ impl LogAction {
             _ => return None,
         }
 
+        // The leader reports which generation it has committed, so each change of the configuration needs a new one.
         *generation = generation.saturating_add(1);
         Some(plan)
     }
@@ -253,7 +260,7 @@ pub(super) struct LogDecision {
 /// changes.
 pub(super) fn transactions(log: &ReplicatedLog, decision: &LogDecision, now: &str) -> Vec<Transaction> {
     let action = decision.action.as_ref();
-    let mut change = guarded(log, action);
+    let mut change = preconditions(log, action);
     if let Some(plan) = action.and_then(|action| action.apply_to_plan(log.plan.as_ref())) {
         change = change.increment(paths::PLAN_VERSION);
         change = match &log.plan {
@@ -283,7 +290,7 @@ pub(super) fn removal_transaction(name: &LogName) -> Transaction {
 
 /// Returns an empty transaction with the preconditions of an action: the Target exists, and neither the Plan nor the
 /// assumed write concern has changed.
-fn guarded(log: &ReplicatedLog, action: Option<&LogAction>) -> Transaction {
+fn preconditions(log: &ReplicatedLog, action: Option<&LogAction>) -> Transaction {
     let name = &log.name;
     let mut guarded = Transaction::new().when_exists(name.target());
     if action.is_none() {
@@ -340,5 +347,5 @@ fn trace(log: &ReplicatedLog, action: &LogAction, now: &str) -> Option<Transacti
 
     let entry = json!({ "time": now, "desc": action.description() });
     let push = json!({ "op": "push-queue", "new": entry, "len": length });
-    Some(guarded(log, Some(action)).operation(format!("{}/actions", log.name.current()), push))
+    Some(preconditions(log, Some(action)).operation(format!("{}/actions", log.name.current()), push))
 }

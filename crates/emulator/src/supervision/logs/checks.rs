@@ -1,4 +1,16 @@
 //! The checks of a log, in order. The first check that returns an action wins.
+//!
+//! `decide` lists them. Each compares one aspect of Target, Plan and Current, and returns `None` to pass on to the next
+//! check. A change that needs several actions, such as the removal of a participant, takes several rounds.
+//!
+//! The checks use these terms:
+//!
+//! * The *configuration* consists of the participants, their flags, the write concern and waitForSync. Each change gets
+//!   a new *generation*, which is *committed* once the leader reports it as such in Current.
+//! * The *effective* write concern is the one in the Plan. It follows the number of usable participants, between the
+//!   write concern and the soft write concern of the Target.
+//! * The *assumed* write concern and waitForSync are what an election may rely on for all committed entries. While a
+//!   change is not committed, they are the weaker of the old and the new value.
 
 use agencysh_model::{
     CurrentLeader, CurrentSupervision, LocalStatus, LogCurrent, LogPlan, LogPlanConfig, LogTarget, LogTargetConfig,
@@ -244,8 +256,10 @@ fn is_settled(log: &LogContext<'_>) -> bool {
 /// then removed. It stays while the others are too few for the write concern.
 fn remove_participant(log: &mut LogContext<'_>) -> Option<LogAction> {
     let reported = log.reported_leader()?;
+    // Nothing is removed before a leader has committed a configuration.
     reported.committed_participants_config.as_ref()?;
     let target = &log.target.participants;
+    // `add_participant` runs first, so the Plan has all participants of the Target, and counting them suffices.
     if log.plan.participants_config.participants.len() == target.len() {
         return None;
     }
@@ -321,6 +335,7 @@ fn effective_write_concern(target: &LogTargetConfig, servers: usize) -> u64 {
 
 /// Plans the effective write concern, then waitForSync.
 fn update_planned_config(log: &LogContext<'_>) -> Option<LogAction> {
+    // The actions below build on the assumed values, so those have to be in Current.
     log.supervision()?;
     let planned = log.plan.participants_config.config;
     let effective = log.effective_write_concern();

@@ -1,5 +1,12 @@
 //! Elections for terms without a leader, and the end of a leadership: the leader has failed, is no longer in the
 //! Target, or the Target requests another one.
+//!
+//! A new leader must have every committed entry. There are two ways to find one:
+//!
+//! * After a failure, the supervision plans a term without a leader. The participants confirm it and report their
+//!   *spearhead*, the last entry that they have. Given enough votes, one with the latest spearhead is elected.
+//! * While the old leader works, its successor is first *forced*, that is, required in every commit. Once that flag is
+//!   committed, the successor has all entries and takes over without an election.
 
 use std::collections::BTreeMap;
 
@@ -40,13 +47,18 @@ struct ElectionVerdict {
 const ELECTABLE: u8 = 0;
 
 impl ElectionVerdict {
+    /// `status` is the participant's report in the term of the election. The first obstacle decides.
     fn new(is_healthy: bool, flags: ParticipantFlags, status: Option<&LocalStatus>) -> Self {
-        let (code, message) = match status {
-            _ if !is_healthy => (1, "the server has failed"),
-            _ if !flags.allowed_as_leader => (3, "the server is not allowed as leader"),
-            None => (2, "the server has not confirmed the term"),
-            Some(status) if !status.snapshot_available => (4, "the server has no snapshot"),
-            Some(_) => (ELECTABLE, "the server can be elected"),
+        let (code, message) = if !is_healthy {
+            (1, "the server has failed")
+        } else if !flags.allowed_as_leader {
+            (3, "the server is not allowed as leader")
+        } else {
+            match status {
+                None => (2, "the server has not confirmed the term"),
+                Some(status) if !status.snapshot_available => (4, "the server has no snapshot"),
+                Some(_) => (ELECTABLE, "the server can be elected"),
+            }
         };
         Self { code, message }
     }
@@ -85,6 +97,11 @@ pub(super) fn elect_leader(log: &mut LogContext<'_>) -> Option<LogAction> {
     })
 }
 
+/// Counts the votes and finds the candidates with the latest spearhead. The caller decides whether the votes suffice.
+///
+/// A participant *attends* if it has reported in the term. It *votes* if it can be elected and is *clean*, which means
+/// that it cannot have lost acknowledged entries in a restart. If all participants attend, there is no better one to
+/// wait for, so the unclean ones vote too.
 fn hold_election(log: &LogContext<'_>, term: u64, participants_required: u64) -> Election {
     let mut details = BTreeMap::new();
     let mut eligible = Vec::new();
@@ -193,8 +210,7 @@ pub(super) fn replace_removed_leader(log: &mut LogContext<'_>) -> Option<LogActi
         .copied()
         .or_else(|| candidates.choose(log.random));
     let Some((id, flags)) = chosen else {
-        log.reports.push(StatusReport::SwitchLeaderFailed);
-        return None;
+        return report_obstacle(log, StatusReport::SwitchLeaderFailed);
     };
     Some(force(id, *flags))
 }
@@ -202,21 +218,40 @@ pub(super) fn replace_removed_leader(log: &mut LogContext<'_>) -> Option<LogActi
 /// Switches to the leader that the Target requests.
 pub(super) fn switch_to_requested_leader(log: &mut LogContext<'_>) -> Option<LogAction> {
     let requested = log.target.leader.as_ref()?;
+    // Without Current, nothing is known about the participants yet.
     log.current?;
-    let obstacle = match log.planned_flags(requested) {
-        None => StatusReport::TargetLeaderInvalid,
-        Some(_) if !log.health.is_ok(requested) => StatusReport::TargetLeaderFailed,
-        Some(_) if log.plan.leader()?.server_id == *requested => return None,
-        Some(_) if !log.has_snapshot(requested) => StatusReport::TargetLeaderSnapshotMissing,
-        Some(flags) if !flags.allowed_as_leader => StatusReport::TargetLeaderExcluded,
-        Some(flags) if !flags.forced => return Some(force(requested, flags)),
-        Some(_) if !log.is_committed() => return log.wait(StatusReport::WaitingForConfigCommitted),
-        Some(_) => match log.health.reboot_id(requested) {
-            Some(reboot_id) => return switch(log, requested, reboot_id),
-            None => StatusReport::TargetLeaderInvalid,
-        },
-    };
 
+    let Some(flags) = log.planned_flags(requested) else {
+        return report_obstacle(log, StatusReport::TargetLeaderInvalid);
+    };
+    if !log.health.is_ok(requested) {
+        return report_obstacle(log, StatusReport::TargetLeaderFailed);
+    }
+    if log.plan.leader()?.server_id == *requested {
+        return None;
+    }
+    if !log.has_snapshot(requested) {
+        return report_obstacle(log, StatusReport::TargetLeaderSnapshotMissing);
+    }
+    if !flags.allowed_as_leader {
+        return report_obstacle(log, StatusReport::TargetLeaderExcluded);
+    }
+
+    // The switch takes several rounds: force the participant, wait for the commit, then begin its term.
+    if !flags.forced {
+        return Some(force(requested, flags));
+    }
+    if !log.is_committed() {
+        return log.wait(StatusReport::WaitingForConfigCommitted);
+    }
+    match log.health.reboot_id(requested) {
+        Some(reboot_id) => switch(log, requested, reboot_id),
+        None => report_obstacle(log, StatusReport::TargetLeaderInvalid),
+    }
+}
+
+/// Reports why the leader cannot change. Unlike `LogContext::wait`, this lets the remaining checks run.
+fn report_obstacle(log: &mut LogContext<'_>, obstacle: StatusReport) -> Option<LogAction> {
     log.reports.push(obstacle);
     None
 }

@@ -50,6 +50,7 @@ impl LogSupervisor {
         logs.append(&mut self.retries);
         let servers = self.health.changed_servers(health);
         if !servers.is_empty() {
+            // Compared with an empty tree, every log has changed.
             let all = changed_logs(&Tree::default(), tree).into_iter();
             logs.extend(all.filter(|log| servers.iter().any(|id| uses_server(tree, log, id))));
         }

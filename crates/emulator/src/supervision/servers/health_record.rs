@@ -1,4 +1,7 @@
 //! Health status and health records of servers, and the effects of a changed status.
+//!
+//! Each record exists twice. The copy in the transient tree follows every change, including the times (`is_stored`).
+//! The copy in the persisted tree costs a replicated write, so it is only updated for other changes (`is_persisted`).
 
 use std::time::{Duration, SystemTime};
 
@@ -76,7 +79,7 @@ pub(super) fn is_persisted(record: &Json, persisted: Option<&Value>) -> bool {
     keys.all(|key| record[key].as_str().unwrap_or_default() == persisted(key).unwrap_or_default())
 }
 
-/// Returns the status for the time since the last heartbeat; `None` if there was none.
+/// Returns the status for the time since the last heartbeat. `age` is `None` if there was no heartbeat.
 pub(super) fn status_by_age(age: Option<Duration>, settings: &SupervisionConfig) -> HealthStatus {
     match age.map(|age| age.as_secs_f64()) {
         Some(age) if age <= settings.ok_threshold => HealthStatus::Good,
@@ -85,7 +88,8 @@ pub(super) fn status_by_age(age: Option<Duration>, settings: &SupervisionConfig)
     }
 }
 
-/// Returns the status to be persisted: a DB-server never changes from `GOOD` to `FAILED` directly.
+/// Returns the status to be persisted: a DB-server never changes from `GOOD` to `FAILED` directly. Its failover
+/// starts only on the change from `BAD` to `FAILED`.
 pub(super) fn clamped_status(
     role: Option<MemberRole>,
     before: Option<HealthStatus>,
@@ -101,8 +105,11 @@ pub(super) fn clamped_status(
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum StatusEffect {
     None,
+    /// A DB-server has failed: list it as such, and start the failover of its shards.
     CreateFailedServerJob,
+    /// A DB-server that is listed as failed has recovered.
     DeleteFailedServerEntry,
+    /// A coordinator has failed: increment its reboot id, which orphans its work, and end its role as Foxxmaster.
     EndCoordinatorInstance,
 }
 
@@ -115,8 +122,11 @@ pub(super) fn status_effect(
     after: HealthStatus,
 ) -> StatusEffect {
     let is_listed = tree.has(&paths::failed_server(id));
+    if before == Some(after) {
+        return StatusEffect::None;
+    }
+
     match (role, before, after) {
-        (_, before, after) if before == Some(after) => StatusEffect::None,
         (Some(MemberRole::DbServer), Some(HealthStatus::Bad), HealthStatus::Failed)
             if !is_listed && !tree.server(id).is_in_maintenance() =>
         {

@@ -21,7 +21,9 @@ pub(crate) struct ClusterMaintenance {
 
 impl ClusterMaintenance {
     /// Returns whether the cluster is in maintenance.
-    pub(crate) fn is_on(&mut self, round: &mut Round<'_>) -> RoundResult<bool> {
+    ///
+    /// The first call of a leadership also replaces the value `on`, which has no end, with an end time.
+    pub(crate) fn update_and_check(&mut self, round: &mut Round<'_>) -> RoundResult<bool> {
         let tree = round.tree()?;
         let is_first_round = !self.is_converted;
         self.is_converted = true;

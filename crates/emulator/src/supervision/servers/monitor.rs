@@ -1,4 +1,11 @@
-//! Checks the health of all servers.
+//! Checks the health of all servers, and removes those that have expired.
+//!
+//! Servers write heartbeats to the transient tree. The monitor notes by its own clock when it sees a new one, and the
+//! time since then makes a server `GOOD`, `BAD` or `FAILED`. A new leader has no such notes, so it first waits for
+//! heartbeats. A changed status is persisted along with its effect, such as a `failedServer` job.
+//!
+//! A server expires after `expired_servers_grace_period` without a heartbeat. It is then removed from the cluster,
+//! unless it has shards with replication version 1.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, SystemTime};
@@ -36,6 +43,15 @@ struct Acknowledgement {
     time: SystemTime,
 }
 
+/// What the heartbeats say about a server in one round.
+struct Assessment {
+    status: HealthStatus,
+    /// When its last heartbeat was noticed.
+    acknowledged: Option<SystemTime>,
+    /// True if this leader checks the server for the first time. Such a status is not persisted.
+    is_first: bool,
+}
+
 /// Delay before a new leader first looks for expired servers; capped at `1/12` of `expired_servers_grace_period`.
 const FIRST_CHECK_SECONDS: f64 = 300.0;
 
@@ -66,11 +82,6 @@ impl HealthMonitor {
             return Ok(());
         }
 
-        let now = Acknowledgement {
-            leadership_age: round.leadership_age,
-            time: round.now,
-        };
-
         let mut records = Transaction::new();
         let mut persisted = Vec::new();
         for id in planned_servers(&tree) {
@@ -87,17 +98,12 @@ impl HealthMonitor {
             }
 
             let heartbeat = heartbeat(&transient, id);
-            let (is_first, acknowledged) = self.observe(id, heartbeat, now);
-            let age =
-                acknowledged.map(|acknowledgement| round.leadership_age.saturating_sub(acknowledgement.leadership_age));
             let before = tree.server(id).status();
-            let status = match before {
-                // The age of a heartbeat is unknown the first time it is seen, so keep the previous status.
-                Some(before) if is_first => before,
-                _ => clamped_status(role, before, status_by_age(age, round.settings)),
-            };
-
-            let acknowledged = acknowledged.map(|acknowledgement| acknowledgement.time);
+            let Assessment {
+                status,
+                acknowledged,
+                is_first,
+            } = self.observe_and_assess(round, id, role, heartbeat, before);
             let record = health_record(&tree, id, name, heartbeat, acknowledged, status, round.now);
             // A busy cluster has many rounds in a second, and the times in a record are whole seconds.
             let path = paths::health(id);
@@ -108,7 +114,10 @@ impl HealthMonitor {
             if !is_first && !is_persisted(&record, tree.get(&path)) {
                 tracing::debug!(server = id, ?status, "health has changed");
                 let effect = status_effect(&tree, id, role, before, status);
-                persisted.extend(persist(round, ids, &tree, id, &record, effect).unwrap_or_default());
+                // Without transactions the record stays outdated, so the next round tries again.
+                if let Some(transactions) = health_change(round, ids, &tree, id, &record, effect) {
+                    persisted.extend(transactions);
+                }
             }
         }
 
@@ -117,6 +126,34 @@ impl HealthMonitor {
             round.agency.write_transient(&records);
         }
         round.apply_all(&persisted)
+    }
+
+    /// Notes the heartbeat of a server, and derives its new status. `before` is the persisted status.
+    fn observe_and_assess(
+        &mut self,
+        round: &Round<'_>,
+        id: &str,
+        role: Option<MemberRole>,
+        heartbeat: Option<&Value>,
+        before: Option<HealthStatus>,
+    ) -> Assessment {
+        let now = Acknowledgement {
+            leadership_age: round.leadership_age,
+            time: round.now,
+        };
+        let (is_first, last) = self.observe(id, heartbeat, now);
+
+        let age = last.map(|last| now.leadership_age.saturating_sub(last.leadership_age));
+        let status = match before {
+            // The age of a heartbeat is unknown the first time it is seen, so keep the previous status.
+            Some(before) if is_first => before,
+            _ => clamped_status(role, before, status_by_age(age, round.settings)),
+        };
+        Assessment {
+            status,
+            acknowledged: last.map(|last| last.time),
+            is_first,
+        }
     }
 
     /// Returns whether this agent has led for long enough that a missing heartbeat means a failed server.
@@ -181,7 +218,8 @@ impl HealthMonitor {
         (is_first, acknowledged)
     }
 
-    /// Removes the records of servers that are no longer in the Plan.
+    /// Removes the records of servers that are no longer in the Plan. Adds the deletions for the transient tree to
+    /// `records`, and returns those for the persisted tree.
     fn remove_stale_records(&mut self, tree: &Tree, transient: &Tree, records: &mut Transaction) -> Vec<Transaction> {
         let is_planned = |id: &str| planned_role(tree, id).is_some();
         self.heartbeats.retain(|id, _| is_planned(id));
@@ -208,7 +246,7 @@ fn stale_record_removal(id: &str) -> Transaction {
 
 /// Builds the transactions that store a changed health record and apply `effect`. Returns `None` if the server is not
 /// in the Plan, or if the effect needs a job id and none is left.
-fn persist(
+fn health_change(
     round: &Round<'_>,
     ids: &mut IdPool,
     tree: &Tree,

@@ -1,4 +1,12 @@
 //! Limits the number of connections, and selects which to close when a limit is reached.
+//!
+//! Clients must not be able to lock out the other agents (peers), so the two have separate limits. But only a request
+//! shows who has connected. A new connection therefore starts as a client if there is room, and otherwise as pending.
+//! A peer's request turns it into a peer connection. If it is still pending after its first request, that request is
+//! rejected and the connection ends.
+//!
+//! The limiter never touches a socket. It cancels the `closing` token of a connection, which from then on no longer
+//! counts, and the task that serves the connection ends it.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -106,7 +114,8 @@ impl ConnectionLimiter {
         if !self.make_room_for_client(&connections) {
             kind = ConnectionKind::Pending;
             if connections.count(kind) >= self.limits.max_pending.max(1) {
-                connections.close_one(kind, |_| true);
+                let any_state = |_: &ConnectionState| true;
+                connections.close_one(kind, any_state);
             }
         }
 
@@ -129,6 +138,18 @@ impl ConnectionLimiter {
             closing,
             limiter: self.clone(),
         })
+    }
+
+    /// Returns the kind that a connection has from this request on, and closes another one if that makes room for it.
+    /// A peer beyond `max_peers` is treated as a client.
+    fn promote(&self, connections: &ConnectionMap, current: ConnectionKind, is_peer: bool) -> ConnectionKind {
+        if current != ConnectionKind::Peer && is_peer && self.make_room_for_peer(connections) {
+            return ConnectionKind::Peer;
+        }
+        if current == ConnectionKind::Pending && self.make_room_for_client(connections) {
+            return ConnectionKind::Client;
+        }
+        current
     }
 
     /// Closes a client connection if that is necessary and possible. Returns whether there is room for another one.
@@ -170,7 +191,8 @@ pub(crate) struct TrackedConnection {
 impl TrackedConnection {
     /// Registers a request; `is_peer` checks whether it is another agent's.
     pub(super) fn begin_request(self: &Arc<Self>, is_peer: impl FnOnce() -> bool) -> ActiveRequest {
-        let is_peer = self.with(|state| state.kind) == ConnectionKind::Peer || is_peer();
+        // The callback runs outside the lock, and not at all for a known peer.
+        let is_peer = self.with_state(|state| state.kind) == ConnectionKind::Peer || is_peer();
 
         let limiter = &self.limiter;
         let mut connections = lock(&limiter.connections);
@@ -178,12 +200,7 @@ impl TrackedConnection {
             .0
             .get(&self.id)
             .map_or(ConnectionKind::Pending, |state| state.kind);
-        let kind = match current {
-            ConnectionKind::Peer => current,
-            _ if is_peer && limiter.make_room_for_peer(&connections) => ConnectionKind::Peer,
-            ConnectionKind::Pending if limiter.make_room_for_client(&connections) => ConnectionKind::Client,
-            _ => current,
-        };
+        let kind = limiter.promote(&connections, current, is_peer);
 
         let is_rejected = kind == ConnectionKind::Pending;
         if let Some(state) = connections.0.get_mut(&self.id) {
@@ -205,19 +222,19 @@ impl TrackedConnection {
 
     /// Requests begun so far.
     pub(super) fn request_count(&self) -> u64 {
-        self.with(|state| state.requests)
+        self.with_state(|state| state.requests)
     }
 
     pub(super) fn has_active_request(&self) -> bool {
-        self.with(|state| !state.is_idle())
+        self.with_state(|state| !state.is_idle())
     }
 
     pub(super) fn begin_body(&self) {
-        self.with(|state| state.incomplete_bodies += 1);
+        self.with_state(|state| state.incomplete_bodies += 1);
     }
 
     pub(super) fn end_body(&self, is_complete: bool) {
-        self.with(|state| {
+        self.with_state(|state| {
             state.incomplete_bodies -= 1;
             if !is_complete {
                 state.has_unread_body = true;
@@ -227,21 +244,21 @@ impl TrackedConnection {
 
     /// Set if a response was sent before the request body was fully read. Over HTTP/1, no other request can follow.
     pub(super) fn has_unread_body(&self) -> bool {
-        self.with(|state| state.has_unread_body)
+        self.with_state(|state| state.has_unread_body)
     }
 
     /// Called for a request with a valid token, or if none is needed. Unauthenticated connections are closed
     /// first when there are too many.
     pub(crate) fn set_authenticated(&self) {
-        self.with(|state| state.is_authenticated = true);
+        self.with_state(|state| state.is_authenticated = true);
     }
 
     pub(super) fn is_authenticated(&self) -> bool {
-        self.with(|state| state.is_authenticated)
+        self.with_state(|state| state.is_authenticated)
     }
 
-    /// Reads or changes the state of this connection.
-    fn with<T: Default>(&self, access: impl FnOnce(&mut ConnectionState) -> T) -> T {
+    /// Reads or changes the state of this connection. The default is never used, because only `drop` removes the state.
+    fn with_state<T: Default>(&self, access: impl FnOnce(&mut ConnectionState) -> T) -> T {
         lock(&self.limiter.connections)
             .0
             .get_mut(&self.id)
@@ -266,7 +283,7 @@ pub(super) struct ActiveRequest {
 
 impl Drop for ActiveRequest {
     fn drop(&mut self) {
-        self.connection.with(|state| {
+        self.connection.with_state(|state| {
             state.active_requests -= 1;
             state.last_activity = Instant::now();
         });

@@ -1,4 +1,9 @@
 //! The HTTP listener of a server and its connections.
+//!
+//! `run` is the entry point. For a socket, `accept` starts a task for each connection, which does the TLS handshake if
+//! needed and lets hyper `serve` it, within `connection_limits` and `timeouts`. In a simulation there are no
+//! connections, and `receive` starts a task for each request. Both ways lead through `deliver`, which can inject
+//! faults, to `respond`, which calls the handler of the server.
 
 mod connection_limits;
 mod timeouts;
@@ -305,6 +310,7 @@ async fn respond(
     let mut response = handle(request).await;
 
     if method == Method::CONNECT && response.status().is_success() {
+        // HTTP allows neither a body nor a `Content-Length` here.
         *response.body_mut() = Body::empty();
     } else if let Some(length) = response.body().size_hint().exact() {
         // hyper omits this for HEAD, and for empty bodies in HTTP/2.

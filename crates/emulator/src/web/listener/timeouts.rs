@@ -1,5 +1,8 @@
 //! Timeouts for clients that send request headers or bodies, or receive responses, too slowly.
 //!
+//! `LimitedBody` watches the body of one request. `TimeoutStream` wraps the socket, and watches request headers and
+//! responses. It does not parse HTTP: it knows that headers are complete when the connection's request count rises.
+//!
 //! tower-http's timeouts serve a different purpose. They see neither request headers nor the socket, and limit the
 //! pause between two parts of a body, or its total time. Here the limit is a minimum rate; see [`StallTimeout`].
 
@@ -67,6 +70,7 @@ impl LimitedBody {
         }
     }
 
+    /// Tells the connection how the body has ended. Only the first call counts, so `drop` cannot undo a completion.
     fn end(&mut self, is_complete: bool) {
         if let Some(connection) = self.connection.take() {
             connection.end_body(is_complete);
@@ -76,7 +80,8 @@ impl LimitedBody {
 
 impl Drop for LimitedBody {
     fn drop(&mut self) {
-        self.end(false);
+        let is_complete = false;
+        self.end(is_complete);
     }
 }
 
@@ -92,7 +97,7 @@ impl Body for LimitedBody {
         };
 
         if let Some(Ok(frame)) = &frame {
-            this.timeout.transferred(frame.data_ref().map_or(0, Bytes::len));
+            this.timeout.record_transfer(frame.data_ref().map_or(0, Bytes::len));
         }
 
         let is_complete = match &frame {
@@ -101,7 +106,7 @@ impl Body for LimitedBody {
             Some(Err(_)) => false,
         };
         if is_complete {
-            this.end(true);
+            this.end(is_complete);
         }
 
         Poll::Ready(frame.map(|frame| frame.map_err(BodyError::Connection)))
@@ -120,6 +125,7 @@ impl Body for LimitedBody {
 /// not work: a client that sends one byte per second would never reach it, and never finish.
 #[derive(Debug)]
 pub(super) struct StallTimeout {
+    /// The initial budget, and its upper limit: a fast start does not earn a longer stall.
     max: Duration,
     bytes_per_second: u32,
     remaining: Duration,
@@ -143,7 +149,8 @@ impl StallTimeout {
         *self.waiting_since.get_or_insert(now) + self.remaining
     }
 
-    fn transferred_at(&mut self, bytes: usize, now: Instant) {
+    /// Ends a wait: subtracts its duration from the budget, and adds the time that `bytes` may take.
+    fn record_transfer_at(&mut self, bytes: usize, now: Instant) {
         let waited = self.waiting_since.take().map_or(Duration::ZERO, |since| now - since);
         let bytes = u32::try_from(bytes).unwrap_or(u32::MAX);
         let gained = Duration::from_secs(1) * bytes / self.bytes_per_second;
@@ -152,8 +159,8 @@ impl StallTimeout {
     }
 
     /// Extends the timeout after a transfer.
-    pub(super) fn transferred(&mut self, bytes: usize) {
-        self.transferred_at(bytes, Instant::now());
+    pub(super) fn record_transfer(&mut self, bytes: usize) {
+        self.record_transfer_at(bytes, Instant::now());
     }
 
     /// Called while no byte can be transferred; ready after the deadline.
@@ -219,7 +226,7 @@ impl<S: ClientStream> TimeoutStream<S> {
     }
 
     /// Starts the header timeout at the first bytes of a request.
-    fn received(&mut self, bytes: &[u8]) {
+    fn start_head_timer(&mut self, bytes: &[u8]) {
         let requests = self.connection.request_count();
         if bytes.is_empty() || self.connection.has_active_request() {
             return;
@@ -236,7 +243,8 @@ impl<S: ClientStream> TimeoutStream<S> {
         }
     }
 
-    fn is_head_overdue(&mut self, context: &mut Context<'_>) -> bool {
+    /// Returns whether the header timeout has expired. While it runs, the task is woken at its end.
+    fn poll_head_overdue(&mut self, context: &mut Context<'_>) -> bool {
         let requests = self.connection.request_count();
         match &mut self.head_timer {
             Some((before, timer)) if *before == requests => timer.as_mut().poll(context).is_ready(),
@@ -249,9 +257,13 @@ impl<S: ClientStream> TimeoutStream<S> {
     }
 
     /// Applies the write timeout to the result of a write.
-    fn written(&mut self, context: &mut Context<'_>, written: Poll<io::Result<usize>>) -> Poll<io::Result<usize>> {
+    fn apply_write_timeout(
+        &mut self,
+        context: &mut Context<'_>,
+        written: Poll<io::Result<usize>>,
+    ) -> Poll<io::Result<usize>> {
         if let Poll::Ready(Ok(bytes)) = written {
-            self.write_timeout.transferred(bytes);
+            self.write_timeout.record_transfer(bytes);
         }
         if written.is_ready() {
             return written;
@@ -293,10 +305,10 @@ impl<S: ClientStream> AsyncRead for TimeoutStream<S> {
         let this = self.get_mut();
         let before = buffer.filled().len();
         if Pin::new(&mut this.stream).poll_read(context, buffer)?.is_ready() {
-            this.received(buffer.filled().get(before..).unwrap_or_default());
+            this.start_head_timer(buffer.filled().get(before..).unwrap_or_default());
             return Poll::Ready(Ok(()));
         }
-        if this.is_head_overdue(context) {
+        if this.poll_head_overdue(context) {
             return Poll::Ready(Err(timeout("timeout while reading request headers")));
         }
         Poll::Pending
@@ -307,7 +319,7 @@ impl<S: ClientStream> AsyncWrite for TimeoutStream<S> {
     fn poll_write(self: Pin<&mut Self>, context: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
         let this = self.get_mut();
         let written = Pin::new(&mut this.stream).poll_write(context, bytes);
-        this.written(context, written)
+        this.apply_write_timeout(context, written)
     }
 
     fn poll_write_vectored(
@@ -317,7 +329,7 @@ impl<S: ClientStream> AsyncWrite for TimeoutStream<S> {
     ) -> Poll<io::Result<usize>> {
         let this = self.get_mut();
         let written = Pin::new(&mut this.stream).poll_write_vectored(context, bytes);
-        this.written(context, written)
+        this.apply_write_timeout(context, written)
     }
 
     fn is_write_vectored(&self) -> bool {
@@ -358,7 +370,7 @@ mod tests {
         let begin = Instant::now();
         (0..10_000).find(|second| {
             let deadline = timeout.deadline(begin + *second * SECOND);
-            timeout.transferred_at(bytes, begin + (*second + 1) * SECOND);
+            timeout.record_transfer_at(bytes, begin + (*second + 1) * SECOND);
             deadline < begin + (*second + 1) * SECOND
         })
     }
@@ -379,7 +391,7 @@ mod tests {
     fn earlier_transfers_do_not_extend_the_timeout_beyond_its_maximum() {
         let mut timeout = timeout();
         let now = Instant::now();
-        timeout.transferred_at(1 << 30, now);
+        timeout.record_transfer_at(1 << 30, now);
         assert_eq!(timeout.deadline(now), now + 30 * SECOND);
     }
 }
