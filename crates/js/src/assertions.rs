@@ -25,6 +25,9 @@ use crate::{Call, Optional, Result, error};
 const MAX_DEPTH: usize = 500;
 
 /// The string that `assertEqual` compares: the sorted keys and the values at all depths, separated by `#`.
+///
+/// For example, both `{ b: [7], a: 1 }` and `{ a: "1", b: { 0: 7 } }` give `a#1#b#0#7`. An object that occurs again is
+/// written as `&` and its serial number, which also ends cycles.
 #[derive(Default)]
 struct FlatText {
     text: String,
@@ -137,7 +140,8 @@ fn failure(
     error::throw(ctx, failure)
 }
 
-/// An assertion about one value.
+/// Throws `assert.<name>` unless `holds` accepts the value. The error reads `<actual> <problem>`, as in "0 is not
+/// true". An omitted value is `undefined`.
 fn check(
     ctx: &Call,
     name: &str,
@@ -154,7 +158,8 @@ fn check(
     Err(failure(ctx, name, message, &problem, &[("actual", &actual)]))
 }
 
-/// An assertion about an expected and an actual value.
+/// Throws `assert.<name>` unless `holds(expected, actual)`. The error reads `<actual> <problem> <expected>`; for the
+/// two assertions of equality, the paths at which the values differ follow.
 fn compare(
     ctx: &Call,
     name: &str,

@@ -56,6 +56,7 @@ impl Encoding {
 
     fn bytes(self, ctx: &Call, text: &str) -> Result<Vec<u8>> {
         match self {
+            // Both keep the low byte of each UTF-16 code unit.
             Self::Ascii | Self::Latin1 => Ok(text.encode_utf16().map(|unit| unit.to_le_bytes()[0]).collect()),
             Self::Base64 => Ok(decode_base64(text)),
             Self::Hex => {
@@ -84,6 +85,7 @@ fn decode_base64(text: &str) -> Vec<u8> {
     if digits.len() % 4 == 1 {
         digits.pop();
     }
+    // Everything that the decoder would reject has been removed.
     LENIENT.decode(digits).unwrap_or_default()
 }
 

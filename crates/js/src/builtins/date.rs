@@ -37,6 +37,8 @@ const CYCLE_YEARS: f64 = 400.0;
 const CYCLE_MILLIS: f64 = 146_097.0 * DAY_MILLIS;
 
 /// The time of a date; `None` for other objects.
+///
+/// Throughout this file, a time is a number of milliseconds since 1970, and NaN stands for an invalid date.
 pub(crate) fn time_of(object: &JsObject) -> Option<f64> {
     object.with(|content| match content.kind {
         ObjectKind::Date(time) => Some(time),
@@ -44,7 +46,10 @@ pub(crate) fn time_of(object: &JsObject) -> Option<f64> {
     })
 }
 
-/// The year, and the same day and time in the cycle that begins in 1970. The crate `time` ends with the year 9999.
+/// Splits a time into its year and the other calendar fields; `None` for an invalid date.
+///
+/// The crate `time` ends with the year 9999, but JavaScript's dates reach the year 275760. So the time is shifted by
+/// whole cycles into the one that begins in 1970. All fields of the `OffsetDateTime` are right except for its year.
 fn to_date_time(time: f64) -> Option<(i32, OffsetDateTime)> {
     if time.is_nan() {
         return None;
@@ -170,6 +175,7 @@ fn format(time: f64, method: &str) -> String {
     let weekday = &date_time.weekday().to_string()[..3];
     let month = &date_time.month().to_string()[..3];
     let (_, month_number, day) = date_time.to_calendar_date();
+    // The minus sign counts towards the width.
     let width = if year < 0 { 5 } else { 4 };
     let (hour, minute, second) = date_time.to_hms();
 
@@ -184,7 +190,8 @@ fn format(time: f64, method: &str) -> String {
         "toLocaleDateString" => format!("{}/{day}/{year}", u8::from(month_number)),
         "toLocaleTimeString" => {
             let half = if hour < 12 { "AM" } else { "PM" };
-            format!("{}:{minute:02}:{second:02} {half}", (hour + 11) % 12 + 1)
+            let clock_hour = if matches!(hour, 0 | 12) { 12 } else { hour % 12 };
+            format!("{clock_hour}:{minute:02}:{second:02} {half}")
         }
         "toLocaleString" => [format(time, "toLocaleDateString"), format(time, "toLocaleTimeString")].join(", "),
         _ => [format(time, "toDateString"), format(time, "toTimeString")].join(" "),
@@ -254,7 +261,9 @@ fn with_components(ctx: &Call, time: f64, first: usize, args: &[Dynamic]) -> Res
     let mut components = components(time).unwrap_or([f64::NAN; 8]);
 
     let last = if first <= DAY { DAY } else { MILLISECOND };
-    for (index, component) in components[first..=last].iter_mut().take(args.len().max(1)).enumerate() {
+    // The first argument is required. If it is missing, it converts to NaN and makes the date invalid.
+    let count = args.len().max(1);
+    for (index, component) in components[first..=last].iter_mut().take(count).enumerate() {
         *component = to_number(ctx, arg(args, index))?;
     }
     Ok(from_components(&components))

@@ -1,4 +1,8 @@
 //! `Date.parse`: the forms in which programs and people write dates.
+//!
+//! Each form is a regular expression, and the first that matches the whole text wins. All forms use the same names for
+//! their groups, so one function computes the time. `name` is the name of a month, and `half` is `am` or `pm`. `hour`
+//! and `minute` are the time of day, whereas `sign`, `hours` and `minutes` are the offset from UTC.
 
 use std::sync::LazyLock;
 
@@ -28,12 +32,19 @@ static FORMS: LazyLock<Vec<Regex>> = LazyLock::new(|| {
     let iso_date = r"(?!-0{6})(?<year>\d{4}|[+-]\d{6})(?:-(?<month>\d\d)(?:-(?<day>\d\d))?)?";
     let iso_offset = r"(?<sign>[+-])(?<hours>[01]\d|2[0-3]):?(?<minutes>[0-5]\d)";
     let forms = [
+        // 2024-05-01t10:00:00z
         format!(r"{iso_date}(?:t(?<hour>\d\d):(?<minute>\d\d){seconds}(?:z|{iso_offset})?)?"),
+        // 2024/5/1 10:00
         format!("{weekday}{year}[-/.]{month}[-/.]{day}{rest}"),
+        // 5/1/2024, 10:00 am
         format!("{weekday}{month}[-/.]{day}[-/.]{year}{rest}"),
+        // may 1, 2024
         format!("{weekday}{name} (?:{day}(?:, ?| ))?{year}{rest}"),
+        // wed, 01 may 2024 10:00:00 gmt
         format!("{weekday}{day}[-/ ]{name},?[-/ ]{year}{rest}"),
+        // 2024-may-01
         format!("{weekday}{year}[-/ ]{name}[-/ ]{day}{rest}"),
+        // wed may 1 10:00:00 utc 2024
         format!("{weekday}{name} {day} {time}{zone} {year}"),
     ];
     forms
@@ -81,6 +92,7 @@ fn time_of<'a>(group: impl Fn(&str) -> Option<&'a str>) -> Option<f64> {
     };
     let day = number("day").unwrap_or(1);
     let [hour, minute, second] = ["hour", "minute", "second"].map(|name| number(name).unwrap_or(0));
+    // The fraction includes its dot, and is padded or cut to three digits: `.5` is 500, and `.1239` is 123.
     let millisecond: i32 = format!("{:0<4}", group("fraction").unwrap_or("."))[1..4].parse().ok()?;
     let hour = match group("half") {
         Some(_) if hour > 12 => return None,
@@ -98,6 +110,7 @@ fn time_of<'a>(group: impl Fn(&str) -> Option<&'a str>) -> Option<f64> {
         return None;
     }
 
+    // The offset is in minutes. An explicit one overrides that of a named zone.
     let zone = group("zone").map_or(Some(0), zone_hours)?;
     let distance = number("hours").unwrap_or(0) * 60 + number("minutes").unwrap_or(0);
     let offset = match group("sign") {
@@ -105,6 +118,8 @@ fn time_of<'a>(group: impl Fn(&str) -> Option<&'a str>) -> Option<f64> {
         Some(_) => distance,
         None => zone * 60,
     };
+
+    // `from_components` counts months from 0, and carries minutes that are out of range over to the hours.
     let components = [
         number("year")?,
         month - 1,

@@ -75,8 +75,13 @@ fn holder_of(value: &Dynamic) -> Dynamic {
 /// Maximum width of the indentation of one level.
 const MAX_INDENT: usize = 10;
 
+/// The state of one call of `JSON.stringify`.
+///
+/// Each value goes through `replace`, which may run script code, and then through `write`. The two are separate because
+/// the result of the first decides whether a property is written at all.
 struct JsonWriter<'a> {
     ctx: &'a Call<'a>,
+    /// The indentation of one level. If it is empty, everything is written on one line.
     indent: String,
     /// A function that replaces values, or the names of the properties to write.
     replacer: Dynamic,
@@ -111,6 +116,8 @@ impl<'a> JsonWriter<'a> {
     }
 
     /// Returns what is written for a property: the result of `toJSON` and of the replacer.
+    ///
+    /// `holder` is the object that has the property. `key` is only called if one of those functions needs the key.
     fn replace(&self, holder: &Dynamic, key: impl Fn() -> Dynamic, value: &Dynamic) -> Result {
         let mut value = to_js(value.clone());
         if let Some(object) = JsObject::of(&value) {
@@ -193,6 +200,7 @@ impl<'a> JsonWriter<'a> {
         });
         let mut keys = if has_data { object.own_keys() } else { Vec::new() };
         if JsObject::of(&self.replacer).is_some_and(|names| names.is_array()) {
+            // A list of names selects the properties and their order. A repeated name counts once.
             let mut known = HashSet::new();
             keys = elements_of(&self.replacer).iter().map(primitive_to_string).collect();
             keys.retain(|key| known.insert(key.clone()));
@@ -234,6 +242,7 @@ fn primitive_to_json(value: &Dynamic, is_exact: bool) -> String {
     }
 }
 
+/// Returns a string as a JSON literal. Serializing a string cannot fail.
 fn quote(text: &str) -> String {
     serde_json::to_string(text).unwrap_or_default()
 }

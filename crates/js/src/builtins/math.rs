@@ -27,6 +27,8 @@ fn apply(ctx: &Call, value: &Dynamic, function: fn(f64) -> f64) -> Result {
     to_number(ctx, value).map(function).map(from_number)
 }
 
+/// `Math.max` if `wanted` is `Greater`, and `Math.min` if it is `Less`. Without numbers, the result is the infinity at
+/// the opposite end.
 fn extreme(ctx: &Call, numbers: &[Dynamic], wanted: Ordering) -> Result {
     let mut best = if wanted.is_gt() {
         f64::NEG_INFINITY
@@ -45,6 +47,7 @@ fn extreme(ctx: &Call, numbers: &[Dynamic], wanted: Ordering) -> Result {
     Ok(from_number(best))
 }
 
+/// Rounds to a number of decimals with `round`, which rounds to an integer. With -2 decimals, it rounds to hundreds.
 fn to_decimals(ctx: &Call, number: &Dynamic, decimals: Optional, round: fn(f64) -> f64) -> Result {
     let decimals = to_integer(ctx, &decimals.unwrap_or_default())?.clamp(-MAX_DECIMALS, MAX_DECIMALS);
     let rounded = round(shift_point(to_number(ctx, number)?, decimals));
@@ -53,6 +56,7 @@ fn to_decimals(ctx: &Call, number: &Dynamic, decimals: Optional, round: fn(f64) 
 
 /// Multiplies by a power of ten by moving the decimal point in the string, since `1.005 * 100` is less than 100.5.
 fn shift_point(number: f64, places: INT) -> f64 {
+    // Only NaN and the infinities fail to parse, and they stay as they are.
     format!("{number}e{places}").parse().unwrap_or(number)
 }
 

@@ -109,8 +109,10 @@ enum Definition {
     Text(&'static str),
 }
 
+/// A name in the tree of built-ins. All hosts share this tree, and `create` makes their own values from it.
 struct BuiltinNode {
     definition: Definition,
+    /// The names below this one, such as `floor` for `Math`.
     members: Vec<String>,
 }
 
@@ -157,6 +159,8 @@ fn definitions() -> Vec<(String, Definition)> {
         add(path, function);
 
         if let Some(in_lodash) = path.strip_prefix("lodash.") {
+            // underscore gets the function under each name that means it. That includes lodash's name, unless it
+            // means another function there, as `flatten` does.
             let names = table::UNDERSCORE.iter().map(|(own, _)| *own).chain([in_lodash]);
             for own in names.filter(|own| lodash_name(own) == in_lodash) {
                 add(&format!("underscore.{own}"), function);
@@ -224,6 +228,7 @@ fn add_implicit_members(object: &JsObject, path: &str) {
 
     if object.function().is_some() {
         object.insert_hidden("name", last_part(path).into());
+        // The lengths are not known for the functions of libraries, such as `lodash.map`.
         if path.starts_with(char::is_uppercase) || !path.contains('.') {
             object.insert_hidden("length", from_len(length(path)));
         }
@@ -233,6 +238,8 @@ fn add_implicit_members(object: &JsObject, path: &str) {
                 .extend(["length", "name", "prototype"].map(Into::into))
         });
     }
+
+    // A prototype refers back to its class. Those of errors also have the defaults for `name` and `message`.
     if let Some(prototype) = object
         .own_property("prototype")
         .and_then(|prototype| JsObject::of(&prototype))
@@ -257,6 +264,8 @@ pub(crate) fn length(path: &str) -> usize {
             return *length;
         }
     }
+
+    // The table omits the getters of dates, and most functions with one parameter.
     if path.starts_with("Date.prototype.get") { 0 } else { 1 }
 }
 

@@ -13,17 +13,25 @@ use crate::objects::object::JsObject;
 use crate::values::equality::same_value_zero;
 use crate::{Call, Result, error};
 
-/// The owner of an object whose members can also be reached by early binding.
+/// The owner of an object whose members translated code may use directly, without looking at the object.
 #[derive(Clone)]
 pub(crate) enum ObjectOwner {
     /// The built-in name with this path.
     BuiltIn(ImmutableString),
     /// The file with this name.
     Module(ImmutableString),
+    /// The global object.
     Global,
 }
 
 /// Aborts the run if the member `name` must not get this `value`, which is `()` for a removal.
+///
+/// The rule depends on the owner:
+///
+/// * A built-in may get new members, unless it is a prototype. Its existing members must stay.
+/// * The global object may get new variables and change its own, but no constants. A predefined variable is checked as
+///   a member of the module that defines it.
+/// * For a module, the change is passed on to `replacements::replace_member`, unless the member is an alias.
 pub(crate) fn check(ctx: &Call, object: &JsObject, name: &ImmutableString, value: &Dynamic) -> Result<()> {
     let Some(owner) = owner_of(object) else {
         return Ok(());

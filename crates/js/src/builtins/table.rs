@@ -83,6 +83,8 @@ pub(super) fn missing_functions(path: &str) -> &'static [&'static str] {
 }
 
 /// The `length` of JavaScript's functions, by path or by name. It is 0 for the getters of dates, and otherwise 1.
+///
+/// The first match wins. That is why 1 comes first: `Object.keys` is an exception to the entry for `keys`.
 pub(super) const LENGTHS: &[(usize, &[&str])] = &[
     (
         1,
@@ -202,7 +204,7 @@ pub(super) const CONSTANTS: &[(&str, f64)] = &[
     ("Number.POSITIVE_INFINITY", f64::INFINITY),
 ];
 
-/// The functions of underscore that have another name in lodash.
+/// The functions of underscore that have another name in lodash, as `(underscore, lodash)`.
 pub(super) const UNDERSCORE: &[(&str, &str)] = &[
     ("all", "every"),
     ("any", "some"),

@@ -1,4 +1,8 @@
 //! Values with a `length` and indexes, and the methods that they borrow from arrays.
+//!
+//! A script borrows a method with a call such as `Array.prototype.map.call("abc", f)`, which ends up in
+//! `call_borrowed`. Real arrays share the methods that take a callback: `ElementVisitor`, `find` and `reduce`. These
+//! read each element just before they need it, because the callback may change the receiver.
 
 use rhai::Dynamic;
 
@@ -19,6 +23,7 @@ use crate::{Call, MAX_ARRAY_LENGTH, Result, arg, error};
 /// Reads the element at an index. It returns `None` if there is none, for example because a callback has removed it.
 type ElementReader<'a> = &'a dyn Fn(usize) -> Result<Option<Dynamic>>;
 
+/// Reads the `length` of any value. A missing or negative one counts as 0; one above `MAX_ARRAY_LENGTH` is an error.
 fn length(ctx: &Call, value: &Dynamic) -> Result<usize> {
     match clamped_index(ctx, &member(ctx, value, &"length".into())?, usize::MAX, 0)? {
         length @ ..=MAX_ARRAY_LENGTH => Ok(length),
@@ -96,6 +101,7 @@ pub(crate) fn call_borrowed(ctx: &Call, this: &Dynamic, name: &str, args: &[Dyna
             let message = format!("Array.prototype.{name} has a translation only for arrays: use Array.from first");
             Err(error::unsupported(ctx, &message))
         }
+        // The remaining methods only read, so they can run on a copy that is a real array.
         _ => call_method(ctx, &new_array(elements(ctx, this)?), name, args),
     }
 }
@@ -258,6 +264,7 @@ pub(crate) fn reduce(
     result.ok_or_else(|| error::type_error(ctx, "reduce of an empty array without an initial value"))
 }
 
+/// `indexOf` and `lastIndexOf`. A missing element matches nothing, not even `undefined`.
 fn search(ctx: &Call, this: &Dynamic, name: &str, args: &[Dynamic]) -> Result {
     let length = length(ctx, this)?;
     let indexes: Box<dyn Iterator<Item = usize>> = if name == "indexOf" {

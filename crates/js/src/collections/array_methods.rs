@@ -1,4 +1,10 @@
 //! The methods of arrays.
+//!
+//! `call` looks a method up in three places: its own cases, those of `call_with_callback`, and finally Rhai's methods
+//! in `rhai_collections`.
+//!
+//! `with_elements` locks the array, so no script code may run inside it. Even converting an argument to a number can
+//! run such code and change the array. So the methods convert first, and do not rely on the length from before.
 
 use std::ops::{Range, RangeInclusive};
 
@@ -91,22 +97,7 @@ pub(crate) fn call(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -
         "splice" if first.is::<Range<INT>>() || first.is::<RangeInclusive<INT>>() => {
             return Err(rhai_collections::needs_plain(ctx, "splice with a range is not defined"));
         }
-        "splice" => {
-            let start = relative_index(ctx, first, length, 0)?;
-            let count = match args.len() {
-                0 => 0,
-                1 => length,
-                _ => clamped_index(ctx, second, length, 0)?,
-            };
-            new_array(array.with_elements(|elements| {
-                // Converting the arguments may have run script code that shortened the array.
-                let start = start.min(elements.len());
-                let end = elements.len().min(start + count);
-                elements
-                    .splice(start..end, new_elements().into_iter().skip(2))
-                    .collect()
-            }))
-        }
+        "splice" => splice(ctx, array, length, args)?,
         "slice" => {
             let start = relative_index(ctx, first, length, 0)?;
             let end = relative_index(ctx, second, length, length)?;
@@ -142,16 +133,9 @@ pub(crate) fn call(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -
                 searched.rposition(|element| is_strictly_equal(element, first))
             }))
         }
-        "toReversed" | "toSorted" | "toSpliced" => {
-            let copy = JsObject::new(ObjectKind::Array(array.elements().unwrap_or_default()));
-            let in_place = match name {
-                "toReversed" => "reverse",
-                "toSorted" => "sort",
-                _ => "splice",
-            };
-            call(ctx, &copy, in_place, args)?;
-            copy.into()
-        }
+        "toReversed" => call_on_copy(ctx, array, "reverse", args)?,
+        "toSorted" => call_on_copy(ctx, array, "sort", args)?,
+        "toSpliced" => call_on_copy(ctx, array, "splice", args)?,
         "with" => {
             let mut elements = array.elements().unwrap_or_default();
             let index = element_index(ctx, first, length)?;
@@ -184,6 +168,31 @@ pub(crate) fn call(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -
     }))
 }
 
+/// `array.splice(start, count, ...inserted)`. Returns the removed elements; without `count`, all from `start` on.
+fn splice(ctx: &Call, array: &JsObject, length: usize, args: &[Dynamic]) -> Result {
+    let start = relative_index(ctx, arg(args, 0), length, 0)?;
+    let count = match args {
+        [] => 0,
+        [_start] => length,
+        [_start, count, ..] => clamped_index(ctx, count, length, 0)?,
+    };
+
+    Ok(new_array(array.with_elements(|elements| {
+        // Converting the arguments may have run script code that shortened the array.
+        let start = start.min(elements.len());
+        let end = elements.len().min(start + count);
+        let inserted = args.iter().skip(2).cloned().map(to_js);
+        elements.splice(start..end, inserted).collect()
+    })))
+}
+
+/// Calls a mutating method on a copy of an array, and returns the copy.
+fn call_on_copy(ctx: &Call, array: &JsObject, method: &str, args: &[Dynamic]) -> Result {
+    let copy = JsObject::new(ObjectKind::Array(array.elements().unwrap_or_default()));
+    call(ctx, &copy, method, args)?;
+    Ok(copy.into())
+}
+
 /// The index of the first element from `start` on that is equal to `wanted`.
 fn position(
     array: &JsObject,
@@ -200,6 +209,7 @@ fn position(
     })
 }
 
+/// Replaces nested arrays by their elements, down to `depth` levels. That is a float because it may be `Infinity`.
 fn flatten(ctx: &Call, array: &JsObject, depth: f64) -> Result<Vec<Dynamic>> {
     let _level = Level::enter(ctx)?;
     let mut flat = Vec::new();

@@ -1,4 +1,12 @@
-//! Iteration over arrays, objects and strings.
+//! Access to the elements and members of any value.
+//!
+//! There are three views of what a value contains:
+//!
+//! * `iterable`, `iterate` and `elements` follow `for … of`, and fail for a plain object.
+//! * `entries_of`, `values_of` and `keys` see the indexes of an array or string, or else the properties of an object.
+//! * `own_keys` and `own_entries` follow `Object.keys`: all keys are strings, and an array can have both kinds.
+//!
+//! `member` reads a single member, also of Rhai's own types. `assign` and `from_entries` build on these functions.
 
 use agencysh_runtime::{ErrorName, NativeError};
 use rhai::{Array, Dynamic, EvalAltResult, ImmutableString, Map, Position};
@@ -71,6 +79,7 @@ pub(crate) type Elements = Box<dyn Iterator<Item = Result> + Send>;
 
 /// The elements of a `for` loop. An array, `Set` or `Map` can change during the loop.
 pub(crate) fn elements(value: &Dynamic) -> Elements {
+    // Loop over the original rather than the copy that `iterable` has made, so that changes are seen.
     let iterated = JsObject::of(value).and_then(|array| array.own_property(ITERATED));
     let object = JsObject::of(iterated.as_ref().unwrap_or(value));
 
@@ -289,7 +298,9 @@ pub(crate) fn member(ctx: &Call, value: &Dynamic, key: &Dynamic) -> Result {
 fn member_of_rhai_type(ctx: &Call, value: &Dynamic, key: &Dynamic) -> Result {
     use rhai::EvalAltResult::{ErrorDotExpr, ErrorFunctionNotFound, ErrorIndexingType};
 
-    let call = |name: &str, args: &mut [&mut Dynamic]| match ctx.call_native_fn_raw(name, true, args) {
+    // `call` returns `None` if the type has no such function.
+    let is_method_call = true;
+    let call = |name: &str, args: &mut [&mut Dynamic]| match ctx.call_native_fn_raw(name, is_method_call, args) {
         Err(error)
             if matches!(
                 *error,

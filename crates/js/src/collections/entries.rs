@@ -27,6 +27,8 @@ impl PartialEq for EntryKey {
 
 impl Eq for EntryKey {}
 
+/// Equal keys must have equal hashes, so integers and floats are both hashed as floats. The remaining values, such as
+/// NaN, booleans and `null`, all share one hash.
 impl Hash for EntryKey {
     fn hash<H: Hasher>(&self, state: &mut H) {
         if let Some(text) = self.0.read_lock::<ImmutableString>() {
@@ -55,6 +57,7 @@ impl Entries {
         self.map.len()
     }
 
+    /// Adds or replaces an entry. An existing key keeps its position and its serial number.
     pub(crate) fn insert(&mut self, key: Dynamic, value: Dynamic) {
         let key = EntryKey(key);
         self.last_serial += 1;
@@ -116,6 +119,7 @@ pub(crate) fn create(ctx: &Call, kind: fn(Entries) -> ObjectKind, source: &Dynam
     Ok(JsObject::new(kind(entries)))
 }
 
+/// Runs `action` while the `Set` or `Map` is locked. For other objects, returns the default without calling it.
 pub(crate) fn with_entries<T: Default>(object: &JsObject, action: impl FnOnce(&mut Entries) -> T) -> T {
     object.with(|content| match &mut content.kind {
         ObjectKind::Set(entries) | ObjectKind::Map(entries) => action(entries),
@@ -135,32 +139,57 @@ fn pairs(object: &JsObject) -> Vec<[Dynamic; 2]> {
 
 /// Iterates over the live entries: those added during the iteration are visited, and deleted ones are skipped.
 pub(crate) fn live_pairs(object: JsObject) -> impl Iterator<Item = [Dynamic; 2]> {
-    let mut visited = 0;
-    // In reverse order, so that `pop` returns the next key.
-    let mut pending: Vec<(u64, EntryKey)> = Vec::new();
+    LivePairs {
+        object,
+        visited: 0,
+        pending: Vec::new(),
+    }
+}
 
-    std::iter::from_fn(move || {
+/// Iterates without holding the lock between two steps.
+///
+/// It works through a copy of the keys, and looks each one up when its turn comes. When the copy is used up, the serial
+/// numbers, which rise in insertion order, tell which keys have been added since.
+struct LivePairs {
+    object: JsObject,
+    /// The serial number of the last key taken from `pending`. Serial numbers start at 1.
+    visited: u64,
+    /// In reverse order, so that `pop` returns the next key.
+    pending: Vec<(u64, EntryKey)>,
+}
+
+impl LivePairs {
+    /// The keys after `visited` with their serial numbers, the newest first.
+    fn unvisited_keys(&self) -> Vec<(u64, EntryKey)> {
+        with_entries(&self.object, |entries| {
+            let keys = entries
+                .map
+                .iter()
+                .rev()
+                .map(|(key, (serial, _))| (*serial, key.clone()));
+            keys.take_while(|(serial, _)| *serial > self.visited).collect()
+        })
+    }
+}
+
+impl Iterator for LivePairs {
+    type Item = [Dynamic; 2];
+
+    fn next(&mut self) -> Option<Self::Item> {
         loop {
-            if pending.is_empty() {
-                pending = with_entries(&object, |entries| {
-                    let keys = entries
-                        .map
-                        .iter()
-                        .rev()
-                        .map(|(key, (serial, _))| (*serial, key.clone()));
-                    keys.take_while(|(serial, _)| *serial > visited).collect()
-                });
+            if self.pending.is_empty() {
+                self.pending = self.unvisited_keys();
             }
-            let (serial, key) = pending.pop()?;
-            visited = serial;
+            let (serial, key) = self.pending.pop()?;
+            self.visited = serial;
 
             // A key that was deleted and added again is visited at its new position.
-            let entry = with_entries(&object, |entries| entries.map.get(&key).cloned());
+            let entry = with_entries(&self.object, |entries| entries.map.get(&key).cloned());
             if let Some((_, value)) = entry.filter(|(current, _)| *current == serial) {
                 return Some([key.0, value]);
             }
         }
-    })
+    }
 }
 
 /// Calls a method of `Set` or `Map`; `None` if there is none of this name.
@@ -192,6 +221,7 @@ pub(crate) fn call(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) 
         "entries" => new_array(pairs(object).into_iter().map(|pair| new_array(pair.into())).collect()),
         "forEach" => {
             let callback = array_like::callback(ctx, name, args)?;
+            // The second argument is the `this` of the callback, whose results are ignored.
             let receiver = value;
             for [key, value] in live_pairs(object.clone()) {
                 drop(call_function(ctx, callback, Some(&receiver), vec![value, key, this()])?);

@@ -1,4 +1,8 @@
 //! Values that produce their elements one at a time: cursors, generators, and objects with `[Symbol.iterator]`.
+//!
+//! `Iteration` steps through any iterable value. A step may run script code, so it needs the context of a call. Rhai's
+//! `for` takes a plain `Iterator` and passes no context, so `Loop` pairs an iteration with one that was saved earlier:
+//! by `make_cursor` for a cursor, and otherwise by `Loop::pending` just before the loop.
 
 use std::sync::{Arc, Mutex, Weak};
 
@@ -115,6 +119,7 @@ impl Iteration {
 
     /// Reads up to `limit` elements, and ends the iteration.
     pub(crate) fn take(mut self, ctx: &Call, limit: usize) -> Result<Vec<Dynamic>> {
+        // The elements are collected in an object, so that `check_size` can apply its limit to an endless iterator.
         let elements = JsObject::new(ObjectKind::Array(Vec::new()));
         for _ in 0..limit {
             let IterationStep::Element(element) = self.next(ctx, &[])? else {
@@ -143,6 +148,7 @@ impl LoopContext {
         }))
     }
 
+    /// Runs `action` with a context that is rebuilt from the saved state. A nested call fails rather than deadlocks.
     fn enter<T>(&self, action: impl FnOnce(&Call) -> Result<T>) -> Result<T> {
         let interpreter = self.interpreter.upgrade();
         let interpreter = interpreter.ok_or("only the scripts of a host can loop over this value: use js::list")?;
@@ -196,6 +202,7 @@ impl Iterator for Loop {
     type Item = Result;
 
     fn next(&mut self) -> Option<Result> {
+        // The iteration is put back only after an element, so that `drop` does not close one that has ended or failed.
         let mut iteration = self.iteration.take()?;
         match self.context.enter(|ctx| iteration.next(ctx, &[])) {
             Ok(IterationStep::Element(element)) => {

@@ -118,6 +118,8 @@ fn open(ctx: &Call, value: &Dynamic) -> Result {
 }
 
 /// `left + right`, where at least one of them is a value of `js`.
+///
+/// Two lists or two objects are combined by Rhai's `+`. With a string, or without a collection, JavaScript's applies.
 pub(crate) fn add(ctx: &Call, left: &Dynamic, right: &Dynamic) -> Result {
     if left.is_string() || right.is_string() {
         return operators::add(ctx, left, right);
@@ -125,13 +127,15 @@ pub(crate) fn add(ctx: &Call, left: &Dynamic, right: &Dynamic) -> Result {
 
     let mut left = open(ctx, left)?;
     let mut right = open(ctx, right)?;
-    if ![&left, &right].iter().any(|side| side.is_array() || side.is_map()) {
+    let has_collection = [&left, &right].iter().any(|side| side.is_array() || side.is_map());
+    if !has_collection {
         return operators::add(ctx, &left, &right);
     }
     if left.type_name() != right.type_name() {
         return Err(needs_plain(ctx, "+ with a value of another type is not defined"));
     }
-    ctx.call_native_fn_raw("+", false, &mut [&mut left, &mut right])
+    let is_method_call = false;
+    ctx.call_native_fn_raw("+", is_method_call, &mut [&mut left, &mut right])
 }
 
 /// `target += value`. It changes a list or object in place, so all variables that share it see the change.
@@ -175,7 +179,8 @@ pub(crate) fn call_on_list(ctx: &Call, list: &JsObject, name: &str, args: &[Dyna
         ("all", [_]) | ("index_of", [_] | [_, _]) => {
             let mut values = vec![Dynamic::from_array(list.elements().unwrap_or_default())];
             values.extend_from_slice(args);
-            ctx.call_native_fn_raw(name, true, &mut values.iter_mut().collect::<Vec<_>>())?
+            let is_method_call = true;
+            ctx.call_native_fn_raw(name, is_method_call, &mut values.iter_mut().collect::<Vec<_>>())?
         }
         _ => return Ok(None),
     }))
@@ -220,6 +225,7 @@ fn take(ctx: &Call, value: &mut Dynamic) -> Result {
 fn call_with_advice(ctx: &Call, name: &str, args: &mut [&mut Dynamic]) -> Result {
     let receiver = args[0].clone();
     call_registered(ctx, name, args).map_err(|error| match &*error {
+        // The error starts with the name of the missing function, which may also be one that a callback has called.
         EvalAltResult::ErrorFunctionNotFound(call, _)
             if call.split(' ').next() == Some(name) && is_collection(&receiver) =>
         {

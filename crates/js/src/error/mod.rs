@@ -146,7 +146,10 @@ pub(crate) fn no_property(action: &str, value: &str, key: &str) -> String {
     }
 }
 
-/// For an error of Rhai that a short form of `port` causes in a rare case, returns how to write the exact form.
+/// Returns advice for an error of Rhai that ported code can cause.
+///
+/// `port` writes short forms such as `value.key`, which fail for some values that JavaScript accepts. The advice names
+/// the exact form, here `js::property(value, "key")`.
 pub fn exact_form(message: &str) -> Option<String> {
     const TRUTHY: &str = "js::truthy(value) takes any value as a condition, as JavaScript does";
     const INVOKE: &str = "js::invoke(function, …) calls any function with any number of arguments";
@@ -271,6 +274,7 @@ pub fn thrown_to_error_map(value: &Dynamic) -> Option<Map> {
     };
     properties.insert("name".into(), name.into());
 
+    // The standard members move to the top level. What remains of the properties becomes the context.
     let mut map = Map::new();
     let kind = properties.remove("kind").filter(Dynamic::is_string);
     map.insert("kind".into(), kind.unwrap_or_else(|| "script.thrown".into()));
@@ -356,14 +360,13 @@ pub mod natives {
         let frames = current_frames(ctx);
 
         let origin = function.and_then(|function| function_object::origin(ctx, &constructor_of(function)));
-        let hidden = frames.iter().position(
-            |frame| matches!((&frame.function, &origin), (Some(running), Some(origin)) if Arc::ptr_eq(running, origin)),
-        );
+        let innermost_call = frames.iter().position(|frame| match (&frame.function, &origin) {
+            (Some(running), Some(origin)) => Arc::ptr_eq(running, origin),
+            _ => false,
+        });
+        let first_shown = innermost_call.map_or(0, |index| index + 1);
 
-        set_stack(
-            &object,
-            &stack_lines(ctx, &frames[hidden.map_or(0, |index| index + 1)..]),
-        );
+        set_stack(&object, &stack_lines(ctx, &frames[first_shown..]));
         object.with(|content| content.hidden.insert("stack".into()));
         Ok(())
     }
@@ -390,6 +393,7 @@ pub mod natives {
             .map(frames_of);
         let id = ErrorId::of(&error);
 
+        // Any value but a map is treated as an empty one, and so needs no conversion.
         let map = error.read_lock::<Map>().map(|map| map.clone()).unwrap_or_default();
         let text = |key: &str| map.get(key).and_then(|text| text.clone().into_string().ok());
 
