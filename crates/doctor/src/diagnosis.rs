@@ -99,29 +99,22 @@ fn find(snapshot: &Snapshot, only: &[&str]) -> Vec<TracedProblem> {
         tree,
         ..snapshot.clone()
     };
-    let was_uncertain = || watched.tree.take_reads().is_uncertain;
-
-    // There may be thousands of entries, so each is looked up only once for all checks of its scope.
-    let mut by_scope: BTreeMap<CheckScope, Vec<(usize, &Check)>> = BTreeMap::new();
-    for (rank, check) in checks::all().enumerate() {
-        if only.is_empty() || only.contains(&check.id) {
-            by_scope.entry(check.scope).or_default().push((rank, check));
-        }
-    }
+    // Each call clears the recorded reads, so it answers only for what was read since the previous call.
+    let take_uncertainty = || watched.tree.take_reads().is_uncertain;
 
     let is_starting = snapshot.is_starting();
     let mut ranked = Vec::new();
-    for (scope, checks) in by_scope {
+    for (scope, checks) in checks_by_scope(only) {
         for keys in scope.keys(snapshot) {
             let subject = scope.subject(&watched, &keys);
-            if was_uncertain() {
+            if take_uncertainty() {
                 continue;
             }
             let Some(subject) = subject else { continue };
 
             for &(rank, check) in &checks {
                 let problems = check.examine(&watched, &subject);
-                if was_uncertain() {
+                if take_uncertainty() {
                     continue;
                 }
                 for mut problem in problems {
@@ -139,6 +132,19 @@ fn find(snapshot: &Snapshot, only: &[&str]) -> Vec<TracedProblem> {
     ranked.into_iter().map(|(_, traced)| traced).collect()
 }
 
+/// The selected checks, each with its rank, which is its position in `checks::all`.
+///
+/// There may be thousands of entries, so the checks are grouped to look up each entry only once for its scope.
+fn checks_by_scope(only: &[&str]) -> BTreeMap<CheckScope, Vec<(usize, &'static Check)>> {
+    let mut by_scope: BTreeMap<CheckScope, Vec<_>> = BTreeMap::new();
+    for (rank, check) in checks::all().enumerate() {
+        if only.is_empty() || only.contains(&check.id) {
+            by_scope.entry(check.scope).or_default().push((rank, check));
+        }
+    }
+    by_scope
+}
+
 /// Turns a problem into a notice, because the servers of a new cluster are still creating their keys.
 fn downgrade_during_startup(mut problem: Problem) -> Problem {
     // The consequence of a problem without a subject is a whole sentence, which must not be replaced.
@@ -148,6 +154,7 @@ fn downgrade_during_startup(mut problem: Problem) -> Problem {
     problem.downgraded().next("wait: the cluster is still starting")
 }
 
+/// Adds the fixes of these problems to `change`. Each is computed anew from the result of the steps before it.
 fn add_fixes<'a>(change: &mut Change, problems: impl Iterator<Item = &'a TracedProblem>) {
     for traced in problems.filter(|traced| traced.problem.fix.is_some()) {
         // An earlier step may have solved this problem, too; then there is nothing to add.

@@ -1,4 +1,8 @@
 //! Findings, and the problems that they are made of.
+//!
+//! A check returns a `Problem` for one entry of the tree. It starts with `Impact::at`, which takes the *consequence*
+//! ("cannot be written") and the *cause*, and may add *subjects* ("shop/orders"), advice and a fix. The problems with
+//! the same id, impact, consequence and cause are merged into a `Finding`, which is what users see.
 
 use std::collections::BTreeMap;
 
@@ -171,6 +175,7 @@ impl Subject {
     /// A collection or one of its shards, under the name that users know.
     pub(crate) fn of(collection: &Collection<'_>, shard: Option<&str>) -> Self {
         let collection = collection.user_facing();
+        // The shards of a smart edge collection are in its hidden parts, so these count towards the total.
         let parts = collection.parts();
         let lists = parts
             .iter()
@@ -191,6 +196,7 @@ impl Problem {
         !self.subjects.is_empty()
     }
 
+    /// Replaces the subjects with a plain name, such as `job 7`. Unlike `affecting`, this marks no data as affected.
     pub(crate) fn about(mut self, name: impl Into<String>) -> Self {
         self.subjects = vec![Subject {
             name: name.into(),
@@ -214,6 +220,7 @@ impl Problem {
         self.affecting(&shard.collection, Some(shard.name))
     }
 
+    /// Adds a collection, or one of its shards, as a subject, and marks it as affected for the overview.
     pub(crate) fn affecting(mut self, collection: &Collection<'_>, shard: Option<&str>) -> Self {
         self.subjects.push(Subject::of(collection, shard));
         self.affected.push(AffectedData::Collection {
@@ -252,6 +259,7 @@ impl Problem {
 
     /// Makes it at most a notice, without a fix.
     pub(crate) fn downgraded(mut self) -> Self {
+        // Impacts are ordered from the worst, so the maximum is the milder one.
         self.impact = self.impact.max(Impact::Note);
         self.fix(None)
     }
@@ -370,13 +378,13 @@ pub(crate) fn subject_phrase(subjects: &[&Subject]) -> String {
     } else {
         0
     };
-    let own = by_name.len() - counted_system;
+    let nameable = by_name.len() - counted_system;
 
-    let named = by_name.iter().take(own.min(MAX_SUBJECTS));
+    let named = by_name.iter().take(nameable.min(MAX_SUBJECTS));
     let mut parts: Vec<String> = named
         .map(|((_, name), shards)| name_with_shards(name, shards))
         .collect();
-    if own > MAX_SUBJECTS {
+    if nameable > MAX_SUBJECTS {
         parts.push(format!("{} more", by_name.len() - MAX_SUBJECTS));
     } else if counted_system > 0 {
         parts.push(count(counted_system, "system collection"));

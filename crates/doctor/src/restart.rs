@@ -1,4 +1,8 @@
 //! Whether servers can go down together without an outage that outlasts a failover.
+//!
+//! The answer is found by assuming that the servers are down and collecting *obstacles*. The agency has to keep a
+//! majority, a coordinator has to remain, and each affected shard group or log needs a leader and enough replicas for
+//! its write concern. Anything that makes a failover uncertain, such as a job on the shard, is an obstacle too.
 
 use std::collections::{HashMap, HashSet};
 
@@ -61,6 +65,7 @@ pub fn can_restart(snapshot: &Snapshot, restarting: &[&str]) -> RestartVerdict {
     };
 
     let agents = &snapshot.agents.agents;
+    // The members are the DB-servers and coordinators among the restarting servers.
     let mut members = restarting.to_vec();
     members.retain(|id| agents.iter().all(|agent| agent.id != *id));
 
@@ -89,6 +94,11 @@ pub fn can_restart(snapshot: &Snapshot, restarting: &[&str]) -> RestartVerdict {
     } else {
         RestartVerdict::No(obstacles)
     }
+}
+
+/// The assumption under which `outage_if` finds only the outages that do not depend on the health of servers.
+fn no_server_is_down(_: &str) -> bool {
+    false
 }
 
 fn lacks_leader(outage: Option<Outage>) -> bool {
@@ -274,6 +284,8 @@ impl Downtime<'_> {
             && !self.snapshot.tree.server(id).has_maintenance(self.snapshot.now)
     }
 
+    /// The first reason why a group of shards would not stay usable. It has to be in order now, keep or replace its
+    /// leader, and accept writes afterwards. `failover_obstacle` is the same for all groups, so the caller computes it.
     fn reason_for_shards(&self, group: &ShardGroup<'_>, failover_obstacle: Option<&str>) -> Option<String> {
         if group.visible_shards().next().is_none() {
             return Some("it is being created, which would fail".to_owned());
@@ -295,7 +307,7 @@ impl Downtime<'_> {
                     shard.name
                 ));
             }
-            if lacks_leader(shard.outage_if(&mut |_| false)) {
+            if lacks_leader(shard.outage_if(&mut no_server_is_down)) {
                 return Some(format!("{} has no working leader at present", shard.name));
             }
         }
@@ -308,21 +320,10 @@ impl Downtime<'_> {
             ));
         }
 
-        if !self.is_up(leader) {
-            if !group.successors().iter().any(|id| self.can_succeed(id)) {
-                return Some("no running copy with all writes could take over: reads and writes would fail".to_owned());
-            }
-
-            let mut obstacle = match failover_obstacle {
-                Some(obstacle) => Some(obstacle.to_owned()),
-                None => self.leader_obstacle(leader),
-            };
-            if obstacle.is_none() && !group.has_failover() {
-                obstacle = Some("its replicationFactor or prototype allows none".to_owned());
-            }
-            if let Some(obstacle) = obstacle {
-                return Some(format!("there would be no failover, as {obstacle}"));
-            }
+        if !self.is_up(leader)
+            && let Some(reason) = self.takeover_obstacle(group, leader, failover_obstacle)
+        {
+            return Some(reason);
         }
 
         group
@@ -330,6 +331,30 @@ impl Downtime<'_> {
             .find_map(|shard| self.write_obstacle(shard, self.is_up(leader)))
     }
 
+    /// The reason why no follower would take over a group from its `leader`.
+    fn takeover_obstacle(
+        &self,
+        group: &ShardGroup<'_>,
+        leader: &str,
+        failover_obstacle: Option<&str>,
+    ) -> Option<String> {
+        if !group.successors().iter().any(|id| self.can_succeed(id)) {
+            return Some("no running copy with all writes could take over: reads and writes would fail".to_owned());
+        }
+
+        let obstacle = if let Some(obstacle) = failover_obstacle {
+            obstacle.to_owned()
+        } else if let Some(obstacle) = self.leader_obstacle(leader) {
+            obstacle
+        } else if !group.has_failover() {
+            "its replicationFactor or prototype allows none".to_owned()
+        } else {
+            return None;
+        };
+        Some(format!("there would be no failover, as {obstacle}"))
+    }
+
+    /// The reason why a shard would not accept writes, although it keeps its leader or gets a new one.
     fn write_obstacle(&self, shard: &Shard<'_>, keeps_leader: bool) -> Option<String> {
         // If a follower blocks writes, restarting it is the fix, so only the other servers count here.
         let mut stays_down = |id: &str| !self.restarting.contains(&id) && self.snapshot.tree.server(id).is_down();
@@ -354,6 +379,8 @@ impl Downtime<'_> {
         ))
     }
 
+    /// The first reason why a log would not stay usable: it could not commit, has no leader even now, needs a
+    /// supervision that is not running, or could not elect a new leader.
     fn reason_for_log(&self, log: &Log<'_>) -> Option<String> {
         let participants = log.participants();
         let quorum = participants
@@ -373,12 +400,13 @@ impl Downtime<'_> {
                 names(self.snapshot, [*forced])
             ));
         }
-        if lacks_leader(log.outage_if(&mut |_| false)) {
+        if lacks_leader(log.outage_if(&mut no_server_is_down)) {
             return Some("it has no working leader at present".to_owned());
         }
 
         let keeps_leader = log.leader().is_some_and(|leader| self.is_up(leader));
-        let needs_supervision = !keeps_leader || log.effective_write_concern() > Some(left);
+        let needs_supervision =
+            !keeps_leader || log.effective_write_concern().is_some_and(|effective| effective > left);
         if let Some(obstacle) = self.supervision_obstacle()
             && needs_supervision
         {

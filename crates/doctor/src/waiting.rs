@@ -2,6 +2,10 @@
 //!
 //! The supervision does not record why a job waits, so this module checks the job's preconditions against the tree, as
 //! the supervision does. Reasons do not name the job's own shard, so that equal reasons of sub-jobs can be merged.
+//!
+//! An *obstacle* is looked for at three levels: the supervision as a whole, the job itself, and a failover that is
+//! queued ahead of it. Nothing here blocks: a `wait_for_*` function describes what a job waits for, and returns `None`
+//! if the tree shows no such obstacle.
 
 use agencysh_model::timestamp::parse_timestamp;
 use agencysh_model::words::{bring_back, count, duration, listed, names, plain, server_with_state, word};
@@ -129,6 +133,7 @@ fn failover_ahead(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
     Some(WaitReason::new(reason).next(format!("agencysh jobs {}", word(&failover.id))))
 }
 
+/// The first unmet precondition of a job's next step, which depends on its kind and on whether it has started.
 fn own_obstacle(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
     if let Err(error) = job.check() {
         return Some(WaitReason::new(error).next("agencysh doctor --only job-malformed"));
@@ -204,6 +209,7 @@ fn wait_for_good_server(snapshot: &Snapshot, id: &str) -> Option<WaitReason> {
     Some(WaitReason::new(format!("it needs {}", server_with_state(snapshot, id))).next(bring_back(snapshot, &[id])))
 }
 
+/// Explains a job that waits for its sub-jobs, with the obstacle of one of them as an example.
 fn open_subjobs(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
     let subjobs: Vec<Job> = Job::all_open(&snapshot.tree)
         .filter(|other| other.parent() == Some(&job.id))
@@ -252,6 +258,8 @@ fn queued_move(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
     wait_for_good_server(snapshot, destination)
 }
 
+/// Explains a move that has started. It waits for its replicated log if it has one, else for Current to confirm the
+/// planned leader in the whole group, and then for the followers to get in sync.
 fn running_move(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
     let shard = shard_of(&snapshot.tree, job)?;
     if let Some(log) = shard.log() {
@@ -260,6 +268,7 @@ fn running_move(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
 
     let leader = shard.leader()?;
     let group = shard.group();
+    // The shard has a leader, so `servers` is not empty. Both sides keep the `_` of a resignation.
     let is_leader_confirmed = group
         .shards()
         .iter()
@@ -270,11 +279,7 @@ fn running_move(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
         if !is_resigning {
             return wait_for_takeover(snapshot, leader);
         }
-        let name = snapshot.tree.server(leader).name();
-        return wait_for_good_server(snapshot, leader).or_else(|| {
-            let wait = WaitReason::new(format!("the leader {name} has not resigned yet"));
-            Some(wait.next(format!("if this persists, read the log of {name}")))
-        });
+        return wait_for_resignation(snapshot, leader);
     }
 
     let wait = wait_for_good_server(snapshot, leader).or_else(|| catching_up(snapshot, &shard))?;
@@ -284,6 +289,15 @@ fn running_move(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
         None => abort,
     };
     Some(WaitReason::new(wait.reason).next(next_step))
+}
+
+/// Explains why a `leader` that is asked to resign has not done so. The caller knows that it has not.
+fn wait_for_resignation(snapshot: &Snapshot, leader: &str) -> Option<WaitReason> {
+    let name = snapshot.tree.server(leader).name();
+    wait_for_good_server(snapshot, leader).or_else(|| {
+        let wait = WaitReason::new(format!("the leader {name} has not resigned yet"));
+        Some(wait.next(format!("if this persists, read the log of {name}")))
+    })
 }
 
 /// Explains why the planned `leader` has not taken over. The caller knows that it has not.
@@ -363,7 +377,8 @@ fn wait_for_new_follower(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
 fn wait_for_convergence(tree: &Tree, job: &Job, log: &str, key: &'static str) -> Option<WaitReason> {
     let database = job.string("database")?;
     let expected = tree.node(job.path()).at(key).number()?;
-    if tree.target_version(&paths::current_log(database, log)) >= Some(expected) {
+    let reached = tree.target_version(&paths::current_log(database, log));
+    if reached.is_some_and(|reached| reached >= expected) {
         return None;
     }
 

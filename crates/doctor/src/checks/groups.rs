@@ -2,6 +2,9 @@
 //!
 //! The supervision updates these entries one at a time, so a difference between them is only a notice unless it leaves
 //! a shard without a log.
+//!
+//! A group lists its logs in `shardSheaves`, and each of its collections lists its shards in `shardsR2`. The two are
+//! matched by position: the nth shards of all collections form a sheaf, which the nth log replicates.
 
 use std::collections::HashSet;
 
@@ -62,6 +65,7 @@ fn group_mismatch(collection: &Collection<'_>, node: &Node<'_>, cause: String) -
         .fold(Unavailable.at(node, NO_ACCESS, cause), Problem::of_shard)
 }
 
+/// Reports each log that a group lists but that does not exist, once for every shard that is left without a log.
 fn log_missing(snapshot: &Snapshot, group: &TreeEntry<'_>) -> Vec<Problem> {
     let tree = &snapshot.tree;
     let member_ids = group.node.at("collections").keys().into_iter();
@@ -97,6 +101,8 @@ fn log_missing(snapshot: &Snapshot, group: &TreeEntry<'_>) -> Vec<Problem> {
     problems
 }
 
+/// Reports the listed collections that are gone or belong to another group, and a leading collection that is not
+/// listed.
 fn member_missing(snapshot: &Snapshot, group: &TreeEntry<'_>) -> Vec<Problem> {
     let members = group.node.at("collections");
     let mut problems = Vec::new();
@@ -139,6 +145,7 @@ fn uses_groups(tree: &Tree, database: &str) -> bool {
     tree.uses_replication2(database) && !tree.node("Plan/CollectionGroups").is_empty()
 }
 
+/// The reverse of `member_missing`: reports a collection that has no group, or that its group does not list.
 fn group_missing(snapshot: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
     if !uses_groups(&snapshot.tree, collection.database) {
         return None;
@@ -158,6 +165,7 @@ fn group_missing(snapshot: &Snapshot, collection: &Collection<'_>) -> Option<Pro
     Some(group_mismatch(collection, &node, cause))
 }
 
+/// Checks that a group has one log for each shard, and that each log points back at its position in the group.
 fn logs_mismatch(snapshot: &Snapshot, group: &TreeEntry<'_>) -> Vec<Problem> {
     let node = group.node.at("shardSheaves");
     let ids = log_ids(&group.node);
@@ -191,6 +199,7 @@ fn logs_mismatch(snapshot: &Snapshot, group: &TreeEntry<'_>) -> Vec<Problem> {
         .collect()
 }
 
+/// Reports the first way in which a planned group differs from what Target requests.
 fn target_mismatch(snapshot: &Snapshot, group: &TreeEntry<'_>) -> Option<Problem> {
     let target = counterpart("Target/CollectionGroups", group);
     let version = counterpart("Current/CollectionGroups", group).at("supervision/targetVersion");
@@ -225,6 +234,8 @@ fn version_mismatch(snapshot: &Snapshot, database: &TreeEntry<'_>) -> Option<Pro
     Some(Note.at(&database.node.at("replicationVersion"), "may not fail over", cause))
 }
 
+/// Checks that a collection of a group is in Target, that its shards pair up with the logs of the group, and that each
+/// shard has the servers of its log.
 fn collection_mismatch(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
     let tree = &snapshot.tree;
     let Some(group) = collection.collection_group() else {
@@ -243,6 +254,7 @@ fn collection_mismatch(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<
             "it is planned, but not in Target",
         ));
     }
+    // `group_missing` reports a collection that its group does not list.
     if !group.at("collections").child(collection.id).exists() {
         return problems;
     }
@@ -306,6 +318,7 @@ fn not_planned(_: &Snapshot, group: &TreeEntry<'_>) -> Option<Problem> {
     Some(problem.about(subject(group)))
 }
 
+/// Reports a collection in Target that the Plan lacks, or has with other attributes.
 fn collection_not_planned(_: &Snapshot, target: &TreeEntry<'_>) -> Option<Problem> {
     let plan = counterpart("Plan/Collections", target);
     // While an index is being built, its Plan entry has extra attributes.
@@ -347,6 +360,7 @@ fn name_not_reserved(snapshot: &Snapshot, target: &TreeEntry<'_>) -> Option<Prob
     Some(problem.fix(Step::replacement(&node, json!({}))))
 }
 
+/// Reports the reserved names of one database that no collection in Target has.
 fn name_unused(snapshot: &Snapshot, names: &TreeEntry<'_>) -> Vec<Problem> {
     let collections = snapshot.tree.node("Target/Collections").child(names.key).children();
     let used: HashSet<&str> = collections

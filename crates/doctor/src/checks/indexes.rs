@@ -1,4 +1,7 @@
 //! Indexes: those that a collection must have, and those that its shards report.
+//!
+//! The Plan has one list of indexes for a collection, while Current has one for each shard, reported by its leader. The
+//! first checks look at the planned list. The last four compare it with the reports, through `compare_reports`.
 
 use agencysh_model::collection::{EDGE_COLLECTION, index_id, indexes, is_true};
 use agencysh_model::words::plain;
@@ -28,7 +31,7 @@ const DOCUMENT_COLLECTION: u64 = 2;
 /// The id and the field of the two indexes of an edge collection. arangod gives both the name `edge`.
 const EDGE_INDEXES: [(&str, &str); 2] = [("1", "_from"), ("2", "_to")];
 
-fn planned<'a>(collection: &Collection<'a>) -> &'a [Value] {
+fn planned_indexes<'a>(collection: &Collection<'a>) -> &'a [Value] {
     collection.plan.at("indexes").elements()
 }
 
@@ -51,7 +54,7 @@ fn is_index_on(index: &Value, wanted: &str, field: &str) -> bool {
 }
 
 fn find_index<'a>(collection: &Collection<'a>, wanted: &str, field: &str) -> Option<&'a Value> {
-    planned(collection)
+    planned_indexes(collection)
         .iter()
         .find(|index| is_index_on(index, wanted, field))
 }
@@ -65,6 +68,8 @@ fn primary_index_missing(_: &Snapshot, collection: &Collection<'_>) -> Option<Pr
     Some(Note.at(&collection.plan.at("indexes"), "may be slow in lookups by key", cause))
 }
 
+/// Reports an edge collection without an index on `_from` or `_to`. The fix writes both edge indexes anew, and is
+/// offered only with replication version 1.
 fn edge_index_broken(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
     // The hidden parts of a smart edge collection have one edge index each.
     if collection.plan.at("type").number() != Some(EDGE_COLLECTION) || collection.plan.at("isSmartChild").is_true() {
@@ -80,8 +85,11 @@ fn edge_index_broken(_: &Snapshot, collection: &Collection<'_>) -> Option<Proble
     let edge_indexes = EDGE_INDEXES.into_iter().map(|(id, field)| {
         json!({ "id": id, "type": "edge", "name": "edge", "fields": [field], "unique": false, "sparse": false }).into()
     });
-    let others = planned(collection).iter().filter(|index| kind(index) != Some("edge"));
+    let others = planned_indexes(collection)
+        .iter()
+        .filter(|index| kind(index) != Some("edge"));
     let mut repaired: Vec<Value> = edge_indexes.chain(others.cloned()).collect();
+    // This moves the primary index to the front. The sort is stable, so the edge indexes come right after it.
     repaired.sort_by_key(|index| kind(index) != Some("primary"));
 
     let node = collection.plan.at("indexes");
@@ -96,7 +104,9 @@ fn edge_index_broken(_: &Snapshot, collection: &Collection<'_>) -> Option<Proble
 
 fn type_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
     let node = collection.plan.at("type");
-    let has_edge_index = planned(collection).iter().any(|index| kind(index) == Some("edge"));
+    let has_edge_index = planned_indexes(collection)
+        .iter()
+        .any(|index| kind(index) == Some("edge"));
     if !has_edge_index || node.number() != Some(DOCUMENT_COLLECTION) {
         return None;
     }
@@ -106,7 +116,7 @@ fn type_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
 }
 
 fn not_unique(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
-    let indexes = planned(collection);
+    let indexes = planned_indexes(collection);
 
     let mut problems = Vec::new();
     for key in ["id", "name"] {
@@ -136,7 +146,7 @@ fn first_repeated<'a>(indexes: &'a [Value], key: &str) -> Option<&'a Value> {
 }
 
 fn view_missing(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
-    let links = planned(collection)
+    let links = planned_indexes(collection)
         .iter()
         .filter(|index| kind(index) == Some("arangosearch"));
 
@@ -165,7 +175,7 @@ fn creation_stuck(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Probl
     let cause = "the index has isBuilding, but the coordinator that was creating it has failed or restarted";
 
     let mut problems = Vec::new();
-    for index in planned(collection) {
+    for index in planned_indexes(collection) {
         // With replication version 2, and in older versions, an index that is being built names no coordinator.
         let has_creator = child_str(index, "coordinator").is_some();
         if is_true(index, "isBuilding") && has_creator && !is_creator_running(&snapshot.tree, index) {
@@ -183,12 +193,15 @@ fn counterpart<'a>(indexes: &'a [Value], index: &Value) -> Option<&'a Value> {
 }
 
 /// Compares each shard's planned and reported indexes, matched by id. `compare` returns the consequence and the cause.
+///
+/// It is called as `compare(planned, reported)`, with `None` for the side that lacks the index, and returns `None` if
+/// there is no problem. Shards that report no indexes at all are skipped.
 fn compare_reports(
     collection: &Collection<'_>,
     impact: Impact,
     compare: impl Fn(Option<&Value>, Option<&Value>) -> Option<(String, String)>,
 ) -> Vec<Problem> {
-    let planned = planned(collection);
+    let planned = planned_indexes(collection);
     let Some(reports) = collection.current.value().and_then(Value::as_object) else {
         return Vec::new();
     };
@@ -208,7 +221,7 @@ fn compare_reports(
             .filter(|index| counterpart(planned, index).is_none())
             .map(|index| (None, Some(index)));
 
-        let known = problems.len();
+        let problems_before = problems.len();
         for (consequence, cause) in expected
             .chain(surplus)
             .filter_map(|(plan, report)| compare(plan, report))
@@ -217,13 +230,14 @@ fn compare_reports(
             let problem = impact.at(&node, consequence, cause);
             problems.push(problem.affecting(collection, Some(shard.as_ref())));
         }
-        if problems.len() == known {
+        if problems.len() == problems_before {
             last_correct = reported;
         }
     }
     problems
 }
 
+/// Reports an index for which a shard has an error. A vector index that is not ready is left to `missing`.
 fn creation_failed(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
     compare_reports(collection, Degraded, |planned, reported| {
         // If building an index fails, the client gets the error and the coordinator removes the index again.
@@ -245,6 +259,7 @@ fn training_state(reported: &Value) -> Option<&str> {
     child_str(reported, "trainingState").filter(|state| *state != "ready")
 }
 
+/// Reports an index that is complete in the Plan, but that a shard has not reported or has not trained yet.
 fn missing(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
     compare_reports(collection, Note, |planned, reported| {
         let index = planned.filter(|index| !is_true(index, "isBuilding"))?;
@@ -262,6 +277,7 @@ fn missing(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
     })
 }
 
+/// Reports an index whose `fields` or `unique` differ. An attribute that only one side has is no difference.
 fn mismatch(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
     compare_reports(collection, Note, |planned, reported| {
         let planned = planned?;

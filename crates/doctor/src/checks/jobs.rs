@@ -1,4 +1,8 @@
 //! The jobs of the supervision.
+//!
+//! A job is open while it is queued in `Target/ToDo` or running in `Target/Pending`. Most checks ask whether an open
+//! job can succeed: it has to be well-formed, name things that exist, and hold its lock while it runs. The others
+//! mainly look at what failed jobs have left undone. A *part* is a sub-job, such as one shard move of a clean-out.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -77,6 +81,7 @@ fn removal(tree: &Tree, job: &Job) -> Step {
             continue;
         };
         for (name, holders) in locks.iter() {
+            // A lock is one job id or an array of them. If it is shared, the other holders keep it.
             match holders.as_array().unwrap_or(std::slice::from_ref(holders)) {
                 [only] if *only == id => step = step.delete(&table.child(&**name)),
                 shared if shared.contains(&id) => step = step.erase(&table.child(&**name), &id),
@@ -100,18 +105,11 @@ fn required_attributes(kind: JobKind) -> &'static [&'static str] {
     }
 }
 
+/// Reports the first defect in the attributes of a job.
 fn malformed(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
     let tree = &snapshot.tree;
     if job.blocks_all_jobs() {
-        let key = if job.string("type").is_none() { "type" } else { "jobId" };
-        let fault = job.get(key).map_or("missing", |_| "not a string");
-        let cause = format!("the {key} of a job is {fault}, so the supervision cannot read it");
-        let problem = Note.at(
-            &tree.node(job.path()),
-            "failovers and all other jobs may be held up",
-            cause,
-        );
-        return Some(problem.fix(removal(tree, job)));
+        return Some(unreadable_job(tree, job));
     }
 
     let required = job.kind().map(required_attributes);
@@ -143,6 +141,21 @@ fn malformed(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
     Some(problem(tree, Note, job, CANNOT_SUCCEED, cause))
 }
 
+/// The problem of a job without a usable `type` or `jobId`, which holds up the other jobs as well.
+fn unreadable_job(tree: &Tree, job: &Job) -> Problem {
+    let key = if job.string("type").is_none() { "type" } else { "jobId" };
+    let fault = if job.get(key).is_some() {
+        "not a string"
+    } else {
+        "missing"
+    };
+
+    let cause = format!("the {key} of a job is {fault}, so the supervision cannot read it");
+    let consequence = "failovers and all other jobs may be held up";
+    let problem = Note.at(&tree.node(job.path()), consequence, cause);
+    problem.fix(removal(tree, job))
+}
+
 fn of_unknown_server(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
     let tree = &snapshot.tree;
     let unknown = named_servers(job)
@@ -152,6 +165,7 @@ fn of_unknown_server(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
     Some(problem(tree, Note, job, "may fail", cause))
 }
 
+/// Reports a job whose log, collection, shard or source replica does not exist.
 fn subject_missing(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
     let tree = &snapshot.tree;
     let database = job.string("database")?;
@@ -170,27 +184,32 @@ fn subject_missing(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
     let cause = if let Some(missing) = subjects.iter().flatten().find(|subject| !subject.exists()) {
         format!("{} does not exist", missing.short_path())
     } else {
-        let from = job.string("fromServer")?;
-        // A running job has changed the servers already.
-        if job.state != JobState::ToDo {
-            return None;
-        }
-        let shard = tree
-            .collection(database, job.string("collection")?)?
-            .shard(job.string("shard")?)?;
-        if shard.planned().contains(&from) {
-            return None;
-        }
-        format!(
-            "{} is on {}, not on {}",
-            shard.name,
-            names(snapshot, shard.planned()),
-            names(snapshot, [from])
-        )
+        wrong_source_server(snapshot, job, database)?
     };
     Some(problem(tree, Note, job, CANNOT_SUCCEED, cause).servers(job.string("fromServer")))
 }
 
+/// The cause to report if a queued job is to take a shard from a server on which it is not planned.
+fn wrong_source_server(snapshot: &Snapshot, job: &Job, database: &str) -> Option<String> {
+    let from = job.string("fromServer")?;
+    // A running job has changed the servers already.
+    if job.state != JobState::ToDo {
+        return None;
+    }
+
+    let collection = snapshot.tree.collection(database, job.string("collection")?)?;
+    let shard = collection.shard(job.string("shard")?)?;
+    if shard.planned().contains(&from) {
+        return None;
+    }
+
+    let planned = names(snapshot, shard.planned());
+    let source = names(snapshot, [from]);
+    Some(format!("{} is on {planned}, not on {source}", shard.name))
+}
+
+/// Reports a request to return a leadership whose shard, log or destination server is gone. The key of the entry is a
+/// shard name if it has a `moveShard`, and a log id otherwise.
 fn return_subject_missing(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
     let tree = &snapshot.tree;
     let shard_move = entry.node.at("moveShard");
@@ -217,6 +236,7 @@ fn return_subject_missing(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<
     Some(Leftover.at(&entry.node, consequence, format!("{missing} does not exist")))
 }
 
+/// An attribute for use as a key. If it is missing, the empty key finds nothing, so the subject counts as gone.
 fn string_or_empty(job: &Node<'_>, key: &'static str) -> String {
     job.at(key).string().unwrap_or_default().to_owned()
 }
@@ -274,11 +294,13 @@ fn running_parent(tree: &Tree, job: &Job) -> Option<Job> {
     Job::find(tree, JobState::Pending, job.parent()?)
 }
 
+/// Reports a failed sub-job whose parent is still running.
 fn part_failed(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
     let tree = &snapshot.tree;
     let job = Job::find(tree, JobState::Failed, entry.key)?;
     let parent = running_parent(tree, &job)?;
 
+    // An unknown id is shown as it is, so the fallback reads "do not remove its server".
     let server = tree.server(parent.string("server").unwrap_or("its server"));
     let consequence = format!(
         "{} {} may not be complete: do not remove {}",
@@ -335,6 +357,7 @@ fn slow(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
     Some(problem)
 }
 
+/// Reports a server whose latest clean-out has recently failed, so that it may still have shards.
 fn cleanout_failed(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
     let tree = &snapshot.tree;
     let jobs = JobState::ALL.into_iter().flat_map(|state| Job::all(tree, state));
@@ -376,6 +399,7 @@ fn cleanout_failed(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> 
     )
 }
 
+/// Reports the records of failed jobs, by type. Those with a running parent are left to `part_failed`.
 fn failed(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
     // Failed jobs never change and new ones are kept, so the list as a whole need not be a precondition.
     let entries = tree.node("Target/Failed").unrecorded().children();

@@ -1,4 +1,6 @@
 //! Single keys: those that must exist, the types of their values, and the counters for ids.
+//!
+//! The entries of replicated logs are checked here too, for the attributes that ArangoDB needs to read them.
 
 use agencysh_model::collection::{SHARDING_STRATEGIES, index_id};
 use agencysh_model::words::{plain, shown};
@@ -121,25 +123,17 @@ fn key_missing(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
 
 /// The highest id of a database, collection, shard, index, view, log, group or job, with its entry.
 fn highest_id(tree: &Tree) -> Option<(u64, Node<'_>)> {
-    let mut highest: Option<(u64, Node<'_>)> = None;
-    let mut consider = |id: Option<&str>, node| {
-        if let Some(id) = id
-            && let Ok(id) = id.parse::<u64>()
-            && highest.as_ref().is_none_or(|(known, _)| id > *known)
-        {
-            highest = Some((id, node));
-        }
-    };
+    let mut highest = HighestId::default();
 
     // New ids come from Sync/LatestID. That key is a precondition, so the entries need not be.
     let node = |path: &'static str| tree.node(path).unrecorded();
     for (_, database) in node("Plan/Databases").children() {
-        consider(database.at("id").string(), database);
+        highest.consider(database.at("id").string(), database);
     }
     for state in JobState::ALL {
         for (id, job) in tree.node(state.path()).unrecorded().children() {
             // Sub-jobs have ids such as `17-0`.
-            consider(id.split('-').next(), job);
+            highest.consider(id.split('-').next(), job);
         }
     }
 
@@ -155,17 +149,37 @@ fn highest_id(tree: &Tree) -> Option<(u64, Node<'_>)> {
     let databases = parents.into_iter().flat_map(|parent| node(parent).children());
     for (id, entry) in databases.flat_map(|(_, database)| database.children()) {
         for (name, shard) in entry.at("shards").children() {
-            consider(name.strip_prefix('s'), shard);
+            highest.consider(name.strip_prefix('s'), shard);
         }
         let indexes = entry.at("indexes");
         for index in indexes.elements() {
-            consider(index_id(index), indexes.clone());
+            highest.consider(index_id(index), indexes.clone());
         }
-        consider(Some(id), entry);
+        highest.consider(Some(id), entry);
     }
-    highest
+    highest.found
 }
 
+/// The highest id seen so far, with the first entry that has it.
+#[derive(Default)]
+struct HighestId<'a> {
+    found: Option<(u64, Node<'a>)>,
+}
+
+impl<'a> HighestId<'a> {
+    /// Keeps `id` if it is a new maximum. An id that is missing or not a number is ignored.
+    fn consider(&mut self, id: Option<&str>, node: Node<'a>) {
+        if let Some(id) = id
+            && let Ok(id) = id.parse::<u64>()
+            && self.found.as_ref().is_none_or(|(known, _)| id > *known)
+        {
+            self.found = Some((id, node));
+        }
+    }
+}
+
+/// Reports an id that `Sync/LatestID` has yet to hand out. The fix raises the counter a whole block past it, provided
+/// that the result fits into an `i64`.
 fn id_above_latest(_: &Snapshot, tree: &Tree) -> Option<Problem> {
     let counter = tree.node("Sync/LatestID");
     let latest = counter.number()?;
@@ -209,6 +223,7 @@ fn short_id_above_latest(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
         .collect()
 }
 
+/// Reports if the counter at `path`, which numbers short names such as `DBServer0003`, is below a number in use.
 fn short_id_counter_too_low(tree: &Tree, role: Role, path: &'static str) -> Option<Problem> {
     let counter = tree.node(path);
     let highest = tree
@@ -324,6 +339,7 @@ fn ill_typed_status(snapshot: &Snapshot, server: &TreeEntry<'_>) -> Option<Probl
     Some(ill_typed(&server.node.at("Status"), "GOOD, BAD or FAILED"))
 }
 
+/// Checks that the `id` of a view, log or group equals its key and, if it does, that a log's term is an integer.
 fn ill_typed_id(_: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
     let node = entry.node.at("id");
     let (kind, has_type) = match entry.parent {
@@ -340,8 +356,8 @@ fn ill_typed_id(_: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
     }
 }
 
-/// The problems of an object in the Target of a log.
-fn attributes(object: &Node<'_>, required: &[&'static str], optional: &[&str]) -> Vec<Problem> {
+/// Reports the attributes of an object in the Target of a log that are required but missing, or in neither list.
+fn check_attributes(object: &Node<'_>, required: &[&'static str], optional: &[&str]) -> Vec<Problem> {
     if !object.is_object() {
         return Vec::new();
     }
@@ -362,6 +378,7 @@ fn attributes(object: &Node<'_>, required: &[&'static str], optional: &[&str]) -
     problems
 }
 
+/// Reports a planned log that lacks required attributes. A cluster of unknown version is taken to be recent.
 fn unreadable_log_plan(snapshot: &Snapshot, log: &TreeEntry<'_>) -> Option<Problem> {
     let version = snapshot.tree.node("ClusterUpgradeVersion").unrecorded().number();
     if version.is_some_and(|version| version < LOG_FORMAT_VERSION) {
@@ -395,23 +412,23 @@ fn unreadable_log_plan(snapshot: &Snapshot, log: &TreeEntry<'_>) -> Option<Probl
 fn unreadable_log_target(_: &Snapshot, entry: &TreeEntry<'_>) -> Vec<Problem> {
     let target = &entry.node;
     let mut problems = vec![
-        attributes(
+        check_attributes(
             target,
             &["id", "participants", "config", "properties"],
             &["version", "leader", "owner", "supervision"],
         ),
-        attributes(
+        check_attributes(
             &target.at("config"),
             &["writeConcern", "waitForSync"],
             &["softWriteConcern"],
         ),
-        attributes(&target.at("properties"), &["implementation"], &[]),
-        attributes(&target.at("supervision"), &[], &["maxActionsTraceLength"]),
+        check_attributes(&target.at("properties"), &["implementation"], &[]),
+        check_attributes(&target.at("supervision"), &[], &["maxActionsTraceLength"]),
     ];
 
     let flags = ["forced", "allowedInQuorum", "allowedAsLeader"];
     for (_, participant) in target.at("participants").children() {
-        problems.push(attributes(&participant, &[], &flags));
+        problems.push(check_attributes(&participant, &[], &flags));
     }
     problems.into_iter().flatten().collect()
 }

@@ -1,4 +1,7 @@
 //! Locks, maintenance, hot backups, and other states that block the cluster.
+//!
+//! Most of these states are set on purpose. The checks therefore tell a state that is in force from one that has
+//! outlived its reason, such as the lock of a job that has ended or a maintenance that has expired.
 
 use std::time::{Duration, SystemTime};
 
@@ -95,6 +98,7 @@ fn shutdown(_: &Snapshot, tree: &Tree) -> Option<Problem> {
     ))
 }
 
+/// Reports a maintenance of the supervision. There is no fix if it has expired, or if a hot backup needs it.
 fn supervision_maintenance(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
     let node = tree.node(paths::MAINTENANCE);
     let until = match tree.maintenance(snapshot.now) {
@@ -139,6 +143,8 @@ fn supervision_stopped(_: &Snapshot, tree: &Tree) -> Option<Problem> {
     Some(Note.at(&node, NO_FAILOVER, cause))
 }
 
+/// Reports the maintenance of a DB-server. It is in force if Target requests it and its end has not passed; any other
+/// entry is a leftover.
 fn server_maintenance(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
     let server = snapshot.tree.server(entry.key);
     // A maintenance with entries in both sections is reported once, for Target.
@@ -168,6 +174,8 @@ fn server_maintenance(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Prob
     Some(problem.fix(fix).next(next_step))
 }
 
+/// Reports the lock of a server or shard if a holder is not an open job, or has no reason to hold it. A lock is one job
+/// id or an array of them, and the fix keeps the valid holders.
 fn stale(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
     let tree = &snapshot.tree;
     let value = entry.node.value()?;
@@ -214,6 +222,7 @@ fn stale(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
 fn may_hold(tree: &Tree, job: &Job, lock: &TreeEntry<'_>) -> bool {
     if lock.parent.ends_with("Shards") {
         let Some(job_shard) = job.string("shard") else {
+            // A job about a whole server has no reason to lock a shard. Any other job gets the benefit of the doubt.
             return job.string("server").is_none();
         };
         // The lock of a group of shards is on its prototype.
@@ -222,6 +231,7 @@ fn may_hold(tree: &Tree, job: &Job, lock: &TreeEntry<'_>) -> bool {
             || prototype(job_shard).is_none_or(|job_prototype| Some(job_prototype) == prototype(lock.key));
     }
 
+    // If the job names no server of this cluster, there is no telling which one it is about.
     let named = super::jobs::named_servers(job);
     named.contains(&lock.key) || !named.iter().any(|id| tree.server(id).is_planned())
 }
@@ -246,6 +256,8 @@ fn section_lock(tree: &Tree, section: &'static str) -> Option<Problem> {
     Some(problem.fix(Step::replacement(&node, "UNLOCKED")))
 }
 
+/// Reports a hot backup lock that has expired or lasts implausibly long. Its removal is offered only if it is stale,
+/// which means that it has expired or that no backup can be running.
 fn hot_backup_lock(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
     // A running backup keeps the supervision in maintenance.
     let may_be_running = || tree.maintenance(snapshot.now).is_active();

@@ -1,4 +1,8 @@
 //! Replicated logs: their leaders, their quorums, and the agreement of Target, Plan and Current.
+//!
+//! Target has the configuration that is *requested* or *wanted*, the supervision turns it into the Plan step by step,
+//! and the participants report their state in Current. The first five checks share the kinds of `Outage` between them.
+//! A mere difference between the sections is a notice, as the supervision may still be working on it.
 
 use agencysh_model::words::{bring_back, count, listed, names, plain, server_with_state, servers_with_state};
 use agencysh_model::{Log, Node, Outage, ParticipantFlags, Snapshot, Step, child_str};
@@ -63,22 +67,24 @@ fn without_leader(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     let down = log.down_participants().len();
     let needed = log.required_votes();
     let left = (log.participants().len() - down) as u64;
-    let cause = match (log.term(), status_report(log).first()) {
-        _ if down > 0 && left < needed => {
-            format!(
-                "the election of a leader needs a quorum of {needed}, and has {}",
-                count(left, "participant")
-            )
+    let term = log.term();
+    let reasons = status_report(log);
+
+    let cause = if down > 0 && left < needed {
+        let voters = count(left, "participant");
+        format!("the election of a leader needs a quorum of {needed}, and has {voters}")
+    } else if let Some(term) = term {
+        match reasons.first() {
+            Some(reason) => format!("term {term} has no leader; the supervision reports {reason}"),
+            None => format!("term {term} has no leader"),
         }
-        (None, _) => "there is no planned term, and no leader".to_owned(),
-        (Some(term), None) => format!("term {term} has no leader"),
-        (Some(term), Some(reason)) => {
-            format!("term {term} has no leader; the supervision reports {reason}")
-        }
+    } else {
+        "there is no planned term, and no leader".to_owned()
     };
     Some(unavailable(snapshot, log, &log.plan, NO_ACCESS, cause))
 }
 
+/// Reports an outage in which the planned leader is down, unregistered, or has restarted.
 fn leader_gone(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     let node = log.plan.at("currentTerm/leader");
     let leader = snapshot.tree.server(log.leader()?);
@@ -101,6 +107,7 @@ fn leader_gone(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     Some(Unavailable.at(&node, NO_ACCESS, cause).servers([leader.id]))
 }
 
+/// Reports a planned leader that is running but does not lead yet. A restarted one is left to `leader_gone`.
 fn term_not_established(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     if !matches!(log.outage()?, Outage::NotLeading(_)) || log.has_leader_restarted() {
         return None;
@@ -124,12 +131,16 @@ fn cannot_commit(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     match log.outage() {
         Some(Outage::WaitsForFollowers(_)) => {
             let cause = "each commit needs all forced participants".to_owned();
-            return Some(unavailable(snapshot, log, &log.plan, NO_WRITES, cause));
+            Some(unavailable(snapshot, log, &log.plan, NO_WRITES, cause))
         }
-        Some(_) => return None,
-        None => {}
+        // Other checks report the other outages.
+        Some(_) => None,
+        None => reported_commit_failure(snapshot, log, &status),
     }
+}
 
+/// The problem of a log without an outage whose leader nevertheless reports, in `status`, that it cannot commit.
+fn reported_commit_failure(snapshot: &Snapshot, log: &Log<'_>, status: &Node<'_>) -> Option<Problem> {
     // Enough participants are running, so the report may be about a write that was still in progress.
     let reason = status.at("reason").string()?;
     if reason == "NothingToCommit" {
@@ -141,10 +152,12 @@ fn cannot_commit(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     if !servers.is_empty() {
         cause += &format!(" ({})", names(snapshot, servers.iter().copied()));
     }
-    let problem = Degraded.at(&status, "may not complete writes", cause).servers(servers);
+    let problem = Degraded.at(status, "may not complete writes", cause).servers(servers);
     Some(problem.in_progress_if(log.is_in_transition(snapshot)))
 }
 
+/// Checks three write concerns against the participants that could meet them: the one in effect, the one that Target
+/// requests, and the one that the supervision assumes for elections.
 fn write_concern_unmet(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
     let participants = log.participants();
     let total = participants.len() as u64;
@@ -202,6 +215,7 @@ fn invalid_requested_leader<'a>(log: &Log<'a>) -> Option<&'a str> {
         .filter(|id| !log.target.at("participants").child(*id).exists())
 }
 
+/// Reports a planned or requested leader that is no participant, and a log that no participant may lead.
 fn leader_invalid(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
     let participants = log.participants();
     let mut problems = Vec::new();
@@ -236,6 +250,7 @@ fn leader_invalid(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
     problems
 }
 
+/// Compares the planned leader with the one that reports in the same term, and then with the requested one.
 fn leader_mismatch(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     let planned = log.leader()?;
     let report = log.current.at("leader");
@@ -275,6 +290,8 @@ fn participant_unknown(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
     unknown.map(|id| unknown_participant(snapshot, log, id)).collect()
 }
 
+/// The problem of a participant that is not in the cluster. The fix removes it from Target, but only if the log has
+/// another, healthy leader and keeps enough participants for its write concern.
 fn unknown_participant(snapshot: &Snapshot, log: &Log<'_>, id: &str) -> Problem {
     let requested = log.target.at("participants").child(id);
     let wanted = log.target.at("participants").keys();
@@ -374,6 +391,7 @@ fn participants_mismatch(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> 
     Some(Note.at(&node, NOT_AS_REQUESTED, cause).servers(differing))
 }
 
+/// The names of the settings in Target that the Plan does not have yet, such as "forced of DBServer0001".
 fn unapplied_settings(log: &Log<'_>) -> Vec<String> {
     let mut differing = Vec::new();
     for id in log.participants() {
@@ -418,9 +436,14 @@ fn both_exist_and_differ(wanted: &Node<'_>, planned: &Node<'_>) -> bool {
     wanted.exists() && planned.exists() && wanted.value() != planned.value()
 }
 
+/// Reports the first stage that a requested change has not passed: the Plan takes over the settings, the supervision
+/// has no objection, the leader commits the configuration, and the supervision confirms the version of Target.
+///
+/// A missing or invalid leader and differing participants are left to their own checks.
 fn not_converged(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     let settings = unapplied_settings(log);
     let mut reasons = status_report(log);
+    // Objections to the requested leader are obsolete if Target no longer requests one.
     reasons.retain(|reason| log.target.at("leader").exists() || !reason.starts_with("TargetLeader"));
     let committed = log.current.at("leader/committedParticipantsConfig/generation");
     let generation = log.plan.at("participantsConfig/generation");

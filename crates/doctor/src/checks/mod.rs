@@ -3,9 +3,18 @@
 //! A check looks at one entry, such as a shard, and returns its problems. `findings.md` explains each finding to users.
 //! A warning or an error needs evidence of harm, which that page names. A state that is transient, or that ArangoDB
 //! fixes by itself, is a notice without a fix.
+//!
+//! When a fix is built, every key that its check reads becomes a precondition of the transaction. A check reads through
+//! `unrecorded` or `without_recording` where a concurrent change should not invalidate the fix.
 
 /// Builds a table of checks: the id of the finding, its [`CheckScope`] with an optional condition, a function that
 /// returns any number of problems, and its [`Tag`]s.
+///
+/// For example, this row calls `without_leader` for each log that satisfies `has_database`:
+///
+/// ```text
+/// "log-without-leader": Logs if has_database => without_leader, Replicas;
+/// ```
 macro_rules! checks {
     ($(
         $id:tt: $scope:ident $([$($parent:expr),+])? $(if $condition:ident)? => $function:ident $(, $tag:ident)*;
@@ -78,13 +87,17 @@ impl Check {
     /// or log that was examined.
     pub(crate) fn examine(&self, snapshot: &Snapshot, subject: &CheckSubject<'_>) -> Vec<Problem> {
         let problems = (self.function)(snapshot, subject).into_iter();
-        let named = problems.map(|problem| match subject {
-            _ if problem.has_subject() => problem,
-            CheckSubject::Databases(database) => problem.about(databases::subject(database.key)),
-            CheckSubject::Collections(collection) => problem.of_collection(collection),
-            CheckSubject::Shards(shard) => problem.of_shard(shard),
-            CheckSubject::Logs(log) => problem.of_log(log),
-            _ => problem,
+        let named = problems.map(|problem| {
+            if problem.has_subject() {
+                return problem;
+            }
+            match subject {
+                CheckSubject::Databases(database) => problem.about(databases::subject(database.key)),
+                CheckSubject::Collections(collection) => problem.of_collection(collection),
+                CheckSubject::Shards(shard) => problem.of_shard(shard),
+                CheckSubject::Logs(log) => problem.of_log(log),
+                _ => problem,
+            }
         });
         named.collect()
     }
@@ -154,6 +167,16 @@ pub(crate) struct TreeEntry<'a> {
 }
 
 /// The keys that identify an entry in any version of the tree. Keys that the scope does not need are empty.
+///
+/// ```text
+/// scope                                   first       second          third
+/// Cluster
+/// Agents                                  position
+/// Entries, Servers, Databases, OpenJobs   parent      key
+/// DatabaseEntries, Collections            parent      database        key
+/// Shards                                  database    collection id   shard name
+/// Logs                                    database    log id
+/// ```
 pub(crate) type EntryKeys = [String; 3];
 
 fn keys(first: &str, second: &str, third: &str) -> EntryKeys {

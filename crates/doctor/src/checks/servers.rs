@@ -1,4 +1,9 @@
 //! DB-servers and coordinators: their health, their registration and their versions.
+//!
+//! A server is *planned* if it is in `Plan/DBServers` or `Plan/Coordinators`. It writes its *registration* to
+//! `Current/ServersRegistered`, and the supervision keeps its *health record* in `Supervision/Health`. Besides
+//! comparing these, the checks look for wrong clocks, vacant coordinator roles, and the entries of servers that have
+//! left.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -98,6 +103,7 @@ fn failover_not_started(snapshot: &Snapshot, server: &Server<'_>) -> Option<Prob
 /// The collections with a shard whose leader has changed since a server failed. User collections come first.
 fn failed_over_collections(tree: &Tree, server: &Server<'_>) -> Vec<String> {
     let failed_at = server.health().at("Timestamp").time();
+    // `None` is less than any time, so all failovers of the server count if the time of its failure is unknown.
     let jobs = Job::all(tree, JobState::Finished).filter(|job| {
         job.kind() == Some(JobKind::FailedLeader)
             && job.string("fromServer") == Some(server.id)
@@ -106,6 +112,7 @@ fn failed_over_collections(tree: &Tree, server: &Server<'_>) -> Vec<String> {
     });
 
     let mut names: Vec<_> = jobs.filter_map(|job| collection_of_job(tree, &job)).collect();
+    // The names have the form `database/collection`, and those of system collections begin with an underscore.
     names.sort_by_cached_key(|name| (name.contains("/_"), name.clone()));
     names.dedup();
     names
@@ -240,6 +247,7 @@ fn without_short_name(snapshot: &Snapshot, server: &Server<'_>) -> Option<Proble
     Some(Note.at(&node, consequence, "it has no short name, so the supervision skips it"))
 }
 
+/// Reports each attribute of a health record that differs from what the server has registered.
 fn record_mismatch(_: &Snapshot, server: &Server<'_>) -> Vec<Problem> {
     let registration = server.entry("Current/ServersRegistered");
     let pairs = [
@@ -261,6 +269,7 @@ fn record_mismatch(_: &Snapshot, server: &Server<'_>) -> Vec<Problem> {
             continue;
         }
 
+        // An attribute that is not registered is not compared, except that every registration needs an endpoint.
         let is_expected = match key {
             "Endpoint" => registered.exists() || registration.exists(),
             _ => registered.exists(),
@@ -279,8 +288,11 @@ fn record_mismatch(_: &Snapshot, server: &Server<'_>) -> Vec<Problem> {
 /// The host in an endpoint such as `tcp://db1:8530` or `ssl://[::1]:8530`.
 fn host_of(endpoint: &str) -> &str {
     let address = endpoint.split_once("://").map_or(endpoint, |(_, address)| address);
-    let (host, end) = address.strip_prefix('[').map_or((address, ':'), |host| (host, ']'));
-    host.split(end).next().unwrap_or_default()
+    let (rest, terminator) = match address.strip_prefix('[') {
+        Some(ipv6) => (ipv6, ']'),
+        None => (address, ':'),
+    };
+    rest.split_once(terminator).map_or(rest, |(host, _)| host)
 }
 
 /// Returns whether an endpoint can only be reached from the same machine.
@@ -313,7 +325,7 @@ fn endpoint_unusable(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem
 }
 
 /// Reports each server whose entry has the same string under `key` as another server's entry.
-fn repeated(tree: &Tree, parent: &'static str, key: &'static str) -> Vec<Problem> {
+fn report_duplicates(tree: &Tree, parent: &'static str, key: &'static str) -> Vec<Problem> {
     let mut owners = BTreeMap::new();
     let mut problems = Vec::new();
     for server in all_planned(tree) {
@@ -330,11 +342,11 @@ fn repeated(tree: &Tree, parent: &'static str, key: &'static str) -> Vec<Problem
 }
 
 fn endpoint_not_unique(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
-    repeated(tree, "Current/ServersRegistered", "endpoint")
+    report_duplicates(tree, "Current/ServersRegistered", "endpoint")
 }
 
 fn short_name_not_unique(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
-    repeated(tree, "Target/MapUniqueToShortID", "ShortName")
+    report_duplicates(tree, "Target/MapUniqueToShortID", "ShortName")
 }
 
 fn not_failed(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
@@ -395,6 +407,8 @@ fn number_too_low(_: &Snapshot, tree: &Tree) -> Option<Problem> {
     Some(Note.at(&node, "the supervision cleans out DB-servers", cause))
 }
 
+/// Reports the servers whose version or storage engine is not the most common one. Each property is read from the
+/// registration or, failing that, from the health record, which has another key for it.
 fn version_mismatch(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
     let mut problems = Vec::new();
     for (property, registered, recorded) in [("version", "versionString", "Version"), ("engine", "engine", "Engine")] {
@@ -475,6 +489,7 @@ fn downgraded(_: &Snapshot, tree: &Tree) -> Option<Problem> {
     Some(Degraded.at(&tree.node("ClusterUpgradeVersion"), consequence, cause))
 }
 
+/// Reports the cluster-wide duties that are assigned to a coordinator that has failed or left.
 fn role_vacant(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
     let roles = [
         ("Current/Foxxmaster", "Foxx queues do not run"),

@@ -1,6 +1,11 @@
 //! Shards: their servers in Plan and Current.
 //!
 //! Each [`Outage`] is reported by one check. With replication version 2, a check of the shard's log reports it.
+//!
+//! Both sections list the servers of a shard with the leader first: the Plan those that should have a replica, and
+//! Current, in the leader's *report*, those that are in sync. Shards that are tied by `distributeShardsLike` form a
+//! *group* and follow its *prototype*, so a fix of the Plan changes the whole group. Many checks skip a shard that a
+//! job is changing, since the two lists are then expected to differ.
 
 use std::collections::HashSet;
 
@@ -106,6 +111,11 @@ fn group_to_fix<'a>(shard: &Shard<'a>) -> Option<ShardGroup<'a>> {
     if is_covered { None } else { changeable_group(shard).ok() }
 }
 
+/// The filter for a `replan` that takes no server away from the shards.
+fn keep_every_server(_: &str) -> bool {
+    true
+}
+
 /// Returns whether no other server has data of the shard.
 fn has_only_copy(shard: &Shard<'_>, server: &str) -> bool {
     let has_no_other = |ids: Vec<&str>| ids.iter().all(|id| *id == server);
@@ -118,6 +128,9 @@ fn has_only_copy(shard: &Shard<'_>, server: &str) -> bool {
 }
 
 /// The problem of a shard with a planned server that is down.
+///
+/// Losing a follower only reduces redundancy. Losing the leader is an outage, and the advice depends on whether there
+/// is no other copy, no running complete copy, or a follower that could take over.
 fn lost_server(snapshot: &Snapshot, shard: &Shard<'_>, lost: &str) -> Problem {
     let tree = &snapshot.tree;
     let recovery = bring_back(snapshot, &[lost]);
@@ -190,19 +203,21 @@ fn missed_failover_advice(snapshot: &Snapshot, id: &str) -> Option<String> {
     })
 }
 
-fn distinct<'a>(shard: &Shard<'a>) -> Vec<&'a str> {
+/// The planned servers in their order, without the repetitions that `server_repeated` reports.
+fn distinct_servers<'a>(shard: &Shard<'a>) -> Vec<&'a str> {
     let mut seen = HashSet::new();
     shard.planned().into_iter().filter(|id| seen.insert(*id)).collect()
 }
 
 fn on_failed_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
-    let servers = distinct(shard).into_iter().map(|id| snapshot.tree.server(id));
+    let servers = distinct_servers(shard).into_iter().map(|id| snapshot.tree.server(id));
     let failed = servers.filter(|server| server.is_down() && server.is_planned());
     failed
         .map(|server| failed_replica(snapshot, shard, server.id))
         .collect()
 }
 
+/// Like `lost_server`, but first recognizes a follower that blocks writes, and one that has been replaced.
 fn failed_replica(snapshot: &Snapshot, shard: &Shard<'_>, id: &str) -> Problem {
     let state = server_with_state(snapshot, id);
     if matches!(shard.outage(), Some(Outage::WaitsForFollowers(ids)) if ids.iter().any(|awaited| awaited == id)) {
@@ -225,16 +240,16 @@ fn failed_replica(snapshot: &Snapshot, shard: &Shard<'_>, id: &str) -> Problem {
 fn is_replaced(shard: &Shard<'_>, follower: &str) -> bool {
     let in_sync = shard.in_sync();
     let is_working = |id: &&str| in_sync.contains(id) && !shard.tree().server(id).is_down();
-    let working = distinct(shard).into_iter().filter(is_working).count() as u64;
+    let working = distinct_servers(shard).into_iter().filter(is_working).count() as u64;
     shard.leader() != Some(follower)
         && shard
             .collection
             .replication_factor()
-            .is_some_and(|factor| (1..=working).contains(&factor))
+            .is_some_and(|factor| factor > 0 && working >= factor)
 }
 
 fn on_unknown_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
-    distinct(shard)
+    distinct_servers(shard)
         .into_iter()
         .filter(|id| !snapshot.tree.server(id).is_planned())
         .map(|id| unknown_replica(snapshot, shard, id))
@@ -270,9 +285,12 @@ fn replica_removal(snapshot: &Snapshot, shard: &Shard<'_>, removed: &str) -> Opt
         if !is_safe {
             return None;
         }
-        return Some(replan(Step::new("remove", object), &group, None, |id| id != removed));
+        let new_leader = None;
+        let step = Step::new("remove", object);
+        return Some(replan(step, &group, new_leader, |id| id != removed));
     }
 
+    // The server is a leader. It can be removed only if it leads the whole group and a follower can take over.
     let mut successors = group.successors().into_iter();
     let leader = successors.find(|id| !snapshot.tree.server(id).has_maintenance(snapshot.now))?;
     if !group.shards().iter().all(is_leader) {
@@ -288,7 +306,7 @@ fn on_cleaned_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
     // With replication version 2, a shard's list in the Plan follows its log only some time after a clean-out.
     let replicas = match shard.log() {
         Some(log) => log.participants(),
-        None => distinct(shard),
+        None => distinct_servers(shard),
     };
     let servers = replicas.into_iter().map(|id| snapshot.tree.server(id));
     let cleaned = servers.filter(|server| server.is_cleaned() && !server.is_down());
@@ -315,6 +333,8 @@ fn without_servers(_: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
     Some(Unavailable.at(&shard.plan(), NO_ACCESS, "no server is planned"))
 }
 
+/// Reports a leader that was asked to resign although no job is running. The fix reinstates it, provided that it is
+/// healthy and that Current shows no other server to have taken over in the group.
 fn leader_resigned(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
     let leader = snapshot.tree.server(shard.leader()?);
     if !is_asked_to_resign(shard) || !is_not_leading(shard) {
@@ -332,7 +352,7 @@ fn leader_resigned(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
             "restore",
             format!("{} as the leader of {}", leader.name(), describe(&group)),
         );
-        replan(step, &group, Some(leader.id), |_| true).irreversible(LEADER_CHANGE)
+        replan(step, &group, Some(leader.id), keep_every_server).irreversible(LEADER_CHANGE)
     });
 
     let cause = format!(
@@ -377,7 +397,8 @@ fn server_repeated(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
             "remove",
             format!("the second entry of {name} from {}", describe(&group)),
         );
-        replan(step, &group, None, |_| true)
+        let new_leader = None;
+        replan(step, &group, new_leader, keep_every_server)
     });
 
     let problem = Degraded.at(&shard.plan(), REDUCED_REDUNDANCY, format!("{name} is planned twice"));
@@ -437,6 +458,8 @@ fn leader_mismatch(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
     Some(problem.in_progress_if(shard.is_in_transition(snapshot)))
 }
 
+/// Reports a shard with fewer replicas in sync than its write concern. This is an outage only if the leader is certain
+/// to reject writes.
 fn write_concern_unmet(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
     let is_certain = match shard.outage() {
         Some(Outage::WriteConcernUnmet(_)) => true,
@@ -445,7 +468,7 @@ fn write_concern_unmet(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem
     };
 
     let is_down = |id: &&str| snapshot.tree.server(id).is_down();
-    let down: Vec<&str> = distinct(shard).into_iter().filter(is_down).collect();
+    let down: Vec<&str> = distinct_servers(shard).into_iter().filter(is_down).collect();
     let in_sync = count(shard.in_sync().iter().filter(|id| !is_down(id)).count(), "replica");
     let mut cause = format!(
         "writeConcern is {}, with {in_sync} in sync",
@@ -484,7 +507,7 @@ fn will_get_follower(snapshot: &Snapshot, shard: &Shard<'_>) -> bool {
     let prototype = shard.prototype();
     snapshot.tree.is_whole()
         && snapshot.is_supervised()
-        && required_replicas(shard) > Some(prototype.servers.len() as u64)
+        && required_replicas(shard).is_some_and(|required| required > prototype.servers.len() as u64)
         && prototype.lock().holders().is_empty()
         && snapshot
             .tree
@@ -498,7 +521,10 @@ fn follower_not_in_sync(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> 
     }
 
     let in_sync = shard.in_sync();
-    let followers = distinct(shard).into_iter().skip(1).map(|id| snapshot.tree.server(id));
+    let followers = distinct_servers(shard)
+        .into_iter()
+        .skip(1)
+        .map(|id| snapshot.tree.server(id));
     let behind = followers.filter(|server| !in_sync.contains(&server.id) && !server.is_down());
 
     let mut problems = Vec::new();
@@ -521,6 +547,8 @@ fn follower_not_in_sync(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> 
     problems
 }
 
+/// Reports too few or too many planned replicas. A shard with none is left to `without_servers`, and a satellite
+/// collection, whose factor is 0, never has too many.
 fn replication_factor_unmet(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
     let tree = &snapshot.tree;
     let factor = shard.collection.replication_factor()?;
@@ -528,7 +556,7 @@ fn replication_factor_unmet(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Pr
     let planned = shard.servers.len() as u64;
     let running = shard.planned().iter().filter(|id| !tree.server(id).is_failed()).count() as u64;
 
-    let (impact, consequence) = if (1..required).contains(&planned) {
+    let (impact, consequence) = if planned > 0 && planned < required {
         (Degraded, "can tolerate fewer failures than intended")
     } else if factor > 0 && running > required {
         (Note, "may use more disk space until the supervision removes a follower")
@@ -577,6 +605,7 @@ fn failover_candidate_missing(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<
     Some(Note.at(&node, "may have an outdated report", cause).servers(missing))
 }
 
+/// Reports the servers that Current lists for a shard although the Plan does not.
 fn unplanned_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
     let planned = shard.planned();
     let lists = [

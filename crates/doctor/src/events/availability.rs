@@ -1,4 +1,8 @@
 //! Shards and replicated logs that become unavailable or fall out of sync, and their recovery.
+//!
+//! For each entry of the agency's log, the `Harm` of every shard and log that it may have affected is computed anew and
+//! compared with the remembered one. The harms of one collection or log form an *incident*, which ends with a single
+//! "in sync again" when the last of them is gone.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -66,6 +70,7 @@ impl Availability {
         reconfigured: &BTreeSet<(&'a str, &'a str)>,
         timeline: &mut EventTimeline,
     ) {
+        // The cached health of the servers is out of date.
         if !servers.lost_or_back.is_empty() {
             self.lost = LostServers::default();
         }
@@ -75,6 +80,7 @@ impl Availability {
 
         // Unlike a shard, a log loses its leader when that server restarts.
         let concerned = [&servers.lost_or_back[..], &servers.rebooted].concat();
+        // Logs come first, because a change in a log adds its shards to `changed`.
         self.observe_logs(entry, &concerned, &mut changed, timeline);
         self.observe_shards(entry, changed, timeline);
     }
@@ -104,12 +110,13 @@ impl Availability {
                 add_shards_of(&log, changed);
             }
             incident.update(entry, id, harm, || Affected::log(&log), timeline);
-            if !incident.has_ended(|| Affected::log(&log), timeline) {
+            if !incident.end_if_recovered(|| Affected::log(&log), timeline) {
                 self.logs.insert(key, incident);
             }
         }
     }
 
+    /// Updates the incidents of collections. Each is taken out of the map, and put back only if it goes on.
     fn observe_shards(&mut self, entry: &EntryDiff<'_>, changed: ChangedShards<'_>, timeline: &mut EventTimeline) {
         for ((database, id), shards) in changed {
             let key = (database.to_owned(), id.to_owned());
@@ -120,7 +127,7 @@ impl Availability {
             };
 
             incident.update_shards(entry, &collection, shards, &mut self.lost, timeline);
-            if !incident.has_ended(|| Affected::collection(&collection), timeline) {
+            if !incident.end_if_recovered(|| Affected::collection(&collection), timeline) {
                 self.collections.insert(key, incident);
             }
         }
@@ -174,10 +181,7 @@ impl AvailabilityIncident {
             return;
         }
 
-        let reported = self.harmed.remove(name).and_then(|harmed| match harmed.provisional {
-            Some(report) if timeline.withdraw(report.occurrence) => report.previous,
-            _ => Some(harmed.harm),
-        });
+        let reported = self.take_reported_harm(name, timeline);
         self.is_reported |= reported.is_some();
         self.servers.extend(reported.iter().flat_map(Harm::servers).cloned());
 
@@ -204,6 +208,19 @@ impl AvailabilityIncident {
         self.harmed.insert(name.to_owned(), Harmed { harm, provisional });
     }
 
+    /// Forgets the present harm of a shard or log, and returns the harm that the timeline has last reported for it.
+    ///
+    /// The two differ if the report was provisional and still recent, in which case it is withdrawn here.
+    fn take_reported_harm(&mut self, name: &str, timeline: &mut EventTimeline) -> Option<Harm> {
+        let harmed = self.harmed.remove(name)?;
+        if let Some(report) = harmed.provisional
+            && timeline.withdraw(report.occurrence)
+        {
+            return report.previous;
+        }
+        Some(harmed.harm)
+    }
+
     /// Returns whether a harm deserves a line of its own after the one that was `reported` last.
     fn needs_report(&self, reported: Option<&Harm>, harm: &Harm) -> bool {
         let Some(reported) = reported else { return true };
@@ -218,7 +235,7 @@ impl AvailabilityIncident {
     }
 
     /// Returns whether no harm is left, and reports the recovery if the harm was reported.
-    fn has_ended(&self, affected: impl Fn() -> Affected, timeline: &mut EventTimeline) -> bool {
+    fn end_if_recovered(&self, affected: impl Fn() -> Affected, timeline: &mut EventTimeline) -> bool {
         if self.harmed.is_empty() && self.is_reported {
             let in_sync = Occurrence::notice(EventKind::InSync, "all replicas of ");
             timeline.add(in_sync.of(affected(), " are in sync again").servers(&self.servers));
@@ -259,6 +276,7 @@ fn add_shards_of<'a>(log: &Log<'a>, changed: &mut ChangedShards<'a>) {
     }
 }
 
+/// The shards whose Plan entry or report has changed, and all shards on `servers`.
 fn changed_shards<'a>(entry: &EntryDiff<'a>, servers: &[&str]) -> ChangedShards<'a> {
     let mut changed = BTreeMap::new();
     let mut add = |database, id, name| add_shard(&mut changed, database, id, name);
@@ -296,6 +314,7 @@ fn add_shards_on<'a>(tree: &'a Tree, servers: &[&str], changed: &mut ChangedShar
     }
 }
 
+/// The database and id of each log that has changed in Plan or Current, or has a participant among `servers`.
 fn changed_logs<'a>(entry: &EntryDiff<'a>, servers: &[&str]) -> BTreeSet<(&'a str, &'a str)> {
     let mut changed = BTreeSet::new();
     for section in ["Plan", "Current"] {

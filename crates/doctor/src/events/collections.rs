@@ -47,6 +47,7 @@ fn observe_databases<'a>(entry: &EntryDiff<'a>, timeline: &mut EventTimeline) ->
         if collections.peek().is_none() {
             timeline.add(Occurrence::notice(kind, &text));
         }
+        // These occurrences have the same wording, so the timeline merges them into one line.
         for collection in collections {
             let occurrence = Occurrence::notice(kind, format!("{text}, with "));
             timeline.add(occurrence.of(Affected::collection(&collection), ""));
@@ -93,6 +94,8 @@ pub(super) fn visible<'a>(tree: &'a Tree, database: &'a str, id: &'a str) -> Opt
     Some(collection)
 }
 
+/// The collections that have changed in more than their `shards`: by their own Plan entry, by the attributes of their
+/// collection group, or because their database has become usable or unusable.
 fn reconfigured<'a>(entry: &EntryDiff<'a>) -> BTreeSet<(&'a str, &'a str)> {
     let mut changed = BTreeSet::new();
     for (database, plan) in entry.database_entries("Plan", "Collections") {
@@ -164,6 +167,8 @@ fn describe_index(index: &Value) -> String {
     format!("the {index_type} index on {fields}")
 }
 
+/// The settings that are reported with their values, in a fixed order so that two results can be zipped. With
+/// replication version 2, the shared ones are stored in the collection group.
 fn settings<'a>(collection: &Collection<'a>) -> [(&'static str, Option<&'a Value>); 5] {
     let own = |key| (key, collection.plan.at(key).value());
     let shared = |key| (key, collection.attributes().at(key).value());

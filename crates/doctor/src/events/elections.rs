@@ -18,6 +18,7 @@ impl Elections {
     /// A leader begins its term with an entry that writes its id and the term to `/.agency`.
     pub(super) fn observe(&mut self, tree: &Tree, term: Option<u64>, timeline: &mut EventTimeline) {
         let announced = tree.number("/.agency/term");
+        // Either the log entry or the tree may lack a term. If both have one, the later one counts.
         let Some(term) = term.max(announced) else { return };
         if self.term.is_some_and(|known| term <= known) {
             return;

@@ -19,12 +19,17 @@ pub(super) enum Harm {
     Outage(Outage),
     /// The leader is down, and no other server is planned.
     OnlyCopyLost(String),
+    /// These followers are down.
     FollowersLost(Vec<String>),
+    /// These followers are running, but not in sync.
     FollowersBehind(Vec<String>),
+    /// All planned replicas are in sync, but they are fewer than the replication factor.
     TooFewReplicas,
 }
 
 impl Harm {
+    /// The harm of a shard, or `None` if it is healthy. With replication version 2, this is the harm of its log, unless
+    /// the shard itself reports an error.
     pub(super) fn of_shard(shard: &Shard<'_>, servers: &mut LostServers) -> Option<Self> {
         let planned = shard.planned();
         let outage = shard.outage_if(&mut |id| servers.contains(shard.tree(), id));
@@ -51,12 +56,14 @@ impl Harm {
         // The additional follower of a move is no harm while it catches up.
         let factor = shard.collection.replication_factor().filter(|factor| *factor > 0);
         let (ready, behind): (Vec<&str>, Vec<&str>) = planned.iter().partition(|id| in_sync.contains(id));
+        // Without a factor, as in a satellite collection, all planned replicas are required.
         if ready.len() as u64 >= factor.unwrap_or(planned.len() as u64) {
             return None;
         }
         Self::of_followers(&lost, &behind).or(Some(Self::TooFewReplicas))
     }
 
+    /// The harm of a log, or `None` if it is healthy. A new log counts as healthy unless a participant is down.
     pub(super) fn of_log(log: &Log<'_>, servers: &mut LostServers) -> Option<Self> {
         let participants = log.participants();
         let lost = servers.among(log.tree(), &participants);
@@ -145,6 +152,8 @@ fn describe(outage: &Outage, servers: &str) -> String {
 }
 
 /// Caches which servers are down, because this is looked up for each replica of each changed shard.
+///
+/// The cache outlives a tree, so its owner has to replace it whenever a server goes down or comes back.
 #[derive(Debug, Default)]
 pub(super) struct LostServers(HashMap<String, bool>);
 

@@ -44,6 +44,7 @@ impl Jobs {
     pub(super) fn observe(&mut self, entry: &EntryDiff<'_>, timeline: &mut EventTimeline) -> Vec<Job> {
         let mut changed = Vec::new();
         for (id, Transition { from, to }) in transitions(entry) {
+            // A job that leaves an open state without entering another was deleted, unless a copy of it is left.
             let (job, occurrence) = match (from, to) {
                 (_, Some(job)) if is_reported(entry.after, &job) => {
                     let occurrence = describe_state(entry.after, &job);
@@ -80,6 +81,8 @@ impl Jobs {
 }
 
 /// The state changes in a log entry, by job id.
+///
+/// The removal of a finished or failed job is only housekeeping, and an edit in place is no change of state.
 fn transitions<'a>(entry: &EntryDiff<'a>) -> BTreeMap<&'a str, Transition> {
     let mut transitions: BTreeMap<&str, Transition> = BTreeMap::new();
     for (state, key) in STATE_KEYS {
@@ -134,6 +137,7 @@ fn describe_state(tree: &Tree, job: &Job) -> Occurrence {
     if job.state == JobState::Failed {
         let reason = job.string("reason").filter(|reason| !reason.is_empty());
         let mut reason = reason.unwrap_or("no reason is given").to_owned();
+        // The supervision writes server ids, whereas events use short names.
         for id in named_servers(job).into_iter().filter(|id| !id.is_empty()) {
             reason = reason.replace(id, tree.server(id).name());
         }
@@ -154,6 +158,7 @@ fn describe(tree: &Tree, job: &Job, kind: EventKind, severity: Severity, verb: &
     } else {
         String::new()
     };
+    // `task` goes before the name of the shard or log, and `rest` after it.
     let (task, rest) = match job.kind() {
         Some(JobKind::FailedServer) => (format!("fail over {server}"), String::new()),
         Some(JobKind::CleanOutServer) => (format!("clean out {server}"), String::new()),

@@ -1,4 +1,7 @@
 //! The planned leaders of shards and replicated logs.
+//!
+//! A shard's leader is replaced in one write. A log may pass through a term without a leader, so its former leader is
+//! remembered until the election is over and both can be named in one line.
 
 use std::collections::HashMap;
 
@@ -36,12 +39,14 @@ impl Leaders {
             let former = before.and_then(|log| log.leader()).map(str::to_owned).or(remembered);
 
             match (former, log.leader()) {
+                // An election has begun, or is still going on.
                 (Some(former), None) => {
                     self.former_log_leaders.insert(key, former);
                 }
                 (former, Some(leader)) if is_new_term && logs::is_standalone(&log) => {
                     timeline.add(new_log_term(entry, &log, former.as_deref(), leader));
                 }
+                // The log belongs to a collection group, so its shards change their leader with it.
                 (Some(former), Some(leader)) if former != leader => {
                     for shard in log.shards() {
                         timeline.add(new_shard_leader(entry, &shard, &former, leader, jobs));

@@ -1,4 +1,7 @@
 //! The lock of a hot backup, and locks of servers and shards that outlive their jobs.
+//!
+//! Jobs take and release locks all the time, which is not worth a line. The locks are tracked only to notice when one
+//! becomes *stale*, which means that its holder is no open job. An invalid lock has the empty string as its holder.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -26,7 +29,7 @@ pub(super) struct Locks {
 impl Locks {
     /// `jobs` are the jobs whose state this log entry changes.
     pub(super) fn observe(&mut self, entry: &EntryDiff<'_>, jobs: &[Job], timeline: &mut EventTimeline) {
-        hot_backup(entry, timeline);
+        observe_hot_backup(entry, timeline);
 
         // A lock becomes stale when its job ends, or when it is taken for a job that is not open.
         let mut suspects: BTreeSet<&str> = jobs.iter().map(|job| job.id.as_str()).collect();
@@ -38,6 +41,7 @@ impl Locks {
                 for job in before.holders().iter().filter(|job| !after.holders().contains(job)) {
                     self.release(entry.before, job, &key, timeline);
                 }
+                // A lock that is known already keeps its entry, so that it is not reported twice.
                 for job in after.holders() {
                     self.held
                         .entry((*job).to_owned())
@@ -71,6 +75,7 @@ impl Locks {
         }
     }
 
+    /// Forgets that a job holds a lock, and reports the release if the lock was reported as stale.
     fn release(&mut self, tree: &Tree, job: &str, key: &LockKey, timeline: &mut EventTimeline) {
         let Some(locks) = self.held.get_mut(job) else { return };
         let stale = locks.remove(key).flatten();
@@ -109,11 +114,12 @@ fn about(mut occurrence: Occurrence, (table, name): &LockKey, job: &str) -> Occu
     occurrence
 }
 
-fn hot_backup(entry: &EntryDiff<'_>, timeline: &mut EventTimeline) {
+fn observe_hot_backup(entry: &EntryDiff<'_>, timeline: &mut EventTimeline) {
     if !entry.touches("Target", "HotBackup") {
         return;
     }
 
+    // No present time is passed, so the lock counts as active until a log entry removes it.
     let occurrence = match (entry.before.hot_backup_lock(None), entry.after.hot_backup_lock(None)) {
         (Lease::Absent, Lease::Active { until }) => {
             Occurrence::notice(LockTaken, format!("a hot backup holds its lock {}", limit(until)))

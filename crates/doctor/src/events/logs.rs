@@ -11,6 +11,12 @@ use super::occurrence::{Affected, Occurrence};
 use super::timeline::EventTimeline;
 
 pub(super) fn observe(entry: &EntryDiff<'_>, timeline: &mut EventTimeline) {
+    observe_target(entry, timeline);
+    observe_plan(entry, timeline);
+}
+
+/// Reports the requests of clients for a certain leader.
+fn observe_target(entry: &EntryDiff<'_>, timeline: &mut EventTimeline) {
     for (database, target) in entry.database_entries("Target", "ReplicatedLogs") {
         let leader = target.child("leader");
         if leader.before != leader.after
@@ -22,7 +28,10 @@ pub(super) fn observe(entry: &EntryDiff<'_>, timeline: &mut EventTimeline) {
             timeline.add(request.of(Affected::log(&log), "").servers([id]));
         }
     }
+}
 
+/// Reports the logs that were created, dropped or reconfigured.
+fn observe_plan(entry: &EntryDiff<'_>, timeline: &mut EventTimeline) {
     for (database, plan) in entry.database_entries("Plan", "ReplicatedLogs") {
         let before = entry.before.log(database, plan.key.into()).filter(is_standalone);
         let after = entry.after.log(database, plan.key.into()).filter(is_standalone);

@@ -1,4 +1,7 @@
 //! Maintenance of the supervision and of servers, and the read-only mode.
+//!
+//! Leases are read with `None` as the present time, so that they do not run out. A maintenance thus ends with the log
+//! entry that removes it.
 
 use std::time::SystemTime;
 
@@ -12,16 +15,16 @@ use super::timeline::EventTimeline;
 use crate::Severity;
 
 pub(super) fn observe(entry: &EntryDiff<'_>, timeline: &mut EventTimeline) {
-    supervision(entry, timeline);
-    servers(entry, timeline);
-    read_only_mode(entry, timeline);
+    observe_supervision(entry, timeline);
+    observe_servers(entry, timeline);
+    observe_read_only_mode(entry, timeline);
 }
 
 fn maintenance_on(text: impl Into<String>) -> Occurrence {
     Occurrence::new(MaintenanceOn, Severity::Warning, text)
 }
 
-fn supervision(entry: &EntryDiff<'_>, timeline: &mut EventTimeline) {
+fn observe_supervision(entry: &EntryDiff<'_>, timeline: &mut EventTimeline) {
     if !entry.touches("Supervision", "Maintenance") {
         return;
     }
@@ -45,7 +48,7 @@ fn supervision(entry: &EntryDiff<'_>, timeline: &mut EventTimeline) {
     timeline.add(occurrence);
 }
 
-fn servers(entry: &EntryDiff<'_>, timeline: &mut EventTimeline) {
+fn observe_servers(entry: &EntryDiff<'_>, timeline: &mut EventTimeline) {
     for id in entry.keys(&[("Target", "MaintenanceDBServers"), ("Current", "MaintenanceDBServers")]) {
         let before = entry.before.server(id);
         let after = entry.after.server(id);
@@ -66,7 +69,8 @@ fn servers(entry: &EntryDiff<'_>, timeline: &mut EventTimeline) {
     }
 }
 
-fn read_only_mode(entry: &EntryDiff<'_>, timeline: &mut EventTimeline) {
+fn observe_read_only_mode(entry: &EntryDiff<'_>, timeline: &mut EventTimeline) {
+    // The first test is only a shortcut for the many entries that leave the key alone.
     if entry.before.is_same_at(entry.after, &[paths::READ_ONLY])
         || entry.before.is_read_only() == entry.after.is_read_only()
     {

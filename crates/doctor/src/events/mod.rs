@@ -51,6 +51,7 @@ impl EventRecorder {
     /// the servers that are not `GOOD`.
     pub fn from_timestamps(tree: &Tree) -> Self {
         let mut recorder = Self::default();
+        // A first revision yields no events, but makes the names of servers and collections known.
         recorder.observe(&Revision {
             tree: tree.root().clone(),
             ..Revision::default()
@@ -60,6 +61,7 @@ impl EventRecorder {
         occurrences.extend(jobs::from_timestamps(tree));
         occurrences.sort_by_key(|(time, _)| *time);
         for (time, occurrence) in occurrences {
+            // Index 0 marks an event that comes from no log entry.
             recorder.timeline.advance(0, Some(time));
             recorder.timeline.add(occurrence);
         }

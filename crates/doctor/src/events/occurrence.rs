@@ -46,6 +46,9 @@ impl Affected {
 
 /// A sentence that consists of the jobs (if it names them), `start`, the affected things, and `end`. The wording has to
 /// fit both one job or shard and many.
+///
+/// In "job 7 made DBServer0002 the leader of shop/orders, in place of DBServer0001", for example, `start` runs from
+/// "made" to "of ", and `end` begins with the comma.
 #[derive(Clone, Debug)]
 #[must_use]
 pub(super) struct Occurrence {

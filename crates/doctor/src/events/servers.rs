@@ -26,12 +26,14 @@ const SERVER_PARTS: [(&str, &str); 8] = [
 /// The changes to servers that matter to their shards and logs.
 #[derive(Default)]
 pub(super) struct ServerChanges<'a> {
+    /// The servers that have gone down or come back, or that have begun or ceased to block writes.
     pub(super) lost_or_back: Vec<&'a str>,
     pub(super) rebooted: Vec<&'a str>,
 }
 
 #[derive(Debug, Default)]
 pub(super) struct ServerObserver {
+    /// The ids of the servers that have joined and not left since.
     members: BTreeSet<String>,
     /// All names and endpoints that each server or agent has had, by id.
     pub(super) names: BTreeMap<String, BTreeSet<String>>,
@@ -49,7 +51,7 @@ impl ServerObserver {
             }
 
             let occurrences = [
-                self.membership(before, after),
+                self.update_membership(before, after),
                 restart(before, after),
                 health(before, after),
             ];
@@ -65,14 +67,9 @@ impl ServerObserver {
             }
         }
 
-        if entry.touches("Target", "CleanedServers") {
-            let cleaned = entry.after.node("Target/CleanedServers").strings();
-            for id in cleaned.into_iter().filter(|id| !entry.before.server(id).is_cleaned()) {
-                let text = format!("{} is cleaned out", entry.after.server(id).name());
-                timeline.add(Occurrence::notice(EventKind::ServerCleanedOut, text).servers([id]));
-            }
-        }
+        observe_cleaned_servers(entry, timeline);
 
+        // Agents have no short names, so they are known by their endpoints.
         if !entry.before.is_same_at(entry.after, &["/.agency"]) {
             for (id, endpoint) in entry.after.node("/.agency/pool").children() {
                 self.remember(id, endpoint.string());
@@ -88,7 +85,8 @@ impl ServerObserver {
         }
     }
 
-    fn membership(&mut self, before: Server<'_>, after: Server<'_>) -> Option<Occurrence> {
+    /// Updates `members`, and returns an occurrence if the server has joined or left.
+    fn update_membership(&mut self, before: Server<'_>, after: Server<'_>) -> Option<Occurrence> {
         if !Role::IN_CLUSTER.into_iter().any(|role| after.plan_entry(role).exists()) {
             if !self.members.remove(after.id) {
                 return None;
@@ -108,6 +106,18 @@ impl ServerObserver {
             EventKind::ServerJoined,
             format!("{name} joined the cluster at {endpoint}"),
         ))
+    }
+}
+
+fn observe_cleaned_servers(entry: &EntryDiff<'_>, timeline: &mut EventTimeline) {
+    if !entry.touches("Target", "CleanedServers") {
+        return;
+    }
+
+    let cleaned = entry.after.node("Target/CleanedServers").strings();
+    for id in cleaned.into_iter().filter(|id| !entry.before.server(id).is_cleaned()) {
+        let text = format!("{} is cleaned out", entry.after.server(id).name());
+        timeline.add(Occurrence::notice(EventKind::ServerCleanedOut, text).servers([id]));
     }
 }
 

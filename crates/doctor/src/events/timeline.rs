@@ -41,6 +41,8 @@ struct Recorded {
 }
 
 /// The number of an occurrence, by which it can be withdrawn.
+///
+/// It counts from the first occurrence ever added, so it stays valid when earlier ones are taken.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct OccurrenceId(usize);
 
@@ -64,12 +66,13 @@ impl EventTimeline {
     }
 
     pub(super) fn add(&mut self, occurrence: Occurrence) -> OccurrenceId {
+        let id = OccurrenceId(self.taken + self.recorded.len());
         self.recorded.push(Recorded {
             position: self.present,
             occurrence,
             is_withdrawn: false,
         });
-        OccurrenceId(self.taken + self.recorded.len() - 1)
+        id
     }
 
     /// Withdraws an occurrence whose state was too brief to be worth a line. Returns false if it is too late.
@@ -118,19 +121,27 @@ fn is_settled(burst: &[Recorded], now: Duration) -> bool {
         .is_some_and(|last| now - last.position.elapsed >= SETTLE_TIME)
 }
 
+/// Splits occurrences into consecutive, non-empty bursts.
 fn bursts(mut rest: &[Recorded]) -> impl Iterator<Item = &[Recorded]> {
     std::iter::from_fn(move || {
-        let start = rest.first()?.position.elapsed;
-        let continuations = rest.windows(2).take_while(|pair| {
-            let previous = pair[0].position.elapsed;
-            let next = pair[1].position.elapsed;
-            next - previous < SETTLE_TIME && next - start <= MAX_BURST_DURATION
-        });
-
-        let (burst, later) = rest.split_at(1 + continuations.count());
+        let (burst, later) = rest.split_at(first_burst_length(rest)?);
         rest = later;
         Some(burst)
     })
+}
+
+/// The number of occurrences in the first burst, which is at least one. `None` if there are no occurrences.
+fn first_burst_length(recorded: &[Recorded]) -> Option<usize> {
+    let start = recorded.first()?.position.elapsed;
+    let mut previous = start;
+    for (length, next) in recorded.iter().enumerate() {
+        let elapsed = next.position.elapsed;
+        if elapsed - previous >= SETTLE_TIME || elapsed - start > MAX_BURST_DURATION {
+            return Some(length);
+        }
+        previous = elapsed;
+    }
+    Some(recorded.len())
 }
 
 /// Returns whether an event reports that something is over. Such an event is dated by its last occurrence.
@@ -140,6 +151,10 @@ fn is_ending(kind: EventKind) -> bool {
 }
 
 /// The events of one burst. Occurrences with the same wording are merged into one event.
+///
+/// An occurrence joins the *open* group with its wording, or opens one. If joining would move it ahead of something
+/// that it has to follow, all groups are closed first. An occurrence that affects no collection or log is never merged.
+/// In the end, the groups are sorted by their anchors.
 fn group(burst: &[Recorded], filter: &EventFilter) -> Vec<Event> {
     let selected = burst.iter().filter(|recorded| {
         let EntryPosition { index, time, .. } = recorded.position;
@@ -147,6 +162,7 @@ fn group(burst: &[Recorded], filter: &EventFilter) -> Vec<Event> {
     });
 
     let mut groups: Vec<OccurrenceGroup<'_>> = Vec::new();
+    // This maps the wording of each open group to its index in `groups`.
     let mut open = HashMap::new();
     let mut order = OrderGuard::default();
     for (number, recorded) in selected.enumerate() {
@@ -171,7 +187,9 @@ fn group(burst: &[Recorded], filter: &EventFilter) -> Vec<Event> {
         };
         if order.needs_new_groups(*kind, affected) {
             open.clear();
+            order = OrderGuard::default();
         }
+        order.record(*kind, affected);
 
         let slot = *open.entry((*kind, start, end)).or_insert_with(|| {
             groups.push(OccurrenceGroup {
@@ -231,11 +249,10 @@ impl OccurrenceGroup<'_> {
         let affected: BTreeSet<&Affected> = occurrences().flat_map(|occurrence| &occurrence.affected).collect();
         let jobs = distinct(occurrences().flat_map(|occurrence| &occurrence.jobs));
 
-        let actor = match jobs.len() {
-            _ if !begins_with_jobs => String::new(),
-            1 => format!("job {} ", jobs[0]),
-            ..=MAX_NAMED_JOBS => format!("jobs {} ", listed(&jobs)),
-            number => format!("{number} jobs "),
+        let actor = if *begins_with_jobs {
+            jobs_phrase(&jobs)
+        } else {
+            String::new()
         };
         let text = format!("{actor}{start}{}{end}", affected_phrase(&affected));
 
@@ -255,6 +272,9 @@ impl OccurrenceGroup<'_> {
 }
 
 /// Finds the occurrences that must not join an earlier group, as that would put the lines in a wrong order.
+///
+/// For example, if a shard fails, recovers and fails again, merging the two failures would leave the recovery as the
+/// last line. The guard knows only what has happened since the groups were last closed.
 #[derive(Default)]
 struct OrderGuard<'a> {
     /// Collections and logs that have recovered, or were dropped.
@@ -264,29 +284,42 @@ struct OrderGuard<'a> {
 }
 
 impl<'a> OrderGuard<'a> {
-    fn needs_new_groups(&mut self, kind: EventKind, affected: &'a Affected) -> bool {
+    fn needs_new_groups(&self, kind: EventKind, affected: &'a Affected) -> bool {
         use EventKind::{
-            Available, CollectionChanged, CollectionCreated, CollectionDropped, Degraded, InSync, LeaderChanged,
-            LogChanged, LogCreated, LogDropped, Unavailable,
+            CollectionChanged, CollectionCreated, Degraded, LeaderChanged, LogChanged, LogCreated, Unavailable,
         };
 
-        let must_be_later = match kind {
+        match kind {
             CollectionCreated if self.has_new_database => true,
             Unavailable | Degraded | CollectionCreated | LogCreated => self.ended.contains(affected.name()),
             LeaderChanged | CollectionChanged | LogChanged => self.changed.contains(&(kind, affected)),
             _ => false,
-        };
-        if must_be_later {
-            *self = Self::default();
         }
+    }
 
-        self.has_new_database |= kind == EventKind::DatabaseCreated;
+    /// Remembers an occurrence that later ones may have to stay behind.
+    fn record(&mut self, kind: EventKind, affected: &'a Affected) {
         match kind {
-            Available | InSync | CollectionDropped | LogDropped => self.ended.insert(affected.name()),
-            LeaderChanged | CollectionChanged | LogChanged => self.changed.insert((kind, affected)),
-            _ => false,
-        };
-        must_be_later
+            EventKind::DatabaseCreated => self.has_new_database = true,
+            EventKind::Available | EventKind::InSync | EventKind::CollectionDropped | EventKind::LogDropped => {
+                self.ended.insert(affected.name());
+            }
+            EventKind::LeaderChanged | EventKind::CollectionChanged | EventKind::LogChanged => {
+                self.changed.insert((kind, affected));
+            }
+            _ => {}
+        }
+    }
+}
+
+/// The start of a sentence about jobs, with a trailing space: `job 7`, `jobs 7 and 8` or `12 jobs`.
+fn jobs_phrase(ids: &[String]) -> String {
+    if let [id] = ids {
+        format!("job {id} ")
+    } else if ids.len() <= MAX_NAMED_JOBS {
+        format!("jobs {} ", listed(ids))
+    } else {
+        format!("{} jobs ", ids.len())
     }
 }
 

@@ -1,4 +1,7 @@
 //! Assigns the findings to collections and shards.
+//!
+//! The harmful findings are first indexed by what they affect. A shard then gets the worst problem of itself, its
+//! collection and the cluster, and a collection the worst of itself and its shards.
 
 use std::collections::HashMap;
 
@@ -51,6 +54,7 @@ struct ShardReader<'a> {
     has_running_jobs: bool,
 }
 
+/// The health of each collection that clients see. `problems` must be sorted with the worst first.
 pub(super) fn collections(snapshot: &Snapshot, problems: &[DatedFinding]) -> Vec<CollectionHealth> {
     let tree = &snapshot.tree;
     let mut reader = ShardReader {
@@ -71,6 +75,8 @@ pub(super) fn collections(snapshot: &Snapshot, problems: &[DatedFinding]) -> Vec
 }
 
 /// Sorts the worst first, then user collections before system collections, then by name.
+///
+/// The leading flag puts healthy collections last, as `None` alone would sort before every impact.
 fn collection_rank(collection: &CollectionHealth) -> (bool, Option<Impact>, bool, &str) {
     (
         collection.harm.is_none(),
@@ -135,8 +141,10 @@ impl<'a> ShardReader<'a> {
             }
             None => (shard.leader(), shard.planned(), shard.in_sync()),
         };
+        // This moves the leader to the front and keeps the order of the followers.
         servers.sort_by_key(|id| Some(*id) != leader);
         let replicas = servers.into_iter().map(|id| self.replica(id, &in_sync)).collect();
+        // Usually no job is running, which saves a lookup for each shard.
         let job = if self.has_running_jobs {
             shard.running_job()
         } else {

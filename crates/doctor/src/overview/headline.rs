@@ -1,4 +1,7 @@
 //! The answer to "is anything unavailable?".
+//!
+//! The headline is one sentence. A known outage always comes first. Without one, it says "Nothing is unavailable" only
+//! if the whole tree was read and nothing casts doubt on the health records, and is more cautious otherwise.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -40,10 +43,9 @@ pub(super) fn headline(snapshot: &Snapshot, problems: &[DatedFinding], collectio
 
 /// A phrase such as "2 collections are degraded"; `None` if none is.
 fn degraded_collections(collections: &[CollectionHealth]) -> Option<String> {
-    // Impacts are ordered from the worst, so that a greater one is milder.
     let degraded = collections
         .iter()
-        .filter(|collection| collection.harm > Some(Impact::Unavailable));
+        .filter(|collection| collection.harm.is_some_and(|harm| harm != Impact::Unavailable));
     match degraded.count() {
         0 => None,
         1 => Some("1 collection is degraded".to_owned()),

@@ -18,12 +18,13 @@ pub fn job_summaries(snapshot: &Snapshot) -> Vec<JobSummary> {
     for state in [JobState::ToDo, JobState::Pending, JobState::Failed, JobState::Finished] {
         let first = summaries.len();
         summaries.extend(Job::all(&snapshot.tree, state).map(|job| summary(snapshot, &job, unreadable.as_ref())));
+        // Within a state, the newest job comes first. Among jobs of the same second, the length puts 99 before 100.
         summaries[first..].sort_by_key(|job: &JobSummary| (Reverse(job.created), job.id.len()));
     }
     summaries
 }
 
-/// `unreadable` is a job that stops the supervision.
+/// Summarizes a job. If an `unreadable` job stops the supervision, that is the reason why every open job waits.
 fn summary(snapshot: &Snapshot, job: &Job, unreadable: Option<&Job>) -> JobSummary {
     let tree = &snapshot.tree;
     let time = |key| job.string(key).and_then(parse_timestamp);
@@ -74,6 +75,7 @@ fn operations(job: &Job) -> impl Iterator<Item = (&str, &str)> {
     operations.filter_map(|entry| child_str(entry, "operation").zip(child_str(entry, "participant")))
 }
 
+/// What a job works on, such as `shop/orders s12 from DBServer0001 to DBServer0002`.
 fn subject(tree: &Tree, job: &Job) -> String {
     let mut words: Vec<String> = collection_of_job(tree, job).into_iter().collect();
     words.extend(job.string("shard").map(str::to_owned));

@@ -43,6 +43,7 @@ pub fn server_health(snapshot: &Snapshot) -> Vec<ServerHealth> {
         });
     }
 
+    // DB-servers come first, as `false` sorts before `true`.
     servers.sort_by_cached_key(|server| (server.role != Some(Role::DbServer), server.name.clone()));
     servers
 }
@@ -75,6 +76,7 @@ fn replica_counts<'a>(
     counts
 }
 
+/// Remarks on what the status of a server does not show, such as a failed probe, a maintenance or a lock.
 fn notes(server: &Server<'_>, snapshot: &Snapshot) -> Vec<String> {
     let mut notes = Vec::from_iter(server.probe_failure().map(str::to_owned));
     if server.is_failed()

@@ -19,6 +19,8 @@ struct Onsets<'a> {
 }
 
 impl<'a> Onsets<'a> {
+    /// Replays the events, oldest first. The first harm sets an onset and a recovery clears it. A collection that is
+    /// available again still counts as degraded until it is in sync.
     fn of(events: &'a [Event]) -> Self {
         let mut onsets = Self::default();
         for event in events {
@@ -46,6 +48,7 @@ impl<'a> Onsets<'a> {
         onsets
     }
 
+    /// The earliest onset among the collections of a finding, provided that the finding is about replicas.
     fn earliest(&self, tree: &Tree, finding: &Finding) -> Option<SystemTime> {
         let is_outage = finding.impact == Impact::Unavailable;
         let onsets = if is_outage { &self.unavailable } else { &self.degraded };
@@ -89,6 +92,7 @@ pub(super) fn set_onsets(problems: &mut [DatedFinding], snapshot: &Snapshot, eve
     }
 }
 
+/// Dates a finding by the oldest timestamp at its paths, or else by the health records of the servers that it names.
 fn by_timestamp(tree: &Tree, finding: &Finding) -> Option<SystemTime> {
     let own = finding.paths.iter().filter_map(|path| timestamp_at(tree, path)).min();
 
@@ -121,6 +125,7 @@ fn timestamp_at(tree: &Tree, path: &str) -> Option<SystemTime> {
     }
 }
 
+/// Dates the maintenance of a server, or a stale lock, by the event that reported it.
 fn by_event(tree: &Tree, finding: &Finding, events: &[Event]) -> Option<SystemTime> {
     let (_, key) = finding.path.rsplit_once('/')?;
     let mut latest_first = events.iter().rev();

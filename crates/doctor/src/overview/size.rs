@@ -106,6 +106,7 @@ pub struct Subtree {
 pub fn tree_size(tree: &Tree, path: Option<&str>) -> Option<TreeSize> {
     let top = tree.node(path.unwrap_or("/"));
     let mut parts: Vec<Node<'_>> = Vec::new();
+    // Nearly everything is in a few sections of `/arango`, so the default view lists the children of those instead.
     for (key, child) in top.children() {
         if path.is_some() || key != "arango" {
             parts.push(child);
@@ -127,6 +128,7 @@ pub fn tree_size(tree: &Tree, path: Option<&str>) -> Option<TreeSize> {
     Some(TreeSize { bytes, subtrees })
 }
 
+/// Measures one part. The entries of a part that is keyed by database are counted across all databases.
 fn subtree(node: &Node<'_>, buffer: &mut Vec<u8>) -> Option<Subtree> {
     let path = node.short_path();
     let value = node.value()?;
