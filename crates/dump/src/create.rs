@@ -1,4 +1,10 @@
 //! Takes a dump: requests the data of all agents in parallel and packs it.
+//!
+//! A dump has three stages. The responses of each agent are streamed into *parts*, the future files of the archive.
+//! Then the DB-servers and coordinators are checked, and finally the parts and the manifest are assembled. Requests run
+//! on worker threads, so that the calling thread can report progress and notice a cancellation.
+//!
+//! This module also names dumps, and keeps the same failure from being dumped twice.
 
 use std::collections::HashSet;
 use std::io::{self, ErrorKind};
@@ -62,6 +68,7 @@ pub fn dump_agency(
 ) -> Result<CompletedDump> {
     check()?;
 
+    // `folder` gets the temporary files. `path` is only for error messages; the final name is chosen at the end.
     let (folder, path) = match &options.destination {
         DumpDestination::Folder { folder, stem } => (Some(folder.as_path()), folder.join(stem)),
         // Unlike `exists`, this also finds a dangling link.
@@ -97,38 +104,41 @@ pub fn dump_agency(
 
     let mut parts = Vec::new();
     let mut responding_agents = 0;
-    for fetched in fetched {
-        let fetched = fetched.map_err(unwritable)?;
-        if fetched.responded {
+    for agent in fetched {
+        let agent = agent.map_err(unwritable)?;
+        if agent.responded {
             responding_agents += 1;
         }
-        manifest.agents.push(fetched.record);
-        parts.extend(fetched.parts);
+        manifest.agents.push(agent.record);
+        parts.extend(agent.parts);
     }
 
+    // Even this single task gets a thread, so that `check` can cancel it.
     let client = client.with_control(fetcher.control.clone());
     let task = || record_liveness(&client, options.request_timeout, &mut manifest);
-    for started in run_tasks([task], &fetcher.control, check)? {
-        started.map_err(unwritable)?;
+    for spawn_result in run_tasks([task], &fetcher.control, check)? {
+        spawn_result.map_err(unwritable)?;
     }
 
     check()?;
-    let text = serde_json::to_value(&manifest).map(|manifest| format!("{manifest:#}\n"));
-    let text = text.map_err(|error| unwritable(error.into()))?;
-    let packed = archive.write_part(text.as_bytes()).map_err(unwritable)?;
+    parts.push(write_manifest(&archive, &manifest).map_err(unwritable)?);
 
-    parts.push(NamedPart {
-        name: manifest::MANIFEST_FILE.to_owned(),
-        is_json: true,
-        packed,
-    });
-
-    let (archive, content) = archive.finish(parts, &options.destination).map_err(unwritable)?;
+    let (final_path, content) = archive.finish(parts, &options.destination).map_err(unwritable)?;
     Ok(CompletedDump {
-        archive,
+        archive: final_path,
         content,
         manifest,
         responding_agents,
+    })
+}
+
+fn write_manifest(archive: &DumpWriter, manifest: &Manifest) -> io::Result<NamedPart> {
+    let json = serde_json::to_value(manifest)?;
+    let packed = archive.write_part(format!("{json:#}\n").as_bytes())?;
+    Ok(NamedPart {
+        name: manifest::MANIFEST_FILE.to_owned(),
+        is_json: true,
+        packed,
     })
 }
 
@@ -165,7 +175,7 @@ fn fetch_all(
         });
         check()
     })?;
-    Ok(fetched.into_iter().map(|started| started?).collect())
+    Ok(fetched.into_iter().map(|spawn_result| spawn_result?).collect())
 }
 
 /// Runs each task on its own thread, and calls `poll` every few milliseconds. If that fails, `control` is stopped.
@@ -196,6 +206,7 @@ fn run_tasks<T: Send>(
             let thread = std::thread::Builder::new().name("agencysh-dump".to_owned());
             threads.push(thread.spawn_scoped(scope, work));
         }
+        // The channel could never disconnect while this thread holds a sender.
         drop(running);
 
         let mut stopped = None;

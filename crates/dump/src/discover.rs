@@ -12,6 +12,7 @@ const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(5);
 /// The agency's members as the first responding member lists them, or else the client's endpoints. Takes at most 5 s.
 pub fn discover_agents(client: &AgencyClient, timeout: Duration) -> Vec<DumpTarget> {
     let endpoints = client.endpoints();
+    // The endpoints are asked in turn, so each gets an equal share of the time.
     let attempt_timeout = timeout.min(DISCOVERY_TIMEOUT).div_f64(endpoints.len().max(1) as f64);
     let probe = client.probe(attempt_timeout);
 
@@ -32,6 +33,7 @@ pub fn discover_agents(client: &AgencyClient, timeout: Duration) -> Vec<DumpTarg
         agents = forwarded.into_iter().map(|(id, url)| target(Some(id), url)).collect();
     }
 
+    // Agents are numbered in the order of the client's endpoints. Those that it was not given come last.
     agents.sort_by_key(|agent| client.endpoint_index(&agent.url).unwrap_or(usize::MAX));
     for (index, agent) in agents.iter_mut().enumerate() {
         agent.name = format!("agent{}", index + 1);
@@ -50,7 +52,7 @@ fn pool_members(probe: &AgencyClient, url: &str) -> Option<Vec<Agent>> {
     let config = probe.send_to_agent(url, &request).ok()?.body;
     let config = serde_json::from_slice(&config).ok()?;
     let members = parse_agents(&config);
-    if !has_complete_pool(&config) || !(1..=MAX_AGENTS).contains(&members.len()) {
+    if !has_complete_pool(&config) || members.is_empty() || members.len() > MAX_AGENTS {
         return None;
     }
     Some(members)

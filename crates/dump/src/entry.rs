@@ -97,6 +97,8 @@ pub enum EntryProblem {
 }
 
 /// The object with the log. Skips the tree, which may have a key `log`, too.
+///
+/// The state of an agent may be wrapped in other objects. `wrappers` is the number of levels to descend at most.
 pub(crate) fn find_state(object: &Object, wrappers: usize) -> Option<&Object> {
     if object.get("log").is_some_and(|log| log.as_array().is_some()) {
         return Some(object);

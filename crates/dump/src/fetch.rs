@@ -1,4 +1,8 @@
 //! Requests the data of one agent and streams the responses into parts of the dump.
+//!
+//! An agent is asked for its configuration, its state with the log, and its tree. The configuration comes first,
+//! because it tells whether the agent leads, and thus how to read the tree. Dumps are mostly taken when something is
+//! broken, so a failed request is recorded for the manifest and the next one is still sent.
 
 use std::collections::BTreeMap;
 use std::io::{self, Write};
@@ -140,6 +144,7 @@ impl Fetcher<'_> {
         let config = self.fetch_file(agent, &mut fetched, CONFIG)?;
         // A server without the agency's API may be a coordinator.
         if config.is_none() && fetched.record.errors.iter().any(means_no_agency_api) {
+            // This starts from a fresh record, since the missing configuration is no error for a coordinator.
             let mut dump = FetchedAgent {
                 record,
                 ..FetchedAgent::default()
@@ -167,22 +172,30 @@ impl Fetcher<'_> {
         fetched.record.id = fetched.record.id.or_else(|| id.map(str::to_owned));
 
         self.fetch_file(agent, &mut fetched, STATE)?;
+        self.fetch_tree(agent, &mut fetched)?;
+        Ok(fetched)
+    }
 
+    /// Fetches the tree with `READ` from the leader, and with `STORES` from any other agent or if that read fails.
+    fn fetch_tree(&self, agent: &AgentToFetch<'_>, fetched: &mut FetchedAgent) -> io::Result<()> {
         // The leader may have lost its leadership; the error is only kept if `stores` fails, too.
         let mut attempt = FetchedAgent::default();
         let is_leader = fetched.record.leader == Some(true);
         if is_leader && self.fetch_file(agent, &mut attempt, READ)?.is_some() {
             fetched.record.plan_source = Some("read".to_owned());
-        } else if self.fetch_file(agent, &mut fetched, STORES)?.is_some() {
+        } else if self.fetch_file(agent, fetched, STORES)?.is_some() {
             fetched.record.plan_source = Some("stores".to_owned());
-            return Ok(fetched);
+            return Ok(());
         }
 
         fetched.merge(attempt);
-        Ok(fetched)
+        Ok(())
     }
 
     /// Fetches one file; returns the beginning of a valid response.
+    ///
+    /// The file and any error of the agent are added to `fetched`. `Ok(None)` means that the agent has failed, and
+    /// `Err` that the dump cannot be written.
     fn fetch_file(
         &self,
         agent: &AgentToFetch<'_>,
@@ -217,10 +230,14 @@ impl Fetcher<'_> {
         }
 
         let (part, summary) = sink.filter.finish()?;
-        let problem = match request.member {
-            _ if !summary.is_json => Some("the response is not JSON".to_owned()),
-            Some(name) if !summary.has_member => Some(format!("the response has no member '{name}'")),
-            _ => None,
+        let problem = if !summary.is_json {
+            Some("the response is not JSON".to_owned())
+        } else if let Some(name) = request.member
+            && !summary.has_member
+        {
+            Some(format!("the response has no member '{name}'"))
+        } else {
+            None
         };
 
         let is_valid = problem.is_none();
@@ -277,13 +294,17 @@ impl Fetcher<'_> {
 
         // The text is masked again, because headers may contain secrets, too.
         let packed = self.archive.write_part(&mask(format!("{text:#}\n").as_bytes())?)?;
-        fetched.add_file(format!("{file}.error.json"), true, packed, body.len() as u64);
+        let is_json = true;
+        fetched.add_file(format!("{file}.error.json"), is_json, packed, body.len() as u64);
 
         let server_message = value.get("errorMessage").unwrap_or(&value["message"]);
-        let reason = match response.header("location") {
-            Some(_) if matches!(response.status, 300..=399) => "a redirect, which is not followed",
-            _ if response.status == 401 => self.client.auth().rejection_reason(),
-            _ => server_message.as_str().unwrap_or(&response.message),
+        let is_redirect = response.header("location").is_some() && matches!(response.status, 300..=399);
+        let reason = if is_redirect {
+            "a redirect, which is not followed"
+        } else if response.status == 401 {
+            self.client.auth().rejection_reason()
+        } else {
+            server_message.as_str().unwrap_or(&response.message)
         };
         let message = format!("status {}: {reason}", response.status);
         fetched.add_error(file, "agency.refused", Some(response.status), message);

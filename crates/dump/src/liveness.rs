@@ -1,4 +1,7 @@
 //! Checks the DB-servers and coordinators for a dump, as the commands do for a running cluster.
+//!
+//! The health records in the tree lag behind a failure, and whoever reads the dump later cannot ask the servers. The
+//! result of the check is therefore stored in the manifest. It is optional, so no error here fails the dump.
 
 use std::time::Duration;
 
@@ -19,6 +22,7 @@ pub(super) fn record_liveness(client: &AgencyClient, timeout: Duration, manifest
         .iter()
         .filter(|agent| agent.plan_source.is_some())
         .filter(|agent| agent.leader == Some(true) || agent.errors.is_empty());
+    // This picks the leader if there is one, and else the first usable agent.
     let Some(source) = usable.min_by_key(|agent| agent.leader != Some(true)) else {
         return;
     };

@@ -46,6 +46,7 @@ impl DumpWriter {
         let Some(folder) = folder else {
             return Ok(Self { format, folder: None });
         };
+        // The parent of a bare file name is the empty path.
         let folder = if folder.as_os_str().is_empty() {
             Path::new(".")
         } else {
@@ -58,7 +59,9 @@ impl DumpWriter {
         })
     }
 
+    /// Starts a part. It is a zip archive of its own, so that `write_zip` can copy it without compressing it again.
     pub(super) fn start_part(&self) -> io::Result<PartWriter> {
+        // The number is the size above which the data moves from memory to disk: at once, or never.
         let file = match &self.folder {
             Some(folder) => tempfile::spooled_tempfile_in(0, folder),
             None => tempfile::spooled_tempfile(usize::MAX),
@@ -104,6 +107,7 @@ impl DumpWriter {
             return Ok((file.commit_new(candidates(destination, self.format))?, Vec::new()));
         }
 
+        // A directory is made by unpacking the zip archive under a hidden name, so that it appears only when complete.
         let folder = tempfile::Builder::new()
             .prefix(".agencydump-")
             .permissions(Permissions::from_mode(0o700))
@@ -161,6 +165,7 @@ fn write_gzip(parts: Vec<NamedPart>, file: impl Write) -> io::Result<()> {
     encoder.finish()?.flush()
 }
 
+/// Renames a finished directory to the first free name among the `candidates`, and returns its path.
 fn persist_folder(folder: TempDir, destination: &DumpDestination) -> io::Result<PathBuf> {
     for target in candidates(destination, DumpFormat::Folder) {
         if target.symlink_metadata().is_ok() {

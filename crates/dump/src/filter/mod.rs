@@ -2,6 +2,11 @@
 //!
 //! [`Filter`] parses JSON while it streams, and masks each value as its `zone` demands. It never changes a key, and it
 //! buffers at most one token. A body that is not JSON is searched for secrets like any other text.
+//!
+//! `Filter` holds back the bytes of an incomplete token, and `Masker` is the state machine that parses the rest. Most
+//! input passes unchanged, so it is not written token by token: `Chunk::written` lags behind the parser, and the run in
+//! between is copied when a value is replaced or the chunk ends. At the first syntax error, the masker switches to
+//! plain text for the rest of the body.
 
 #[cfg(test)]
 mod tests;
@@ -81,7 +86,9 @@ struct Masker {
     output: Vec<u8>,
     /// The only member of the outermost object that is written; `None` for all.
     member: Option<&'static str>,
+    /// The parser is between the key of the selected member and the end of its value.
     in_member: bool,
+    /// The value of the selected member has begun. This stays true after its end.
     has_member: bool,
     /// The body is not JSON.
     is_text: bool,
@@ -130,7 +137,8 @@ impl<W: Write> Filter<W> {
     }
 
     pub(super) fn finish(mut self) -> io::Result<(W, BodySummary)> {
-        self.masker.process(&self.rest, true);
+        let is_end = true;
+        self.masker.process(&self.rest, is_end);
         self.out.write_all(&self.masker.output)?;
 
         let summary = BodySummary {
@@ -146,6 +154,9 @@ impl<W: Write> Filter<W> {
 
 impl Masker {
     /// Processes all complete tokens; returns their length.
+    ///
+    /// The caller has to pass the remaining bytes again with the next input. `is_end` says that there will be none, so
+    /// a token cannot continue beyond `data`.
     fn process(&mut self, data: &[u8], is_end: bool) -> usize {
         if self.is_text {
             return self.process_text(data, is_end);
@@ -211,7 +222,7 @@ impl Masker {
 
         let container = self.open.last().map(|(bracket, _)| *bracket);
         match (byte, self.expected) {
-            (b'"', ExpectedToken::Key | ExpectedToken::KeyOrEnd) => self.string(chunk, true, is_end),
+            (b'"', ExpectedToken::Key | ExpectedToken::KeyOrEnd) => self.string(chunk, is_end),
             (b':', ExpectedToken::Colon) | (b',', ExpectedToken::CommaOrEnd) => {
                 chunk.at += 1;
                 let is_key_next = byte == b',' && container == Some(b'{');
@@ -234,7 +245,7 @@ impl Masker {
                     self.has_member = true;
                 }
                 match byte {
-                    b'"' => self.string(chunk, false, is_end),
+                    b'"' => self.string(chunk, is_end),
                     b'{' | b'[' => self.open(chunk, byte),
                     _ => self.scalar(chunk, is_end),
                 }
@@ -281,6 +292,7 @@ impl Masker {
         Ok(true)
     }
 
+    /// Processes a number, `true`, `false` or `null`. Only a number can be a secret, and its mask is a string.
     fn scalar(&mut self, chunk: &mut Chunk<'_>, is_end: bool) -> TokenResult {
         let rest = &chunk.data[chunk.at..];
         let length = rest
@@ -311,7 +323,8 @@ impl Masker {
         self.end_value(chunk)
     }
 
-    fn string(&mut self, chunk: &mut Chunk<'_>, is_key: bool, is_end: bool) -> TokenResult {
+    /// Processes the key or string value whose opening quote is at the parser's position.
+    fn string(&mut self, chunk: &mut Chunk<'_>, is_end: bool) -> TokenResult {
         let start = chunk.at + 1;
         let Some(length) = string_length(&chunk.data[start..])? else {
             return if is_end { Err(NotJson) } else { Ok(false) };
@@ -323,7 +336,7 @@ impl Masker {
             return Err(NotJson);
         }
 
-        if is_key {
+        if matches!(self.expected, ExpectedToken::Key | ExpectedToken::KeyOrEnd) {
             self.key(content);
             chunk.at = end;
             self.expected = ExpectedToken::Colon;
@@ -361,12 +374,15 @@ impl Masker {
         }
         self.member = None;
 
-        // A piece ends between two words, so that a secret is not cut in two.
-        let last_break = || data.iter().rposition(|byte| b"\n\"".contains(byte));
-        let used = match data.len() {
-            length if is_end => length,
-            ..TEXT_PIECE_BYTES => 0,
-            length => last_break().map_or(length, |at| at + 1),
+        let used = if is_end {
+            data.len()
+        } else if data.len() < TEXT_PIECE_BYTES {
+            // Wait for more input.
+            0
+        } else {
+            // A piece ends between two words, so that a secret is not cut in two.
+            let last_break = data.iter().rposition(|byte| b"\n\"".contains(byte));
+            last_break.map_or(data.len(), |at| at + 1)
         };
         for piece in data[..used].utf8_chunks() {
             self.put(mask_with(piece.valid(), DATA_MASK).as_bytes());
@@ -382,7 +398,8 @@ impl<W: Write> Write for Filter<W> {
         self.rest.extend_from_slice(bytes);
         if self.rest.len() >= self.min_input_bytes {
             let mut data = std::mem::take(&mut self.rest);
-            let used = self.masker.process(&data, false);
+            let is_end = false;
+            let used = self.masker.process(&data, is_end);
             data.drain(..used);
             self.min_input_bytes = 2 * data.len();
             self.rest = data;

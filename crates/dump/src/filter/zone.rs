@@ -1,4 +1,8 @@
 //! Decides by the path of a value in a response how it is masked.
+//!
+//! The zones are the states of an automaton that takes one step for each key of a path. The keys of
+//! `/arango/Target/HotBackup/config`, for example, lead through `Prefix`, `Target` and `Backup` to `Secret`. Neither
+//! `Secret` nor `Cluster` is ever left again.
 
 use agencysh_logging::secrets::is_secret_name;
 
@@ -59,6 +63,8 @@ impl Zone {
         !matches!(self, Self::Cluster | Self::Backup | Self::Account)
     }
 
+    /// The zone below one key. The order of the arms matters: the exceptions of a zone come before its default, and the
+    /// last arm recognizes the roots of known subtrees at any depth, since responses wrap the tree in various ways.
     fn child(self, name: &str) -> Self {
         match self {
             Self::Cluster | Self::Secret => self,

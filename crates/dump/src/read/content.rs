@@ -62,6 +62,7 @@ pub(super) fn parse(path: &Path, part: &str, text: Vec<u8>, cancel: CancelCheck<
     })
 }
 
+/// Returns a function for `map_err` that adds the path to an I/O error.
 pub(super) fn unreadable(path: &Path) -> impl Fn(io::Error) -> DumpError {
     move |source| DumpError::Unreadable {
         path: path.to_owned(),
@@ -69,6 +70,7 @@ pub(super) fn unreadable(path: &Path) -> impl Fn(io::Error) -> DumpError {
     }
 }
 
+/// Returns a function for `map_err` that makes its argument the reason why `path` is not a dump.
 pub(super) fn not_a_dump<E: ToString>(path: &Path) -> impl Fn(E) -> DumpError {
     move |reason| DumpError::NotADump {
         path: path.to_owned(),

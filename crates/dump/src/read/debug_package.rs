@@ -74,6 +74,10 @@ pub(super) fn read(path: &Path, content: &[u8], cancel: CancelCheck<'_>) -> Resu
     response.map_err(|error| if cancel().is_break() { cancelled(path) } else { error })
 }
 
+/// Collects the agency files in one pass over the archive.
+///
+/// The tar reader buffers headers of any size, so it is allowed only a limited number of bytes, which is renewed for
+/// each file. The limit is in a `Cell` because the archive owns the reader.
 fn read_deployments(path: &Path, content: &[u8], cancel: CancelCheck<'_>) -> Result<Deployments> {
     let mut deployments = Deployments::new();
     let allowance = &Cell::new(MAX_HEADER_BYTES);
@@ -85,6 +89,7 @@ fn read_deployments(path: &Path, content: &[u8], cancel: CancelCheck<'_>) -> Res
 
     for entry in archive.entries().map_err(not_a_dump(path))? {
         let entry = entry.map_err(not_a_dump(path))?;
+        // The size of a sparse file includes its holes, which take no bytes in the archive.
         let is_sparse = entry.header().entry_type().is_gnu_sparse();
         let stored = if is_sparse {
             entry.header().entry_size().unwrap_or(0)

@@ -4,6 +4,10 @@
 //! * `debug_package`: the archive of the Kubernetes operator
 //! * `log`: finds the log in a recorded value, and reads its entries
 //! * `snapshot`: the dump as a model of its cluster
+//!
+//! A dump has up to three files for each agent: `agencyConfig_*`, `agencyState_*` with the log, and `agencyPlan_*`,
+//! which despite its name has the whole tree. A *recorded response* is a single JSON value without agents. Where a
+//! method takes an `agent`, `None` selects the default one, as `Dump::agent` describes.
 
 mod content;
 mod debug_package;
@@ -73,6 +77,7 @@ impl Dump {
             dump.agents = dump.agents_from_file_names(cancel)?;
         }
 
+        // Without a leader to read, the default agent is the follower that has committed the most.
         if dump.is_leader(None) == Some(false) {
             // An invalid configuration only means that the agent is not preferred.
             let indexes = dump.agents.iter().filter_map(|agent| {
@@ -143,6 +148,8 @@ impl Dump {
     }
 
     /// Like [`Self::tree`], but if a follower has no usable log, returns the tree that it served, along with a gap.
+    ///
+    /// If the agent's role is unknown, the served tree is trusted unless it is missing or the log shows that it lags.
     pub(crate) fn best_tree(&self, agent: Option<&str>, cancel: CancelCheck<'_>) -> Result<(Value, Option<Gap>)> {
         let served = || self.find("tree", agent, &["Plan", "State"], extract_tree, cancel);
         let is_leader = self.is_leader(agent);
@@ -150,6 +157,7 @@ impl Dump {
             return Ok((served()?, None));
         }
 
+        // A missing state becomes `null`, which fails below like any other state without a log.
         let state = snapshot::if_present(self.state(agent, cancel))?.unwrap_or_default();
         let replayed = match RecordedLog::of_agent(self.path(), &state, is_leader) {
             Ok(log) if log.is_of_follower() => log.replay_committed(),
@@ -209,6 +217,8 @@ impl Dump {
     }
 
     /// Extracts a part from the recorded response, or from the first of an agent's files that has it.
+    ///
+    /// `files` are the kinds of file to try, such as `State`. `part` is only the name for the error message.
     fn find(
         &self,
         part: &str,
@@ -222,7 +232,7 @@ impl Dump {
         }
 
         let agent = self.agent(agent)?;
-        for name in files.iter().filter_map(|kind| file(agent, kind)) {
+        for name in files.iter().filter_map(|kind| file_of_kind(agent, kind)) {
             if let Some(value) = extract(&self.parsed(name, cancel)?) {
                 return Ok(value);
             }
@@ -243,6 +253,9 @@ impl Dump {
     }
 
     /// The agents of a dump without manifest.
+    ///
+    /// Files are grouped by the label in `agencyState_LABEL.json`, and the id and role come from the configuration. The
+    /// sizes of the original responses are unknown, and given as 0.
     fn agents_from_file_names(&self, cancel: CancelCheck<'_>) -> Result<Vec<AgentRecord>> {
         let mut agents: Vec<AgentRecord> = Vec::new();
         for name in &self.source.names {
@@ -267,7 +280,9 @@ impl Dump {
         }
 
         for agent in &mut agents {
-            let Some(name) = file(agent, "Config") else { continue };
+            let Some(name) = file_of_kind(agent, "Config") else {
+                continue;
+            };
             // An invalid configuration only means that the id is unknown.
             let Ok(config) = self.parsed(name, cancel) else {
                 continue;
@@ -294,8 +309,8 @@ fn is_selected(agent: &AgentRecord, selector: &str) -> bool {
 
 /// The agent with the lowest rank is read by default.
 fn default_rank(agent: &AgentRecord) -> u8 {
-    let has_state = file(agent, "State").is_some();
-    let has_tree = has_state || file(agent, "Plan").is_some();
+    let has_state = file_of_kind(agent, "State").is_some();
+    let has_tree = has_state || file_of_kind(agent, "Plan").is_some();
     match agent.leader {
         Some(true) if has_tree => 0,
         _ if has_state => 1,
@@ -305,7 +320,7 @@ fn default_rank(agent: &AgentRecord) -> u8 {
 }
 
 /// Name of a file such as `agencyState_….json`.
-fn file<'a>(agent: &'a AgentRecord, kind: &str) -> Option<&'a str> {
+fn file_of_kind<'a>(agent: &'a AgentRecord, kind: &str) -> Option<&'a str> {
     let prefix = format!("agency{kind}_");
     let mut names = agent.files.iter().map(|file| &*file.name);
     names.find(|name| name.starts_with(&prefix) && name.ends_with(".json") && !name.ends_with(".error.json"))

@@ -32,19 +32,7 @@ impl Dump {
             return Err(self.missing(&format!("tree of a cluster: {}", explain_missing_tree(&tree, log_gap))));
         }
 
-        let mut agents = Vec::new();
-        for agent in self.agents.iter().filter(|agent| !agent.is_coordinator()) {
-            let config = if_present(self.config(Some(&agent.name), cancel))?.ok_or_else(|| {
-                agent
-                    .skipped
-                    .clone()
-                    .unwrap_or_else(|| "the dump does not have its configuration".to_owned())
-            });
-            let id = agent.id.clone().unwrap_or_else(|| agent.name.clone());
-            agents.push(AgentState::new(id, agent.url.clone(), config));
-        }
-
-        agents.sort_by(|a, b| a.id.cmp(&b.id));
+        let agents = self.agent_states(cancel)?;
 
         // Through a forwarded port, only some agents were asked.
         let whole_pool = agents_of_pool(&agents);
@@ -58,6 +46,7 @@ impl Dump {
             ),
         });
 
+        // The best list of the agents is a coordinator's report, then the pool, then just those that were asked.
         let reported = self.manifest().and_then(|manifest| manifest.reported_agents.clone());
         let agents = reported.or(whole_pool).unwrap_or_else(|| Agents::new(agents));
         let mut snapshot = Snapshot::of_dump(tree, self.time_taken(cancel)?, agents);
@@ -67,6 +56,23 @@ impl Dump {
             snapshot.add_liveness(report);
         }
         Ok(snapshot)
+    }
+
+    /// The agents that the dump lists, sorted by id. Each has its configuration, or the reason why that is missing.
+    fn agent_states(&self, cancel: CancelCheck<'_>) -> Result<Vec<AgentState>> {
+        let mut states = Vec::new();
+        for agent in self.agents.iter().filter(|agent| !agent.is_coordinator()) {
+            let config = if_present(self.config(Some(&agent.name), cancel))?;
+            let config = config.ok_or_else(|| match &agent.skipped {
+                Some(reason) => reason.clone(),
+                None => "the dump does not have its configuration".to_owned(),
+            });
+            let id = agent.id.clone().unwrap_or_else(|| agent.name.clone());
+            states.push(AgentState::new(id, agent.url.clone(), config));
+        }
+
+        states.sort_by(|a, b| a.id.cmp(&b.id));
+        Ok(states)
     }
 
     /// The time at which the dump was complete, if it has a manifest.

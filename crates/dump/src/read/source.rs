@@ -1,4 +1,8 @@
 //! The files of a dump in any format.
+//!
+//! The format is recognized by the content, not by the name, since a dump may come from a pipe. Whether it is a
+//! directory, a zip archive or one JSON object, `DumpFiles` offers its files by name. Any other JSON object or array
+//! counts as a *recorded response*, such as the saved body of `GET /_api/agency/state`.
 
 use std::fs::File;
 use std::io::{self, Cursor, IsTerminal};
@@ -74,6 +78,7 @@ impl DumpFiles {
         })
     }
 
+    /// Opens a directory that is a dump itself, or that contains exactly one.
     fn open_folder(path: &Path, may_read: PathCheck, cancel: CancelCheck<'_>) -> Result<Self> {
         let entries = std::fs::read_dir(path).map_err(unreadable(path))?;
         let names: io::Result<Vec<String>> = entries
@@ -161,6 +166,7 @@ fn zip_content(path: &Path, content: Vec<u8>, cancel: CancelCheck<'_>) -> Result
     let names = names.map_err(not_a_dump(path))?;
 
     if let Some(first) = names.iter().find(|name| is_dump_file(file_name(name))) {
+        // The first dump file determines the directory. Files outside of it are ignored.
         let folder = first[..first.len() - file_name(first).len()].to_owned();
         let inside = names.iter().filter_map(|name| name.strip_prefix(&folder));
         let names = inside.map(str::to_owned).collect();
@@ -221,6 +227,7 @@ fn json_content(content: Value) -> (Vec<String>, SourceContent) {
 }
 
 fn zip_member(path: &Path, archive: &MemoryZip, name: &str, cancel: CancelCheck<'_>) -> Result<Vec<u8>> {
+    // Reading moves the archive's cursor. The clone has its own, and shares the bytes.
     let mut archive = archive.clone();
     let file = archive.by_name(name).map_err(not_a_dump(path))?;
     decode(path, read_all(path, file, cancel)?, cancel)

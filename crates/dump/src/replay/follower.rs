@@ -21,6 +21,8 @@ impl RecordedLog {
         }
     }
 
+    /// Returns whether a follower has recorded this, so that the recorded tree cannot be trusted.
+    ///
     /// A bare response does not say who sent it. In that case, a lagging tree is the only sign of a follower.
     pub(crate) fn is_of_follower(&self) -> bool {
         self.is_of_leader == Some(false) || self.lagging_tree_index().is_some()
@@ -38,12 +40,14 @@ impl RecordedLog {
             return None;
         }
         if recorded.as_object().is_some_and(Object::is_empty) {
+            // The empty tree is the state before the first entry.
             return Some(0);
         }
         // The recorded snapshot is the oldest one, so the tree may belong to any later index.
         self.find_tree(recorded)
     }
 
+    /// The recorded commit index, limited to the range that can be replayed. Without one, all entries count.
     fn commit_index(&self) -> u64 {
         let last = self.entries.last().map_or(0, |entry| entry.index);
         self.index.unwrap_or(last).min(last).max(self.first_index())
@@ -55,6 +59,9 @@ impl RecordedLog {
     }
 
     /// An index at which the agency had this tree.
+    ///
+    /// The log is replayed until it produces `tree`. One differing path proves that it has not yet, so the paths from
+    /// the last full comparison are kept, and checked first.
     fn find_tree(&self, tree: &Value) -> Option<u64> {
         if let Some(snapshot) = self.snapshot.as_ref().filter(|snapshot| snapshot.tree == *tree) {
             return Some(snapshot.index);
@@ -64,6 +71,7 @@ impl RecordedLog {
         let mut differences: Vec<TreeChange> = Vec::new();
         let mut found = None;
         let replayed = self.replay_with(Some(self.commit_index()), |store, entry| {
+            // A replay cannot be ended early, so the remaining entries are skipped.
             if found.is_some() {
                 return Ok(());
             }
@@ -77,6 +85,7 @@ impl RecordedLog {
                 differences.pop();
             }
             if differences.is_empty() {
+                // Nothing cancels the comparison, so it cannot fail.
                 differences = diff_trees(tree, store.root(), &|| ControlFlow::Continue(())).unwrap_or_default();
                 if differences.is_empty() {
                     found = Some(entry.index);

@@ -1,4 +1,8 @@
 //! Parses recorded logs.
+//!
+//! The usual input is the response to `GET /_api/agency/state`, which has the entries in `log`, the tree in `agency`
+//! and a snapshot in `compaction`. A log is *complete* if it begins at index 0 or 1. Any other log has been compacted,
+//! and can be replayed only from the snapshot.
 
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
@@ -66,6 +70,7 @@ impl RecordedLog {
     /// # Errors
     /// There is no valid log.
     pub fn from_value(file: impl Into<PathBuf>, recorded: &Value) -> Result<Self, ReplayError> {
+        // Three shapes are accepted: a state, a state as the only element of an array, and a bare array of entries.
         let recording = match (recorded, recorded.as_array().unwrap_or_default()) {
             (Value::Object(object), _) => Self::from_object(object),
             (_, [Value::Object(only)]) if !is_entry(only) => Self::from_object(only),
@@ -163,6 +168,7 @@ fn parse_log(log: &Value) -> Result<Vec<RecordedEntry>, ReplayProblem> {
 
     entries.sort_by_key(|entry| entry.index);
     entries.dedup();
+    // Identical entries are gone now, so two with the same index contradict each other.
     match entries.windows(2).find(|pair| pair[0].index == pair[1].index) {
         Some(pair) => Err(ReplayProblem::Conflict { index: pair[0].index }),
         None => Ok(entries),

@@ -59,7 +59,7 @@ impl RecordedLog {
         let first = start.unwrap_or(0);
         let last = self.entries.last().map_or(0, |entry| entry.index).max(first);
         let end = at.unwrap_or(last);
-        if !(first..=last).contains(&end) {
+        if end < first || end > last {
             return Err(self.error(ReplayProblem::OutOfRange { at: end, first, last }));
         }
 
@@ -71,8 +71,8 @@ impl RecordedLog {
         };
 
         let mut previous = start;
-        // `None` is less than any index: without a snapshot no entry is skipped
-        let entries = self.entries.iter().skip_while(|entry| Some(entry.index) <= start);
+        let is_in_snapshot = |index: u64| start.is_some_and(|start| index <= start);
+        let entries = self.entries.iter().skip_while(|entry| is_in_snapshot(entry.index));
         for entry in entries.take_while(|entry| entry.index <= end) {
             if let Some(after) = previous.filter(|after| entry.index - after > 1) {
                 return Err(self.error(ReplayProblem::Gap {
@@ -95,6 +95,8 @@ impl RecordedLog {
     }
 
     /// Index and tree of the snapshot, or an empty tree.
+    ///
+    /// A complete log is replayed from the empty tree, which has no index, even if there is a snapshot.
     fn start(&self) -> Result<(Option<u64>, Store), ReplayError> {
         let first = self.entries.first().map(|entry| entry.index);
         match (first, &self.snapshot) {
@@ -138,6 +140,7 @@ pub fn read_tree(file: &Path) -> Result<Map<String, Json>, ReplayError> {
     find_tree(file, &state, is_of_leader)
 }
 
+/// The committed tree of a recording with a log, or else the bare tree in it. A lack of both gives `NoTree`.
 fn find_tree(file: &Path, recorded: &Value, is_of_leader: Option<bool>) -> Result<Map<String, Json>, ReplayError> {
     let tree = match RecordedLog::of_agent(file, recorded, is_of_leader) {
         Ok(recording) => recording.committed_tree()?.into(),

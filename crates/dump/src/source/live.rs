@@ -1,4 +1,8 @@
 //! The tree and the log of a running agency, and its changes.
+//!
+//! How they are read depends on the `Route`. The leader answers reads and long polls. A coordinator, or an agent with
+//! only its own copy, has to send its whole state each time. Where possible, data that is missing or may be stale is
+//! described by a `Gap` instead of an error, because these functions are needed most when the agency is in trouble.
 
 use std::ops::ControlFlow;
 use std::time::{Duration, SystemTime};
@@ -12,6 +16,9 @@ use agencysh_store::{Store, Value};
 use super::SourceError;
 use super::recorded::{log_gap, revision_of, visit_log};
 use crate::replay::{RecordedLog, ReplayProblem};
+
+/// The file name of a log that comes from a server. It is never shown, as only the `problem` of an error is reported.
+const NO_FILE: &str = "";
 
 /// Duration of a long poll.
 const POLL_TIMEOUT: Duration = Duration::from_secs(5);
@@ -105,7 +112,7 @@ pub(crate) fn tree_by(
 
 fn log_by(client: &AgencyClient, route: &Route) -> Result<RecordedLog, ClientError> {
     let is_of_leader = !matches!(route, Route::Copy(..));
-    RecordedLog::of_agent("", &client.state_by(route)?, Some(is_of_leader))
+    RecordedLog::of_agent(NO_FILE, &client.state_by(route)?, Some(is_of_leader))
         .map_err(|error| invalid_state(client, &error.problem))
 }
 
@@ -124,7 +131,7 @@ fn invalid_state(client: &AgencyClient, problem: &ReplayProblem) -> ClientError 
 /// See [`Source::history`](super::Source::history).
 pub(super) fn history(client: &AgencyClient, visit: &mut dyn FnMut(&Revision)) -> Result<Option<Gap>, SourceError> {
     let route = client.find_route()?;
-    let gap = match RecordedLog::from_value("", &client.state_by(&route)?) {
+    let gap = match RecordedLog::from_value(NO_FILE, &client.state_by(&route)?) {
         Ok(log) => visit_log(&log, None, client.control(), visit)?,
         Err(error) => Some(log_gap(&error)),
     };
@@ -132,6 +139,9 @@ pub(super) fn history(client: &AgencyClient, visit: &mut dyn FnMut(&Revision)) -
 }
 
 /// See [`Source::follow`](super::Source::follow).
+///
+/// Each round reads the revisions after `last`. While the leader keeps delivering some, it is polled again at once.
+/// After any other round, the loop pauses and looks for the route anew. A lasting gap is reported only once.
 pub(super) fn follow(
     client: &AgencyClient,
     mut last: Revision,
@@ -231,14 +241,15 @@ fn poll(client: &AgencyClient, last: &Revision) -> Result<Vec<Revision>, ClientE
     }
 
     let mut store = Store::from_value(last.tree.clone());
-    let revisions = poll.log.into_iter().map(|entry| {
+    let mut revisions = Vec::with_capacity(poll.log.len());
+    for entry in poll.log {
         if let Value::Object(operations) = entry.operations.into() {
             // An entry that fails has no effect in the agency either.
             let _ = store.apply_legacy(&operations);
         }
-        polled_revision(entry.index, store.root().clone(), last, time)
-    });
-    Ok(revisions.collect())
+        revisions.push(polled_revision(entry.index, store.root().clone(), last, time));
+    }
+    Ok(revisions)
 }
 
 /// Builds a revision from a poll. The term is taken from the tree, or from `last` if the tree has none.
@@ -279,10 +290,11 @@ fn read_again(client: &AgencyClient, route: &Route, last: &Revision) -> Result<V
         .entries
         .iter()
         .filter(|entry| entry.index > last.index && entry.index <= committed);
-    let revisions = new.map(|entry| {
+    let mut revisions = Vec::new();
+    for entry in new {
         // An entry that fails has no effect in the agency either.
         let _ = store.apply_legacy(&entry.operations);
-        revision_of(entry.index, Some(entry), store.root())
-    });
-    Ok(revisions.collect())
+        revisions.push(revision_of(entry.index, Some(entry), store.root()));
+    }
+    Ok(revisions)
 }

@@ -118,11 +118,15 @@ impl Source {
     /// Adds the restarts and the last election in the log to a snapshot.
     fn add_history(&self, snapshot: &mut Snapshot) -> Result<(), SourceError> {
         let mut before = Tree::default();
-        let mut term = None;
+        let mut term: Option<u64> = None;
         let read = self.history(&mut |revision| {
             let after = Tree::new(revision.tree.clone());
+            // The first tree of the cluster has nothing to be compared with.
             if before.has(agencysh_model::paths::ROOT) {
-                if term.is_some() && revision.term > term {
+                if let Some(old_term) = term
+                    && let Some(new_term) = revision.term
+                    && new_term > old_term
+                {
                     snapshot.elected = revision.time;
                 }
                 if let Some(time) = revision.time {
@@ -132,6 +136,7 @@ impl Source {
             before = after;
             term = revision.term;
         });
+        // The history only adds detail, so a log that cannot be read is no error.
         match read {
             Err(stopped @ SourceError::Client(ClientError::Stopped(_))) => Err(stopped),
             _ => Ok(()),
@@ -190,7 +195,8 @@ impl Source {
         last: Revision,
         visit: &mut dyn FnMut(Result<&Revision, &Gap>) -> ControlFlow<()>,
     ) -> Result<(), SourceError> {
-        self.follow_revisions(last, false, visit)
+        let repeats_when_idle = false;
+        self.follow_revisions(last, repeats_when_idle, visit)
     }
 
     /// Like [`Self::follow`], but while nothing changes it repeats the latest revision every few seconds.
@@ -202,7 +208,8 @@ impl Source {
         last: Revision,
         visit: &mut dyn FnMut(Result<&Revision, &Gap>) -> ControlFlow<()>,
     ) -> Result<(), SourceError> {
-        self.follow_revisions(last, true, visit)
+        let repeats_when_idle = true;
+        self.follow_revisions(last, repeats_when_idle, visit)
     }
 
     fn follow_revisions(

@@ -1,4 +1,7 @@
 //! A dump, at its end or at a moment of its log.
+//!
+//! Without a moment, the dump's own tree and agents are used. With one, the moment is resolved to a log index, and the
+//! tree is rebuilt by replaying the log up to there.
 
 use std::cmp::Ordering;
 use std::sync::OnceLock;
@@ -48,10 +51,14 @@ impl DumpAt {
         })
     }
 
+    /// What is unknown about the cluster at a moment. Within the log, nothing is.
+    ///
     /// After the last entry, only a leader's log proves that nothing more has happened.
     fn gaps_at(&self, index: u64, time: Option<SystemTime>) -> Result<Vec<Gap>, SourceError> {
         let last = self.log()?.entries.last();
-        if !last.is_some_and(|last| last.index == index && last.time() < time) {
+        // An entry without a timestamp counts as earlier than any time.
+        let is_after_log = last.is_some_and(|last| last.index == index && last.time() < time);
+        if !is_after_log {
             return Ok(Vec::new());
         }
 
@@ -115,6 +122,9 @@ impl DumpAt {
     }
 
     /// The index of the last entry up to a moment, and the time of that moment.
+    ///
+    /// A time has to lie between the first entry that can be replayed and the end of the dump. An index is not checked
+    /// here, as the replay rejects one that is out of range.
     fn locate(&self, log: &RecordedLog, moment: Moment) -> Result<(u64, Option<SystemTime>), SourceError> {
         if let Moment::Index(index) = moment {
             return Ok((index, log.entry(index).and_then(RecordedEntry::time)));
@@ -137,6 +147,7 @@ impl DumpAt {
             .take_while(|entry| position.compare_entry(entry.index, entry.time()) != Some(Ordering::Greater))
             .last();
 
+        // A time in whole seconds covers all entries of that second, so the entry may be later than the time itself.
         match (position, latest) {
             (LogPosition::Time(time), Some(entry)) if is_covered => Ok((entry.index, entry.time().max(Some(time)))),
             _ => Err(SourceError::Unavailable(format!(
@@ -160,6 +171,7 @@ pub(super) fn visit_log(
     visit: &mut dyn FnMut(&Revision),
 ) -> Result<Option<Gap>, SourceError> {
     let first = log.first_index();
+    // A replay that starts from a snapshot calls back only for later entries, so the snapshot is visited here.
     if let Some(snapshot) = log.snapshot.as_ref()
         && first > 0
         && end.is_none_or(|end| end >= first)
