@@ -1,4 +1,7 @@
 //! `/_api/agency/config`.
+//!
+//! Every method responds with the agent's configuration and Raft state, and the leader adds the progress of each agent.
+//! Changed supervision settings apply to this agent only, whereas the leader replicates a new endpoint through the log.
 
 use std::sync::Arc;
 use std::time::Duration;
