@@ -1,4 +1,11 @@
 //! Bounds the recursion in Rust, which the engine's limit on the depth of calls does not see.
+//!
+//! A script can overflow the stack without any recursion of its own, in two ways:
+//!
+//! * A built-in function follows a deeply nested value, as `join` does. Such a function holds a `Level` for each step,
+//!   and the run is aborted if there are too many.
+//! * The head of a long linked list is dropped, and each destructor calls the next. A destructor cannot fail, so
+//!   `release` sets the deep parts aside, and drops them when the stack has unwound.
 
 use std::any::Any;
 use std::cell::{Cell, RefCell};
@@ -54,6 +61,7 @@ pub(crate) fn release(value: impl Any) {
     DROP_DEPTH.set(depth + 1);
     drop(value);
     if depth == 0 {
+        // Dropping a batch can defer further values. So it is taken out of the cell first, and the cell checked again.
         while DEFERRED.with(|deferred| !deferred.borrow().is_empty()) {
             drop(DEFERRED.with(|deferred| deferred.take()));
         }

@@ -29,6 +29,9 @@ impl StackFrame {
 }
 
 /// Returns a frame for each function that the user has written, the innermost first.
+///
+/// `sites` has the outermost call first. A function that the translator has added, such as the closure for a `try`
+/// block, gets no frame. Its code belongs to the function around it, so it only updates the position of that frame.
 pub(crate) fn frames_of(sites: Vec<Site>) -> Vec<StackFrame> {
     let mut frames: Vec<StackFrame> = Vec::new();
     for site in sites {

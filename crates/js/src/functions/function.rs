@@ -128,13 +128,16 @@ fn call_finally_block(ctx: &Call, result: &Result, block: &Dynamic) -> Result {
     let exit = run.extension::<ExitRequest>();
     if exit.is_set() {
         if let Some(stop) = exit.recover(error::UNSUPPORTED) {
+            // The abort is what gets reported, even if the block throws.
             drop(run_block());
             exit.resume_abort(stop);
         }
         return Ok(Dynamic::UNIT);
     }
     if !error::can_catch(first) {
-        drop(exit.postponed(true, run_block));
+        // The block still cleans up, but neither an error nor an `exit(0)` in it may hide the first error.
+        let is_failing = true;
+        drop(exit.postponed(is_failing, run_block));
         return Ok(Dynamic::UNIT);
     }
 
@@ -170,18 +173,7 @@ fn call_pointer(ctx: &Call, pointer: &FnPtr, this: Option<&Dynamic>, mut argumen
         {
             collect_rest(&mut arguments, fixed);
         }
-        let mut this = Some(this.cloned().unwrap_or_default());
-        if this.as_ref().is_some_and(is_nil) {
-            match ClosureIdentity::of(pointer) {
-                Some(identity) if identity.origin.has_global_this => {
-                    this = Some(crate::loader::globals::object(ctx)?.into())
-                }
-                Some(identity) if identity.origin.ignores_this => this = None,
-                // A plain closure does not say whether it was in strict mode, so a use of `this` has to fail.
-                None if pointer.is_anonymous() && !linked.file().name().starts_with(SOURCE_PREFIX) => this = None,
-                _ => {}
-            }
-        }
+        let mut this = receiver_for(ctx, pointer, &linked, this)?;
         return linked
             .call(ctx, this.as_mut(), arguments.into_iter().map(to_js))
             .map(to_js);
@@ -198,12 +190,38 @@ fn call_pointer(ctx: &Call, pointer: &FnPtr, this: Option<&Dynamic>, mut argumen
     pointer.call_raw(ctx, this.as_mut(), arguments).map(to_js)
 }
 
+/// Chooses the `this` of a call from the receiver that is `given`. `None` leaves `this` unbound.
+///
+/// A receiver other than `null` and `undefined` is passed on as it is. Without one, JavaScript passes the global
+/// object, unless the function is in strict mode.
+fn receiver_for(
+    ctx: &Call,
+    pointer: &FnPtr,
+    linked: &LinkedFunction,
+    given: Option<&Dynamic>,
+) -> Result<Option<Dynamic>> {
+    let this = given.cloned().unwrap_or_default();
+    if !is_nil(&this) {
+        return Ok(Some(this));
+    }
+
+    match ClosureIdentity::of(pointer) {
+        Some(identity) if identity.origin.has_global_this => Ok(Some(crate::loader::globals::object(ctx)?.into())),
+        // Rhai calls a function faster without a receiver.
+        Some(identity) if identity.origin.ignores_this => Ok(None),
+        // A plain closure does not say whether it was in strict mode, so a use of `this` has to fail.
+        None if pointer.is_anonymous() && !linked.file().name().starts_with(SOURCE_PREFIX) => Ok(None),
+        _ => Ok(Some(this)),
+    }
+}
+
 /// The number of parameters of a function, without a rest parameter; `None` for other values.
 pub(crate) fn function_length(ctx: &Call, function: &Dynamic) -> Option<usize> {
     if let Some(origin) = function_object::origin(ctx, function) {
         return Some(origin.length);
     }
     if let Some(pointer) = function.read_lock::<FnPtr>() {
+        // A search for zero arguments finds the overload with the fewest parameters.
         return match LinkedFunction::find(ctx, &pointer, 0) {
             Some(linked) if linked.file().name().starts_with(SOURCE_PREFIX) => Some(linked.parameters().len()),
             Some(linked) => Some(linked.required_parameters()),
@@ -265,6 +283,7 @@ fn parameter_count(ctx: &Call, function: &FnPtr, given: usize) -> Option<usize> 
     count?.checked_sub(captured)
 }
 
+/// Returns whether a module or one of its submodules has a script function with this name and `count` parameters.
 fn has_function(module: &Module, name: &str, count: usize) -> bool {
     module.get_script_fn(name, count).is_some()
         || module

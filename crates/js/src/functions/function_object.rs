@@ -4,6 +4,9 @@
 //! has given an origin carries that in a [`ClosureIdentity`], as a curried argument. Any other function gets its name
 //! and length from its Rhai code, and its file has [`FunctionObjects`]. The object with a function's properties is
 //! created only when it is needed.
+//!
+//! An *origin* describes a function as it was written in JavaScript: its name, its length, its source text, and
+//! whether `new` accepts it. A *holder* is the object with the properties of a function pointer.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, OnceLock};
@@ -50,8 +53,10 @@ impl ClosureIdentity {
         })));
     }
 
+    /// Returns the identity among the curried arguments of a closure, if it has one.
     pub(crate) fn of(pointer: &FnPtr) -> Option<Arc<Self>> {
-        // A shared value is a captured variable, which may be locked. A recursive function has its group last.
+        // The identity is the last argument, or the one before if `js::recursive` has added the function's group.
+        // The search stops at a shared value: that is a captured variable, which may be locked.
         let mut last = pointer
             .curry()
             .iter()
@@ -71,7 +76,13 @@ pub(crate) struct FunctionObjects {
     origins: Mutex<HashMap<String, Arc<FunctionOrigin>>>,
 }
 
-/// Reads the map of `js::function`.
+/// Finds the script function behind a pointer, regardless of the number of arguments.
+fn first_overload<'a>(ctx: &Call, pointer: &'a FnPtr) -> Option<LinkedFunction<'a>> {
+    let argument_count = 0;
+    LinkedFunction::find(ctx, pointer, argument_count)
+}
+
+/// Reads the map of `js::function`. All keys are optional, and an empty source text means that it is not known.
 pub(crate) fn written_origin(map: &Map) -> Arc<FunctionOrigin> {
     let text = |key| map.get(key).map(Dynamic::to_string).unwrap_or_default();
     let source = text("source");
@@ -90,15 +101,16 @@ pub(crate) fn written_origin(map: &Map) -> Arc<FunctionOrigin> {
 pub(crate) fn set_origin(ctx: &Call, pointer: &mut FnPtr, origin: Arc<FunctionOrigin>) {
     if pointer.is_anonymous() {
         ClosureIdentity::attach(pointer, origin);
-    } else if let Some(linked) = LinkedFunction::find(ctx, pointer, 0)
+    } else if let Some(linked) = first_overload(ctx, pointer)
         && let Some(objects) = linked.file().extension::<FileObjects>()
     {
         lock(&objects.function_objects.origins).insert(written_name(pointer.fn_name()).to_owned(), origin);
     }
 }
 
+/// Returns the origin of a `fn`: from the translation of its file, or else as `set_origin` has recorded it.
 fn declared_origin(ctx: &Call, pointer: &FnPtr) -> Option<Arc<FunctionOrigin>> {
-    let linked = LinkedFunction::find(ctx, pointer, 0)?;
+    let linked = first_overload(ctx, pointer)?;
     if let Some(index) = linked.original_function() {
         return function_origin(linked.file().translation()?, index);
     }
@@ -114,20 +126,23 @@ pub(crate) fn existing(ctx: &Call, function: &Dynamic) -> Option<JsObject> {
         return identity.object.get().cloned();
     }
 
-    let linked = LinkedFunction::find(ctx, &pointer, 0)?;
+    let linked = first_overload(ctx, &pointer)?;
     let objects = lock(&linked.file().extension::<FileObjects>()?.function_objects.objects);
     let (name, address) = function_key(&pointer);
     objects.get(&(name.to_owned(), address)).cloned()
 }
 
-fn create(ctx: &Call, function: &Dynamic) -> Option<JsObject> {
+/// Creates the holder of a function pointer, and stores it where `existing` finds it.
+///
+/// Returns `None` for other values, and for a pointer that has neither an identity nor a file to keep the holder.
+fn create_holder(ctx: &Call, function: &Dynamic) -> Option<JsObject> {
     let pointer = function.read_lock::<FnPtr>()?.clone();
     let object = Class::object_of_pointer(name(ctx, function), function);
     if let Some(identity) = ClosureIdentity::of(&pointer) {
         return Some(identity.object.get_or_init(|| object).clone());
     }
 
-    let linked = LinkedFunction::find(ctx, &pointer, 0)?;
+    let linked = first_overload(ctx, &pointer)?;
     let (name, address) = function_key(&pointer);
     let objects = &linked.file().extension::<FileObjects>()?.function_objects.objects;
     lock(objects).insert((name.to_owned(), address), object.clone());
@@ -138,7 +153,7 @@ fn create(ctx: &Call, function: &Dynamic) -> Option<JsObject> {
 ///
 /// Scripts must not get that object, because it is not identical to the function.
 pub(crate) fn holder(ctx: &Call, value: &Dynamic) -> Dynamic {
-    let object = existing(ctx, value).or_else(|| create(ctx, value));
+    let object = existing(ctx, value).or_else(|| create_holder(ctx, value));
     object.map_or_else(|| value.clone(), Into::into)
 }
 
@@ -146,8 +161,9 @@ pub(crate) fn holder(ctx: &Call, value: &Dynamic) -> Dynamic {
 pub(crate) fn property(ctx: &Call, function: &Dynamic, key: &str) -> Result {
     match (existing(ctx, function), key) {
         (Some(object), _) => get_property(ctx, &object, key),
+        // Each read must give the same prototype, so this is the only property whose reading creates the holder.
         (None, "prototype") => {
-            create(ctx, function).map_or(Ok(Dynamic::UNIT), |object| get_property(ctx, &object, key))
+            create_holder(ctx, function).map_or(Ok(Dynamic::UNIT), |object| get_property(ctx, &object, key))
         }
         (None, _) => built_in_property(ctx, function, key),
     }
@@ -217,6 +233,7 @@ fn pointer_in(function: &Dynamic) -> Option<FnPtr> {
     }
 }
 
+/// `function.name`: the name in JavaScript if it is known, or else the name in Rhai.
 fn name(ctx: &Call, function: &Dynamic) -> ImmutableString {
     if let Some(origin) = origin(ctx, function) {
         return origin.name.as_str().into();
@@ -256,7 +273,7 @@ pub(crate) fn source_text(ctx: &Call, function: &Dynamic) -> Result<ImmutableStr
 /// Returns whether a function is part of the shell or the result of `bind`. JavaScript has no source for these either.
 fn is_native(ctx: &Call, function: &Dynamic) -> bool {
     if let Some(pointer) = function.read_lock::<FnPtr>() {
-        let linked = LinkedFunction::find(ctx, &pointer, 0);
+        let linked = first_overload(ctx, &pointer);
         return linked.is_some_and(|linked| linked.file().name().starts_with(SOURCE_PREFIX));
     }
 

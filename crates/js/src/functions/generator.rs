@@ -19,6 +19,7 @@ use crate::{Call, MethodResult, Result, arg, error};
 /// The work that remains, with the innermost part last. It is empty at the end, and `None` while the generator runs.
 pub(crate) struct Generator(Mutex<Option<Vec<GeneratorFrame>>>);
 
+/// One piece of a generator's remaining work. Each `Dynamic` here is a closure that returns a step.
 enum GeneratorFrame {
     /// Statements that run once. They get the value of the `yield` before them.
     Rest(Dynamic),
@@ -51,6 +52,7 @@ pub(crate) fn call(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) 
     let Some(generator) = generator else { return Ok(None) };
 
     let _level = Level::enter(ctx)?;
+    // The frames are taken out while the body runs, so that a `next()` from within it throws instead of deadlocking.
     let frames = lock(&generator.0).take();
     let mut frames = frames.ok_or_else(|| error::type_error(ctx, "Generator is already running"))?;
 
@@ -61,7 +63,8 @@ pub(crate) fn call(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) 
         Ok(IterationStep::Done(argument))
     };
     if !matches!(next, Ok(IterationStep::Element(_))) {
-        // As in JavaScript, the first error wins.
+        // The generator has ended or thrown, so its open iterators are closed, the innermost first. As in JavaScript,
+        // the first error wins.
         while let Some(frame) = frames.pop_if(|frame| !matches!(frame, GeneratorFrame::Elements(_))) {
             let closed = frame.close(ctx);
             next = next.and_then(|next| closed.map(|()| next));
@@ -93,6 +96,9 @@ impl GeneratorFrame {
 }
 
 /// Runs up to the next `yield`, or to the end.
+///
+/// `sent` is the argument of `next()`, which becomes the value of the `yield` that has suspended the generator. Each
+/// round takes the innermost frame off the stack. A frame that has further rounds or elements is put back.
 fn resume(ctx: &Call, frames: &mut Vec<GeneratorFrame>, mut sent: Dynamic) -> Result<IterationStep> {
     while let Some(mut frame) = frames.pop() {
         let (body, argument) = match &mut frame {
@@ -104,6 +110,7 @@ fn resume(ctx: &Call, frames: &mut Vec<GeneratorFrame>, mut sent: Dynamic) -> Re
             GeneratorFrame::Delegate(iteration) | GeneratorFrame::Elements(iteration) => {
                 match iteration.next(ctx, &[sent.take()])? {
                     IterationStep::Done(result) => {
+                        // The return value of the inner iterator is the value of the `yield*`.
                         sent = result;
                         continue;
                     }
@@ -127,6 +134,9 @@ fn resume(ctx: &Call, frames: &mut Vec<GeneratorFrame>, mut sent: Dynamic) -> Re
 }
 
 /// Carries out a step of `js::generator`. Returns the result of `next()` if the step suspends or ends the generator.
+///
+/// A step is a list that begins with its kind, such as `["yield", value]`. Any other value means that the closure has
+/// reached its end.
 fn take_step(ctx: &Call, frames: &mut Vec<GeneratorFrame>, step: &Dynamic) -> Result<Option<IterationStep>> {
     let Some(parts) = JsObject::of(step).and_then(|step| step.elements()) else {
         return Ok(None);
@@ -144,11 +154,14 @@ fn take_step(ctx: &Call, frames: &mut Vec<GeneratorFrame>, step: &Dynamic) -> Re
         )),
         "then" => {
             let _level = Level::enter(ctx)?;
+            // In `["then", step, f, g]`, `step` runs first and `f` next, so `f` has to end up on top of the stack.
             frames.extend(parts.iter().skip(2).rev().cloned().map(GeneratorFrame::Rest));
             return take_step(ctx, frames, &operand);
         }
         jump @ ("break" | "continue") => {
-            frames.truncate(frames.iter().rposition(GeneratorFrame::is_loop).map_or(0, |at| at + 1));
+            // Both skip the rest of the innermost loop's body. `break` also removes the loop itself.
+            let innermost_loop = frames.iter().rposition(GeneratorFrame::is_loop);
+            frames.truncate(innermost_loop.map_or(0, |index| index + 1));
             if jump == "break"
                 && let Some(ended) = frames.pop()
             {

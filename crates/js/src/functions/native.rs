@@ -1,4 +1,13 @@
 //! The functions of the namespace, with their optional and remaining arguments.
+//!
+//! A function of Rhai has a fixed number of parameters, while one of JavaScript takes any number of arguments. So each
+//! function of `js` is registered once for each number that it accepts, and these overloads pack the arguments into
+//! its parameters. For `fn f(a: Dynamic, b: Optional, rest: Rest)`:
+//!
+//! ```text
+//! js::f(1)           f(1, None, Rest([]))
+//! js::f(1, 2, 3, 4)  f(1, Some(2), Rest([3, 4]))
+//! ```
 
 use std::any::TypeId;
 use std::ops::RangeInclusive;
@@ -65,7 +74,7 @@ impl Native {
             let registration = FuncRegistration::new(self.name());
             let types = vec![TypeId::of::<Dynamic>(); count];
             if self.optional == 0 && !self.has_rest {
-                // This is the fast path.
+                // There is nothing to pack, so Rhai can call the function directly, which is faster.
                 let function = RhaiFunc::StaticPlugin {
                     func: self.entry.func(),
                 };
@@ -96,6 +105,7 @@ impl Native {
             args.push(Dynamic::from(Rest(rest)));
         }
 
+        // The context may be that of another function, such as a `map` that has this one as its callback.
         let global = ctx.global_runtime_state();
         let position = ctx.call_position();
         let ctx = Call::new_with_all_fields(ctx.engine(), self.name(), None, global, position);

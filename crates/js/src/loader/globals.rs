@@ -67,6 +67,7 @@ pub fn constant(name: &str) -> Option<ShellModule> {
         "_" => Some(ShellModule::Builtin("lodash".to_owned())),
         // These are not globals: a script has to `require` them.
         "assertions" | "errors" | "lodash" | "underscore" => None,
+        // jsunity's assertions, such as `assertEqual`, are global too.
         _ => [name.to_owned(), format!("assertions.{name}")]
             .into_iter()
             .find(|path| builtin(path).is_some())
@@ -83,6 +84,8 @@ pub fn initial_module(name: &str) -> Option<&'static str> {
 }
 
 /// Returns whether arangosh may define this global. If it does, a `catch` must not hide that we lack it.
+///
+/// This is a guess from the name. Anything that does not begin in lower case counts, such as `Proxy` or `SYS_READ`.
 pub fn may_be_predefined(name: &str) -> bool {
     !name.starts_with(char::is_lowercase)
         || ["assert", "print", "start_", "stop_"]
@@ -142,6 +145,7 @@ pub(crate) fn predefined_value(ctx: &Call, name: &str) -> Result {
 pub(crate) fn new_function(ctx: &Call, args: &[Dynamic]) -> Result {
     let texts = args.iter().map(|text| to_string(ctx, text).map(String::from));
     let mut parameters = texts.collect::<Result<Vec<_>>>()?;
+    // Without any arguments, the function has an empty body.
     let body = parameters.pop().unwrap_or_default();
 
     let text = format!("(function anonymous({}\n) {{\n{body}\n}})", parameters.join(","));

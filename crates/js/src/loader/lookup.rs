@@ -1,4 +1,13 @@
 //! Finds the file for a `require` or a `load`, both for a run and for the translator.
+//!
+//! "Our" modules are those that agencysh has in place of arangosh's, such as `fs`. A `require` tries, in this order:
+//!
+//! 1. our module of that name, unless it is only a *fallback*;
+//! 2. the result of an earlier `require` in this run;
+//! 3. a file or a package in each of the directories that `Lookup::bases` returns;
+//! 4. our fallback, which stands in for a module of ArangoDB that is not installed.
+//!
+//! A `load` only looks for files.
 
 use std::collections::HashSet;
 use std::io;
@@ -19,6 +28,8 @@ const FALLBACKS: [&str; 2] = ["arangosh/general_graph", "arangosh/test_helper"];
 const BOOTSTRAP_FOLDERS: [&str; 2] = ["client/bootstrap/modules", "common/bootstrap/modules"];
 
 /// Our modules that have only the core of ArangoDB's module. The first of their files that is installed has the rest.
+///
+/// Each row has the path of our module below `arangosh/`, and the name by which ArangoDB's file is required.
 const PARTIAL_MODULES: [(&str, &str); 9] = [
     ("analyzers", "@arangodb/analyzers"),
     ("aql/queries", "@arangodb/aql/queries"),
@@ -153,6 +164,8 @@ impl ShellModule {
         }
     }
 
+    /// Maps a name of arangosh to our module, even if that is only a fallback. For example, `@arangodb/test-helper`
+    /// becomes `arangosh/test_helper`.
     fn with_fallbacks(name: &str) -> Option<Self> {
         // The translator asks for each use of a module, and a search in the embedded directory is slow.
         static LIBRARY: LazyLock<HashSet<String>> = LazyLock::new(|| stdlib::module_names().into_iter().collect());
@@ -346,10 +359,10 @@ impl Lookup<'_> {
     /// Returns our module for a path that names the source of one of arangosh's.
     fn shell_module_at(&self, path: &Path) -> Option<ShellModule> {
         let path = without_js(path);
-        let bootstrap = path
+        let is_bootstrap = path
             .parent()
-            .filter(|parent| BOOTSTRAP_FOLDERS.iter().any(|folder| parent.ends_with(folder)));
-        if bootstrap.is_some() {
+            .is_some_and(|parent| BOOTSTRAP_FOLDERS.iter().any(|folder| parent.ends_with(folder)));
+        if is_bootstrap {
             return ShellModule::named(path.file_name()?.to_str()?);
         }
 
@@ -371,6 +384,7 @@ impl Lookup<'_> {
         main.or_else(|| self.file_at(&folder.join("index")))
     }
 
+    /// Returns the path that `main` names in a directory's `package.json`. An unreadable manifest counts as invalid.
     fn package_main(&self, folder: &Path) -> Option<PathBuf> {
         let manifest = folder.join("package.json");
         if !self.files.is_file(&manifest) {

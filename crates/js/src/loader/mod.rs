@@ -62,12 +62,12 @@ pub(crate) fn execute(
     prepare: impl FnOnce(&File),
 ) -> EngineResult<Dynamic> {
     let (resolver, caller) = caller_of(call)?;
-    let file = caller.name().split(EVAL_SUFFIX).next().unwrap_or_default();
-    let after_caller = format!("{file}{EVAL_SUFFIX}{}", resolver.linker.next_number());
+    let file = without_eval_suffix(caller.name());
+    let generated_name = format!("{file}{EVAL_SUFFIX}{}", resolver.linker.next_number());
     let sources = &resolver.sources;
     let is_of_rhai =
         |name: &str| name.ends_with(".rhai") || (sources.text(name).is_some() && !sources.is_translated(name));
-    let name = name.filter(|name| !is_of_rhai(name)).unwrap_or(&after_caller);
+    let name = name.filter(|name| !is_of_rhai(name)).unwrap_or(&generated_name);
 
     let script = translate(&resolver, name, text, form);
     let script = script.map_err(|error| error.into_engine_error(call.call_position()))?;
@@ -124,8 +124,12 @@ pub fn with_lookup<T>(resolver: &Resolver, name: &str, action: impl FnOnce(&Look
 
 /// Returns whether the source called `name` runs as a module, or is code that a module evaluates.
 fn is_module(resolver: &Resolver, name: &str) -> bool {
-    let file = name.split(EVAL_SUFFIX).next().unwrap_or_default();
-    resolver.linker.module(file).is_some()
+    resolver.linker.module(without_eval_suffix(name)).is_some()
+}
+
+/// Returns the file that a source belongs to: `main.js` for `main.js#eval7`, and for `main.js` itself.
+fn without_eval_suffix(name: &str) -> &str {
+    name.split_once(EVAL_SUFFIX).map_or(name, |(file, _)| file)
 }
 
 /// Returns whether the calling file lacks `module` and `exports`, which arangosh gives only to a required file.
@@ -134,6 +138,9 @@ pub(crate) fn lacks_module_variables(call: &Call) -> bool {
 }
 
 /// Looks up a name for the source called `importer`.
+///
+/// The result of a `require` is kept for the rest of the run. If the host observes imports, it is told which files
+/// were candidates, unless the result is one of our modules.
 fn find(resolver: &Resolver, importer: &str, inclusion: Inclusion, name: &str) -> Option<ResolvedModule> {
     with_lookup(resolver, importer, |lookup| {
         let found = lookup.find(inclusion, name);
@@ -176,7 +183,7 @@ pub(crate) fn translate_file(resolver: &Resolver, file: &Path, form: &Form) -> R
 
 /// Translates the text that errors call `name`. An unchanged module or loaded file is translated only once.
 fn translate(resolver: &Resolver, name: &str, text: &str, form: &Form) -> Result<String> {
-    // When a script is run again, a module that was missing may have been added.
+    // The script of a run is always translated anew: a module that was missing last time may have been added.
     if !matches!(form, Form::Main | Form::Entry)
         && let Some(known) = resolver.sources.translation(name)
         && let Some(known) = TranslatedScript::of(&*known)

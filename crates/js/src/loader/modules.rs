@@ -81,6 +81,8 @@ impl ArangoshModule {
     }
 
     /// Returns the module of `object`, which is either the module's own object or one of its handles.
+    ///
+    /// A handle, such as a collection, is an object that inherits its methods from the module's object.
     pub(crate) fn of(object: &JsObject) -> Option<Arc<Self>> {
         Self::of_own(object).or_else(|| object.prototype_chain().find_map(|ancestor| Self::of_own(&ancestor)))
     }
@@ -105,10 +107,8 @@ impl ArangoshModule {
         if is_function(&member) {
             return call(ctx, &member, Some(&object.clone().into()), arguments.to_vec()).map(Some);
         }
-        if !member.is_unit()
-            || object.property(name).is_some()
-            || !crate::builtins::gaps::may_have_member(&self.path, name)
-        {
+        let is_other_value = !member.is_unit() || object.property(name).is_some();
+        if is_other_value || !crate::builtins::gaps::may_have_member(&self.path, name) {
             return Err(error::type_error(
                 ctx,
                 &format!("{}.{name} is not a function", self.name),
@@ -158,6 +158,7 @@ fn installed_member(ctx: &Call, module: &ArangoshModule, name: &str) -> Result {
     };
 
     let exports = JsObject::of(&require(ctx, &format!("{}{file}", loader::INSTALLED_PREFIX))?);
+    // If that file only exports our module again, reading the member from it would lead back here.
     match exports.filter(|exports| ArangoshModule::of(exports).is_none()) {
         Some(exports) => get_property(ctx, &exports, name),
         None => Ok(Dynamic::UNIT),
@@ -264,6 +265,9 @@ fn property_of(file: &File, export: Export) -> Option<(ImmutableString, Dynamic)
 }
 
 /// Copies a file's exports so far into its module object, which other modules in a cycle may have modified.
+///
+/// The declared exports come first, followed by the properties that scripts have added. Nothing is copied for a file
+/// that uses `module`, since its `module.exports` takes the place of the declarations.
 fn fill_exports(file: &File) {
     let objects = file
         .extension::<FileObjects>()
@@ -290,6 +294,7 @@ fn fill_exports(file: &File) {
         properties.insert(name, value);
     }
 
+    // With a swap, the old properties are dropped after the lock is released.
     object.with(|content| std::mem::swap(&mut content.properties, &mut properties));
 }
 
@@ -312,6 +317,7 @@ pub(crate) fn require(ctx: &Call, path: &str) -> Result {
         RequiredModule::Json { path, text } => return json_module(ctx, &loaded, path, text),
     };
     let objects = objects_of(ctx, Some(&file))?;
+    // A CommonJS module may replace `module.exports` at any time, so that is read anew for each call.
     if let Some(module) = objects.module.get() {
         let exports = get_property(ctx, module, "exports")?;
         if file.is_loaded() {
@@ -320,6 +326,8 @@ pub(crate) fn require(ctx: &Call, path: &str) -> Result {
         return Ok(exports);
     }
 
+    // Any other module gets an object with its declared exports. In a cycle it is still loading, so the object has to
+    // follow the exports that are yet to come.
     let is_new = objects.exports.get().is_none();
     let exports = objects.exports.get_or_init(|| new_exports(&file)).clone();
     if is_new {
@@ -349,6 +357,7 @@ fn add_fallback_members(ctx: &Call, name: &str, exports: &Dynamic) -> Result<()>
     Ok(())
 }
 
+/// Returns the value of a JSON file. It is parsed once, so all files that require it share the same object.
 fn json_module(ctx: &Call, loaded: &LoadedValues, path: String, text: String) -> Result {
     let key = (path, text);
     if let Some(value) = lock(&loaded.json).get(&key) {

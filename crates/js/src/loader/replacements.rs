@@ -34,17 +34,18 @@ pub(crate) fn replace_member(
     let mut originals = lock(&originals.0);
 
     let key = (module.clone(), member.clone());
-    if originals
+    let restores_original = originals
         .get(&key)
-        .is_some_and(|original| same_value_zero(original, new))
-    {
+        .is_some_and(|original| same_value_zero(original, new));
+    if restores_original {
         originals.remove(&key);
         return Ok(());
     }
 
     for file in linker.files() {
-        check(call, &file, module, member)?;
+        check_sees_replacement(call, &file, module, member)?;
     }
+    // If the member is replaced a second time, `former` is not the original.
     originals.entry(key).or_insert(former);
     Ok(())
 }
@@ -61,19 +62,22 @@ pub(crate) fn is_replaced(run: &Run, module: &str, member: &str) -> bool {
 pub(crate) fn check_imports(call: &Call, file: &File) -> EngineResult<()> {
     let originals = run_of(call)?.extension::<Originals>();
     for (module, member) in lock(&originals.0).keys() {
-        check(call, file, module, member)?;
+        check_sees_replacement(call, file, module, member)?;
     }
     Ok(())
 }
 
-fn check(call: &Call, file: &File, module: &str, member: &str) -> EngineResult<()> {
+/// Aborts the run if `file` uses the declaration of `member` directly: as `alias::member` after an import of `module`,
+/// or, if it is that module itself, as `member()` or `global::member`.
+fn check_sees_replacement(call: &Call, file: &File, module: &str, member: &str) -> EngineResult<()> {
     if file.name().starts_with(SOURCE_PREFIX) {
         return Ok(());
     }
 
-    // A reserved word is followed by `_`, and the property of an arangosh module has a getter.
-    let is_member =
-        |name: &str| [Some(name), name.strip_suffix('_'), name.strip_prefix("get_")].contains(&Some(member));
+    // In Rhai, the member `x` is called `x_` if `x` is a reserved word, and `get_x` if it is a computed property.
+    let is_member = |name: &str| {
+        name == member || name.strip_suffix('_') == Some(member) || name.strip_prefix("get_") == Some(member)
+    };
 
     let aliases = file.aliases_of(module);
     let mut used = file.names.qualified.iter();

@@ -30,6 +30,7 @@ pub enum RequiredModule {
     },
 }
 
+/// A module that has been found and may be read, but has not been loaded.
 enum ModuleLocation {
     Source(ModuleSource),
     Json(ModuleSource),
@@ -45,6 +46,7 @@ pub fn require(call: &Call, path: &str) -> EngineResult<RequiredModule> {
     let at_call = |error: NativeError| error.into_engine_error(position);
     let (resolver, caller) = caller_of(call)?;
     let location = locate(&resolver, caller.name(), path);
+    // In arangosh this `require` would succeed, so a `catch` must not hide that we lack the module.
     if location.as_ref().is_err_and(|error| error.kind() == "import.not_found") && comes_with_arangosh(path) {
         let advice = installation_advice(path, resolver.context.has_startup_directory);
         return Err(abort(
@@ -88,6 +90,10 @@ pub fn read_required(resolver: &Resolver, importer: &str, path: &str) -> Result<
     Ok(Some((module.name, text)))
 }
 
+/// Finds the module that the source called `importer` requires as `path`, and checks the permission to read it.
+///
+/// A path with `INSTALLED_PREFIX` can only mean ArangoDB's file. For any other, the modules of the standard library
+/// and of the host come first, and arangosh's lookup second.
 fn locate(resolver: &Resolver, importer: &str, path: &str) -> Result<ModuleLocation, NativeError> {
     if let Some(name) = path.strip_prefix(INSTALLED_PREFIX) {
         let file = with_lookup(resolver, importer, |lookup| lookup.installed(name));
@@ -105,6 +111,7 @@ fn locate(resolver: &Resolver, importer: &str, path: &str) -> Result<ModuleLocat
     }
 
     let found = find(resolver, importer, Inclusion::Require, path);
+    // An empty path names no module, although the search may have found the `index` of a directory for it.
     if path.is_empty() {
         return Err(not_found(resolver, path));
     }

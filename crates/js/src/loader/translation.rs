@@ -93,6 +93,7 @@ impl TranslatedScript {
             .source_lines
             .get(line.saturating_sub(1))
             .or(self.source_lines.last());
+        // An added line has no counterpart in the JavaScript, and is reported as its first line.
         source_line.map_or(1, |line| (*line).max(1))
     }
 
@@ -116,6 +117,7 @@ impl Translation for TranslatedScript {
     }
 
     fn original_function(&self, function: &ScriptFuncDef) -> Option<usize> {
+        // A closure has the index in the name of a parameter. A `fn` is found by its name and parameter count.
         let mut parameters = function.params.iter();
         if let Some(index) = parameters.find_map(|name| name.strip_prefix(ORIGIN_PARAMETER)) {
             return index.parse().ok();
@@ -128,6 +130,7 @@ impl Translation for TranslatedScript {
     }
 
     fn is_added_call(&self, line: Option<usize>, closure_parameters: Option<&[String]>) -> bool {
+        // A closure without an origin does not stand for a function of the JavaScript.
         if let Some(parameters) = closure_parameters
             && !parameters.iter().any(|name| name.starts_with(ORIGIN_PARAMETER))
         {
@@ -152,6 +155,7 @@ impl Translation for TranslatedScript {
     }
 }
 
+/// Returns whether a call only applies one of `VALUE_TESTS` to variables, as `js::truthy(x)` does.
 fn is_test_of_variables(call: &FnCallExpr) -> bool {
     call.is_qualified()
         && call.namespace.root() == "js"

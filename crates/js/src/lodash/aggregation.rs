@@ -8,7 +8,7 @@ use rhai::Dynamic;
 
 use super::arguments::{collection_values, list_elements, list_length};
 use crate::collections::collection::{concat, own_keys};
-use crate::lodash::iteratee::{Iteratee, order, rank};
+use crate::lodash::iteratee::{Iteratee, SortRank, order, rank};
 use crate::objects::object::{JsObject, Properties, new_array, new_object};
 use crate::operators::add;
 use crate::values::coercion::to_string;
@@ -53,16 +53,26 @@ fn sort(ctx: &Call, collection: &Dynamic, by: &Dynamic, orders: &Dynamic) -> Res
         keyed.push((keys, value));
     }
 
-    let sorted = merge_sort(keyed, &mut |(a, _), (b, _)| {
-        for (index, (a, b)) in a.iter().zip(b).enumerate() {
-            let order = order(ctx, a, b)?;
-            if order.is_ne() {
-                return Ok(order.is_gt() != descending.get(index).copied().unwrap_or(false));
-            }
-        }
-        Ok(false)
-    })?;
+    let sorted = merge_sort(keyed, &mut |(a, _), (b, _)| sorts_after(ctx, a, b, &descending))?;
     Ok(new_array(sorted.into_iter().map(|(_, value)| value).collect()))
+}
+
+/// Returns whether the element with `a_keys` belongs after the one with `b_keys`.
+///
+/// The first pair of keys that differ decides. A key without an entry in `descending` is in ascending order.
+fn sorts_after(ctx: &Call, a_keys: &[Dynamic], b_keys: &[Dynamic], descending: &[bool]) -> Result<bool> {
+    for (index, (a, b)) in a_keys.iter().zip(b_keys).enumerate() {
+        let ordering = order(ctx, a, b)?;
+        if ordering.is_ne() {
+            let is_reversed = descending.get(index).copied().unwrap_or(false);
+            return Ok(if is_reversed {
+                ordering.is_lt()
+            } else {
+                ordering.is_gt()
+            });
+        }
+    }
+    Ok(false)
 }
 
 /// Groups the values by the result of the iteratee.
@@ -91,7 +101,7 @@ fn extreme(ctx: &Call, collection: &Dynamic, by: &Dynamic, wanted: Ordering) -> 
     let mut best: Option<(Dynamic, Dynamic)> = None;
     for value in collection_values(ctx, collection)? {
         let key = by.of(ctx, &value)?;
-        if rank(&key) > 0 {
+        if rank(&key) != SortRank::Comparable {
             continue;
         }
 

@@ -25,6 +25,7 @@ pub(super) fn list_length(ctx: &Call, value: &Dynamic) -> Result<Option<usize>> 
     }
 
     let length = member(ctx, value, &"length".into())?;
+    // The length must be a number. `to_index` alone would also accept a string such as "3".
     match as_number(&length).and(to_index(&length)) {
         Some(length) if length > MAX_ARRAY_LENGTH && !value.is_string() => {
             let message = format!("lodash takes an object with the length {length} for a list; pass its values");
@@ -104,6 +105,7 @@ pub(crate) fn drop_callback_arguments(ctx: &Call, name: &str, args: &mut Vec<Dyn
     let [.., value, key, collection] = args.as_slice() else {
         return Ok(());
     };
+    // As a callback of `map`, a function keeps the value. As one of `reduce`, it keeps the accumulator and the value.
     let kept = match name {
         "chunk" | "drop" | "drop_right" | "every" | "random_between" | "range" | "sample_size" | "some" | "sort_by"
         | "take" | "take_right" => 1,
@@ -111,6 +113,7 @@ pub(crate) fn drop_callback_arguments(ctx: &Call, name: &str, args: &mut Vec<Dyn
         _ => return Ok(()),
     };
 
+    // Like lodash, recognize such a call by its last three arguments: `collection[key]` is `value`.
     let may_be_callback = args.len() == kept + 2 && (key.is_int() || key.is_string());
     if may_be_callback && JsObject::of(collection).is_some() && same_value_zero(&member(ctx, collection, key)?, value) {
         args.truncate(kept);

@@ -20,7 +20,11 @@ use crate::{Call, MAX_ARRAY_LENGTH, Optional, Rest, Result, arg, error};
 /// The numbers of `_.range(start, end, step)`, of which only `end` is required.
 pub(super) fn range(ctx: &Call, args: &[Dynamic]) -> Result<Vec<Dynamic>> {
     let first = range_argument(ctx, arg(args, 0))?.unwrap_or_default();
-    let (start, end) = range_argument(ctx, arg(args, 1))?.map_or((0.0, first), |end| (first, end));
+    let (start, end) = match range_argument(ctx, arg(args, 1))? {
+        Some(end) => (first, end),
+        // A single bound is the end.
+        None => (0.0, first),
+    };
     let step = range_argument(ctx, arg(args, 2))?.unwrap_or(if end < start { -1.0 } else { 1.0 });
 
     // As in lodash, a step of 0 repeats `start` once for each unit of the distance.
@@ -63,6 +67,7 @@ fn set_elements(ctx: &Call, list: &Dynamic) -> Result<Vec<Dynamic>> {
 /// Removes duplicates, keeping the first element for each key that the iteratee returns.
 fn distinct(ctx: &Call, elements: Vec<Dynamic>, by: &Dynamic) -> Result {
     let by = Iteratee::new(by);
+    // This serves as a set with JavaScript's equality, so its values are not used.
     let mut known = Entries::default();
     let mut distinct = Vec::new();
     for element in elements {
@@ -95,7 +100,10 @@ enum Keep {
 fn select(ctx: &Call, list: &Dynamic, others: Vec<Dynamic>, keep: Keep) -> Result {
     let others: Entries = others.into_iter().map(|other| (to_js(other), Dynamic::UNIT)).collect();
     let mut elements = set_elements(ctx, list)?;
-    elements.retain(|element| others.contains(element) == (keep == Keep::Common));
+    elements.retain(|element| match keep {
+        Keep::Common => others.contains(element),
+        Keep::Distinct => !others.contains(element),
+    });
     Ok(new_array(elements))
 }
 
@@ -110,6 +118,8 @@ fn contains_with(ctx: &Call, elements: &[Dynamic], value: &Dynamic, is_equal: &D
 }
 
 /// Lists of the first elements, the second elements, and so on.
+///
+/// Shorter lists are padded with `undefined`. Strings, and values that are not lists, are skipped.
 fn zip(ctx: &Call, lists: &[Dynamic]) -> Result<Vec<Vec<Dynamic>>> {
     let lists = lists
         .iter()

@@ -1,4 +1,9 @@
 //! lodash's iteratees: functions and their shorthands.
+//!
+//! An iteratee is the argument that a function such as `_.map` applies to each element. In place of a function, it can
+//! be a path (`"a.b"`), a path with a value (`["role", "agent"]`), or a pattern (`{ role: "agent" }`).
+//!
+//! This module also defines the order in which lodash sorts the results of iteratees.
 
 use std::cmp::Ordering;
 
@@ -14,6 +19,7 @@ use crate::values::equality::{compare, is_nan};
 use crate::values::null::{is_nil, is_null};
 use crate::{Call, Result, arg, error};
 
+/// Ends the recursion into a pattern that contains itself.
 const MAX_PATTERN_DEPTH: usize = 100;
 
 /// Function that is applied to each element of a collection.
@@ -38,10 +44,12 @@ impl Iteratee {
         }
 
         let given = to_js(given.clone());
-        match JsObject::of(&given).map(|object| object.elements()) {
-            None => Self::Property(given),
-            Some(None) => Self::Matches(given),
-            Some(Some(parts)) => Self::MatchesProperty(arg(&parts, 0).clone(), arg(&parts, 1).clone()),
+        let Some(object) = JsObject::of(&given) else {
+            return Self::Property(given);
+        };
+        match object.elements() {
+            None => Self::Matches(given),
+            Some(parts) => Self::MatchesProperty(arg(&parts, 0).clone(), arg(&parts, 1).clone()),
         }
     }
 
@@ -121,23 +129,32 @@ fn has_elements(ctx: &Call, value: &Dynamic, wanted: &Dynamic, depth: usize) -> 
     Ok(true)
 }
 
-/// The sort rank of `null`, `undefined` and NaN, which lodash puts last in that order. All other values have rank 0.
-pub(crate) fn rank(value: &Dynamic) -> u8 {
+/// The groups into which lodash sorts values, in ascending order.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum SortRank {
+    /// An ordinary value. These are compared with each other as by `<`.
+    Comparable,
+    Null,
+    Undefined,
+    Nan,
+}
+
+pub(crate) fn rank(value: &Dynamic) -> SortRank {
     if is_null(value) {
-        1
+        SortRank::Null
     } else if value.is_unit() {
-        2
+        SortRank::Undefined
     } else if is_nan(value) {
-        3
+        SortRank::Nan
     } else {
-        0
+        SortRank::Comparable
     }
 }
 
 /// The order in which lodash sorts.
 pub(crate) fn order(ctx: &Call, a: &Dynamic, b: &Dynamic) -> Result<Ordering> {
     Ok(match (rank(a), rank(b)) {
-        (0, 0) => compare(ctx, a, b)?.unwrap_or(Ordering::Equal),
+        (SortRank::Comparable, SortRank::Comparable) => compare(ctx, a, b)?.unwrap_or(Ordering::Equal),
         (a, b) => a.cmp(&b),
     })
 }

@@ -14,17 +14,20 @@ use crate::values::convert::{elements_of, from_index, from_len, to_js, to_object
 use crate::values::equality::same_value_zero;
 use crate::{Call, Optional, Result, error};
 
-/// The entries whose result is accepted.
+/// Yields the entries for which the iteratee `by` returns a truthy or a falsy result, whichever `accept` asks for.
+///
+/// The iteratee runs only as far as the iterator is advanced. Its errors are passed on.
 fn accepted(
     ctx: &Call,
     entries: Traversal,
     by: &Dynamic,
     accept: Accept,
 ) -> impl Iterator<Item = Result<IterateeResult>> {
-    let is_rejected = move |visited: &IterateeResult| truthy(&visited.result) != (accept == Accept::Truthy);
-    entries
-        .visit(ctx, by)
-        .filter(move |visited| !visited.as_ref().is_ok_and(is_rejected))
+    let wants_truthy = accept == Accept::Truthy;
+    entries.visit(ctx, by).filter(move |visited| match visited {
+        Ok(visited) => truthy(&visited.result) == wants_truthy,
+        Err(_) => true,
+    })
 }
 
 /// The values whose result is accepted, as a list.
@@ -234,7 +237,9 @@ pub mod natives {
         let list = to_js(list);
         let length = list_length(ctx, &list)?.unwrap_or_default();
         let start = relative_index(ctx, &search_start(ctx, start)?, length, length)?;
-        find_among(ctx, &list, predicate, (0..length.min(start + 1)).rev()).map(from_index)
+        // The search goes backwards, and includes the element at `start`.
+        let end = length.min(start + 1);
+        find_among(ctx, &list, predicate, (0..end).rev()).map(from_index)
     }
 
     /// Returns the key of the first property that fulfils a predicate, or `()`.

@@ -22,6 +22,7 @@ use crate::values::equality::same_value_zero;
 use crate::values::null::is_nil;
 use crate::{Call, Optional, Rest, Result, error};
 
+/// Ends the recursion of `merge` into a source that contains itself.
 const MAX_MERGE_DEPTH: usize = 100;
 
 /// The enumerable properties of any value, including inherited ones.
@@ -54,8 +55,8 @@ fn mergeable_kind(value: &Dynamic) -> Option<ObjectKind> {
 }
 
 /// Copies all properties to `target`, recursively for arrays and plain objects.
-fn merge_into(ctx: &Call, target: &JsObject, source: &Dynamic, depth: usize) -> Result<()> {
-    if depth == 0 {
+fn merge_into(ctx: &Call, target: &JsObject, source: &Dynamic, levels_left: usize) -> Result<()> {
+    if levels_left == 0 {
         return Err(error::unsupported(
             ctx,
             "the objects are nested too deeply to be merged",
@@ -78,12 +79,13 @@ fn merge_into(ctx: &Call, target: &JsObject, source: &Dynamic, depth: usize) -> 
             continue;
         };
 
-        // An array is only merged into an array; any other value is replaced.
-        let known = JsObject::of(&properties::get(ctx, target, &key)?);
-        let known = known.filter(|known| known.function().is_none());
-        let known = known.filter(|known| known.is_array() || !matches!(kind, ObjectKind::Array(_)));
-        let inner = known.unwrap_or_else(|| JsObject::new(kind));
-        merge_into(ctx, &inner, &value, depth - 1)?;
+        // Nothing is merged into a function, and an array only into an array. Otherwise, a copy replaces the old value.
+        let needs_array = matches!(kind, ObjectKind::Array(_));
+        let inner = match JsObject::of(&properties::get(ctx, target, &key)?) {
+            Some(known) if known.function().is_none() && (known.is_array() || !needs_array) => known,
+            _ => JsObject::new(kind),
+        };
+        merge_into(ctx, &inner, &value, levels_left - 1)?;
         properties::set(ctx, target, &key, inner.into())?;
     }
 
@@ -106,6 +108,7 @@ fn pick_by(ctx: &Call, object: &Dynamic, predicate: &Dynamic, accept: Accept) ->
     Ok(new_object(picked))
 }
 
+/// The number of elements of an array, `Set` or `Map`, or else the number of keys.
 fn size_of(value: &Dynamic) -> usize {
     let count = JsObject::of(value).and_then(|object| object.element_count());
     count.unwrap_or_else(|| collection::keys(value).len())

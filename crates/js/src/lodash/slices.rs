@@ -11,8 +11,12 @@ use crate::objects::properties::to_index;
 use crate::values::coercion::{clamped_index, to_integer};
 use crate::{Call, Optional, Result};
 
+/// The number of elements that `take`, `drop`, `chunk` and the like use if the script gives none.
+const DEFAULT_COUNT: usize = 1;
+
 /// Returns one element without copying the list. A negative index counts from the end.
 fn element(ctx: &Call, list: &Dynamic, index: INT) -> Result {
+    // A value without a length counts as an empty list.
     let length = member(ctx, list, &"length".into())?.as_int().unwrap_or_default();
     let index = if index < 0 { index.saturating_add(length) } else { index };
     if (0..length).contains(&index) {
@@ -25,7 +29,7 @@ fn element(ctx: &Call, list: &Dynamic, index: INT) -> Result {
 /// Splits a list into its leading elements and its last `count` elements.
 fn split_right(ctx: &Call, list: &Dynamic, count: Optional) -> Result<(Vec<Dynamic>, Vec<Dynamic>)> {
     let mut elements = list_elements(ctx, list)?;
-    let count = clamped_index(ctx, &count.unwrap_or_default(), elements.len(), 1)?;
+    let count = clamped_index(ctx, &count.unwrap_or_default(), elements.len(), DEFAULT_COUNT)?;
     let last = elements.split_off(elements.len().saturating_sub(count));
     Ok((elements, last))
 }
@@ -110,7 +114,8 @@ pub mod natives {
     /// ```
     fn take(ctx: &Call, list: Dynamic, count: Optional) -> Result {
         let mut elements = list_elements(ctx, &list)?;
-        elements.truncate(clamped_index(ctx, &count.unwrap_or_default(), elements.len(), 1)?);
+        let count = clamped_index(ctx, &count.unwrap_or_default(), elements.len(), DEFAULT_COUNT)?;
+        elements.truncate(count);
         Ok(new_array(elements))
     }
 
@@ -125,7 +130,8 @@ pub mod natives {
     /// assert::equal(js::take_right([1, 2, 3], 2), [2, 3]);
     /// ```
     fn take_right(ctx: &Call, list: Dynamic, count: Optional) -> Result {
-        Ok(new_array(split_right(ctx, &list, count)?.1))
+        let (_, trailing) = split_right(ctx, &list, count)?;
+        Ok(new_array(trailing))
     }
 
     /// Returns the elements before the first one that does not fulfil a predicate.
@@ -146,7 +152,9 @@ pub mod natives {
 
         let entries = Traversal::of_collection(ctx, list)?;
         let end = find_entry(ctx, entries, &predicate.unwrap_or_default(), Accept::Falsy)?;
-        elements.truncate(end.and_then(|end| to_index(&end.key)).unwrap_or(usize::MAX));
+        if let Some(index) = end.and_then(|end| to_index(&end.key)) {
+            elements.truncate(index);
+        }
         Ok(new_array(elements))
     }
 
@@ -162,7 +170,7 @@ pub mod natives {
     /// ```
     fn drop(ctx: &Call, list: Dynamic, count: Optional) -> Result {
         let elements = list_elements(ctx, &list)?;
-        let count = clamped_index(ctx, &count.unwrap_or_default(), elements.len(), 1)?;
+        let count = clamped_index(ctx, &count.unwrap_or_default(), elements.len(), DEFAULT_COUNT)?;
         Ok(new_array(elements.into_iter().skip(count).collect()))
     }
 
@@ -177,7 +185,8 @@ pub mod natives {
     /// assert::equal(js::drop_right([1, 2, 3], 2), [1]);
     /// ```
     fn drop_right(ctx: &Call, list: Dynamic, count: Optional) -> Result {
-        Ok(new_array(split_right(ctx, &list, count)?.0))
+        let (leading, _) = split_right(ctx, &list, count)?;
+        Ok(new_array(leading))
     }
 
     /// Splits a list into lists of the same length.
@@ -192,7 +201,7 @@ pub mod natives {
     /// ```
     fn chunk(ctx: &Call, list: Dynamic, size: Optional) -> Result {
         let elements = list_elements(ctx, &list)?;
-        let size = clamped_index(ctx, &size.unwrap_or_default(), elements.len().max(1), 1)?;
+        let size = clamped_index(ctx, &size.unwrap_or_default(), elements.len().max(1), DEFAULT_COUNT)?;
         if size == 0 {
             return Ok(new_array(Vec::new()));
         }

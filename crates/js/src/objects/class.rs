@@ -107,6 +107,7 @@ impl Class {
         class.into()
     }
 
+    /// This class, its parent, and so on, as far as the script has defined them.
     fn ancestors(self: &Arc<Self>) -> impl Iterator<Item = Arc<Self>> + use<> {
         std::iter::successors(Some(Arc::clone(self)), |class| class_of(&class.parent))
     }
@@ -117,6 +118,7 @@ impl Class {
     }
 }
 
+/// Returns the script's class that a value refers to. A variadic function gets an unnamed class on first use.
 pub(crate) fn class_of(value: &Dynamic) -> Option<Arc<Class>> {
     match JsObject::of(value)?.function()?.as_ref() {
         Function::Class(class) => Some(Arc::clone(class)),
@@ -134,15 +136,59 @@ pub(crate) fn constructor_of(value: Dynamic) -> Dynamic {
 }
 
 /// Replaces the object of a built-in class with its name, and a function pointer with its object.
-fn resolved(ctx: &Call, class: &Dynamic) -> Dynamic {
+fn resolve_class(ctx: &Call, class: &Dynamic) -> Dynamic {
     match JsObject::of(class).and_then(|object| object.function()).as_deref() {
         Some(Function::BuiltInClass(name)) => (*name).into(),
         _ => holder(ctx, class),
     }
 }
 
+/// The members of a class, grouped by where they are stored.
+#[derive(Default)]
+struct ClassBody {
+    constructor: Option<Dynamic>,
+    /// The public methods and accessors, which go to the prototype.
+    methods: Properties,
+    /// The members of the class itself.
+    statics: Properties,
+    /// The fields, which each instance gets.
+    fields: Properties,
+    /// The private methods and accessors. Each instance gets these too, because private members are not inherited.
+    private_methods: Vec<(ImmutableString, Dynamic)>,
+}
+
+impl ClassBody {
+    /// Reads the `body` of `js::class`. A value that is not an object has no members.
+    fn read(given: Dynamic) -> Self {
+        let object = JsObject::of(&to_js(given));
+        let properties = object.map(|object| object.content().properties).unwrap_or_default();
+
+        let mut body = Self::default();
+        for (key, value) in properties.into_entries() {
+            let is_private = private_members::name_of(&key).is_some();
+            if key == "constructor" {
+                body.constructor = Some(value);
+            } else if let Some(name) = key.strip_prefix("static ") {
+                define(&mut body.statics, name.into(), value);
+            } else if let Some(name) = key.strip_prefix("field ") {
+                body.fields.insert(name.into(), Dynamic::from(Initializer(value)));
+            } else if is_private && is_function(&value) {
+                body.private_methods.push((key, Dynamic::from(PrivateMethod(value))));
+            } else if is_private && value.is::<Accessor>() {
+                body.private_methods.push((key, value));
+            } else if is_function(&value) || value.is::<Accessor>() {
+                body.methods.insert(key, value);
+            } else {
+                body.fields.insert(key, value);
+            }
+        }
+        body
+    }
+}
+
+/// `class name extends parent { body }`. For a base class, `parent` is `()`.
 fn define_class(ctx: &Call, name: &Dynamic, parent: &Dynamic, body: Dynamic) -> Result {
-    let parent = resolved(ctx, parent);
+    let parent = resolve_class(ctx, parent);
     let parent_prototype = class_of(&parent).map(|class| class.prototype());
     if parent_prototype.is_none() && !parent.is_unit() && !parent.is_string() {
         if is_null(&parent) || is_function(&parent) {
@@ -152,32 +198,13 @@ fn define_class(ctx: &Call, name: &Dynamic, parent: &Dynamic, body: Dynamic) -> 
         return Err(error::type_error(ctx, "a class can only extend a class"));
     }
 
-    let mut constructor = None;
-    let mut methods = Properties::default();
-    let mut statics = Properties::default();
-    let mut fields = Properties::default();
-    let mut private_methods = Vec::new();
-
-    let body = JsObject::of(&to_js(body));
-    let body = body.map(|body| body.content().properties).unwrap_or_default();
-    for (key, value) in body.into_entries() {
-        let is_private = private_members::name_of(&key).is_some();
-        if key == "constructor" {
-            constructor = Some(value);
-        } else if let Some(name) = key.strip_prefix("static ") {
-            define(&mut statics, name.into(), value);
-        } else if let Some(name) = key.strip_prefix("field ") {
-            fields.insert(name.into(), Dynamic::from(Initializer(value)));
-        } else if is_private && is_function(&value) {
-            private_methods.push((key, Dynamic::from(PrivateMethod(value))));
-        } else if is_private && value.is::<Accessor>() {
-            private_methods.push((key, value));
-        } else if is_function(&value) || value.is::<Accessor>() {
-            methods.insert(key, value);
-        } else {
-            fields.insert(key, value);
-        }
-    }
+    let ClassBody {
+        constructor,
+        methods,
+        statics,
+        fields,
+        private_methods,
+    } = ClassBody::read(body);
 
     // Static properties are inherited, too.
     let parent_object = JsObject::of(&parent);
@@ -208,7 +235,7 @@ fn define_class(ctx: &Call, name: &Dynamic, parent: &Dynamic, body: Dynamic) -> 
 fn construct(ctx: &Call, class: &Dynamic, args: Vec<Dynamic>) -> Result {
     let args: Vec<Dynamic> = args.into_iter().map(to_js).collect();
     let instance = JsObject::new(ObjectKind::Plain);
-    let class = &resolved(ctx, class);
+    let class = &resolve_class(ctx, class);
 
     let is_constructor = is_constructor(ctx, class)?;
     match class_of(class) {
@@ -292,6 +319,7 @@ fn run_constructor(ctx: &Call, class: &Arc<Class>, this: &Dynamic, args: Vec<Dyn
         .ancestors()
         .find_map(|class| Some((class.constructor.clone()?, class)));
     if let Some((constructor, owner)) = nearest {
+        // A base class has its fields before its constructor runs. A subclass gets them in `js::call_super`.
         if owner.parent.is_unit() {
             initialize_fields(ctx, &owner, this)?;
         }
@@ -300,6 +328,7 @@ fn run_constructor(ctx: &Call, class: &Arc<Class>, this: &Dynamic, args: Vec<Dyn
         initialize_built_in(ctx, &name, &instance, args)?;
     }
 
+    // The subclasses without a constructor never call `super`, so their fields are added here, parents first.
     let inheriting: Vec<_> = class
         .ancestors()
         .take_while(|class| class.constructor.is_none())
@@ -311,6 +340,8 @@ fn run_constructor(ctx: &Call, class: &Arc<Class>, this: &Dynamic, args: Vec<Dyn
 }
 
 /// The class of an object that directly extends `parent`, where `None` represents a built-in class.
+///
+/// A call of `super(…)` names only the parent. This finds the class that makes the call, whose fields come next.
 fn subclass_of(this: &Dynamic, parent: Option<&Arc<Class>>) -> Option<Arc<Class>> {
     let own = prototypes_of(this).find_map(|prototype| prototype.with(|content| content.class.clone()))?;
     let own = class_of(&own.into())?;
@@ -388,6 +419,7 @@ pub(crate) fn class_text(value: &Dynamic) -> ImmutableString {
     format!("[object {}]", class_name(value)).into()
 }
 
+/// Returns whether a value belongs to a built-in class by its own kind, as an array does to `Array` and `Object`.
 fn is_built_in_instance(value: &Dynamic, class: &str) -> bool {
     if is_function(value) {
         return matches!(class, "Function" | "Object");
@@ -423,7 +455,7 @@ fn inherits_from(value: &Dynamic, class: &str) -> bool {
 
 /// `value instanceof class`
 pub(crate) fn is_instance(ctx: &Call, value: &Dynamic, class: &Dynamic) -> Result<bool> {
-    let class = &resolved(ctx, class);
+    let class = &resolve_class(ctx, class);
     if class.is_string() {
         let name = to_string(ctx, class)?;
         return Ok(is_built_in_instance(value, &name) || inherits_from(value, &name));
@@ -468,6 +500,7 @@ pub mod natives {
     fn class(ctx: &Call, name: Dynamic, parent: Dynamic, body: Optional) -> Result {
         match body {
             Some(body) => define_class(ctx, &name, &parent, body),
+            // With only two arguments, the second one is the body.
             None => define_class(ctx, &name, &Dynamic::UNIT, parent),
         }
     }
@@ -597,7 +630,7 @@ pub mod natives {
     fn call_super(ctx: &Call, parent: Dynamic, name: Dynamic, this: Dynamic, args: Rest) -> Result {
         let name = to_string(ctx, &name)?;
         let args: Vec<Dynamic> = args.0.into_iter().map(to_js).collect();
-        let parent = resolved(ctx, &parent);
+        let parent = resolve_class(ctx, &parent);
         let class = class_of(&parent);
 
         if name == "constructor" {

@@ -20,6 +20,7 @@ use crate::{Call, MAX_ARRAY_LENGTH, Optional, Rest, Result, check_size, error};
 pub(crate) fn checked_length(ctx: &Call, length: &Dynamic) -> Result<usize> {
     match properties::to_index(&to_number(ctx, length)?.into()) {
         Some(length @ ..=MAX_ARRAY_LENGTH) => Ok(length),
+        // JavaScript allows any length that fits in 32 bits.
         Some(length) if u32::try_from(length).is_ok() => Err(too_long(ctx)),
         _ => Err(error::range_error(ctx, "Invalid array length")),
     }
@@ -33,6 +34,7 @@ pub(crate) fn too_long(ctx: &Call) -> Box<EvalAltResult> {
 /// The elements of `new Array(length)`.
 pub(crate) fn array_of_length(ctx: &Call, length: &Dynamic) -> Result<Vec<Dynamic>> {
     let length = checked_length(ctx, length)?;
+    // The elements are wrapped in an object only for the check against the limits of the run.
     let array = JsObject::new(ObjectKind::Array(vec![Dynamic::UNIT; length]));
     check_size(ctx, &array)?;
     Ok(array.with_elements(std::mem::take))
@@ -126,6 +128,7 @@ pub mod natives {
         };
         array_like::callback(ctx, "Array.from", std::slice::from_ref(&callback))?;
 
+        // A generator or cursor is read one element at a time, in turn with the calls of the callback.
         let elements = if JsObject::of(&source).is_some_and(|object| iteration::is_lazy(&object)) {
             Loop::pending(ctx, &source)?
         } else {

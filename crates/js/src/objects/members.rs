@@ -19,8 +19,10 @@ use crate::values::convert::{self, elements_of, is_function, to_js};
 use crate::values::null::is_nil;
 use crate::{Call, Rest, Result, error};
 
+/// Returns the value that has the properties of `value`. For a function pointer, that is a separate object.
+///
 /// Fails for `null` and `undefined`, as the functions of `Object` do.
-fn with_properties(ctx: &Call, value: Dynamic) -> Result {
+fn to_property_owner(ctx: &Call, value: Dynamic) -> Result {
     if is_nil(&value) {
         return Err(error::type_error(ctx, "cannot convert undefined or null to an object"));
     }
@@ -71,6 +73,30 @@ fn descriptor_field(ctx: &Call, descriptor: &Dynamic, name: &str) -> Result<Opti
     if value.is_unit() { Ok(None) } else { Ok(Some(value)) }
 }
 
+/// Returns what to store for a property descriptor: an `Accessor` if it has `get` or `set`, or else its `value`.
+///
+/// Whatever the descriptor omits is taken from `known`, which is what the property stores so far.
+fn described_value(ctx: &Call, descriptor: &Dynamic, known: Option<Dynamic>) -> Result {
+    let field = |name: &str| descriptor_field(ctx, descriptor, name);
+    let getter = field("get")?;
+    let setter = field("set")?;
+    if getter.is_none() && setter.is_none() {
+        return Ok(field("value")?.or(known).unwrap_or_default());
+    }
+
+    if !getter.iter().chain(&setter).all(is_function) || field("value")?.is_some() {
+        return Err(error::type_error(
+            ctx,
+            "get and set must be functions, and exclude a value",
+        ));
+    }
+    let former = known.and_then(Dynamic::try_cast::<Accessor>).unwrap_or_default();
+    Ok(Dynamic::from(Accessor {
+        getter: getter.or(former.getter),
+        setter: setter.or(former.setter),
+    }))
+}
+
 /// `Object.defineProperty(object, name, descriptor)`
 fn define(ctx: &Call, object: &JsObject, name: ImmutableString, descriptor: &Dynamic) -> Result<()> {
     properties::check_not_frozen(ctx, object)?;
@@ -85,28 +111,13 @@ fn define(ctx: &Call, object: &JsObject, name: ImmutableString, descriptor: &Dyn
     }
     let field = |name: &str| descriptor_field(ctx, descriptor, name);
 
-    // Attributes that the descriptor omits keep their current values.
+    // Attributes that the descriptor omits keep their current values. A new property starts out hidden and read-only.
     let known = object.own_property(&name);
     let was_hidden = known.is_none() || object.with(|content| content.hidden.contains(&name));
     let is_hidden = field("enumerable")?.map_or(was_hidden, |enumerable| !truthy(&enumerable));
     let was_read_only = known.is_none() || object.with(|content| content.read_only.contains(&name));
     let is_read_only = field("writable")?.map_or(was_read_only, |writable| !truthy(&writable));
-    let value = match (field("get")?, field("set")?) {
-        (None, None) => field("value")?.or(known).unwrap_or_default(),
-        (getter, setter) => {
-            if !getter.iter().chain(&setter).all(is_function) || field("value")?.is_some() {
-                return Err(error::type_error(
-                    ctx,
-                    "get and set must be functions, and exclude a value",
-                ));
-            }
-            let known = known.and_then(Dynamic::try_cast::<Accessor>).unwrap_or_default();
-            Dynamic::from(Accessor {
-                getter: getter.or(known.getter),
-                setter: setter.or(known.setter),
-            })
-        }
-    };
+    let value = described_value(ctx, descriptor, known)?;
 
     replacement::check(ctx, object, &name, &value)?;
     if is_read_only && !value.is::<Accessor>() {
@@ -125,7 +136,7 @@ fn define(ctx: &Call, object: &JsObject, name: ImmutableString, descriptor: &Dyn
 
 /// `Object.defineProperties(object, descriptors)`
 pub(crate) fn define_all(ctx: &Call, object: &JsObject, descriptors: Dynamic) -> Result<()> {
-    for (name, descriptor) in own_entries(ctx, &with_properties(ctx, descriptors)?)? {
+    for (name, descriptor) in own_entries(ctx, &to_property_owner(ctx, descriptors)?)? {
         define(ctx, object, name, &descriptor)?;
     }
     Ok(())
@@ -187,7 +198,7 @@ pub mod natives {
     /// assert::equal([js::to_object("abc").length, js::to_object(5).name], [3, ()]);
     /// ```
     fn to_object(ctx: &Call, value: Dynamic) -> Result {
-        let value = with_properties(ctx, value)?;
+        let value = to_property_owner(ctx, value)?;
         if JsObject::of(&value).is_some() {
             return Ok(value);
         }
@@ -289,7 +300,7 @@ pub mod natives {
     /// assert(!js::has_own(js::create(#{ a: 1 }), "a"));
     /// ```
     fn has_own(ctx: &Call, value: Dynamic, key: Dynamic) -> Result<bool> {
-        let value = with_properties(ctx, value)?;
+        let value = to_property_owner(ctx, value)?;
         match JsObject::of(&value) {
             Some(object) => has_own_property(ctx, &object, &to_string(ctx, &key)?),
             None => Ok(!member(ctx, &value, &key)?.is_unit()),
@@ -310,7 +321,7 @@ pub mod natives {
     /// assert::equal(js::keys(server), ["id"]);
     /// ```
     fn delete(ctx: &Call, object: Dynamic, key: Dynamic) -> Result<bool> {
-        if let Some(object) = JsObject::of(&with_properties(ctx, object)?) {
+        if let Some(object) = JsObject::of(&to_property_owner(ctx, object)?) {
             properties::delete(ctx, &object, &to_string(ctx, &key)?)?;
         }
         Ok(true)
@@ -328,7 +339,7 @@ pub mod natives {
     /// assert::equal(js::keys(js::object(#{ a: 1, b: 2 })), ["a", "b"]);
     /// ```
     fn keys(ctx: &Call, value: Dynamic) -> Result {
-        Ok(list_of_names(own_keys(&with_properties(ctx, value)?)))
+        Ok(list_of_names(own_keys(&to_property_owner(ctx, value)?)))
     }
 
     /// Returns the names of the enumerable properties, the own ones and then the inherited ones.
@@ -407,7 +418,7 @@ pub mod natives {
     /// assert::equal(js::property_names(["x"]), ["0", "length"]);
     /// ```
     fn property_names(ctx: &Call, value: Dynamic) -> Result {
-        let value = with_properties(ctx, value)?;
+        let value = to_property_owner(ctx, value)?;
         let mut names = own_keys(&value);
         if matches!(class_name(&value), "Array" | "String") {
             names.push("length".into());
@@ -432,7 +443,7 @@ pub mod natives {
     /// assert::equal(js::values(#{ a: 1, b: 2 }), [1, 2]);
     /// ```
     fn values(ctx: &Call, value: Dynamic) -> Result {
-        let entries = own_entries(ctx, &with_properties(ctx, value)?)?;
+        let entries = own_entries(ctx, &to_property_owner(ctx, value)?)?;
         Ok(new_array(entries.into_iter().map(|(_, value)| value).collect()))
     }
 
@@ -447,7 +458,7 @@ pub mod natives {
     /// assert::equal(js::entries(#{ a: 1 })[0], ["a", 1]);
     /// ```
     fn entries(ctx: &Call, value: Dynamic) -> Result {
-        own_pairs(ctx, &with_properties(ctx, value)?)
+        own_pairs(ctx, &to_property_owner(ctx, value)?)
     }
 
     /// Creates an object from pairs of key and value.
@@ -490,7 +501,7 @@ pub mod natives {
     /// assert::equal(js::keys(js::rest(#{ a: 1, b: 2 }, "a")), ["b"]);
     /// ```
     fn rest(ctx: &Call, value: Dynamic, names: Rest) -> Result {
-        let entries = own_entries(ctx, &with_properties(ctx, value)?)?;
+        let entries = own_entries(ctx, &to_property_owner(ctx, value)?)?;
         let mut properties: Properties = entries.into_iter().collect();
         for name in elements_of(&collection::concat(names.0)) {
             properties.remove(&to_string(ctx, &name)?);
@@ -546,7 +557,7 @@ pub mod natives {
     /// assert(js::prototype_of(js::create(base)) == base);
     /// ```
     fn prototype_of(ctx: &Call, value: Dynamic) -> Result {
-        inheritance::prototype_of(ctx, &with_properties(ctx, value)?)
+        inheritance::prototype_of(ctx, &to_property_owner(ctx, value)?)
     }
 
     /// Makes an object or list read-only, and returns it.

@@ -1,4 +1,14 @@
 //! Method calls: methods that the script has defined, and those of JavaScript's types.
+//!
+//! Rhai resolves a method by its name and the types of its arguments, while JavaScript looks it up in the receiver. A
+//! call gets from Rhai to that lookup, `find_and_call`, in one of three ways:
+//!
+//! * The names in the tables below are registered with every engine.
+//! * `rules::members` gives a file a function for each method that it mentions, which leads to `call_registered`.
+//! * Any other method of an object arrives at the engine's hook for missing functions, which `register` sets.
+//!
+//! The lookup prefers a method that the script has defined. Next come those of the receiver's built-in class, and last
+//! those that all values have.
 
 use std::any::TypeId;
 use std::cell::Cell;
@@ -167,6 +177,8 @@ pub(crate) fn call_registered(ctx: &Call, name: &str, args: &mut [&mut Dynamic])
 }
 
 /// Lets `engine` call the methods of all values.
+///
+/// Where the hook for missing functions returns `Ok(None)`, it declines the call, and Rhai reports its own error.
 pub(crate) fn register(engine: &mut Engine) {
     engine.register_global_module(Shared::clone(&MODULE));
 
@@ -190,7 +202,8 @@ pub(crate) fn register(engine: &mut Engine) {
         if name.starts_with(CLOSURE_PREFIX) {
             return Ok(None);
         }
-        // These are registered, too, and so have failed.
+        // An implicit function, such as `contains`, is registered for all objects. It only gets here after it has
+        // failed, and must not run again.
         if !receiver.is_fnptr() && properties::is_implicit(name, args.len()) {
             return Ok(None);
         }
@@ -293,6 +306,9 @@ pub(crate) fn call_built_in(ctx: &Call, receiver: &Dynamic, name: &str, args: &[
     }
 }
 
+/// Calls a built-in method of an object: one of its arangosh module, of its class, or of all objects, in that order.
+///
+/// The checks for frozen objects and for the size limit are made here, for all methods that change their receiver.
 fn call_on_object(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) -> MethodResult {
     if let Some(module) = ArangoshModule::of(object)
         && let Some(result) = module.call_undeclared(ctx, object, name, args)?
@@ -366,6 +382,7 @@ fn size(object: &JsObject) -> usize {
     object.element_count().unwrap_or_else(|| object.own_keys().len())
 }
 
+/// Implements `call`, `apply` and `bind`, which all take the function's `this` as their first argument.
 fn call_on_function(ctx: &Call, function: &Dynamic, name: &str, args: &[Dynamic]) -> MethodResult {
     let this = arg(args, 0);
     let arguments = args.get(1..).unwrap_or_default().to_vec();

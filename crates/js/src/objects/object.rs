@@ -1,4 +1,11 @@
 //! `JsObject`: a reference to a JavaScript object. Its clones refer to the same object.
+//!
+//! This module only stores data, and never runs a script. Getters, setters and the checks for frozen objects are
+//! applied by `properties`.
+//!
+//! Each object has a mutex, which is held for one access at a time. That is why most methods return copies: the caller
+//! can then run a callback that changes the same object. Objects are reference-counted, and those that form a cycle
+//! are freed by `object_registry`.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -29,8 +36,10 @@ pub(crate) type Properties = OrderedMap<ImmutableString, Dynamic>;
 #[derive(Clone)]
 pub(crate) struct JsObject(Arc<Inner>);
 
+/// The allocation that all references to one object share.
 pub(crate) struct Inner(Mutex<ObjectContent>);
 
+/// The whole state of an object.
 #[derive(Clone, Default)]
 pub(crate) struct ObjectContent {
     pub(crate) kind: ObjectKind,
@@ -114,6 +123,7 @@ pub(crate) fn prototypes_of(value: &Dynamic) -> impl Iterator<Item = JsObject> +
 
 /// Adds a property of an object literal or class body; functions called `get NAME` and `set NAME` are accessors.
 pub(crate) fn define(properties: &mut Properties, key: ImmutableString, value: Dynamic) {
+    // Both prefixes have the same length. A key that cannot be split there gets an empty `kind`, so it is no accessor.
     let (kind, name) = key.split_at_checked("get ".len()).unwrap_or_default();
     if !matches!(kind, "get " | "set ") || !is_function(&value) {
         properties.insert(key, value);
@@ -343,6 +353,7 @@ impl Inner {
 
 impl Drop for Inner {
     fn drop(&mut self) {
+        // A plain drop would recurse once for each object in a long chain, and overflow the stack.
         release(std::mem::take(self.0.get_mut().unwrap_or_else(PoisonError::into_inner)));
     }
 }

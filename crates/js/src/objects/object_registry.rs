@@ -1,4 +1,8 @@
 //! The objects that the scripts of a host have created, to free reference cycles.
+//!
+//! Objects are reference-counted, so one that refers to itself, as after `a.self = a`, would never be freed. The
+//! registry has a weak reference to each object. When it is dropped, it empties those that are still alive, which
+//! breaks all cycles. During a run it lives in a thread-local, so that creating an object needs no context.
 
 use std::cell::RefCell;
 use std::sync::Weak;
@@ -41,6 +45,7 @@ impl ObjectRegistry {
 
     /// Adds the objects of another run.
     pub fn merge(&mut self, mut other: Self) {
+        // Taking over the other registry saves a copy. Either way `other` ends up empty, so its drop clears nothing.
         if self.objects.is_empty() {
             std::mem::swap(self, &mut other);
         }

@@ -1,4 +1,7 @@
 //! A hash map that keeps the insertion order, and adds and removes entries in constant time.
+//!
+//! The entries are stored in a vector of *slots*, in insertion order. A small map is searched linearly. A larger one
+//! also has a hash table from each key to its slot.
 
 use std::borrow::Borrow;
 use std::hash::Hash;
@@ -63,6 +66,7 @@ impl<K: Hash + Eq + Clone, V> OrderedMap<K, V> {
             return;
         }
 
+        // Usually only the new slot has to be indexed. If it takes the map over the threshold, all slots have to be.
         let first_unindexed = if self.is_indexed() { self.slots.len() } else { 0 };
         self.slots.push(Some((key, value)));
         if self.is_indexed() {

@@ -49,10 +49,10 @@ pub(crate) fn stored(object: &JsObject, key: &str) -> Option<Dynamic> {
 /// `owner.#name`
 pub(crate) fn get(ctx: &Call, owner: &Dynamic, key: &str) -> Result {
     let member = JsObject::of(owner).and_then(|object| stored(&object, key));
-    let member = member.ok_or_else(|| refusal(ctx, key, "is read from a value that is not of its class"))?;
+    let member = member.ok_or_else(|| access_error(ctx, key, "is read from a value that is not of its class"))?;
 
     if let Some(accessor) = member.clone().try_cast::<Accessor>() {
-        let getter = accessor.getter.ok_or_else(|| refusal(ctx, key, "has no getter"))?;
+        let getter = accessor.getter.ok_or_else(|| access_error(ctx, key, "has no getter"))?;
         return call(ctx, &getter, Some(owner), Vec::new());
     }
     Ok(member
@@ -64,20 +64,22 @@ pub(crate) fn get(ctx: &Call, owner: &Dynamic, key: &str) -> Result {
 /// `object.#name = value`, which also works on a frozen object.
 pub(crate) fn set(ctx: &Call, object: &JsObject, key: ImmutableString, value: Dynamic) -> Result<()> {
     let member = stored(object, &key);
-    let member = member.ok_or_else(|| refusal(ctx, &key, "is written to an object that is not of its class"))?;
+    let member = member.ok_or_else(|| access_error(ctx, &key, "is written to an object that is not of its class"))?;
     if member.is::<PrivateMethod>() {
-        return Err(refusal(ctx, &key, "is a method, and cannot be replaced"));
+        return Err(access_error(ctx, &key, "is a method, and cannot be replaced"));
     }
 
     if let Some(accessor) = member.try_cast::<Accessor>() {
-        let setter = accessor.setter.ok_or_else(|| refusal(ctx, &key, "has no setter"))?;
+        let setter = accessor
+            .setter
+            .ok_or_else(|| access_error(ctx, &key, "has no setter"))?;
         return call(ctx, &setter, Some(&object.clone().into()), vec![value]).map(drop);
     }
     add_member(object, key, value);
     Ok(())
 }
 
-fn refusal(ctx: &Call, key: &str, reason: &str) -> Box<EvalAltResult> {
+fn access_error(ctx: &Call, key: &str, reason: &str) -> Box<EvalAltResult> {
     let name = name_of(key).unwrap_or(key);
     error::type_error(ctx, &format!("the private member {name} {reason}"))
 }

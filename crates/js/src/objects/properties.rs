@@ -1,4 +1,11 @@
 //! Property access: what Rhai calls for `object.name`, `object[key]`, `in`, `for`, and operators with objects.
+//!
+//! The first part of this file registers those functions with the engine. The second part implements them: `get`,
+//! `set` and `delete` handle elements and the properties with a special meaning, such as `length` and `__proto__`.
+//!
+//! Rhai assumes that a getter returns a copy. So after `object.a.b = 1` or `object.a.push(1)`, it assigns the value to
+//! `object.a` again. JavaScript has no such *write-back*, so assigning an unchanged value must neither fail nor shadow
+//! an inherited property.
 
 use std::any::TypeId;
 use std::sync::LazyLock;
@@ -77,7 +84,8 @@ fn to_text(ctx: &Call, object: &JsObject, method: &str) -> Result {
     match invoke(ctx, object, method, &[])? {
         Some(result) => Ok(result),
         None if method == "to_debug" && rhai_collections::is_collection(&value) => {
-            ctx.call_native_fn_raw(method, true, &mut [&mut to_plain(&value)])
+            let is_ref_mut = true;
+            ctx.call_native_fn_raw(method, is_ref_mut, &mut [&mut to_plain(&value)])
         }
         None => to_string(ctx, &value).map(Into::into),
     }
@@ -134,32 +142,35 @@ fn module() -> Shared<Module> {
         }
     }
 
-    for name in ["==", "!="] {
-        add_function(
-            &mut module,
-            FuncRegistration::new(name),
-            &[object, object],
-            move |_, args| Ok((same_value_zero(&args[0], &args[1]) == (name == "==")).into()),
-        );
-    }
-
-    // Rhai's arrays and maps have no identity: their contents are compared
-    let array = TypeId::of::<Array>();
-    let map = TypeId::of::<Map>();
-    for types in [[object, array], [array, object], [object, map], [map, object]] {
-        for name in ["==", "!="] {
-            add_function(&mut module, FuncRegistration::new(name), &types, move |_, args| {
-                Ok((is_equal(&args[0], &args[1]) == (name == "==")).into())
-            });
-        }
-    }
-
+    add_equality_operators(&mut module);
     crate::operators::append::add_operator(&mut module);
     function_members::add_indexers(&mut module);
     for iterable in [TypeId::of::<DataHandle>(), TypeId::of::<PendingLoop>()] {
         module.set_iter_result(iterable, |value| collection::elements(&value));
     }
     module.into()
+}
+
+/// Adds `==` and `!=`. Two objects are compared by identity. Rhai's arrays and maps have no identity, so an object is
+/// compared with them by its contents.
+fn add_equality_operators(module: &mut Module) {
+    let object = TypeId::of::<DataHandle>();
+    let array = TypeId::of::<Array>();
+    let map = TypeId::of::<Map>();
+
+    for (name, wants_equal) in [("==", true), ("!=", false)] {
+        add_function(
+            module,
+            FuncRegistration::new(name),
+            &[object, object],
+            move |_, args| Ok((same_value_zero(&args[0], &args[1]) == wants_equal).into()),
+        );
+        for types in [[object, array], [array, object], [object, map], [map, object]] {
+            add_function(module, FuncRegistration::new(name), &types, move |_, args| {
+                Ok((is_equal(&args[0], &args[1]) == wants_equal).into())
+            });
+        }
+    }
 }
 
 /// Lets `engine` read and write properties of objects, compare them, and loop over them.
@@ -228,15 +239,16 @@ pub(crate) fn set(ctx: &Call, object: &JsObject, key: &Dynamic, value: Dynamic) 
     }
     check_not_frozen(ctx, object)?;
 
-    let is_array = object.is_array();
     match to_index(key) {
-        Some(index) if is_array => return set_element(ctx, object, index, value),
-        Some(index) if object.class_name() == "Buffer" => return set_byte(ctx, object, index, &value),
-        _ => {}
+        Some(index) if object.is_array() => set_element(ctx, object, index, value),
+        Some(index) if object.class_name() == "Buffer" => set_byte(ctx, object, index, &value),
+        _ => set_named(ctx, object, to_string(ctx, key)?, value),
     }
+}
 
-    let name = to_string(ctx, key)?;
-    if is_array && name == "length" {
+/// The part of `set` for a key that is neither an index nor private. Some names change more than a property.
+fn set_named(ctx: &Call, object: &JsObject, name: ImmutableString, value: Dynamic) -> Result<()> {
+    if name == "length" && object.is_array() {
         let length = checked_length(ctx, &value)?;
         object.with_elements(|elements| elements.resize(length, Dynamic::UNIT));
         return check_size(ctx, object);

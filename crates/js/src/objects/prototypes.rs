@@ -21,7 +21,7 @@ const OBJECT: &[&str] = &[
     "valueOf",
 ];
 
-/// Standard methods that this library lacks.
+/// Standard methods that this library lacks, whatever the receiver is. `missing_methods` has lists by class.
 const MISSING: &[&str] = &[
     "anchor",
     "big",
@@ -251,6 +251,10 @@ impl BuiltinMethod {
     }
 
     /// `Class.prototype.name.call(this, ...args)`
+    ///
+    /// `this` may be of another class, as in `Array.prototype.slice.call("abc")`. The methods of `Object` and of errors
+    /// accept any value but `null` and `undefined`. Those of arrays treat it as array-like, and those of strings
+    /// convert it. Most others throw a `TypeError`.
     pub(crate) fn call(self, ctx: &Call, this: &Dynamic, args: &[Dynamic]) -> Result {
         let mut this = unwrapped(to_js(this.clone()));
         if (self.class, self.name) == ("Object", "toString") {
@@ -275,6 +279,7 @@ impl BuiltinMethod {
                 ("Boolean" | "Date" | "Number" | "String", "toString" | "valueOf") => {
                     return Err(self.wrong_receiver(ctx, &this));
                 }
+                // The remaining classes inherit `valueOf` from `Object`, so it takes any receiver.
                 (_, "valueOf") => {}
                 ("Array", _) => return array_like::call_borrowed(ctx, &this, self.name, args),
                 ("String", _) => this = to_string(ctx, &this)?.into(),

@@ -20,7 +20,9 @@ use crate::{Call, Result, error};
 /// The result of `+`. All conversions have been done, so finishing it runs no script and cannot fail.
 #[derive(Clone)]
 pub(crate) enum Sum {
+    /// A sum whose left operand was not a long string, and so was cheap to compute at once.
     Finished(Dynamic),
+    /// A long string, and what is yet to be appended to it.
     Deferred { text: ImmutableString, suffix: String },
 }
 
@@ -64,6 +66,7 @@ impl Sum {
             return Err(properties::no_properties(ctx, "set", object, &to_string(ctx, key)?));
         };
 
+        // Clearing the member releases its reference to the string, which can then grow in place.
         if matches!(self, Self::Deferred { .. }) && stores_string(&target, key) {
             properties::set(ctx, &target, key, Dynamic::UNIT)?;
         }
@@ -94,6 +97,7 @@ fn stores_string(object: &JsObject, key: &Dynamic) -> bool {
 /// Applies the limit for strings, since the engine does not see those inside of a sum or an object.
 fn check_length(ctx: &Call, bytes: usize) -> Result<()> {
     let limit = ctx.engine().max_string_size();
+    // Rhai reports 0 if there is no limit.
     if limit > 0 && bytes > limit {
         return Err(EvalAltResult::ErrorDataTooLarge("Length of string".to_owned(), ctx.call_position()).into());
     }
@@ -112,15 +116,18 @@ pub(crate) fn check_not_rhai_data(ctx: &Call, value: &Dynamic) -> Result<()> {
 /// Adds `variable += sum`, which replaces the value of the variable with the sum.
 pub(crate) fn add_operator(module: &mut Module) {
     fn assign(ctx: Option<Call>, args: &mut [&mut Dynamic]) -> Result {
-        let (ctx, sum) = ctx
-            .zip(args[1].take().try_cast::<Sum>())
-            .ok_or("+= needs the result of js::appended")?;
-        drop(args[0].take());
-        *args[0] = sum.finish(&ctx);
+        let sum = args[1].take().try_cast::<Sum>();
+        let (ctx, sum) = ctx.zip(sum).ok_or("+= needs the result of js::appended")?;
+
+        // The variable has to release its reference to the string first, or appending would copy it.
+        let variable = &mut *args[0];
+        drop(variable.take());
+        *variable = sum.finish(&ctx);
         Ok(Dynamic::UNIT)
     }
 
-    // The `+=` for a string or an object and any value would win over one for any two values.
+    // An overload for any target is not enough. Strings and objects already have a `+=` that takes any value, and Rhai
+    // would prefer that one.
     for target in [
         TypeId::of::<ImmutableString>(),
         TypeId::of::<DataHandle>(),

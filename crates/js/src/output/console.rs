@@ -16,7 +16,7 @@ use crate::values::coercion::{as_number, to_string, truthy};
 use crate::values::number::number_to_string;
 use crate::{Call, Optional, Rest, Result, error, run_of};
 
-fn words(ctx: &Call, values: &[Dynamic], style: PrintStyle) -> Result<Vec<String>> {
+fn format_each(ctx: &Call, values: &[Dynamic], style: PrintStyle) -> Result<Vec<String>> {
     values.iter().map(|value| printed(ctx, value, style)).collect()
 }
 
@@ -33,10 +33,13 @@ fn placeholder(ctx: &Call, letter: char, value: &Dynamic, style: PrintStyle) -> 
 }
 
 /// The line for the arguments of `console.log`. The first one can have placeholders.
+///
+/// Each placeholder consumes one value, and the remaining values are appended with spaces. A placeholder that is
+/// unknown, or for which no value is left, stays as it is written.
 fn format(ctx: &Call, values: &[Dynamic], style: PrintStyle) -> Result<String> {
     let (template, mut values) = match values {
         [template, values @ ..] if template.is_string() => (to_string(ctx, template)?, values),
-        _ => return Ok(words(ctx, values, style)?.join(" ")),
+        _ => return Ok(format_each(ctx, values, style)?.join(" ")),
     };
 
     let mut line = String::new();
@@ -56,7 +59,7 @@ fn format(ctx: &Call, values: &[Dynamic], style: PrintStyle) -> Result<String> {
         }
     }
 
-    Ok([vec![line], words(ctx, values, style)?].concat().join(" "))
+    Ok([vec![line], format_each(ctx, values, style)?].concat().join(" "))
 }
 
 fn write_line(ctx: &Call, line: &str) -> Result<()> {
@@ -74,6 +77,9 @@ fn message(ctx: &Call, level: LogLevel, values: &[Dynamic]) -> Result<String> {
     format(ctx, values, style)
 }
 
+/// Returns whether messages of this level go to the script's output instead of the log.
+///
+/// Only those of `console.log` and its level do. Under the name arangosh, the program logs these too.
 fn is_output(ctx: &Call, level: LogLevel) -> Result<bool> {
     Ok(level == LogLevel::Info && !run_of(ctx)?.is_arangosh)
 }
@@ -93,6 +99,7 @@ fn write_values(ctx: &Call, level: LogLevel, values: &[Dynamic]) -> Result<()> {
     write_message(ctx, level, &message(ctx, level, values)?)
 }
 
+/// Formats the values, and writes each line of the result as a message of its own.
 fn write_lines(ctx: &Call, level: LogLevel, values: &[Dynamic]) -> Result<()> {
     let text = message(ctx, level, values)?;
     // A private key has several lines, and is only recognized as a whole.
@@ -138,7 +145,7 @@ pub mod natives {
     /// assert::equal(term::capture(|| js::print_line(4.0, "a", (), js::NULL)), "4 a undefined null\n");
     /// ```
     fn print_line(ctx: &Call, values: Rest) -> Result<()> {
-        write_line(ctx, &words(ctx, &values.0, PrintStyle::Print)?.join(" "))
+        write_line(ctx, &format_each(ctx, &values.0, PrintStyle::Print)?.join(" "))
     }
 
     /// Prints values on one line; the first one can have placeholders for the others.

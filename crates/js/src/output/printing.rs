@@ -32,6 +32,8 @@ pub(crate) fn printed(ctx: &Call, value: &Dynamic, style: PrintStyle) -> Result<
         return Ok(to_string(ctx, value)?.into());
     }
 
+    // The formatter's callback cannot fail, but a script's `_PRINT` or `toString` can. So the first error is kept here
+    // until the formatter returns, and no further script code runs after it.
     let failure = OnceCell::new();
     let custom = |part: &Dynamic, depth: usize| {
         if failure.get().is_some() {
@@ -55,6 +57,10 @@ pub(crate) fn printed(ctx: &Call, value: &Dynamic, style: PrintStyle) -> Result<
     }
 }
 
+/// Returns the text for a part of a printed value, or `None` to leave that part to the runtime's formatter.
+///
+/// `depth` is 0 for the argument itself. There a function is shown with its whole source, while `print` abbreviates
+/// one that is nested in a list or an object.
 fn custom_text(ctx: &Call, value: &Dynamic, depth: usize, style: PrintStyle) -> Result<Option<ImmutableString>> {
     if is_function(value) {
         return Ok(match function_object::origin(ctx, value) {
@@ -67,6 +73,7 @@ fn custom_text(ctx: &Call, value: &Dynamic, depth: usize, style: PrintStyle) -> 
     }
 
     match JsObject::of(value) {
+        // JavaScript would have rounded an integer of this size to a float.
         None if value.is_int() && as_exact_integer(value).is_none() => to_string(ctx, value).map(Some),
         Some(object) if style == PrintStyle::Print || ArangoshModule::of(&object).is_some() => own_text(ctx, &object),
         _ => Ok(None),
@@ -100,6 +107,8 @@ fn own_text(ctx: &Call, object: &JsObject) -> Result<Option<ImmutableString>> {
 }
 
 /// The short form of a function inside of a list or an object.
+///
+/// `function stop() {…}` becomes `[Function "stop" ...]`, and `(a, b) => a + b` becomes `(a, b) { ... }`.
 fn abbreviated(source: &str) -> String {
     let line = source.lines().next().unwrap_or_default();
     let head = line.split_inclusive(')').next().unwrap_or_default();

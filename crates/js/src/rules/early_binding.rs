@@ -18,6 +18,7 @@ use super::members;
 use crate::FunctionLookup;
 use crate::error::type_error;
 
+/// Replaces a call of `js` or a read of a member with a *node*, an expression that runs a Rust closure.
 pub(super) fn bind_expression(expression: &mut Expr, find_function: FunctionLookup) {
     let position = expression.position();
     let bound = match expression {
@@ -36,6 +37,7 @@ pub(super) fn bind_statement(statement: &mut Stmt, find_function: FunctionLookup
     }
 }
 
+/// Binds `js::f(…)`, and moves the arguments out of `call`. Returns `None` for any other call, which stays as it is.
 fn bind_call(call: &mut FnCallExpr, position: Position, find_function: FunctionLookup) -> Option<Expr> {
     if !matches!(&call.namespace.path[..], [root] if root.name == "js") {
         return None;
@@ -54,6 +56,8 @@ fn bind_call(call: &mut FnCallExpr, position: Position, find_function: FunctionL
 }
 
 /// A chain that begins with a variable or `this`, and that has neither a method nor an optional step.
+///
+/// In `x.a[i]`, the root is `x`, and the steps are the property `a` and the index `i`.
 struct Chain {
     root: Expr,
     steps: Vec<Expr>,
@@ -64,7 +68,10 @@ impl Chain {
         let is_optional = visit::steps(chain).iter().any(ChainStep::is_optional);
         let parts = visit::chain(chain);
         let has_variable = match &parts[0] {
-            Expr::Variable(variable, ..) => variable.2.is_empty(),
+            Expr::Variable(variable, ..) => {
+                let namespace = &variable.2;
+                namespace.is_empty()
+            }
             root => matches!(root, Expr::ThisPtr(_)),
         };
         if !has_variable || is_optional || parts.iter().any(|part| matches!(part, Expr::MethodCall(..))) {
@@ -78,10 +85,15 @@ impl Chain {
         })
     }
 
+    /// Returns whether the root currently holds an object or `null`.
+    ///
     /// Any other root is left to Rhai, which uses its arrays, maps and strings in place, without a copy.
     fn begins_with_object(&self, context: &EvalContext) -> bool {
         let root = match &self.root {
-            Expr::Variable(variable, ..) => context.scope().get(&variable.1),
+            Expr::Variable(variable, ..) => {
+                let name = &variable.1;
+                context.scope().get(name)
+            }
             _ => context.this_ptr(),
         };
         root.is_some_and(|value| value.read_lock::<DataHandle>().is_some())
@@ -96,6 +108,7 @@ impl Chain {
     }
 }
 
+/// Binds a read such as `x.a[i]`. The type of `x` is only known at run time, so the node keeps the original expression.
 fn bind_read(expression: &mut Expr) -> Option<Expr> {
     let chain = Chain::of(expression)?;
     let original = expression.take();
@@ -120,6 +133,7 @@ fn bind_assignment(statement: &mut Stmt, find_function: FunctionLookup) -> Optio
     let mut chain = Chain::of(&mut sides.lhs)?;
     let last = chain.steps.pop()?;
     let value = sides.rhs.clone();
+    // The three arguments are the object, the key and the value.
     let set_member = find_function("set_member", 3)?;
 
     let position = last.start_position();
@@ -142,19 +156,25 @@ fn bind_assignment(statement: &mut Stmt, find_function: FunctionLookup) -> Optio
     }))
 }
 
+/// Evaluates the key of a step: the name in `.name`, or the value of the expression in `[index]`.
 fn key(context: &mut EvalContext, step: &Expr) -> EngineResult<Dynamic> {
     match step {
-        Expr::Property(names, _) => Ok(names.2.clone().into()),
+        Expr::Property(names, _) => {
+            let (_getter, _setter, name) = &**names;
+            Ok(name.clone().into())
+        }
         index => evaluate(context, index).map(Dynamic::flatten),
     }
 }
 
+/// Reads the member of `value` that one step of a chain names.
 fn read(context: &mut EvalContext, mut value: Dynamic, step: &Expr) -> EngineResult<Dynamic> {
     let key = match step {
         // A value other than an object may have a getter of its own, such as `len` for a string.
         Expr::Property(names, position) if !value.is::<DataHandle>() => {
             let (getter, _) = &names.0;
-            let result = context.call_native_fn_raw(getter, true, &mut [&mut value]);
+            let is_ref_mut = true;
+            let result = context.call_native_fn_raw(getter, is_ref_mut, &mut [&mut value]);
             return result.map_err(|mut error| {
                 error.set_position(*position);
                 error

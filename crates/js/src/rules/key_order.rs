@@ -39,6 +39,7 @@ fn number_keys(literal: &mut Expr, literals: &MapLiterals) {
     match literal {
         Expr::Array(elements, _) => elements.iter_mut().for_each(|element| number_keys(element, literals)),
         Expr::Map(map, _) => {
+            // Rhai evaluates a literal by filling in a copy of `template`, so that must have the same keys.
             let (members, template) = &mut **map;
             if !members.iter().map(|(key, _)| key.as_str()).is_sorted() {
                 template.clear();

@@ -39,7 +39,9 @@ impl MemberFunctions {
         let mut add = |name: ImmutableString, types: &[TypeId], function: RhaiFunc| {
             // Advice about Rhai is of no use in JavaScript, so there the function that gives it is shadowed.
             let may_shadow = is_javascript && rhai_collections::has_advice(&name);
-            if may_shadow || !registered.contains(&(name.clone(), types.len() - 1)) {
+            // The arity of a method does not count its receiver.
+            let arity = types.len() - 1;
+            if may_shadow || !registered.contains(&(name.clone(), arity)) {
                 FuncRegistration::new(name).set_into_module_raw(&mut library, types, function);
             }
         };
@@ -88,8 +90,10 @@ fn set(ctx: &Call, object: &Dynamic, name: &ImmutableString, value: &Dynamic) ->
     }
 }
 
+/// Lists the engine's global functions that can be called as methods of an object, with their arity as a method.
 fn registered_methods(engine: &Engine) -> HashSet<NameAndArity> {
     let receivers = [TypeId::of::<DataHandle>(), TypeId::of::<Dynamic>()];
+    let include_standard_packages = true;
     let methods = engine.collect_fn_metadata(
         None,
         |function| {
@@ -101,7 +105,7 @@ fn registered_methods(engine: &Engine) -> HashSet<NameAndArity> {
             }
             Some((metadata.name.as_str().into(), metadata.num_params - 1))
         },
-        true,
+        include_standard_packages,
     );
     methods.into_iter().collect()
 }

@@ -17,6 +17,7 @@ static CONVERSION: LazyLock<Box<FnCallExpr>> = LazyLock::new(|| {
     }
 });
 
+/// If `part` is such a call, wraps each interpolated value of its template in a call of `js::text`.
 pub(super) fn apply(part: Part<'_>) {
     if let Part::Expression(Expr::FnCall(call, position)) = part
         && matches!(call.name.as_str(), "text" | "error")

@@ -1,6 +1,10 @@
 //! Positions in strings, which JavaScript counts in characters and Rust in bytes.
 //!
 //! A string of Rhai has no room for an index. So each run keeps the indexes of the long strings that it used last.
+//!
+//! Without an index, a loop over `text[i]` would scan the string from its start in each round. An index has
+//! *checkpoints* at regular distances, at which both counts are known. A conversion finds the preceding checkpoint by
+//! binary search, and scans only from there.
 
 use std::ops::Deref;
 use std::sync::{Arc, Mutex};
@@ -42,6 +46,7 @@ struct Checkpoint {
     characters: usize,
 }
 
+/// The checkpoints of one string, in ascending order.
 #[derive(Clone, Default)]
 struct Index {
     /// The length of a prefix that is known to be ASCII, and therefore needs no checkpoints.
@@ -56,6 +61,7 @@ impl Index {
             self.ascii_bytes = text.len();
         }
 
+        // Without a limit, the search gives the end of what has been indexed so far.
         let mut last = self.last_checkpoint(usize::MAX, |point| point.bytes);
         while last.bytes < text.len() {
             let bytes = text.ceil_char_boundary(last.bytes + CHECKPOINT_BYTES);
@@ -68,6 +74,7 @@ impl Index {
     /// Returns the last known position up to `limit`, which is measured in `unit`.
     fn last_checkpoint(&self, limit: usize, unit: fn(&Checkpoint) -> usize) -> Checkpoint {
         let count = self.checkpoints.partition_point(|point| unit(point) <= limit);
+        // Within the ASCII prefix every position is known, since bytes and characters are the same there.
         let bytes = limit.min(self.ascii_bytes);
         let in_prefix = Checkpoint {
             bytes,
@@ -106,6 +113,7 @@ impl IndexCache {
         entries.push((text.clone(), index));
     }
 
+    /// Returns the index of a string, which is built if necessary, and marks it as the most recently used.
     fn index_of(&self, text: &ImmutableString) -> Arc<Index> {
         let index = self.remove(text).unwrap_or_else(|| {
             let mut index = Index::default();
@@ -119,6 +127,7 @@ impl IndexCache {
 
 /// Appends to a string, which keeps its index. It is copied only if the script has another reference to it.
 pub(crate) fn append(ctx: &Call, text: &mut ImmutableString, suffix: &str) {
+    // The entry has to leave the cache first, because its reference to the string would force a copy.
     let cached = IndexCache::for_text(ctx, text).and_then(|cache| Some((cache.remove(text)?, cache)));
     *text += suffix;
 

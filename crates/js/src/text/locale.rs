@@ -73,6 +73,7 @@ pub(crate) struct CollationOptions {
 }
 
 impl CollationOptions {
+    /// Reads the last two arguments of `a.localeCompare(b, locale, options)`.
     pub(crate) fn read(ctx: &Call, locale: &Dynamic, given: &Dynamic) -> Result<Self> {
         check_locale(ctx, locale)?;
 
@@ -99,6 +100,7 @@ impl CollationOptions {
     pub(crate) fn key(&self, text: &str) -> CollationKey {
         let letters: Vec<char> = text.chars().collect();
         let mut key = CollationKey::default();
+        // Each part is either a run of digits or a single other character.
         for mut part in letters.chunk_by(|a, b| a.is_ascii_digit() && b.is_ascii_digit()) {
             // Without leading zeros, a longer number is larger.
             while self.is_numeric && matches!(part, ['0', _, ..]) {
@@ -110,6 +112,7 @@ impl CollationOptions {
             } else if self.is_numeric {
                 part.len()
             } else {
+                // All numbers tie in length, so their digits are compared one by one.
                 0
             };
 

@@ -1,4 +1,8 @@
 //! `RegExp`: regular expressions with the syntax of JavaScript.
+//!
+//! The `regress` crate does the matching. It backtracks, so a search can take exponential time, and it cannot be
+//! interrupted. To keep the deadline of a run, `SearchCost` estimates the worst case from the pattern and the length of
+//! the text. A cheap search runs directly, and any other on the thread of `regex_worker`, which can be abandoned.
 
 use std::collections::HashMap;
 use std::fmt;
@@ -67,6 +71,7 @@ impl SearchCost {
                 '*' | '+' | '{' if previous == Some(')') => return Self::UNBOUNDED,
                 '*' | '+' => exponent += 1,
                 '{' => {
+                    // `{n,m}` has at most `m + 1` choices, while `{n,}` is unbounded, like `*`.
                     let counts = characters.as_str().split('}').next().unwrap_or_default();
                     let largest = counts
                         .split(',')
@@ -259,6 +264,7 @@ impl From<regress::Match> for Match {
         let named_groups = found.named_groups().map(|(name, range)| (name.to_owned(), range));
         Self {
             whole: found.range(),
+            // Group 0 is the whole match.
             groups: found.groups().skip(1).collect(),
             named_groups: named_groups.collect(),
         }

@@ -50,6 +50,7 @@ fn execute(ctx: &Call, object: &JsObject, text: &Characters) -> Result<Option<Ma
         return regex.find(ctx, text, 0);
     }
 
+    // `lastIndex` is 0 until it is first stored. It counts characters, while the search takes a byte offset.
     let last = object
         .own_property("lastIndex")
         .as_ref()
@@ -69,6 +70,7 @@ fn execute(ctx: &Call, object: &JsObject, text: &Characters) -> Result<Option<Ma
         regex.find(ctx, text, start)?
     };
 
+    // After a failure, the next search starts from the beginning.
     let end = found.as_ref().map_or(0, |found| text.position(found.whole.end));
     object.insert_hidden("lastIndex", from_len(end));
     Ok(found)
@@ -159,11 +161,13 @@ pub(crate) fn split(ctx: &Call, text: &Characters, separator: &Dynamic, limit: &
     };
 
     if !limit.is_unit() {
+        // A negative limit keeps all parts.
         parts.truncate(usize::try_from(to_integer(ctx, limit)?).unwrap_or(usize::MAX));
     }
     Ok(new_array(parts))
 }
 
+/// Splits a text at each match. As in JavaScript, the capture groups of a match are inserted between the parts.
 fn split_by_regex(ctx: &Call, text: &Characters, regex: &Arc<RegExp>) -> Result<Vec<Dynamic>> {
     if text.is_empty() {
         let is_separator = regex.find(ctx, text, 0)?.is_some();
@@ -264,6 +268,8 @@ fn expand(template: &str, text: &str, found: &Match, into: &mut String) {
 }
 
 /// Returns the value and length of the placeholder at the start of `rest`.
+///
+/// `rest` begins with `$`, which the length includes. A `$` that begins no valid placeholder stands for itself.
 fn placeholder<'a>(rest: &'a str, text: &'a str, found: &Match) -> (&'a str, usize) {
     match rest.as_bytes().get(1) {
         Some(b'$') => ("$", 2),
@@ -278,8 +284,8 @@ fn placeholder<'a>(rest: &'a str, text: &'a str, found: &Match) -> (&'a str, usi
             None => ("$", 1),
         },
         // `$12` is group 12 if there is one, else group 1 and a digit
-        Some(b'0'..=b'9') => numbered_group(rest, 3, text, found)
-            .or_else(|| numbered_group(rest, 2, text, found))
+        Some(b'0'..=b'9') => numbered_group(rest, "$12".len(), text, found)
+            .or_else(|| numbered_group(rest, "$1".len(), text, found))
             .unwrap_or(("$", 1)),
         _ => ("$", 1),
     }

@@ -22,6 +22,7 @@ pub(crate) fn run<T: Send + 'static>(
 ) -> Result<T, NativeError> {
     let idle = context.extension::<IdleWorker>();
     let Some(worker) = lock(&idle.0).take().or_else(start_worker) else {
+        // No thread could be started. A search without a deadline is better than none.
         return Ok(search());
     };
 

@@ -47,41 +47,88 @@ fn normalize(ctx: &Call, text: &str, form: &Dynamic) -> Result<String> {
     }
 }
 
+/// What a negative index means to a method.
+#[derive(Clone, Copy)]
+enum NegativeIndex {
+    FromEnd,
+    OutOfRange,
+}
+
+/// Returns the character at a position in a text of `length` characters; `None` if that is out of range.
+fn character_at<'a>(
+    ctx: &Call,
+    text: &'a Characters,
+    length: usize,
+    position: &Dynamic,
+    negative: NegativeIndex,
+) -> Result<Option<&'a str>> {
+    let index = to_integer(ctx, position)?;
+    let is_before_start = match negative {
+        NegativeIndex::FromEnd => index < 0 && index.unsigned_abs() > length as u64,
+        NegativeIndex::OutOfRange => index < 0,
+    };
+    if is_before_start {
+        return Ok(None);
+    }
+    Ok(text.at(relative_index(ctx, position, length, 0)?))
+}
+
+/// Returns the code point at a position; `None` if that is negative or past the end.
+fn code_point_at(ctx: &Call, text: &Characters, position: &Dynamic) -> Result<Option<INT>> {
+    let Ok(index) = usize::try_from(to_integer(ctx, position)?) else {
+        return Ok(None);
+    };
+    let letter = text.at(index).and_then(|letter| letter.chars().next());
+    Ok(letter.map(|letter| INT::from(u32::from(letter))))
+}
+
+/// `text.lastIndexOf(wanted, position)`: the last match that begins at or before `position`. It may extend beyond it.
+fn last_index_of(ctx: &Call, text: &Characters, wanted: &Dynamic, position: &Dynamic) -> Result<Option<usize>> {
+    let wanted = to_string(ctx, wanted)?;
+    let position = to_number(ctx, position)?;
+    // An omitted position converts to NaN, and means the end. The cast turns a negative one into 0.
+    let last_start = if position.is_nan() {
+        text.len()
+    } else {
+        text.offset(text.count().min(position as usize))
+    };
+
+    let mut starts = (0..=last_start).rev().filter(|start| text.is_char_boundary(*start));
+    let found = starts.find(|&start| text[start..].starts_with(wanted.as_str()));
+    Ok(found.map(|offset| text.position(offset)))
+}
+
+/// `text.repeat(count)`
+fn repeat(ctx: &Call, text: &str, count: &Dynamic) -> Result<String> {
+    let count = to_number(ctx, count)?;
+    // JavaScript drops the fraction first, so -0.5 is a valid count of 0.
+    if count <= -1.0 || count.is_infinite() {
+        let message = format!("Invalid count value: {}", number_to_string(count));
+        return Err(error::range_error(ctx, &message));
+    }
+    check_length(ctx, text.len().saturating_mul(count as usize))?;
+    Ok(text.repeat(count as usize))
+}
+
 /// Calls a method of strings; `None` if there is none of this name.
 pub(crate) fn call(ctx: &Call, text: &ImmutableString, name: &str, args: &[Dynamic]) -> MethodResult {
     let first = arg(args, 0);
     let second = arg(args, 1);
     let characters = &Characters::of(ctx, text);
     let length = characters.count();
+    // These read an argument as a position, with a default for `undefined`. A negative one is 0 for `clamped`, and
+    // counts from the end for `relative`. `offset` is like `clamped`, but gives bytes instead of characters.
     let clamped = |index: &Dynamic, default: usize| clamped_index(ctx, index, length, default);
     let relative = |index: &Dynamic, default: usize| relative_index(ctx, index, length, default);
     let offset = |index: &Dynamic, default: usize| clamped(index, default).map(|index| characters.offset(index));
 
     let result = match name {
-        "charAt" | "at" => {
-            let index = to_integer(ctx, first)?;
-            // Only `at` counts from the end.
-            let is_inside = index >= 0 || (name == "at" && index.unsigned_abs() <= length as u64);
-            let letter = if is_inside {
-                characters.at(relative(first, 0)?)
-            } else {
-                None
-            };
-            match letter {
-                None if name == "at" => Dynamic::UNIT,
-                letter => letter.unwrap_or_default().into(),
-            }
-        }
-        "charCodeAt" | "codePointAt" => {
-            let index = usize::try_from(to_integer(ctx, first)?).unwrap_or(length);
-            let letter = characters.at(index).and_then(|letter| letter.chars().next());
-            let missing = if name == "charCodeAt" {
-                f64::NAN.into()
-            } else {
-                Dynamic::UNIT
-            };
-            letter.map_or(missing, |letter| INT::from(u32::from(letter)).into())
-        }
+        "at" => character_at(ctx, characters, length, first, NegativeIndex::FromEnd)?.map_or(Dynamic::UNIT, Into::into),
+        "charAt" => character_at(ctx, characters, length, first, NegativeIndex::OutOfRange)?
+            .unwrap_or("")
+            .into(),
+        "charCodeAt" => code_point_at(ctx, characters, first)?.map_or(Dynamic::from_float(f64::NAN), Dynamic::from_int),
+        "codePointAt" => code_point_at(ctx, characters, first)?.map_or(Dynamic::UNIT, Dynamic::from_int),
         "endsWith" | "includes" | "startsWith" if RegExp::of(first).is_some() => {
             return Err(error::type_error(
                 ctx,
@@ -94,18 +141,7 @@ pub(crate) fn call(ctx: &Call, text: &ImmutableString, name: &str, args: &[Dynam
             let found = text[start..].find(to_string(ctx, first)?.as_str());
             from_index(found.map(|found| characters.position(start + found)))
         }
-        "lastIndexOf" => {
-            let wanted = to_string(ctx, first)?;
-            let position = to_number(ctx, second)?;
-            let end = if position.is_nan() {
-                text.len()
-            } else {
-                offset(&position.into(), length)?
-            };
-            let mut starts = (0..=end).rev().filter(|start| text.is_char_boundary(*start));
-            let found = starts.find(|&start| text[start..].starts_with(wanted.as_str()));
-            from_index(found.map(|found| characters.position(found)))
-        }
+        "lastIndexOf" => from_index(last_index_of(ctx, characters, first, second)?),
         "includes" | "contains" => text[offset(second, 0)?..]
             .contains(to_string(ctx, first)?.as_str())
             .into(),
@@ -127,17 +163,7 @@ pub(crate) fn call(ctx: &Call, text: &ImmutableString, name: &str, args: &[Dynam
         "slice" => characters.slice(relative(first, 0)?, relative(second, length)?).into(),
         "padStart" => format!("{}{text}", padding(ctx, text, args)?).into(),
         "padEnd" => format!("{text}{}", padding(ctx, text, args)?).into(),
-        "repeat" => {
-            let count = to_number(ctx, first)?;
-            if count <= -1.0 || count.is_infinite() {
-                return Err(error::range_error(
-                    ctx,
-                    &format!("Invalid count value: {}", number_to_string(count)),
-                ));
-            }
-            check_length(ctx, text.len().saturating_mul(count as usize))?;
-            text.repeat(count as usize).into()
-        }
+        "repeat" => repeat(ctx, text, first)?.into(),
         "concat" => {
             let parts = args
                 .iter()

@@ -15,6 +15,7 @@ const URI_COMPONENT: &AsciiSet = &remove(NON_ALPHANUMERIC, b"-_.!~*'()");
 /// Characters that `encodeURI` escapes.
 const URI: &AsciiSet = &remove(URI_COMPONENT, b";,/?:@&=+$#");
 
+/// Returns `set` without `characters`, which must not be empty: the first removal is what makes an owned set.
 const fn remove(set: &AsciiSet, characters: &[u8]) -> AsciiSet {
     let mut set = set.remove(characters[0]);
     let mut index = 1;

@@ -131,6 +131,8 @@ pub(crate) fn to_primitive(ctx: &Call, value: &Dynamic) -> Result {
         return Ok(from_number(time));
     }
 
+    // JavaScript tries `valueOf` first and `toString` second. `invoke` only finds methods that the script has defined,
+    // so `None` at the end leaves the conversion to the built-in `toString`.
     let converted = match invoke(ctx, &object, "valueOf", &[])?.filter(is_primitive) {
         None => invoke(ctx, &object, "toString", &[])?,
         converted => converted,
@@ -144,6 +146,7 @@ pub(crate) fn to_primitive(ctx: &Call, value: &Dynamic) -> Result {
 
 const NO_PRIMITIVE: &str = "Cannot convert object to primitive value";
 
+/// Returns whether a value is neither an object nor a function. `null` is primitive, although its type is "object".
 pub(crate) fn is_primitive(value: &Dynamic) -> bool {
     is_null(value) || !matches!(type_of(value), "object" | "function")
 }
@@ -167,6 +170,9 @@ pub(crate) fn to_string_or(ctx: &Call, value: &Dynamic, default: &str) -> Result
     to_string(ctx, value)
 }
 
+/// The general case of `to_string`. It prefers a `toString` that the script has defined, and tries `valueOf` if that
+/// returns an object.
+///
 /// `enclosing` has the arrays that are being joined, to detect cycles.
 fn to_string_within(ctx: &Call, value: &Dynamic, enclosing: &mut Vec<JsObject>) -> Result<ImmutableString> {
     let Some(object) = to_object(value).or_else(|| function_object::existing(ctx, value)) else {

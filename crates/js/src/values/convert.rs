@@ -1,4 +1,10 @@
 //! Conversion between the values of Rhai and JavaScript.
+//!
+//! Rhai's arrays and maps are copied on assignment, while JavaScript's are shared. So `to_js` turns them into objects
+//! when they enter this crate. A number is an integer wherever that is exact, and a float otherwise.
+//!
+//! In the other direction, objects implement the runtime's `SharedData`. It lets code outside of this crate read an
+//! object as plain data, and print it. Neither calls a getter.
 
 use std::sync::Arc;
 
@@ -114,7 +120,7 @@ pub(crate) fn is_function(value: &Dynamic) -> bool {
 
 /// Returns whether a property with this value would be included in JSON.
 fn is_data(value: &Dynamic) -> bool {
-    !(value.is_unit() || is_function(value) || value.is::<Accessor>())
+    !value.is_unit() && !is_function(value) && !value.is::<Accessor>()
 }
 
 impl SharedData for Inner {

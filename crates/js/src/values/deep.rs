@@ -1,4 +1,7 @@
 //! Deep comparison and copies, as in lodash.
+//!
+//! Both keep a list of pending work instead of recursing, so that a deeply nested value cannot overflow the stack. Both
+//! also remember the objects that they have seen, so that they terminate on cycles.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
@@ -11,6 +14,7 @@ use crate::objects::object::{Accessor, JsObject, ObjectContent, ObjectKind, Prop
 use crate::values::convert::to_js;
 use crate::values::equality::same_value_zero;
 
+/// The pairs of values that are yet to be compared.
 type Pending = Vec<(Dynamic, Dynamic)>;
 
 /// `_.isEqual(a, b)`: compares contents at any depth.
@@ -26,7 +30,8 @@ pub(crate) fn is_equal(a: &Dynamic, b: &Dynamic) -> bool {
         let (Some(a), Some(b)) = (JsObject::of(&a), JsObject::of(&b)) else {
             return false;
         };
-        if compared.insert((a.id(), b.id())) && !has_equal_shape(&a, &b, &mut pending) {
+        let is_new_pair = compared.insert((a.id(), b.id()));
+        if is_new_pair && !has_equal_shape(&a, &b, &mut pending) {
             return false;
         }
     }
@@ -68,6 +73,7 @@ fn has_equal_shape(a: &JsObject, b: &JsObject, pending: &mut Pending) -> bool {
     has_equal_kind && has_equal_keys(&a.properties, &b.properties, pending)
 }
 
+/// Returns whether both have the same keys, in any order, and adds the pairs of their values to `pending`.
 fn has_equal_keys(a: &Properties, b: &Properties, pending: &mut Pending) -> bool {
     if a.len() != b.len() {
         return false;
@@ -94,6 +100,8 @@ fn has_equal_entries(a: &Entries, b: &Entries, pending: &mut Pending) -> bool {
         return false;
     }
 
+    // A lookup finds an object by identity only. So each object among the keys that only `a` has is paired with the
+    // next one that only `b` has, and their contents are compared later.
     let mut unmatched = b.iter().filter(|(key, _)| key.is::<DataHandle>() && !a.contains(key));
     for (key, value) in a.iter() {
         if let Some(counterpart) = b.get(key) {
@@ -137,6 +145,7 @@ fn copied_content(original: &JsObject) -> ObjectContent {
 #[derive(Default)]
 struct Copies {
     by_id: HashMap<usize, Dynamic>,
+    /// Each original with its copy, which is still empty.
     pending: Vec<(JsObject, JsObject)>,
 }
 

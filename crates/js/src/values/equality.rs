@@ -21,20 +21,36 @@ pub(crate) fn is_strictly_equal(a: &Dynamic, b: &Dynamic) -> bool {
         return *a == *b;
     }
     if let (Some(a), Some(b)) = (a.read_lock::<FnPtr>(), b.read_lock::<FnPtr>()) {
-        let mut arguments = a.iter_curry().zip(b.iter_curry());
-        return function_key(&a) == function_key(&b)
-            && a.curry().len() == b.curry().len()
-            && (a.is_anonymous() || arguments.all(|(a, b)| is_strictly_equal(a, b)));
+        return is_same_function(&a, &b);
+    }
+    if let (Ok(a), Ok(b)) = (a.as_bool(), b.as_bool()) {
+        return a == b;
+    }
+    // A character of Rhai equals the string that consists of it.
+    if is_text(a) && is_text(b) {
+        return a.to_string() == b.to_string();
     }
 
-    match (a.as_bool(), b.as_bool()) {
-        (Ok(a), Ok(b)) => a == b,
-        _ if is_text(a) && is_text(b) => a.to_string() == b.to_string(),
-        // A handle, such as a server, is compared by its id or name.
-        _ if let Some(key) = handle::key(a) => is_strictly_equal(&key, b),
-        _ if let Some(key) = handle::key(b) => is_strictly_equal(a, &key),
-        _ => a.is_unit() && b.is_unit(),
+    // A handle, such as a server, is compared by its id or name.
+    if let Some(key) = handle::key(a) {
+        return is_strictly_equal(&key, b);
     }
+    if let Some(key) = handle::key(b) {
+        return is_strictly_equal(a, &key);
+    }
+    a.is_unit() && b.is_unit()
+}
+
+/// Returns whether two pointers are the same function.
+///
+/// The key of a closure is unique, so its captured variables are not compared. All pointers to a `fn` have the same
+/// key, and can only differ in their curried arguments.
+fn is_same_function(a: &FnPtr, b: &FnPtr) -> bool {
+    if function_key(a) != function_key(b) || a.curry().len() != b.curry().len() {
+        return false;
+    }
+    let mut arguments = a.iter_curry().zip(b.iter_curry());
+    a.is_anonymous() || arguments.all(|(a, b)| is_strictly_equal(a, b))
 }
 
 fn is_text(value: &Dynamic) -> bool {

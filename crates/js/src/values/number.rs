@@ -61,6 +61,7 @@ pub(crate) fn parse_int(text: &str, radix: f64) -> f64 {
         Some(digits) if matches!(radix, 0.0 | 16.0) => (digits, 16.0),
         _ => (digits, if radix == 0.0 { 10.0 } else { radix }),
     };
+    // The search checks the range and converts the float to an integer in one step.
     let Some(radix) = (2..=36).find(|valid| f64::from(*valid) == radix) else {
         return f64::NAN;
     };
@@ -78,8 +79,9 @@ const MAX_FLOAT_LENGTH: usize = 400;
 /// `parseFloat(text)`
 pub(crate) fn parse_float(text: &str) -> f64 {
     let text = text.trim_start_matches(is_white_space);
-    if text.trim_start_matches(['+', '-']).starts_with("Infinity") {
-        return parse_number(&text[..text.find('y').map_or(0, |last| last + 1)]);
+    if let Some(rest) = text.trim_start_matches(['+', '-']).strip_prefix("Infinity") {
+        let signed_infinity = &text[..text.len() - rest.len()];
+        return parse_number(signed_infinity);
     }
 
     let end = text
@@ -125,6 +127,7 @@ pub(crate) fn call(ctx: &Call, number: f64, name: &str, args: &[Dynamic]) -> Met
 
     let text = match name {
         "valueOf" => return Ok(Some(from_number(number))),
+        // NaN and the infinities look the same in every format.
         _ if !number.is_finite() && name.starts_with("to") => number_to_string(number),
         "toString" | "toPrecision" if first.is_unit() => number_to_string(number),
         "toString" => in_radix(number, in_range(2, 36)?),
@@ -154,13 +157,17 @@ fn exponential(number: f64, digits: usize) -> String {
 
 /// `number.toPrecision(digits)`: with an exponent if the digits end before the point, or the number is below 1e-6.
 fn precise(number: f64, digits: usize) -> String {
+    // One digit stands before the point. The exponent is read from the rounded text, because rounding can raise it:
+    // 99.9 with two digits is 1.0e+2.
     let text = exponential(number, digits - 1);
     let exponent = text
         .split_once('e')
         .and_then(|(_, exponent)| exponent.parse::<i32>().ok());
     let exponent = exponent.unwrap_or_default();
 
-    match usize::try_from(i32::try_from(digits).unwrap_or(i32::MAX) - 1 - exponent) {
+    // This is negative if the digits end before the point.
+    let decimal_places = i32::try_from(digits).unwrap_or(i32::MAX) - 1 - exponent;
+    match usize::try_from(decimal_places) {
         Ok(places) if exponent >= -6 => fixed(number, places),
         _ => text,
     }
@@ -198,6 +205,8 @@ fn in_radix(number: f64, radix: u32) -> String {
     // Half the distance to the next float. Smaller digits are not significant.
     let mut precision = (number.abs().next_up() - number.abs()) / 2.0;
     let mut decimals = Vec::new();
+    // Each multiplication moves one digit of the fraction before the point. This comes before the integer part,
+    // because rounding the last digit may carry into that.
     while fraction >= precision && fraction > 0.0 {
         fraction *= base;
         precision *= base;
@@ -214,6 +223,7 @@ fn in_radix(number: f64, radix: u32) -> String {
         }
     }
 
+    // Division gives the digits of the integer part from the lowest to the highest. Zero has one digit, too.
     let mut digits = Vec::new();
     while integer >= 1.0 || digits.is_empty() {
         digits.push(to_digit(integer % base, radix));
