@@ -1,4 +1,7 @@
 //! Finds an error that a run is certain to reach, so that the run need not start and stop halfway.
+//!
+//! A false alarm would reject a working script, so the search is conservative. It looks only at the top level, skips
+//! whatever is conditional or inside `try`, and stops at the first point where the script may end.
 
 use std::collections::{BTreeSet, HashSet};
 
@@ -27,15 +30,16 @@ impl Linter<'_> {
         let narrow = self.knowing_only(used_names);
         let names = KnownNames::new(&narrow, &source);
         let is_rhai = !self.interpreter.sources.is_translated(name);
-        let error_at = |node: Node<'_>, names: &KnownNames<'_>| match untranslated(node) {
+        let error_at = |node: Node<'_>, names: &KnownNames<'_>| match untranslated_error(node) {
             None if is_rhai => rules::unknown_name(node, names).next(),
             error => error,
         };
 
         let diagnostic = match reached.iter().find(|node| error_at(**node, &names).is_some()) {
             Some(node) => {
-                let names = KnownNames::new(self, &source);
-                error_at(*node, &names).map(|first| with_other_errors(first, &script, &names))
+                // The run will not start, so it is worth repeating the check with all names for a better hint.
+                let all_names = KnownNames::new(self, &source);
+                error_at(*node, &all_names).map(|first| with_other_errors(first, &script, &all_names))
             }
             None => self.late_import_error(&script, &names, end),
         };
@@ -43,6 +47,8 @@ impl Linter<'_> {
     }
 
     /// Returns the error of a top-level import between the first call and the offset `end`.
+    ///
+    /// An import before the first call needs no check: if it fails, the run has not done anything yet.
     fn late_import_error(&self, script: &AnalyzedScript<'_>, names: &KnownNames<'_>, end: usize) -> Option<Diagnostic> {
         let index = &script.source.index;
         let calls = script
@@ -56,12 +62,17 @@ impl Linter<'_> {
             .collect();
 
         // A script may write the module before it imports it.
-        if late.is_empty() || ["fs", "process"].iter().any(|module| index.has_tokens(&[module, "::"])) {
+        if late.is_empty() || may_write_files(script) {
             return None;
         }
         let mut errors = self.import_errors(names).into_iter();
         errors.find(|error| late.iter().any(|offset| error.range.contains(offset)))
     }
+}
+
+fn may_write_files(script: &AnalyzedScript<'_>) -> bool {
+    let index = &script.source.index;
+    ["fs", "process"].iter().any(|module| index.has_tokens(&[module, "::"]))
 }
 
 /// Adds the other unknown names of a script to the hint for the `first`, so that one run shows them all.
@@ -76,6 +87,7 @@ pub(crate) fn with_other_errors(
         return first;
     }
     let errors = script.nodes().flat_map(|node| rules::unknown_name(node, names));
+    // Each name is reported once, however often the script uses it.
     let mut seen = HashSet::from([script.source.index.text.get(first.range.clone())]);
     let others = errors
         .filter(|other| seen.insert(script.source.index.text.get(other.range.clone())))
@@ -99,6 +111,8 @@ pub(crate) fn with_other_errors(
 }
 
 /// Returns the nodes that every run evaluates unless it fails, and the offset at which a run may first end.
+///
+/// The offset is `usize::MAX` if nothing can end the script early.
 fn reached_nodes<'a>(script: &'a AnalyzedScript<'a>) -> (Vec<Node<'a>>, usize) {
     let functions_may_exit = script.nodes().any(|node| is_exit(node) && node.function().is_some());
 
@@ -117,6 +131,8 @@ fn reached_nodes<'a>(script: &'a AnalyzedScript<'a>) -> (Vec<Node<'a>>, usize) {
     (reached, usize::MAX)
 }
 
+/// Returns whether a node is evaluated whenever its parent is, and the parent does not catch its errors. This holds for
+/// the condition of an `if`, for example, but not for its branches.
 fn runs_with_parent(node: Node<'_>) -> bool {
     let Some(parent) = node.parent() else { return true };
     match parent.kind() {
@@ -153,6 +169,8 @@ fn is_exit(node: Node<'_>) -> bool {
     matches!(name, Some("exit" | "exit_" | "quit" | "skip" | "skip_without"))
 }
 
+/// Returns whether a node may lead into a function of the script. A closure counts as soon as it is created, and so
+/// does a string with the name of a function, as in `Fn("name")`.
 fn may_call_script(node: Node<'_>) -> bool {
     match node.kind() {
         NodeKind::Function { name } => name.is_none(),
@@ -163,7 +181,8 @@ fn may_call_script(node: Node<'_>) -> bool {
     }
 }
 
-fn untranslated(call: Node<'_>) -> Option<Diagnostic> {
+/// Reports `js::unsupported("…")`, which the translator writes in place of JavaScript that it cannot translate.
+fn untranslated_error(call: Node<'_>) -> Option<Diagnostic> {
     let NodeKind::Call {
         module: Some(module),
         name,

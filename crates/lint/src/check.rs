@@ -1,4 +1,8 @@
 //! Checks of a whole script. Nothing is run.
+//!
+//! `Linter::check` reports everything: syntax errors, broken imports, unknown names and warnings. `Linter::warnings` is
+//! the cheaper variant for a script that is about to run. In both, a comment such as `// warning.comparison` suppresses
+//! that warning on its line.
 
 use std::collections::HashSet;
 use std::path::PathBuf;
@@ -64,6 +68,7 @@ impl Linter<'_> {
         let mut seen = HashSet::from([file_id(name)]);
         let mut files = vec![(name.to_owned(), text.to_owned())];
 
+        // The search is breadth-first, and the files from `next` on are its queue.
         let mut next = 0;
         let sources = &self.interpreter.sources;
         let includes_javascript = sources.is_translated(name);
@@ -127,6 +132,7 @@ impl Linter<'_> {
         diagnostics
     }
 
+    /// Returns the first syntax error of an imported module. Modules of the standard library are not checked.
     fn syntax_error(&self, name: &str, text: &str) -> Option<ScriptError> {
         if name.starts_with(SOURCE_PREFIX) {
             return None;
@@ -141,6 +147,7 @@ impl Linter<'_> {
 /// Sorts findings by position, and removes each warning whose kind a comment on its line names.
 fn sort_and_suppress(mut diagnostics: Vec<Diagnostic>, text: &str) -> Vec<Diagnostic> {
     diagnostics.sort_by_key(|diagnostic| diagnostic.range.start);
+    // Most scripts suppress nothing, and need not be tokenized again.
     if !text.contains("warning.") {
         return diagnostics;
     }

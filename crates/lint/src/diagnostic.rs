@@ -1,4 +1,7 @@
 //! Findings, with their fixes as data.
+//!
+//! The engine reports lines and columns, while findings and fixes use byte offsets. `IndexedSource` converts between
+//! the two and creates the diagnostics.
 
 use std::collections::HashSet;
 use std::ops::Range;
@@ -85,6 +88,7 @@ impl Hint {
 }
 
 impl Diagnostic {
+    /// Replaces both the hint and the fix. `None` leaves the diagnostic as it is.
     pub(crate) fn with_hint(mut self, hint: impl Into<Option<Hint>>) -> Self {
         if let Some(Hint { text, fix }) = hint.into() {
             self.error.hint = Some(text);
@@ -132,6 +136,7 @@ impl IndexedSource {
             last = last.saturating_sub(1);
         }
 
+        // Each level of the prefix is two tokens: a name and `::`.
         let mut first = last;
         while first >= 2 && index.token(first - 1) == "::" {
             first -= 2;
@@ -144,6 +149,7 @@ impl IndexedSource {
         self.locate(ScriptError::new(kind, message), offset)
     }
 
+    /// Turns an error into a diagnostic about the token at an offset. Its location counts lines and characters from 1.
     pub(crate) fn locate(&self, mut error: ScriptError, offset: usize) -> Diagnostic {
         let (line, before) = self.index.line_before(offset);
         error.location = Some(Location {

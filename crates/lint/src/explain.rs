@@ -11,6 +11,9 @@ use crate::semantic::AnalyzedScript;
 use crate::{Linter, hints};
 
 /// The [`Adviser`](agencysh_natives::explain::Adviser) of hosts that have the linter.
+///
+/// `name` is the source in which the error occurred. If its text is unknown, it is treated as empty, so the advice
+/// rests on the error alone.
 pub fn advise(interpreter: &Interpreter, error: &EvalAltResult, name: &str, position: Position) -> ScriptError {
     let linter = Linter::new(interpreter);
     let sources = &interpreter.sources;
@@ -28,6 +31,7 @@ pub fn advise(interpreter: &Interpreter, error: &EvalAltResult, name: &str, posi
     }
 
     let mut explained = diagnostic.error;
+    // Without a position or a text, the location computed above is merely the end of the text.
     if position.is_none() || source.index.text.is_empty() {
         explained.location = sources.location(name, position);
     }

@@ -3,6 +3,8 @@
 //! | Module | Contents |
 //! |---|---|
 //! | `check`, `recovery` | checks of a whole script, even if it has syntax errors |
+//! | `certain` | errors that every run would reach, which are reported before it starts |
+//! | `in_place` | the methods of Rhai that change their receiver |
 //! | `semantic` | the syntax tree with resolved variables, types and origins of values |
 //! | `rules` | a file for each rule |
 //! | `names` | what a script can call: its own functions, the host's, and functions from its modules |

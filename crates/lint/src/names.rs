@@ -1,7 +1,12 @@
 //! The functions and modules that a script can name.
+//!
+//! *Host functions* are registered in the engine, by Rhai or by us. They are the same for all scripts, so the `Linter`
+//! collects them once. *Scripted functions* are those that a script defines or imports. `KnownNames` combines both for
+//! one script.
 
 use std::any::TypeId;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::OnceLock;
 
 use agencysh_natives::reference::{constants, reference};
 use agencysh_runtime::DataHandle;
@@ -27,9 +32,13 @@ const KEYWORD_FUNCTIONS: &[&str] = &[
     "type_of",
 ];
 
+/// Makes the engine list Rhai's own functions in addition to the host's.
+const INCLUDE_STANDARD_PACKAGES: bool = true;
+
 /// The parameter counts of Rhai's and the host's functions, keyed by the name under which scripts call them.
 pub(crate) type HostFunctions = BTreeMap<String, BTreeSet<usize>>;
 
+/// Collects the functions of the engine whose name or namespace satisfies `is_wanted`.
 fn host_functions(engine: &Engine, is_wanted: impl Fn(&str) -> bool) -> HostFunctions {
     let wanted = |info: FuncInfo<'_>| {
         if !is_wanted(&info.metadata.name) && !is_wanted(&info.namespace) {
@@ -39,7 +48,7 @@ fn host_functions(engine: &Engine, is_wanted: impl Fn(&str) -> bool) -> HostFunc
     };
 
     let mut functions = HostFunctions::new();
-    for function in engine.collect_fn_metadata(None, wanted, true) {
+    for function in engine.collect_fn_metadata(None, wanted, INCLUDE_STANDARD_PACKAGES) {
         if let Some(name) = function.global_name {
             functions.entry(name).or_default().insert(function.parameters);
         }
@@ -59,6 +68,7 @@ struct RegisteredFunction {
     parameters: usize,
 }
 
+/// Returns the names of an overload, or `None` if it is a catch-all that would make a wrong call look valid.
 fn registered_function(info: FuncInfo<'_>) -> Option<RegisteredFunction> {
     let metadata = info.metadata;
     let name = &metadata.name;
@@ -110,20 +120,18 @@ impl Linter<'_> {
                 None
             }
         };
-        !self
-            .interpreter
-            .engine
-            .collect_fn_metadata(None, fitting, true)
-            .is_empty()
+        let engine = &self.interpreter.engine;
+        let overloads = engine.collect_fn_metadata(None, fitting, INCLUDE_STANDARD_PACKAGES);
+        !overloads.is_empty()
     }
 
     /// Returns a linter that knows only the host's functions and namespaces of these names.
     pub(crate) fn knowing_only(&self, names: BTreeSet<&str>) -> Self {
-        let linter = Self::new(self.interpreter);
-        linter
-            .host_functions
-            .get_or_init(|| host_functions(&self.interpreter.engine, |name| names.contains(name)));
-        linter
+        let functions = host_functions(&self.interpreter.engine, |name| names.contains(name));
+        Self {
+            interpreter: self.interpreter,
+            host_functions: OnceLock::from(functions),
+        }
     }
 
     pub(crate) fn host_functions(&self) -> &HostFunctions {
@@ -183,6 +191,7 @@ impl<'a> KnownNames<'a> {
             let names: Vec<String> = parameters.map(|parameter| parameter.name.clone()).collect();
 
             let counts = self.host_functions().get(&doc.full_name()).into_iter().flatten();
+            // Optional parameters come last, so each overload takes a prefix of the documented ones.
             let overloads = counts.map(|count| names.iter().take(*count).cloned().collect());
             self.scripted
                 .entry(format!("{alias}::{}", doc.name))
@@ -191,6 +200,7 @@ impl<'a> KnownNames<'a> {
         }
     }
 
+    /// Records a declaration if it is a function. `prefix` is `alias::` for an import, and empty for the script itself.
     fn add_function(&mut self, prefix: &str, declaration: &Declaration) {
         if let DeclarationKind::Function { parameters, .. } = &declaration.kind {
             let overloads = self
@@ -232,6 +242,7 @@ impl<'a> KnownNames<'a> {
         self.modules.iter().any(|(_, module)| module.index.has_tokens(&head))
     }
 
+    /// Returns the names of all functions that the script can call, possibly with repetitions.
     pub(crate) fn functions(&self) -> impl Iterator<Item = &str> {
         let of_host = self
             .host_functions()
@@ -270,6 +281,7 @@ impl<'a> KnownNames<'a> {
             return self.modules.iter().any(|(alias, _)| alias == module);
         }
 
+        // The names are sorted, so if any has the prefix, the first one at or after the prefix does.
         let prefix = format!("{module}::");
         let next = self.host_functions().range(prefix.clone()..).next();
         next.is_some_and(|(name, _)| name.starts_with(&prefix))

@@ -1,4 +1,7 @@
 //! Finds all syntax errors of a script: the parser stops at the first one.
+//!
+//! After each error, the offending statement is overwritten with spaces and the script is parsed again, so that all
+//! positions stay valid. Removing a statement can cause errors of its own, which are not reported.
 
 use std::ops::Range;
 
@@ -30,7 +33,7 @@ pub(crate) fn compile(names: &KnownNames<'_>) -> RecoveredScript {
     let mut omitted: Vec<Range<usize>> = Vec::new();
     let mut errors = Vec::new();
     // An unknown variable may be a keyword of another language, so further errors in its statement are suspect.
-    let mut doubtful = 0..0;
+    let mut doubtful: Option<Range<usize>> = None;
 
     for _ in 0..MAX_ATTEMPTS {
         let error = match parser.parse(&scope, &with_blanks(&index.text, &omitted)) {
@@ -45,22 +48,27 @@ pub(crate) fn compile(names: &KnownNames<'_>) -> RecoveredScript {
         };
 
         let offset = names.source.offset(error.position());
+        // If the parser has not got past the statement that was last removed, the error follows from the earlier one.
         let is_before_omitted = omitted.last().is_some_and(|last| offset < last.end);
 
         if let ParseErrorType::VariableUndefined(name) = error.err_type()
             && !scope.contains(name)
         {
             scope.push(name, ());
+            // The variable may be unknown only because its declaration was removed.
             if !omitted.iter().any(|statement| declares(index, statement, name)) {
-                doubtful = index.statement_at(offset, false);
+                let outermost = false;
+                doubtful = Some(index.statement_at(offset, outermost));
                 errors.push(hints::explain(&error.into(), offset, names));
             }
             continue;
         }
 
         let diagnostic = hints::explain(&error.into(), offset, names);
+        // If removing an inner statement was not enough, remove the whole top-level statement around it.
         let statement = index.statement_at(diagnostic.range.start, is_before_omitted);
-        if !is_before_omitted && !doubtful.contains(&offset) {
+        let is_doubtful = doubtful.as_ref().is_some_and(|range| range.contains(&offset));
+        if !is_before_omitted && !is_doubtful {
             errors.push(diagnostic);
         }
         // Leaving out this statement has not helped, so further attempts would find the same error.

@@ -1,4 +1,8 @@
 //! Calls that match no function.
+//!
+//! The engine has one error for all of these, whether the name is misspelled, the arguments are wrong or the receiver
+//! is `()`. `explain` parses that error into a `FailedCall`; the rule `unknown_function` builds one from the syntax
+//! tree. `hint` then tries one function for each likely cause, which returns `None` if its cause does not apply.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -41,7 +45,7 @@ pub(super) fn explain(signature: &str, offset: usize, names: &KnownNames<'_>) ->
     let types: Vec<&str> = list.split(", ").filter(|name| !name.is_empty()).collect();
 
     if name.starts_with(CLOSURE_PREFIX) {
-        return closure_arguments(name, types.len(), offset, names);
+        return explain_closure_call(name, types.len(), offset, names);
     }
     if !name.starts_with(|first: char| first.is_alphabetic() || first == '_') {
         let message = format!("operator {name} is not defined for {list}");
@@ -82,7 +86,7 @@ pub(crate) fn hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint
         .or_else(|| built_in_hint(call, names))
         .or_else(|| javascript::construct_hint(&names.source.index, call.offset))
         .or_else(|| module_hint(call, names))
-        .or_else(|| similar_name(call, names))
+        .or_else(|| similar_name_hint(call, names))
 }
 
 /// Returns the hint for a method of a handle, for one that is called like a function of a module, and for a handle
@@ -92,8 +96,9 @@ fn handle_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
     if let Some((module, name)) = call.name.split_once("::") {
         // `servers::remove` is `server.remove`
         let handle = type_named(module.strip_suffix('s').unwrap_or(module))?;
-        let is_method = names.arities(call.name, false)?.is_empty() && method_names(handle).contains(&name);
-        if !is_method {
+        let is_method_call = false;
+        let is_function = !names.arities(call.name, is_method_call)?.is_empty();
+        if is_function || !method_names(handle).contains(&name) {
             return None;
         }
         return Some(handles::method_hint(handle, name, range));
@@ -127,6 +132,7 @@ fn object_hint(call: &FailedCall<'_>) -> Option<Hint> {
     )))
 }
 
+/// Returns the hint for a method that is called on `()`. The mistake is then in the receiver, so the hint quotes it.
 fn unit_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
     let is_on_unit = call.is_method && call.types.first() == Some(&"()");
     if !is_on_unit {
@@ -140,6 +146,7 @@ fn unit_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
     )))
 }
 
+/// Returns the hint for a method that is written as in JavaScript, such as `includes` or `startsWith`.
 fn javascript_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
     if !call.is_method {
         return None;
@@ -198,6 +205,7 @@ pub(crate) fn call_of_variable(name: &str, range: Range<usize>) -> Hint {
     Hint::new(format!("a closure in a variable is called with {call}(…)")).with_fix(Fix::replace(range, call))
 }
 
+/// Returns the hint for a call that names a variable: either one in scope, or a global one that is not visible here.
 fn variable_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
     let index = &names.source.index;
     let name = call.name;
@@ -216,6 +224,7 @@ fn variable_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> 
     if declaration.is_import() {
         return None;
     }
+    // After `let max = 5`, a call of `max` most likely still means the built-in function.
     if !index.holds_closure(declaration) && names.host_functions().contains_key(name) {
         return None;
     }
@@ -229,6 +238,7 @@ fn variable_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> 
     })
 }
 
+/// Shows how to call a function that the script or one of its modules defines.
 fn scripted_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
     let name = call.name;
     let overloads = names.scripted(call.name);
@@ -251,6 +261,8 @@ fn scripted_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> 
     signature_hint(signatures.collect())
 }
 
+/// Shows the documented signatures of a built-in function that was called with the wrong arguments. If some of them
+/// belong to the type of the first value, only those are shown.
 fn built_in_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
     let name = call.name;
     let receiver = call.types.first().copied();
@@ -329,11 +341,8 @@ fn module_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
 
     let rest = &name[common.len()..];
     let rests = candidates.iter().map(|function| &function[common.len()..]);
-    if let Some(near) = rests
-        .clone()
-        .find(|other| *other == rest)
-        .or_else(|| nearest(rest, rests))
-    {
+    let exact = rests.clone().find(|other| *other == rest);
+    if let Some(near) = exact.or_else(|| nearest(rest, rests)) {
         let range = names.source.range_at(call.offset);
         return Some(Hint::did_you_mean(range, &format!("{prefix}{common}{near}")));
     }
@@ -349,7 +358,8 @@ fn module_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
     }))
 }
 
-fn similar_name(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
+/// Guesses which function an unknown name means: its counterpart in Rhai, or else the one with the closest spelling.
+fn similar_name_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
     if names.host_functions().contains_key(call.name) {
         return None;
     }
@@ -363,7 +373,7 @@ fn similar_name(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
 }
 
 /// Explains a closure call with the wrong number of arguments. The engine counts captured variables as arguments.
-fn closure_arguments(name: &str, values: usize, offset: usize, names: &KnownNames<'_>) -> Diagnostic {
+fn explain_closure_call(name: &str, values: usize, offset: usize, names: &KnownNames<'_>) -> Diagnostic {
     let diagnostic = names
         .source
         .diagnostic(KIND, offset, "a closure is called with a wrong number of arguments");
@@ -389,13 +399,17 @@ fn closure_arguments(name: &str, values: usize, offset: usize, names: &KnownName
 }
 
 /// Returns whether a script has a closure with these parameters: `|a, b|`.
+///
+/// `parameters` must not be empty, since `||` is a single token.
 fn has_parameter_list(index: &ScriptIndex, parameters: &[String]) -> bool {
-    let mut tokens: Vec<&str> = parameters
-        .iter()
-        .flat_map(|parameter| [",", parameter])
-        .chain(["|"])
-        .collect();
-    tokens[0] = "|";
+    let mut tokens = vec!["|"];
+    for (position, parameter) in parameters.iter().enumerate() {
+        if position > 0 {
+            tokens.push(",");
+        }
+        tokens.push(parameter.as_str());
+    }
+    tokens.push("|");
     index.has_tokens(&tokens)
 }
 

@@ -21,9 +21,11 @@ use crate::names::KnownNames;
 /// Explains an error at an offset of a script. `error` must be the innermost one, not a call or import wrapper.
 pub(crate) fn explain(error: &EvalAltResult, offset: usize, names: &KnownNames<'_>) -> Diagnostic {
     let source = names.source;
+    // This is the error as the host describes it without the linter.
     let described = || source.locate(describe(names.linter.interpreter, error), offset);
 
     let diagnostic = match error {
+        // These errors keep their own message and hint, even in JavaScript.
         EvalAltResult::ErrorRuntime(..)
         | EvalAltResult::ErrorTerminated(..)
         | EvalAltResult::ErrorPropertyNotFound(..) => return described(),

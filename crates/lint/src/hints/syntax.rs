@@ -1,4 +1,7 @@
 //! Syntax errors.
+//!
+//! The parser says what it expected, but not what the author meant. The hints guess that from the tokens around the
+//! error. Throughout this file, `at` is the index of a token and `offset` is a position in bytes.
 
 use agencysh_syntax::index::ScriptIndex;
 use agencysh_syntax::tokens::KEYWORDS;
@@ -7,6 +10,7 @@ use rhai::{LexError, ParseErrorType};
 use super::{javascript, values};
 use crate::diagnostic::{Diagnostic, Fix, Hint, IndexedSource};
 
+/// Explains a syntax error. Known token patterns are tried first, since they are more specific than the error's kind.
 pub(super) fn explain(error: &ParseErrorType, offset: usize, source: &IndexedSource) -> Diagnostic {
     let index = &source.index;
     let at = index.token_at(offset);
@@ -79,13 +83,16 @@ fn is_computed_key(error: &ParseErrorType, index: &ScriptIndex, at: usize) -> bo
     }
 }
 
+/// Returns the general advice for a kind of syntax error, if there is any.
 fn hint(error: &ParseErrorType, index: &ScriptIndex, at: usize) -> Option<Hint> {
     let token = index.token(at);
 
+    if is_computed_key(error, index, at) {
+        let text = "a map with computed keys is built from pairs: [[key, 1], [`Plan/${name}`, 2]].to_map()";
+        return Some(Hint::new(text));
+    }
+
     Some(Hint::new(match error {
-        _ if is_computed_key(error, index, at) => {
-            "a map with computed keys is built from pairs: [[key, 1], [`Plan/${name}`, 2]].to_map()"
-        }
         ParseErrorType::Reserved(word) if word.starts_with(char::is_alphabetic) => {
             return Some(Hint::new(format!("'{word}' is a reserved word: use another name")));
         }

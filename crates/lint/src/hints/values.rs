@@ -1,4 +1,7 @@
 //! Values of the wrong type, and values that are missing.
+//!
+//! These errors occur at run time, and the engine often reports the type involved only as part of its message. So the
+//! hints take the type from that message, and the names from the source at the position of the error.
 
 use std::any::TypeId;
 
@@ -49,6 +52,7 @@ pub(super) fn receiver(index: &ScriptIndex, offset: usize) -> String {
 /// Returns the source code of the chain before the token at an offset: `a.b[0]` for the `c` in `a.b[0].c`.
 fn receiver_source(index: &ScriptIndex, offset: usize) -> Option<&str> {
     let at = index.token_at(offset);
+    // An error in an index is at the bracket itself, while one in a member is at the name after the dot.
     let operator = if matches!(index.token(at), "[" | "?[") {
         at
     } else {
@@ -128,6 +132,7 @@ pub(super) fn hint(error: &EvalAltResult, offset: usize, names: &KnownNames<'_>)
 
 /// Explains a loop over the value at an offset, whose type the engine does not report.
 fn loop_hint(offset: usize, index: &ScriptIndex) -> Hint {
+    // In `for (x, i) in …`, a parenthesis precedes `in`. The search skips token 0, which has no predecessor.
     let keyword = (1..index.token_at(offset)).rfind(|at| index.token(*at) == "in");
     let has_two_variables = keyword.is_some_and(|at| index.token(at - 1) == ")");
 
@@ -155,6 +160,7 @@ fn property_hint(message: &str, offset: usize, names: &KnownNames<'_>) -> Option
         _ => return None,
     };
 
+    // The author may mean a method without arguments. For `length`, even if it is misspelled, that is `len()`.
     let method = javascript::member_name(nearest(name, ["length"]).unwrap_or(name));
     if names.linter.has_method(receiver, &method, 0) || names.scripted(&method).iter().any(Vec::is_empty) {
         let call = format!("{method}()");

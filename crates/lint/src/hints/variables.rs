@@ -7,6 +7,7 @@ use super::javascript;
 use crate::diagnostic::{Diagnostic, Fix, Hint};
 use crate::names::KnownNames;
 
+/// Reports an unknown variable, whose `name` may have a `module::` prefix.
 pub(crate) fn unknown(name: &str, offset: usize, names: &KnownNames<'_>) -> Diagnostic {
     let message = format!("unknown variable '{name}'");
     let diagnostic = names.source.diagnostic("script.unknown_variable", offset, message);
@@ -20,6 +21,7 @@ pub(crate) fn unknown(name: &str, offset: usize, names: &KnownNames<'_>) -> Diag
     diagnostic.with_hint(hint)
 }
 
+/// Returns the hint for `module::item`, which may be a function, misspelled, or not exported.
 fn module_variable_hint(module: &str, item: &str, diagnostic: &Diagnostic, names: &KnownNames<'_>) -> Hint {
     let name = format!("{module}::{item}");
     if module == "global" {
@@ -48,39 +50,46 @@ fn scope_hint(name: &str, offset: usize, names: &KnownNames<'_>) -> Option<Hint>
         .filter(|declaration| declaration.name == name && !declaration.is_import());
     // Use the nearest declaration before the error, or else the first one after it.
     let declaration = declarations.min_by_key(|declaration| {
-        (
-            declaration.range.start > offset,
-            declaration.range.start.abs_diff(offset),
-        )
+        let is_later = declaration.range.start > offset;
+        let distance = declaration.range.start.abs_diff(offset);
+        (is_later, distance)
     })?;
 
     let line = index.line_before(declaration.range.start).0 + 1;
     let is_in_function = index.functions().any(|function| function.full_range.contains(&offset));
 
-    Some(match declaration.kind {
+    match declaration.kind {
         DeclarationKind::Constant if declaration.is_global && is_in_function => {
             let global = format!("global::{name}");
-            Hint::new(format!("functions see constants of the file as {global}"))
-                .with_fix(Fix::replace(names.source.range_at(offset), global))
+            let hint = Hint::new(format!("functions see constants of the file as {global}"));
+            return Some(hint.with_fix(Fix::replace(names.source.range_at(offset), global)));
         }
         DeclarationKind::Function { .. } => {
-            Hint::new(format!("before its definition, a function is written Fn(\"{name}\")"))
+            let text = format!("before its definition, a function is written Fn(\"{name}\")");
+            return Some(Hint::new(text));
         }
-        // JavaScript has parameters in places where Rhai has none
-        _ if javascript::construct_hint(index, offset).is_some() => return None,
-        _ if declaration.range.start > offset => Hint::new(format!("it is declared later, in line {line}")),
-        _ if declaration.full_range.contains(&offset) => Hint::new(format!(
-            "it does not exist yet: declare it first, let {name} = (); in a closure of a map, the map is `this`"
-        )),
-        _ if declaration.is_global => Hint::new(format!(
-            "functions see only their parameters: pass '{name}' of line {line} as one"
-        )),
-        _ => Hint::new(format!(
-            "'{name}' of line {line} is out of scope: it ends with its block"
-        )),
-    })
+        _ => {}
+    }
+
+    // JavaScript has parameters in places where Rhai has none, as in `x => x + 1`. The caller explains those.
+    if javascript::construct_hint(index, offset).is_some() {
+        return None;
+    }
+
+    let text = if declaration.range.start > offset {
+        format!("it is declared later, in line {line}")
+    } else if declaration.full_range.contains(&offset) {
+        format!("it does not exist yet: declare it first, let {name} = (); in a closure of a map, the map is `this`")
+    } else if declaration.is_global {
+        format!("functions see only their parameters: pass '{name}' of line {line} as one")
+    } else {
+        format!("'{name}' of line {line} is out of scope: it ends with its block")
+    };
+    Some(Hint::new(text))
 }
 
+/// Returns the hint for a name that the script declares nowhere. It may be a namespace as in `fs.read(…)`, a misspelled
+/// variable, or a built-in function that is used as a value.
 fn undeclared_hint(name: &str, offset: usize, names: &KnownNames<'_>) -> Hint {
     let index = &names.source.index;
     let next = index.token_at(offset) + 1;
@@ -95,7 +104,7 @@ fn undeclared_hint(name: &str, offset: usize, names: &KnownNames<'_>) -> Hint {
         return Hint::did_you_mean(names.source.range_at(offset), near);
     }
 
-    // `list.map(parse_int)`
+    // The name is the only argument of a method, as in `list.map(parse_int)`, where `next` is the last token.
     let is_callback = next >= 4 && [next - 4, next - 2, next].map(|at| index.token(at)) == [".", "(", ")"];
     if is_callback && names.host_functions().contains_key(name) {
         return Hint::new(format!("a built-in function is passed as a closure: |x| {name}(x)"));
@@ -103,6 +112,7 @@ fn undeclared_hint(name: &str, offset: usize, names: &KnownNames<'_>) -> Hint {
     Hint::new(format!("declare it first: let {name} = …;"))
 }
 
+/// Reports an unknown module, and suggests a similar name, the replacement for an object of arangosh, or an import.
 pub(super) fn unknown_module(name: &str, offset: usize, names: &KnownNames<'_>) -> Diagnostic {
     let index = &names.source.index;
     let diagnostic = names

@@ -1,4 +1,7 @@
 //! `list.retain(|x| x < list.len())` fails, because Rhai locks `list` for the whole method chain.
+//!
+//! The rule looks for a closure that captures the variable at the start of its chain. There are two exceptions: shared
+//! values such as handles are not locked, and a chain that only reads the variable runs on a copy.
 
 use agencysh_natives::explain::DATA_RACE_HINT;
 use agencysh_natives::handle;
@@ -40,6 +43,7 @@ fn is_only_read(root: Node<'_>, variable: Variable<'_>) -> bool {
     }
 
     let arguments = methods.iter().flat_map(|method| method.arguments());
+    // Only closures that are written in the chain count here, not those that are passed in a variable.
     let closures: Vec<Node<'_>> = arguments
         .filter(|argument| argument.closure() == Some(*argument))
         .collect();
@@ -60,6 +64,9 @@ fn is_read_only_call(call: Node<'_>) -> bool {
 }
 
 /// A chain does not lock a handle, a tree or an object of `js`. `root` is the use of the variable at its start.
+///
+/// The type is rarely known, so any sign is enough: a member that some handle has, an initial value that is documented
+/// as a tree, or a value whose origin cannot be traced.
 fn may_be_handle(root: Node<'_>, variable: Variable<'_>) -> bool {
     let is_member_of_handle = root.parent().is_some_and(|step| match step.kind() {
         NodeKind::Method(name) => handle::types()

@@ -3,6 +3,7 @@
 use crate::diagnostic::{Diagnostic, Hint};
 use crate::semantic::{Node, NodeKind, RhaiType};
 
+/// Reports a comparison that is a statement of its own, such as `lag == 0;`.
 pub(super) fn comparison(node: Node<'_>) -> Option<Diagnostic> {
     let operator @ ("==" | "!=" | "<" | "<=" | ">" | ">=") = node.operator()? else {
         return None;
@@ -16,6 +17,7 @@ pub(super) fn comparison(node: Node<'_>) -> Option<Diagnostic> {
     Some(node.diagnostic("warning.dropped_comparison", message).with_hint(hint))
 }
 
+/// Reports a write with a precondition whose result is dropped, so that nobody notices if it was not applied.
 pub(super) fn conditional_write(call: Node<'_>) -> Option<Diagnostic> {
     let name = match call.kind() {
         NodeKind::Method(name) if !call.script.may_define(name) => name,
@@ -43,6 +45,7 @@ pub(super) fn conditional_write(call: Node<'_>) -> Option<Diagnostic> {
     Some(call.diagnostic("warning.dropped_result", message).with_hint(hint))
 }
 
+/// Reports a `watch` that waits for a condition, if the script continues in the same way after a timeout.
 pub(super) fn watch(call: Node<'_>) -> Option<Diagnostic> {
     let is_watch = call.built_in_call() == Some((None, "watch")) && call.method().is_some();
     if !is_watch || !is_ignored(call) || ends_test(call) {
@@ -58,6 +61,7 @@ pub(super) fn watch(call: Node<'_>) -> Option<Diagnostic> {
     Some(call.diagnostic("warning.dropped_result", message).with_hint(hint))
 }
 
+/// Reports `wait::retry(|| a == b);`, which returns at once even if the condition is false.
 pub(super) fn retried_condition(call: Node<'_>) -> Option<Diagnostic> {
     let is_retry =
         matches!(call.kind(), NodeKind::Call { module: Some(module), name } if module == "wait" && name == "retry");
@@ -70,6 +74,7 @@ pub(super) fn retried_condition(call: Node<'_>) -> Option<Diagnostic> {
     Some(call.diagnostic("warning.retried_condition", message).with_hint(hint))
 }
 
+/// Reports `errors::make(…);` and `errors::of_kind(…);` without `throw`.
 pub(super) fn error(call: Node<'_>) -> Option<Diagnostic> {
     let is_error = matches!(call.built_in_call(), Some((Some("errors"), "make" | "of_kind")));
     if !is_error || !is_ignored(call) {
@@ -116,6 +121,7 @@ fn is_ignored(node: Node<'_>) -> bool {
     node.function().is_none() && !node.is_used() && ends_in_statement
 }
 
+/// Returns whether a node is a result of a `test_` function, which goes to the test runner.
 fn ends_test(node: Node<'_>) -> bool {
     node.function().is_some_and(|test| {
         matches!(test.kind(), NodeKind::Function { name: Some(name) } if name.starts_with("test_"))
@@ -135,6 +141,7 @@ fn elements(node: Node<'_>) -> Vec<Node<'_>> {
     }
 }
 
+/// Returns whether a transaction, written `[operations, precondition]`, has a precondition other than `#{}`.
 fn has_precondition(transaction: Node<'_>) -> bool {
     let precondition = elements(transaction).into_iter().nth(1);
     precondition.is_some_and(|map| *map.kind() != NodeKind::Map(Vec::new()))

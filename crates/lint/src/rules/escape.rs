@@ -1,5 +1,7 @@
 //! `` `line\n` ``: strings in backticks do not support escape sequences.
 
+use std::ops::Range;
+
 use agencysh_syntax::tokens::{Token, TokenKind};
 
 use crate::diagnostic::{Diagnostic, Fix, FixEdit, Hint};
@@ -16,6 +18,10 @@ const SEQUENCES: &[(&str, &str)] = &[
 /// Functions outside `regex` that interpret escape sequences themselves.
 const INTERPRETERS: &[&str] = &["eval", "matches", "parse", "parse_json", "regex"];
 
+/// Reports each part of a string in backticks that seems to contain an escape sequence.
+///
+/// This works on tokens, because the syntax tree does not say how a string was quoted. Interpolations split a string
+/// into several tokens: the first begins with a backtick, and each later one with the `}` that closes an interpolation.
 pub(super) fn check(script: &AnalyzedScript<'_>) -> Vec<Diagnostic> {
     let index = &script.source.index;
     let mut diagnostics = Vec::new();
@@ -23,6 +29,7 @@ pub(super) fn check(script: &AnalyzedScript<'_>) -> Vec<Diagnostic> {
     // The start positions of the strings whose interpolations are still open.
     let mut open = Vec::new();
     for token in index.code.iter().filter(|token| token.kind == TokenKind::String) {
+        // The start of the whole string identifies its node in the syntax tree.
         let start = match token.text(&index.text).chars().next() {
             Some('`') => token.start,
             Some('}') => open.pop().unwrap_or_default(),
@@ -32,7 +39,7 @@ pub(super) fn check(script: &AnalyzedScript<'_>) -> Vec<Diagnostic> {
             open.push(start);
         }
 
-        let edits = edits(token, &index.text);
+        let edits = escape_edits(token, &index.text);
         let Some(first) = edits.first().map(|edit| edit.range.clone()) else {
             continue;
         };
@@ -44,23 +51,27 @@ pub(super) fn check(script: &AnalyzedScript<'_>) -> Vec<Diagnostic> {
             continue;
         }
 
-        let message = format!(
-            "'{}' in backticks is not an escape sequence",
-            &index.text[first.clone()]
-        );
-        let hint = Hint::new(format!("write {}", edits[0].text)).with_fix(Fix {
-            title: "Replace the escape sequences".to_owned(),
-            edits,
-        });
-        let mut diagnostic = script.source.diagnostic("warning.escape", first.start, message);
-        diagnostic.range = first;
-        diagnostics.push(diagnostic.with_hint(hint));
+        diagnostics.push(warning(script, first, edits));
     }
     diagnostics
 }
 
+/// Reports the sequence at `first`, which the first of `edits` replaces. The fix applies all of them.
+fn warning(script: &AnalyzedScript<'_>, first: Range<usize>, edits: Vec<FixEdit>) -> Diagnostic {
+    let sequence = &script.source.index.text[first.clone()];
+    let message = format!("'{sequence}' in backticks is not an escape sequence");
+    let hint = Hint::new(format!("write {}", edits[0].text)).with_fix(Fix {
+        title: "Replace the escape sequences".to_owned(),
+        edits,
+    });
+
+    let mut diagnostic = script.source.diagnostic("warning.escape", first.start, message);
+    diagnostic.range = first;
+    diagnostic.with_hint(hint)
+}
+
 /// Returns the fixes for one part of a string, or none if it seems to use all its backslashes literally.
-fn edits(token: &Token, text: &str) -> Vec<FixEdit> {
+fn escape_edits(token: &Token, text: &str) -> Vec<FixEdit> {
     let mut edits = Vec::new();
     for (offset, _) in token.text(text).match_indices('\\') {
         let start = token.start + offset;
@@ -75,6 +86,7 @@ fn edits(token: &Token, text: &str) -> Vec<FixEdit> {
                 });
             }
             None if text[start..].starts_with("\\${") => {}
+            // Any other sequence, such as `\d`, suggests a regular expression or a path.
             None => return Vec::new(),
         }
     }

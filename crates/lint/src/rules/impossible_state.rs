@@ -56,11 +56,13 @@ const ACCESSORS: &[StateAccessor] = &[
     },
 ];
 
+/// Checks a string literal that is compared with a handle, or with the result of one of the `ACCESSORS`.
 pub(super) fn check(literal: Node<'_>) -> Option<Diagnostic> {
     let NodeKind::String(text) = literal.kind() else {
         return None;
     };
     let other = compared_with(literal)?;
+    // Look through a variable that never changes, as in `let state = server.state();`.
     let call = other.variable().map_or(Some(other), Variable::only_value)?;
 
     check_handle(literal, text, other).or_else(|| check_accessor(literal, text, call))

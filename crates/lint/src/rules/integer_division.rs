@@ -1,4 +1,7 @@
 //! `7 / 2` is 3.
+//!
+//! In JavaScript it is 3.5. But integer division is often intended, so the rule is silent if the surrounding code
+//! suggests that, for example if the quotient is an index.
 
 use crate::diagnostic::{Diagnostic, Fix, Hint};
 use crate::semantic::{Node, NodeKind, RhaiType};
@@ -34,9 +37,11 @@ pub(super) fn check(division: Node<'_>) -> Option<Diagnostic> {
     let ("/", dividend, divisor) = division.binary()? else {
         return None;
     };
-    if !is_integer(divisor) || !(is_integer(dividend) || is_average(dividend, divisor)) {
+    let divides_integers = is_integer(divisor) && (is_integer(dividend) || is_average(dividend, divisor));
+    if !divides_integers {
         return None;
     }
+    // `6 / 2` loses nothing, and `6 / 0` is an error of its own.
     if let (NodeKind::Integer(dividend), NodeKind::Integer(divisor)) = (dividend.kind(), divisor.kind())
         && dividend.checked_rem(*divisor).is_none_or(|remainder| remainder == 0)
     {
@@ -101,7 +106,8 @@ fn is_deliberate(division: Node<'_>, dividend: Node<'_>, divisor: Node<'_>) -> b
     // `n /= 10` is the usual way to strip digits.
     let is_assignment = division.operator().is_none();
 
-    is_scaled || is_assignment || needs_integer(division, true) || has_remainder_by(divisor)
+    let follows_variables = true;
+    is_scaled || is_assignment || needs_integer(division, follows_variables) || has_remainder_by(divisor)
 }
 
 /// Returns whether the script also uses this divisor with `%`: `seconds / 60` and `seconds % 60`.
@@ -111,6 +117,9 @@ fn has_remainder_by(divisor: Node<'_>) -> bool {
 }
 
 /// Returns whether the surrounding code needs an integer, or works just as well with one.
+///
+/// With `follows_variables`, the uses of a variable that receives the value count as well. Only one variable is
+/// followed, so that `n = n / 2` does not recurse forever.
 fn needs_integer(value: Node<'_>, follows_variables: bool) -> bool {
     let Some(parent) = value.parent() else { return false };
     let is_half = value
@@ -128,7 +137,8 @@ fn needs_integer(value: Node<'_>, follows_variables: bool) -> bool {
         NodeKind::Operator(name) => INTEGER_OPERATORS.contains(&name.as_str()),
         NodeKind::Let | NodeKind::Assignment { .. } if follows_variables => {
             let mut variables = parent.declared().chain(parent.child(0).variable());
-            variables.any(|variable| variable.uses().any(|usage| needs_integer(usage, false)))
+            let follows_further = false;
+            variables.any(|variable| variable.uses().any(|usage| needs_integer(usage, follows_further)))
         }
         _ => false,
     }

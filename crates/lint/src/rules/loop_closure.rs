@@ -16,6 +16,7 @@ pub(super) fn check(closure: Node<'_>) -> Option<Diagnostic> {
     let name = variable.name();
     let copy = format!("let {name} = {name};");
     let body = variable.declaration().child(1);
+    // The range of a block is only its opening brace, so the copy becomes the first statement.
     let fix = Fix::insert(body.range().end, format!(" {copy}"));
     let hint = Hint::new(format!(
         "give each iteration its own variable: begin the loop with `{copy}`"
@@ -34,6 +35,8 @@ fn is_shared_loop_variable(node: Node<'_>, closure: Node<'_>) -> bool {
 }
 
 /// Returns whether a value is stored in a variable declared outside the loop, and the loop then continues.
+///
+/// The value is followed through literals and local variables, as in `let job = #{ run: || name }; jobs.push(job);`.
 fn outlives_iteration(value: Node<'_>, for_loop: Node<'_>) -> bool {
     let Some(parent) = value.parent() else { return false };
 
@@ -45,6 +48,7 @@ fn outlives_iteration(value: Node<'_>, for_loop: Node<'_>) -> bool {
         }
         NodeKind::Assignment { .. } | NodeKind::Method(_) if !value.is_first_child() => {
             let root = parent.child(0).root();
+            // An assignment always stores its value, but only a few methods store their argument.
             let stores = parent
                 .method()
                 .is_none_or(|name| matches!(name, "append" | "insert" | "push"));

@@ -8,7 +8,7 @@ use crate::semantic::{Mutation, Node, NodeKind, RhaiType, Variable};
 pub(super) fn check(usage: Node<'_>) -> Option<Diagnostic> {
     let variable = usage.variable()?;
     let change = usage.change()?;
-    let (original, hint) = original(variable, change)?;
+    let (original, hint) = describe_original(variable, change)?;
     if !is_lost(variable, change) && !skips_iteration(variable, change) {
         return None;
     }
@@ -33,7 +33,7 @@ pub(super) fn check(usage: Node<'_>) -> Option<Diagnostic> {
 }
 
 /// Describes the value that a variable is a copy of, and how to change the original instead.
-fn original(variable: Variable<'_>, change: Mutation<'_>) -> Option<(String, String)> {
+fn describe_original(variable: Variable<'_>, change: Mutation<'_>) -> Option<(String, String)> {
     let name = variable.name();
     let declaration = variable.declaration();
 
@@ -73,6 +73,7 @@ fn original(variable: Variable<'_>, change: Mutation<'_>) -> Option<(String, Str
     })
 }
 
+/// Returns whether a variable is the `i` of `for (x, i) in list` or of `for i in 0..n`.
 fn is_counter(variable: Variable<'_>) -> bool {
     let declaration = variable.declaration();
     *declaration.kind() == NodeKind::For
@@ -92,16 +93,17 @@ fn skips_iteration(variable: Variable<'_>, change: Mutation<'_>) -> bool {
 /// Returns whether nothing can read a variable after a change.
 fn is_lost(variable: Variable<'_>, change: Mutation<'_>) -> bool {
     let declaration = variable.declaration();
-    let between = || change.node.ancestors().take_while(|node| !node.contains(declaration));
+    // These are the nodes around the change that the variable outlives.
+    let enclosing_nodes = || change.node.ancestors().take_while(|node| !node.contains(declaration));
 
     // A closure keeps the variables that it captures for its next call.
-    let is_captured = between().any(|node| matches!(node.kind(), NodeKind::Function { .. }));
+    let is_captured = enclosing_nodes().any(|node| matches!(node.kind(), NodeKind::Function { .. }));
     if is_captured || is_read(change) {
         return false;
     }
 
     // Loops and closures may run after the change although they are written before it.
-    let outermost_loop = between()
+    let outermost_loop = enclosing_nodes()
         .filter(|node| matches!(node.kind(), NodeKind::For | NodeKind::Loop))
         .last();
     let may_follow = |usage: Node<'_>| {
@@ -113,7 +115,14 @@ fn is_lost(variable: Variable<'_>, change: Mutation<'_>) -> bool {
         .uses()
         .filter(|usage| !change.node.contains(*usage) && usage.change().is_none_or(is_read));
 
-    !reads.any(may_follow) && change.node.child(0).root().is_plain(change.depth.saturating_sub(1))
+    if reads.any(may_follow) {
+        return false;
+    }
+
+    // An object of `js` is shared, so a change to it is not lost. What matters is the container that is changed,
+    // which is one level above the change: `a.b` in `a.b.c = 1`.
+    let container_depth = change.depth.saturating_sub(1);
+    change.node.child(0).root().is_plain(container_depth)
 }
 
 /// Returns whether a change also reads the variable, as `let last = list.pop();` does.

@@ -79,6 +79,8 @@ pub(crate) fn unknown_name(node: Node<'_>, names: &KnownNames<'_>) -> impl Itera
     diagnostics.extend(unknown_option::check(node, names));
     diagnostics.extend(unknown_property::check(node));
     diagnostics.extend(unknown_variable::check(node, names));
-    diagnostics.retain(|_| !node.is_expected_to_fail());
+    if !diagnostics.is_empty() && node.is_expected_to_fail() {
+        diagnostics.clear();
+    }
     diagnostics.into_iter()
 }

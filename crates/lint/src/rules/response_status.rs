@@ -1,4 +1,6 @@
 //! `response.status` fails, because the status of an HTTP response is its `code`.
+//!
+//! The rule also reports `response.json`, another habit from other HTTP libraries.
 
 use crate::diagnostic::{Diagnostic, Fix, Hint};
 use crate::semantic::{Node, NodeKind};
@@ -30,6 +32,8 @@ pub(super) fn check(member: Node<'_>) -> Option<Diagnostic> {
     Some(member.diagnostic("warning.response_status", message).with_hint(hint))
 }
 
+/// Returns whether a value is certainly an HTTP response, following it through at most `depth` variables and functions.
+/// A function counts only if all of its results are responses.
 fn is_response(value: Node<'_>, depth: usize) -> bool {
     match value.built_in_call() {
         Some((Some("http"), _)) => return true,

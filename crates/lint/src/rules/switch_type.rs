@@ -26,9 +26,11 @@ pub(super) fn check(switch: Node<'_>) -> Option<Diagnostic> {
     )
 }
 
+/// Infers the type of a case from its source text.
 fn literal_type(literal: &str) -> RhaiType {
     match literal.as_bytes() {
         [b'\'', ..] => RhaiType::Char,
+        // This precedes the test for a float, because `e` is also a hexadecimal digit.
         [b'0', b'x' | b'X', ..] => RhaiType::Integer,
         [b'0'..=b'9', ..] if literal.contains(['.', 'e', 'E']) => RhaiType::Float,
         [b'0'..=b'9', ..] => RhaiType::Integer,

@@ -38,6 +38,7 @@ fn only_changes_receiver(call: Node<'_>, method: &str) -> bool {
     changes_receiver(method, arguments) && call.is_dropped()
 }
 
+/// Returns whether a value is a computed result or a part of one, such as `f().list`, rather than part of a variable.
 fn is_temporary(value: Node<'_>) -> bool {
     match value.kind() {
         NodeKind::Member(_) | NodeKind::Index => is_temporary(value.child(0)),

@@ -8,6 +8,7 @@ pub(super) fn check(statement: Node<'_>) -> Option<Diagnostic> {
         return None;
     }
 
+    // These are the expressions in which the `catch` block may end.
     let tails = statement.child(1).tails();
     let value = tails
         .into_iter()
@@ -45,6 +46,8 @@ fn is_value(node: Node<'_>) -> bool {
     }
 }
 
+/// Returns the fix that puts `return` before an expression. The position of `a + b` is that of its operator, so the
+/// start has to be found among its parts.
 fn return_before(value: Node<'_>) -> Option<Fix> {
     let start = value
         .descendants()

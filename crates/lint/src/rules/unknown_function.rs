@@ -9,6 +9,7 @@ use crate::hints::functions::{self, FailedCall};
 use crate::names::KnownNames;
 use crate::semantic::{Node, NodeKind};
 
+/// Checks the name and the number of arguments of a call. The types of the arguments are left to the run.
 pub(crate) fn check(call: Node<'_>, names: &KnownNames<'_>) -> Option<Diagnostic> {
     let is_method = call.method().is_some();
     if is_method && let Some(handle) = call.child(0).handle_type() {
@@ -52,11 +53,14 @@ pub(crate) fn check(call: Node<'_>, names: &KnownNames<'_>) -> Option<Diagnostic
     Some(call.diagnostic("script.unknown_function", message).with_hint(hint))
 }
 
+/// Checks a method call on a handle. Besides its own methods, a handle has the functions of the script, those of the
+/// engine that accept it, and the methods that an import defines for its type.
 fn check_method(call: Node<'_>, handle: &HandleType, names: &KnownNames<'_>) -> Option<Diagnostic> {
     let name = call.method()?;
     let arguments = call.arguments().len();
     // Rhai's keywords, such as `type_of`, have no known arities.
-    names.arities(name, true)?;
+    let is_method = true;
+    names.arities(name, is_method)?;
     let is_scripted = names
         .scripted(name)
         .iter()
@@ -78,7 +82,7 @@ fn check_method(call: Node<'_>, handle: &HandleType, names: &KnownNames<'_>) -> 
     let failed = FailedCall {
         name,
         offset: call.offset(),
-        is_method: true,
+        is_method,
         arguments,
         types: &[handle.name],
     };

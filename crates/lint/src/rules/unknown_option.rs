@@ -6,17 +6,22 @@ use crate::diagnostic::{Diagnostic, Hint};
 use crate::names::KnownNames;
 use crate::semantic::{Node, NodeKind};
 
+/// Checks a map literal that is passed directly to a documented function, in a position where that takes options.
 pub(super) fn check(map: Node<'_>, names: &KnownNames<'_>) -> Vec<Diagnostic> {
     let (NodeKind::Map(keys), Some(call)) = (map.kind(), map.parent()) else {
         return Vec::new();
     };
-    let Some(position) = call.arguments().position(|argument| argument == map) else {
+    let Some(argument_index) = call.arguments().position(|argument| argument == map) else {
         return Vec::new();
     };
     let Some(doc) = call.documented_callee() else {
         return Vec::new();
     };
-    let known: Vec<&str> = doc.options_at(position).iter().map(|option| option.name).collect();
+    let known: Vec<&str> = doc
+        .options_at(argument_index)
+        .iter()
+        .map(|option| option.name)
+        .collect();
     if known.is_empty() || is_imported_method(call, names) {
         return Vec::new();
     }

@@ -13,6 +13,8 @@ pub(crate) struct Mutation<'a> {
 
 impl<'a> Mutation<'a> {
     /// Returns the value that the change may store in the variable.
+    ///
+    /// That is the right side of an assignment, or the last argument of a method. The first child is the target.
     pub(super) fn stored_value(self) -> Option<Node<'a>> {
         self.node.children().skip(1).next_back()
     }
@@ -21,6 +23,7 @@ impl<'a> Mutation<'a> {
 impl<'a> Node<'a> {
     /// Returns the assignment or mutating call whose target starts with this use of a variable.
     pub(crate) fn change(self) -> Option<Mutation<'a>> {
+        // Climb from `a` through `a.b` to `a.b[0]`. The climb ends if `a` is only an index or an argument.
         let mut target = self;
         for depth in 0.. {
             if !target.is_first_child() {

@@ -11,6 +11,7 @@ use super::{Node, NodeKind, RhaiType, Variable};
 /// The namespaces whose functions may return handles, besides the modules of the standard library.
 const NAMESPACES_WITH_HANDLES: &[&str] = &["agency", "cluster", "writer"];
 
+/// What a value is known to be: one handle, or an array of handles of the same type.
 #[derive(Clone, Copy, PartialEq)]
 enum HandleShape {
     Handle(&'static HandleType),
@@ -61,7 +62,11 @@ impl Node<'_> {
     }
 }
 
+/// Traces a value back to the documented call that produced it.
+///
+/// All methods return `None` both for a value that is no handle and for one about which they are not certain.
 struct HandleInference {
+    /// How many more expressions may be visited. This ends the search in recursive functions and cyclic assignments.
     steps_left: usize,
 }
 
@@ -76,6 +81,7 @@ impl HandleInference {
             NodeKind::Index if value.child(1).value_type() != Some(RhaiType::Range) => {
                 self.shape(value.child(0))?.element()
             }
+            // The property `cluster` of a handle is a handle itself.
             NodeKind::Member(name) if name == "cluster" => {
                 self.shape(value.child(0))?.handle()?;
                 type_named(name).map(HandleShape::Handle)
@@ -104,11 +110,13 @@ impl HandleInference {
         Some(first)
     }
 
+    /// Infers the result of a method of a handle, or of an array method that selects from a list of handles.
     fn of_method(&mut self, call: Node<'_>, name: &str) -> Option<HandleShape> {
         match (self.shape(call.child(0))?, name) {
             (HandleShape::Handle(handle), _) => {
                 HandleShape::of_result(methods_of(handle).find(|method| method.name == name)?)
             }
+            // The script has its own function of this name, which may return anything.
             _ if call.callee().is_some() => None,
             (list, "extract" | "filter" | "order_by" | "reversed") => Some(list),
             (list, "find" | "get" | "pop" | "shift") => list.element(),
@@ -116,6 +124,7 @@ impl HandleInference {
         }
     }
 
+    /// Returns the shape of a variable's first value, provided that all later changes preserve it.
     fn of_variable(&mut self, variable: Variable<'_>) -> Option<HandleShape> {
         // Code that asks for the type is prepared for other values, too. `for_each` may replace the elements.
         let mut users = variable.uses().filter_map(Node::parent);
@@ -142,6 +151,7 @@ impl HandleInference {
         Some(shape)
     }
 
+    /// Infers a parameter from the list that its closure iterates over, or else from the arguments of all callers.
     fn of_parameter(&mut self, function: Node<'_>, position: usize) -> Option<HandleShape> {
         if let Some(call) = function.parent()
             && call.method().is_some_and(|method| ITERATING_METHODS.contains(&method))

@@ -1,4 +1,8 @@
 //! Converts Rhai's syntax tree to the nodes of an [`AnalyzedScript`].
+//!
+//! This is a single recursive pass that also resolves variables. A node is always added after its children, and these
+//! in their order. The ids of a subtree are therefore consecutive, which `Node::contains` and `Node::descendants` rely
+//! on.
 
 use std::collections::{HashMap, HashSet};
 
@@ -11,6 +15,7 @@ use rhai::{
 use super::{AnalyzedScript, Name, NodeEntry, NodeId, NodeKind, RhaiType, VariableEntry, VariableId};
 use crate::diagnostic::IndexedSource;
 
+/// Lowers the top level and then each named function. Callers and types are left for `AnalyzedScript::new` to fill in.
 pub(super) fn lower<'a>(source: &'a IndexedSource, ast: &AST) -> AnalyzedScript<'a> {
     let (closures, mut functions): (Vec<_>, Vec<_>) = ast
         .iter_fn_def()
@@ -46,14 +51,17 @@ pub(super) fn lower<'a>(source: &'a IndexedSource, ast: &AST) -> AnalyzedScript<
     lowering.script
 }
 
+/// The state of the pass. Each method that is named after a construct adds its nodes and returns the topmost one.
 struct Lowering<'a, 'ast> {
     script: AnalyzedScript<'a>,
+    /// Rhai turns each closure into a function with a generated name. It is lowered where that name is used.
     closures: HashMap<&'ast str, &'ast Shared<ScriptFuncDef>>,
     /// Variables in scope, innermost last.
     visible: Vec<VariableId>,
 }
 
 impl Lowering<'_, '_> {
+    /// Appends a node and makes it the parent of `children`, which must be the subtrees that were added last.
     fn add(&mut self, kind: NodeKind, position: Position, children: Vec<NodeId>) -> NodeId {
         let nodes = &mut self.script.nodes;
         let id = nodes.len();
@@ -94,6 +102,7 @@ impl Lowering<'_, '_> {
         self.visible.truncate(self.visible.len() - variables.len());
     }
 
+    /// Links the variables from `push_variables` with the node that declares them, and returns that node.
     fn declare(&mut self, node: NodeId, variables: Vec<VariableId>) -> NodeId {
         for variable in &variables {
             self.script.variables[*variable].declaration = node;
@@ -106,6 +115,7 @@ impl Lowering<'_, '_> {
     fn function(&mut self, function: &Shared<ScriptFuncDef>, closure: Option<(Position, usize)>) -> NodeId {
         let (position, captured) = closure.unwrap_or((function.body.start_position(), 0));
         let outer = self.visible.len();
+        // Rhai lists captured variables as leading parameters. Skipping them resolves their uses to the outer scope.
         let parameters = self.push_variables(function.params.iter().skip(captured));
 
         let ScriptFuncPayload::Statements(body) = &function.body;
@@ -188,6 +198,7 @@ impl Lowering<'_, '_> {
     /// Notes the key that an assignment to `map.key` or `map["key"]` creates.
     fn add_key(&mut self, target: NodeId) {
         let nodes = &self.script.nodes;
+        // A member holds its key itself, while an index has it as its second child.
         let last = nodes[target]
             .children
             .get(1)
@@ -197,6 +208,7 @@ impl Lowering<'_, '_> {
         }
     }
 
+    /// Adds a `let` or `const`. The value is lowered first, so that in `let x = x` it refers to the outer variable.
     fn declaration(&mut self, name: &Ident, value: &Expr) -> NodeId {
         let value = self.expression(value);
         let variables = self.push_variables([&name.name]);
@@ -316,6 +328,8 @@ impl Lowering<'_, '_> {
     }
 
     /// Applies the right side of a dot or bracket to a value: Rhai stores `a.b[0].c` as `a.(b[0.c])`.
+    ///
+    /// The result nests to the left instead, as `((a.b)[0]).c`, so that each step has its receiver as its first child.
     fn chain(&mut self, value: NodeId, link: &Expr) -> NodeId {
         let (Expr::Dot(pair, flags, _) | Expr::Index(pair, flags, _)) = link else {
             return value;
@@ -361,6 +375,9 @@ fn leaf(expression: &Expr) -> NodeKind {
 }
 
 /// Returns the name of a closure's function, and the number of variables that it captures: Rhai passes them by `curry`.
+///
+/// A closure without captures is a constant function pointer. One with captures is a block that shares the variables
+/// and then calls `curry(pointer, variables…)`.
 fn closure_of(expression: &Expr) -> Option<(String, usize)> {
     let parts = match expression {
         Expr::Stmt(block) => match block.statements() {

@@ -2,6 +2,10 @@
 //!
 //! Rhai's own tree is made for evaluation. It nests `a.b[0].c()` to the right, keeps closures apart from the place
 //! where they are written, and does not say which declaration a variable belongs to.
+//!
+//! `lowering` builds the model, and this file navigates it. The other modules add queries to `Node`: the type of a
+//! value (`types`, `handles`), where it comes from (`origin`), whether it is used (`values`), and what modifies it
+//! (`changes`).
 
 mod changes;
 mod handles;
@@ -110,6 +114,7 @@ struct VariableEntry {
     value_type: Option<RhaiType>,
 }
 
+/// Owns all nodes and variables of a script. Their ids are indexes into its vectors.
 pub(crate) struct AnalyzedScript<'a> {
     pub(crate) source: &'a IndexedSource,
     nodes: Vec<NodeEntry>,
@@ -163,6 +168,7 @@ impl<'a> AnalyzedScript<'a> {
     }
 }
 
+/// A reference to a statement or an expression. Only nodes of the same script can be compared.
 #[derive(Clone, Copy)]
 pub(crate) struct Node<'a> {
     pub(crate) script: &'a AnalyzedScript<'a>,
@@ -367,6 +373,8 @@ impl<'a> Variable<'a> {
     }
 
     /// Returns the variable's index among the parameters of its function or the variables of its loop.
+    ///
+    /// A declaration always lists its variables, so the search cannot fail.
     pub(crate) fn position(self) -> usize {
         self.declaration()
             .declared()

@@ -2,6 +2,13 @@
 //!
 //! A parameter, or the result of a module's function, may be anything: a shared object of the library `js`, whose
 //! methods are JavaScript's, or a map with closures. Rules that hold only for Rhai's own values check a value's origin.
+//!
+//! A value is *plain* if every way in which it can arise leads back to a literal or to a built-in function outside
+//! `js`. When in doubt, the search answers no.
+//!
+//! A plain array may hold values that are not plain, so each question has a *depth*: the number of members or indexes
+//! between the value at hand and the part in question. Asking about `a.b` at depth 0 means asking about `a` at depth 1,
+//! and if `a` is `#{ b: x }`, about `x` at depth 0.
 
 use super::{Mutation, Node, NodeKind, RhaiType, Variable, VariableId};
 
@@ -45,6 +52,7 @@ fn is_method_of_agency(call: Node<'_>) -> bool {
 /// A search for the origins of a value; it gives up after [`MAX_STEPS`].
 struct OriginSearch {
     steps_left: usize,
+    /// Whether handles count as plain. If not, only built-in functions that are known to return data are accepted.
     allows_handles: bool,
     /// The variables of `let` that the search has reached, each with the depth in question.
     visited: Vec<(VariableId, usize)>,
@@ -53,6 +61,7 @@ struct OriginSearch {
 impl OriginSearch {
     fn is_plain(&mut self, value: Node<'_>, depth: usize) -> bool {
         match value.value_type() {
+            // The type of a container says nothing about its parts, so these are traced below.
             Some(RhaiType::Array | RhaiType::Map) if depth > 0 => {}
             // `()` is a placeholder for a value from elsewhere, as in an overload for an optional parameter.
             Some(RhaiType::Unit) => return false,
@@ -65,6 +74,7 @@ impl OriginSearch {
         self.steps_left -= 1;
 
         match value.kind() {
+            // `depth` is at least 1 here: at depth 0, the type of the literal has decided above.
             NodeKind::Array | NodeKind::Map(_) => value.children().all(|part| self.is_plain(part, depth - 1)),
             NodeKind::Member(_) | NodeKind::Index => self.is_plain(value.child(0), depth + 1),
             NodeKind::Operator(_) => value.children().all(|operand| self.is_plain(operand, depth)),
@@ -76,6 +86,7 @@ impl OriginSearch {
         }
     }
 
+    /// Returns whether the result of a call is plain. A node that is no call is not.
     fn returns_plain(&mut self, call: Node<'_>, depth: usize) -> bool {
         if let Some(function) = call.callee() {
             return function
@@ -87,6 +98,7 @@ impl OriginSearch {
         match call.built_in_call() {
             Some((Some(namespace), name)) if !self.allows_handles => (namespace, name) == ("json", "parse"),
             Some((None, "get")) if !self.allows_handles && is_method_of_agency(call) => true,
+            // A function that takes a callback may pass on whatever that returns.
             Some((Some(namespace), _)) => {
                 namespace != "js" && call.arguments().all(|argument| argument.closure().is_none())
             }
@@ -94,6 +106,7 @@ impl OriginSearch {
                 // `map` always returns an array; only its elements come from the callback.
                 let is_mapped_array = method == "map" && depth == 0;
                 let is_from_receiver = is_mapped_array || !DELEGATING_METHODS.contains(&method);
+                // The result may resemble the receiver, as with `filter`, or be one of its elements, as with `pop`.
                 let receiver = call.child(0);
                 is_from_receiver && self.is_plain(receiver, depth) && self.is_plain(receiver, depth + 1)
             }
@@ -101,6 +114,7 @@ impl OriginSearch {
         }
     }
 
+    /// Returns whether the first value of a variable is plain, and also everything that is stored in it later.
     fn holds_plain(&mut self, variable: Variable<'_>, depth: usize) -> bool {
         let declaration = variable.declaration();
         let begins_plain = match declaration.kind() {
@@ -115,6 +129,14 @@ impl OriginSearch {
             _ => false,
         };
 
+        let Some(changes) = self.traceable_changes(variable) else {
+            return false;
+        };
+        begins_plain && changes.into_iter().all(|change| self.stores_plain(change, depth))
+    }
+
+    /// Returns the changes that may store a value in a variable, or `None` if one of them cannot be traced.
+    fn traceable_changes<'a>(&self, variable: Variable<'a>) -> Option<Vec<Mutation<'a>>> {
         // `set` is not among the changes, since the agency has such a method, too. On a map, it stores its argument.
         let is_container = matches!(
             variable.initial_value().and_then(Node::value_type),
@@ -128,13 +150,16 @@ impl OriginSearch {
             }
             // Through `this`, these can store anything.
             if !self.allows_handles && (method == "for_each" || node.script.may_define(method)) {
-                return false;
+                return None;
             }
         }
-
-        begins_plain && changes.into_iter().all(|change| self.stores_plain(change, depth))
+        Some(changes)
     }
 
+    /// Returns whether a change leaves the parts of its variable at `depth` plain.
+    ///
+    /// `list.push(x)` stores `x` itself, whereas `list.append(x)` stores the elements of `x`, which are one level
+    /// deeper.
     fn stores_plain(&mut self, change: Mutation<'_>, depth: usize) -> bool {
         let stores_parts = matches!(change.node.method(), Some("append" | "fill_with" | "mixin" | "splice"));
         match (change.stored_value(), depth.checked_sub(change.depth)) {
@@ -145,12 +170,15 @@ impl OriginSearch {
         }
     }
 
+    /// Returns whether a function or closure gets only plain values for the parameter with this index.
     fn receives_plain(&mut self, function: Node<'_>, parameter: usize, depth: usize) -> bool {
         if let Some(call) = function.parent()
             && let Some(method) = call.method()
         {
+            if ITERATING_METHODS.contains(&method) {
+                return self.is_plain(call.child(0), depth + 1);
+            }
             match method {
-                _ if ITERATING_METHODS.contains(&method) => return self.is_plain(call.child(0), depth + 1),
                 "reduce" | "reduce_rev" => {
                     return match call.arguments().nth(1) {
                         Some(start) if parameter == 0 => self.is_plain(start, depth),

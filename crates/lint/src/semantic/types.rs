@@ -1,4 +1,6 @@
 //! Infers the types that are certain. Everything else, parameters in particular, has no type.
+//!
+//! The types of variables are computed once and stored. The type of an expression is derived from them on demand.
 
 use agencysh_natives::NAMESPACES;
 
@@ -67,16 +69,20 @@ impl AnalyzedScript<'_> {
 }
 
 impl Variable<'_> {
+    /// Returns the type that a variable has at its declaration.
     fn first_type(self) -> Option<RhaiType> {
         let declaration = self.declaration();
         match declaration.kind() {
             NodeKind::Let => declaration.child(0).value_type(),
             NodeKind::For if self.position() == 0 => declaration.child(0).element_type(),
+            // The second variable of a loop is the index.
             NodeKind::For => Some(RhaiType::Integer),
             _ => None,
         }
     }
 
+    /// Returns whether the stored type of a variable has to be withdrawn: an assignment may give it another one, or its
+    /// first value depends on a variable that has lost its type.
     fn changes_type(self) -> bool {
         let Some(known) = self.entry().value_type else {
             return false;
@@ -84,6 +90,7 @@ impl Variable<'_> {
 
         let assignments = self.changes().filter(|change| change.depth == 0);
         let mut assigned = assignments.map(|change| match change.node.binary() {
+            // `list += x` leaves an array, whatever `x` is.
             Some(("+", ..)) if known == RhaiType::Array => Some(known),
             Some((operator, target, value)) => binary_type(operator, target, value),
             None => change.node.child(1).value_type(),
@@ -93,6 +100,7 @@ impl Variable<'_> {
 }
 
 impl Node<'_> {
+    /// Returns the type that this expression has in every run, or `None` if that is not certain.
     pub(crate) fn value_type(self) -> Option<RhaiType> {
         match self.kind() {
             NodeKind::Integer(_) => Some(RhaiType::Integer),
@@ -140,17 +148,7 @@ impl Node<'_> {
 
         let list = self.variable().map_or(Some(self), Variable::only_value)?;
         if *list.kind() == NodeKind::Array {
-            // Inferring the type of other expressions could require a walk over the whole script.
-            let mut types = list.children().map(|element| {
-                if element.children().len() == 0 {
-                    element.value_type()
-                } else {
-                    None
-                }
-            });
-            let first = types.next()?;
-            let is_uniform = first.is_some() && types.all(|other| other == first);
-            return if is_uniform { first } else { None };
+            return common_element_type(list);
         }
 
         match list.built_in_call()? {
@@ -180,6 +178,23 @@ impl<'a> Node<'a> {
     }
 }
 
+/// Returns the type that all elements of an array literal have, provided that none of them has subexpressions.
+///
+/// Inferring the type of other expressions could require a walk over the whole script.
+fn common_element_type(array: Node<'_>) -> Option<RhaiType> {
+    let mut types = array.children().map(|element| {
+        if element.children().len() == 0 {
+            element.value_type()
+        } else {
+            None
+        }
+    });
+    let first = types.next()?;
+    let is_uniform = first.is_some() && types.all(|other| other == first);
+    if is_uniform { first } else { None }
+}
+
+/// Returns the type of `left operator right`. Only arithmetic depends on the types of the operands.
 fn binary_type(operator: &str, left: Node<'_>, right: Node<'_>) -> Option<RhaiType> {
     match operator {
         "==" | "!=" | "<" | "<=" | ">" | ">=" | "&&" | "||" => return Some(RhaiType::Bool),

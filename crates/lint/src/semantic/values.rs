@@ -1,4 +1,7 @@
 //! Where the values of statements and expressions go.
+//!
+//! `is_used` and `is_dropped` are not opposites, since each is true only if it is certain. The result of a function
+//! that this script never calls, for example, is neither.
 
 use super::{Node, NodeKind};
 
@@ -14,6 +17,10 @@ impl Node<'_> {
         self.is_used_within(MAX_CALLS)
     }
 
+    /// Follows a value outwards until something consumes it, through at most `calls` function results.
+    ///
+    /// The first child of a branch or loop is its condition or subject, which is always used. The value of a branch is
+    /// used only if that of the whole statement is.
     fn is_used_within(self, calls: usize) -> bool {
         let Some(parent) = self.parent() else { return false };
         let is_first = self.is_first_child();
@@ -22,6 +29,7 @@ impl Node<'_> {
             NodeKind::Block => parent.children().next_back() == Some(self) && parent.is_used_within(calls),
             NodeKind::If | NodeKind::Switch | NodeKind::Case => is_first || parent.is_used_within(calls),
             NodeKind::Loop | NodeKind::For => is_first,
+            // Rhai drops the value of a `catch` block.
             NodeKind::Try => is_first && parent.is_used_within(calls),
             NodeKind::Function { .. } => {
                 let collects = |call: &Self| call.method().is_some_and(|name| COLLECTING_METHODS.contains(&name));
