@@ -16,6 +16,7 @@ thread_local! {
     static ENTERED: RefCell<Vec<Credentials>> = const { RefCell::new(Vec::new()) };
 }
 
+/// The set of the whole process, once `share_in_process` has been called. It takes precedence over `ENTERED`.
 static OF_PROGRAM: OnceLock<Credentials> = OnceLock::new();
 
 /// The credentials of a host. Clones are the same set, which is freed with the last of them.
@@ -74,6 +75,7 @@ impl Credentials {
 #[must_use = "the credentials are left at once otherwise"]
 pub struct EnteredCredentials {
     credentials: Credentials,
+    /// Keeps the guard from being `Send`: it has to be dropped on the thread whose `ENTERED` it has changed.
     bound_to_thread: PhantomData<*const ()>,
 }
 
@@ -81,6 +83,7 @@ impl Drop for EnteredCredentials {
     fn drop(&mut self) {
         let _ = ENTERED.try_with(|entered| {
             let mut entered = entered.borrow_mut();
+            // Guards can be dropped in any order, so this set need not be the last one.
             if let Some(index) = entered.iter().rposition(|set| Arc::ptr_eq(&set.0, &self.credentials.0)) {
                 entered.remove(index);
             }

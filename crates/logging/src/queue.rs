@@ -57,6 +57,7 @@ pub struct QueuedLine {
 /// The lines that a host has not logged yet, and the levels that it wants.
 #[derive(Debug, Default)]
 pub struct LogQueue {
+    /// The most verbose `LogLevel` that is wanted, indexed by `LogTopic`. The initial 0 is below even `Fatal`.
     levels: [AtomicU8; LogTopic::ALL.len()],
     /// True if the queue is not empty; can be checked without a lock.
     has_lines: AtomicBool,
@@ -64,6 +65,7 @@ pub struct LogQueue {
     consumer: Mutex<Option<Consumer>>,
 }
 
+/// The thread of the host, and the callback that moves the queued lines to its log.
 #[derive(Clone)]
 struct Consumer {
     thread: ThreadId,
@@ -79,6 +81,7 @@ impl fmt::Debug for Consumer {
 #[derive(Debug, Default)]
 struct LineQueue {
     lines: VecDeque<QueuedLine>,
+    /// The number of lines that were lost to `MAX_LINES` since the last `take`.
     dropped: usize,
 }
 
@@ -105,6 +108,7 @@ impl LogQueue {
 
     /// Lets the host log the lines now, if this is its thread.
     pub fn flush(&self) {
+        // The clone lets the callback run without the lock.
         let consumer = lock(&self.consumer).clone();
         if let Some(consumer) = consumer.filter(|consumer| consumer.thread == thread::current().id()) {
             (consumer.drain)();

@@ -62,9 +62,13 @@ static VALUE_FORMS: LazyLock<Vec<Regex>> = LazyLock::new(|| {
     compile(&[
         // A password in a URL may contain `/` and `@`, but digits and a slash after the colon are a port and a path.
         r#"://([^\s"'`/:@\[]*:(?:[0-9]*[^\s"`0-9/][^\s"`]*|[0-9]+))@"#,
+        // The same without a scheme: `root:pw@host:8529`.
         r#"(?:^|[\s"'`=])([[:word:].-]+:[^\s"'`/:][^\s"'`]*)@[[:word:].-]+:[0-9]"#,
+        // A query parameter: `?token=…`.
         r#"[?&](?<name>[[:word:].-]+)=([^\s"'`&=?]+)"#,
+        // The three parts of a JWT.
         r"(eyJ[[:word:]-]+\.[[:word:]-]+\.[[:word:]-]+)",
+        // A private key in PEM format, which may be cut off.
         r"(?s)BEGIN [A-Z ]*PRIVATE KEY-----(.+?)(?:-----END|$)",
     ])
 });
@@ -72,14 +76,19 @@ static VALUE_FORMS: LazyLock<Vec<Regex>> = LazyLock::new(|| {
 /// The places in source code where a literal is given to a secret name, or to a parameter for credentials.
 static SOURCE_FORMS: LazyLock<Vec<Regex>> = LazyLock::new(|| {
     compile(&[
+        // A key, an assignment or a comparison: `password: "…"`, `token == "…"`.
         &format!(r#"(?<name>[[:word:]-]+)["'`]?[\])]? *(?::|!?=+) *{LITERAL}"#),
+        // An option and its value as two elements of an array.
         &format!(r#"(?<name>--[[:word:].-]+)["'], *{LITERAL}"#),
         // A member or a path is followed by its value, as in `equal(user.password, …)` and `set("App/token", …)`.
         &format!(r#"(?:[./]|[sg]et\(["']|\w\[["'])(?<name>[[:word:]-]+)["'`]?[\])]?, *{LITERAL}"#),
+        // `--name=value` in double quotes, in single quotes, and inside a longer command line.
         r#""(?<name>--[[:word:].-]+)=((?:[^"\\\n]|\\.)+)""#,
         r"'(?<name>--[[:word:].-]+)=((?:[^'\\\n]|\\.)+)'",
         r#"(?<name>--[[:word:].-]+)=([^\s"'`]+)"#,
+        // `--section.name value` inside a command line.
         r#"(?<name>--[[:word:]]+\.[[:word:]-]+) ([[:word:]][^\s"'`]*)(?:["'`]| -)"#,
+        // Credentials that are passed by position, such as the fourth and sixth argument of `reconnect`.
         &format!(r"reconnect(?:Retry)?\((?:{ARGUMENT}){{3}}{LITERAL}"),
         &format!(r"reconnect(?:Retry)?\((?:{ARGUMENT}){{5}}{LITERAL}"),
         &format!(r"(?:create_user|isValid|users\W{{1,3}}(?:save|update|replace))\({ARGUMENT}{LITERAL}"),
@@ -112,14 +121,22 @@ pub fn register(credential: &str) {
 /// Case, `-` and `_` do not matter, and neither does the section of an option such as `server.jwt-secret`. The key
 /// of a transaction, such as `/app/password`, has the name of its last segment.
 pub fn is_secret_name(name: &str) -> bool {
-    let own = match name.split_once('.') {
-        Some((section, own)) if section.starts_with("--") || ["database", "server"].contains(&section) => own,
-        _ if !name.starts_with('-') => name.trim_end_matches('/').rsplit('/').next().unwrap_or(name),
-        _ => name,
-    };
-    let letters = own.bytes().filter(|byte| !b"-_".contains(byte));
+    let letters = unqualified_name(name).bytes().filter(|byte| !b"-_".contains(byte));
     let letters = letters.map(|byte| byte.to_ascii_lowercase());
     SECRET_NAMES.iter().any(|secret| letters.clone().eq(secret.bytes()))
+}
+
+/// Strips the section from the name of an option, and the parents from a path.
+fn unqualified_name(name: &str) -> &str {
+    if let Some((section, option)) = name.split_once('.')
+        && (section.starts_with("--") || ["database", "server"].contains(&section))
+    {
+        return option;
+    }
+    if name.starts_with('-') {
+        return name;
+    }
+    name.trim_end_matches('/').rsplit('/').next().unwrap_or(name)
 }
 
 /// Replaces the credentials of the current host, and values with the form of a secret, with [`MASK`].
@@ -204,8 +221,10 @@ fn mask_forms(forms: &[Regex], text: String, replacement: &str) -> String {
         .fold(text, |text, form| mask_form(form, &text, replacement))
 }
 
+/// Replaces the secret in each match of one pattern, and keeps the rest of the match.
 fn mask_form(form: &Regex, text: &str, replacement: &str) -> String {
     let mut masked = String::new();
+    // The text before `copied` has been written to `masked`. The search resumes at `position`, which may be further on.
     let mut copied = 0;
     let mut position = 0;
     while let Some(found) = form.captures_at(text, position) {
