@@ -1,4 +1,8 @@
 //! Completion.
+//!
+//! The text before the cursor decides what is offered: the items of a module after `::`, members after a dot, modules
+//! in an import, the keys in a map of options, and otherwise all visible names. The editor filters the list by what has
+//! been typed.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -12,7 +16,7 @@ use agencysh_syntax::tokens::KEYWORDS;
 use lsp_types::{CompletionItem, CompletionItemKind, InsertTextFormat, Range, TextEdit};
 
 use crate::protocol::{Positions, markdown};
-use crate::reference::{REFERENCE, function_doc};
+use crate::reference::{NO_MODULE, REFERENCE, function_doc};
 use crate::types::{Inference, map_keys};
 use crate::workspace::{Document, Workspace};
 
@@ -68,12 +72,13 @@ impl Workspace {
             CursorContext::Name => match Inference::new(index).option_keys(start) {
                 Some(keys) => keys
                     .into_iter()
-                    .map(|key| plain(key, CompletionItemKind::Field))
+                    .map(|key| plain_candidate(key, CompletionItemKind::Field))
                     .collect(),
                 None => names(index, start),
             },
         };
 
+        // Overloads and shadowed names are offered once, as their first candidate.
         let mut seen = BTreeSet::new();
         items.retain(|item| seen.insert(item.label.clone()));
 
@@ -89,25 +94,25 @@ impl Workspace {
     fn module_items(&self, document: &Document, module: &str) -> Vec<CompletionCandidate> {
         if let Some(imported) = self.imported(document, module) {
             let exports = imported.index.exports();
-            return exports.map(|export| declared(export, module)).collect();
+            return exports.map(|export| declared_candidate(export, module)).collect();
         }
         if module == "global" {
             let declarations = document.index.declarations.iter();
             return declarations
                 .filter(|declaration| declaration.is_global && declaration.kind == DeclarationKind::Constant)
-                .map(|constant| declared(constant, ""))
+                .map(|constant| declared_candidate(constant, NO_MODULE))
                 .collect();
         }
 
-        let functions = functions_of(module).map(|doc| native(doc, CompletionItemKind::Function));
+        let functions = functions_of(module).map(|doc| native_candidate(doc, CompletionItemKind::Function));
         let constants = constants(module).into_iter().flatten();
         functions
-            .chain(constants.map(|name| plain(name, CompletionItemKind::Constant)))
+            .chain(constants.map(|name| plain_candidate(name, CompletionItemKind::Constant)))
             .collect()
     }
 }
 
-fn plain(label: impl Into<String>, kind: CompletionItemKind) -> CompletionCandidate {
+fn plain_candidate(label: impl Into<String>, kind: CompletionItemKind) -> CompletionCandidate {
     CompletionCandidate {
         label: label.into(),
         kind,
@@ -116,24 +121,24 @@ fn plain(label: impl Into<String>, kind: CompletionItemKind) -> CompletionCandid
     }
 }
 
-fn native(doc: &NativeDoc, kind: CompletionItemKind) -> CompletionCandidate {
+fn native_candidate(doc: &NativeDoc, kind: CompletionItemKind) -> CompletionCandidate {
     CompletionCandidate {
         function: Some((doc.signature.clone(), doc.to_markdown())),
-        ..plain(&doc.name, kind)
+        ..plain_candidate(&doc.name, kind)
     }
 }
 
 /// A declaration of a script or of a module.
-fn declared(declaration: &Declaration, module: &str) -> CompletionCandidate {
+fn declared_candidate(declaration: &Declaration, module: &str) -> CompletionCandidate {
     let kind = match &declaration.kind {
         DeclarationKind::Function { .. } => {
-            return native(&function_doc(declaration, module), CompletionItemKind::Function);
+            return native_candidate(&function_doc(declaration, module), CompletionItemKind::Function);
         }
         DeclarationKind::Constant => CompletionItemKind::Constant,
         DeclarationKind::Import { .. } => CompletionItemKind::Module,
         DeclarationKind::Parameter | DeclarationKind::Variable => CompletionItemKind::Variable,
     };
-    plain(&declaration.name, kind)
+    plain_candidate(&declaration.name, kind)
 }
 
 /// Methods and keys of the value before the dot.
@@ -141,29 +146,9 @@ fn members(index: &ScriptIndex, receiver: &Receiver<'_>, start: usize) -> Vec<Co
     // The index just after the tokens that precede the dot.
     let end = index.code.partition_point(|token| token.end <= start).saturating_sub(1);
     let receiver_type = Inference::new(index).type_before(end);
-    let variable = match receiver {
-        Receiver::Variable { name, keys } if keys.is_empty() => {
-            index.visible_at(start).find(|variable| variable.name == *name)
-        }
-        _ => None,
-    };
-
     let mut keys: BTreeSet<&str> = BTreeSet::new();
     if receiver_type.as_deref().is_none_or(|name| name == "map") {
-        let own = match variable {
-            Some(variable) if !variable.value.is_empty() => map_keys(index, variable.value.start),
-            _ => Vec::new(),
-        };
-        // For other maps, offer every key that the script uses anywhere.
-        let used = index.names.iter().filter_map(|name| match &name.target {
-            NameTarget::Key(key) if name.range.end != start && !name.range.contains(&start) => Some(key.as_str()),
-            _ => None,
-        });
-        if own.is_empty() {
-            keys.extend(used);
-        } else {
-            keys.extend(own);
-        }
+        keys.extend(likely_keys(index, receiver, start));
     }
 
     if let Some(handle) = receiver_type.as_deref().and_then(handle::type_named) {
@@ -173,15 +158,37 @@ fn members(index: &ScriptIndex, receiver: &Receiver<'_>, start: usize) -> Vec<Co
     // Editors order by `sort_text`: keys come first, and the functions of the script come last.
     let keys = keys.into_iter().map(|key| CompletionCandidate {
         sort_text: Some(format!("0{key}")),
-        ..plain(key, CompletionItemKind::Field)
+        ..plain_candidate(key, CompletionItemKind::Field)
     });
     let methods = REFERENCE.methods(receiver_type.as_deref()).into_iter();
-    let methods = methods.map(|doc| native(doc, CompletionItemKind::Method));
+    let methods = methods.map(|doc| native_candidate(doc, CompletionItemKind::Method));
     let own = index.functions().map(|function| CompletionCandidate {
         sort_text: Some(format!("~{}", function.name)),
-        ..declared(function, "")
+        ..declared_candidate(function, NO_MODULE)
     });
     keys.chain(methods).chain(own).collect()
+}
+
+/// Returns the keys to offer for a receiver that may be a map. `start` is the offset of the word being completed.
+fn likely_keys<'a>(index: &'a ScriptIndex, receiver: &Receiver<'_>, start: usize) -> Vec<&'a str> {
+    // A variable that is initialized with a map literal has the keys of that literal.
+    if let Receiver::Variable { name, keys } = receiver
+        && keys.is_empty()
+        && let Some(variable) = index.visible_at(start).find(|variable| variable.name == *name)
+        && !variable.value.is_empty()
+    {
+        let literal_keys = map_keys(index, variable.value.start);
+        if !literal_keys.is_empty() {
+            return literal_keys;
+        }
+    }
+
+    // For other maps, offer every key that the script uses anywhere, except for the one being typed.
+    let used = index.names.iter().filter_map(|name| match &name.target {
+        NameTarget::Key(key) if name.range.end != start && !name.range.contains(&start) => Some(key.as_str()),
+        _ => None,
+    });
+    used.collect()
 }
 
 /// Modules of the standard library, and scripts beside the document.
@@ -189,7 +196,9 @@ fn modules(document: &Path) -> Vec<CompletionCandidate> {
     let names = stdlib::public_module_names()
         .into_iter()
         .chain(sibling_scripts(document));
-    names.map(|name| plain(name, CompletionItemKind::Module)).collect()
+    names
+        .map(|name| plain_candidate(name, CompletionItemKind::Module))
+        .collect()
 }
 
 /// The names of the other scripts in a document's directory, without their extension.
@@ -214,17 +223,23 @@ fn sibling_scripts(document: &Path) -> Vec<String> {
 
 /// Variables, functions, modules and keywords.
 fn names(index: &ScriptIndex, offset: usize) -> Vec<CompletionCandidate> {
-    let variables = index.visible_at(offset).map(|variable| declared(variable, ""));
-    let functions = index.functions().map(|function| declared(function, ""));
+    let variables = index
+        .visible_at(offset)
+        .map(|variable| declared_candidate(variable, NO_MODULE));
+    let functions = index
+        .functions()
+        .map(|function| declared_candidate(function, NO_MODULE));
     let native_functions = REFERENCE
         .global_functions()
-        .map(|doc| native(doc, CompletionItemKind::Function));
+        .map(|doc| native_candidate(doc, CompletionItemKind::Function));
     let namespaces = namespaces().iter().copied();
-    let keywords = KEYWORDS.iter().map(|word| plain(*word, CompletionItemKind::Keyword));
+    let keywords = KEYWORDS
+        .iter()
+        .map(|word| plain_candidate(*word, CompletionItemKind::Keyword));
     variables
         .chain(functions)
         .chain(native_functions)
-        .chain(namespaces.map(|name| plain(name, CompletionItemKind::Module)))
+        .chain(namespaces.map(|name| plain_candidate(name, CompletionItemKind::Module)))
         .chain(keywords)
         .collect()
 }

@@ -65,6 +65,7 @@ fn check(host: &dyn ScriptChecker, path: &Path, index: &ScriptIndex) -> Vec<Diag
     diagnostics
 }
 
+/// Converts a finding. An error inside an imported module is shown at the import, with a link to its real location.
 fn lsp_diagnostic(path: &Path, index: &ScriptIndex, diagnostic: &Diagnostic) -> lsp_types::Diagnostic {
     let error = &diagnostic.error;
     let mut message = error.message.clone();
@@ -102,6 +103,7 @@ fn lsp_diagnostic(path: &Path, index: &ScriptIndex, diagnostic: &Diagnostic) -> 
     }
 }
 
+/// Converts a location, which counts lines and characters from 1, to the protocol's lines and UTF-16 units from 0.
 fn lsp_location(location: &Location) -> Option<lsp_types::Location> {
     let before = location
         .text

@@ -5,7 +5,7 @@ use agencysh_syntax::index::{Declaration, DeclarationKind, NameTarget, NameUse};
 use lsp_types::{ActiveParameter, Hover, ParameterInformation, SignatureHelp, SignatureInformation};
 
 use crate::protocol::{Positions, markdown};
-use crate::reference::{REFERENCE, function_doc};
+use crate::reference::{NO_MODULE, REFERENCE, function_doc};
 use crate::types::Inference;
 use crate::workspace::{Document, Workspace};
 
@@ -14,6 +14,7 @@ impl Workspace {
         let index = &document.index;
         let name = index.name_at(offset)?;
         let docs = self.documentation(document, name);
+        // Of several overloads, prefer one that has a comment.
         let documented = docs.iter().find(|doc| !doc.summary.is_empty()).or(docs.first());
         let text = match documented {
             Some(doc) => doc.to_markdown(),
@@ -30,7 +31,7 @@ impl Workspace {
     fn describe(&self, document: &Document, target: &NameTarget) -> Option<String> {
         let index = &document.index;
         match target {
-            NameTarget::Local(declaration) => Some(self.variable(document, &index.declarations[*declaration])),
+            NameTarget::Local(declaration) => Some(self.describe_variable(document, &index.declarations[*declaration])),
             NameTarget::ModuleItem { module, name } if index.import_path(module).is_none() => {
                 if constants(module)?.contains(name) {
                     Some(format!("`{module}::{name}`"))
@@ -57,7 +58,7 @@ impl Workspace {
         match &name.target {
             NameTarget::Function(function) => index
                 .functions_named(function)
-                .map(|overload| function_doc(overload, ""))
+                .map(|overload| function_doc(overload, NO_MODULE))
                 .collect(),
             NameTarget::ModuleItem { module, name } => match self.imported(document, module) {
                 Some(imported) => {
@@ -66,6 +67,7 @@ impl Workspace {
                 }
                 None => functions_of(module).filter(|doc| doc.name == *name).cloned().collect(),
             },
+            // The script does not declare the name, so it is built in: a method after a dot, and otherwise a function.
             NameTarget::Unknown(function) => {
                 let at = index.code.partition_point(|token| token.end <= name.range.start);
                 match at.checked_sub(1) {
@@ -84,7 +86,8 @@ impl Workspace {
         }
     }
 
-    fn variable(&self, document: &Document, declaration: &Declaration) -> String {
+    /// Returns a declaration as Markdown, with its type if that is evident. An import comes with its module's header.
+    fn describe_variable(&self, document: &Document, declaration: &Declaration) -> String {
         let name = &declaration.name;
         let keyword = match &declaration.kind {
             DeclarationKind::Import { path } => {
@@ -118,6 +121,7 @@ impl Workspace {
             return None;
         }
 
+        // Highlight the first overload that has room for the argument being typed, or else the very first.
         let active = docs.iter().position(|doc| doc.signature.parameters.len() > given);
         Some(SignatureHelp {
             signatures: docs.iter().map(signature).collect(),

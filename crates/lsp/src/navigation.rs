@@ -25,6 +25,7 @@ pub(crate) enum RenameSymbolError {
 }
 
 impl Workspace {
+    /// Returns where the name at an offset is declared. A use of an import's alias leads to the module itself.
     pub(crate) fn definition(&self, document: &Document, offset: usize) -> Vec<Location> {
         let index = &document.index;
         let Some(name) = index.name_at(offset) else {
@@ -42,7 +43,7 @@ impl Workspace {
             },
             NameTarget::Function(function) => {
                 let overloads = index.functions_named(function).collect();
-                let called = called(overloads, index.argument_count(&name.range));
+                let called = called_overloads(overloads, index.argument_count(&name.range));
                 called
                     .into_iter()
                     .map(|overload| location(&document.uri, index, &overload.range))
@@ -56,7 +57,7 @@ impl Workspace {
                     return Vec::new();
                 };
                 let overloads = imported.index.exports().filter(|export| export.name == *item).collect();
-                let called = called(overloads, index.argument_count(&name.range));
+                let called = called_overloads(overloads, index.argument_count(&name.range));
                 called
                     .into_iter()
                     .map(|overload| location(&uri, &imported.index, &overload.range))
@@ -86,6 +87,9 @@ impl Workspace {
     }
 
     /// All uses of the name at an offset, with its declaration.
+    ///
+    /// The uses in the declaring script come first. That is this document or, for `module::item`, the imported module.
+    /// They are followed by the uses in all scripts that import the declaring one.
     fn script_references(&self, document: &Document, offset: usize) -> Vec<ScriptRanges> {
         let index = &document.index;
         let Some(name) = index.name_at(offset) else {
@@ -165,7 +169,7 @@ impl Workspace {
 
         let mut edits = Vec::new();
         for ScriptRanges { uri, index, ranges } in self.script_references(document, offset) {
-            if let Some(line) = conflict(&index, &ranges, new_name) {
+            if let Some(line) = conflicting_line(&index, &ranges, new_name) {
                 let name = new_name.to_owned();
                 return Err(RenameSymbolError::Conflict { name, line });
             }
@@ -200,7 +204,7 @@ fn is_valid_name(name: &str) -> bool {
 }
 
 /// Returns the overloads that take this number of arguments, or all of them if none does.
-fn called(overloads: Vec<&Declaration>, arguments: Option<usize>) -> Vec<&Declaration> {
+fn called_overloads(overloads: Vec<&Declaration>, arguments: Option<usize>) -> Vec<&Declaration> {
     let mut matching = overloads.clone();
     matching.retain(|overload| match &overload.kind {
         DeclarationKind::Function { parameters, .. } => arguments.is_none_or(|given| given == parameters.len()),
@@ -210,7 +214,8 @@ fn called(overloads: Vec<&Declaration>, arguments: Option<usize>) -> Vec<&Declar
 }
 
 /// Tries out a rename of these ranges, and returns a line on which it would change the meaning of a name.
-fn conflict(index: &ScriptIndex, ranges: &[Range<usize>], new_name: &str) -> Option<usize> {
+fn conflicting_line(index: &ScriptIndex, ranges: &[Range<usize>], new_name: &str) -> Option<usize> {
+    // Apply the rename, and note where each new name starts. This relies on the ranges being in source order.
     let mut text = String::with_capacity(index.text.len());
     let mut starts = BTreeSet::new();
     let mut end = 0;
@@ -223,6 +228,7 @@ fn conflict(index: &ScriptIndex, ranges: &[Range<usize>], new_name: &str) -> Opt
     text.push_str(&index.text[end..]);
     let renamed = ScriptIndex::new(text);
 
+    // Find out what the new names refer to now.
     let mut targets: Vec<&NameTarget> = Vec::new();
     for start in &starts {
         let target = &renamed.name_at(*start)?.target;

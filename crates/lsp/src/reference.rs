@@ -8,6 +8,9 @@ use agencysh_natives::language_reference::{language_reference, methods_by_type};
 use agencysh_natives::reference::{NativeDoc, Signature, module_reference, reference};
 use agencysh_syntax::index::{Declaration, DeclarationKind};
 
+/// The module name of a function that the script itself defines, and therefore calls without a prefix.
+pub(crate) const NO_MODULE: &str = "";
+
 pub(crate) static REFERENCE: LazyLock<FunctionReference> = LazyLock::new(|| FunctionReference {
     functions: reference()
         .iter()
@@ -45,6 +48,7 @@ impl FunctionReference {
     /// Methods of a value, one for each name; all methods if its type is unknown.
     pub(crate) fn methods(&self, value_type: Option<&str>) -> Vec<&NativeDoc> {
         let names = value_type.and_then(|value_type| self.methods.get(value_type));
+        // A type that Rhai does not list is one of the host's, such as a handle. Rhai's methods are not offered for it.
         let is_native = value_type.is_some() && names.is_none();
         let of_language = self
             .language
@@ -66,6 +70,8 @@ impl FunctionReference {
 }
 
 /// The documentation of a function of a script or module.
+///
+/// If its comment has no signature, one is derived from the parameters. `module` is its alias, or `NO_MODULE`.
 pub(crate) fn function_doc(function: &Declaration, module: &str) -> NativeDoc {
     let mut doc = NativeDoc::parse(module, &function.name, &function.comment);
     if doc.signature.is_empty()

@@ -1,4 +1,8 @@
 //! Handles the requests of an editor.
+//!
+//! Three threads share the work. One reads messages ahead, the calling thread owns the workspace and answers requests
+//! in order, and a third checks documents, so that a slow check does not delay a response. All of them write through
+//! the same `MessageWriter`.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io::{BufRead, Write};
@@ -58,13 +62,13 @@ pub fn serve(
     };
 
     let mut queue = VecDeque::new();
-    while let Some(message) = next(&messages, &mut queue, &server.output) {
+    while let Some(message) = next_uncancelled(&messages, &mut queue, &server.output) {
         match message {
             Message::Request(request) => server.respond(request),
             Message::Notification(notification) if notification.method == "exit" => break,
             Message::Notification(notification) => {
                 // Notifications have no response; a panic has been reported to stderr.
-                let _ = catch_unwind(AssertUnwindSafe(|| server.notification(&notification)));
+                let _ = catch_unwind(AssertUnwindSafe(|| server.handle_notification(&notification)));
             }
             // The server sends no requests.
             Message::Response(_) => {}
@@ -96,7 +100,13 @@ fn read_messages(mut input: impl BufRead, sender: &Sender<Message>, output: &Mes
 }
 
 /// The next message; `None` at the end of the input. Cancelled requests get their response at once.
-fn next(messages: &Receiver<Message>, queue: &mut VecDeque<Message>, output: &MessageWriter) -> Option<Message> {
+///
+/// Everything that has arrived is first moved to `queue`, where a cancellation can still find its request.
+fn next_uncancelled(
+    messages: &Receiver<Message>,
+    queue: &mut VecDeque<Message>,
+    output: &MessageWriter,
+) -> Option<Message> {
     if queue.is_empty() {
         queue.push_back(messages.recv().ok()?);
     }
@@ -149,6 +159,7 @@ struct CheckJob {
 /// Checks the newest version of each document.
 fn check_documents(host: &dyn ScriptChecker, jobs: &Receiver<CheckJob>, output: &MessageWriter) {
     while let Ok(first) = jobs.recv() {
+        // A later job for a document replaces the earlier one in the map, so outdated versions are skipped.
         let newest: BTreeMap<String, CheckJob> = std::iter::once(first)
             .chain(jobs.try_iter())
             .map(|job| (job.uri.clone(), job))
@@ -173,6 +184,7 @@ fn check_documents(host: &dyn ScriptChecker, jobs: &Receiver<CheckJob>, output: 
     }
 }
 
+/// The protocol's life cycle. Requests about documents are allowed only between `initialize` and `shutdown`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum SessionPhase {
     Started,
@@ -192,7 +204,7 @@ struct LanguageServer {
 impl LanguageServer {
     /// Sends the response to a request, even if its handler panics.
     fn respond(&mut self, Request { id, method, params }: Request) {
-        let result = catch_unwind(AssertUnwindSafe(|| self.request(&method, &params)))
+        let result = catch_unwind(AssertUnwindSafe(|| self.handle_request(&method, &params)))
             .unwrap_or_else(|_| Err((ErrorCode::InternalError, "internal error".to_owned())));
 
         let response = match result {
@@ -202,7 +214,7 @@ impl LanguageServer {
         self.output.send(response);
     }
 
-    fn request(&mut self, method: &str, params: &Value) -> RequestResult {
+    fn handle_request(&mut self, method: &str, params: &Value) -> RequestResult {
         match (self.phase, method) {
             (SessionPhase::Started, "initialize") => self.initialize(params),
             (SessionPhase::Started, _) => {
@@ -225,27 +237,27 @@ impl LanguageServer {
         let workspace = &self.workspace;
         Ok(match method {
             "textDocument/completion" => {
-                let (document, offset) = self.at(params)?;
+                let (document, offset) = self.cursor(params)?;
                 json!(workspace.completion(document, offset, self.has_snippets))
             }
             "textDocument/hover" => {
-                let (document, offset) = self.at(params)?;
+                let (document, offset) = self.cursor(params)?;
                 json!(workspace.hover(document, offset))
             }
             "textDocument/signatureHelp" => {
-                let (document, offset) = self.at(params)?;
+                let (document, offset) = self.cursor(params)?;
                 json!(workspace.signature_help(document, offset))
             }
             "textDocument/definition" => {
-                let (document, offset) = self.at(params)?;
+                let (document, offset) = self.cursor(params)?;
                 json!(workspace.definition(document, offset))
             }
             "textDocument/references" => {
-                let (document, offset) = self.at(params)?;
+                let (document, offset) = self.cursor(params)?;
                 json!(workspace.references(document, offset))
             }
             "textDocument/documentHighlight" => {
-                let (Document { index, .. }, offset) = self.at(params)?;
+                let (Document { index, .. }, offset) = self.cursor(params)?;
                 let name = index.name_at(offset);
                 let ranges = name.into_iter().flat_map(|name| index.references(&name.target));
                 ranges
@@ -253,12 +265,12 @@ impl LanguageServer {
                     .collect()
             }
             "textDocument/prepareRename" => {
-                let (document, offset) = self.at(params)?;
+                let (document, offset) = self.cursor(params)?;
                 let range = workspace.prepare_rename(document, offset).map_err(failed)?;
                 json!(document.index.lsp_range(&range))
             }
             "textDocument/rename" => {
-                let (document, offset) = self.at(params)?;
+                let (document, offset) = self.cursor(params)?;
                 let new_name: String = parameter(params, "/newName")?;
                 json!(workspace.rename(document, offset, &new_name).map_err(failed)?)
             }
@@ -287,25 +299,27 @@ impl LanguageServer {
         })
     }
 
-    fn notification(&mut self, Notification { method, params }: &Notification) -> RequestResult<()> {
+    /// Keeps the workspace in step with the editor, and queues the checks that this calls for. Ignores unknown methods.
+    fn handle_notification(&mut self, Notification { method, params }: &Notification) -> RequestResult<()> {
         match method.as_str() {
             "textDocument/didOpen" => self.update(params, parameter(params, "/textDocument/text")?)?,
             "textDocument/didChange" => {
                 // The server has requested the full text of each version.
                 let changes = params["contentChanges"].as_array();
+                // Without a change this is `null`, for which `parameter` reports the missing text.
                 let change = changes.and_then(|changes| changes.last()).unwrap_or_default();
                 self.update(params, parameter(change, "/text")?)?;
             }
             "textDocument/didClose" => {
                 let uri = document_uri(params)?;
                 self.workspace.close(&uri);
-                self.check(CheckJob { uri, document: None });
+                self.queue_check(CheckJob { uri, document: None });
             }
             // Other documents may import the saved one.
             "textDocument/didSave" => {
                 for document in self.workspace.documents() {
                     let uri = document.uri.clone();
-                    self.check(CheckJob {
+                    self.queue_check(CheckJob {
                         uri,
                         document: Some(document.clone()),
                     });
@@ -321,14 +335,14 @@ impl LanguageServer {
         let version = parameter(params, "/textDocument/version")?;
 
         let document = self.workspace.update(uri.clone(), version, text).clone();
-        self.check(CheckJob {
+        self.queue_check(CheckJob {
             uri,
             document: Some(document),
         });
         Ok(())
     }
 
-    fn check(&self, job: CheckJob) {
+    fn queue_check(&self, job: CheckJob) {
         // Sending fails only if the checking thread has ended, which happens when the server does.
         let _ = self.checks.send(job);
     }
@@ -341,7 +355,7 @@ impl LanguageServer {
     }
 
     /// The document of a request, and the offset of its position.
-    fn at(&self, params: &Value) -> RequestResult<(&Document, usize)> {
+    fn cursor(&self, params: &Value) -> RequestResult<(&Document, usize)> {
         let document = self.document(params)?;
         Ok((document, document.index.offset(parameter(params, "/position")?)))
     }

@@ -4,8 +4,10 @@ use std::io::{BufRead, Read};
 
 use lsp_server::Message;
 
+/// The body is allocated before it is read, so a corrupt length must not be trusted.
 const MAX_MESSAGE_BYTES: usize = 256 << 20;
 
+/// A longer header line is read in pieces of this size.
 const MAX_HEADER_BYTES: u64 = 64 << 10;
 
 /// The name of the length header, in lower case.
@@ -30,6 +32,9 @@ pub(crate) fn next_message(input: &mut impl BufRead) -> Option<Result<Message, I
             .take(MAX_HEADER_BYTES)
             .read_until(b'\n', &mut line)
             .ok()?;
+        if count == 0 {
+            return None;
+        }
         let line = String::from_utf8_lossy(&line).to_ascii_lowercase();
 
         // If the previous message had a wrong length, its remainder precedes the header on this line.
@@ -37,10 +42,9 @@ pub(crate) fn next_message(input: &mut impl BufRead) -> Option<Result<Message, I
             length = line[header + LENGTH_HEADER.len()..].trim().parse().ok();
         }
 
-        match line.trim() {
-            "" if count == 0 => return None,
-            "" => break,
-            _ => {}
+        // An empty line separates the headers from the body.
+        if line.trim().is_empty() {
+            break;
         }
     }
 

@@ -1,4 +1,8 @@
 //! Types of expressions, where they are evident from the source.
+//!
+//! A script that is being typed rarely parses, so this works on tokens, backwards from the end of an operand. An
+//! *operand* is a literal or a name with any members, calls and indexes, such as `a.b(1)[2]`. Parameters named `last`,
+//! `open` and `at` are indexes of tokens, and `steps` is what remains of `MAX_STEPS`.
 
 use agencysh_natives::handle;
 use agencysh_natives::reference::{NativeDoc, element_type, functions_of, module_reference};
@@ -6,7 +10,7 @@ use agencysh_syntax::cursor::{self, Receiver};
 use agencysh_syntax::index::{Declaration, NameTarget, ScriptIndex};
 use agencysh_syntax::tokens::TokenKind;
 
-use crate::reference::{REFERENCE, function_doc, result_type};
+use crate::reference::{NO_MODULE, REFERENCE, function_doc, result_type};
 
 /// Maximum number of variables that a type is followed through.
 const MAX_STEPS: usize = 8;
@@ -55,6 +59,7 @@ impl<'a> Inference<'a> {
         Some(keys)
     }
 
+    /// Returns the type of a declaration's value, provided that it has one and that this is a single operand.
     fn value_type(&self, declaration: &Declaration, steps: usize) -> Option<String> {
         let value = declaration.value.clone();
         let last = value.end.checked_sub(1)?;
@@ -69,12 +74,14 @@ impl<'a> Inference<'a> {
         self.operand_type(last, steps)
     }
 
+    /// Returns the type of the operand that ends with the token `last`.
     fn operand_type(&self, last: usize, steps: usize) -> Option<String> {
         let index = self.index;
         let steps = steps.checked_sub(1)?;
         let token = index.code.get(last)?;
         let text = index.token(last);
 
+        // A variable of the script shadows one of the REPL.
         let receiver = cursor::receiver(&index.text, &index.code[..=last]);
         if let Receiver::Variable { name, .. } = &receiver
             && !index
@@ -95,6 +102,7 @@ impl<'a> Inference<'a> {
                 NameTarget::Local(declaration) => return self.value_type(&index.declarations[*declaration], steps),
                 // A property such as `server.cluster` is named after its type.
                 NameTarget::Key(key) if key == "cluster" => {
+                    // This holds only if the operand before the dot is a handle.
                     handle::type_named(&self.operand_type(last.checked_sub(2)?, steps)?)?;
                     handle::type_named(key)?.name
                 }
@@ -104,6 +112,7 @@ impl<'a> Inference<'a> {
                 let open = index.open_index(last)?;
                 match index.token(open) {
                     "#{" => "map",
+                    // A bracket after an operand is an index. Its type is known only directly after a call: `f()[0]`.
                     "[" if open == 0 || !ends_operand(index, open - 1) => "array",
                     "[" if index.token(open - 1) == ")" => {
                         element_type(&self.callee(index.open_index(open - 1)?, steps)?)?
@@ -123,7 +132,9 @@ impl<'a> Inference<'a> {
         let callee = open.checked_sub(1)?;
 
         let doc = match &index.name_at(index.code[callee].start)?.target {
-            NameTarget::Function(function) => return Some(function_doc(index.functions_named(function).next()?, "")),
+            NameTarget::Function(function) => {
+                return Some(function_doc(index.functions_named(function).next()?, NO_MODULE));
+            }
             NameTarget::ModuleItem { module, name } => match index.import_path(module) {
                 Some(path) => module_reference(path).iter().find(|doc| doc.name == *name),
                 None => functions_of(module).find(|doc| doc.name == *name),
@@ -143,6 +154,8 @@ impl<'a> Inference<'a> {
 }
 
 /// Returns the type of a function's result.
+///
+/// If one of arangosh's functions returns an object that has its own module, the type is the name of that module.
 fn call_type(function: &NativeDoc) -> Option<String> {
     let result = result_type(&function.signature)?;
     let module = format!("{ARANGOSH_PREFIX}{result}");

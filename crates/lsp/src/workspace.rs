@@ -47,8 +47,10 @@ impl ImportedModule {
     }
 }
 
+/// The scripts that the server knows. The text of an open document takes precedence over its file.
 pub(crate) struct Workspace {
     pub(crate) host: Arc<dyn ScriptChecker>,
+    /// The directories that are searched for references.
     pub(crate) folders: Vec<PathBuf>,
     documents: HashMap<String, Document>,
     /// Indexes of imported modules by name.
@@ -93,6 +95,7 @@ impl Workspace {
     /// The module that a script imports, with its unsaved changes.
     pub(crate) fn module(&self, importer: &Path, path: &str) -> Option<ImportedModule> {
         let (name, text) = self.host.module(importer, path)?;
+        // A name such as `<stdlib>/db.rhai` is no file, so it cannot be open in the editor.
         if name.starts_with('<') {
             let index = self.module_index(&name, text);
             return Some(ImportedModule { name, index });
@@ -109,6 +112,8 @@ impl Workspace {
     }
 
     /// The index of a module that is not open.
+    ///
+    /// It is cached for as long as the text stays the same.
     fn module_index(&self, name: &str, text: String) -> Arc<ScriptIndex> {
         let mut modules = self.modules.borrow_mut();
         if let Some(known) = modules.get(name).filter(|known| known.text == text) {
@@ -218,6 +223,7 @@ fn read_if_contains(path: PathBuf, text: &str) -> Option<Document> {
     Some(Document {
         uri,
         path,
+        // Only the editor assigns versions, and the search for references does not read them.
         version: 0,
         index: Arc::new(ScriptIndex::new(content)),
     })
