@@ -9,6 +9,8 @@ const TYPES: &[&str] = &[
 /// Returns the Rust code of a function's `Signature`, or says which declaration does not parse.
 ///
 /// The comments are given without their markers.
+///
+/// A function that declares no options gets those in the comment of its module.
 pub(crate) fn signature(function: &str, comment: &str, module_comment: &str) -> Result<String, String> {
     let mut declarations = declarations(comment);
     if declarations.is_empty() {
@@ -18,8 +20,8 @@ pub(crate) fn signature(function: &str, comment: &str, module_comment: &str) -> 
     let mut entries = Vec::new();
     for text in &declarations {
         let entry = match text.strip_prefix("Options of `") {
-            Some(rest) => shared(function, rest),
-            None => text.strip_prefix("Option `").and_then(own),
+            Some(rest) => shared_entry(function, rest),
+            None => text.strip_prefix("Option `").and_then(own_entry),
         };
         entries.push(entry.ok_or_else(|| format!("{function} has an invalid declaration of options: {text}"))?);
     }
@@ -33,6 +35,8 @@ pub(crate) fn signature(function: &str, comment: &str, module_comment: &str) -> 
 /// Returns the declarations in a comment, each with its indented lines.
 fn declarations(comment: &str) -> Vec<String> {
     let mut found = Vec::<String>::new();
+    // This is true while an indented line would continue the last declaration. Each line still begins with the space
+    // that followed its comment marker.
     let mut is_open = false;
     for line in comment.lines() {
         match found.last_mut() {
@@ -49,7 +53,9 @@ fn declarations(comment: &str) -> Vec<String> {
 }
 
 /// Reads ``name: types = default`: description``.
-fn own(text: &str) -> Option<String> {
+///
+/// Returns the Rust code of an `Entry::Own`, or `None` if the text is malformed.
+fn own_entry(text: &str) -> Option<String> {
     let (code, rest) = text.split_once('`')?;
     let description = if rest == "." { "" } else { rest.strip_prefix(": ")? };
     let (name, rest) = code.split_once(": ")?;
@@ -81,7 +87,10 @@ fn is_json(text: &str) -> bool {
 }
 
 /// Reads ``function` only `a` and `b`.``, or the same with `except`.
-fn shared(user: &str, text: &str) -> Option<String> {
+///
+/// Returns the Rust code of an `Entry::Shared`, with which the function `user` takes over options of another one. If
+/// that has no namespace, it is in the namespace of `user`.
+fn shared_entry(user: &str, text: &str) -> Option<String> {
     let (function, rest) = text.split_once('`')?;
     let namespace = if function.contains("::") {
         ""
@@ -93,6 +102,7 @@ fn shared(user: &str, text: &str) -> Option<String> {
     let words: Vec<&str> = rest.split('`').step_by(2).map(str::trim).collect();
     let names: Vec<&str> = rest.split('`').skip(1).step_by(2).collect();
     let is_only = match words[..] {
+        // Taking all options is the same as `except` with no names.
         ["."] => false,
         [first @ ("only" | "except"), ref between @ .., "."]
             if between.iter().all(|word| matches!(*word, "," | "and")) =>
