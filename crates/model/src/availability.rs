@@ -90,6 +90,7 @@ impl Server<'_> {
         }
 
         let registration = self.entry(paths::REGISTERED_SERVERS);
+        // In a tree without the list of failed servers, it proves nothing that this one is not listed.
         let has_list = registration.tree().node(paths::FAILED_SERVERS).unrecorded().exists();
         has_list && self.is_down() && self.is_planned() && registration.exists() && !self.is_listed_as_failed()
     }
@@ -178,6 +179,7 @@ impl Shard<'_> {
 
         let Some(job) = self.running_job().and_then(|id| Job::find(tree, JobState::Pending, id)) else {
             // After an aborted move, the leader that has resigned takes over again by itself.
+            // An underscore before its id marks it as resigned.
             let resigned = self.reported().first().and_then(|entry| entry.strip_prefix('_'));
             return resigned.is_some_and(|id| self.servers.first() == Some(&id)) && self.is_settling(snapshot);
         };
@@ -243,6 +245,7 @@ impl<'a> Log<'a> {
             return Some(Outage::WriteConcernUnmet(required));
         }
 
+        // Even with a quorum, a commit waits for every forced participant.
         down.retain(|id| self.flags(id).forced);
         Outage::waiting_for(down)
     }
@@ -270,7 +273,9 @@ impl<'a> Log<'a> {
 
     /// Returns whether Target has a version that the log has not reached.
     pub fn has_pending_request(&self) -> bool {
-        self.target.at("version").number() > self.current.at("supervision/targetVersion").number()
+        let requested = self.target.at("version").number();
+        let reached = self.current.at("supervision/targetVersion").number();
+        requested.is_some_and(|requested| reached.is_none_or(|reached| reached < requested))
     }
 
     /// Returns whether the log is in its first term, and has never reached its Target.
@@ -282,6 +287,7 @@ impl<'a> Log<'a> {
 impl Snapshot {
     /// Returns whether the supervision is at work, as far as that is known.
     pub fn is_supervised(&self) -> bool {
+        // If nothing is known about the agents, they are assumed to have a leader.
         let has_leader = self.agents.agents.is_empty() || self.agents.leader_id.is_some();
         has_leader
             && !self.agents.is_supervision_disabled()
@@ -306,7 +312,7 @@ impl Snapshot {
         let servers = tree.known_servers();
         let is_overdue = servers.iter().any(|server| {
             let registered = server.entry(paths::REGISTERED_SERVERS).at("timestamp").time();
-            server.is_listed_as_failed() || self.since(registered) > Some(MAX_BOOTSTRAP_DURATION)
+            server.is_listed_as_failed() || self.since(registered).is_some_and(|age| age > MAX_BOOTSTRAP_DURATION)
         });
 
         // Without a coordinator, as in some tests, the start is complete once the DB-servers are serving.

@@ -147,7 +147,9 @@ pub struct Change {
     before: Tree,
     after: Snapshot,
     steps: Vec<Step>,
+    /// The paths that become preconditions.
     reads: Reads,
+    /// The paths that the steps set or delete.
     written: BTreeSet<String>,
     /// The amount by which each counter grows.
     counters: BTreeMap<String, u64>,
@@ -205,6 +207,7 @@ impl Change {
         for (path, read) in reads.paths {
             self.reads.add(path, read);
         }
+        // A value that is overwritten must not have changed meanwhile. An increment needs no such precondition.
         for (path, operation) in step.edits.operations() {
             if operation["op"] == "increment" {
                 *self.counters.entry(path.clone()).or_default() += 1;
@@ -219,6 +222,8 @@ impl Change {
     }
 
     /// A write creates the missing parents of its path, which could restore what another client has just dropped.
+    ///
+    /// So the presence of each parent becomes a precondition, up to the nearest one that exists.
     fn require_parent(&mut self, path: &str) {
         for parent in ancestors(path) {
             self.reads.add(parent.to_owned(), Read::Presence);
@@ -261,7 +266,7 @@ impl Change {
         }
 
         let values = edits.iter().map(|edit| (&*edit.path, edit.after.as_ref()));
-        Some(self.guarded(self.operations(values), &self.before))
+        Some(self.add_preconditions(self.operations(values), &self.before))
     }
 
     /// The transaction that undoes the change. It applies only if everything that the change has read still has the
@@ -273,12 +278,13 @@ impl Change {
         if let Some(reason) = self.steps.iter().find_map(|step| step.irreversible) {
             return Err(reason);
         }
+        // `self.after` would not do here: it lacks the increments of the sections' versions.
         let after = self.transaction().and_then(|change| self.before.after(&change).ok());
         let after = after.ok_or("nothing changes")?;
 
         let edits = self.edits();
         let values = edits.iter().map(|edit| (&*edit.path, edit.before.as_ref()));
-        Ok(self.guarded(self.operations(values), &after))
+        Ok(self.add_preconditions(self.operations(values), &after))
     }
 
     /// Writes values, and raises the counters and the versions of the sections concerned.
@@ -306,7 +312,7 @@ impl Change {
     }
 
     /// Adds a precondition for each path that was read: it must have the same value as in `tree`.
-    fn guarded(&self, mut transaction: Transaction, tree: &Tree) -> Transaction {
+    fn add_preconditions(&self, mut transaction: Transaction, tree: &Tree) -> Transaction {
         let paths = &self.reads.paths;
         // A precondition on the value of a parent, or on its absence, covers everything below it.
         let is_fixed = |parent: &str| match paths.get(parent) {

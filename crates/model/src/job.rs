@@ -223,6 +223,7 @@ impl Job {
     fn move_to(&self, state: JobState, added: Json) -> Transaction {
         let mut job = match Json::from(&self.attributes) {
             Json::Object(job) => job,
+            // An entry that is no object is wrapped, so that it can take the added attributes.
             invalid => Map::from_iter([("entry".to_owned(), invalid)]),
         };
         if state == JobState::Failed {
@@ -237,6 +238,7 @@ impl Job {
             .delete(path.as_str())
             .set_job(state, &self.id, job.into())
             .when_exists(path);
+        // A concurrent request to abort must not get lost, unless it is known already or the job fails anyway.
         if self.abort_requested() || state == JobState::Failed {
             moved
         } else {

@@ -79,6 +79,7 @@ impl Transaction {
         self.lock(format!("{SHARD_LOCKS}/{shard}"), job, "write")
     }
 
+    /// Takes a lock, on the precondition that it is available. `mode` is `read` for shared and `write` for exclusive.
     fn lock(self, path: String, job: &str, mode: &str) -> Self {
         self.when(path.as_str(), json!({ format!("can-{mode}-lock"): job }))
             .operation(path, json!({ "op": format!("{mode}-lock"), "by": job }))

@@ -37,7 +37,10 @@ impl Snapshot {
         let pause = grace_period.map_or(MAX_PAUSE, pause_after_election);
 
         // A health record that this leader has written shows that the pause is over.
-        let is_checked = |server: Server<'_>| server.health().at("Timestamp").unrecorded().time() > Some(elected);
+        let is_checked = |server: Server<'_>| {
+            let written = server.health().at("Timestamp").unrecorded().time();
+            written.is_some_and(|written| written > elected)
+        };
         if !self.lacks_heartbeats() || self.monitored_servers().any(is_checked) {
             return None;
         }

@@ -1,5 +1,9 @@
 //! The rules that say whether a replicated log or a shard is ready: it accepts writes, and has reached its
 //! requested state.
+//!
+//! A request travels from the Target to the Plan, is committed by the leader, is reported by each participant, and
+//! finally shows in the server lists of the shards. There is a check for each of these stages, which returns what is
+//! still missing. They run in this order, so that the message names the cause rather than a consequence.
 
 use crate::log::effective_write_concern;
 use crate::{Log, Outage, ParticipantFlags, Role, Shard, child_str};
@@ -38,6 +42,7 @@ impl<'a> Log<'a> {
         self.tree().server(id).name().to_owned()
     }
 
+    /// Words an outage of this log. A log that has no term yet is shown as being in term 0.
     fn describe(&self, outage: Outage) -> String {
         let term = self.term().unwrap_or_default();
         match outage {
@@ -53,6 +58,7 @@ impl<'a> Log<'a> {
                 let names: Vec<String> = ids.iter().map(|id| self.name_of(id)).collect();
                 format!("a forced participant is not healthy: {}", names.join(", "))
             }
+            // This is `NoLeader`; the remaining outages occur only for shards.
             _ => format!("term {term} has no leader"),
         }
     }
@@ -77,6 +83,7 @@ impl<'a> Log<'a> {
         difference
     }
 
+    /// Describes the first server whose membership or flags differ between the Target and the Plan.
     fn unplanned_participant(&self) -> Option<String> {
         let requested = self.target.at("participants");
         let planned = self.participants();
@@ -105,6 +112,7 @@ impl<'a> Log<'a> {
         Some(format!("{} is not the leader", self.name_of(id)))
     }
 
+    /// Checks that the Plan has the requested `waitForSync`, and the write concern that suits the healthy participants.
     fn unplanned_config(&self) -> Option<String> {
         let requested = self.target.at("config");
         let planned = self.plan.at("participantsConfig/config");
@@ -126,12 +134,13 @@ impl<'a> Log<'a> {
             .current
             .at("leader/committedParticipantsConfig/generation")
             .number();
-        if committed >= Some(planned) {
+        if committed.is_some_and(|committed| committed >= planned) {
             return None;
         }
         Some(format!("generation {planned} of the participants is not committed"))
     }
 
+    /// Describes the first healthy participant that has not reported itself operational in the planned term.
     fn late_participant(&self) -> Option<String> {
         let term = self.term()?;
         let late = self.healthy_participants().find(|id| {
@@ -198,6 +207,7 @@ impl<'a> Shard<'a> {
         let factor = self.prototype().collection.replication_factor()?;
         let count = replicas.len() as u64;
         let is_satellite = factor == 0;
+        // A cluster with too few DB-servers cannot do better than one replica on each.
         let acceptable = usable.min(factor)..=factor;
         if is_satellite || acceptable.contains(&count) {
             return None;

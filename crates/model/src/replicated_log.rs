@@ -84,6 +84,7 @@ impl<'a> Log<'a> {
     pub fn shards(&self) -> Vec<Shard<'a>> {
         let tree = self.tree();
         let database = self.database;
+        // A log that names its group narrows the search. Otherwise any collection of the database may use it.
         let collections: Vec<_> = match self.plan.at("properties/implementation/parameters/groupId").number() {
             Some(group) => {
                 let group = tree.node(paths::PLAN_GROUPS).child(database).child(group.to_string());

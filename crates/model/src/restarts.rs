@@ -20,7 +20,9 @@ impl Server<'_> {
         let old = before.entry(paths::REGISTERED_SERVERS).value();
         let new = self.entry(paths::REGISTERED_SERVERS).value();
         let has_registered = new.is_some() && old != new;
-        let has_new_reboot_id = before.reboot_id().is_some() && before.reboot_id() < self.reboot_id();
+        let has_new_reboot_id = before
+            .reboot_id()
+            .is_some_and(|old_id| self.reboot_id().is_some_and(|new_id| new_id > old_id));
 
         // The supervision raises the reboot id of a failed server, and that of a coordinator even before it is marked
         // as FAILED. So for these, only a new registration is a sign of life.
@@ -39,7 +41,8 @@ impl Snapshot {
     pub fn may_have_restart_loop(&self) -> bool {
         self.tree.known_servers().iter().any(|server| {
             let age = self.since(server.entry(paths::REGISTERED_SERVERS).at("timestamp").time());
-            server.reboot_id() > Some(LOOP_RESTARTS as u64) && age.is_none_or(|age| age <= 2 * MAX_PAUSE)
+            let has_restarted_often = server.reboot_id().is_some_and(|id| id > LOOP_RESTARTS as u64);
+            has_restarted_often && age.is_none_or(|age| age <= 2 * MAX_PAUSE)
         })
     }
 
@@ -59,11 +62,14 @@ impl Snapshot {
     /// If a server keeps restarting, returns the number of restarts in a row and the time since the first of them.
     pub fn restart_loop(&self, id: &str) -> Option<(usize, Duration)> {
         let times = self.restarts.get(id)?;
+        // Collect the pauses between restarts, the latest first, back to one that is too long for a loop.
         let pauses = times.windows(2).rev();
         let pauses = pauses.map(|pair| pair[1].duration_since(pair[0]).unwrap_or_default());
         let pauses: Vec<Duration> = pauses.take_while(|pause| *pause <= MAX_PAUSE).collect();
 
+        // There is one pause fewer than there are restarts. With too few of them, this is no loop.
         let longest = pauses.get(..LOOP_RESTARTS - 1)?.iter().max()?;
+        // If the uptime is unknown, the loop counts as still going on.
         let uptime = self.since(times.last().copied()).unwrap_or_default();
         let is_current = uptime <= MIN_RECOVERY.max(2 * *longest);
         if !is_current {

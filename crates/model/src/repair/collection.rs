@@ -94,6 +94,8 @@ fn is_user_collection(collection: &Collection<'_>) -> bool {
     collection.plan.at("isSmartChild").is_true() || !collection.name().is_some_and(|name| name.starts_with('_'))
 }
 
+/// Gives a strategy to the collections that have none. Those that it does not suit are skipped with a warning, and if
+/// that leaves none, the step is refused.
 fn set_missing_strategy(mut step: Step, collections: &[Collection<'_>], strategy: &str) -> Decision {
     let (suited, others): (Vec<_>, Vec<_>) = collections
         .iter()
@@ -169,6 +171,7 @@ fn target_group<'a>(collection: &Collection<'a>) -> Option<Node<'a>> {
     Some(groups.child(collection.database).child(id.to_string()))
 }
 
+/// Returns the replication factor in the Target of the collection's group or, without a group, its own.
 fn requested_replication_factor(collection: &Collection<'_>) -> Option<u64> {
     match target_group(collection) {
         Some(group) => group.at("attributes/mutable/replicationFactor").number(),
@@ -216,13 +219,14 @@ fn set_write_concern(
     write_concern: u64,
 ) -> Decision {
     let servers = snapshot.tree.planned_servers(Role::DbServer).count() as u64;
-    if !(1..=servers).contains(&write_concern) {
+    if write_concern == 0 || write_concern > servers {
         refuse!("the write concern must be between 1 and the number of DB-servers, {servers}");
     }
 
+    // What has too few replicas is skipped with a warning. The step is refused only if nothing at all can change.
     let (fitting, others): (Vec<_>, Vec<_>) = collections
         .iter()
-        .partition(|collection| requested_replication_factor(collection) >= Some(write_concern));
+        .partition(|collection| requested_replication_factor(collection).is_some_and(|factor| factor >= write_concern));
     let mut skipped: Vec<String> = others.iter().map(|collection| collection.full_name()).collect();
     let fits = |database: &&Node<'_>| database.at("replicationFactor").number().unwrap_or(1) >= write_concern;
     match default.filter(fits) {
@@ -247,10 +251,16 @@ fn set_write_concern(
         ));
     }
 
+    Ok(apply_write_concern(step, &fitting, write_concern))
+}
+
+/// Adds the edits for collections that can have this write concern, and warns of shards that it may make read-only.
+fn apply_write_concern(mut step: Step, collections: &[&Collection<'_>], write_concern: u64) -> Step {
     let mut read_only = 0;
-    for collection in fitting {
+    for &collection in collections {
         read_only += shards_below(collection, write_concern);
         step = set_attribute(step, collection, "writeConcern", write_concern.into());
+        // `minReplicationFactor` is the former name of `writeConcern`, and is kept equal to it.
         let former_name = collection.plan.at("minReplicationFactor");
         if former_name.exists() && !collection.has_logs() {
             step = step.set(&former_name, write_concern);
@@ -263,5 +273,5 @@ fn set_write_concern(
             count(read_only, "shard")
         ));
     }
-    Ok(step)
+    step
 }

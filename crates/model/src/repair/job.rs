@@ -19,6 +19,9 @@ pub(super) fn busy(id: &str, subject: &str) -> Refusal {
 }
 
 /// Adds the creation of a job to a step; `parameters` are the attributes that belong to its type.
+///
+/// The job's id is the value of `Sync/LatestID`, which the step raises. Since reading it makes it a precondition, no
+/// other client can take the same id.
 pub(super) fn create<'a>(
     snapshot: &Snapshot,
     step: Step,

@@ -14,7 +14,7 @@ use crate::{Lease, Refusal, Role, Snapshot, Step, paths};
 pub const MAX_DURATION: Duration = Duration::from_secs(366 * 86_400);
 
 /// The timestamp at which a maintenance ends.
-fn end(snapshot: &Snapshot, duration: Duration) -> Result<String, Refusal> {
+fn end_timestamp(snapshot: &Snapshot, duration: Duration) -> Result<String, Refusal> {
     match snapshot.now {
         Some(now) if duration <= MAX_DURATION => Ok(timestamp(now + duration)),
         Some(_) => refuse!("a maintenance may last at most {}", words::duration(MAX_DURATION)),
@@ -36,7 +36,7 @@ pub fn start(snapshot: &Snapshot, duration: Duration) -> Decision {
         "start",
         format!("the maintenance of the supervision, for {}", words::duration(duration)),
     );
-    let step = step.set(&tree.node(paths::MAINTENANCE), end(snapshot, duration)?);
+    let step = step.set(&tree.node(paths::MAINTENANCE), end_timestamp(snapshot, duration)?);
 
     let unhealthy = tree.planned_servers(Role::DbServer).filter(|server| !server.is_good());
     let unhealthy: Vec<&str> = unhealthy.map(|server| server.id).collect();
@@ -94,7 +94,7 @@ pub fn start_for_server(snapshot: &Snapshot, name: &str, duration: Duration) -> 
         );
     }
 
-    let entry = json!({ "Mode": "maintenance", "Until": end(snapshot, duration)? });
+    let entry = json!({ "Mode": "maintenance", "Until": end_timestamp(snapshot, duration)? });
     let step = Step::new(
         "start",
         format!(

@@ -1,4 +1,10 @@
 //! Moves that give each DB-server about the same number of replicas, and of leaders.
+//!
+//! Shards that are distributed alike can only move together, so each such group is represented by its prototype, with
+//! the number of its shards as its *weight*. The *load* of a server is the sum of the weights on it.
+//!
+//! The plan is greedy: it keeps moving a group from the fullest server to the emptiest one that can take it. A first
+//! pass does this for replicas, and a second one for leaderships, which only go to existing followers.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -56,6 +62,7 @@ pub fn plan(snapshot: &Snapshot, limit: usize) -> Rebalancing {
         .filter_map(|job| Some((job.string("shard")?, job)))
         .collect();
 
+    // Count the loads as they will be after the open jobs, so that a second run does not repeat their work.
     let mut leaders = HashMap::new();
     let mut movable = Vec::new();
     for shard in tree.shards().filter(takes_part) {
@@ -81,21 +88,12 @@ pub fn plan(snapshot: &Snapshot, limit: usize) -> Rebalancing {
         .iter()
         .filter(|job| job.kind() == Some(JobKind::MoveShard) && job.string("creator") == Some(CREATOR));
     let running = own_moves.map(|job| job.id.clone()).collect();
-    let mut moves: Vec<Move> = std::iter::from_fn(|| next_move(&mut loads, &mut movable, Replicas::All))
-        .take(limit)
-        .collect();
+    let mut moves = even_out(&mut loads, &mut movable, Replicas::All, limit);
 
     // A moved leader remains the leader. Any remaining imbalance is evened out with the other shards.
-    let mut led: BTreeMap<&str, usize> = loads.keys().map(|id| (*id, 0)).collect();
-    let move_of: HashMap<&str, &Move> = moves.iter().map(|planned| (&*planned.shard, planned)).collect();
-    for (shard, (leader, weight)) in leaders {
-        let moved = move_of.get(shard).filter(|planned| planned.from == leader);
-        if let Some(load) = led.get_mut(moved.map_or(leader, |planned| &*planned.to)) {
-            *load += weight;
-        }
-    }
+    let mut leaderships = leaderships_after(&moves, loads.keys().copied(), leaders);
     let remaining = limit - moves.len();
-    moves.extend(std::iter::from_fn(|| next_move(&mut led, &mut movable, Replicas::Leaders)).take(remaining));
+    moves.extend(even_out(&mut leaderships, &mut movable, Replicas::Leaders, remaining));
 
     Rebalancing {
         replicas,
@@ -104,6 +102,44 @@ pub fn plan(snapshot: &Snapshot, limit: usize) -> Rebalancing {
     }
 }
 
+/// Counts the shards that each of `servers` leads after `moves`. `leaders` has each shard's leader and weight.
+fn leaderships_after<'a>(
+    moves: &[Move],
+    servers: impl Iterator<Item = &'a str>,
+    leaders: HashMap<&str, (&str, usize)>,
+) -> BTreeMap<&'a str, usize> {
+    let move_of: HashMap<&str, &Move> = moves.iter().map(|planned| (&*planned.shard, planned)).collect();
+
+    let mut leaderships: BTreeMap<&str, usize> = servers.map(|id| (id, 0)).collect();
+    for (shard, (leader, weight)) in leaders {
+        let new_leader: &str = match move_of.get(shard) {
+            Some(planned) if planned.from == leader => planned.to.as_str(),
+            _ => leader,
+        };
+        if let Some(load) = leaderships.get_mut(new_leader) {
+            *load += weight;
+        }
+    }
+    leaderships
+}
+
+/// Plans up to `limit` moves, for as long as they help. Updates `loads`, and removes the moved shards from `movable`.
+fn even_out(
+    loads: &mut BTreeMap<&str, usize>,
+    movable: &mut Vec<Movable<'_>>,
+    which: Replicas,
+    limit: usize,
+) -> Vec<Move> {
+    let mut moves = Vec::new();
+    while moves.len() < limit
+        && let Some(planned) = take_next_move(loads, movable, which)
+    {
+        moves.push(planned);
+    }
+    moves
+}
+
+/// Returns whether a shard counts towards the loads. One that follows a prototype counts in the weight of that.
 fn takes_part(shard: &Shard<'_>) -> bool {
     let collection = &shard.collection;
     collection.distribute_shards_like().is_none()
@@ -157,7 +193,7 @@ fn best_candidate(movable: &[Movable<'_>], from: &str, to: &str, difference: usi
 }
 
 /// Finds a move from a full server to an empty one, and counts it as done. Each shard moves at most once.
-fn next_move(loads: &mut BTreeMap<&str, usize>, movable: &mut Vec<Movable<'_>>, which: Replicas) -> Option<Move> {
+fn take_next_move(loads: &mut BTreeMap<&str, usize>, movable: &mut Vec<Movable<'_>>, which: Replicas) -> Option<Move> {
     let mut by_load: Vec<(&str, usize)> = loads.iter().map(|(id, load)| (*id, *load)).collect();
     by_load.sort_by_key(|(_, load)| *load);
 

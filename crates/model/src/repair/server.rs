@@ -9,6 +9,7 @@ use crate::timestamp::timestamp;
 use crate::words::{count, listed, server_with_state};
 use crate::{Job, JobKind, Refusal, Role, Server, Snapshot, Step, Tree};
 
+/// The objects that are keyed by server id, and from which a removal deletes the server.
 const SERVER_ENTRIES: [&str; 11] = [
     "Plan/DBServers",
     "Plan/Coordinators",
@@ -56,6 +57,9 @@ pub fn replicas_on(tree: &Tree, id: &str, which: Replicas) -> Vec<String> {
 }
 
 /// Runs the checks that both job types share, then creates the job for a DB-server or names the existing one.
+///
+/// `undo_moves` is `None` for a clean-out, which has no such parameter. `check` holds the checks of one job type and
+/// may add warnings; it runs only if a new job is needed.
 fn server_job(
     snapshot: &Snapshot,
     server: &Server<'_>,
@@ -64,6 +68,7 @@ fn server_job(
     step: Step,
     check: impl FnOnce(Step) -> Decision,
 ) -> Decision {
+    // Repeating a command resumes its job. A job of another type, or with other parameters, is a conflict.
     if let Some(open) = Job::all_open(&snapshot.tree).find(|job| job.string("server") == Some(server.id)) {
         let undoes_moves = snapshot
             .tree
@@ -77,6 +82,17 @@ fn server_job(
         return Err(job::busy(&open.id, server.name()));
     }
 
+    require_ready_for_job(snapshot, server)?;
+
+    let mut parameters = vec![("server", json!(server.id))];
+    if let Some(undo_moves) = undo_moves {
+        parameters.push(("undoMoves", json!(undo_moves)));
+    }
+    job::create(snapshot, check(step)?, kind, parameters)
+}
+
+/// Requires that a DB-server can hand over its shards: it is running, still in use, and not locked.
+fn require_ready_for_job(snapshot: &Snapshot, server: &Server<'_>) -> Result<(), Refusal> {
     if !server.is_good() || !server.is_planned() {
         refuse!(
             "{} is not a running DB-server, and cannot hand over its shards",
@@ -102,12 +118,7 @@ fn server_job(
             listed(server.lock().holders())
         );
     }
-
-    let mut parameters = vec![("server", json!(server.id))];
-    if let Some(undo_moves) = undo_moves {
-        parameters.push(("undoMoves", json!(undo_moves)));
-    }
-    job::create(snapshot, check(step)?, kind, parameters)
+    Ok(())
 }
 
 /// Says why the other DB-servers are too few to take the shards of this one, if they are.
@@ -121,9 +132,11 @@ pub fn server_shortage(snapshot: &Snapshot, server: &Server<'_>) -> Option<Strin
     let largest = tree
         .collections()
         .max_by_key(|collection| collection.replication_factor());
-    if let Some(largest) = largest.filter(|largest| largest.replication_factor() > Some(targets)) {
+    if let Some(largest) = largest
+        && let Some(factor) = largest.replication_factor()
+        && factor > targets
+    {
         let name = largest.full_name();
-        let factor = largest.replication_factor().unwrap_or_default();
         let remaining = count(targets, "usable DB-server");
         return Some(format!(
             "{name} has replicationFactor {factor}, but {remaining} would remain"
@@ -146,7 +159,8 @@ pub fn clean_out(snapshot: &Snapshot, name: &str) -> Decision {
     let replicas = count(replicas_on(tree, server.id, Replicas::All).len(), "replica");
     let step = Step::new("clean", format!("out {} with its {replicas}", server.name()));
 
-    server_job(snapshot, &server, JobKind::CleanOutServer, None, step, |step| {
+    let undo_moves = None;
+    server_job(snapshot, &server, JobKind::CleanOutServer, undo_moves, step, |step| {
         if let Some(shortage) = server_shortage(snapshot, &server) {
             refuse!("{shortage}; add one first");
         }
@@ -237,7 +251,8 @@ pub fn start_failover(snapshot: &Snapshot, server: &Server<'_>) -> Decision {
 /// # Errors
 /// The server is unknown, not `FAILED`, locked, or still planned for a shard or log.
 pub fn remove(snapshot: &Snapshot, name: &str) -> Decision {
-    removal(snapshot, &find_server(snapshot, name, None)?)
+    let any_role = None;
+    removal(snapshot, &find_server(snapshot, name, any_role)?)
 }
 
 /// Like [`remove`], for a server that is known already.

@@ -1,4 +1,8 @@
 //! Moves, forced failovers, and the replacement of followers.
+//!
+//! Each repair applies to a whole *group*: a prototype shard and the shards that are distributed like it, which must
+//! all have the same servers. A move is left to a job of the supervision, while `resync` and `failover` edit the Plan
+//! directly.
 
 use serde_json::json;
 
@@ -20,6 +24,7 @@ fn find_shard<'a>(snapshot: &'a Snapshot, name: &'a str) -> Result<Shard<'a>, Re
 pub fn describe(group: &ShardGroup<'_>) -> String {
     let prototype = group.prototype();
     let name = format!("{} of {}", prototype.name, prototype.collection.full_name());
+    // The prototype is one of the group's shards.
     match group.shards().len() - 1 {
         0 => name,
         others => format!("{name} and {} distributed like it", count(others, "shard")),
@@ -69,7 +74,8 @@ pub fn replan(mut step: Step, group: &ShardGroup<'_>, leader: Option<&str>, keep
         let mut entries = shard.servers.clone();
         if let Some(leader) = leader {
             let former = Vec::from_iter(shard.leader());
-            entries = [&[leader], entries.get(1..).unwrap_or_default(), &former].concat();
+            let followers = shard.servers.get(1..).unwrap_or_default();
+            entries = [&[leader], followers, &former].concat();
         }
 
         let mut servers: Vec<&str> = Vec::new();
@@ -151,6 +157,7 @@ pub fn move_replica(snapshot: &Snapshot, shard: &str, from: &str, to: &str) -> D
 
     let planned = prototype.planned();
     let is_leader = prototype.leader() == Some(from.id);
+    // A server that has a replica already can only be given the leadership.
     let is_swap = planned.contains(&to.id);
     if prototype.collection.distribute_shards_like().is_some() {
         refuse!(
@@ -244,7 +251,8 @@ pub fn resync(snapshot: &Snapshot, shard: &str, server: &str, comparison: &Compa
         ),
         (None, _) => stale_removal(&shard, &group, &server)?,
     };
-    let step = replan(step, &group, None, |id| id != server.id);
+    let new_leader = None;
+    let step = replan(step, &group, new_leader, |id| id != server.id);
     if snapshot.tree.maintenance(snapshot.now).is_active() {
         return Ok(step.warn("the supervision is in maintenance, and adds a new follower only after that has ended"));
     }
@@ -424,6 +432,8 @@ pub fn failover(snapshot: &Snapshot, shard: &str, server: Option<&str>) -> Decis
         );
     }
 
+    // Another follower is better only if it is incomplete for a strict subset of these shards. If each lacks different
+    // shards, the choice is the operator's.
     let losing = incomplete_on(&group, leader.id);
     let better = followers.iter().find(|id| {
         let theirs = incomplete_on(&group, id);
@@ -449,17 +459,29 @@ pub fn failover(snapshot: &Snapshot, shard: &str, server: Option<&str>) -> Decis
         return Ok(step);
     }
 
+    Ok(step.warn(data_loss_warning(snapshot, &group, former, &leader, losing)))
+}
+
+/// Says that the new `leader` may lack writes of the shards in `losing`, and which servers have these writes.
+fn data_loss_warning(
+    snapshot: &Snapshot,
+    group: &ShardGroup<'_>,
+    former: &str,
+    leader: &Server<'_>,
+    losing: Vec<&str>,
+) -> String {
+    let tree = &snapshot.tree;
     let mut holders = vec![tree.server(former).name()];
     for id in group.complete_copies() {
         if id != former {
             holders.push(tree.server(id).name());
         }
     }
-    Ok(step.warn(format!(
+    format!(
         "DATA MAY BE LOST: {} is not known to have all writes of {}. Those that it lacks are lost for good. \
          If you can, start {} instead",
         leader.name(),
         listed(losing),
         holders.join(" or ")
-    )))
+    )
 }
