@@ -3,6 +3,13 @@
 //! The leader of a shard reports two lists to Current: `servers`, which are in sync, and `failoverCandidates`, which
 //! also has followers that have dropped out while nothing was written. Each server in either list holds every
 //! acknowledged write, as long as it is planned: a server deletes a shard that the Plan no longer assigns to it.
+//!
+//! A collection with `distributeShardsLike` is a *clone*, and the collection that it names is its *prototype*. Their
+//! shards correspond by position: in the order of their numbers, the n-th shard of a clone has the same servers as the
+//! n-th shard of the prototype. Corresponding shards form a `ShardGroup`.
+//!
+//! All types here are views into a `Tree`. Since a tree may record its reads as preconditions, it matters which nodes
+//! a method reads, and not only what it returns.
 
 use std::borrow::Cow;
 
@@ -17,7 +24,7 @@ pub fn server_id(entry: &str) -> &str {
     entry.strip_prefix('_').unwrap_or(entry)
 }
 
-/// Orders the names of shards, such as `s99` and `s100`.
+/// The sort key for the name of a shard. Comparing the lengths first puts `s99` before `s100` without parsing them.
 fn by_number(name: &str) -> (usize, &str) {
     (name.len(), name)
 }
@@ -489,6 +496,7 @@ impl<'a> ShardGroup<'a> {
     /// The planned servers of the prototype that hold every acknowledged write of all shards.
     pub fn complete_copies(&self) -> Vec<&'a str> {
         let mut complete = self.prototype().planned();
+        // The loop skips a prototype that is being created, but even then it is not enough to be planned.
         if self.prototype().collection.is_building() {
             complete = self.prototype().complete_copies();
         }
@@ -529,15 +537,19 @@ impl<'a> ShardGroup<'a> {
         servers
     }
 
-    /// Returns whether the prototype has a prototype of its own, so that more shards should have the same servers.
+    /// Returns whether the prototype is itself a clone, or a clone has clones of its own. In both cases, there are
+    /// shards outside this group that should have the same servers.
     pub fn is_chained(&self) -> bool {
-        self.prototype().prototype().name != self.prototype().name || self.shards[1..].iter().any(Shard::has_clones)
+        let prototype = self.prototype();
+        let clones = &self.shards[1..];
+        let prototype_is_clone = prototype.prototype().name != prototype.name;
+        prototype_is_clone || clones.iter().any(Shard::has_clones)
     }
 
     /// Returns whether the supervision replaces a failed leader of these shards, provided there is a successor.
     pub fn has_failover(&self) -> bool {
         let collection = &self.prototype().collection;
-        // 0 stands for satellite collections
+        // There must be followers: either the factor is at least 2, or it is 0, which means a satellite collection.
         collection.distribute_shards_like().is_none() && matches!(collection.replication_factor(), Some(0 | 2..))
     }
 
@@ -545,7 +557,8 @@ impl<'a> ShardGroup<'a> {
     pub fn busy_shard(&self) -> Option<(&Shard<'a>, &'a str)> {
         self.shards.iter().find_map(|shard| {
             let holder = shard.lock().holders().first().copied();
-            Some((shard, holder.or_else(|| shard.tree().running_job_of_shard(shard.name))?))
+            let job = holder.or_else(|| shard.tree().running_job_of_shard(shard.name))?;
+            Some((shard, job))
         })
     }
 }

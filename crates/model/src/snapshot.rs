@@ -117,12 +117,14 @@ impl AgentState {
 }
 
 impl Agents {
-    /// Finds the leader among agents.
+    /// Describes an agency whose agents were queried directly. The leader is the one that more than half of all agents
+    /// name, where those that have not responded count towards the total.
     pub fn new(agents: Vec<AgentState>) -> Self {
         let votes: Vec<&String> = agents.iter().filter_map(|agent| agent.leader_id.as_ref()).collect();
-        let winner = votes
-            .iter()
-            .find(|id| votes.iter().filter(|vote| vote == id).count() * 2 > agents.len());
+        let winner = votes.iter().find(|id| {
+            let votes_for_id = votes.iter().filter(|vote| vote == id).count();
+            votes_for_id * 2 > agents.len()
+        });
         let leader_id = winner.map(|id| id.to_string());
 
         Self {
@@ -179,16 +181,15 @@ impl Snapshot {
     }
 }
 
+/// Returns the latest of all `PAST_TIMESTAMPS` in the tree. The dump cannot have been taken before that time.
 fn latest_event(tree: &Tree) -> Option<SystemTime> {
-    let mut latest = None;
+    let mut times = Vec::new();
     for (parent, keys) in PAST_TIMESTAMPS {
         for (_, entry) in tree.node(parent).children() {
-            for key in keys {
-                latest = latest.max(entry.at(key).time());
-            }
+            times.extend(keys.iter().filter_map(|key| entry.at(key).time()));
         }
     }
-    latest
+    times.into_iter().max()
 }
 
 #[cfg(test)]

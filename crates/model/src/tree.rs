@@ -1,4 +1,13 @@
 //! Typed access to snapshots of the agency's tree, and differences between them.
+//!
+//! Besides the data, a `Tree` keeps track of three things:
+//!
+//! * **What was read.** A *recording* tree notes each path that is read from it. A caller that decides on a write can
+//!   turn these reads into preconditions, so that the write fails if the basis of the decision has changed.
+//! * **What was left out.** An *excerpt*, such as a dump of the Plan alone, lacks parts that the agency has. Finding
+//!   nothing there does not prove that there is nothing, so such a read is marked as uncertain.
+//! * **Indexes** for reverse look-ups, such as from a shard to its job. They are built on first use and shared between
+//!   copies of the tree. The `reuse_` methods carry them over to a later snapshot.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, HashMap};
@@ -23,6 +32,7 @@ pub struct Tree {
     root: Value,
     missing: Arc<MissingParts>,
     index: Arc<TreeIndex>,
+    /// `None` unless the tree is recording.
     reads: Option<Arc<Mutex<Reads>>>,
     liveness: Arc<LivenessReport>,
 }
@@ -32,7 +42,8 @@ pub struct Tree {
 struct TreeIndex {
     /// The `distributeShardsLike` relations of each database, keyed by database name.
     clones: OnceLock<Arc<HashMap<String, ClonesByPrototype>>>,
-    /// Nested objects, keyed by database name, then collection name, then collection id.
+    /// Nested objects, keyed by database name, then collection name, then collection id. Only the keys matter; the
+    /// innermost values are null.
     collection_names: OnceLock<Object>,
     /// Maps a shard name to the id of its job in `Target/Pending`.
     running_jobs: OnceLock<HashMap<String, String>>,
@@ -46,7 +57,7 @@ struct TreeIndex {
 /// Maps a collection id to the ids of the collections that are distributed like it.
 type ClonesByPrototype = HashMap<String, Vec<String>>;
 
-/// How much of a node a reader has looked at.
+/// How much of a node a reader has looked at. The variants are ordered from less to more.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Read {
     /// Only whether it exists.
@@ -65,7 +76,7 @@ pub struct Reads {
 }
 
 impl Reads {
-    /// Adds a read of an absolute path.
+    /// Adds a read of an absolute path. If the path was read before, a read of its value outranks one of its presence.
     pub fn add(&mut self, path: String, read: Read) {
         let known = self.paths.entry(path).or_insert(read);
         *known = read.max(*known);
@@ -151,6 +162,7 @@ impl Tree {
         self.reads.is_some()
     }
 
+    /// Notes a read of an absolute path, if the tree is recording. `exists` says whether the read has found a value.
     pub(crate) fn record(&self, path: String, read: Read, exists: bool) {
         let Some(reads) = &self.reads else { return };
         let mut reads = reads.lock().unwrap_or_else(PoisonError::into_inner);
@@ -204,6 +216,7 @@ impl Tree {
     /// The ids of the collections in the Plan that have this name, including those that are being created.
     pub fn collection_ids(&self, database: &str, name: &str) -> impl Iterator<Item = &str> + use<'_> {
         let planned = self.get(paths::PLAN_COLLECTIONS);
+        // Building the index is the same as updating that of an empty Plan.
         let names = self
             .index
             .collection_names
@@ -360,6 +373,7 @@ impl Tree {
                 .collect();
         };
 
+        // A sheaf is the set of a group's shards that share a log. The n-th shard in `shardsR2` is in the n-th sheaf.
         let sheaves = self.elements(&format!("{}/shardSheaves", paths::plan_group(database, group)));
         let shards = self.elements(&format!("{planned}/shardsR2"));
         shards
@@ -416,6 +430,9 @@ impl From<serde_json::Value> for Tree {
 }
 
 /// Returns whether a write to this path leaves the [`TreeIndex`] valid.
+///
+/// This recognizes only writes to Current and to the planned servers of one shard. Any other write is assumed to
+/// invalidate the index, which at worst costs a rebuild.
 fn is_outside_index(path: &str) -> bool {
     let keys: Vec<&str> = segments(path).collect();
     matches!(
@@ -472,6 +489,7 @@ fn updated_names(mut names: Object, before: Option<&Value>, after: Option<&Value
     names
 }
 
+/// The members of an object, except one with an empty key, which no path can address. Other values have no members.
 fn members(object: &Value) -> impl Iterator<Item = (&str, &Value)> {
     let all = object.as_object().into_iter().flat_map(Object::iter);
     all.map(|(key, value)| (&**key, value))

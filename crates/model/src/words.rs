@@ -1,4 +1,5 @@
-//! Numbers, lists and values in messages.
+//! Building blocks of messages for operators: numbers, lists and values, the names and states of servers, and the
+//! advice for bringing missing servers back.
 
 use std::time::Duration;
 
@@ -15,6 +16,7 @@ const MAX_VALUE_CHARS: usize = 60;
 /// A duration in the largest unit in which it is at least 2, such as `4 min`.
 pub fn duration(duration: Duration) -> String {
     let seconds = duration.as_secs();
+    // Each unit with its length in seconds, the largest first.
     let units = [(86_400, "days"), (3600, "h"), (60, "min")];
     let (length, unit) = units
         .into_iter()
@@ -64,7 +66,7 @@ pub fn plain(value: Option<&Value>) -> String {
 
 /// A name from the tree as one word of a command, so that a suggested command can be pasted into a shell.
 pub fn word(name: &str) -> String {
-    // Quoting does not stop a command from treating the name as an option.
+    // Quoting does not stop a command from treating the name as an option, so a placeholder is shown instead.
     if name.starts_with('-') {
         return "NAME".to_owned();
     }
@@ -85,15 +87,21 @@ pub fn names<'a>(snapshot: &'a Snapshot, ids: impl IntoIterator<Item = &'a str>)
 pub fn server_with_state(snapshot: &Snapshot, id: &str) -> String {
     let server = snapshot.tree.server(id);
     let since = snapshot.since(server.health().at("Timestamp").unrecorded().time());
-    let state = match (server.status(), since) {
-        _ if server.is_removed(server.role().unwrap_or(Role::DbServer)) => "not in the cluster".to_owned(),
-        _ if server.has_shut_down() && !server.is_failed() => "shut down".to_owned(),
-        _ if server.probe_failure().is_some() => "not responding".to_owned(),
-        (None, _) => "no health record".to_owned(),
-        (Some(status), Some(since)) if status != HealthStatus::Good => {
-            format!("{status} for {}", duration(since))
+    let status = server.status();
+
+    // The health record comes last, because it can lag behind everything else that is known about the server.
+    let state = if server.is_removed(server.role().unwrap_or(Role::DbServer)) {
+        "not in the cluster".to_owned()
+    } else if server.has_shut_down() && !server.is_failed() {
+        "shut down".to_owned()
+    } else if server.probe_failure().is_some() {
+        "not responding".to_owned()
+    } else {
+        match (status, since) {
+            (None, _) => "no health record".to_owned(),
+            (Some(status), Some(since)) if status != HealthStatus::Good => format!("{status} for {}", duration(since)),
+            (Some(status), _) => status.to_string(),
         }
-        (Some(status), _) => status.to_string(),
     };
     format!("{} ({state})", server.name())
 }
