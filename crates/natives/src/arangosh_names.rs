@@ -1,4 +1,13 @@
 //! Maps arangosh's functions and globals to the built-in functions that replace them, or to the reason why none does.
+//!
+//! There is no table of replacements. They are read from a line in each function's documentation:
+//!
+//! ```text
+//! arangosh equivalent: `agencyMgr.casValue` in a loop.
+//! ```
+//!
+//! The names are in backticks. Words that directly follow a name, here "in a loop", are a *restriction*: the function
+//! replaces only that use of the name.
 
 use UnmappedName::{Alternative, NotProvided};
 
@@ -172,6 +181,7 @@ pub fn replacements<'a>(docs: &'a [NativeDoc], name: &str) -> Vec<&'a NativeDoc>
 
 /// Returns the arangosh names that a function replaces.
 pub fn replaced_names(doc: &NativeDoc) -> Vec<&str> {
+    // Text and code alternate between the backticks, starting with text.
     let quoted = doc.arangosh_equivalent.split('`').skip(1).step_by(2);
     quoted.map(|code| code.split('(').next().unwrap_or(code)).collect()
 }
@@ -189,8 +199,11 @@ fn is_fully_replaced(equivalent: &str, name: &str) -> bool {
     let parts: Vec<&str> = equivalent.split('`').collect();
     // Each pair is a piece of code and the text after it.
     parts.windows(2).skip(1).step_by(2).any(|pair| {
-        let word = pair[0].split('(').next().unwrap_or_default();
-        is_name(word, name) && !pair[1].starts_with(" ")
+        let code = pair[0];
+        let text_after = pair[1];
+        let without_arguments = code.split('(').next().unwrap_or(code);
+        let has_restriction = text_after.starts_with(' ');
+        is_name(without_arguments, name) && !has_restriction
     })
 }
 

@@ -15,6 +15,8 @@ pub(crate) struct CaughtError {
 }
 
 impl CaughtError {
+    /// Builds the map for an error, whether a script has thrown it, Rhai has raised it, or it comes straight from Rust.
+    ///
     /// Fails with `error` itself if it aborts the run, so that no script could catch it.
     pub(crate) fn catch(error: NativeError) -> Result<Self> {
         let map = match error.script_error().map(EvalAltResult::unwrap_inner) {
@@ -24,8 +26,9 @@ impl CaughtError {
                 let message = other.to_string();
                 NativeError::plain(agencysh_runtime::EngineError::kind_of(&message), message).to_map()
             }
-            None if error.stop().is_none_or(|stop| !stop.ends_run()) => error.to_map(),
-            _ => return Err(error),
+            Some(_uncatchable) => return Err(error),
+            None if error.stop().is_some_and(|stop| stop.ends_run()) => return Err(error),
+            None => error.to_map(),
         };
         Ok(Self { original: error, map })
     }
@@ -68,13 +71,14 @@ impl CaughtError {
         }
 
         let context = self.map.get("context").cloned().and_then(Dynamic::try_cast::<Map>);
-        // The causes are the end of the present message.
+        // `causes` is left out: it repeats the end of the message, which the caller may replace.
         for (key, value) in context.into_iter().flatten().filter(|(key, _)| key != "causes") {
             error = error.with_context(&key, value);
         }
         error.with_id(self.id())
     }
 
+    /// A member of the error map as text; empty if it is missing.
     fn text(&self, key: &str) -> String {
         self.map.get(key).map(Dynamic::to_string).unwrap_or_default()
     }

@@ -87,6 +87,9 @@ fn hmac<D: Digest + EagerHash>(key: &[u8], message: &[u8], check: DeadlineCheck<
 }
 
 /// PBKDF2 as in RFC 8018 §5.2, with deadline checks between the rounds.
+///
+/// The key is a sequence of blocks, numbered from 1. Each is the XOR of `rounds` HMACs under the password: the first of
+/// the salt and the block's number, and each further one of the HMAC before it.
 fn pbkdf2<D: EagerHash>(
     password: &[u8],
     salt: &[u8],

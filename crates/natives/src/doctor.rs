@@ -35,12 +35,13 @@ pub fn check_finding_id(id: &str) -> Result<(), UnknownFinding> {
     })
 }
 
+/// Replays the Raft log of a source, and returns the events in it. Fails if the log is not available.
 fn events_of(source: &Source) -> Result<Dynamic> {
     let mut recorder = EventRecorder::default();
-    if let Some(gap) = source
+    let gap = source
         .history(&mut |revision| recorder.observe(revision))
-        .map_err(source_error)?
-    {
+        .map_err(source_error)?;
+    if let Some(gap) = gap {
         let message = gap.to_string();
         return Err(NativeError::plain("doctor.no_log", message));
     }

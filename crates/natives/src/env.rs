@@ -14,6 +14,7 @@ use agencysh_runtime::prelude::*;
 /// The environment of a run: the process environment plus the script's changes.
 #[derive(Debug, Default)]
 pub struct EnvironmentVariables {
+    /// The variables that the script has set, or removed (`None`).
     changes: Mutex<BTreeMap<String, Option<String>>>,
 }
 
@@ -100,12 +101,12 @@ pub(super) mod natives {
             "{name:?} cannot name an environment variable"
         );
 
-        let text = match &value {
-            value if value.is_unit() => None,
-            value if value.is_string() || value.is_int() || value.is_float() || value.is_bool() => {
-                Some(value.to_string())
-            }
-            value => return Err(wrong_type("value", "a string, a number, a boolean or ()", value)),
+        let text = if value.is_unit() {
+            None
+        } else if value.is_string() || value.is_int() || value.is_float() || value.is_bool() {
+            Some(value.to_string())
+        } else {
+            return Err(wrong_type("value", "a string, a number, a boolean or ()", &value));
         };
         ensure!(
             text.as_ref().is_none_or(|text| !text.contains('\0')),
@@ -209,9 +210,13 @@ pub(super) mod natives {
     /// ```
     fn script_dir(run: &Run) -> Result<String> {
         let script = run.invocation().script.unwrap_or_default();
+        if script == Path::new("") {
+            return Ok(String::new());
+        }
+
+        // The parent of a bare file name is the empty path.
         Ok(match script.parent() {
             Some(parent) if parent != Path::new("") => parent.to_string_lossy().into_owned(),
-            _ if script == Path::new("") => String::new(),
             _ => ".".to_owned(),
         })
     }

@@ -55,6 +55,10 @@ fn with_context(error: &NativeError, context: Option<Map>) -> Map {
 }
 
 /// Returns the error of `errors::finally` after its cleanup has failed. An error of the action takes precedence.
+///
+/// The failed cleanup must not go unnoticed, so a report on it is added to the error that the script gets. If the run
+/// is ending, or that error cannot be caught, the error stays as it is and the report goes to the `ExitRequest`.
+/// `left_behind` is the script's description of what remains if the cleanup fails.
 fn failed_cleanup(
     run: &Run,
     action_error: Option<NativeError>,
@@ -78,6 +82,7 @@ fn failed_cleanup(
         other => other,
     };
 
+    // In these patterns, `Ok` is an error that a script can catch, and `Err` is one that it cannot.
     let (error, message) = match (action_error, cleanup_error) {
         (Some(Ok(error)), _) if !is_ending => (error.to_native(), format!("{}; {report}", error.message())),
         (None, Ok(error)) if !is_ending && left_behind.is_some() => (error.to_native(), report.clone()),
@@ -97,6 +102,10 @@ fn failed_cleanup(
 }
 
 /// Converts any caught value to an error map.
+///
+/// An error map is returned as it is, and a string becomes the message. Anything else is kept in the context of a new
+/// error: as `engine` if it looks like one of Rhai's own errors, and as `value` otherwise. A map that a script has made
+/// up also supplies its `kind`, `name` and `message`, if it has them.
 pub(crate) fn error_map(error: Dynamic) -> Map {
     let error = expand_trees(error);
     if let Some(text) = error.read_lock::<ImmutableString>() {

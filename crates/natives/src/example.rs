@@ -17,11 +17,13 @@ pub(crate) fn with_results(script: &str) -> String {
     let outer = outside_brackets(script, &tokens);
 
     let mut text = String::new();
+    // The byte offset up to which `script` has been transferred to `text`.
     let mut copied = 0;
     for (index, first) in outer.iter().enumerate() {
         let begins_statement = outer[..index]
             .last()
             .is_none_or(|token| matches!(token.text(script), ";" | "}"));
+        // `outer` omits the arguments, so an assertion is either `assert :: equal ( ) ;` or `assert ( ) ;`.
         let (function, open, close, end) = match outer[index..] {
             [_, colons, function, open, close, end, ..] if colons.text(script) == "::" => (function, open, close, end),
             [function, open, close, end, ..] => (function, open, close, end),
@@ -34,7 +36,7 @@ pub(crate) fn with_results(script: &str) -> String {
             continue;
         }
 
-        if let Some((expression, result)) = claim(function.text(script), &script[open.end..close.start]) {
+        if let Some((expression, result)) = split_assertion(function.text(script), &script[open.end..close.start]) {
             text.push_str(&script[copied..first.start]);
             text.push_str(&annotated(expression, result));
             copied = end.end;
@@ -63,7 +65,7 @@ fn outside_brackets(source: &str, tokens: &[Token]) -> Vec<Token> {
 }
 
 /// Splits an assertion into the tested expression and its expected result; `None` if it has another form.
-fn claim<'a>(function: &str, arguments: &'a str) -> Option<(&'a str, &'a str)> {
+fn split_assertion<'a>(function: &str, arguments: &'a str) -> Option<(&'a str, &'a str)> {
     let arguments = arguments.trim().trim_end_matches(',');
     let tokens = tokenize(arguments);
     if tokens.iter().any(|token| token.kind == TokenKind::Comment) {

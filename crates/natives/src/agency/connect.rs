@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex};
 
-use agencysh_client::http::{Endpoint, KnownServers};
+use agencysh_client::http::{AllowedHosts, Endpoint, KnownServers};
 use agencysh_client::{AgencyClient, ClientOptions};
 use agencysh_cluster::Cluster;
 use agencysh_control::RunControl;
@@ -45,14 +45,19 @@ pub(crate) fn discovered_cluster(ctx: &Call) -> Result<Option<Cluster>> {
     Ok(cluster.clone())
 }
 
+/// Restricts a client to what the run may do: whether it may write, and which hosts it may contact.
 pub(crate) fn with_permissions(run: &Run, client: AgencyClient) -> AgencyClient {
     let may_write = run.require(Permission::AgencyWrites).is_ok();
     let client = if may_write { client } else { client.read_only() };
 
-    // Without network access, the client may contact only the servers of the agency.
-    match run.hosts().unwrap_or_else(|_| Some(Arc::default())) {
-        Some(hosts) => client.restrict_hosts(&hosts),
-        None => client,
+    match run.hosts() {
+        Ok(None) => client,
+        Ok(Some(allowed_hosts)) => client.restrict_hosts(&allowed_hosts),
+        // Without network access, the client may contact only the servers of the agency.
+        Err(_) => {
+            let no_other_hosts = AllowedHosts::default();
+            client.restrict_hosts(&no_other_hosts)
+        }
     }
 }
 
@@ -76,6 +81,7 @@ pub(super) fn connect(run: &Run, options: &CallOptions) -> Result<AgencyClient> 
         KnownServers::default()
     };
 
+    // The timeouts are never missing: `options` supplies the defaults that `agency::connect` documents.
     let client_options = ClientOptions {
         endpoints,
         access,
@@ -90,6 +96,7 @@ pub(super) fn connect(run: &Run, options: &CallOptions) -> Result<AgencyClient> 
     Ok(client.with_velocypack(options.is_set("velocypack")?))
 }
 
+/// Parses the option `endpoints`, which is a string or an array of strings.
 fn endpoints(options: &CallOptions) -> Result<Vec<Endpoint>> {
     let texts = match options.value("endpoints")? {
         Some(endpoint) if endpoint.is_string() => vec![endpoint.to_string()],

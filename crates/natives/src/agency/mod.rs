@@ -71,8 +71,8 @@ pub(crate) fn within_timeout<T>(
     options.within_timeout(agency.control(), || operation(&agency.clone().with_timeout(timeout)))
 }
 
-/// Treats a map in the position of the optional agent as the options.
-fn without_agent(agent: Option<Dynamic>, options: CallOptions) -> Result<(Option<Dynamic>, CallOptions)> {
+/// Treats a map in the position of the optional agent as the options, as in `agency.config(#{ timeout: 5 })`.
+fn agent_and_options(agent: Option<Dynamic>, options: CallOptions) -> Result<(Option<Dynamic>, CallOptions)> {
     match agent {
         Some(map) if map.is_map() => Ok((None, options.replaced_by(map)?)),
         agent => Ok((agent, options)),
@@ -92,6 +92,7 @@ fn response_parser(run: &Run) -> JsonParser<'_> {
     JsonParser::new(&run.control, MAX_RESPONSE_DEPTH)
 }
 
+/// Converts a log index or an id to a script's signed integer, saturating at the maximum.
 fn to_int(number: u64) -> INT {
     INT::try_from(number).unwrap_or(INT::MAX)
 }
@@ -169,7 +170,7 @@ pub mod natives {
     /// assert::equal(agency.config(agency.leader()).configuration.id, agency.leader());
     /// ```
     fn config(ctx: &Call, agency: &mut Agency, agent: Option<Dynamic>, options: CallOptions) -> Result<Dynamic> {
-        let (agent, options) = without_agent(agent, options)?;
+        let (agent, options) = agent_and_options(agent, options)?;
         within_timeout(agency, &options, |agency| {
             let agent = agent.map(|agent| agent_id(ctx, agency, &agent)).transpose()?;
             Ok(from_json(agency.config(agent.as_deref())?))
@@ -196,7 +197,7 @@ pub mod natives {
         agent: Option<Dynamic>,
         options: CallOptions,
     ) -> Result<Dynamic> {
-        let (agent, options) = without_agent(agent, options)?;
+        let (agent, options) = agent_and_options(agent, options)?;
         within_timeout(agency, &options, |agency| {
             let agent = agent.map(|agent| agent_id(ctx, agency, &agent)).transpose()?;
             Ok(agency.state_into(agent.as_deref(), &response_parser(run))?)
@@ -216,6 +217,7 @@ pub mod natives {
     fn leader(run: &Run, agency: &mut Agency, options: CallOptions) -> Result<ServerHandle> {
         within_timeout(agency, &options, |agency| {
             let id = agency.leader()?.id;
+            // There is exactly one handle for each id.
             Ok(run.extension::<Clusters>().agents(agency, &[id])?.remove(0))
         })
     }

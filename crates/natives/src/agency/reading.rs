@@ -17,10 +17,19 @@ const LARGE_RESPONSE_BYTES: usize = 4 << 20;
 #[derive(Default)]
 struct TreeAdvised(AtomicBool);
 
+impl TreeAdvised {
+    /// Marks the advice as given. Returns true only to the first caller, who then has to give it.
+    fn claim(&self) -> bool {
+        let was_given = self.0.swap(true, Ordering::Relaxed);
+        !was_given
+    }
+}
+
+/// Reads paths into nested Rhai maps. Since Rhai copies maps, the first large response logs the advice to use a tree.
 fn read_maps(run: &Run, agency: &AgencyClient, paths: &[&str]) -> Result<Dynamic> {
     let (tree, bytes) = agency.read_into(paths, &response_parser(run))?;
 
-    if bytes >= LARGE_RESPONSE_BYTES && !run.extension::<TreeAdvised>().0.swap(true, Ordering::Relaxed) {
+    if bytes >= LARGE_RESPONSE_BYTES && run.extension::<TreeAdvised>().claim() {
         let advice = format!(
             "{} has {} MiB, which are copied whenever the value is passed on; agency.tree(path) avoids that",
             paths.join(", "),

@@ -24,6 +24,27 @@ fn parse_items(items: &Array) -> Result<Vec<Value>> {
         .collect()
 }
 
+/// Interprets what the callback of `update` has returned for the value `old`. `None` means that nothing is written.
+///
+/// If there is a value, `()` is an error: most likely the callback has changed its copy and forgotten to return it.
+fn value_to_write(returned: &Dynamic, old: Option<&Value>) -> Result<Option<Value>> {
+    if returned.is_unit() {
+        if old.is_none_or(Value::is_null) {
+            return Ok(None);
+        }
+        return Err(NativeError::bad_parameter(
+            "the function has returned nothing, and it has only a copy of the value; end it with the new \
+             value, as in |shop| { shop.coins = 5; shop }",
+        ));
+    }
+
+    let new = to_json(returned)?;
+    if old == Some(&new) {
+        return Ok(None);
+    }
+    Ok(Some(new))
+}
+
 /// Option `timeout: seconds`: limits the call with all its retries; defaults to the client's timeout, usually 30.
 #[natives("agency")]
 pub mod natives {
@@ -368,14 +389,7 @@ pub mod natives {
         options: CallOptions,
     ) -> Result<Dynamic> {
         within_timeout(agency, &options, |agency| {
-            let value = agency.update(path, |old| match call_with(ctx, &change, old)? {
-                new if !new.is_unit() => Ok(Some(to_json(&new)?).filter(|new| Some(new) != old)),
-                _ if old.is_none_or(serde_json::Value::is_null) => Ok(None),
-                _ => Err(NativeError::bad_parameter(
-                    "the function has returned nothing, and it has only a copy of the value; end it with the new \
-                     value, as in |shop| { shop.coins = 5; shop }",
-                )),
-            });
+            let value = agency.update(path, |old| value_to_write(&call_with(ctx, &change, old)?, old));
             Ok(value.during("update", path)?.map_or(Dynamic::UNIT, from_json))
         })
     }

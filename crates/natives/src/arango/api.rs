@@ -8,7 +8,7 @@ use agencysh_runtime::into_plain;
 use agencysh_runtime::prelude::*;
 
 use super::error::to_error;
-use super::requests::{converted, request_body, send, to_map, to_value};
+use super::requests::{convert_response, request_body, send, to_map, to_value};
 use crate::http::{HTTP_METHODS, percent_encoded};
 
 const MAX_KEY_BYTES: usize = 254;
@@ -67,6 +67,7 @@ fn string_pairs(options: &CallOptions, option: &str) -> Result<Vec<(String, Stri
     Ok(pairs)
 }
 
+/// Like `request_body`, but serializes a value as JSON even if the connection would send VelocyPack.
 fn json_body(body: &Dynamic) -> Result<RequestBody> {
     if body.is_unit() || body.is_string() || body.is_blob() {
         return request_body(body);
@@ -81,6 +82,7 @@ fn json_body(body: &Dynamic) -> Result<RequestBody> {
     }
 }
 
+/// Returns the parsed body of a response if there is one, and otherwise its text or bytes.
 fn body_of(response: ServerResponse) -> Dynamic {
     match (response.parsed, response.content) {
         (Some(parsed), _) => to_value(parsed),
@@ -126,7 +128,7 @@ pub mod natives {
     fn request(run: &Run, method: &str, path: &str, body: Dynamic, options: CallOptions) -> Result<Dynamic> {
         let response = exchange(run, method, path, &body, &options)?;
         if !response.is_error() {
-            return converted(run, response, body_of);
+            return convert_response(run, response, body_of);
         }
 
         let number = response.error_num();
@@ -165,18 +167,19 @@ pub mod natives {
     /// assert::equal(arango::document_key("orders", "orders/no:17"), "no%3A17");
     /// ```
     fn document_key(collection: &str, id: Dynamic) -> Result<String> {
+        // A value of another type becomes the empty string, which is rejected below.
         let id = id.into_immutable_string().unwrap_or_default();
         let (name, key) = id.split_once('/').unwrap_or((collection, &id));
 
         let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"_-:.@()+,=;$!*'%".contains(&byte);
-        let code = if !(1..=MAX_KEY_BYTES).contains(&key.len()) || !key.bytes().all(is_allowed) {
-            ErrorCode::ArangoDocumentHandleBad
-        } else if name != collection {
-            ErrorCode::ArangoCrossCollectionRequest
-        } else {
-            return Ok(percent_encoded(key));
-        };
-        Err(NativeError::arango("arango.error", code, code.message()).with_code(400))
+        let bad_request = |code: ErrorCode| NativeError::arango("arango.error", code, code.message()).with_code(400);
+        if key.is_empty() || key.len() > MAX_KEY_BYTES || !key.bytes().all(is_allowed) {
+            return Err(bad_request(ErrorCode::ArangoDocumentHandleBad));
+        }
+        if name != collection {
+            return Err(bad_request(ErrorCode::ArangoCrossCollectionRequest));
+        }
+        Ok(percent_encoded(key))
     }
 
     /// Converts the keys of a map to ArangoDB's spelling: `returnNew` for `return_new`.

@@ -29,8 +29,7 @@ fn connection(run: &Run) -> Result<Arc<Connection>> {
     target(run).current(&run.control)
 }
 
-/// # Errors
-/// `argument.invalid` for an empty name.
+/// Returns the name, or `argument.invalid` if it is empty. Any further validation is left to the server.
 fn check_database_name(name: &str) -> Result<&str> {
     ensure!(!name.is_empty(), "the name of a database must not be empty");
     Ok(name)
@@ -55,8 +54,13 @@ fn auth(run: &Run, default: ClientAuth, options: &CallOptions) -> Result<ClientA
 }
 
 /// The trust settings and the client certificate for `arango::reconnect`.
+///
+/// Explicit options are applied last, on top of `defaults`. Before that, `arangosh_defaults` may turn verification off,
+/// and `keep_credentials` carries over the certificates of the current connection. Credentials that are kept must not
+/// silently lose protection: if the current server was verified, the new one needs TLS and `arangosh_defaults` has no
+/// effect.
 fn tls_options(run: &Run, endpoint: &Endpoint, mut defaults: TlsOptions, options: &CallOptions) -> Result<TlsOptions> {
-    let mut accepts_any = options.is_set("arangosh_defaults")? && defaults.ca_file.is_none();
+    let mut accepts_any_certificate = options.is_set("arangosh_defaults")? && defaults.ca_file.is_none();
 
     if options.is_set("keep_credentials")? && target(run).has_server() {
         let current = connection(run)?;
@@ -75,10 +79,10 @@ fn tls_options(run: &Run, endpoint: &Endpoint, mut defaults: TlsOptions, options
             defaults.client_key.clone_from(&current.tls().client_key);
         }
         // Credentials that were given for a verified server do not go to an unverified one.
-        accepts_any &= !is_verified;
+        accepts_any_certificate &= !is_verified;
     }
 
-    defaults.insecure |= accepts_any;
+    defaults.insecure |= accepts_any_certificate;
     read_tls_options(run, options, defaults)
 }
 
@@ -427,9 +431,10 @@ pub mod natives {
         }
 
         let endpoint = server.configured_address.clone();
+        // Switching before the first request keeps the new server current even if that request fails.
         if options.is_set("force")? {
             target.replace(server.clone())?;
-            target.forget_initial();
+            target.mark_reconnected();
         }
         if let Err(error) = target.connections.reconnect(server, &run.control) {
             let error = to_script_error(error, &endpoint, Some(ErrorCode::BadParameter));
@@ -441,7 +446,7 @@ pub mod natives {
             return Err(error.with_context("endpoint", endpoint));
         }
 
-        target.forget_initial();
+        target.mark_reconnected();
         Ok(true)
     }
 
@@ -489,7 +494,7 @@ pub mod natives {
             return Err(NativeError::arango("arango.unknown_handle", code, message));
         }
 
-        target.forget_initial();
+        target.mark_reconnected();
         Ok(true)
     }
 

@@ -1,4 +1,8 @@
 //! Errors of connections: as script errors, and as error numbers in results.
+//!
+//! As in arangosh, `arango::get` and its like do not throw when a request fails. They return a *result*, a map with
+//! `error: true`, whose content comes from `to_number_and_message`. `to_error` turns such a map into an error later, as
+//! for `arango::check`. Functions that throw at once use `to_script_error`.
 
 use agencysh_client::connection::ConnectionError;
 use agencysh_client::http::HttpError;
@@ -80,7 +84,16 @@ pub(super) fn is_error(map: &Map) -> bool {
     map.get("error").is_some_and(|flag| flag.as_bool() == Ok(true))
 }
 
-/// Converts an error result; the server's own error object has priority.
+/// Returns the kind of the transport error in a result: the specific one if it is recorded, or that of its number.
+fn transport_kind_of_result(result: &Map, error_num: INT) -> Option<&'static str> {
+    let specific = string_member(result, "error_kind").and_then(|kind| specific_kind(&kind));
+    specific.or(transport_kind(error_num))
+}
+
+/// Converts an error result to a script error.
+///
+/// `map` is the server's error object (with `errorNum`), the result of a request without a response (with
+/// `error_num`), or a complete response. If that has an error object in `parsed_body`, the object has priority.
 pub(super) fn to_error(map: &Map) -> NativeError {
     let body = map.get("parsed_body").and_then(|body| body.read_lock::<Map>());
     let source = body.as_deref().filter(|body| is_error(body)).unwrap_or(map);
@@ -98,12 +111,11 @@ pub(super) fn to_error(map: &Map) -> NativeError {
     let error = if error_num == INT::from(ErrorCode::TypeError) {
         NativeError::without_number("arango.type", ErrorName::TypeError, message)
     } else {
-        let given_kind = string_member(map, "error_kind").unwrap_or_default();
-        let specific = specific_kind(&given_kind);
         // If the server sent the error number, this request had no transport error, whatever the number is.
-        let kind = match server_error_num {
-            Some(_) => None,
-            None => specific.or(transport_kind(error_num)),
+        let kind = if server_error_num.is_some() {
+            None
+        } else {
+            transport_kind_of_result(map, error_num)
         };
         NativeError::arango(kind.unwrap_or("arango.error"), error_num, message)
     };

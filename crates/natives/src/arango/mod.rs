@@ -114,8 +114,8 @@ impl ArangoTarget {
         lock(&self.first).is_some() || self.connections.current().is_some()
     }
 
-    /// Drops the initial connector. Called once another server has been selected.
-    fn forget_initial(&self) {
+    /// Notes that a script has selected a server itself, and drops the connector for the run's first server.
+    fn mark_reconnected(&self) {
         self.has_reconnected.store(true, Ordering::Relaxed);
         *lock(&self.first) = None;
     }

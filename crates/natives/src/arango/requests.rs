@@ -11,6 +11,9 @@ use crate::fs;
 
 type Headers = Option<Map>;
 
+/// The `code` in the result of a request that got no response, and so has no HTTP status.
+const NO_STATUS: INT = 0;
+
 /// Sends a request and returns the body of the response, or a map with the status if the body is empty.
 fn body_of(run: &Run, method: &'static str, path: &str, body: Dynamic, headers: Headers) -> Result<Dynamic> {
     let mut response = response_of(run, method, path, body, headers)?;
@@ -20,8 +23,8 @@ fn body_of(run: &Run, method: &'static str, path: &str, body: Dynamic, headers: 
 
     response.remove("headers");
     response.remove("message");
-    // Without a response the code is 0, which these functions report as 500.
-    if response["code"].as_int() == Ok(0) {
+    // Unlike their `_raw` variants, these functions report a missing response as 500.
+    if response["code"].as_int() == Ok(NO_STATUS) {
         response.insert("code".into(), Dynamic::from_int(500));
     }
     Ok(response.into())
@@ -35,7 +38,7 @@ fn response_of(run: &Run, method: &'static str, path: &str, body: Dynamic, heade
     }
 
     match send(run, method, path, request)? {
-        Ok(response) => converted(run, response, |response| to_map(response, to_value)),
+        Ok(response) => convert_response(run, response, |response| to_map(response, to_value)),
         Err(failure) => Ok(failure.result),
     }
 }
@@ -48,7 +51,10 @@ pub(super) struct FailedRequest {
     pub(super) cause: &'static str,
 }
 
-/// Sends a request.
+/// Sends a request to the current server.
+///
+/// The inner error is a transport failure, which the caller may return to the script as a value. The outer error is
+/// always thrown: the request is invalid or not permitted, there is no current server, or the run has to end.
 pub(super) fn send(
     run: &Run,
     method: &str,
@@ -60,26 +66,30 @@ pub(super) fn send(
     let target = run.extension::<ArangoTarget>();
     let connection = target.current(&run.control)?;
 
-    let error = match connection.send(request, target.connections.settings(), &run.control) {
-        Ok(response) => return Ok(Ok(response)),
-        Err(error) => error,
-    };
+    match connection.send(request, target.connections.settings(), &run.control) {
+        Ok(response) => Ok(Ok(response)),
+        Err(error) => Ok(Err(to_failed_request(error, path)?)),
+    }
+}
+
+/// Describes a transport failure in the shape of a response. Any other error is passed on.
+fn to_failed_request(error: ConnectionError, path: &str) -> Result<FailedRequest> {
     let kind = specific_kind_of(&error);
     let cause = match &error {
         ConnectionError::Http(error) => error.kind(),
         other => other.kind(),
     };
     let (error_num, message) = to_number_and_message(error, path)?;
-    let mut map = error_map(0, error_num, &message);
+    let mut map = error_map(NO_STATUS, error_num, &message);
     if let Some(kind) = kind {
         map.insert("error_kind".into(), kind.into());
     }
     map.insert("headers".into(), Map::new().into());
-    Ok(Err(FailedRequest { result: map, cause }))
+    Ok(FailedRequest { result: map, cause })
 }
 
 /// Converts a large response on a thread that can be abandoned, since the deadline may pass meanwhile.
-pub(super) fn converted<T: Send + 'static>(
+pub(super) fn convert_response<T: Send + 'static>(
     run: &Run,
     response: ServerResponse,
     convert: fn(ServerResponse) -> T,
@@ -90,6 +100,7 @@ pub(super) fn converted<T: Send + 'static>(
     Ok(convert(response))
 }
 
+/// Strings and blobs are sent as they are. For other values, the connection chooses between JSON and VelocyPack.
 pub(super) fn request_body(value: &Dynamic) -> Result<RequestBody> {
     Ok(if value.is_unit() {
         RequestBody::None
@@ -108,6 +119,8 @@ pub(super) fn to_value(mut parsed: Value) -> Dynamic {
     from_json(parsed)
 }
 
+/// Turns whole floats into integers, at any depth.
+///
 /// AQL computes with floats, but a script needs an integer to index an array, for example.
 fn make_integers(value: &mut Value) {
     match value {
@@ -123,6 +136,7 @@ fn make_integers(value: &mut Value) {
     }
 }
 
+/// Builds the result of a `_raw` function. `convert` produces its member `parsed_body`.
 pub(super) fn to_map(response: ServerResponse, convert: fn(Value) -> Dynamic) -> Map {
     let mut map = status(&response);
     map.insert("message".into(), response.reason.into());
@@ -139,6 +153,7 @@ pub(super) fn to_map(response: ServerResponse, convert: fn(Value) -> Dynamic) ->
     map
 }
 
+/// The members of a result that say whether the request has succeeded.
 fn status(response: &ServerResponse) -> Map {
     let code = INT::from(response.status);
     if response.is_error() {

@@ -1,4 +1,8 @@
 //! Decides whether the claim of an assertion holds. Each function returns the failure, if any.
+//!
+//! A claim that does not hold yields a `FailedClaim`. An `Err` means that it could not be checked, for example because
+//! an argument has the wrong type. The second half of the file calls script functions and classifies their errors, for
+//! `assert::throws` and `assert::soft`.
 
 use agencysh_logging::secrets::MASK;
 use agencysh_runtime::argument::as_float;
@@ -34,14 +38,15 @@ fn rejected(actual: &Dynamic, problem: &str) -> FailedClaim {
 }
 
 /// Checks a claim about one value. If it does not hold, `problem` is passed to [`rejected`].
-fn about(actual: &Dynamic, holds: bool, problem: &str) -> Option<FailedClaim> {
+fn reject_unless(actual: &Dynamic, holds: bool, problem: &str) -> Option<FailedClaim> {
     if holds { None } else { Some(rejected(actual, problem)) }
 }
 
 /// Applies Rhai's `==`.
 fn is_equal(ctx: &Call, left: &Dynamic, right: &Dynamic) -> EngineResult<bool> {
     let [mut left, mut right] = [left, right].map(to_plain);
-    let result = ctx.call_native_fn_raw("==", false, &mut [&mut left, &mut right])?;
+    let is_first_by_reference = false;
+    let result = ctx.call_native_fn_raw("==", is_first_by_reference, &mut [&mut left, &mut right])?;
     Ok(result.as_bool() == Ok(true))
 }
 
@@ -104,7 +109,7 @@ pub(super) fn close(actual: &Dynamic, expected: &Dynamic, tolerance: &Dynamic) -
     };
 
     let problem = format!("is not the expected {expected} ± {tolerance}: it is off by {distance}");
-    Ok(about(actual, distance <= radius, &problem).map(|failure| failure.with("expected", expected)))
+    Ok(reject_unless(actual, distance <= radius, &problem).map(|failure| failure.with("expected", expected)))
 }
 
 /// The condition of `assert`; the failure shows the comparisons in it that have failed.
@@ -139,6 +144,7 @@ fn describe(ctx: &Call, comparison: &FailedComparison) -> String {
         return format!("{left} {operator} {right} is {result}, and its operands are secrets");
     }
 
+    // The right operand of `in` and `!in` is the container, of which the user needs to see more.
     let second = if operator.ends_with("in") {
         shown(right)
     } else {
@@ -156,6 +162,8 @@ fn describe(ctx: &Call, comparison: &FailedComparison) -> String {
     headline
 }
 
+/// Looks for an element of an array, a substring of a string, or a key of a map. A handle, such as a `Server`, is
+/// looked up in a map with the `contains` function that is registered for its type.
 pub(super) fn contains(ctx: &Call, container: &Dynamic, item: &Dynamic) -> Result<Option<FailedClaim>> {
     let failure = |problem: &str| Some(rejected(container, problem).with("item", item));
 
@@ -182,6 +190,7 @@ pub(super) fn contains(ctx: &Call, container: &Dynamic, item: &Dynamic) -> Resul
     Ok(failure(&format!("does not contain {}", brief(item))))
 }
 
+/// Returns an item as the key or substring to search for. Only strings and characters qualify.
 fn searched_text(item: &Dynamic) -> Result<String> {
     if item.is_string() || item.is_char() {
         return Ok(item.to_string());
@@ -213,7 +222,7 @@ pub(super) fn matches(run: &Run, actual: &Dynamic, pattern: &str) -> Result<Opti
     };
 
     let problem = format!("does not match {}", without_middle(pattern, LONG_VALUE_CHARS));
-    let failure = about(actual, cached_regex(run, pattern)?.is_match(&text), &problem);
+    let failure = reject_unless(actual, cached_regex(run, pattern)?.is_match(&text), &problem);
     Ok(failure.map(|failure| failure.with("pattern", &pattern.into())))
 }
 
@@ -245,6 +254,36 @@ impl ActionError {
         }
     }
 
+    /// Classifies an error that Rhai itself has raised, and builds the map that `catch` would produce for it.
+    fn from_engine_error(ctx: &Call, error: &mut EvalAltResult) -> Self {
+        // These can happen in a correct script, as when a string is not a number.
+        let depends_on_data = matches!(
+            error.unwrap_inner(),
+            EvalAltResult::ErrorArithmetic(..)
+                | EvalAltResult::ErrorArrayBounds(..)
+                | EvalAltResult::ErrorStringBounds(..)
+                | EvalAltResult::ErrorBitFieldBounds(..)
+        );
+
+        // The debug output starts with the name of the variant, as in `ErrorArithmetic(…)`.
+        let debug_output = format!("{:?}", error.unwrap_inner());
+        let variant = debug_output.split('(').next().unwrap_or_default();
+        // Taking the position out first keeps it out of the message.
+        let position = error.take_position();
+        let caught = map_of([
+            ("error", variant.into()),
+            ("message", error.to_string().into()),
+            ("source", ctx.call_source().map_or(Dynamic::UNIT, Into::into)),
+            ("line", int_or_zero(position.line())),
+            ("position", int_or_zero(position.position())),
+        ]);
+        Self {
+            map: error_map(caught.into()),
+            id: None,
+            is_mistake: !depends_on_data,
+        }
+    }
+
     pub(super) fn into_value(self) -> Dynamic {
         ErrorId::attach(self.id, self.map)
     }
@@ -255,42 +294,15 @@ impl ActionError {
 /// # Errors
 /// The run has been stopped, which scripts cannot catch.
 pub(super) fn attempt(ctx: &Call, action: &FnPtr) -> Result<Result<Dynamic, ActionError>> {
-    use EvalAltResult as Error;
-
     let mut error = match action.call_within_context::<Dynamic>(ctx, ()) {
         Ok(value) => return Ok(Ok(value)),
         Err(error) if !error.unwrap_inner().is_catchable() => return Err(error.into()),
         Err(error) => error,
     };
-    if let Error::ErrorRuntime(value, _) = error.unwrap_inner() {
+    if let EvalAltResult::ErrorRuntime(value, _) = error.unwrap_inner() {
         return Ok(Err(ActionError::from_value(value)));
     }
-
-    // These depend on the data, as when a string is not a number.
-    let is_mistake = !matches!(
-        error.unwrap_inner(),
-        Error::ErrorArithmetic(..)
-            | Error::ErrorArrayBounds(..)
-            | Error::ErrorStringBounds(..)
-            | Error::ErrorBitFieldBounds(..)
-    );
-
-    // Build the map that `catch` would produce for an engine error.
-    let variant = format!("{:?}", error.unwrap_inner());
-    let variant = variant.split('(').next().unwrap_or_default();
-    let position = error.take_position();
-    let caught = map_of([
-        ("error", variant.into()),
-        ("message", error.to_string().into()),
-        ("source", ctx.call_source().map_or(Dynamic::UNIT, Into::into)),
-        ("line", int_or_zero(position.line())),
-        ("position", int_or_zero(position.position())),
-    ]);
-    Ok(Err(ActionError {
-        map: error_map(caught.into()),
-        id: None,
-        is_mistake,
-    }))
+    Ok(Err(ActionError::from_engine_error(ctx, &mut error)))
 }
 
 fn int_or_zero(number: Option<usize>) -> Dynamic {
@@ -298,6 +310,9 @@ fn int_or_zero(number: Option<usize>) -> Dynamic {
 }
 
 /// Returns the error that `action` throws if it is of this kind, or else the failure.
+///
+/// Without a `kind`, any error is accepted, except a mistake in the user's own script. Otherwise a misspelled function
+/// name in `action` would make the assertion pass.
 pub(super) fn throws(
     ctx: &Call,
     run: &Run,

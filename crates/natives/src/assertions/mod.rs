@@ -54,6 +54,9 @@ impl FailedClaim {
 }
 
 /// Finishes the assertion that `ctx` is calling, and throws its failure if there is one.
+///
+/// If an argument has a secret name, the whole failure is replaced, since both its text and its context hold the
+/// values. The replacement reveals only whether the actual value is missing.
 fn conclude(ctx: &Call, message: Message, failure: Option<FailedClaim>) -> Result<()> {
     let Some(mut failure) = failure else { return Ok(()) };
     if has_secret_argument(ctx, &*Run::of(ctx)?) {
@@ -79,8 +82,9 @@ fn is_called_by_user(ctx: &Call, run: &Run) -> bool {
 ///
 /// It takes only booleans. If it took any type, it would hide object members such as `console.assert`.
 pub(crate) fn register_assert(module: &mut Module) {
-    let types = [TypeId::of::<bool>(), TypeId::of::<Dynamic>()];
-    for types in [&types[..1], &types] {
+    let condition_only: &[TypeId] = &[TypeId::of::<bool>()];
+    let with_message: &[TypeId] = &[TypeId::of::<bool>(), TypeId::of::<Dynamic>()];
+    for types in [condition_only, with_message] {
         crate::add_global(module, "assert", types, |ctx, values| {
             crate::call(ctx, "assert", |run| {
                 let Some(failure) = claims::condition(ctx, run, values[0]) else {

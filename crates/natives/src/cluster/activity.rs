@@ -81,6 +81,11 @@ impl Recording {
         }
     }
 
+    /// Records a request if it helps to explain a failed test.
+    ///
+    /// A failure goes to `requests`, and so does whatever shows how the script went on: the same request again, one
+    /// from the same line to the same path, or the next one from a line that got no response. Any other write of the
+    /// script goes to `writes`. Everything else is discarded.
     fn add_request(&mut self, time: SystemTime, line: Option<ScriptLine>, record: RequestRecord) {
         // A redirect is only a step on the way to the agency's leader.
         if matches!(record.outcome, RequestOutcome::Response { status: 300..400, .. }) {
@@ -89,20 +94,12 @@ impl Recording {
 
         let is_failure = record.outcome.is_failure();
         let is_repeat = self.failed.contains(&record.fingerprint);
-        self.failed.retain(|fingerprint| *fingerprint != record.fingerprint);
 
         // A retry may have another body. For example, a write that the agency has refused because its term has changed
         // is sent again with the new term.
         let origin = (line.clone(), record.path.clone());
         let may_be_retry = line.is_some() && self.failed_at.contains(&origin);
-        self.failed_at.retain(|failed| *failed != origin);
-
-        if is_failure {
-            self.failed_at.push_front(origin);
-            self.failed_at.truncate(MAX_FAILED_REQUESTS);
-            self.failed.push_front(record.fingerprint);
-            self.failed.truncate(MAX_FAILED_REQUESTS);
-        }
+        self.update_failures(&record, origin);
 
         // Further requests from a script line that got no response show the recovery, for example by an inquiry.
         let is_recovery = line.is_some() && self.unanswered_at == line;
@@ -121,6 +118,19 @@ impl Recording {
             self.dropped += push_bounded(&mut self.requests, step);
         } else if is_write {
             self.dropped += push_bounded(&mut self.writes, step);
+        }
+    }
+
+    /// Forgets the earlier failures that a request supersedes, and remembers the request if it has failed itself.
+    fn update_failures(&mut self, record: &RequestRecord, origin: (Option<ScriptLine>, String)) {
+        self.failed.retain(|fingerprint| *fingerprint != record.fingerprint);
+        self.failed_at.retain(|failed| *failed != origin);
+
+        if record.outcome.is_failure() {
+            self.failed_at.push_front(origin);
+            self.failed_at.truncate(MAX_FAILED_REQUESTS);
+            self.failed.push_front(record.fingerprint);
+            self.failed.truncate(MAX_FAILED_REQUESTS);
         }
     }
 }

@@ -130,11 +130,16 @@ pub enum ClusterSource {
 /// The cluster that a run was started with, and those that its scripts have launched.
 #[derive(Default)]
 pub struct Clusters {
+    /// The cluster that the run was started with.
     current: Option<Cluster>,
+    /// Set once the run has switched to another target, which hides `current` from scripts.
     has_left_current: AtomicBool,
     launcher: Option<Arc<dyn ClusterLauncher>>,
+    /// The clusters that scripts have started. They end with the run.
     launched: Mutex<Vec<Cluster>>,
+    /// The clusters that were running already when the run attached to them, oldest first. They outlive the run.
     adopted: Mutex<Vec<Cluster>>,
+    /// The cluster of the test harness, once it has been found. It is in `adopted` too.
     inherited: Mutex<Option<Cluster>>,
     /// The time of the last call of [`Self::take_unsupported`]; `None` in a run that cannot have clusters.
     unsupported_taken: Mutex<Option<SystemTime>>,

@@ -119,7 +119,8 @@ pub(super) fn send(server: &ServerHandle, method: &str, path: &str, body: Option
     })
 }
 
-/// Calls `change` for each server; returns the results by name.
+/// Calls `change` for each server, also after a failure. `change` returns the previous settings of its server, and
+/// these are collected by server name, so that a script can restore them.
 ///
 /// # Errors
 /// `cluster.not_configured` if any failed, with all failures and results in its context.
@@ -155,6 +156,17 @@ fn change_all(
 fn check_settings(settings: &Map) -> Result<()> {
     check_keys(settings, &AGENT_SETTINGS.map(|setting| setting.option))?;
     settings.iter().try_for_each(|(key, value)| check_setting(key, value))
+}
+
+/// Validates the result of an earlier `configure_agents`: a map from each agent's name to its settings, or to `()`.
+fn check_settings_by_agent(by_agent: &Map) -> Result<()> {
+    for (agent, value) in by_agent.iter().filter(|(_, value)| !value.is_unit()) {
+        let settings = value
+            .read_lock::<Map>()
+            .ok_or_else(|| argument::wrong_type(agent, "a map", value))?;
+        check_settings(&settings)?;
+    }
+    Ok(())
 }
 
 fn check_setting(key: &str, value: &Dynamic) -> Result<()> {
@@ -217,7 +229,8 @@ fn enable_maintenance(cluster: &Cluster, run: &Run) -> Result<bool> {
     Ok(false)
 }
 
-/// The result of `cluster.shutdown`.
+/// Builds the result of `cluster.shutdown`. A shutdown is clean if no server has crashed, had to be killed, or has
+/// left a crash file.
 fn shutdown_report(cluster: &Cluster, maintenance: bool, dump: Dynamic) -> Result<Dynamic> {
     let backend = cluster.backend();
     // Listing the servers of an unused cluster would start them.
@@ -255,7 +268,7 @@ fn shutdown_report(cluster: &Cluster, maintenance: bool, dump: Dynamic) -> Resul
 }
 
 /// Changes the network of a cluster.
-fn inject(run: &Run, cluster: &Cluster, fault: Fault) -> Result<()> {
+fn inject_fault(run: &Run, cluster: &Cluster, fault: Fault) -> Result<()> {
     require_control(run, cluster)?;
     let change = ClusterChange::Network(fault.clone());
     Activity::change(run, change, || cluster.inject(fault)).map_err(cluster_error)
@@ -509,7 +522,7 @@ pub mod natives {
     /// ```
     fn partition(run: &Run, cluster: &mut Cluster, groups: Array) -> Result<()> {
         let groups = groups.iter().map(server_names).collect::<Result<_>>()?;
-        inject(run, cluster, Fault::Partition(groups))
+        inject_fault(run, cluster, Fault::Partition(groups))
     }
 
     /// Cuts the network in one direction: nothing that one server sends reaches another.
@@ -532,7 +545,7 @@ pub mod natives {
     fn cut(run: &Run, cluster: &mut Cluster, from: Dynamic, to: Dynamic) -> Result<()> {
         let from = identifier(&from)?;
         let to = identifier(&to)?;
-        inject(run, cluster, Fault::Cut { from, to })
+        inject_fault(run, cluster, Fault::Cut { from, to })
     }
 
     /// Delays every request and response that a server sends, including its responses to the script.
@@ -552,7 +565,7 @@ pub mod natives {
     fn delay(run: &Run, cluster: &mut Cluster, server: Dynamic, seconds: Dynamic) -> Result<()> {
         let server = identifier(&server)?;
         let delay = argument::seconds(&seconds, "the delay")?;
-        inject(run, cluster, Fault::Delay { server, delay })
+        inject_fault(run, cluster, Fault::Delay { server, delay })
     }
 
     /// Makes a server execute requests, and then close the connection without a response.
@@ -575,7 +588,7 @@ pub mod natives {
             None => 1.0,
         };
         let server = identifier(&server)?;
-        inject(run, cluster, Fault::LoseResponses { server, probability })
+        inject_fault(run, cluster, Fault::LoseResponses { server, probability })
     }
 
     /// Ends all network faults: partition, cuts, delays and lost responses.
@@ -593,7 +606,7 @@ pub mod natives {
     /// assert(cluster.agency().exists("Plan"));
     /// ```
     fn heal(run: &Run, cluster: &mut Cluster) -> Result<()> {
-        inject(run, cluster, Fault::Heal)
+        inject_fault(run, cluster, Fault::Heal)
     }
 
     /// Lists the crashed servers of a cluster.
@@ -645,15 +658,18 @@ pub mod natives {
     fn shutdown(run: &Run, cluster: &mut Cluster, options: CallOptions) -> Result<Dynamic> {
         require_control(run, cluster)?;
         let with_dump = options.is_set("dump")?;
-        let maintenance = options.is_set("maintenance")?;
+        let wants_maintenance = options.is_set("maintenance")?;
         let timeout = options.duration("timeout")?.unwrap_or_default();
 
         let backend = cluster.backend();
         backend.check_shutdown_allowed().map_err(cluster_error)?;
 
         // Enable maintenance before the first server stops, or the supervision would start failovers.
-        let maintenance =
-            backend.is_started() && maintenance && backend.capabilities().control && enable_maintenance(cluster, run)?;
+        let is_in_maintenance = if backend.is_started() && wants_maintenance && backend.capabilities().control {
+            enable_maintenance(cluster, run)?
+        } else {
+            false
+        };
         let dump = if with_dump && backend.is_started() {
             dump_agency(cluster, run)
         } else {
@@ -664,7 +680,7 @@ pub mod natives {
         cluster
             .shutdown_within(run.control.clamp(timeout))
             .map_err(cluster_error)?;
-        shutdown_report(cluster, maintenance, dump)
+        shutdown_report(cluster, is_in_maintenance, dump)
     }
 
     /// Returns a cluster as a plain map, from which `cluster::adopt` restores it, even in another process.
@@ -717,12 +733,7 @@ pub mod natives {
             let is_restore =
                 !changes.is_empty() && changes.keys().all(|key| known.iter().any(|agent| agent.name == **key));
             if is_restore {
-                for (agent, own) in changes.iter().filter(|(_, own)| !own.is_unit()) {
-                    let settings = own
-                        .read_lock::<Map>()
-                        .ok_or_else(|| argument::wrong_type(agent, "a map", own))?;
-                    check_settings(&settings)?;
-                }
+                check_settings_by_agent(&changes)?;
             } else {
                 check_settings(&changes)?;
             }

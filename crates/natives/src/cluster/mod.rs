@@ -159,6 +159,7 @@ pub mod natives {
     fn current(ctx: &Call, run: &Run) -> Result<Cluster> {
         run.control.check()?;
         let clusters = run.extension::<Clusters>();
+        // The run's own cluster comes first, then that of a test harness, then the one behind the run's endpoint.
         let cluster = match clusters.current() {
             Ok(own) => own.clone(),
             Err(error) => match clusters.inherited(run) {

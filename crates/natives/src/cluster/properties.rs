@@ -1,4 +1,7 @@
 //! Agencies, clusters, servers and shards as handles, with properties such as `cluster.number` and `server.id`.
+//!
+//! Each pair in `alternatives` is a member that users are likely to guess, and what an error suggests in its place.
+//! The functions at the end of the file convert the status, exit and crash of a server to the JSON that scripts see.
 
 use std::path::PathBuf;
 
@@ -80,8 +83,11 @@ impl Handle for Cluster {
         let is_attached = [self, other]
             .iter()
             .any(|cluster| cluster.backend().kind() == BackendKind::Attached);
-        if self == other || !is_attached {
-            return Ok(self == other);
+        if self == other {
+            return Ok(true);
+        }
+        if !is_attached {
+            return Ok(false);
         }
 
         let own = self.agent_urls().map_err(cluster_error)?;

@@ -49,6 +49,7 @@ fn wait_for_member(
 ) -> Result<()> {
     let id = supervised_id(server)?;
     wait_for(run, server.cluster(), goal, options, |seen| {
+        // An `Err` here would mean "not yet". To end the wait with an error, that error is made the wait's result.
         let known = seen.tree.server(&id);
         if known.entry(paths::REMOVED_SERVERS).exists() && known.reboot_id().is_none() {
             let message = format!("{} has been removed from the cluster", server.name());
@@ -294,6 +295,7 @@ pub mod natives {
     /// ```
     fn status(server: &mut ServerHandle) -> Result<Dynamic> {
         let status = server.observed_status()?;
+        // A process always has arguments, so an empty list means that they are unknown.
         let knows_arguments = !status.arguments.is_empty() || server.cluster().backend().kind().is_in_process();
 
         let mut members = status_json(status);
@@ -330,7 +332,8 @@ pub mod natives {
 
         let log = String::from_utf8_lossy(&log);
         let lines: Vec<&str> = log.lines().collect();
-        let max_lines = usize::try_from(max_lines).unwrap_or_default();
+        // A negative number selects no lines.
+        let max_lines = usize::try_from(max_lines).unwrap_or(0);
         let start = lines.len().saturating_sub(max_lines);
         Ok(lines[start..].join("\n"))
     }

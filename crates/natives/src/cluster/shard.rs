@@ -123,7 +123,7 @@ fn wait_for_shard<T>(
             Ok(planned) => check(seen, &planned)
                 .map(Ok)
                 .map_err(|missing| format!("{missing}; {}", seen.describe_shard(&planned))),
-            // A dropped shard does not come back, so the wait ends.
+            // A dropped shard does not come back. `Err` would mean "not yet", so the error becomes the wait's result.
             Err(dropped) => Ok(Err(dropped)),
         }
     })?

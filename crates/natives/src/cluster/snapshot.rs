@@ -1,4 +1,7 @@
 //! Body of `cluster.snapshot`: a cluster as a plain map, from which `cluster::adopt` restores it.
+//!
+//! The map describes the cluster at its top level, and each server, or *instance*, in the array `arangods`. Its keys
+//! follow the instance manager of ArangoDB's test framework, which is why a few, such as `tcpdump`, are constant.
 
 use std::path::Path;
 
@@ -10,9 +13,10 @@ use super::{Cluster, Role, Server, State, port_of};
 use crate::cluster_error;
 use crate::fs::path_string;
 
+/// The version of the map's format.
 const VERSION: i64 = 2;
 
-/// Secrets are masked unless `with_secrets` is set.
+/// Describes a cluster. Secrets are masked unless `with_secrets` is set.
 pub(super) fn snapshot(cluster: &Cluster, with_secrets: bool) -> Result<Value> {
     let backend = cluster.backend();
     let instances = cluster.servers_for_diagnosis().map_err(cluster_error)?;
@@ -38,13 +42,13 @@ pub(super) fn snapshot(cluster: &Cluster, with_secrets: bool) -> Result<Value> {
         "agencyConfig": {
             "agencySize": agents.len(),
             "agencyInstances": agents.len(),
-            "agentNames": collect(&agents, |agent| &agent.name),
+            "agentNames": field_of_each(&agents, |agent| &agent.name),
             "supervision": flag("supervision", true),
             "waitForSync": flag("wait_for_sync", false),
             "agencyEndpoint": agents.first().map(|agent| &*agent.endpoint).unwrap_or_default(),
             "agentsLaunched": agents.iter().filter(|agent| agent.pid.is_some()).count(),
-            "urls": collect(&agents, |agent| &agent.url),
-            "endpoints": collect(&agents, |agent| &agent.endpoint),
+            "urls": field_of_each(&agents, |agent| &agent.url),
+            "endpoints": field_of_each(&agents, |agent| &agent.endpoint),
         },
     });
 
@@ -64,9 +68,9 @@ pub(super) fn snapshot(cluster: &Cluster, with_secrets: bool) -> Result<Value> {
             Value::Null => json!({}),
             secret => json!({ "jwt": secret }),
         },
-        "urls": collect(client_facing, |server| &server.url),
+        "urls": field_of_each(client_facing, |server| &server.url),
         "url": client_facing.first().map(|server| &*server.url).unwrap_or_default(),
-        "endpoints": collect(client_facing, |server| &server.endpoint),
+        "endpoints": field_of_each(client_facing, |server| &server.endpoint),
         "endpoint": client_facing.first().map(|server| &*server.endpoint).unwrap_or_default(),
         "arangods": arangods.collect::<Value>(),
         "tcpdump": null,
@@ -79,6 +83,7 @@ pub(super) fn snapshot(cluster: &Cluster, with_secrets: bool) -> Result<Value> {
     Ok(snapshot)
 }
 
+/// Adds the members of `common` to `own`. Both are objects.
 fn merge(mut own: Value, common: &Value) -> Value {
     if let (Value::Object(own), Value::Object(common)) = (&mut own, common) {
         own.extend(common.clone());
@@ -102,13 +107,14 @@ fn leader(cluster: &Cluster, agents: &[&Server]) -> String {
     instance.map(|agent| agent.name.clone()).unwrap_or_default()
 }
 
-fn collect(instances: &[&Server], field: fn(&Server) -> &String) -> Value {
+fn field_of_each(instances: &[&Server], field: fn(&Server) -> &String) -> Value {
     instances
         .iter()
         .map(|server| Value::from(field(server).clone()))
         .collect()
 }
 
+/// The entry of one server in `arangods`, without the members that all servers have in common.
 fn instance_json(instance: &Server, jwt_secret: &Value, jwt_file: &Value) -> Value {
     let root = instance.data_dir.as_deref().and_then(Path::parent);
     let directory = |name: &str| root.map(|root| path_string(&root.join(name)));

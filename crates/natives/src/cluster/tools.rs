@@ -101,7 +101,7 @@ impl RunningTool {
         }
     }
 
-    /// Waits for the end of the tool, with the options `timeout` and `check`.
+    /// Waits for the tool to end, and kills it after `timeout`. With `check`, anything but exit code 0 is an error.
     fn finish(mut self, run: &Run, timeout: Option<Duration>, check: bool) -> Result<Map> {
         let Some(exit) = self.wait(run, timeout)? else {
             self.process.kill();
@@ -114,9 +114,11 @@ impl RunningTool {
             let error = self.failure("cluster.tool_failed", &format!("failed with {exit}"))?;
             return Err(error.with_context("exit", optional_number(exit.code)));
         }
-        self.result(exit, false)
+        let was_stopped = false;
+        self.result(exit, was_stopped)
     }
 
+    /// Interrupts the tool, and kills it after `STOP_TIMEOUT`. `check` applies only if it had already ended by itself.
     fn stop(mut self, run: &Run, check: bool) -> Result<Map> {
         // A tool that has ended by itself may have failed.
         if self.process.exit().map_err(io_error)?.is_some() {
@@ -129,9 +131,11 @@ impl RunningTool {
         }
 
         let exit = self.process.exit().map_err(io_error)?;
-        self.result(exit.unwrap_or_default(), true)
+        let was_stopped = true;
+        self.result(exit.unwrap_or_default(), was_stopped)
     }
 
+    /// The map that a script gets for a tool that has ended.
     fn result(&self, exit: Exit, was_stopped: bool) -> Result<Map> {
         Ok(Map::from([
             ("exit".into(), optional_number(exit.code)),

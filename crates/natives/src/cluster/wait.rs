@@ -2,6 +2,9 @@
 //!
 //! For several seconds after a fault, the agency still describes the cluster as it was before. So a server counts as
 //! healthy only once it has sent a heartbeat *during* the wait.
+//!
+//! Each poll builds an `Observation` and passes it to a check. An `Err` from that check is not a failure: it says what
+//! is still missing, and is shown if the wait times out.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -26,7 +29,8 @@ pub(super) type CheckResult<T = ()> = Result<T, String>;
 struct SeenHeartbeats(HashMap<String, (String, String)>);
 
 impl SeenHeartbeats {
-    fn read(&mut self, agency: &AgencyClient) -> Result<(), ClientError> {
+    /// Reads the current heartbeats from the leader's transient store, and keeps them as the latest ones.
+    fn update(&mut self, agency: &AgencyClient) -> Result<(), ClientError> {
         let results = agency.transient(&[json!([paths::HEARTBEATS])])?;
         let servers = results
             .first()
@@ -42,6 +46,7 @@ impl SeenHeartbeats {
         Ok(())
     }
 
+    /// Returns whether a server has sent a heartbeat during the wait. The first one seen may be older than the wait.
     fn has_new(&self, id: &str) -> bool {
         self.0.get(id).is_some_and(|(first, latest)| latest > first)
     }
@@ -59,6 +64,7 @@ impl CachedTree {
     /// Reads the paths of `scope`, unless the leader has committed nothing since the last call.
     fn read(&mut self, agency: &AgencyClient, scope: impl Fn(&Tree) -> Vec<String>) -> Result<Tree, ClientError> {
         let config = agency.config(None)?;
+        // A follower may lag behind, so its position cannot show that the cached tree is still current.
         let is_leader = config["leaderId"] == config["configuration"]["id"];
         let position = if is_leader {
             config["term"].as_u64().zip(config["commitIndex"].as_u64())
@@ -151,11 +157,11 @@ impl Observation<'_> {
         }
 
         // If the id of the agent is unknown, check all agents instead.
-        let only = only.and_then(|only| only.id.as_ref());
+        let only_id = only.and_then(|only| only.id.as_ref());
         let health = self.agency.health().map_err(|error| with_causes(&error))?;
         for member in &health.agents {
             let follows = member.leader_id.is_some() && member.leader_id == health.leader_id;
-            if !follows && only.is_none_or(|id| *id == member.agent.id) {
+            if !follows && only_id.is_none_or(|id| *id == member.agent.id) {
                 let problem = member.error.as_deref().unwrap_or("it does not know the leader");
                 return Err(format!("{}: {problem}", self.name(&member.agent.id)));
             }
@@ -241,7 +247,7 @@ pub(super) fn wait_in_scope<T>(
 
     wait.until(run, || {
         // Read the heartbeats first, so that the tree is at least as recent as they are.
-        heartbeats.read(&agency)?;
+        heartbeats.update(&agency)?;
         let observation = Observation {
             tree: cache.read(&agency, &scope)?,
             // Attached servers are not asked. Their heartbeats say more, and a suspended one would delay each poll.

@@ -6,6 +6,7 @@ use agencysh_runtime::prelude::*;
 use clap::builder::PossibleValuesParser;
 use clap::{Arg, ArgAction, ArgMatches, value_parser};
 
+/// A parameter's definition for clap, with what is needed to turn its parsed values into a script value.
 #[derive(Debug, Clone)]
 pub(super) struct ScriptParameter {
     /// Its key in the parsed map.
@@ -23,6 +24,7 @@ enum ValueType {
 }
 
 impl ScriptParameter {
+    /// Reads the declaration of a positional argument. A `trailing` one takes all words after `--`, so it is repeated.
     pub(super) fn argument(map: Map) -> Result<Self> {
         let options = CallOptions::with_keys(map, &["name", "help", "required", "repeated", "trailing", "kind"])?;
         let parameter = Self::new(&options)?;
@@ -48,6 +50,9 @@ impl ScriptParameter {
         })
     }
 
+    /// Reads the declaration of a named option, such as `--dry-run` for the name `dry_run`.
+    ///
+    /// The key `value` is the placeholder in the help, such as `FILE`, whereas `values` lists the allowed values.
     pub(super) fn option(map: Map) -> Result<Self> {
         let known = &[
             "name", "short", "help", "value", "default", "values", "kind", "repeated",
@@ -79,13 +84,9 @@ impl ScriptParameter {
             });
         };
 
-        let is_valid = default.as_ref().is_none_or(|default| match value_type {
-            ValueType::Text => values.is_empty() || values.contains(default),
-            ValueType::Integer => default.parse::<i64>().is_ok(),
-            ValueType::Number => default.parse::<f64>().is_ok(),
-        });
-        if !is_valid {
-            let default = default.unwrap_or_default();
+        if let Some(default) = &default
+            && !is_valid_default(default, value_type, &values)
+        {
             bail!("option '{name}' cannot have the default '{default}'");
         }
 
@@ -152,6 +153,15 @@ impl ScriptParameter {
         } else {
             values.pop().unwrap_or(Dynamic::UNIT)
         }
+    }
+}
+
+/// Returns whether an option would accept its own default. `allowed` restricts only text, and only if it is not empty.
+fn is_valid_default(default: &str, value_type: ValueType, allowed: &[String]) -> bool {
+    match value_type {
+        ValueType::Text => allowed.is_empty() || allowed.iter().any(|value| value.as_str() == default),
+        ValueType::Integer => default.parse::<i64>().is_ok(),
+        ValueType::Number => default.parse::<f64>().is_ok(),
     }
 }
 

@@ -32,18 +32,45 @@ pub(super) fn dump(run: &Run, agency: &Dynamic, agent: Option<&Dynamic>, options
     let (client, mut agents) = source.agents(&limit.independent_after(dump.total_timeout / 2))?;
     dump.total_timeout = limit.clamp(dump.total_timeout);
     if let Some(agent) = agent {
-        let known = agents.iter().map(|known| &*known.name).collect::<Vec<_>>().join(", ");
-        let url = Endpoint::parse(&agent).map_or_else(|_| agent.clone(), |endpoint| endpoint.url());
-        agents.retain(|known| known.name == agent || known.id.as_deref() == Some(&*agent) || known.url == url);
-        if agents.is_empty() {
-            return Err(dump_error(DumpError::UnknownAgent { agent, known }));
-        }
+        retain_agent(&mut agents, agent)?;
     }
 
     register_secrets(options)?;
     #[expect(clippy::disallowed_methods, reason = "`dump_options` has checked the path")]
     let completed = dump_agency(&client, &agents, &dump, &|| run.control.check(), &mut |_| {}).map_err(dump_error)?;
     Ok(to_map(&completed))
+}
+
+/// Keeps only the agent with this name, id or endpoint. If there is none, the error lists the names of all agents.
+fn retain_agent(agents: &mut Vec<DumpTarget>, agent: String) -> Result<()> {
+    let known = agents.iter().map(|target| &*target.name).collect::<Vec<_>>().join(", ");
+    let url = Endpoint::parse(&agent).map_or_else(|_| agent.clone(), |endpoint| endpoint.url());
+
+    agents.retain(|target| target.name == agent || target.id.as_deref() == Some(&*agent) || target.url == url);
+    if agents.is_empty() {
+        return Err(dump_error(DumpError::UnknownAgent { agent, known }));
+    }
+    Ok(())
+}
+
+/// Returns whether `dump::if_not_yet` should take a dump for this reason.
+///
+/// Each switch comes from the call, or else from the options of the cluster, and is on by default. Despite its name,
+/// `dump_agency_on_error` applies to all reasons. A cluster that has not been started is never dumped.
+fn is_dump_wanted(source: &DumpSubject, reason: &str, options: &CallOptions) -> Result<bool> {
+    let launch_options = source.options();
+    let is_enabled = |key| {
+        let of_cluster = launch_options.get(key).and_then(Value::as_bool);
+        options.bool(key).map(|given| given.or(of_cluster).unwrap_or(true))
+    };
+
+    if !is_enabled("dump_agency_on_error")? {
+        return Ok(false);
+    }
+    if reason == "shutdown" && !is_enabled("dump_agency_on_shutdown")? {
+        return Ok(false);
+    }
+    Ok(source.cluster().is_none_or(|cluster| cluster.backend().is_started()))
 }
 
 /// Calls `dump::if_not_yet` for a cluster that is about to shut down.
@@ -236,6 +263,7 @@ pub mod natives {
     /// assert::equal(dump::if_not_yet(agency, "forced", options), ());
     /// ```
     fn if_not_yet(run: &Run, agency: Dynamic, reason: &str, options: CallOptions) -> Result<Dynamic> {
+        // The test is part of the key by which repeated dumps are recognized, so each failed test gets its own dump.
         let test = match reason {
             "shutdown" | "forced" => String::new(),
             "test_failed" => options.string("test")?.unwrap_or_default(),
@@ -243,19 +271,7 @@ pub mod natives {
         };
 
         let source = DumpSubject::from_dynamic(run, &agency)?;
-        let launch_options = source.options();
-        let is_enabled = |key| {
-            let of_cluster = launch_options.get(key).and_then(Value::as_bool);
-            options.bool(key).map(|given| given.or(of_cluster).unwrap_or(true))
-        };
-
-        if !is_enabled("dump_agency_on_error")? {
-            return Ok(Dynamic::UNIT);
-        }
-        if reason == "shutdown" && !is_enabled("dump_agency_on_shutdown")? {
-            return Ok(Dynamic::UNIT);
-        }
-        if source.cluster().is_some_and(|cluster| !cluster.backend().is_started()) {
+        if !is_dump_wanted(&source, reason, &options)? {
             return Ok(Dynamic::UNIT);
         }
 

@@ -59,15 +59,20 @@ pub fn describe(interpreter: &Interpreter, error: &EvalAltResult) -> ScriptError
 }
 
 /// Rebuilds an error from its message, which is all that a `catch` block received.
+///
+/// Only three variants are recognized, by Rhai's wording. Any other message becomes an `ErrorSystem` with an empty
+/// prefix, which is displayed as the message alone.
 pub(super) fn from_message(message: String) -> EvalAltResult {
-    match message.strip_prefix("Function not found: ") {
-        Some(signature) => EvalAltResult::ErrorFunctionNotFound(signature.to_owned(), Position::NONE),
-        None if message.contains(" property '") => EvalAltResult::ErrorDotExpr(message, Position::NONE),
-        None if let Some(types) = message.strip_prefix("Indexer unavailable: ") => {
-            EvalAltResult::ErrorIndexingType(types.to_owned(), Position::NONE)
-        }
-        None => EvalAltResult::ErrorSystem(String::new(), message.into()),
+    if let Some(signature) = message.strip_prefix("Function not found: ") {
+        return EvalAltResult::ErrorFunctionNotFound(signature.to_owned(), Position::NONE);
     }
+    if message.contains(" property '") {
+        return EvalAltResult::ErrorDotExpr(message, Position::NONE);
+    }
+    if let Some(types) = message.strip_prefix("Indexer unavailable: ") {
+        return EvalAltResult::ErrorIndexingType(types.to_owned(), Position::NONE);
+    }
+    EvalAltResult::ErrorSystem(String::new(), message.into())
 }
 
 /// Returns the error of a run that a deadline, a limit or an interrupt has ended.

@@ -1,4 +1,11 @@
 //! Converts errors of the engine to script errors with location, stack trace and hint.
+//!
+//! Rhai wraps an error once for each call and import that it leaves. Removing these wrappers yields the stack trace and
+//! the innermost error. That is described by `thrown` if it is a thrown value, and otherwise by the linter's `Adviser`
+//! or by `engine`. Finally, the locations are mapped back to the text that the user has written.
+//!
+//! A *translated* source is JavaScript that was turned into Rhai in order to run it. A *ported* source is a Rhai file
+//! of the user that relies on the `js` module.
 
 mod engine;
 mod thrown;
@@ -57,6 +64,7 @@ impl Explainer<'_> {
             name = source;
         }
 
+        // Rhai's own wording, by which errors are recognized below. A thrown value has none, and so matches nothing.
         let message = match (&rethrown, error) {
             (Some(rethrown), _) => rethrown.message.clone(),
             (None, EvalAltResult::ErrorRuntime(..)) => String::new(),
@@ -80,26 +88,49 @@ impl Explainer<'_> {
             }
         };
 
-        let is_missing_key = explained.kind == missing_key::KIND;
-        if is_missing_key && trace.last().is_some_and(|frame| frame.function == "eval") {
-            explained.hint = Some("in the text of `eval`, only map.get(key) allows a key to be missing".into());
-        } else if is_missing_key && name != script && self.is_ported(&name) {
-            // A ported file expects the objects of JavaScript, whose missing members are `()`.
-            explained.hint =
-                Some("code that was ported from JavaScript expects js::object(map) in place of a map".into());
-        } else if let Some(exact) = js::exact_form(&message)
-            && js::type_error_message(&message).is_none()
-            && self.is_ported(&name)
-        {
-            explained.hint = Some(explained.hint.map_or(exact.clone(), |hint| format!("{hint}\n{exact}")));
-        } else if position.line() == Some(MAX_POSITION) {
-            explained.hint = Some("the error may be in a later line: they are counted only up to here".into());
-        }
-
         explained.location = user_location(explained.location, &trace);
         explained.trace = trace;
+        if let Some(hint) = self.hint_for_origin(&explained, &message, script, &name, position) {
+            explained.hint = Some(hint);
+        }
         let explained = explained.with_identity_of(error, &self.interpreter.context);
         sources.with_original_locations(explained)
+    }
+
+    /// Returns a better hint than the error's own if it comes from a special place: `eval`, a ported file, or the last
+    /// line that Rhai can count. `script` is the script that was run, and `source` the one that has the error.
+    fn hint_for_origin(
+        &self,
+        error: &ScriptError,
+        engine_message: &str,
+        script: &str,
+        source: &str,
+        position: Position,
+    ) -> Option<String> {
+        if error.kind == missing_key::KIND {
+            if error.trace.last().is_some_and(|frame| frame.function == "eval") {
+                return Some("in the text of `eval`, only map.get(key) allows a key to be missing".into());
+            }
+            // A ported file expects the objects of JavaScript, whose missing members are `()`.
+            if source != script && self.is_ported(source) {
+                return Some("code that was ported from JavaScript expects js::object(map) in place of a map".into());
+            }
+        }
+
+        if let Some(exact) = js::exact_form(engine_message)
+            && js::type_error_message(engine_message).is_none()
+            && self.is_ported(source)
+        {
+            return Some(match &error.hint {
+                Some(hint) => format!("{hint}\n{exact}"),
+                None => exact,
+            });
+        }
+
+        if position.line() == Some(MAX_POSITION) {
+            return Some("the error may be in a later line: they are counted only up to here".into());
+        }
+        None
     }
 
     /// Returns the `TypeError` that corresponds to a message of the engine, if the source is translated JavaScript.
@@ -129,18 +160,14 @@ impl Explainer<'_> {
                 EvalAltResult::ErrorInFunctionCall(name, reported, inner, _) => {
                     let reported = if reported.is_empty() { &source } else { reported };
                     let defining = sources.repl_input_defining(reported, written_name(name));
-                    let shown = match closure_name(name) {
-                        _ if !name.starts_with(CLOSURE_PREFIX) => written_name(name),
-                        _ if !sources.is_translated(reported) => "a closure",
-                        "" => "an anonymous function",
-                        own => own,
-                    };
+                    let shown = self.name_in_trace(name, reported);
                     (shown.to_owned(), inner, defining.unwrap_or_else(|| reported.clone()))
                 }
                 EvalAltResult::ErrorInModule(name, inner, _) => (format!("import of {name}"), inner, name.clone()),
                 _ => return (error, source, trace),
             };
 
+            // The trace leaves out calls that the user has not written.
             let is_added = matches!(error, EvalAltResult::ErrorInFunctionCall(name, ..)
                 if sources.is_added_call(&source, error.position(), name));
             // An entry in JavaScript is run by a line of Rhai that the user has not typed.
@@ -155,6 +182,21 @@ impl Explainer<'_> {
         }
     }
 
+    /// The name under which a function of `source` appears in a stack trace. Only in JavaScript do closures have names.
+    fn name_in_trace<'n>(&self, function: &'n str, source: &str) -> &'n str {
+        if !function.starts_with(CLOSURE_PREFIX) {
+            return written_name(function);
+        }
+        if !self.interpreter.sources.is_translated(source) {
+            return "a closure";
+        }
+        match closure_name(function) {
+            "" => "an anonymous function",
+            name => name,
+        }
+    }
+
+    /// Describes an engine error at a position of the source `name`, with the linter's advice if it is available.
     fn explain_at(&self, error: &EvalAltResult, name: &str, position: Position) -> ScriptError {
         if let Some(advise) = self.adviser {
             return advise(self.interpreter, error, name, position);

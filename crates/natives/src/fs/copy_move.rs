@@ -54,6 +54,7 @@ fn copy_file(from: &PermittedPath, to: &PermittedPath, run: &Run) -> Result<()> 
     })
 }
 
+/// Copies the bytes, with a check of the deadline before each chunk, and then the mode and the modification time.
 fn copy_content(source: &File, mut copy: &File, control: &RunControl) -> io::Result<()> {
     loop {
         control.check_run().map_err(io::Error::other)?;
@@ -99,6 +100,25 @@ fn copy_dir(from: &PermittedPath, to: &PermittedPath, run: &Run) -> Result<()> {
     // Set the mode last, because it may forbid creating entries.
     to.set_permissions(metadata.permissions())
         .map_err(io_error("copying to", to))
+}
+
+/// Moves a file or directory to another file system, which `rename` cannot do.
+///
+/// The copy is made beside `to` and then renamed, so that an existing file at `to` stays until the copy is complete.
+fn move_by_copying(from: &PermittedPath, to: &PermittedPath, is_directory: bool, run: &Run) -> Result<()> {
+    #[expect(clippy::disallowed_methods, reason = "the directory lies beside a permitted file")]
+    let staging = tempfile::Builder::new()
+        .tempdir_in(parent_folder(to))
+        .map_err(io_error("moving to", to))?;
+    let copy = entry(run, staging.path(), "moved")?;
+    copy_dir(from, &copy, run)?;
+    copy.rename(to).map_err(io_error("moving to", to))?;
+
+    if is_directory {
+        remove_dir_all(from, None, run)
+    } else {
+        remove_file(from)
+    }
 }
 
 /// A temporary directory with a shorter path, such as `/`, would let scripts remove too much.
@@ -195,24 +215,10 @@ pub(crate) mod natives {
         }
 
         match from.rename(to) {
-            // Between file systems, a move is a copy and a removal.
-            Err(error) if error.kind() == ErrorKind::CrossesDevices => {}
-            result => return result.map_err(io_error("moving", from)),
-        }
-
-        // An existing file at `to` stays until the copy is complete.
-        #[expect(clippy::disallowed_methods, reason = "the directory lies beside a permitted file")]
-        let staging = tempfile::Builder::new()
-            .tempdir_in(parent_folder(to))
-            .map_err(io_error("moving to", to))?;
-        let copy = entry(run, staging.path(), "moved")?;
-        super::copy_dir(from, &copy, run)?;
-        copy.rename(to).map_err(io_error("moving to", to))?;
-
-        if metadata.is_dir() {
-            super::remove_dir_all(from, None, run)
-        } else {
-            super::remove_file(from)
+            Err(error) if error.kind() == ErrorKind::CrossesDevices => {
+                move_by_copying(from, to, metadata.is_dir(), run)
+            }
+            result => result.map_err(io_error("moving", from)),
         }
     }
 

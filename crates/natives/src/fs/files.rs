@@ -49,6 +49,7 @@ pub(super) fn run_until_deadline(
     thread_name: &str,
     work: impl FnOnce() -> io::Result<()> + Send + 'static,
 ) -> io::Result<()> {
+    // This tells `run_detached` how long to wait before it asks again, or fails once the run has to end.
     let remaining = || control.check_run().map(|()| POLL_INTERVAL).map_err(io::Error::other);
     // Do not start any work after the deadline.
     remaining()?;
@@ -63,6 +64,7 @@ pub(crate) fn open_non_blocking(path: &PermittedPath) -> io::Result<File> {
 /// Reads files of any type; waits for the data of pipes and devices until a deadline.
 pub(crate) struct DeadlineFile<'d> {
     file: DeadlineReader<'d, File>,
+    /// True for pipes and devices. They are polled before each read, so that the deadline can end the wait.
     can_block: bool,
     len: u64,
 }

@@ -75,6 +75,7 @@ pub(crate) fn io_error(action: &str, path: &Path) -> impl Fn(io::Error) -> Nativ
     }
 }
 
+/// Returns whether an I/O error only wraps a `Stop`, which is how a deadline passes through `Read` and `Write`.
 fn is_stop(error: &io::Error) -> bool {
     error.get_ref().is_some_and(|inner| inner.is::<Stop>())
 }

@@ -18,6 +18,7 @@ fn too_large(action: &str, path: &Path) -> NativeError {
     fs_error("too_large", ErrorCode::SysError, action, path, &message)
 }
 
+/// Reads everything, up to `MAX_FILE_BYTES`. `expected_bytes` only sizes the buffer, and is 0 if it is unknown.
 fn read_all(action: &str, path: &Path, reader: impl Read, expected_bytes: u64) -> Result<Vec<u8>> {
     let mut bytes = Vec::with_capacity(usize::try_from(expected_bytes).unwrap_or_default());
     // Read one extra byte to detect that the limit is exceeded.

@@ -11,11 +11,10 @@ use super::{BUFFER_BYTES, fs_error, io_error, resolve};
 use crate::json_parsing::parse_text;
 
 /// Calls a script function with a record, and with the record's number if the function takes two parameters.
-fn call_with_record(ctx: &Call, action: &FnPtr, record: Dynamic, number: &mut INT) -> Result<()> {
-    let extra = [(*number).into()];
-    *number += 1;
-    let record = [record];
-    let result = action.call_raw_with_extra_args(ctx.fn_name(), ctx, None, record, extra, None);
+fn call_with_record(ctx: &Call, action: &FnPtr, record: Dynamic, number: INT) -> Result<()> {
+    let arguments = [record];
+    let optional_arguments = [number.into()];
+    let result = action.call_raw_with_extra_args(ctx.fn_name(), ctx, None, arguments, optional_arguments, None);
     Ok(result.map(drop)?)
 }
 
@@ -40,6 +39,7 @@ impl Read for RecordReader<'_> {
     }
 }
 
+/// Configures the CSV parser: there is no header, rows may differ in length, and an empty `quote` turns quoting off.
 fn reader_builder(options: &CallOptions) -> Result<ReaderBuilder> {
     let mut builder = ReaderBuilder::new();
     builder.has_headers(false).flexible(true).buffer_capacity(BUFFER_BYTES);
@@ -127,7 +127,8 @@ pub(crate) mod natives {
 
             let fields = record.iter().map(|field| String::from_utf8_lossy(field).into_owned());
             let row: Array = fields.map(Dynamic::from).collect();
-            call_with_record(ctx, &f, row.into(), &mut row_number)?;
+            call_with_record(ctx, &f, row.into(), row_number)?;
+            row_number += 1;
         }
 
         Ok(())
@@ -157,6 +158,7 @@ pub(crate) mod natives {
         let mut reader = BufReader::with_capacity(BUFFER_BYTES, reader);
 
         let mut line = Vec::new();
+        // Errors count all lines, from 1. The callback gets a number that skips blank lines and starts at 0.
         let mut line_number: INT = 0;
         let mut value_number: INT = 0;
         loop {
@@ -175,7 +177,8 @@ pub(crate) mod natives {
             let text = str::from_utf8(&line).map_err(|error| malformed_line(path, line_number, &error.to_string()))?;
             let value = parse_text(run, text.trim_end().as_bytes())
                 .map_err(|error| malformed_line(path, line_number, error.message()))?;
-            call_with_record(ctx, &f, value, &mut value_number)?;
+            call_with_record(ctx, &f, value, value_number)?;
+            value_number += 1;
         }
     }
 }

@@ -109,6 +109,7 @@ pub(crate) mod natives {
             return write_to_pipe(path, content, control);
         }
 
+        // A file may have appeared since the check above. The rename of a staged file refuses to replace it.
         let written = if atomic || !overwrite {
             write_staged(path, content, sync, overwrite, control)
         } else {
@@ -139,7 +140,7 @@ pub(crate) mod natives {
         }
 
         let file = path.open(OpenOptions::new().write(true).create(true).truncate(true));
-        file.and_then(|file| write_to(&file, content, false, control))
+        file.and_then(|file| write_chunks(&file, content, control))
             .map_err(io_error("writing", path))
     }
 
@@ -165,7 +166,7 @@ pub(crate) mod natives {
         }
 
         let file = path.open(OpenOptions::new().append(true).create(true));
-        file.and_then(|file| write_to(&file, content, false, &run.control))
+        file.and_then(|file| write_chunks(&file, content, &run.control))
             .map_err(io_error("appending to", path))
     }
 }

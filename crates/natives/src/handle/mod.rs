@@ -95,6 +95,7 @@ pub(crate) trait Handle: Clone + Send + Sync + 'static {
     }
 }
 
+/// Defines the functions that have to go through all types of handles, so that these are listed only once.
 macro_rules! handle_types {
     ($($handle:ty),+) => {
         /// Returns the types of all handles.
@@ -155,6 +156,7 @@ pub fn type_named(name: &str) -> Option<&'static HandleType> {
 /// Returns the names of the methods of a type, sorted.
 pub fn method_names(handle: &HandleType) -> Vec<&'static str> {
     let mut names: Vec<&str> = handle.methods.iter().map(|(name, _)| *name).collect();
+    // `methods` is sorted, and has an entry for each number of arguments that a method accepts.
     names.dedup();
     names
 }
@@ -194,6 +196,8 @@ pub fn unknown_property(handle: &HandleType, name: &str) -> String {
     format!("{noun} has no property '{name}': {remedy}")
 }
 
+/// Builds the description of a type from its declaration, and collects its methods: those that are written in Rhai, and
+/// the built-in functions of its namespace that take it as their receiver.
 fn describe<T: Handle>() -> HandleType {
     let HandleDeclaration {
         name,
@@ -231,6 +235,7 @@ fn describe<T: Handle>() -> HandleType {
     }
 }
 
+/// Registers one type with Rhai, which knows a getter by the name `get$NAME` and an indexer by the name `index$get$`.
 fn register_type<T: Handle>(module: &mut Module) {
     module.set_custom_type::<T>(T::DECLARATION.name);
     module.set_native_fn("to_string", |handle: T| Ok(handle.text()));

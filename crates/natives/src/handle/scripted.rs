@@ -1,4 +1,7 @@
 //! The handles that the standard library creates, and whose methods are all written in Rhai.
+//!
+//! Rust only stores their label and properties, which the library passes to `new_handle`. In each declaration, `module`
+//! has the methods, and `alternatives` pairs a member that users are likely to guess with what an error suggests.
 
 use std::marker::PhantomData;
 use std::sync::Arc;
@@ -118,6 +121,7 @@ pub(super) struct ScriptedHandle<K> {
 }
 
 impl<K: ScriptedKind> ScriptedHandle<K> {
+    /// Creates a handle. All public properties must be present, because `is_same` relies on that.
     fn create(label: ImmutableString, properties: Map) -> Result<Dynamic> {
         for name in K::DECLARATION.properties {
             ensure!(

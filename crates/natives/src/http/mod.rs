@@ -197,6 +197,7 @@ pub(super) mod natives {
         let mut keep_file = false;
         let url = request.url.clone();
 
+        // The callback sees the status before the body is read, and decides whether the body goes to the file.
         let sent = client.send_to(request, &run.control, |status| {
             keep_file = keep_errors || (200..300).contains(&status);
             if !keep_file {

@@ -83,6 +83,7 @@ impl<'f> ArchiveOutput<'f> {
         }
     }
 
+    /// Runs an operation on the file, and notes whether it fails. After a failure, it only returns `default`.
     fn unless_failed<T>(
         &mut self,
         default: T,
@@ -162,6 +163,7 @@ pub(crate) mod natives {
         let mut writer = ZipWriter::new(ArchiveOutput::new(staged.file()));
         for name in names {
             let name = string(&name, "a name")?;
+            // With an empty base, this only normalizes the name, and rejects one that leads outside.
             let relative = paths::natives::safe_join("", &name)?;
             let relative = relative.trim_end_matches('/');
             ensure!(
@@ -174,6 +176,7 @@ pub(crate) mod natives {
 
         let finished = writer.finish().map_err(|error| write_error(target, error))?;
         finished.finish().map_err(cannot_write(PACKING, target))?;
-        staged.persist_unless_exists(false, PACKING)
+        let overwrite = false;
+        staged.persist_unless_exists(overwrite, PACKING)
     }
 }

@@ -102,8 +102,7 @@ fn check_conflicts(members: &[ArchiveMember], target: &Path, overwrite: bool) ->
     Ok(())
 }
 
-/// # Errors
-/// `fs.no_space`
+/// Fails with `fs.no_space` if the stated sizes of the members exceed the free space. Passes if that is unknown.
 fn check_free_space(members: &[ArchiveMember], target: &Path) -> Result<()> {
     let required: u128 = members.iter().map(|member| u128::from(member.size)).sum();
     // The target may not have been created yet.
@@ -139,23 +138,24 @@ fn create_directories(run: &Run, target: &Path, member: &ArchiveMember) -> Resul
                 directory.create_dir().map_err(cannot_write(UNPACKING, &path))?;
             }
             Err(error) => return Err(cannot_write(UNPACKING, &path)(error)),
-            Ok(metadata) if metadata.is_symlink() => return Err(is_link(&path)),
+            Ok(metadata) if metadata.is_symlink() => return Err(symlink_error(&path)),
             Ok(metadata) if metadata.is_dir() => {}
             Ok(_) => return Err(exists(UNPACKING, &path)),
         }
     }
 
     match file_name.map(|name| path.join(name)) {
-        Some(path) if path.is_symlink() => Err(is_link(&path)),
+        Some(path) if path.is_symlink() => Err(symlink_error(&path)),
         _ => Ok(()),
     }
 }
 
-fn is_link(path: &Path) -> NativeError {
+fn symlink_error(path: &Path) -> NativeError {
     let message = "the path contains a symbolic link, which may point outside of the directory";
     fs_error("outside_base", ErrorCode::BadParameter, UNPACKING, path, message)
 }
 
+/// Writes one member to `path`. The file appears only once it is complete and has the size that the archive states.
 fn unpack_file(
     run: &Run,
     archive: &mut ArchiveReader<'_>,
