@@ -37,14 +37,17 @@ pub(crate) fn register_in(engine: &mut Engine, _: &crate::NativeContext) {
     });
 }
 
+/// Converts nothing, since no script can throw a JavaScript object.
 pub(crate) fn thrown_to_error_map(_: &Dynamic) -> Option<Map> {
     None
 }
 
+/// Finds no message, since no error of Rhai stands for a `TypeError` of JavaScript.
 pub(crate) fn type_error_message(_: &str) -> Option<String> {
     None
 }
 
+/// Gives no hint, since the hints are about translated scripts.
 pub(crate) fn exact_form(_: &str) -> Option<String> {
     None
 }

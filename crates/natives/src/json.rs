@@ -28,6 +28,7 @@ pub fn to_yaml(value: &Dynamic) -> Result<String> {
     serde_saphyr::to_string(&to_json(value)?).map_err(not_written)
 }
 
+/// Writes JSON with `indent` for each level, or on one line if that is empty. Stops at the run's deadline.
 fn serialize(run: &Run, value: &impl Serialize, indent: &str) -> Result<String> {
     let mut writer = CheckedWriter {
         run,
@@ -76,6 +77,8 @@ impl std::io::Write for CheckedWriter<'_> {
 }
 
 /// Returns `value` with `part` stored at a path. A scalar along the path is replaced by a map.
+///
+/// In an array, the index just after the last element appends. A missing element or member starts out as `()`.
 fn replace_part(value: Dynamic, segments: &[ImmutableString], part: Dynamic) -> Result<Dynamic> {
     let Some((segment, rest)) = segments.split_first() else {
         return Ok(part);

@@ -19,6 +19,7 @@ const ALGORITHMS: &[(&str, Option<Algorithm>)] = &[
     ("none", None),
 ];
 
+/// An entry of `ALGORITHMS`.
 type NamedAlgorithm = (&'static str, Option<Algorithm>);
 
 fn error(kind: &str, message: impl Into<String>) -> NativeError {
@@ -42,6 +43,7 @@ enum ScriptKey {
 }
 
 impl ScriptKey {
+    /// Classifies a key by its form. A public key in DER is rejected, since it would otherwise pass for a secret.
     fn parse(key: &[u8]) -> Result<Self> {
         if is_pem(key) {
             let key = JwtKey::from_pem(key);
@@ -65,6 +67,7 @@ impl ScriptKey {
         }
     }
 
+    /// Fails unless this key may be used with an algorithm. A key in PEM fits exactly one.
     fn check_algorithm(&self, (name, algorithm): NamedAlgorithm) -> Result<()> {
         let problem = match (self, algorithm) {
             (Self::Secret(_), Some(Algorithm::RS256 | Algorithm::ES256)) => {
@@ -96,6 +99,7 @@ impl ScriptKey {
     }
 }
 
+/// Builds the token `header.claims.signature`. Without `algorithm_name`, the key determines the algorithm.
 fn encode(key: &[u8], claims: &Value, algorithm_name: Option<&str>) -> Result<String> {
     let is_empty = key.is_empty();
     let key = ScriptKey::parse(key)?;

@@ -128,8 +128,10 @@ fn signature(name: &str, parameters: &[String], result: &str) -> String {
     format!("{receiver}.{name}({}) -> {result}", others.join(", "))
 }
 
+/// Joins the engine's metadata with `FUNCTIONS_WITHOUT_METADATA`, and merges the overloads.
 fn read_language_reference() -> Vec<NativeDoc> {
-    let mut docs = standard_engine().collect_fn_metadata(None, function_doc, true);
+    let include_standard_packages = true;
+    let mut docs = standard_engine().collect_fn_metadata(None, function_doc, include_standard_packages);
     docs.extend(FUNCTIONS_WITHOUT_METADATA.iter().map(|(signature, summary)| {
         let signature = Signature::parse(signature);
         let name = signature.callee.rsplit('.').next().unwrap_or_default();
@@ -149,7 +151,8 @@ fn read_language_reference() -> Vec<NativeDoc> {
 /// Returns the names of the methods of each type, keyed by the type's name in signatures.
 pub fn methods_by_type() -> BTreeMap<String, BTreeSet<String>> {
     let mut methods: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-    for (receiver, name) in standard_engine().collect_fn_metadata(None, receiver_and_name, true) {
+    let include_standard_packages = true;
+    for (receiver, name) in standard_engine().collect_fn_metadata(None, receiver_and_name, include_standard_packages) {
         methods.entry(receiver).or_default().insert(name);
     }
     methods

@@ -7,7 +7,7 @@ use agencysh_runtime::prelude::*;
 pub use agencysh_runtime::log::{LogFunction, LogLevel, LogLevelError, LogLevels, LogRecord, LogSink};
 
 /// Parses the level of a message; `default` is only valid for topics.
-fn severity(name: &str) -> Result<LogLevel> {
+fn parse_message_level(name: &str) -> Result<LogLevel> {
     match name.parse()? {
         LogLevel::Default => Err(LogLevelError::Level { level: name.to_owned() }.into()),
         level => Ok(level),
@@ -118,7 +118,7 @@ pub(super) mod natives {
     /// log::at("debug", "agency", "reading the plan");
     /// ```
     fn at(run: &Run, level: &str, topic: Dynamic, message: Option<Dynamic>) -> Result<()> {
-        write_log(run, severity(level)?, topic, message)
+        write_log(run, parse_message_level(level)?, topic, message)
     }
 
     /// Returns the log level of a topic.
@@ -185,6 +185,6 @@ pub(super) mod natives {
     /// ```
     fn is_enabled(run: &Run, level: &str, topic: Option<&str>) -> Result<bool> {
         let topic = topic.unwrap_or(GENERAL_TOPIC);
-        Ok(severity(level)? <= run.extension::<LogLevels>().level(topic)?)
+        Ok(parse_message_level(level)? <= run.extension::<LogLevels>().level(topic)?)
     }
 }

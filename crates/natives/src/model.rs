@@ -121,6 +121,7 @@ impl ChangeRequest {
             let change = change.map_err(refusal_error)?;
             let job = change.steps().iter().find_map(|step| step.job.clone());
 
+            // Without a transaction there is nothing to write, as when the same job is open already.
             let Some(transaction) = change.transaction() else {
                 return Ok(job);
             };
@@ -164,6 +165,7 @@ fn count_replicas<'a>(placements: impl Iterator<Item = (Option<&'a str>, Vec<&'a
     counts
 }
 
+/// Builds the result of `model.servers()`. The replicas are counted for all servers in one pass.
 fn server_rows(tree: &Tree) -> Json {
     let shards = count_replicas(tree.shards().map(|shard| (shard.leader(), shard.planned())));
     let logs = count_replicas(tree.logs().map(|log| (log.leader(), log.participants())));
@@ -194,6 +196,10 @@ fn server_row(tree: &Tree, server: &Server<'_>, shards: &CountsByServer<'_>, log
     })
 }
 
+/// Builds the result of `model.shards()`.
+///
+/// Shards that `distributeShardsLike` ties to the same prototype form a group, and share their successors and their
+/// lock.
 fn shard_rows(run: &Run, tree: &Tree) -> Result<Array> {
     // A group may have thousands of shards, so its successors and its lock are computed once.
     let mut groups: HashMap<&str, (Vec<&str>, bool)> = HashMap::new();
@@ -286,6 +292,7 @@ pub mod natives {
     /// assert::equal(model::read(agency::current(), ["Plan"]).get("Sync"), ());
     /// ```
     fn read(run: &Run, source: Dynamic, paths: Option<Dynamic>, options: CallOptions) -> Result<Model> {
+        // The options may take the place of the paths. An empty list of paths stands for the whole tree.
         let (paths, options) = match paths {
             Some(map) if map.is_map() => (Vec::new(), options.replaced_by(map)?),
             Some(paths) => (strings(&paths, "a path")?, options),

@@ -41,11 +41,15 @@ impl NativeDoc {
     /// Returns the keys that a map can have as the argument at `position`, which counts from 0.
     ///
     /// Options may also take the place of an optional argument that is never a map.
+    ///
+    /// The keys of a parameter with another name, such as `config`, are declared on the module's function
+    /// `checked_config`.
     pub fn options_at(&self, position: usize) -> Vec<Declaration> {
         let parameters = self.signature.parameters.get(position..).unwrap_or_default();
         let first = parameters.iter().find(|parameter| {
             let types = parameter.types.as_deref().unwrap_or("any");
-            !parameter.label.contains("?:") || types.contains("map") || types.contains("any")
+            let is_required = !parameter.label.contains("?:");
+            is_required || types.contains("map") || types.contains("any")
         });
         match first.map(|parameter| parameter.name.as_str()) {
             Some("options") => self.options.clone(),
@@ -80,6 +84,8 @@ impl NativeDoc {
     }
 
     /// Returns the command-line options whose limits apply to its calls, besides the deadline.
+    ///
+    /// They are derived from the signature: size limits apply to the result, and the limit on operations to a callback.
     pub fn limit_options(&self) -> Vec<&'static str> {
         let result = self.signature.result.as_deref().unwrap_or_default();
         let parameters = self.signature.parameters.iter();
@@ -109,6 +115,9 @@ impl NativeDoc {
     }
 
     /// Parses a doc comment: summary, signature, description, `Errors:`, `arangosh equivalent:`, example.
+    ///
+    /// Prose is added to the current part until a line starts another one. Its lines are joined with blanks, except
+    /// that a list item keeps its line break. Any part may be missing.
     pub fn parse(namespace: &str, name: &str, comment: &str) -> Self {
         let mut doc = Self {
             namespace: namespace.to_owned(),
@@ -137,24 +146,10 @@ impl NativeDoc {
                 part = &mut doc.description;
             }
 
-            // A long signature continues on the next line.
             if doc.signature.is_empty()
-                && let Some(head) = text.strip_prefix('`')
-                && head.starts_with(&start)
-                && !head.contains('`')
+                && let Some(signature) = read_signature(text, &mut lines, &start)
             {
-                let tail = lines.next().unwrap_or_default().trim().trim_end_matches('`');
-                doc.signature = Signature::parse(&format!("{head} {tail}"));
-                continue;
-            }
-
-            let is_code = text.starts_with('`') && text.ends_with('`') && text.contains('(');
-            if doc.signature.is_empty() && is_code {
-                // Functions with several names have a signature for each.
-                let mut signatures = text.trim_matches('`').split("`, `");
-                let first = signatures.clone().next().unwrap_or_default();
-                let own = signatures.find(|signature| signature.starts_with(&start));
-                doc.signature = Signature::parse(own.unwrap_or(first));
+                doc.signature = signature;
                 continue;
             }
 
@@ -183,6 +178,26 @@ impl NativeDoc {
         };
         doc
     }
+}
+
+/// Parses `line` if it is a signature in backticks. `start` is how the function's own one begins, such as `fs::read(`.
+///
+/// A long signature continues on the next line, which is then taken from `following`.
+fn read_signature<'a>(line: &str, following: &mut impl Iterator<Item = &'a str>, start: &str) -> Option<Signature> {
+    let head = line.strip_prefix('`')?;
+    if head.starts_with(start) && !head.contains('`') {
+        let tail = following.next().unwrap_or_default().trim().trim_end_matches('`');
+        return Some(Signature::parse(&format!("{head} {tail}")));
+    }
+    if !line.ends_with('`') || !line.contains('(') {
+        return None;
+    }
+
+    // Functions with several names have a signature for each.
+    let mut signatures = line.trim_matches('`').split("`, `");
+    let first = signatures.clone().next()?;
+    let own = signatures.find(|signature| signature.starts_with(start));
+    Some(Signature::parse(own.unwrap_or(first)))
 }
 
 /// A line of a doc comment without `///` and the blank after it.

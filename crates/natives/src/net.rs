@@ -21,7 +21,9 @@ fn bad_address(message: String) -> NativeError {
     NativeError::arango("net.bad_address", ErrorCode::BadParameter, message)
 }
 
-/// Returns the `host:port` of an address argument.
+/// Returns the `host:port` of an address argument: a port number, or a string with an optional scheme.
+///
+/// The result always ends with a colon and a valid port, so splitting it there cannot fail.
 fn host_and_port(address: &Dynamic) -> Result<String> {
     if let Some(port) = as_integer(address) {
         let port: u16 = integer_in_range(port, 1, MAX_PORT, "the port")?;
@@ -128,6 +130,7 @@ pub(super) mod natives {
         run.require(Permission::Ports)?;
         run.require_real_time("the ports of the system")?;
 
+        // Only a string can name a Unix socket. Any other value is left to `resolve`.
         let text = address.clone().into_immutable_string().unwrap_or_default();
         let Some(path) = text.strip_prefix("http+").unwrap_or(&text).strip_prefix("unix://") else {
             return Ok(can_bind(resolve(run, &address)?));
@@ -183,6 +186,7 @@ pub(super) mod natives {
 
         for _ in 0..MAX_PORT_ATTEMPTS {
             let port = random::natives::range(run, min, max)?;
+            // The conversion cannot fail, since both bounds have been checked.
             let address = (Ipv4Addr::UNSPECIFIED, u16::try_from(port).unwrap_or_default());
             if !excluded.contains(&port) && can_bind(address.into()) {
                 return Ok(port);

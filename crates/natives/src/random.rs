@@ -26,7 +26,7 @@ const MAX_NONCES: usize = 65_536;
 #[derive(Default)]
 struct Nonces(Mutex<VecDeque<String>>);
 
-fn string(generator: &mut StdRng, length: usize, alphabet: &[u8]) -> String {
+fn draw_string(generator: &mut StdRng, length: usize, alphabet: &[u8]) -> String {
     (0..length)
         .map(|_| char::from(alphabet[generator.random_range(0..alphabet.len())]))
         .collect()
@@ -34,7 +34,7 @@ fn string(generator: &mut StdRng, length: usize, alphabet: &[u8]) -> String {
 
 fn random_string(run: &Run, length: INT, alphabet: &[u8]) -> Result<String> {
     let length = integer_in_range(length, 1, MAX_LENGTH, "length")?;
-    with_generator(run, |generator| string(generator, length, alphabet))
+    with_generator(run, |generator| draw_string(generator, length, alphabet))
 }
 
 #[natives("random")]
@@ -143,7 +143,7 @@ pub(super) mod natives {
     /// ```
     fn salt(run: &Run, length: INT) -> Result<String> {
         let length = integer_in_range(length, 1, MAX_LENGTH, "length")?;
-        Ok(string(&mut secure_generator(run)?, length, SALT))
+        Ok(draw_string(&mut secure_generator(run)?, length, SALT))
     }
 
     /// Returns cryptographically random bytes.
@@ -175,6 +175,7 @@ pub(super) mod natives {
     /// assert::equal(client_id.len, 36);
     /// ```
     fn uuid_v4(run: &Run) -> Result<String> {
+        // The conversion to an array cannot fail, since there are exactly 16 bytes.
         let bytes = secure_bytes(run, 16)?.try_into().unwrap_or_default();
         Ok(uuid::Builder::from_random_bytes(bytes).into_uuid().to_string())
     }

@@ -15,7 +15,7 @@ pub use crate::native_doc::NativeDoc;
 pub use crate::signature::{Parameter, Signature};
 
 /// The functions that return an array of handles, with the type of its elements.
-const LISTS: &[(&str, &str)] = &[
+const ELEMENT_TYPES: &[(&str, &str)] = &[
     ("agency.agents", "Server"),
     ("cluster.servers", "Server"),
     ("cluster.shards", "Shard"),
@@ -41,17 +41,18 @@ pub fn reference() -> &'static [NativeDoc] {
 fn read_reference() -> Vec<NativeDoc> {
     let mut engine = Engine::new_raw();
     register_metadata(&mut engine);
-    let mut docs = engine.collect_fn_metadata(None, |info| Some(function_doc(&info)), false);
+    let include_standard_packages = false;
+    let mut docs = engine.collect_fn_metadata(None, |info| Some(function_doc(&info)), include_standard_packages);
     merge_overloads(&mut docs);
     docs
 }
 
 fn function_doc(info: &rhai::FuncInfo) -> NativeDoc {
-    documented(&info.namespace, &info.metadata.name, &info.metadata.comments.join("\n"))
+    parse_with_options(&info.namespace, &info.metadata.name, &info.metadata.comments.join("\n"))
 }
 
 /// Reads the comment of one of our functions, whose lines about options are their declaration.
-fn documented(namespace: &str, name: &str, comment: &str) -> NativeDoc {
+fn parse_with_options(namespace: &str, name: &str, comment: &str) -> NativeDoc {
     let mut doc = NativeDoc::parse(namespace, name, &options::without_declarations(comment));
     doc.options = declared_options(&doc.full_name()).to_vec();
     doc
@@ -144,9 +145,11 @@ pub fn module_reference(module: &str) -> &'static [NativeDoc] {
         .map_or(&[], |docs| docs.get_or_init(|| read_module(module)))
 }
 
+/// Compiles a module of the standard library to read the comments of its public functions. A module that is unknown or
+/// does not compile has none.
 fn read_module(module: &str) -> Vec<NativeDoc> {
     let mut engine = Engine::new_raw();
-    // A raw engine has a lower expression depth than the host's.
+    // A raw engine has a lower expression depth than the host's. A depth of 0 means no limit.
     engine.set_max_expr_depths(0, 0);
     let Some(ast) = stdlib::module_source(module).and_then(|text| engine.compile(text).ok()) else {
         return Vec::new();
@@ -156,7 +159,7 @@ fn read_module(module: &str) -> Vec<NativeDoc> {
     let mut docs = ast
         .iter_functions()
         .filter(|function| function.access.is_public() && !function.name.starts_with(CLOSURE_PREFIX))
-        .map(|function| documented(module, function.name, &function.comments.join("\n")))
+        .map(|function| parse_with_options(module, function.name, &function.comments.join("\n")))
         .collect();
     merge_overloads(&mut docs);
     docs
@@ -196,7 +199,9 @@ pub fn methods_of(handle: &HandleType) -> impl Iterator<Item = &'static NativeDo
 
 /// Returns the type of the elements, such as `Server`, if a function returns an array of handles.
 pub fn element_type(function: &NativeDoc) -> Option<&'static str> {
-    let listed = LISTS.iter().find(|(callee, _)| *callee == function.signature.callee);
+    let listed = ELEMENT_TYPES
+        .iter()
+        .find(|(callee, _)| *callee == function.signature.callee);
     listed.map(|(_, element)| *element)
 }
 
@@ -222,7 +227,7 @@ mod tests {
     fn the_listed_functions_return_arrays() {
         let mut functions = [reference(), &stdlib_reference()].concat();
         functions.retain(|function| !function.namespace.starts_with("arangosh/"));
-        for (callee, _) in LISTS {
+        for (callee, _) in ELEMENT_TYPES {
             let function = functions.iter().find(|function| function.signature.callee == *callee);
             assert_eq!(function.expect(callee).signature.result.as_deref(), Some("array"));
         }

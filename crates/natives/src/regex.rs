@@ -122,6 +122,8 @@ fn to_map(regex: &Regex, captures: &Captures<'_>, index: usize) -> Map {
 }
 
 /// Returns how many leading digits form a group number. Without a group 12, `$12` is group 1 followed by "2".
+///
+/// The result is 0 if `text` does not begin with the number of a group. `groups` includes the whole match.
 fn group_digits(text: &str, groups: usize) -> usize {
     for digits in [2, 1] {
         let number = text.get(..digits).and_then(|number| number.parse::<usize>().ok());
@@ -133,6 +135,8 @@ fn group_digits(text: &str, groups: usize) -> usize {
 }
 
 /// Converts JavaScript's group references for the `regex` crate, which would read `$1x` as a group named `1x`.
+///
+/// `$1` becomes `${1}`, `$<name>` becomes `${name}`, and `$&` becomes `${0}`. A literal `$` is written `$$`.
 fn to_template(replacement: &str, regex: &Regex) -> String {
     let groups = regex.capture_names().count();
     let has_names = regex.capture_names().flatten().next().is_some();

@@ -1,4 +1,9 @@
 //! The credentials, trust settings and route of the run's target, from which every client of a script is made.
+//!
+//! The *target* is the deployment that the run works on. It consists of the servers that the user has named or the run
+//! has started, and of those that they report. Its settings must not reach any other server, so `TargetAccess` sorts
+//! URLs into three classes. A server of the target gets all settings. A reported server without TLS, in a target with
+//! TLS, gets the route but no credentials. Any other server gets neither.
 
 use std::collections::HashSet;
 use std::path::PathBuf;
@@ -53,6 +58,7 @@ impl TargetSettings {
 #[derive(Clone)]
 pub struct TargetAccess {
     servers: Vec<Endpoint>,
+    /// The credentials, trust settings and route for `servers`.
     own: ServerAccess,
     /// The trust settings for other servers.
     others: TlsOptions,
@@ -122,7 +128,12 @@ impl TargetAccess {
                 continue;
             }
             let was_looked_up = lock(&settings.looked_up).contains(&address);
-            if !was_looked_up && target.add_all_servers() {
+            if was_looked_up {
+                continue;
+            }
+            // A target that has not responded is asked again next time.
+            let has_responded = target.add_all_servers();
+            if has_responded {
                 lock(&settings.looked_up).insert(address);
             }
         }
@@ -148,6 +159,7 @@ impl TargetAccess {
             return false;
         };
         let listed = Cluster::discover(client.with_timeout(DISCOVERY_TIMEOUT)).and_then(|cluster| cluster.servers());
+        // The listing is not used itself: the client records the servers that it learns of in `known`.
         self.add_servers(self.own.known.learnt());
         listed.is_ok()
     }

@@ -172,7 +172,8 @@ pub(super) mod natives {
     /// assert::equal(term::pretty([1]), "[ \n  1 \n]");
     /// ```
     fn pretty(run: &Run, value: Ordered) -> Result<String> {
-        format_value(run, &value.0, true)
+        let is_pretty = true;
+        format_value(run, &value.0, is_pretty)
     }
 
     /// Formats a value on one line.
@@ -185,7 +186,8 @@ pub(super) mod natives {
     /// assert::equal(term::compact(#{ a: 1, b: [1, "x"] }), `{ "a" : 1, "b" : [ 1, "x" ] }`);
     /// ```
     fn compact(run: &Run, value: Ordered) -> Result<String> {
-        format_value(run, &value.0, false)
+        let is_pretty = false;
+        format_value(run, &value.0, is_pretty)
     }
 
     /// Returns the escape sequence of a colour.
@@ -364,6 +366,7 @@ pub(super) mod natives {
         let outcome = f.call_within_context::<Dynamic>(ctx, ());
         run.replace_output(before);
 
+        // An error is raised only now that the output is restored. The function's value is not needed.
         drop(outcome?);
         let text = lock(&text).clone();
         Ok(text)

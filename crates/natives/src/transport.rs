@@ -104,6 +104,7 @@ impl TransportError {
         };
         let error_num = error_code(&error);
 
+        // The first arms are errors that the script gets as exceptions. The others become a response.
         let (kind, message) = match error {
             HttpError::Stopped(stop) => return Err(stop.into()),
             HttpError::HostNotAllowed { .. } => return Err(ClientError::Http(error).into()),

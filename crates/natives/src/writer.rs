@@ -71,6 +71,7 @@ pub mod natives {
     /// ```
     fn start(run: &Run, database: &str, collection: &str, options: CallOptions) -> Result<SharedWriter> {
         run.require(Permission::AgencyWrites)?;
+        // All three options always have a value, because their declarations above give defaults.
         let per_second = options.number("per_second")?.unwrap_or_default();
         if !WRITES_PER_SECOND.contains(&per_second) {
             let (min, max) = WRITES_PER_SECOND.into_inner();

@@ -1,4 +1,8 @@
 //! Builds and sends the requests of `http`, and converts the responses.
+//!
+//! A script may request any URL, but the credentials, trust settings and route that the user has configured are meant
+//! for the *target*: the deployment that the run works on. So the client is chosen by the URL, and `CallSettings`
+//! chooses again after each redirect.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -43,7 +47,9 @@ struct CallSettings {
     /// The trust settings in the options of the call.
     tls: TlsOptions,
     insecure: Option<bool>,
+    /// Whether the call brings credentials, in its options, its URL or a header.
     has_own_credentials: bool,
+    /// Whether to act like arangosh: add no credentials of the target, and by default verify only with a CA file.
     has_arangosh_defaults: bool,
 }
 
@@ -58,6 +64,7 @@ impl CallSettings {
         access
     }
 
+    /// Returns the run's client for the TLS options and the route of `access`, and creates it on first use.
     fn client(&self, access: ServerAccess) -> std::result::Result<HttpClient, HttpError> {
         let mut clients = lock(&self.clients.0);
         for CachedClient { tls, routing, client } in &*clients {
@@ -79,8 +86,10 @@ impl CallSettings {
         Ok(client)
     }
 
-    /// Credentials follow a redirect to any server of the target. Unless they are the target's, they may also go to
-    /// the first host.
+    /// Chooses the client for a redirect to `url`, and decides whether the request keeps its credentials.
+    ///
+    /// Credentials follow a redirect to any server of the target. Unless they are the target's, they may also go to the
+    /// first host. With `arangosh_defaults`, they follow every redirect.
     fn redirect(&self, url: &str) -> std::result::Result<Redirect, HttpError> {
         let mut target = self.target.clone();
         let began_at_target = target.contains(&[&self.first_url]);
@@ -130,6 +139,9 @@ pub(crate) fn new_request(method: &str, url: &str, options: &CallOptions) -> Res
 }
 
 /// Builds a request without body, and the client that sends it.
+///
+/// Credentials in the options take precedence over those in the URL. Those of the target are used only if the call has
+/// neither, nor an `authorization` header.
 pub(super) fn prepare_request(
     run: &Run,
     method: &str,
@@ -157,7 +169,7 @@ pub(super) fn prepare_request(
     }
 
     let credentials = read_credentials(run, options)?;
-    let has_own = credentials.is_some() || user.is_some() || request.has_header("authorization");
+    let has_own_credentials = credentials.is_some() || user.is_some() || request.has_header("authorization");
     request.auth = match credentials {
         Some(credentials) => credentials.header()?,
         None => user,
@@ -170,11 +182,11 @@ pub(super) fn prepare_request(
         first_url: url,
         tls: tls_options(run, options)?,
         insecure: options.bool("insecure")?,
-        has_own_credentials: has_own,
+        has_own_credentials,
         has_arangosh_defaults: options.is_set("arangosh_defaults")?,
     };
     let access = settings.access(settings.target.access_to(&[&settings.first_url]));
-    if !has_own && !settings.has_arangosh_defaults {
+    if !has_own_credentials && !settings.has_arangosh_defaults {
         request.auth = access.auth.header()?;
     }
 
@@ -185,6 +197,7 @@ pub(super) fn prepare_request(
     Ok((request, client))
 }
 
+/// Returns whether two URLs name the same host, whatever their ports. An invalid URL matches nothing.
 fn is_same_host(first: &str, second: &str) -> bool {
     match [first, second].map(|url| Endpoint::split_url(url).map(|(endpoint, _)| endpoint)) {
         [Ok(Endpoint::Tcp { host, .. }), Ok(Endpoint::Tcp { host: other, .. })] => host.eq_ignore_ascii_case(&other),
@@ -214,7 +227,7 @@ fn bad_url(url: &str, reason: &str) -> NativeError {
         .with_context("url", url.to_owned())
 }
 
-/// Validates a URL and removes its credentials.
+/// Validates a URL and splits off its credentials. A path such as `/_api/version` refers to the current server.
 fn parse_url(run: &Run, url: &str) -> Result<(String, Option<Auth>)> {
     if url.starts_with('/') {
         let current = run.extension::<ArangoTarget>().current(&run.control)?;
@@ -303,10 +316,9 @@ pub(crate) fn set_body(request: &mut Request, body: Option<&Dynamic>, options: &
         let content = bytes(body, "the body").map_err(|error| {
             NativeError::wrong_type(format!("{}; the option 'json' sends any value", error.message()))
         })?;
-        match content {
-            body if body.is_empty() => {}
-            body if request.body.is_empty() => request.body = body,
-            _ => bail!("the body is given twice"),
+        if !content.is_empty() {
+            ensure!(request.body.is_empty(), "the body is given twice");
+            request.body = content;
         }
     }
 

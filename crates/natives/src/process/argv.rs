@@ -10,6 +10,7 @@ const POSITIONAL: &str = "flatCommands";
 /// Maximum number of colon-separated keys in an argument name such as `a:b:c`.
 const MAX_DEPTH: usize = 32;
 
+/// Appends `--name value`, or `--name=value` with `equals`. For the value `()`, it appends only `--name`.
 fn push_option(argv: &mut Vec<String>, name: &str, value: &Dynamic, equals: bool) -> Result<()> {
     if value.is_unit() {
         argv.push(format!("--{name}"));
@@ -55,7 +56,7 @@ fn insert(map: &mut Map, name: &str, value: &str) -> Result<()> {
 /// The recursive step of `insert`. `keys` is the part of `name` that remains to be followed.
 fn insert_nested(map: &mut Map, keys: &str, name: &str, value: &str) -> Result<()> {
     let Some((key, rest)) = keys.split_once(':') else {
-        insert_value(map, keys, typed(value));
+        insert_value(map, keys, parse_scalar(value));
         return Ok(());
     };
 
@@ -86,7 +87,7 @@ fn insert_value(map: &mut Map, name: &str, value: Dynamic) {
 }
 
 /// Converts an argument to a boolean or an integer if it is one.
-fn typed(value: &str) -> Dynamic {
+fn parse_scalar(value: &str) -> Dynamic {
     match value {
         "true" => true.into(),
         "false" => false.into(),

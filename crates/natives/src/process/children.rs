@@ -79,6 +79,7 @@ impl Child {
         if let Some(Ok(mut output)) = self.output.as_ref().map(|output| output.try_lock()) {
             output.drain();
         }
+        // Discard what is in the other pipes, and keep those that have not reached their end.
         self.unread_pipes
             .retain(|pipe| !read_available(pipe, &mut Vec::new(), MAX_PIPE_CAPACITY));
     }
@@ -127,6 +128,7 @@ impl ChildTable {
         self.children.values_mut()
     }
 
+    /// Updates the state of a child, which may reap it and trigger its monitor, and then returns the child.
     pub(super) fn get(&mut self, pid: INT) -> Option<&mut Child> {
         let child = self.children.get_mut(&pid)?;
         child.update_state();
@@ -138,7 +140,7 @@ impl ChildTable {
         self.iter().any(|child| !child.state.has_ended())
     }
 
-    /// Returns false when there is no such child, or it has ended.
+    /// Sends a signal; `None` only probes. Returns false when there is no such child, or it has ended.
     pub(super) fn send(&mut self, pid: INT, signal: Option<Signal>) -> Result<bool> {
         match self.get(pid) {
             Some(child) if !child.state.has_ended() => send_signal(Pid::from_raw(child.pid), signal),
@@ -185,7 +187,7 @@ impl Children {
         lock(&self.shared.table)
     }
 
-    /// Returns `None` when there is no such child.
+    /// Updates a child's state and calls `read` with the table locked. Returns `None` when there is no such child.
     pub(super) fn with_child<T>(&self, pid: INT, read: impl FnOnce(&mut Child) -> T) -> Option<T> {
         self.lock().get(pid).map(read)
     }
@@ -255,6 +257,7 @@ impl Drop for Children {
             let _ = watcher.join();
         }
 
+        // Reap the children that have ended since the watcher last looked.
         self.lock().update_states();
     }
 }

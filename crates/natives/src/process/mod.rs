@@ -42,6 +42,7 @@ fn unknown_process(pid: INT) -> NativeError {
     NativeError::arango("process.unknown", ErrorCode::ArangoDataSourceNotFound, message).with_context("pid", pid)
 }
 
+/// Returns a function for `map_err` that adds the pid to the context of an error.
 fn with_pid<E: Into<NativeError>>(pid: INT) -> impl FnOnce(E) -> NativeError {
     move |error| error.into().with_context("pid", pid)
 }
@@ -64,6 +65,7 @@ struct ResourceUsage {
 
 fn read_statistics(pid: i32) -> Option<ResourceUsage> {
     let stat = ProcessStat::of(pid)?;
+    // If the size of the memory is unknown, the fraction below becomes 0.
     let memory = physical_memory().map_or(f64::INFINITY, |bytes| bytes as f64);
     Some(ResourceUsage {
         minor_page_faults: stat.minor_page_faults,

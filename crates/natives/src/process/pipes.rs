@@ -33,8 +33,12 @@ pub(super) struct OutputPipe {
 impl OutputPipe {
     /// Buffers the remaining output of a child that has ended and closes the pipe.
     pub(super) fn drain(&mut self) {
-        self.pipe
-            .take_if(|pipe| read_available(pipe, &mut self.bytes, MAX_PIPE_CAPACITY));
+        let Some(pipe) = &self.pipe else { return };
+        let has_ended = read_available(pipe, &mut self.bytes, MAX_PIPE_CAPACITY);
+        // The child's own children may still write to the pipe.
+        if has_ended {
+            self.pipe = None;
+        }
     }
 
     /// Takes `max` bytes, and up to three more to complete a character. Returns `None` while fewer are buffered
@@ -72,6 +76,7 @@ impl OutputPipe {
 /// Reads what a pipe holds, at most `max` bytes. Returns whether it has ended.
 pub(super) fn read_available(pipe: &PipeReader, bytes: &mut Vec<u8>, max: usize) -> bool {
     match pipe.take(max as u64).read_to_end(bytes) {
+        // An empty pipe that is still open gives `WouldBlock`, so a short read without an error is the end.
         Ok(count) => count < max,
         Err(error) => error.kind() != ErrorKind::WouldBlock,
     }

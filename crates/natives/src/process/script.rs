@@ -31,6 +31,8 @@ impl ParentTarget {
     /// The variable that has this value as JSON. Unlike an argument, it keeps secrets out of the list of processes.
     pub const VARIABLE: &str = "AGENCYSH_PARENT_TARGET";
 
+    /// Describes the target of a run for a child. Without an agency, as for a single server, the server of `connection`
+    /// takes its place.
     fn of(run: &Run, connection: ConnectionOptions) -> Result<Self> {
         let clusters = run.extension::<Clusters>();
         let cluster = clusters.current().ok();

@@ -49,6 +49,8 @@ fn parse_signal(number: INT) -> Result<Option<Signal>> {
 }
 
 /// Returns whether a signal usually ends a process.
+///
+/// SIGHUP does not count, because many servers only reload their configuration.
 fn is_fatal(signal: Signal) -> bool {
     use Signal::{SIGCHLD, SIGCONT, SIGHUP, SIGSTOP, SIGTSTP, SIGTTIN, SIGTTOU, SIGURG, SIGWINCH};
     !matches!(
@@ -152,7 +154,9 @@ impl SignalTarget {
         while !self.has_ended() {
             run.control.check_run()?;
             let elapsed = started.elapsed();
-            if grace.take_if(|grace| elapsed >= *grace).is_some() {
+            if grace.is_some_and(|grace| elapsed >= grace) {
+                // SIGKILL is sent only once.
+                grace = None;
                 self.send(Some(Signal::SIGKILL))?;
             }
 
@@ -226,6 +230,7 @@ pub(crate) mod natives {
         let target = SignalTarget::find(run, pid)?;
         let signal = parse_signal(signal.unwrap_or(Signal::SIGTERM as INT))?;
         let waits = options.bool("wait")?.unwrap_or(signal.is_some_and(is_fatal));
+        // Both options always have a value, because their declarations above give defaults.
         let grace = options.duration("grace")?.unwrap_or_default();
         let timeout = options.duration("timeout")?.unwrap_or_default();
         let Some(target) = target else {

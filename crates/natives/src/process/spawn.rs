@@ -117,6 +117,8 @@ impl SpawnRequest {
         Err(spawn_error(&message, self.program.clone(), &failure))
     }
 
+    /// The paths to try, in order: the program itself if it has a slash, or else its name in each directory of the
+    /// child's `PATH`.
     fn candidates(&self) -> Vec<PathBuf> {
         if self.program.contains('/') {
             return vec![self.program.as_str().into()];
@@ -149,6 +151,8 @@ impl SpawnRequest {
         Ok((argv, envp.collect::<Result<_, _>>()?))
     }
 
+    /// Starts the file at `path` in this thread's working directory, with the signal settings described for this
+    /// module.
     #[expect(clippy::disallowed_methods, reason = "`spawn` has checked the permission")]
     fn posix_spawn(&self, path: &Path, (argv, envp): &CStrings) -> io::Result<i32> {
         let mut attributes = PosixSpawnAttr::init()?;
@@ -160,6 +164,7 @@ impl SpawnRequest {
         attributes.set_sigmask(&SigSet::empty())?;
         if self.new_group {
             flags |= PosixSpawnFlags::POSIX_SPAWN_SETPGROUP;
+            // Group 0 stands for a new group, whose id is the child's pid.
             attributes.set_pgroup(Pid::from_raw(0))?;
         }
         attributes.set_flags(flags)?;
@@ -174,7 +179,8 @@ impl SpawnRequest {
         Ok(posix_spawn(path, &actions, &attributes, argv, envp)?.as_raw())
     }
 
-    /// Must run on a thread of its own, as it changes the signal mask.
+    /// The fallback for a thread that cannot have its own working directory. It changes the signal mask, so it must run
+    /// on a thread of its own.
     #[expect(clippy::disallowed_methods, reason = "`spawn` has checked the permission")]
     fn std_spawn(&self, directory: &Path, path: &Path) -> io::Result<i32> {
         SigSet::empty().thread_set_mask()?;

@@ -63,7 +63,9 @@ fn start_in_background(run: &Run, request: SpawnRequest, options: &CallOptions) 
         StdioTarget::read(options, "stderr", StdioTarget::Inherit)?,
     ];
 
-    let (pid, pipes) = spawn(run, request, &stdio, false)?;
+    // `process::read_pipe` reads a single pipe, which has to carry both outputs.
+    let separate_stderr = false;
+    let (pid, pipes) = spawn(run, request, &stdio, separate_stderr)?;
     store_pipes(&run.extension::<Children>(), pid, pipes);
     Ok(status_map(pid, "RUNNING", None))
 }
@@ -102,7 +104,9 @@ fn run_to_end(
     Ok(map)
 }
 
-/// Starts a program; returns its pid and our ends of its pipes.
+/// Starts a program and adds it to the run's children; returns its pid and our ends of its pipes.
+///
+/// The child's ends are closed here along with `request`. If we kept them, its output would never end.
 fn spawn(
     run: &Run,
     mut request: SpawnRequest,
@@ -183,6 +187,7 @@ enum StdioTarget {
 }
 
 impl StdioTarget {
+    /// Parses the option `key`: a word such as "pipe", or a map with `file` and `append`.
     fn read(options: &CallOptions, key: &str, default: Self) -> Result<Self> {
         let Some(value) = options.value(key)? else {
             return Ok(default);
@@ -247,8 +252,8 @@ impl StdioPipes {
         let mut pipes = Self::default();
         pipes.child[0] = match stdin {
             StdioTarget::Pipe => {
-                let (reader, writer) = io::pipe().map_err(no_stream)?;
-                pipes.stdin = Some(non_blocking(writer)?);
+                let (reader, writer) = io::pipe().map_err(pipe_error)?;
+                pipes.stdin = Some(set_non_blocking(writer)?);
                 Some(reader.into())
             }
             StdioTarget::File { append: true, .. } => bail!("nothing can be appended to 'stdin'"),
@@ -258,8 +263,9 @@ impl StdioPipes {
         pipes.child[1] = open_output(run, stdout, &mut pipes.stdout)?;
         let are_both_piped = *stdout == StdioTarget::Pipe && *stderr == StdioTarget::Pipe;
         pipes.child[2] = match &pipes.child[1] {
-            Some(shared) if are_both_piped && !separate => Some(shared.try_clone().map_err(no_stream)?),
+            Some(shared) if are_both_piped && !separate => Some(shared.try_clone().map_err(pipe_error)?),
             _ if separate => open_output(run, stderr, &mut pipes.stderr)?,
+            // If only stderr is piped, the script reads it in the place of stdout.
             _ => open_output(run, stderr, &mut pipes.stdout)?,
         };
         Ok(pipes)
@@ -269,8 +275,8 @@ impl StdioPipes {
 /// Opens the child's side of stdout or stderr; our end of a pipe is stored in `ours`.
 fn open_output(run: &Run, target: &StdioTarget, ours: &mut Option<PipeReader>) -> Result<Option<OwnedFd>> {
     if *target == StdioTarget::Pipe {
-        let (reader, writer) = io::pipe().map_err(no_stream)?;
-        *ours = Some(non_blocking(reader)?);
+        let (reader, writer) = io::pipe().map_err(pipe_error)?;
+        *ours = Some(set_non_blocking(reader)?);
         return Ok(Some(writer.into()));
     }
 
@@ -280,12 +286,12 @@ fn open_output(run: &Run, target: &StdioTarget, ours: &mut Option<PipeReader>) -
     target.open(run, &mut options)
 }
 
-fn non_blocking<T: AsFd>(pipe: T) -> Result<T> {
-    rustix::io::ioctl_fionbio(&pipe, true).map_err(|errno| no_stream(errno.into()))?;
+fn set_non_blocking<T: AsFd>(pipe: T) -> Result<T> {
+    rustix::io::ioctl_fionbio(&pipe, true).map_err(|errno| pipe_error(errno.into()))?;
     Ok(pipe)
 }
 
-fn no_stream(error: io::Error) -> NativeError {
+fn pipe_error(error: io::Error) -> NativeError {
     let message = format!("cannot create a pipe: {error}");
     NativeError::arango("process.no_stream", ErrorCode::SysError, message)
 }
@@ -440,7 +446,9 @@ pub(crate) mod natives {
             ..SpawnRequest::default()
         };
         let stdio = [StdioTarget::Null, StdioTarget::Pipe, StdioTarget::Pipe];
-        let result = match run_to_end(run, request, &stdio, None, true, Some(VERSION_TIMEOUT)) {
+        let input = None;
+        let capture = true;
+        let result = match run_to_end(run, request, &stdio, input, capture, Some(VERSION_TIMEOUT)) {
             Err(error) if error.kind() == "process.not_found" => return Ok(Dynamic::UNIT),
             result => result?,
         };

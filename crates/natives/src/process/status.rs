@@ -58,7 +58,10 @@ pub(super) fn unknown_child_status(pid: INT) -> Map {
 /// Maximum size of the captured stdout, and of stderr.
 const MAX_OUTPUT_BYTES: usize = 64 << 20;
 
-/// Data to and from a child.
+/// Feeds a child's stdin and collects its output while waiting for its end.
+///
+/// All pipes are non-blocking and are served in turn. Otherwise we could block on a full stdin while the child blocks
+/// on a full stdout. The default value has no pipes, and only waits.
 #[derive(Debug, Default)]
 pub(super) struct Communication {
     pub(super) pipes: StdioPipes,
@@ -100,11 +103,14 @@ impl Communication {
             }
 
             let remaining = timeout.map(|timeout| timeout.saturating_sub(started.elapsed()));
-            match children.check_wait(&run.control, pid) {
-                // With a timeout, the script's own deadline is reported as `TIMEOUT`, and the next call raises it.
+            let has_timed_out = match children.check_wait(&run.control, pid) {
+                Ok(()) => remaining == Some(Duration::ZERO),
                 Err(stop) if stop.ends_run() || timeout.is_none() => return Err(stop.into()),
-                Ok(()) if remaining != Some(Duration::ZERO) => {}
-                _ => return Ok(status_map(pid, "TIMEOUT", None)),
+                // With a timeout, the script's own deadline is reported as `TIMEOUT`, and the next call raises it.
+                Err(_) => true,
+            };
+            if has_timed_out {
+                return Ok(status_map(pid, "TIMEOUT", None));
             }
 
             let wait = run.control.clamp(remaining.unwrap_or(POLL_INTERVAL).min(POLL_INTERVAL));
@@ -166,7 +172,12 @@ fn final_status(children: &Children, pid: INT) -> Option<Map> {
 /// Collects the available output, at most one full pipe at once, so that the deadline is checked in time.
 fn capture(pipe: &mut Option<PipeReader>, captured: &mut Option<Vec<u8>>) -> Result<()> {
     let Some(captured) = captured else { return Ok(()) };
-    pipe.take_if(|pipe| read_available(pipe, captured, MAX_PIPE_CAPACITY));
+    if let Some(reader) = pipe {
+        let has_ended = read_available(reader, captured, MAX_PIPE_CAPACITY);
+        if has_ended {
+            *pipe = None;
+        }
+    }
     if captured.len() > MAX_OUTPUT_BYTES {
         let max = MAX_OUTPUT_BYTES >> 20;
         let message = format!("the process writes more than {max} MiB; redirect its output to a file");

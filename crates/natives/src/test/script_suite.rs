@@ -1,4 +1,10 @@
 //! A suite that a script runs itself, without the test runner.
+//!
+//! `sequence` decides the order of hooks and tests. This module calls them, turns what they throw into failures, and
+//! passes the result of each test to the script's callback.
+//!
+//! A suite is *contained* if the script is a harness that reports the results itself. Its failures then come with a
+//! report as text and do not fail the run, and even an error that scripts cannot catch fails only one test.
 
 use std::ops::ControlFlow;
 
@@ -96,6 +102,7 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
         Ok(result)
     }
 
+    /// Records one failure for the run, which names all tests and hooks that have failed.
     fn record_failure(&self) {
         let message = format!("a suite has failed in {}", self.failed.join(", "));
         let error = NativeError::plain("test.suite_failed", message).to_map();
@@ -113,7 +120,9 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
         });
     }
 
-    /// Returns what a function has thrown, and its duration in seconds.
+    /// Calls a test or hook, and returns what it has thrown and its duration in seconds.
+    ///
+    /// An error that has to end the script is not returned, but stored in `fatal`. All later calls then do nothing.
     fn call(
         &mut self,
         phase: &'static str,
@@ -130,10 +139,11 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
         let seconds = environment.since(begin).as_secs_f64();
         let Err(error) = result else { return (None, seconds) };
 
+        // The error is handled here, so it must not count a second time as a recorded failure.
         let failures = self.run.extension::<Failures>();
         failures.withdraw(failures.id_of(&error));
         let report = if self.is_contained {
-            Some(self.contain(&error))
+            Some(self.recover_and_describe(&error))
         } else {
             None
         };
@@ -155,6 +165,7 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
         (Some(PhaseFailure { phase, error, report }), seconds)
     }
 
+    /// Lets the host add location, stack trace and hint to an error. Returns `None` if it lacks that service.
     fn explain(&self, error: &EvalAltResult) -> Option<ScriptError> {
         let registry = self.run.extension::<TestRegistry>();
         registry
@@ -164,7 +175,7 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
     }
 
     /// Returns the report of an error, and lets the run go on if the error has aborted it.
-    fn contain(&self, error: &EvalAltResult) -> String {
+    fn recover_and_describe(&self, error: &EvalAltResult) -> String {
         let explained = match self.run.extension::<ExitRequest>().recover("port.unsupported") {
             Some(abort) => Some(self.run.extension::<Sources>().with_original_locations(abort)),
             None => self.explain(error),
@@ -182,6 +193,7 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
         explained.without_secrets().report()
     }
 
+    /// Like `call`, for a hook, which gets the name of `test` if there is one. A missing hook passes in no time.
     fn call_hook(&mut self, hook: &'static str, test: Option<&str>) -> (Option<PhaseFailure>, FLOAT) {
         let function = self
             .suite
@@ -197,7 +209,9 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
         self.call(hook, &function, arguments)
     }
 
-    /// Records the result of a test.
+    /// Decides the verdict of a test and passes it to the script's callback, whose errors are fatal.
+    ///
+    /// `test::skip` throws, so a skip arrives as the first of `failures`. Any further failure still fails the test.
     fn report(&mut self, name: &str, mut failures: Vec<PhaseFailure>, durations: TestDurations) {
         if self.fatal.is_some() {
             return;
@@ -269,9 +283,12 @@ impl Suite for ScriptSuite<'_, '_> {
             failures.extend(failure);
             has_passed
         };
-        for recorded in record.collect_during(|| sequence::run_test(&mut run_step)) {
+        let recorded_failures = record.collect_during(|| sequence::run_test(&mut run_step));
+
+        // Failures that were recorded without ending their step also fail the test.
+        for recorded in recorded_failures {
             let report = if self.is_contained {
-                Some(self.contain(&recorded.thrown()))
+                Some(self.recover_and_describe(&recorded.thrown()))
             } else {
                 None
             };

@@ -49,12 +49,19 @@ pub fn run_suite(suite: &mut impl Suite, count: usize) -> usize {
             suite.end_all(failure);
             count
         }
-        None => {
-            let last = (0..count).find(|index| suite.run_test(*index).is_break());
-            last.map_or(count, |index| index + 1)
-        }
+        None => run_tests(suite, count),
     };
 
     suite.tear_down_all();
     ended
+}
+
+/// Runs the tests in order until one returns `Break`. Returns how many have run, including that one.
+fn run_tests(suite: &mut impl Suite, count: usize) -> usize {
+    for index in 0..count {
+        if suite.run_test(index).is_break() {
+            return index + 1;
+        }
+    }
+    count
 }

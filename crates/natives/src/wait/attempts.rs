@@ -1,4 +1,8 @@
 //! The loop that all waits and retries of scripts share.
+//!
+//! A `Wait` makes attempts, with a backoff between them, until one succeeds, one fails with an error that is not
+//! temporary, or the time or the attempts are used up. It remembers the *obstacle*: why the latest attempt has not
+//! succeeded. That lets the error of a timeout say what was seen last.
 
 use std::time::Duration;
 
@@ -128,7 +132,10 @@ impl Wait {
         result?.ok_or_else(|| self.give_up(run, run.control.environment().since(start), obstacle))
     }
 
-    /// Returns `None` when the time or the attempts are used up.
+    /// Makes the attempts, and keeps `obstacle` up to date. Returns `None` when the time or the attempts are used up.
+    ///
+    /// The last attempt may fail merely because the timeout has cut it off. The previous obstacle is then kept, since
+    /// it explains more.
     fn repeat<T>(
         &mut self,
         run: &Run,
@@ -178,6 +185,8 @@ impl Wait {
     }
 
     /// Fails with `error` unless it is temporary, or only says that the time is up.
+    ///
+    /// An expected error is also withdrawn from the run's record of failures.
     fn tolerate(&self, run: &Run, error: NativeError) -> Result<CaughtError> {
         let error = CaughtError::catch(error)?;
         let kind = error.kind();
@@ -227,6 +236,9 @@ impl Wait {
     }
 
     /// Returns the error of a wait that has run out of time or attempts.
+    ///
+    /// A missing key is returned unchanged; see `condition`. Otherwise the kind of the error is that of the script's
+    /// deadline if that has passed, then that of the last temporary error, and else that of a timeout.
     fn give_up(self, run: &Run, elapsed: Duration, obstacle: Option<WaitObstacle>) -> NativeError {
         let obstacle = obstacle.unwrap_or_else(|| WaitObstacle::Seen("nothing".into()));
         let reason = obstacle.reason();
