@@ -187,6 +187,7 @@ pub fn sync_parent(path: &Path) -> io::Result<()> {
     }
 }
 
+/// Creates the temporary file that will replace `path`, unless that is a symbolic link or write-protected.
 fn stage_replacement(path: &Path) -> io::Result<StagedFile> {
     reject_link(path)?;
     // A rename needs only permission for the directory, so it would ignore the file's write protection.
@@ -211,6 +212,7 @@ fn not_a_file() -> io::Error {
     io::Error::new(ErrorKind::InvalidInput, "not a regular file")
 }
 
+/// Returns whether a path is a pipe, a character device or a file descriptor, which a rename must not replace.
 fn is_stream(path: &Path) -> bool {
     let file_type = path.symlink_metadata().map(|metadata| metadata.file_type());
     descriptor_of(path).is_some() || file_type.is_ok_and(|kind| kind.is_fifo() || kind.is_char_device())

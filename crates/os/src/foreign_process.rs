@@ -33,6 +33,7 @@ impl ForeignProcess {
     }
 }
 
+/// Returns the start time and the status of a process; `None` if it has ended.
 #[cfg(target_os = "linux")]
 fn proc_stat(pid: Pid) -> Option<(u64, ForeignStatus)> {
     let stat = crate::proc_stat::ProcessStat::of(pid.as_raw());

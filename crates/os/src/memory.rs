@@ -3,6 +3,10 @@
 //! A library cannot hook the allocator, so this asks the operating system. The resident size shows how much the process
 //! has grown, and the page faults of each thread show which thread caused it. There is no way to know who freed memory,
 //! so every host is credited with it. That way, no host is charged for another's memory.
+//!
+//! `MemoryMeter` takes the readings, and `MemoryAccount` does the arithmetic. The limit is enforced in two stages. When
+//! a run first exceeds it, `take_excess` returns true once, for an error that the script can catch. If the run keeps
+//! growing, `measure` fails, which ends the run.
 
 use std::cell::Cell;
 use std::sync::Mutex;
@@ -29,6 +33,7 @@ const THIS_THREAD: UsageWho = UsageWho::RUSAGE_THREAD;
 const THIS_THREAD: UsageWho = UsageWho::RUSAGE_SELF;
 
 thread_local! {
+    /// The total of this thread's page faults at the last call of `take_thread_faults`.
     static COUNTED_FAULTS: Cell<u64> = const { Cell::new(0) };
     static MEASURED_AT: Cell<Option<Instant>> = const { Cell::new(None) };
 }
@@ -52,6 +57,7 @@ pub struct MemoryMeter {
 impl MemoryMeter {
     /// A meter with a limit in bytes; memory that is in use already does not count.
     pub fn new(limit: u64) -> Self {
+        // Discard the page faults that this thread has had so far.
         take_thread_faults();
 
         let page_bytes = sysconf(SysconfVar::PAGE_SIZE).ok().flatten();
@@ -151,7 +157,7 @@ impl MemoryReading {
     }
 }
 
-/// All sizes are in bytes.
+/// The estimate of one host's memory, which each reading updates. All sizes are in bytes.
 #[derive(Default)]
 struct MemoryAccount {
     limit: u64,
@@ -190,9 +196,13 @@ impl MemoryAccount {
         };
     }
 
-    /// Returns the limit as an error if the run has kept growing after it exceeded the limit.
+    /// Charges the run with its share of the change since the last reading, and then checks the limit.
+    ///
+    /// The resident size shows only the net change. The page faults tell how much the process has taken from the
+    /// system, and whatever part of that has not made it grow must have been returned.
     fn add(&mut self, reading: MemoryReading) -> Result<(), u64> {
         let last = std::mem::replace(&mut self.last, reading);
+        // At least one fault is assumed, because this is a divisor below.
         let faults = reading.faults.saturating_sub(last.faults).max(1);
         let own_faults = std::mem::take(&mut self.new_faults).min(faults);
 
@@ -212,6 +222,13 @@ impl MemoryAccount {
         self.held_before_run = self.held_before_run.min(self.held);
         self.touched = (self.touched + own).min(growth);
 
+        self.check_limit(growth)
+    }
+
+    /// Records whether the limit is exceeded, and returns it as an error if the run has to end.
+    ///
+    /// After the first excess, the script may take another quarter of the limit while it handles the error.
+    fn check_limit(&mut self, growth: u64) -> Result<(), u64> {
         if !self.is_exceeded(growth) {
             self.exceeded_at = None;
             self.has_unreported_excess = false;
@@ -229,6 +246,8 @@ impl MemoryAccount {
         Ok(())
     }
 
+    /// Returns whether the host is over its limit, or the process has grown by more than twice the limit. In both
+    /// cases, this run must account for more than a quarter of the limit.
     fn is_exceeded(&self, growth: u64) -> bool {
         // The allocator may keep memory that an earlier run has freed, which must not fail a modest run.
         let is_over_limit = self.held > self.limit && self.held - self.held_before_run > self.limit / 4;

@@ -45,7 +45,7 @@ impl ProcessStat {
         let after_name = str::from_utf8(line.rsplit(|byte| *byte == b')').next()?).ok()?;
         let fields: Vec<&str> = after_name.split_whitespace().collect();
 
-        // The fields are numbered as in the manual page.
+        // The fields are numbered as in the manual page, where the first one after the name is number 3.
         let field = |number: usize| fields.get(number - 3)?.parse::<u64>().ok();
         let ticks_per_second = system_setting(SysconfVar::CLK_TCK)? as f64;
         Some(Self {

@@ -28,5 +28,7 @@ pub fn has_ended(process: &str) -> bool {
     let Some(pid) = parts.next().and_then(|pid| pid.parse().ok()) else {
         return false;
     };
-    parts.next().map(str::to_owned) == pid_namespace() && identity(pid).as_deref() != Some(process)
+    let is_in_our_namespace = parts.next().map(str::to_owned) == pid_namespace();
+    // If the pid has been reused, its new process has another start time, and thus another identity.
+    is_in_our_namespace && identity(pid).as_deref() != Some(process)
 }

@@ -52,6 +52,7 @@ fn tree_of(root: Pid) -> Vec<Pid> {
         }
     }
 
+    // Move each process whose parent is in the tree into the tree, until there is none.
     let mut tree = vec![root];
     while let Some(index) = members.iter().position(|(_, parent)| tree.contains(parent)) {
         tree.push(members.swap_remove(index).0);
