@@ -44,6 +44,7 @@ pub(crate) fn run<T: Send>(control: &RunControl, translate: impl Fn() -> T + Sen
             return Ok(translate());
         };
 
+        // The translation only looks whether the run is stopped, so this thread has to watch the deadline.
         while ended.recv_timeout(POLL_INTERVAL) == Err(RecvTimeoutError::Timeout) {
             if control.check_run().is_err() {
                 break;

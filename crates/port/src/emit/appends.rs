@@ -1,4 +1,8 @@
 //! Assignments that may extend a string again and again. `text = js::add(text, line)` would copy it each time.
+//!
+//! To keep a loop of such assignments linear, they become `text += js::appended(text, line)` for a variable, and
+//! `js::append_member` for a member. These forms are harder to read, so they are used only where the statement may run
+//! many times on a string.
 
 use super::Emitter;
 use super::jumps::FrameKind;
@@ -34,6 +38,8 @@ impl<'a> Emitter<'a> {
     }
 
     /// Returns whether the current statement may append to the same string many times.
+    ///
+    /// That is so in any loop, and in a function if the string outlives the call.
     fn may_grow(&self, target: &Expr, suffix: &Expr) -> bool {
         // In a session, the object may be a map of Rhai, which only Rhai's own assignment can change.
         if self.scopes.session.is_some() && target.link().is_some() {
@@ -57,7 +63,10 @@ impl<'a> Emitter<'a> {
     }
 
     /// Translates `target = target + …` and its form with a template string. Returns `None` for other assignments.
+    ///
+    /// The parts are added from left to right, as in JavaScript. Only the last addition assigns to the target.
     pub(super) fn assign_sum(&mut self, target: &'a Pattern, sum: &'a Expr) -> Option<()> {
+        // `a + b + c` is `(a + b) + c`, so this ends with `a` in `first`, and the other summands in reverse order.
         let mut first = sum;
         let mut summands = Vec::new();
         while let ExprKind::Binary(BinaryOp::Add, left, right) = &first.kind {
@@ -76,6 +85,7 @@ impl<'a> Emitter<'a> {
         let old = if std::ptr::eq(read, first) {
             self.old_value(read, &place, sum)
         } else {
+            // The target begins a template, which converts it to a string.
             js("text", [place.clone()])
         };
 
@@ -96,6 +106,7 @@ impl<'a> Emitter<'a> {
         Some(())
     }
 
+    /// Returns whether `read` is the variable or member that is assigned to. Members are compared by their source text.
     fn reads_target(&self, read: &Expr, target: &'a Pattern) -> bool {
         if let Pattern::Target(target) = target {
             let is_same = self.source.of(read.span) == self.source.of(target.span);

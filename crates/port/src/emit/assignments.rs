@@ -62,6 +62,9 @@ impl<'a> Emitter<'a> {
         })
     }
 
+    /// Assigns an already translated value to a name. An undeclared name is a member of the global object.
+    ///
+    /// If the assignment has to throw, the value is still evaluated first.
     pub(super) fn assign_name(&mut self, name: &Name, value: rhai::Expr) {
         if let Some(throw) = self.assignment_error(name.span.start) {
             self.push_effect(value);
@@ -71,7 +74,7 @@ impl<'a> Emitter<'a> {
         match self.scopes.binding_at(name.span.start) {
             Some(id) => self.push_assign(self.variable(id), value),
             None if Path::constant(&name.text).is_some() => self.reject_assignment(name.span, value),
-            None => self.set(js("globals", []), rhai::Expr::string(&name.text), value),
+            None => self.push_member_assignment(js("globals", []), rhai::Expr::string(&name.text), value),
         }
     }
 
@@ -83,13 +86,14 @@ impl<'a> Emitter<'a> {
         }
     }
 
+    /// Translates `object.key = value;`, with Rhai's own assignment if that behaves like JavaScript's.
     fn assign_to(&mut self, target: &'a Expr, value: &'a Expr) {
         let Some((object, key)) = self.object_and_key(target) else {
             let value = self.value(value);
             return self.reject_assignment(target.span, value);
         };
 
-        if let Some(args) = self.appended(target, value) {
+        if let Some(args) = self.concat_arguments(target, value) {
             let args = self.operands(value, args).after([object, key]);
             return self.push_unit_effect(js("concat_member", args));
         }
@@ -102,14 +106,14 @@ impl<'a> Emitter<'a> {
         // Assignment to a member converts Rhai's arrays and maps, so a plain operand is enough.
         let value = self.operand(value);
         if is_direct {
-            self.set(object, key, value)
+            self.push_member_assignment(object, key, value)
         } else {
             self.push_effect(js("set_member", [object, key, value]))
         }
     }
 
     /// Returns the arguments in `a.list = a.list.concat(…)`, if evaluating them has no side effects.
-    fn appended(&self, target: &Expr, value: &'a Expr) -> Option<&'a [Expr]> {
+    fn concat_arguments(&self, target: &Expr, value: &'a Expr) -> Option<&'a [Expr]> {
         let (callee, args) = value.call()?;
         let (list, "concat") = callee.member()? else {
             return None;
@@ -123,7 +127,8 @@ impl<'a> Emitter<'a> {
         Some(args)
     }
 
-    fn set(&mut self, object: rhai::Expr, key: rhai::Expr, value: rhai::Expr) {
+    /// Adds `object[key] = value;`, or a call of `js::set_member` if Rhai cannot assign to a member of `object`.
+    fn push_member_assignment(&mut self, object: rhai::Expr, key: rhai::Expr, value: rhai::Expr) {
         if object.is_place() {
             return self.push_assign(object.index(key), value);
         }
@@ -142,6 +147,8 @@ impl<'a> Emitter<'a> {
     }
 
     /// Translates the object and the key of a member that is assigned to.
+    ///
+    /// Returns `None` if the target is no member, or is resolved at translation time, like `Math.floor`.
     pub(super) fn object_and_key(&mut self, target: &'a Expr) -> Option<(rhai::Expr, rhai::Expr)> {
         if self
             .scopes
@@ -173,6 +180,9 @@ impl<'a> Emitter<'a> {
     }
 
     /// Translates a target that is both read and assigned to. Its object and key are evaluated once, before `value`.
+    ///
+    /// The result can be used any number of times, because the parts that cannot are put into temporaries. `None` means
+    /// that the target cannot be changed, which the caller has to report.
     pub(super) fn place(&mut self, target: &'a Expr, value: Option<&Expr>) -> Option<rhai::Expr> {
         if let Some(id) = self.scopes.binding_of(target) {
             return Some(self.variable(id));
@@ -213,23 +223,12 @@ impl<'a> Emitter<'a> {
             return rhai::Expr::Unit;
         };
 
-        let target_type = self.types.expr(target);
-        let value_type = self.types.expr(value);
-
-        // `??=`, `||=` and `&&=` evaluate the value only if they assign it
         let Some(function) = operator_function(operator) else {
-            let test = match operator {
-                BinaryOp::Coalesce => is_nullish(place.clone(), target_type),
-                BinaryOp::Or => truth(place.clone(), target_type).negated(),
-                _ => truth(place.clone(), target_type),
-            };
-            let value = self.value(value);
-            self.push_if(test, |this| {
-                this.check_assignable(target);
-                this.push_assign(place.clone(), value);
-            });
+            self.logical_assignment(operator, target, &place, value);
             return place;
         };
+        let target_type = self.types.expr(target);
+        let value_type = self.types.expr(value);
 
         self.check_assignable(target);
 
@@ -264,6 +263,21 @@ impl<'a> Emitter<'a> {
         self.store(target, place, value)
     }
 
+    /// Translates `??=`, `||=` and `&&=`, which evaluate the value only if they assign it.
+    fn logical_assignment(&mut self, operator: BinaryOp, target: &'a Expr, place: &rhai::Expr, value: &'a Expr) {
+        let target_type = self.types.expr(target);
+        let test = match operator {
+            BinaryOp::Coalesce => is_nullish(place.clone(), target_type),
+            BinaryOp::Or => truth(place.clone(), target_type).negated(),
+            _ => truth(place.clone(), target_type),
+        };
+        let value = self.value(value);
+        self.push_if(test, |this| {
+            this.check_assignable(target);
+            this.push_assign(place.clone(), value);
+        });
+    }
+
     /// Adds a `throw` if the target is a variable that cannot be assigned to.
     pub(super) fn check_assignable(&mut self, target: &Expr) {
         if target.name().is_some()
@@ -276,6 +290,7 @@ impl<'a> Emitter<'a> {
     /// `target++;` and `target--;`
     pub(super) fn count(&mut self, target: &'a Expr, by: i8) {
         match self.place(target, None) {
+            // A statement has no use for the new value.
             Some(place) => drop(self.step(target, place.clone(), place, by)),
             None => self.reject_change(target.span),
         }

@@ -1,4 +1,7 @@
 //! Callbacks that become the bodies of loops: `list.forEach(x => { … })` and `_.each(list, function (x) { … })`.
+//!
+//! A loop reads better than a closure, and captures no variables. But its body has no `this`, `arguments` or result of
+//! its own, so `loop_of` accepts only the calls in which the difference cannot be observed.
 
 use super::Emitter;
 use super::jumps::FrameKind;
@@ -38,6 +41,7 @@ impl<'a> Emitter<'a> {
         true
     }
 
+    /// Builds the head of `for (element, index) in list` from the callback's parameters. An unused index is left out.
     fn elements_head(&mut self, iteration: &CallbackLoop<'a>) -> Head {
         let CallbackLoop { collection, callback } = *iteration;
         let list = self.receiver(collection, "forEach");
@@ -75,7 +79,7 @@ impl<'a> Emitter<'a> {
             .is_some_and(|iteration| self.scopes.id_of(iteration.callback) == id)
     }
 
-    /// The loop that a call becomes.
+    /// The loop that a call becomes; `None` if it is no iteration, or if a loop might behave differently.
     pub(super) fn loop_of(&self, call: &'a Expr) -> Option<CallbackLoop<'a>> {
         let ExprKind::Call {
             callee,

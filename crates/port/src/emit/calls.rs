@@ -1,4 +1,9 @@
 //! Calls of functions and methods.
+//!
+//! JavaScript accepts any number of arguments, and evaluates the callee before them. Rhai selects a function by the
+//! number of its arguments, and may evaluate them first. A call therefore becomes a plain Rhai call only where that
+//! makes no difference. The others go through the library `js`: `js::invoke` for a function, `js::apply_method` for a
+//! method, and `js::apply` for a function with an explicit `this` and a list of arguments.
 
 use agencysh_js::{builtin, is_missing_method};
 
@@ -29,11 +34,14 @@ pub(super) fn apply_method(receiver: rhai::Expr, name: &str, list: rhai::Expr) -
 }
 
 impl<'a> Emitter<'a> {
+    /// Translates the expression `call`, which is `callee(args)`. The special cases come first, and the first that fits
+    /// wins.
     pub(super) fn call(&mut self, call: &'a Expr, callee: &'a Expr, args: &'a [Expr]) -> rhai::Expr {
         if let (ExprKind::Intrinsic(intrinsic), [argument]) = (&callee.kind, args) {
             return self.intrinsic(*intrinsic, call, argument);
         }
 
+        // In these cases, the method has to be read as a property before the arguments are evaluated.
         let is_read_first = self.evaluated(callee).is_some()
             || self.is_accessor(callee)
             || callee.is_private_member()
@@ -45,6 +53,8 @@ impl<'a> Emitter<'a> {
         if let Some(path) = self.scopes.path(callee) {
             return self.path_call(&path, call, args);
         }
+
+        // A variable that starts out as a module's function may be called with arguments that the function lacks.
         if let Some(Path::Member(module, name)) = self
             .scopes
             .binding_of(callee)
@@ -130,7 +140,10 @@ impl<'a> Emitter<'a> {
         js("invoke", self.operands(call, args).after([function]))
     }
 
-    /// Translates to a plain Rhai call, if the function is known and has a parameter for each argument.
+    /// Translates a call of the variable `id`, if its function is known and has a parameter for each argument.
+    ///
+    /// A `fn` is called by name and a closure with `.call(…)`. A function of another module still goes through
+    /// `js::invoke`, with a note that the arguments fit.
     fn direct_call(&mut self, call: &'a Expr, id: BindingId, args: &'a [Expr]) -> Option<rhai::Expr> {
         // Rhai's `a.call(f)` would call `f` if `a` turned out to be an object.
         if self
@@ -175,6 +188,7 @@ impl<'a> Emitter<'a> {
             _ => return None,
         };
 
+        // The file assigns to a member of this name, and so may replace the function.
         if scopes.written_names.contains(name) {
             return None;
         }
@@ -219,6 +233,7 @@ impl<'a> Emitter<'a> {
         rhai::Expr::Array(self.operands(call, args))
     }
 
+    /// Translates `object.name(args)`: to a method call of Rhai where that is safe, and otherwise through `js`.
     fn method_call(&mut self, call: &'a Expr, object: &'a Expr, name: &str, args: &'a [Expr]) -> rhai::Expr {
         if let Some(special) = self.special_method(call, object, name, args) {
             return special;
@@ -277,14 +292,13 @@ impl<'a> Emitter<'a> {
             return apply_method(receiver, name, rhai::Expr::Array(args));
         }
 
-        receiver.link(
-            Link::Method {
-                name: name.to_owned(),
-                args,
-                starts_line,
-            },
-            false,
-        )
+        let link = Link::Method {
+            name: name.to_owned(),
+            args,
+            starts_line,
+        };
+        let is_optional = false;
+        receiver.link(link, is_optional)
     }
 
     /// Translates a method call on a Rhai array. The `plain` module lists the supported methods.

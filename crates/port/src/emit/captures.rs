@@ -4,6 +4,9 @@
 //!   "data race", even passing on a closure that has captured it (for a method call, the runtime avoids the lock);
 //! * it reads a variable that is the first argument of a function after the other arguments;
 //! * all iterations of a `for` loop share one variable.
+//!
+//! This module finds the places where one of these could be observed, so that only they get a longer translation. The
+//! answers err on the safe side: a closure whose callers are unknown may be called by any code.
 
 use super::Emitter;
 use crate::operator::BinaryOp;
@@ -145,6 +148,7 @@ impl<'a> Emitter<'a> {
             return false;
         }
 
+        // Code outside of this file can assign to a shared variable, so any call may change it.
         if self.scopes.shared.contains(&id) && self.scopes.calls_in(span).next().is_some() {
             return true;
         }
@@ -167,6 +171,9 @@ impl<'a> Emitter<'a> {
     }
 
     /// The span of the operands after `expr`, which Rhai may evaluate before it.
+    ///
+    /// For `a` in `a + f()`, `g(a, f())` or `a.g(f())`, it covers `f()`. It is `None` unless `expr` is the first
+    /// operand, and for `&&`, `||` and `??`, which keep their order.
     fn later_operands(&self, expr: &Expr) -> Option<Span> {
         let user = self.scopes.parent_expr(expr)?;
 
@@ -203,11 +210,16 @@ impl<'a> Emitter<'a> {
             return false;
         };
 
+        // For a method call, the runtime avoids the lock.
+        if self.scopes.call_of(user).is_some() {
+            return false;
+        }
+
+        // With these functions, the file can define a getter of any name.
         let has_any_getter = ["defineProperties", "defineProperty"]
             .iter()
             .any(|name| self.scopes.member_names.contains(name));
         let may_be_getter = match &user.kind {
-            _ if self.scopes.call_of(user).is_some() => return false,
             ExprKind::Member { name, .. } => has_any_getter || self.scopes.accessors.contains(name),
             ExprKind::Index { object, index, .. } if std::ptr::eq(&**object, link) => {
                 (has_any_getter || !self.scopes.accessors.is_empty()) && !self.types.expr(index).is(Kinds::INT)

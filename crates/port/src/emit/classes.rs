@@ -1,4 +1,7 @@
-//! Classes.
+//! Classes, `super` and `new`.
+//!
+//! A class becomes the call `js::class(name, parent, #{ … })`, whose map has an entry for each member. `super` is
+//! translated by naming the parent class again, so that has to be a simple expression that is still visible there.
 
 use agencysh_js::{Builtin, builtin};
 
@@ -55,6 +58,9 @@ impl<'a> Emitter<'a> {
         offsets.any(|at| class.members.iter().any(|member| member.span.contains(at)))
     }
 
+    /// Translates a member to its key and value in the map for `js::class`.
+    ///
+    /// An unsupported member gets an entry too, whose value aborts the script. Its line stands in for a computed name.
     fn class_member(&mut self, member: &'a Member) -> (Option<String>, rhai::Expr) {
         let Key::Name(name) = &member.key else {
             let stop = self.unsupported(member.span, "a member with a computed name", "give it a name");
@@ -158,12 +164,14 @@ impl<'a> Emitter<'a> {
         js("construct", self.operands(expr, args).after([class]))
     }
 
+    /// Translates `new Class(…)` for a built-in class. Common classes have a function of their own, such as `js::date`.
     pub(super) fn construct_builtin(&mut self, expr: &'a Expr, class: &str, args: &'a [Expr]) -> rhai::Expr {
         let mut operands = self.operands(expr, args);
         let (function, max_arguments) = match (class, args.len()) {
             ("Error", _) => ("error", 1),
             ("ArangoError", 1) => ("arango_error", 1),
             (_, 0 | 1) if class.ends_with("Error") && class != "ArangoError" => {
+                // The class is the second argument of `js::error`, so a missing message becomes `()`.
                 operands.items.resize(1, rhai::Expr::Unit.into());
                 operands.items.push(rhai::Expr::string(class).into());
                 ("error", 1)

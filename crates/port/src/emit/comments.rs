@@ -1,6 +1,9 @@
 //! Comments, blank lines and line breaks.
 //!
 //! All comments become line comments. Block comments nest in Rhai, so a copied one might end in a different place.
+//!
+//! Comments are not attached to the syntax tree. They are a list in source order, and to *take* one moves a cursor past
+//! it, so that none is written twice.
 
 use super::Emitter;
 use crate::rhai::{self, Item, Items, StmtKind};
@@ -41,13 +44,20 @@ impl<'a> Emitter<'a> {
         let mut statements = self.source.program.body.iter();
         let first = statements.find(|stmt| !matches!(&stmt.kind, syntax::StmtKind::Expr(expr) if expr.is_literal()));
         let is_function = first.is_some_and(|first| matches!(first.kind, syntax::StmtKind::Function(_)));
-        let first = first.map_or(self.source.text.len(), |first| first.span.start);
+        let code_start = first.map_or(self.source.text.len(), |first| first.span.start);
 
         let comments = self.source.program.comments.iter().map(|comment| comment.span.start);
-        let starts = comments.take_while(|start| *start < first).chain([first]);
+        let starts = comments.take_while(|start| *start < code_start).chain([code_start]);
         let last_paragraph = starts.filter(|start| self.source.follows_blank(*start)).last();
 
-        self.comments_before(last_paragraph.unwrap_or(if is_function { 0 } else { first }));
+        let header_end = match last_paragraph {
+            // Whatever follows the last blank line belongs to the first statement.
+            Some(start) => start,
+            // Without a blank line, comments above a function describe it, so there is no header.
+            None if is_function => 0,
+            None => code_start,
+        };
+        self.comments_before(header_end);
         self.push(StmtKind::Blank);
     }
 
@@ -72,6 +82,9 @@ impl<'a> Emitter<'a> {
     }
 
     /// Translates arguments, elements or members, keeping the source layout. `within` starts before the bracket.
+    ///
+    /// `write` translates one part to its key, if it has one, and its value. Comments are attached only to a list that
+    /// is broken into lines, since a line comment would swallow the rest of a one-line list.
     pub(super) fn items<T>(
         &mut self,
         within: Span,
@@ -87,6 +100,7 @@ impl<'a> Emitter<'a> {
                 starts_line = Some(self.source.line_of(span.start));
                 comments_before = self.comment_lines(span.start);
             }
+            // The first piece is the rest of the previous part's line, which is not a blank line even if it is empty.
             let mut lines = self.source.between(end, span.start).split_inclusive('\n').skip(1);
             let follows_blank = lines.any(|line| line.ends_with('\n') && line.trim().is_empty());
 
@@ -112,9 +126,11 @@ impl<'a> Emitter<'a> {
 
     /// Takes the comments that begin before `offset`, as lines.
     pub(super) fn comment_lines(&mut self, offset: usize) -> Vec<String> {
-        std::iter::from_fn(|| self.take_comment(|comment| comment.span.start < offset))
-            .flat_map(lines_of)
-            .collect()
+        let mut lines = Vec::new();
+        while let Some(comment) = self.take_comment(|comment| comment.span.start < offset) {
+            lines.extend(lines_of(comment));
+        }
+        lines
     }
 }
 
@@ -128,6 +144,7 @@ fn lines_of(comment: &Comment) -> Vec<String> {
         return Vec::new();
     }
 
+    // Both kinds of comment begin with a delimiter of two characters.
     let text = comment.text.get(2..).unwrap_or_default();
     if !is_block {
         return text.split('\r').map(str::to_owned).collect();
@@ -136,6 +153,7 @@ fn lines_of(comment: &Comment) -> Vec<String> {
     let lines = text.strip_suffix("*/").unwrap_or(text).split(['\n', '\r']);
     let lines: Vec<String> = lines.map(without_star).collect();
 
+    // Leave out the empty lines at both ends.
     let start = lines.iter().position(|line| !line.is_empty()).unwrap_or(lines.len());
     let end = lines
         .iter()

@@ -1,4 +1,8 @@
 //! Conditions and comparisons.
+//!
+//! Rhai's conditions must be booleans, and its comparisons do not follow JavaScript's conversions. Rhai's operators are
+//! used where the inferred types show that the result is the same, and functions of `js` elsewhere. For example,
+//! `if (count)` becomes `count != 0` for an integer, and `js::truthy(count)` for an unknown type.
 
 use super::Emitter;
 use crate::operator::{BinaryOp, UnaryOp};
@@ -54,6 +58,8 @@ impl<'a> Emitter<'a> {
             .is_some_and(|(_, name)| PREDICATES.contains(&name) && !self.scopes.methods.contains(name))
     }
 
+    /// Translates `left === right` or `left == right`. The latter matches both `null` and `undefined` if one side is
+    /// either.
     fn equality(&mut self, left: &'a Expr, right: &'a Expr, equality: EqualityOp) -> rhai::Expr {
         let left_type = self.types.expr(left);
         let right_type = self.types.expr(right);
@@ -91,6 +97,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
+    /// Translates `<`, `>`, `<=` or `>=`.
     fn comparison(&mut self, operator: BinaryOp, left: &'a Expr, right: &'a Expr) -> rhai::Expr {
         // Rhai compares floats with a tolerance, and values of different types are neither less nor greater
         let left_type = self.types.expr(left);

@@ -1,4 +1,12 @@
 //! Declarations of variables and functions.
+//!
+//! In JavaScript, a function can be called before its declaration, and a closure can name a variable that is declared
+//! later. Rhai's variables exist only after their `let`. So `Hoisting` moves each closure up to the first statement
+//! that may call it, and declares variables early where needed.
+//!
+//! The `Plan` has decided what each name becomes: a `fn`, a constant, a plain variable, a member of the *state* (the
+//! object with the variables that a `fn` uses), or a member of a *group* (the object through which recursive closures
+//! call each other). This module writes the declaration of each kind, and the expression that refers to it.
 
 use agencysh_js::loader::translation::Form;
 
@@ -27,6 +35,8 @@ impl Hoisting {
 }
 
 impl<'a> Emitter<'a> {
+    /// Decides where the declarations of a block go. Functions are placed first, because one that moves up also needs
+    /// its variables earlier.
     pub(super) fn hoisting(&self, body: &'a [Stmt]) -> Hoisting {
         let functions: Vec<Option<BindingId>> = body.iter().map(|stmt| self.function_declared_by(stmt)).collect();
         let needed = self.first_calls(body, &functions);
@@ -83,6 +93,9 @@ impl<'a> Emitter<'a> {
     }
 
     /// For each statement, the index of the earliest statement during which its code may run.
+    ///
+    /// `functions` has the function that each statement declares, if any. Other statements run at their own index. A
+    /// function starts at `body.len()`, which means never, or at 0 if other files can call it.
     fn first_calls(&self, body: &[Stmt], functions: &[Option<BindingId>]) -> Vec<usize> {
         let mut first: Vec<usize> = functions
             .iter()
@@ -126,20 +139,15 @@ impl<'a> Emitter<'a> {
             .filter_map(|reference| Some((statement_at(body, reference.at)?, reference)));
 
         if !declares(&body[own], binding.at) {
-            // A `var` belongs to the whole function, and keeps its value from one loop iteration to the next.
-            let is_local = binding
-                .sources
-                .iter()
-                .all(|source| !matches!(source, ValueSource::Uninitialized))
-                && binding.sources.len() <= self.writes(id).count() + 1
-                && !self.is_captured(id);
-            if binding.kind != BindingKind::Var || is_local {
+            // The declaration is nested in this statement, where it can usually stay.
+            if self.can_stay_in_block(id) {
                 return None;
             }
             let first_use = uses.map(|(at, _)| positions[at]).min().unwrap_or(own);
             return Some(first_use.min(own));
         }
 
+        // A use is too early if it is written before the declaration, or inside it as in `const f = () => f()`.
         let early_uses = uses.filter(|(at, reference)| {
             let is_in_own_value = reference.at < binding.at
                 || declarator_at(&body[own], binding.at)
@@ -148,6 +156,22 @@ impl<'a> Emitter<'a> {
             comes_earlier || (*at == own && is_in_own_value)
         });
         early_uses.map(|(at, _)| positions[at]).min()
+    }
+
+    /// Returns whether a variable that is declared in a nested block can have its `let` there.
+    ///
+    /// A `var` belongs to the whole function, and keeps its value from one loop iteration to the next. That can be
+    /// observed if it is declared without a value, is declared again, or is captured.
+    fn can_stay_in_block(&self, id: BindingId) -> bool {
+        let binding = &self.scopes.bindings[id];
+        let is_initialized = binding
+            .sources
+            .iter()
+            .all(|source| !matches!(source, ValueSource::Uninitialized));
+        // Each assignment is a source, and so is each declaration.
+        let is_declared_once = binding.sources.len() <= self.writes(id).count() + 1;
+        let is_local = is_initialized && is_declared_once && !self.is_captured(id);
+        binding.kind != BindingKind::Var || is_local
     }
 
     /// Returns whether a variable still has to be declared, so that its declaration becomes a `let`.
@@ -170,6 +194,7 @@ impl<'a> Emitter<'a> {
             .to_owned()
     }
 
+    /// The name in Rhai of the variable that `name` declares. It is empty for a name without a binding.
     pub(super) fn declared_name(&self, name: &Name) -> String {
         self.scopes
             .binding_at(name.span.start)
@@ -217,6 +242,7 @@ impl<'a> Emitter<'a> {
             .any(|frame| matches!(frame.kind, FrameKind::Function { .. }))
     }
 
+    /// Translates one `pattern = value` of a `var`, `let` or `const`.
     pub(super) fn declarator(&mut self, kind: DeclKind, declarator: &'a Declarator) {
         let id = self.scopes.variable_of(&declarator.pattern);
         let Some(init) = &declarator.init else {
@@ -235,6 +261,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
+    /// Translates `function name() { … }`. Using it outside of its block is unsupported, since Rhai's scope ends there.
     pub(super) fn function_declaration(&mut self, function: &'a Function) {
         let Some(name) = &function.name else { return };
         let Some(id) = self.scopes.binding_at(name.span.start) else {
@@ -256,6 +283,7 @@ impl<'a> Emitter<'a> {
         self.at.is_movable = was_movable;
     }
 
+    /// Defines the function of the variable `id` in its planned form: a `fn`, a member of a group, or a closure.
     fn function_variable(&mut self, id: BindingId, function: &'a Function) {
         if self.plan.functions.contains_key(&id) {
             return self.named_function(id, function);
@@ -288,6 +316,9 @@ impl<'a> Emitter<'a> {
         }
     }
 
+    /// Gives a variable its first value, and exports it under each name that the module has for it.
+    ///
+    /// A member of the state, or a variable that has been declared early, exists already and is only assigned to.
     fn declare_variable(&mut self, id: BindingId, value: rhai::Expr) {
         let name = self.variable_name(id);
         if self.plan.state.contains(&id) {
@@ -327,6 +358,8 @@ impl<'a> Emitter<'a> {
     }
 
     /// Returns whether a variable is initialized directly in the literal of the file's state object.
+    ///
+    /// That holds for a top-level `let` without a value, or with a literal one and no assignment above it.
     fn starts_in_state(&self, id: BindingId) -> bool {
         let binding = &self.scopes.bindings[id];
         let is_once =

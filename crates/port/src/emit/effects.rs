@@ -69,11 +69,19 @@ const READING_FUNCTIONS: &[&str] = &[
 
 impl<'a> Emitter<'a> {
     /// Returns whether an expression may have side effects.
+    ///
+    /// Any construct that is not known to be harmless counts as having them. A wrong `true` only makes the translation
+    /// longer.
     pub(super) fn has_effects(&self, expr: &Expr) -> bool {
+        if expr.is_inert() || self.scopes.path(expr).is_some() {
+            return false;
+        }
+        if self.is_accessor(expr) {
+            return true;
+        }
+
         match &expr.kind {
-            _ if expr.is_inert() || self.scopes.path(expr).is_some() => false,
             ExprKind::This => false,
-            _ if self.is_accessor(expr) => true,
             ExprKind::Member { object, .. } => self.has_effects(object),
             ExprKind::Index {
                 object: left,
@@ -107,6 +115,8 @@ impl<'a> Emitter<'a> {
         }
     }
 
+    /// A call is free of effects only if it is of a reading built-in, and neither its arguments nor its callback have
+    /// any.
     fn call_has_effects(&self, callee: &Expr, args: &[Expr]) -> bool {
         let is_reading = match self.scopes.builtin(callee) {
             Some(path) => READING_FUNCTIONS.iter().any(|start| path.starts_with(start)),
@@ -142,6 +152,7 @@ impl<'a> Emitter<'a> {
             .is_some_and(|(_, name)| self.scopes.accessors.contains(name))
     }
 
+    /// Returns whether calling `argument` may have side effects. Only the body of `x => expression` is inspected.
     fn calls_back_with_effects(&self, argument: &Expr) -> bool {
         match argument.function().map(|function| &function.body) {
             Some(Body::Expr(result)) => self.has_effects(result),

@@ -1,4 +1,8 @@
 //! `try`, `catch` and `finally`.
+//!
+//! Rhai has `try` and `catch`, but no `finally`. A statement with one becomes `js::finally(action, cleanup)`, with two
+//! closures. A `return`, `break` or `continue` cannot leave a closure, so the closure returns a note of the jump
+//! instead, and the code after the call makes the jump.
 
 use super::Emitter;
 use super::jumps::{FrameKind, Tail};
@@ -6,6 +10,8 @@ use crate::rhai::{self, js};
 use crate::syntax::{Handler, Mode, Pattern, Stmt};
 
 impl<'a> Emitter<'a> {
+    /// Translates a `try` statement. As in JavaScript, a jump out of `finally` overrides the outcome of the other
+    /// parts.
     pub(super) fn try_statement(&mut self, body: &'a Stmt, handler: Option<&'a Handler>, finalizer: Option<&'a Stmt>) {
         let Some(finalizer) = finalizer else {
             return self.try_catch(body, handler);
@@ -19,6 +25,7 @@ impl<'a> Emitter<'a> {
         });
 
         // If a jump leaves one of the closures, the closure returns the jump's note (a string that names its target).
+        // It must then return `()` when it ends normally, or its last value could be mistaken for a note.
         let mut jumps = frame.passing;
         let overrides = !cleanup_frame.passing.is_empty();
         if overrides {
@@ -46,6 +53,7 @@ impl<'a> Emitter<'a> {
         self.pass_on(&jumps, &note);
     }
 
+    /// Translates the parts before `finally`. Without a handler, that is just the body.
     fn try_catch(&mut self, body: &'a Stmt, handler: Option<&'a Handler>) {
         let Some(Handler { param, body: catch }) = handler else {
             return self.body(body, Tail::Nothing);

@@ -1,4 +1,10 @@
 //! Expressions: names, members and optional chains.
+//!
+//! `value` and `operand` are the entry points for all expressions, and pass the other kinds on to their modules.
+//!
+//! A *chain* is an expression such as `a.b[c](d)`, and each member access, index or call in it is a *link*. Rhai's own
+//! `a.b` behaves like JavaScript's for objects of the library `js`, but not for strings and numbers. Much of this
+//! module decides where it is safe, and where `js::property` is needed.
 
 use agencysh_js::builtin;
 use agencysh_js::loader::globals::may_be_predefined;
@@ -187,6 +193,8 @@ impl<'a> Emitter<'a> {
     }
 
     /// Translates `this`. Inside a closure, it becomes the variable that holds the outer `this`.
+    ///
+    /// In that case, this also marks the frame of the enclosing function, so that it declares the variable.
     pub(super) fn this(&mut self) -> rhai::Expr {
         let mut is_inner = false;
         for frame in self.at.frames.iter_mut().rev() {
@@ -214,6 +222,8 @@ impl<'a> Emitter<'a> {
         }
     }
 
+    /// Translates the read of a name. A variable is copied first if Rhai would lock it or read it too late; see
+    /// `captures`.
     fn name(&mut self, expr: &'a Expr, name: &str) -> rhai::Expr {
         let Some(id) = self.scopes.binding_of(expr) else {
             return self.undeclared(expr, name);
@@ -242,6 +252,10 @@ impl<'a> Emitter<'a> {
         !self.plan.functions.contains_key(&id) && self.variable(id) == rhai::Expr::Name(self.variable_name(id))
     }
 
+    /// Translates a name that the file does not declare.
+    ///
+    /// Unless it has a special meaning, it is looked up among the globals at run time. It is also reported as a likely
+    /// mistake, except if it is a known global, unseen code may define it, or a `try` may be probing for it.
     fn undeclared(&mut self, expr: &'a Expr, name: &str) -> rhai::Expr {
         // `typeof name` is how JavaScript tests for a name that may not exist
         let is_typeof_operand = matches!(
@@ -251,46 +265,62 @@ impl<'a> Emitter<'a> {
 
         let is_known = self.scopes.known_globals.contains(name) || Path::global(name).is_some();
 
-        match name {
-            _ if self.scopes.session_function(expr).is_some() => rhai::Expr::call("Fn", [rhai::Expr::string(name)]),
-            _ if is_typeof_operand && let Some(value) = super::modules::optional_variable_of_file(name) => value,
-            _ if let Some(value) = super::modules::variable_of_file(name) => value,
-            "arguments" if !self.at.frames.is_empty() => rhai::Expr::name(name),
-            "arguments" if matches!(self.form, Form::LocalEval(_)) => self.unsupported(
-                expr.span,
-                "arguments in the text of eval",
-                "put it into a variable first",
-            ),
-            _ if PHASE_NAMES.contains(&name) && !is_known => {
-                rhai::Expr::call("test::in_phase", [rhai::Expr::string(name)])
+        if self.scopes.session_function(expr).is_some() {
+            return rhai::Expr::call("Fn", [rhai::Expr::string(name)]);
+        }
+        if is_typeof_operand && let Some(value) = super::modules::optional_variable_of_file(name) {
+            return value;
+        }
+        if let Some(value) = super::modules::variable_of_file(name) {
+            return value;
+        }
+
+        if name == "arguments" {
+            if !self.at.frames.is_empty() {
+                return rhai::Expr::name(name);
             }
-            _ if is_typeof_operand => js("globals", []).member(name),
-            _ if MISSING_GLOBALS.contains(&name) && !is_known => {
-                let advice = "it is built into JavaScript; rewrite the code without it";
-                self.unsupported(expr.span, &format!("the name {name}"), advice)
-            }
-            _ => {
-                let is_in_try = self.at.is_in_try && !may_be_predefined(name);
-                if !is_known && !is_in_try && !self.scopes.may_run_unseen_code {
-                    self.out.undeclared_names.push(name.to_owned());
-                    self.report(
-                        expr.span,
-                        &format!("the name {name}"),
-                        "nothing declares it; declare or require it",
-                    );
-                }
-                js("global_variable", [rhai::Expr::string(name)])
+            if matches!(self.form, Form::LocalEval(_)) {
+                return self.unsupported(
+                    expr.span,
+                    "arguments in the text of eval",
+                    "put it into a variable first",
+                );
             }
         }
+        if PHASE_NAMES.contains(&name) && !is_known {
+            return rhai::Expr::call("test::in_phase", [rhai::Expr::string(name)]);
+        }
+        if is_typeof_operand {
+            return js("globals", []).member(name);
+        }
+        if MISSING_GLOBALS.contains(&name) && !is_known {
+            let advice = "it is built into JavaScript; rewrite the code without it";
+            return self.unsupported(expr.span, &format!("the name {name}"), advice);
+        }
+
+        let is_in_try = self.at.is_in_try && !may_be_predefined(name);
+        if !is_known && !is_in_try && !self.scopes.may_run_unseen_code {
+            self.out.undeclared_names.push(name.to_owned());
+            self.report(
+                expr.span,
+                &format!("the name {name}"),
+                "nothing declares it; declare or require it",
+            );
+        }
+        js("global_variable", [rhai::Expr::string(name)])
     }
 
     /// Translates a member access, index or call, which an earlier `?.` in the chain may skip.
+    ///
+    /// If all links from the first `?.` on are optional reads, the result is Rhai's `?.` or one call of `js::optional`.
+    /// Any other chain needs an explicit test.
     fn chain(&mut self, expr: &'a Expr) -> rhai::Expr {
         let mut links: Vec<&'a Expr> = std::iter::successors(Some(expr), |link| Some(link.link()?.0)).collect();
         links.reverse();
         let Some(first_test) = links.iter().position(|link| self.needs_nullish_test(link)) else {
             return self.link(expr);
         };
+        // The first element is the start of the chain, which has no `?.`, so `first_test` is at least 1.
         let object = links[first_test - 1];
         let skipped = &links[first_test..];
 
@@ -304,7 +334,9 @@ impl<'a> Emitter<'a> {
             .expr(object)
             .is(Kinds::ARRAY | Kinds::OBJECT | Kinds::UNDEFINED);
         if skipped.len() == 1 && is_object_or_undefined {
-            return holder.link(Link::to(self.key(expr)), true);
+            // Rhai's `?.` tests only for `()`, which is enough where `null` cannot occur.
+            let is_optional = true;
+            return holder.link(Link::to(self.key(expr)), is_optional);
         }
 
         let keys: Items = skipped.iter().map(|link| self.key(link)).collect();
@@ -391,9 +423,9 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// The last link of a chain.
+    /// Translates the last link of a chain, after any `?.` has been dealt with.
     fn link(&mut self, expr: &'a Expr) -> rhai::Expr {
-        let (object, has_odd_key, optional) = match &expr.kind {
+        let (object, key_needs_library, optional) = match &expr.kind {
             ExprKind::Call { callee, args, .. } => return self.call(expr, callee, args),
             ExprKind::Member { object, name, optional } => {
                 if let Some(special) = self.special_member(expr, object, name) {
@@ -406,6 +438,7 @@ impl<'a> Emitter<'a> {
                 index,
                 optional,
             } => {
+                // JavaScript converts a key of these types to a string.
                 let converted = Kinds::ARRAY | Kinds::BOOL | Kinds::FUNCTION | Kinds::NULLISH | Kinds::OBJECT;
                 let is_converted = self.types.expr(index).is(converted);
                 (object, is_converted || self.order_matters(object, index), *optional)
@@ -426,7 +459,7 @@ impl<'a> Emitter<'a> {
 
         let holder = self.value(object);
         let key = self.key(expr);
-        if has_odd_key || (may_differ && !is_length) {
+        if key_needs_library || (may_differ && !is_length) {
             return js("property", [holder, key]);
         }
         if !self.types.expr(object).is_unknown() || self.is_in_target(expr) {
@@ -480,6 +513,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
+    /// Translates or reports the members that do not follow the general rule; `None` for all others.
     fn special_member(&mut self, expr: &'a Expr, object: &'a Expr, name: &str) -> Option<rhai::Expr> {
         if name == "length" && self.is_plain_list(object) {
             return Some(self.value(object).member("len"));
@@ -502,6 +536,9 @@ impl<'a> Emitter<'a> {
     }
 
     /// Returns whether a value is likely to be a string, number, boolean or function rather than a `js` object.
+    ///
+    /// For a variable of unknown type, this is a guess: the file uses a string method on it, or it is the parameter of
+    /// a `catch` in a file that throws primitives.
     pub(super) fn may_be_primitive(&self, expr: &Expr) -> bool {
         let value_type = self.types.expr(expr);
         if !value_type.is_unknown() {

@@ -1,4 +1,9 @@
 //! Functions and closures.
+//!
+//! A function becomes a `fn` if the `Plan` says so, and otherwise a closure. Neither has the properties that JavaScript
+//! can observe, such as its name, its `length` and its source. These are kept in the function's *origin*, which
+//! `js::function` attaches to the value. `FunctionNeeds` records which of them the file seems to use, so that a
+//! translation for readers can leave out the others.
 
 use std::sync::Arc;
 
@@ -17,6 +22,9 @@ const TEXT_FUNCTIONS: &[&str] = &["String", "console.log", "print"];
 
 impl<'a> Emitter<'a> {
     /// A function as a value: a closure.
+    ///
+    /// A function expression may refer to itself by its own name. It is then wrapped in a block that provides that
+    /// name.
     pub(super) fn function_value(&mut self, function: &'a Function) -> rhai::Expr {
         if let Some(construct) = function.unsupported {
             // Abort only when the function is called, so that the other tests in the file can still run.
@@ -44,6 +52,7 @@ impl<'a> Emitter<'a> {
         })
     }
 
+    /// Stores a recursive closure in its `group`, the object through which such closures reach each other.
     pub(super) fn add_to_group(&mut self, group: &str, id: BindingId, function: &'a Function) {
         let closure = self.closure(function, Some(group));
         let name = rhai::Expr::Str(self.variable_name(id));
@@ -53,6 +62,7 @@ impl<'a> Emitter<'a> {
     /// Translates a function to a closure. A recursive function gets its `group` as the first parameter.
     fn closure(&mut self, function: &'a Function, group: Option<&str>) -> rhai::Expr {
         let (mut params, body) = self.params_and_body(function);
+        // If the function is variadic, its last parameter collects the arguments after the fixed ones.
         let fixed = params.len().saturating_sub(1);
         params.splice(0..0, group.map(str::to_owned));
 
@@ -89,7 +99,8 @@ impl<'a> Emitter<'a> {
         let needs = self.needs_of(origin, function);
         // The entries of a session run as ordinary Rhai, which has no table of origins.
         if self.scopes.session.is_some() {
-            return rhai::described(value, &needs.origin, true).with_fact(Fact::Function(needs));
+            let with_source = true;
+            return rhai::described(value, &needs.origin, with_source).with_fact(Fact::Function(needs));
         }
 
         let index = self.out.functions.len();
@@ -108,13 +119,15 @@ impl<'a> Emitter<'a> {
         };
 
         if self.scopes.session.is_some() {
-            pointer = rhai::described(pointer, origin, true);
+            let with_source = true;
+            pointer = rhai::described(pointer, origin, with_source);
         }
         let needs = self.needs_of(origin.clone(), function);
         pointer.with_fact(Fact::Pointer(self.plan.name(id).into(), needs))
     }
 
-    /// `function` is `None` for a class, and for a function without a translation.
+    /// Finds out which parts of its origin a function needs. `function` is `None` for a class, and for a function
+    /// without a translation.
     fn needs_of(&self, origin: FunctionOrigin, function: Option<&Function>) -> FunctionNeeds {
         FunctionNeeds {
             source: self.may_need_source(&origin, function),
@@ -125,15 +138,19 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// The runtime counts the parameters up to the first `let name = name ?? default`.
+    /// Returns whether the runtime can derive the function's `length` from its translation. It counts the parameters up
+    /// to the first `let name = name ?? default`.
     fn has_plain_length(&self, origin: &FunctionOrigin, function: &Function) -> bool {
+        if self.scopes.info(function).uses_arguments {
+            return origin.length == 0;
+        }
         match function.params.get(origin.length) {
-            _ if self.scopes.info(function).uses_arguments => origin.length == 0,
             Some(Pattern::Default(inner, _)) => matches!(**inner, Pattern::Name(_)),
             _ => true,
         }
     }
 
+    /// Returns whether the runtime has to be told if `new` may be used on a function.
     fn needs_constructor_flag(&self, origin: &FunctionOrigin, function: &Function) -> bool {
         match self.scopes.name_of(function) {
             // `js::constructor` turns any function into a constructor, unless its origin says that it is not one.
@@ -220,6 +237,7 @@ impl<'a> Emitter<'a> {
             body,
         });
 
+        // The highest count is that of the function above. Each other overload calls it, with `()` for what is missing.
         for count in self.plan.functions[&id].iter().copied().rev().skip(1) {
             let given: rhai::Items = params[..count].iter().map(rhai::Expr::name).collect();
             let args = given.padded(params.len());
@@ -293,6 +311,7 @@ impl<'a> Emitter<'a> {
 
     /// Returns the names of the parameters, and adds the statements for defaults and patterns.
     fn params(&mut self, function: &'a Function) -> Vec<String> {
+        // Such a function gets all arguments as one list, from which its parameters are read.
         if self.scopes.info(function).uses_arguments {
             let arguments = rhai::Expr::name("arguments");
             for (at, param) in function.params.iter().enumerate() {
@@ -300,7 +319,8 @@ impl<'a> Emitter<'a> {
             }
             if let Some(rest) = &function.rest {
                 let first = rhai::Expr::position(function.params.len());
-                let others = self.method(arguments, "slice", [first].into(), false);
+                let starts_line = false;
+                let others = self.method(arguments, "slice", [first].into(), starts_line);
                 self.destructure(rest, others, Mode::Declare);
             }
             return vec!["arguments".to_owned()];
@@ -319,6 +339,7 @@ impl<'a> Emitter<'a> {
         names
     }
 
+    /// Chooses the name of a parameter in Rhai. A destructuring pattern has none, so an unused one is made up.
     fn param_name(&mut self, function: &Function, param: &Pattern) -> String {
         match param {
             Pattern::Name(name) => self.declared_name(name),
