@@ -3,6 +3,11 @@
 //! Unlike a file, an entry has a value: the value of its last statement. In a session it also shares its variables
 //! with the entries before and after it. Both are expressed by edits of the JavaScript, so that the later passes see an
 //! ordinary file.
+//!
+//! For example, `n + 1` becomes `var n; return n + 1` if the session has a variable `n`. The emitter knows that such a
+//! variable exists already.
+//!
+//! This module also splits text into entries, and joins the entries of a session into one program.
 
 use agencysh_runtime::script::engine::LAST_VALUE_VARIABLE;
 
@@ -62,12 +67,14 @@ pub(crate) fn with_value(source: JsSource, outer: &[String]) -> Result<JsSource,
     let mut edits = Vec::new();
     if !outer.is_empty() {
         let scopes = Scopes::of(&source.program.body);
+        // The text of an `eval` may use any of them. A `var` is hoisted, so it can be declared at the end.
         let may_use = |name: &&String| scopes.globals.contains_key(*name) || scopes.globals.contains_key("eval");
         let declarations = outer.iter().filter(may_use).map(|name| format!("\n;var {name};"));
         edits.push(insertion(source.text.len(), declarations.collect()));
     }
 
     let last = source.program.body.iter().rfind(|stmt| !stmt.is_empty());
+    // If the script ends with a wrapper, `(function () { … })()`, its value is the result of that call.
     match source.wrapper {
         Some(wrapper) if last.is_none_or(|last| last.span.end <= wrapper.end) => {
             edits.push(insertion(wrapper.start, "return ".to_owned()));
@@ -101,6 +108,7 @@ fn return_last_value(body: &[Stmt], edits: &mut Vec<SourceEdit>) {
             return_last_value(body.statements(), edits);
             return_last_value(handler.as_ref().map_or(&[], |handler| handler.body.statements()), edits);
         }
+        // A `return` would end the loop early, so the latest value is kept in a variable.
         _ if last.is_loop() || matches!(last.kind, StmtKind::Labeled(..)) => {
             edits.push(insertion(last.span.start, "{ let last_value__; ".to_owned()));
             keep_values(last, edits);
@@ -112,6 +120,8 @@ fn return_last_value(body: &[Stmt], edits: &mut Vec<SourceEdit>) {
 }
 
 /// Returns the value of the statement before a final `debugger`, which has no value but must still pause.
+///
+/// `value; debugger;` becomes `try { return value; } finally { debugger; }`.
 fn return_after_pause(body: &[Stmt], debugger: &Stmt, edits: &mut Vec<SourceEdit>) {
     let mut earlier = body.iter().filter(|stmt| stmt.span.start < debugger.span.start);
     let Some(last) = earlier.rfind(|stmt| !matches!(stmt.kind, StmtKind::Empty | StmtKind::Debugger)) else {
@@ -144,7 +154,12 @@ pub fn global_entry(name: &str, text: &str) -> String {
         "set_member",
         [js("globals", []), rhai::Expr::string("_last"), value],
     ));
-    rhai::print(&[rhai::Stmt::new(kind, 1)], false, false).0
+
+    let line = 1;
+    let has_shebang = false;
+    let breaks_long_lines = false;
+    let (script, _lines) = rhai::print(&[rhai::Stmt::new(kind, line)], has_shebang, breaks_long_lines);
+    script
 }
 
 /// Returns whether `text` is JavaScript without a syntax error.
@@ -226,6 +241,8 @@ fn with_last_value(source: &JsSource) -> Result<JsSource, TranslateError> {
 }
 
 /// Parses a script without the changes that [`JsSource`] makes to its tree.
+///
+/// Text with a syntax error yields an empty program.
 fn as_written(text: &str) -> Program {
     parser::parse(text).unwrap_or_default()
 }

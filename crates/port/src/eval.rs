@@ -38,13 +38,14 @@ pub(crate) fn pass_variables(source: JsSource, is_global: bool) -> Result<JsSour
         let kinds: BTreeMap<_, _> = bindings.map(|binding| (&binding.name, binding.kind)).collect();
         let members: String = kinds.into_iter().map(|(name, kind)| accessors(name, kind)).collect();
 
-        let end = call.span.end - 1;
-        let comma = if source.between(text.span.end, end).trim_end().ends_with(',') {
+        let closing_parenthesis = call.span.end - ")".len();
+        let after_argument = source.between(text.span.end, closing_parenthesis);
+        let comma = if after_argument.trim_end().ends_with(',') {
             ""
         } else {
             ","
         };
-        edits.push((Span::at(end), format!("{comma} {{ {members}}}")));
+        edits.push((Span::at(closing_parenthesis), format!("{comma} {{ {members}}}")));
     }
 
     if edits.is_empty() {
@@ -53,6 +54,7 @@ pub(crate) fn pass_variables(source: JsSource, is_global: bool) -> Result<JsSour
     source.edited(edits)
 }
 
+/// Returns the JavaScript for a getter and a setter that forward to the variable `name`, with a trailing comma.
 fn accessors(name: &str, kind: BindingKind) -> String {
     let assignment = if kind == BindingKind::Const {
         "throw new TypeError('Assignment to constant variable.')".to_owned()

@@ -3,6 +3,9 @@
 //! Most modules assign each export once, at the top level. These assignments become declarations, so that the file is
 //! a Rhai module, which others `import`. All other modules keep CommonJS's objects, and others `js::require` them.
 //! The choice must not depend on the files that use a module: they may be translated another day.
+//!
+//! For example, `exports.limit = 5;` is edited to `const limit = (5);`. `Rewriter` collects such edits for the whole
+//! file. Its methods return `None` when they meet code whose meaning would change, and all edits are then discarded.
 
 use foldhash::HashSet;
 
@@ -33,6 +36,7 @@ impl Exports {
             .map(|(name, _)| name.as_str())
     }
 
+    /// Returns whether the file exports anything.
     pub(crate) fn is_module(&self) -> bool {
         !matches!(self, Self::Declared(names) if names.is_empty())
     }
@@ -67,7 +71,7 @@ pub(crate) fn rewrite(source: JsSource, cycle: Cycle) -> Result<(JsSource, Expor
             // A script in arangosh has no `module`, and must not fail at a use that we have added. A ported file omits
             // the test if the file exports unconditionally, since it then cannot be such a script.
             let mut assignments = source.program.body.iter().filter_map(assignment);
-            let value = if cycle != Cycle::Unknown && assignments.any(|(target, _)| rewriter.is_export(target)) {
+            let value = if cycle != Cycle::Unknown && assignments.any(|(target, _)| rewriter.is_export_target(target)) {
                 "module.exports"
             } else {
                 "typeof module === 'undefined' ? undefined : module.exports"
@@ -83,6 +87,7 @@ pub(crate) fn rewrite(source: JsSource, cycle: Cycle) -> Result<(JsSource, Expor
     Ok((source.edited(edits)?, exports))
 }
 
+/// Returns whether the file may make `exports` and `module.exports` two different objects.
 fn replaces_object(scopes: &Scopes<'_>) -> bool {
     scopes.globals.contains_key("module") || scopes.assigned_globals().any(|name| name == "exports")
 }
@@ -106,6 +111,7 @@ fn object_declaration(source: &JsSource, scopes: &Scopes<'_>, cycle: Cycle, valu
 /// Collects the edits that turn assignments to `exports` into declarations.
 struct Rewriter<'a> {
     scopes: &'a Scopes<'a>,
+    /// Pairs of export name and declared name.
     names: Vec<(String, String)>,
     edits: Vec<SourceEdit>,
     /// Offsets of the uses of `exports` and `module` that have been rewritten.
@@ -115,7 +121,8 @@ struct Rewriter<'a> {
 }
 
 impl<'a> Rewriter<'a> {
-    /// `None` if declarations would not mean the same.
+    /// Rewrites each top-level assignment to the exports, and then the code that reads them. Returns `None` if
+    /// declarations would not mean the same.
     fn declare_all(&mut self, body: &'a [Stmt], cycle: Cycle) -> Option<()> {
         // Rhai's functions exist from the start, so the other modules in the cycle would see them too early.
         if cycle == Cycle::UsedWhileLoading {
@@ -126,7 +133,7 @@ impl<'a> Rewriter<'a> {
         let mut functions = HashSet::default();
         let mut may_have_returned = false;
         for stmt in body {
-            let Some((target, value)) = assignment(stmt).filter(|(target, _)| self.is_export(target)) else {
+            let Some((target, value)) = assignment(stmt).filter(|(target, _)| self.is_export_target(target)) else {
                 // Rhai publishes exports only when the module ends, so no code may read them before that.
                 if is_in_cycle && !self.names.is_empty() && !stmt.is_inert() {
                     return None;
@@ -134,13 +141,16 @@ impl<'a> Rewriter<'a> {
                 may_have_returned |= crate::syntax::has_return(stmt);
                 continue;
             };
+            // After a possible `return` the export is conditional, which a declaration cannot express.
             if may_have_returned {
                 return None;
             }
 
             self.seen.insert(target.span.start);
+            // `exports.name = value` adds one member. `module.exports = { … }` replaces the object, which is only safe
+            // if nothing has filled the old one or can still refer to it.
             let members = match target.member() {
-                Some((_, name)) if !self.is_exports(target) => vec![(name, value)],
+                Some((_, name)) if !self.is_exports_object(target) => vec![(name, value)],
                 _ if self.names.is_empty() && !is_in_cycle && !self.scopes.globals.contains_key("exports") => {
                     value.fields()?
                 }
@@ -160,7 +170,7 @@ impl<'a> Rewriter<'a> {
                 // All values have their declarations already. A file without edits need not be parsed again.
                 self.edits.pop();
             } else if self.keeps_object {
-                self.assign(&members, self.is_exports(target))?;
+                self.repeat_assignment(&members, self.is_exports_object(target))?;
             }
         }
 
@@ -181,6 +191,7 @@ impl<'a> Rewriter<'a> {
                 .scopes
                 .function_in(value)
                 .is_some_and(|function| self.scopes.info(function).uses_this);
+            // A method needs the module's object as its `this`. A capitalized name is taken for a constructor.
             let is_method = uses_this && name.starts_with(char::is_lowercase);
             if self.local_of(name).is_some() || is_method {
                 return None;
@@ -217,7 +228,7 @@ impl<'a> Rewriter<'a> {
     }
 
     /// Repeats the assignment that [`Self::declare`] has just replaced, with the declared names as its values.
-    fn assign(&mut self, members: &[(&str, &Expr)], replaces_object: bool) -> Option<()> {
+    fn repeat_assignment(&mut self, members: &[(&str, &Expr)], replaces_object: bool) -> Option<()> {
         let mut statements = String::from(if replaces_object { " module.exports = {};" } else { "" });
         for (name, _) in members {
             statements += &format!(" module.exports.{name} = {};", self.local_of(name)?);
@@ -235,7 +246,7 @@ impl<'a> Rewriter<'a> {
 
         for reference in uses.filter(|reference| !self.seen.contains(&reference.at)) {
             let read = self.scopes.member_of(reference.expr?)?;
-            let read = if self.is_exports(read) {
+            let read = if self.is_exports_object(read) {
                 self.scopes.member_of(read)?
             } else {
                 read
@@ -246,11 +257,16 @@ impl<'a> Rewriter<'a> {
             }
             let local = self.local_of(name)?.to_owned();
 
+            // The file's own block starts at 0, so any other is an inner one whose variable may hide the function.
             let is_hidden = self
                 .scopes
                 .bindings_named(&local)
                 .any(|binding| binding.block.start > 0);
-            if !self.is_exports(object) || self.scopes.is_written(read) || is_hidden || reference.function == FILE {
+            if !self.is_exports_object(object)
+                || self.scopes.is_written(read)
+                || is_hidden
+                || reference.function == FILE
+            {
                 return None;
             }
             if !self.keeps_object {
@@ -273,6 +289,7 @@ impl<'a> Rewriter<'a> {
         binding.name == name && binding.is_constant() && self.scopes.is_top_level(id)
     }
 
+    /// Returns a free top-level name for the export `wanted`. The caller has checked that `export_name` accepts it.
     fn unused_name(&self, wanted: &str) -> String {
         let mut name = export_name(wanted).unwrap_or_default();
         while is_keyword(&name)
@@ -290,7 +307,7 @@ impl<'a> Rewriter<'a> {
     }
 
     /// `exports` or `module.exports`
-    fn is_exports(&self, expr: &Expr) -> bool {
+    fn is_exports_object(&self, expr: &Expr) -> bool {
         match expr.member() {
             Some((object, "exports")) => self.scopes.global_name(object) == Some("module"),
             _ => self.scopes.global_name(expr) == Some("exports"),
@@ -298,8 +315,11 @@ impl<'a> Rewriter<'a> {
     }
 
     /// `exports.name` or `module.exports`
-    fn is_export(&self, target: &Expr) -> bool {
-        self.is_exports(target) || target.member().is_some_and(|(object, _)| self.is_exports(object))
+    fn is_export_target(&self, target: &Expr) -> bool {
+        self.is_exports_object(target)
+            || target
+                .member()
+                .is_some_and(|(object, _)| self.is_exports_object(object))
     }
 }
 

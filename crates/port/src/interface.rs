@@ -30,6 +30,7 @@ pub(crate) struct Interface {
     pub(crate) call: Option<ModuleFunction>,
     /// The function that looks up any other member by name.
     pub(crate) other_members: Option<ModuleFunction>,
+    /// Whether it is one of arangosh's modules in the standard library.
     pub(crate) is_library: bool,
     /// Whether the module object lists its members in declaration order, while the original has a different order.
     pub(crate) is_reordered: bool,
@@ -120,12 +121,16 @@ impl Interface {
         if calls("current_module") || calls("module_variable") {
             return None;
         }
-        Some(Self::of_index(&index, false))
+        let is_library = false;
+        Some(Self::of_index(&index, is_library))
     }
 
+    /// Reads one of arangosh's modules, in which some names have a special meaning: `get_NAME` is the getter of a
+    /// property, `member` looks up all other names, and a function named like the module makes the module callable.
     fn of_library(path: &str, text: &str) -> Self {
         let index = ScriptIndex::new(text.to_owned());
-        let mut interface = Self::of_index(&index, true);
+        let is_library = true;
+        let mut interface = Self::of_index(&index, is_library);
 
         for (name, member) in std::mem::take(&mut interface.members) {
             let (name, member) = match (member, name.strip_prefix("get_")) {
@@ -148,6 +153,7 @@ impl Interface {
             interface.members.insert(name, member);
         }
 
+        // A constant that only re-exports a module or a built-in name is resolved to it.
         for constant in index.exports().filter(|declaration| !declaration.is_function()) {
             let tokens: Vec<&str> = constant.value.clone().map(|at| index.token(at)).collect();
             let member = match tokens[..] {
@@ -162,6 +168,7 @@ impl Interface {
         interface
     }
 
+    /// Collects the exported variables and functions. The overloads of a function become one member.
     fn of_index(index: &ScriptIndex, is_library: bool) -> Self {
         let variables = index.exported_variables();
         let mut members: BTreeMap<String, ModuleMember> = variables

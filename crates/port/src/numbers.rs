@@ -6,6 +6,7 @@ const RADIX_PREFIXES: [(&str, u32); 4] = [("0x", 16), ("0o", 8), ("0b", 2), ("0"
 /// 2^53: from here on, a float cannot tell neighbouring integers apart.
 const EXACT_INTEGER_LIMIT: f64 = 9_007_199_254_740_992.0;
 
+/// Returns the value of a JavaScript number literal, or `None` for a `BigInt` such as `1n`.
 #[allow(clippy::cast_precision_loss, reason = "JavaScript has floating point numbers only")]
 pub(crate) fn value(literal: &str) -> Option<f64> {
     let literal = literal.replace('_', "").to_lowercase();
@@ -35,12 +36,15 @@ pub(crate) fn rhai(literal: &str) -> Option<String> {
             }
             format!("{value:.0}")
         }
+        // Unlike `Display`, `Debug` always writes a point or an exponent, so that Rhai reads a float.
         value if value.is_finite() => format!("{value:?}"),
         _ => return None,
     })
 }
 
 /// Returns the property name that a number literal denotes when it is used as a key.
+///
+/// That is the number as JavaScript prints it, with an exponent from 1e21 on and below 1e-6.
 pub(crate) fn key(literal: &str) -> String {
     match value(literal) {
         Some(value) if value >= 1e21 => format!("{value:e}").replace('e', "e+"),

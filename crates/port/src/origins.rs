@@ -1,4 +1,8 @@
 //! The functions and classes of a file as they are written, before any pass edits the text.
+//!
+//! A script can observe the `name`, the `length` and the source text of a function, none of which survives translation.
+//! They are recorded as the function's *origin*. The walk visits inner nodes first, so an assignment or a class can
+//! amend the origins of the functions in it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -51,6 +55,7 @@ impl Origins {
                 added += replacement.len() + replaced.matches('\n').count();
                 removed += replaced.len();
             }
+            // A function that starts inside of replaced text no longer exists.
             if edits.peek().is_none_or(|(span, _)| !span.contains(*offset)) {
                 by_offset.insert(offset + added - removed, origin.clone());
             }
@@ -66,6 +71,7 @@ impl Origins {
         self.by_offset.get(&span.start)
     }
 
+    /// Records a function or class. An anonymous one has an empty name, as in JavaScript, until `infer_name` sets it.
     fn add(&mut self, span: Span, name: Option<&str>, length: usize, is_constructor: bool) {
         let origin = FunctionOrigin {
             name: name.unwrap_or_default().to_owned(),
@@ -81,6 +87,7 @@ impl Origins {
         self.by_offset.entry(span.start).or_insert(origin);
     }
 
+    /// Marks the functions in `span` as strict: called without an object, they do not get the global one as `this`.
     fn set_strict(&mut self, span: Span) {
         for (_, origin) in self.by_offset.range_mut(span.start..span.end) {
             origin.has_global_this = false;
@@ -103,7 +110,9 @@ impl Origins {
         }
     }
 
-    fn add_member(&mut self, key: &Key, kind: MemberKind, value: &Expr) {
+    /// Amends the origin of a member's value. It is named after the key; a method or accessor is no constructor, and
+    /// its source text does not include `static`.
+    fn amend_member(&mut self, key: &Key, kind: MemberKind, value: &Expr) {
         if let Key::Name(name) = key {
             self.infer_name(value, private_members::name_of(name).unwrap_or(name));
         }
@@ -122,12 +131,8 @@ impl Visitor for Origins {
     fn function(&mut self, function: &Function) {
         let name = function.name.as_ref().map(|name| name.text.as_str());
         let generator = function.generator_body();
-        self.add(
-            function.span,
-            name,
-            required_parameters(function),
-            !function.arrow && generator.is_none(),
-        );
+        let is_constructor = !function.arrow && generator.is_none();
+        self.add(function.span, name, required_parameters(function), is_constructor);
         if matches!(&generator.unwrap_or(function).body, Body::Block(body, _) if is_strict(body)) {
             self.set_strict(function.span);
         }
@@ -143,10 +148,12 @@ impl Visitor for Origins {
                 // Only a stack shows the name of a constructor.
                 self.infer_name(value, &format!("new {}", name.unwrap_or("<anonymous>")));
             }
-            self.add_member(&member.key, member.kind, value);
+            self.amend_member(&member.key, member.kind, value);
         }
 
-        self.add(class.span, name, length, true);
+        let is_constructor = true;
+        self.add(class.span, name, length, is_constructor);
+        // The code of a class is always strict.
         self.set_strict(class.span);
     }
 
@@ -173,7 +180,7 @@ impl Visitor for Origins {
         };
         for property in properties {
             if let Property::Value { key, kind, value, .. } = property {
-                self.add_member(key, *kind, value);
+                self.amend_member(key, *kind, value);
             }
         }
     }

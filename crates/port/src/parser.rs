@@ -1,4 +1,15 @@
 //! Source text to syntax tree, by tree-sitter.
+//!
+//! Parsing takes three steps. tree-sitter builds a concrete tree, with a node for every token. `tree` copies it into a
+//! form that is faster to read, and rejects it if it has an error, which `errors` describes. `AstBuilder` then converts
+//! the copy to the types of `syntax`: statements, patterns, functions and classes here, and the rest in `expressions`
+//! and `identifiers`.
+//!
+//! The strings in these modules come from the grammar, tree-sitter-javascript. A node has a *kind*, such as
+//! `if_statement`, and may fill a *field* of its parent, such as `condition`. It is *named* if it stands for a rule of
+//! the grammar, and not for a keyword or punctuation.
+//!
+//! `has_open_end` is separate from all this: it examines incomplete input, to tell whether another line must follow.
 
 mod errors;
 mod expressions;
@@ -19,13 +30,15 @@ use crate::syntax::{
 };
 use crate::{cancel, wrapper};
 
+/// Parses a whole script, or returns its first syntax error.
 pub(crate) fn parse(source: &str) -> Result<Program, SyntaxError> {
-    Ok(parse_again(source, None)?.0)
+    let (program, _tree) = parse_again(source, None)?;
+    Ok(program)
 }
 
 /// Like [`parse`], but reuses the unchanged parts of an `edited` tree, and also returns the new one.
 pub(crate) fn parse_again(source: &str, edited: Option<&Tree>) -> Result<(Program, Tree), SyntaxError> {
-    let tree = tree_of(source, edited);
+    let tree = run_tree_sitter(source, edited);
     let flat = FlatTree::of(&tree, source)?;
 
     let mut comments = Vec::new();
@@ -34,8 +47,8 @@ pub(crate) fn parse_again(source: &str, edited: Option<&Tree>) -> Result<(Progra
             let text = source[node.byte_range()].to_owned();
             comments.push(Comment { span: span(node), text });
         }
-        // The grammar accepts a `try` that has neither `catch` nor `finally`.
-        if node.kind() == "try_statement" && named(node).len() < 2 {
+        // The grammar accepts a `try` that has neither `catch` nor `finally`, so that its block is its only child.
+        if node.kind() == "try_statement" && named_children(node).len() < 2 {
             let offset = node.byte_range().end;
             let message = "Missing catch or finally after try".to_owned();
             return Err(SyntaxError { offset, message });
@@ -59,7 +72,8 @@ fn new_parser() -> Parser {
     parser
 }
 
-fn tree_of(source: &str, edited: Option<&Tree>) -> Tree {
+/// Runs tree-sitter. Invalid code also yields a tree, with error nodes. Unwinds if the translation is cancelled.
+fn run_tree_sitter(source: &str, edited: Option<&Tree>) -> Tree {
     let mut progress = |_: &ParseState| {
         if cancel::is_due() {
             ControlFlow::Break(())
@@ -68,6 +82,7 @@ fn tree_of(source: &str, edited: Option<&Tree>) -> Tree {
         }
     };
     let options = ParseOptions::new().progress_callback(&mut progress);
+    // tree-sitter takes an empty slice for the end of the text.
     let mut read = |offset: usize, _| source.as_bytes().get(offset..).unwrap_or_default();
     let tree = new_parser().parse_with_options(&mut read, edited, Some(options));
     tree.unwrap_or_else(|| cancel::unwind())
@@ -76,31 +91,36 @@ fn tree_of(source: &str, edited: Option<&Tree>) -> Tree {
 /// Returns whether source code ends inside brackets or a template, so that it continues on the next line.
 pub fn has_open_end(source: &str) -> bool {
     // Without this line, the words of an unfinished comment would count as tokens.
-    let tree = tree_of(&format!("{source}\n/**/"), None);
+    let tree = run_tree_sitter(&format!("{source}\n/**/"), None);
 
     let mut depth = 0;
     let mut is_in_string = false;
     let mut is_in_template = false;
     let mut pending = vec![tree.root_node()];
     while let Some(node) = pending.pop() {
+        // A missing token is one that tree-sitter has made up to recover from an error.
+        if node.is_missing() {
+            continue;
+        }
         match node.kind() {
-            _ if node.is_missing() => {}
             "(" | "[" | "{" | "${" => depth += 1,
             ")" | "]" | "}" => depth -= 1,
             "`" => is_in_template = !is_in_template,
             "\"" | "'" => is_in_string = !is_in_string,
+            // A node without errors is balanced, so only the others are searched.
             _ if node.has_error() => pending.extend(node.children(&mut node.walk())),
             _ => {}
         }
     }
 
-    // The text of an unfinished template may have been taken for tokens.
+    // An open string continues only after a backslash. In an open template, the quote may be mere text.
     if is_in_string && !is_in_template {
         return source.trim_end().ends_with('\\');
     }
     depth > 0 || is_in_template
 }
 
+/// Returns the span of a node. Nearly every conversion needs one, so this is also where cancellation is checked.
 fn span(node: FlatNode<'_>) -> Span {
     cancel::check();
     Span {
@@ -110,14 +130,14 @@ fn span(node: FlatNode<'_>) -> Span {
 }
 
 /// Returns the named children, without comments.
-fn named<'t>(node: FlatNode<'t>) -> Vec<FlatNode<'t>> {
+fn named_children<'t>(node: FlatNode<'t>) -> Vec<FlatNode<'t>> {
     node.children()
         .filter(|child| child.is_named() && !is_comment(*child))
         .collect()
 }
 
 fn first_named(node: FlatNode<'_>) -> Option<FlatNode<'_>> {
-    named(node).into_iter().next()
+    named_children(node).into_iter().next()
 }
 
 fn is_comment(node: FlatNode<'_>) -> bool {
@@ -125,8 +145,13 @@ fn is_comment(node: FlatNode<'_>) -> bool {
 }
 
 /// Converts the nodes of a tree without errors.
+///
+/// The conversion cannot fail. Syntax without a translation becomes an `Unsupported` node, which the emitter reports. A
+/// tree without errors has every field that the grammar requires, so the fallbacks for such a field (an empty name, an
+/// empty statement, `undefined`) only serve to avoid a panic.
 struct AstBuilder<'s> {
     source: &'s str,
+    /// All comments of the source, in order.
     comments: &'s [Comment],
 }
 
@@ -143,7 +168,7 @@ impl AstBuilder<'_> {
     }
 
     fn statements(&self, node: FlatNode<'_>) -> Vec<Stmt> {
-        named(node)
+        named_children(node)
             .into_iter()
             .filter(|child| child.kind() != "hash_bang_line")
             .map(|child| self.statement(child))
@@ -164,7 +189,7 @@ impl AstBuilder<'_> {
         Stmt { kind, span }
     }
 
-    fn boxed(&self, node: FlatNode<'_>) -> Box<Stmt> {
+    fn boxed_statement(&self, node: FlatNode<'_>) -> Box<Stmt> {
         Box::new(self.statement(node))
     }
 
@@ -172,39 +197,39 @@ impl AstBuilder<'_> {
         let field = |name| node.child_by_field_name(name);
 
         match node.kind() {
-            "expression_statement" => StmtKind::Expr(self.optional(first_named(node))),
+            "expression_statement" => StmtKind::Expr(self.expr_or_undefined(first_named(node))),
             "variable_declaration" | "lexical_declaration" => self.declaration(node),
             "function_declaration" | "generator_function_declaration" => StmtKind::Function(self.function(node)),
             "class_declaration" => StmtKind::Class(self.class(node)),
             "return_statement" => StmtKind::Return(first_named(node).map(|value| self.expr(value))),
-            "throw_statement" => StmtKind::Throw(self.optional(first_named(node))),
+            "throw_statement" => StmtKind::Throw(self.expr_or_undefined(first_named(node))),
             "if_statement" => StmtKind::If {
-                test: self.optional(field("condition")),
+                test: self.expr_or_undefined(field("condition")),
                 then: self.statement_field(node, "consequence"),
                 otherwise: field("alternative")
                     .and_then(first_named)
-                    .map(|child| self.boxed(child)),
+                    .map(|child| self.boxed_statement(child)),
             },
             "for_statement" => self.for_statement(node),
             "for_in_statement" => StmtKind::ForEach {
                 of: field("operator").is_some_and(|operator| self.text(operator) == "of"),
                 kind: field("kind").map(|kind| decl_kind(&self.text(kind))),
                 left: self.pattern_field(node, "left"),
-                right: self.optional(field("right")),
+                right: self.expr_or_undefined(field("right")),
                 body: self.statement_field(node, "body"),
             },
             "while_statement" => StmtKind::While {
-                test: self.optional(field("condition")),
+                test: self.expr_or_undefined(field("condition")),
                 body: self.statement_field(node, "body"),
             },
             "do_statement" => StmtKind::DoWhile {
                 body: self.statement_field(node, "body"),
-                test: self.optional(field("condition")),
+                test: self.expr_or_undefined(field("condition")),
             },
             "switch_statement" => StmtKind::Switch {
-                value: self.optional(field("value")),
+                value: self.expr_or_undefined(field("value")),
                 cases: field("body")
-                    .map(|body| named(body).into_iter().map(|case| self.case(case)).collect())
+                    .map(|body| named_children(body).into_iter().map(|case| self.case(case)).collect())
                     .unwrap_or_default(),
             },
             "try_statement" => self.try_statement(node),
@@ -227,7 +252,7 @@ impl AstBuilder<'_> {
     /// The statement in a field of a node; an empty one if the field is missing.
     fn statement_field(&self, node: FlatNode<'_>, field: &str) -> Box<Stmt> {
         match node.child_by_field_name(field) {
-            Some(child) => self.boxed(child),
+            Some(child) => self.boxed_statement(child),
             None => Box::new(Stmt {
                 kind: StmtKind::Empty,
                 span: span(node),
@@ -252,9 +277,10 @@ impl AstBuilder<'_> {
         }
     }
 
+    /// Converts the first part of `for (…; …; …)`, which is a declaration or a bare expression, to a statement.
     fn loop_initializer(&self, node: FlatNode<'_>) -> Box<Stmt> {
         if node.kind().ends_with("_declaration") {
-            return self.boxed(node);
+            return self.boxed_statement(node);
         }
         Box::new(Stmt {
             kind: StmtKind::Expr(self.expr(node)),
@@ -282,10 +308,11 @@ impl AstBuilder<'_> {
     }
 
     fn declaration(&self, node: FlatNode<'_>) -> StmtKind {
+        // The grammar has this field only for `let` and `const`.
         let kind = node
             .child_by_field_name("kind")
             .map_or(DeclKind::Var, |kind| decl_kind(&self.text(kind)));
-        let declarators = named(node)
+        let declarators = named_children(node)
             .into_iter()
             .filter(|child| child.kind() == "variable_declarator");
         StmtKind::Declare(kind, declarators.map(|child| self.declarator(child)).collect())
@@ -310,7 +337,7 @@ impl AstBuilder<'_> {
         }
     }
 
-    fn no_pattern(&self, node: FlatNode<'_>) -> Pattern {
+    fn unsupported_pattern(&self, node: FlatNode<'_>) -> Pattern {
         let kind = ExprKind::Unsupported("this pattern");
         Pattern::Target(Box::new(Expr { kind, span: span(node) }))
     }
@@ -319,23 +346,24 @@ impl AstBuilder<'_> {
     fn pattern_field(&self, node: FlatNode<'_>, field: &str) -> Pattern {
         match node.child_by_field_name(field) {
             Some(child) => self.pattern(child),
-            None => self.no_pattern(node),
+            None => self.unsupported_pattern(node),
         }
     }
 
+    /// Converts what a declaration, a parameter or an assignment binds: a name, a destructuring pattern or a member.
     fn pattern(&self, node: FlatNode<'_>) -> Pattern {
         match node.kind() {
             "identifier" | "shorthand_property_identifier_pattern" => Pattern::Name(self.name(node)),
             "assignment_pattern" | "object_assignment_pattern" => {
                 let left = self.pattern_field(node, "left");
-                let default = self.optional(node.child_by_field_name("right"));
+                let default = self.expr_or_undefined(node.child_by_field_name("right"));
                 Pattern::Default(Box::new(left), Box::new(default))
             }
             "object_pattern" => self.object_pattern(node),
             "array_pattern" => self.array_pattern(node),
-            "parenthesized_expression" => match named(node).first() {
+            "parenthesized_expression" => match named_children(node).first() {
                 Some(inner) => self.pattern(*inner),
-                None => self.no_pattern(node),
+                None => self.unsupported_pattern(node),
             },
             _ => Pattern::Target(Box::new(self.expr(node))),
         }
@@ -344,7 +372,7 @@ impl AstBuilder<'_> {
     fn object_pattern(&self, node: FlatNode<'_>) -> Pattern {
         let mut entries = Vec::new();
         let mut rest = None;
-        for child in named(node) {
+        for child in named_children(node) {
             match child.kind() {
                 "rest_pattern" => rest = self.rest_pattern(child),
                 "pair_pattern" => {
@@ -388,6 +416,8 @@ impl AstBuilder<'_> {
             .map_or(Key::Name(String::new()), |key| self.key(key))
     }
 
+    /// Converts the key of a member. Different spellings of a constant key, such as `a`, `"a"` and `["a"]`, all become
+    /// the same name.
     fn key(&self, node: FlatNode<'_>) -> Key {
         match node.kind() {
             "string" => Key::Name(self.string(node)),
@@ -406,14 +436,17 @@ impl AstBuilder<'_> {
         }
     }
 
-    fn function(&self, node: FlatNode<'_>) -> Function {
+    /// Converts the parameters of a function. Returns the ordinary ones, and the one after `...` if there is one.
+    fn parameters(&self, node: FlatNode<'_>) -> (Vec<Pattern>, Option<Box<Pattern>>) {
         let mut params = Vec::new();
         let mut rest = None;
+        // In `x => …`, the parameter has no parentheses and is in a field of its own.
         if let Some(single) = node.child_by_field_name("parameter") {
             params.push(self.pattern(single));
         }
 
-        for param in node.child_by_field_name("parameters").map(named).unwrap_or_default() {
+        let list = node.child_by_field_name("parameters");
+        for param in list.map(named_children).unwrap_or_default() {
             if param.kind() == "rest_pattern" {
                 rest = self.rest_pattern(param);
             } else {
@@ -421,10 +454,18 @@ impl AstBuilder<'_> {
             }
         }
 
+        (params, rest)
+    }
+
+    /// Converts a function declaration, a function expression, an arrow function or a method.
+    fn function(&self, node: FlatNode<'_>) -> Function {
+        let (params, rest) = self.parameters(node);
         let mut body = match node.child_by_field_name("body") {
             Some(body) if body.kind() == "statement_block" => Body::Block(self.statements(body), span(body)),
-            body => Body::Expr(Box::new(self.optional(body))),
+            body => Body::Expr(Box::new(self.expr_or_undefined(body))),
         };
+
+        // Keywords are tokens, whose kind is their text. `*` marks a generator.
         let has_word = |word| node.children().any(|child| child.kind() == word);
         let mut unsupported = None;
         if has_word("async") {
@@ -433,18 +474,15 @@ impl AstBuilder<'_> {
         if has_word("*")
             && let Body::Block(statements, span) = &body
         {
-            let variables = wrapper::top_level_names(statements);
-            if params
-                .iter()
-                .flat_map(Pattern::names)
-                .any(|name| variables.contains(&name.text))
-            {
+            // The statements move into a closure, where `var x` would hide the parameter `x` instead of naming it.
+            if redeclares_parameter(statements, &params) {
                 unsupported = Some("a generator that declares its parameter again");
             }
             let span = *span;
-            let kind = intrinsic(Intrinsic::Generator, span, closure(body, true, span));
-            body = Body::Expr(Box::new(Expr { kind, span }));
+            body = generator_body(body, span);
         }
+
+        // The name of a method is a key, not an identifier, and declares no variable.
         let name = node
             .child_by_field_name("name")
             .filter(|name| name.kind() == "identifier");
@@ -461,9 +499,11 @@ impl AstBuilder<'_> {
     }
 
     fn class(&self, node: FlatNode<'_>) -> Class {
-        let heritage = named(node).into_iter().find(|child| child.kind() == "class_heritage");
+        let heritage = named_children(node)
+            .into_iter()
+            .find(|child| child.kind() == "class_heritage");
         let parent = heritage.and_then(first_named);
-        let members = node.child_by_field_name("body").map(named).unwrap_or_default();
+        let members = node.child_by_field_name("body").map(named_children).unwrap_or_default();
         Class {
             name: node.child_by_field_name("name").map(|name| self.name(name)),
             parent: parent.map(|parent| Box::new(self.expr(parent))),
@@ -472,6 +512,7 @@ impl AstBuilder<'_> {
         }
     }
 
+    /// Converts a method, an accessor, a field or a static block of a class.
     fn member(&self, node: FlatNode<'_>) -> Option<Member> {
         match node.kind() {
             "method_definition" => {
@@ -497,7 +538,7 @@ impl AstBuilder<'_> {
                     if is_static || value.is_literal() {
                         value
                     } else {
-                        initializer(value)
+                        field_initializer(value)
                     }
                 });
 
@@ -510,6 +551,8 @@ impl AstBuilder<'_> {
                 })
             }
             _ => {
+                // A static block has no translation. It becomes a static field with a made-up name, so that the emitter
+                // reports it when it reaches the value.
                 let value = Some(Expr {
                     kind: ExprKind::Unsupported("a static block"),
                     span: span(node),
@@ -537,9 +580,28 @@ fn shorthand_key(pattern: &Pattern) -> String {
 }
 
 /// Wraps the value of a class field in a function, since it is evaluated anew for each instance.
-fn initializer(value: Expr) -> Expr {
+fn field_initializer(value: Expr) -> Expr {
     let span = value.span;
-    closure(Body::Expr(Box::new(value)), false, span)
+    // In a field, `this` is the instance, so the function needs a `this` of its own.
+    let is_arrow = false;
+    closure(Body::Expr(Box::new(value)), is_arrow, span)
+}
+
+/// Returns whether the body of a function declares a name that is also among its `params`.
+fn redeclares_parameter(body: &[Stmt], params: &[Pattern]) -> bool {
+    let variables = wrapper::top_level_names(body);
+    params
+        .iter()
+        .flat_map(Pattern::names)
+        .any(|name| variables.contains(&name.text))
+}
+
+/// Wraps the body of a `function*` in a call of `Intrinsic::Generator`.
+fn generator_body(body: Body, span: Span) -> Body {
+    // An arrow function shares `this` and `arguments` with the generator function.
+    let is_arrow = true;
+    let kind = intrinsic(Intrinsic::Generator, span, closure(body, is_arrow, span));
+    Body::Expr(Box::new(Expr { kind, span }))
 }
 
 /// A function without parameters that the source does not have.
@@ -560,6 +622,7 @@ fn closure(body: Body, arrow: bool, span: Span) -> Expr {
     }
 }
 
+/// Builds the call that stands for `yield`, `yield*` or the body of a generator.
 fn intrinsic(intrinsic: Intrinsic, span: Span, argument: Expr) -> ExprKind {
     let callee = Expr {
         kind: ExprKind::Intrinsic(intrinsic),

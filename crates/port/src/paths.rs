@@ -146,6 +146,8 @@ pub(crate) fn is_inherited(name: &str) -> bool {
     )
 }
 
+/// Resolves a member of the built-in name `path`. One that `js` does not list counts as missing, unless it can be read
+/// at run time (`None`): a member of a plain value, an inherited one, or the `name` of a function.
 fn builtin_member(path: &str, name: &str) -> Option<Path> {
     let member = format!("{path}.{name}");
     if builtin(&member).is_some() {
@@ -159,7 +161,8 @@ fn builtin_member(path: &str, name: &str) -> Option<Path> {
     Some(Path::Missing(Missing::Builtin(member)))
 }
 
-/// Calls of jsunity and mocha always stay visible, because the test runner recognizes a suite by them.
+/// Returns whether we allow for scripts that replace a module's members. Calls of jsunity and mocha always stay direct,
+/// because the test runner recognizes a suite by them.
 fn is_replaceable(module: &Module) -> bool {
     !["jsunity", "mocha"].contains(&module.name())
 }
@@ -183,17 +186,18 @@ impl Scopes<'_> {
         self.alias_within(id, MAX_ALIASES)
     }
 
-    fn path_within(&self, expr: &Expr, aliases: usize) -> Option<Path> {
+    /// Implements `path`, following at most `aliases_left` variables.
+    fn path_within(&self, expr: &Expr, aliases_left: usize) -> Option<Path> {
         if let Some((object, name)) = expr.member() {
-            return self.member_path(&self.path_within(object, aliases)?, name);
+            return self.member_path(&self.path_within(object, aliases_left)?, name);
         }
 
         match &expr.kind {
             ExprKind::Name(name) => match self.binding_of(expr) {
-                Some(id) => self.alias_within(id, aliases.checked_sub(1)?),
+                Some(id) => self.alias_within(id, aliases_left.checked_sub(1)?),
                 None => self.global_path(name),
             },
-            ExprKind::Call { callee, args, .. } if self.path_within(callee, aliases) == Some(Path::Require) => {
+            ExprKind::Call { callee, args, .. } if self.path_within(callee, aliases_left) == Some(Path::Require) => {
                 match (self.requires.get(&expr.span), args.as_slice()) {
                     (Some(Required::Module(module)), _) => Some(Path::Module(module.clone())),
                     (Some(Required::Missing(name)), _) => Some(Path::Missing(Missing::Module(name.clone()))),
@@ -272,8 +276,10 @@ impl Scopes<'_> {
         self.initial_path_within(id, MAX_ALIASES)
     }
 
-    fn alias_within(&self, id: BindingId, aliases: usize) -> Option<Path> {
-        let path = self.initial_path_within(id, aliases)?;
+    /// Implements `alias`. A variable is an alias only if reading its path again at each use gives the same value.
+    fn alias_within(&self, id: BindingId, aliases_left: usize) -> Option<Path> {
+        let path = self.initial_path_within(id, aliases_left)?;
+        // What is missing is thus reported where it is used, and an unused import does no harm.
         if path.is_missing() {
             return Some(path);
         }
@@ -285,16 +291,17 @@ impl Scopes<'_> {
         Some(path)
     }
 
-    fn initial_path_within(&self, id: BindingId, aliases: usize) -> Option<Path> {
+    fn initial_path_within(&self, id: BindingId, aliases_left: usize) -> Option<Path> {
         let binding = &self.bindings[id];
         if !binding.is_constant() || binding.kind == BindingKind::Param || self.is_exported(id) {
             return None;
         }
 
+        // A constant has exactly one source.
         Some(match binding.sources[0] {
-            ValueSource::Value(value) => self.path_within(value, aliases)?,
+            ValueSource::Value(value) => self.path_within(value, aliases_left)?,
             ValueSource::Part(value) => {
-                let whole = self.path_within(value, aliases)?;
+                let whole = self.path_within(value, aliases_left)?;
                 self.part_keys
                     .get(&id)?
                     .iter()

@@ -44,10 +44,13 @@ pub(crate) struct Plan {
     pub(crate) groups: HashMap<BindingId, String>,
     /// The name in Rhai of each binding.
     names: Vec<String>,
+    /// The names of the source and all names chosen so far, which a new name has to avoid.
     taken: HashSet<String>,
 }
 
 impl Plan {
+    /// Plans a file. The order of the steps matters: the `fn`s decide which variables must be global, the globals
+    /// decide which inner functions can be lifted, and the names depend on the final set of `fn`s.
     pub(crate) fn of(scopes: &Scopes<'_>, exports: &Exports, suite: Option<&FlattenedSuite>) -> Self {
         let mut plan = Self::default();
         for id in 0..scopes.bindings.len() {
@@ -63,7 +66,7 @@ impl Plan {
 
             let binding = &scopes.bindings[id];
             let is_constant = scopes.is_top_level(id) && binding.is_constant();
-            if is_constant && (binding.is_captured() || scopes.is_exported(id) || is_literal(scopes, id)) {
+            if is_constant && (binding.is_captured() || scopes.is_exported(id) || is_literal_constant(scopes, id)) {
                 plan.constants.insert(id);
             } else if scopes.shared.contains(&id) || plan.is_used_by_fn(scopes, id) {
                 plan.state.insert(id);
@@ -79,11 +82,13 @@ impl Plan {
         plan
     }
 
+    /// Names the group of each recursive function that stays a closure. The first member of a group is visited first,
+    /// and the others take the name from it.
     fn group_recursive_closures(&mut self, scopes: &Scopes<'_>) {
         let closures = (0..scopes.bindings.len()).filter(|id| !self.functions.contains_key(id) && !self.is_global(*id));
         for (id, first) in recursion::groups(scopes, closures) {
             let known = self.groups.get(&first).cloned();
-            let group = known.unwrap_or_else(|| self.unused_name(&format!("{}_group", self.name(id))));
+            let group = known.unwrap_or_else(|| self.reserve_name(&format!("{}_group", self.name(id))));
             self.groups.insert(id, group);
         }
     }
@@ -127,6 +132,8 @@ impl Plan {
     /// Chooses the Rhai names. A name is kept unless Rhai would misread it, and distinct names stay distinct.
     fn choose_names(&mut self, scopes: &Scopes<'_>, suite: Option<&FlattenedSuite>) {
         self.taken = scopes.bindings.iter().map(|binding| binding.name.clone()).collect();
+        // The key is the JavaScript name and whether it is a `fn`. Namesakes get the same new name, so that they still
+        // shadow each other.
         let mut renamed: HashMap<(&str, bool), String> = HashMap::default();
         let function_names: HashSet<&str> = self
             .functions
@@ -146,6 +153,7 @@ impl Plan {
             };
 
             let written = if is_function && needs_number(scopes, id) {
+                // Reserve the first free one of `name1`, `name2`, … The sequence is endless, so there always is one.
                 let mut numbered = (1..).map(|number| format!("{}{number}", rhai_name(name)));
                 numbered
                     .find(|name| self.taken.insert(name.clone()))
@@ -160,19 +168,20 @@ impl Plan {
                 } else {
                     rhai_name(name)
                 };
-                let unused = self.unused_name(&wanted);
+                let unused = self.reserve_name(&wanted);
                 renamed.insert((name, is_function), unused.clone());
                 unused
             };
             self.names.push(written);
         }
 
-        self.state_name = self.unused_name("state");
-        self.shared_name = self.unused_name("globals");
-        self.this_name = self.unused_name("self");
+        self.state_name = self.reserve_name("state");
+        self.shared_name = self.reserve_name("globals");
+        self.this_name = self.reserve_name("self");
     }
 
-    fn unused_name(&mut self, wanted: &str) -> String {
+    /// Appends `_` to `wanted` until the name is free, and marks it as taken.
+    fn reserve_name(&mut self, wanted: &str) -> String {
         let mut name = wanted.to_owned();
         while !self.taken.insert(name.clone()) {
             name.push('_');
@@ -234,7 +243,8 @@ fn top_level_offset(scopes: &Scopes<'_>, name: &str) -> Option<usize> {
     Some(binding.at)
 }
 
-fn is_literal(scopes: &Scopes<'_>, id: BindingId) -> bool {
+/// Returns whether a variable is a `const` with a primitive literal as its value.
+fn is_literal_constant(scopes: &Scopes<'_>, id: BindingId) -> bool {
     let binding = &scopes.bindings[id];
     binding.kind == BindingKind::Const && matches!(binding.sources[0], ValueSource::Value(value) if value.is_literal())
 }

@@ -3,6 +3,10 @@
 //! Each file is translated as it is for running. A `require` becomes an `import` if its module is ported, now or
 //! earlier, and if that has the same effect. All other modules stay JavaScript. They are read nevertheless, because
 //! they may declare global variables, replace members of modules, or close a cycle.
+//!
+//! The files to port are the *roots*. `Graph` first discovers all files that they reach. Each file then becomes a
+//! `LinkedUnit`, which fixes what it exports. Finally `PortProject` collects what all files assign to, and translates
+//! the roots with that knowledge.
 
 use std::path::{Path as FilePath, PathBuf};
 use std::sync::Arc;
@@ -23,6 +27,7 @@ use crate::source::JsSource;
 use crate::unit::{Assignments, Unit};
 use crate::{FileToPort, Finding, TranslateError, TranslatedFile, Translation};
 
+/// An index into `Graph::paths`, and into the lists that parallel it. The roots come first.
 type FileId = usize;
 
 pub(crate) fn translate(roots: &[FileToPort], search: &Search, files: &dyn SourceFiles) -> Vec<TranslatedFile> {
@@ -69,6 +74,7 @@ pub(crate) fn translate(roots: &[FileToPort], search: &Search, files: &dyn Sourc
         .collect()
 }
 
+/// Resolves the calls of `require` and `internal.load` in a file to other files.
 struct Finder<'a> {
     search: &'a Search,
     files: &'a dyn SourceFiles,
@@ -109,6 +115,7 @@ impl Finder<'_> {
 struct Graph {
     paths: Vec<PathBuf>,
     ids: HashMap<PathBuf, FileId>,
+    /// For each file, the files that it requires or loads directly.
     needs: Vec<Vec<FileId>>,
     /// Files that `internal.load` runs.
     loaded: HashSet<FileId>,
@@ -117,6 +124,7 @@ struct Graph {
 }
 
 impl Graph {
+    /// Returns the id of a file, and adds the file if it is new.
     fn add(&mut self, path: PathBuf) -> FileId {
         *self.ids.entry(path).or_insert_with_key(|path| {
             self.paths.push(path.clone());
@@ -125,6 +133,9 @@ impl Graph {
     }
 
     /// Reads the files that have been added, and adds their dependencies.
+    ///
+    /// `paths` is also the work queue, so `sources.len()` is the id of the file that is being read. The result has one
+    /// entry for each file.
     fn discover(&mut self, finder: &Finder<'_>) -> Vec<Result<JsSource, TranslateError>> {
         let mut sources = Vec::new();
         while let Some(path) = self.paths.get(sources.len()).cloned() {
@@ -160,6 +171,7 @@ impl Graph {
         sources
     }
 
+    /// Returns how a file is run, judging by how the other files refer to it.
     fn form(&self, id: FileId) -> Form {
         if self.loaded.contains(&id) {
             Form::Script
@@ -170,6 +182,7 @@ impl Graph {
         }
     }
 
+    /// Returns whether a file depends on itself, and whether a file in that cycle uses its exports while loading.
     fn cycle(&self, id: FileId) -> Cycle {
         let is_used_early = self
             .early_uses
@@ -225,6 +238,7 @@ struct PortProject<'a> {
 }
 
 impl PortProject<'_> {
+    /// Stores in `assignments` the global variables and the members of modules that any file assigns to.
     fn find_assignments(&mut self) {
         let mut all = Assignments::default();
         for (_, scopes) in (0..self.units.len()).filter_map(|id| self.scopes(id)) {
@@ -251,7 +265,9 @@ impl PortProject<'_> {
         Some((unit, scopes))
     }
 
+    /// Decides how a `require` or `load` in the file `id` is translated. `None` leaves its argument as it is.
     fn required(&self, id: FileId, request: &RequireCall<'_>, scopes: &Scopes<'_>) -> Option<Required> {
+        // Only a module with an interface can be imported.
         let (interface, path) = match &request.target {
             RequireTarget::File { file, import_path } if self.is_root(file) => {
                 (self.importable(id, file), import_path.clone())
@@ -322,7 +338,7 @@ impl PortProject<'_> {
     }
 
     /// Reports where a file enumerates a module whose members, or their order, differ from the original.
-    fn enumerations(&self, id: FileId, unit: &Unit) -> Vec<Finding> {
+    fn member_order_findings(&self, id: FileId, unit: &Unit) -> Vec<Finding> {
         let scopes = Scopes::of(&unit.source.program.body);
 
         let mut findings = Vec::new();
@@ -348,9 +364,10 @@ impl PortProject<'_> {
         self.units[id].as_ref().ok()?.interface.as_deref()
     }
 
+    /// Translates a root. Returns `None` exactly if its entry in `units` is an error.
     fn translate(&self, id: FileId) -> Option<Translation> {
         let (unit, scopes) = self.scopes(id)?;
-        let findings = self.enumerations(id, unit);
+        let findings = self.member_order_findings(id, unit);
         Some(emit::script(unit, &scopes, findings, Audience::Reader))
     }
 }

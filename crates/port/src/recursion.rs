@@ -23,6 +23,8 @@ pub(crate) fn groups(scopes: &Scopes<'_>, closures: impl Iterator<Item = Binding
         let binding = &scopes.bindings[*id];
         // The own name of a function expression is declared inside of it, and so is no free variable.
         let uses_own_name = binding.function == scopes.id_of(function) && !binding.references.is_empty();
+        // Two functions are in one cycle if each uses the other. The sets are sorted, so all members of a cycle find
+        // the same first one.
         let first = used[id].iter().find(|other| used[*other].contains(id));
         if let Some(first) = first {
             groups.insert(*id, *first);
@@ -33,6 +35,7 @@ pub(crate) fn groups(scopes: &Scopes<'_>, closures: impl Iterator<Item = Binding
     groups
 }
 
+/// Returns the function that the variable `id` always holds, if it could be moved into a group.
 fn possible_member<'a>(scopes: &Scopes<'a>, id: BindingId) -> Option<&'a Function> {
     let function = scopes
         .function_of(id)

@@ -1,4 +1,10 @@
 //! Resolves the arguments of `require` and `internal.load` to files.
+//!
+//! Such a call is a *request*. Its argument is evaluated as far as constants allow. A complete name is looked up as it
+//! would be at run time. For `require("./checks/" + name)`, every JavaScript file in that directory is a candidate.
+//!
+//! The methods of `RequireCall` tell how the file uses the result, which decides whether the call can become an
+//! `import`.
 
 use std::path::{Path as FilePath, PathBuf};
 use std::sync::Arc;
@@ -84,6 +90,7 @@ pub(crate) fn requests<'a>(lookup: &Lookup<'_>, scopes: &Scopes<'a>) -> Vec<Requ
         .collect()
 }
 
+/// Resolves one call. Returns `None` if it is no request, or if it already resolves to a module of arangosh.
 fn request<'a>(call: &'a Expr, lookup: &Lookup<'_>, scopes: &Scopes<'a>) -> Option<RequireCall<'a>> {
     let (callee, args) = call.call()?;
     let is_load = match scopes.path(callee)? {
@@ -93,7 +100,7 @@ fn request<'a>(call: &'a Expr, lookup: &Lookup<'_>, scopes: &Scopes<'a>) -> Opti
     };
 
     let name = match args {
-        [name] => prefix(scopes, name, lookup.folder, MAX_VARIABLES),
+        [name] => known_prefix(scopes, name, lookup.folder, MAX_VARIABLES),
         _ => Prefix::unknown(),
     };
     let target = if !name.is_open {
@@ -132,6 +139,7 @@ fn candidates(beginning: &str, lookup: &Lookup<'_>) -> Vec<PathBuf> {
     Vec::new()
 }
 
+/// Looks up a name that is completely known.
 fn named_target(name: &str, lookup: &Lookup<'_>, is_load: bool) -> RequireTarget {
     let inclusion = if is_load { Inclusion::Load } else { Inclusion::Require };
     let file = match lookup.find(inclusion, name) {
@@ -143,6 +151,7 @@ fn named_target(name: &str, lookup: &Lookup<'_>, is_load: bool) -> RequireTarget
         None => return RequireTarget::Missing(name.to_owned()),
     };
 
+    // A module that was found on the module path is imported by its name below the innermost matching directory.
     let is_by_name = !is_load && !is_file_path(name);
     let folders = lookup
         .search
@@ -210,6 +219,7 @@ impl<'a> RequireCall<'a> {
     pub(crate) fn is_enumerated(&self, scopes: &Scopes<'a>) -> bool {
         self.uses(scopes).iter().any(|usage| match scopes.parent(usage) {
             Parent::Stmt(stmt) => stmt.is_loop(),
+            // Any built-in function counts, since many enumerate their argument as `Object.keys` does.
             Parent::Expr(user) if let Some((callee, _)) = user.call() => scopes.builtin(callee).is_some(),
             Parent::Expr(user) => user.is_spread(),
             Parent::Declarator(declarator) => {
@@ -272,35 +282,37 @@ pub(crate) fn relative_import_path(module: &FilePath, folder: &FilePath) -> Stri
 }
 
 /// Evaluates a path as far as it consists of literals, constants, `__dirname` and functions that join paths.
-fn prefix(scopes: &Scopes<'_>, expr: &Expr, folder: &FilePath, variables: usize) -> Prefix {
-    let evaluate = |expr: &Expr| prefix(scopes, expr, folder, variables);
+///
+/// `folder` is the value of `__dirname`, and `variables` is how many more variables may be followed.
+fn known_prefix(scopes: &Scopes<'_>, expr: &Expr, folder: &FilePath, variables: usize) -> Prefix {
+    let evaluate = |expr: &Expr| known_prefix(scopes, expr, folder, variables);
 
     match &expr.kind {
         ExprKind::Str(text) => Prefix::known(text),
-        ExprKind::Binary(BinaryOp::Add, left, right) => joined([evaluate(left), evaluate(right)], ""),
+        ExprKind::Binary(BinaryOp::Add, left, right) => join_prefixes([evaluate(left), evaluate(right)], ""),
         ExprKind::Template(parts) => {
             let parts = parts.iter().map(|part| match part {
                 Part::Str(text) => Prefix::known(text),
                 Part::Value(value) => evaluate(value),
             });
-            joined(parts, "")
+            join_prefixes(parts, "")
         }
         ExprKind::Name(_) if scopes.global_name(expr) == Some("__dirname") => Prefix::known(&folder.to_string_lossy()),
         ExprKind::Name(_) => match scopes.binding_of(expr).and_then(|id| scopes.value_of(id)) {
-            Some(value) if variables > 0 => prefix(scopes, value, folder, variables - 1),
+            Some(value) if variables > 0 => known_prefix(scopes, value, folder, variables - 1),
             _ => Prefix::unknown(),
         },
         ExprKind::Call { callee, args, .. } => {
             let function = scopes.path(callee);
             match (function.as_ref().and_then(Path::library_member), args.as_slice()) {
                 (Some(("fs" | "path", "join") | ("path", "resolve") | ("fs", "makeAbsolute")), _) => {
-                    joined(args.iter().map(evaluate), "/")
+                    join_prefixes(args.iter().map(evaluate), "/")
                 }
                 (Some(("internal", "pathForTesting")), [path]) => {
-                    joined([Prefix::known("tests/js"), evaluate(path)], "/")
+                    join_prefixes([Prefix::known("tests/js"), evaluate(path)], "/")
                 }
                 (Some(("internal", "pathForTesting")), [path, part]) => {
-                    joined([Prefix::known("tests"), evaluate(part), evaluate(path)], "/")
+                    join_prefixes([Prefix::known("tests"), evaluate(part), evaluate(path)], "/")
                 }
                 _ => Prefix::unknown(),
             }
@@ -310,7 +322,7 @@ fn prefix(scopes: &Scopes<'_>, expr: &Expr, folder: &FilePath, variables: usize)
 }
 
 /// Joins parts up to the first one that is not known completely.
-fn joined(parts: impl IntoIterator<Item = Prefix>, separator: &str) -> Prefix {
+fn join_prefixes(parts: impl IntoIterator<Item = Prefix>, separator: &str) -> Prefix {
     let mut whole = Prefix::default();
     for (at, part) in parts.into_iter().enumerate() {
         if at > 0 {

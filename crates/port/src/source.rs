@@ -1,4 +1,7 @@
 //! A JavaScript file: its text with its syntax tree.
+//!
+//! The early passes rewrite a file by editing its text and parsing it again. An edit keeps the line breaks that it
+//! replaces, so that line numbers still refer to the original file.
 
 use tree_sitter::{InputEdit, Point, Tree};
 
@@ -22,10 +25,12 @@ pub(crate) struct JsSource {
 pub(crate) type SourceEdit = (Span, String);
 
 impl JsSource {
+    /// Parses a file, after removing its byte order mark and converting its line ends to `\n`.
     pub(crate) fn parse(text: &str) -> Result<Self, TranslateError> {
         Self::parse_again(text.trim_start_matches('\u{feff}').replace("\r\n", "\n"), None)
     }
 
+    /// Parses normalized text. `edited` is the tree of its previous version, if any, whose unchanged parts are reused.
     fn parse_again(text: String, edited: Option<&Tree>) -> Result<Self, TranslateError> {
         let line_ends = text.match_indices('\n').map(|(at, _)| at + 1);
         let line_starts: Vec<usize> = std::iter::once(0).chain(line_ends).collect();
@@ -114,10 +119,12 @@ impl JsSource {
         self.between(span.start, span.end)
     }
 
+    /// Returns the text between two offsets, which is empty if they are not a valid range.
     pub(crate) fn between(&self, start: usize, end: usize) -> &str {
         self.text.get(start..end).unwrap_or_default()
     }
 
+    /// Returns the line that contains `offset`, counted from 1. Its index in `line_starts` is one less.
     pub(crate) fn line_of(&self, offset: usize) -> Line {
         self.line_starts.partition_point(|start| *start <= offset)
     }

@@ -1,4 +1,8 @@
 //! Suites of jsunity: a file with one suite becomes a test file, with a function for each test.
+//!
+//! A suite is a function that returns an object of tests and hooks, and is passed to `jsunity.run`. Flattening moves
+//! its statements to the top level, turns a member such as `testTwoServers` into `function test_two_servers`, and
+//! replaces the call with `jsunity.run_tests()`. If any of this could change the meaning, the file stays as it is.
 
 use std::collections::BTreeMap;
 
@@ -42,12 +46,7 @@ pub(crate) fn is_called_by_runner(name: &str) -> bool {
 /// `None` if the file has no suite, or several, or one whose tests are not listed in an object literal.
 pub(crate) fn flatten(program: &mut Program) -> Option<FlattenedSuite> {
     let mut body = program.body.clone();
-    let mut runs = RunCallCounter::default();
-    walk::all(&body, &mut runs);
-    if runs.0 != 1 {
-        return None;
-    }
-    let run_at = body.iter().position(|stmt| run_argument(stmt).is_some())?;
+    let run_at = only_run_position(&body)?;
 
     let argument = run_argument(&body[run_at])?;
     let name = argument.name().map(str::to_owned);
@@ -80,14 +79,16 @@ pub(crate) fn flatten(program: &mut Program) -> Option<FlattenedSuite> {
         .enumerate()
         .filter(|(at, _)| ![suite_at, run_at].contains(at));
     let outer = Identifiers::of(&others.map(|(_, stmt)| stmt.clone()).collect::<Vec<_>>()).names;
+    let has_collision = declared
+        .iter()
+        .any(|name| outer.contains(name) || functions.contains_key(name));
+
+    // The name of the suite disappears and those of its functions are new, so no code may mention any of them.
     let inner = Identifiers::of(std::slice::from_ref(&body[suite_at])).uses;
     let is_name_known = name
         .iter()
         .chain(functions.keys())
         .any(|name| outer.contains(name) || inner.contains(name));
-    let has_collision = declared
-        .iter()
-        .any(|name| outer.contains(name) || functions.contains_key(name));
     if !is_movable || is_name_known || has_collision {
         return None;
     }
@@ -101,6 +102,16 @@ pub(crate) fn flatten(program: &mut Program) -> Option<FlattenedSuite> {
     body.splice(suite_at..=suite_at, moved);
     program.body = body;
     Some(FlattenedSuite { functions })
+}
+
+/// Returns the index of the statement `jsunity.run(suite);`, provided that the file has no other use of `jsunity.run`.
+fn only_run_position(body: &[Stmt]) -> Option<usize> {
+    let mut runs = RunCallCounter::default();
+    walk::all(body, &mut runs);
+    if runs.0 != 1 {
+        return None;
+    }
+    body.iter().position(|stmt| run_argument(stmt).is_some())
 }
 
 /// `function name () { … }` or `const name = function () { … };`
@@ -197,6 +208,8 @@ fn takes_test_name(key: &str) -> bool {
 }
 
 /// Turns a suite member into a function.
+///
+/// Returns `None` if it is neither a test nor a hook, or if the test runner could not call it as a plain `fn`.
 fn member_function(member: Property) -> Option<MemberFunction> {
     let Property::Value {
         key: Key::Name(key),
@@ -211,7 +224,7 @@ fn member_function(member: Property) -> Option<MemberFunction> {
     let mut function = match value.kind {
         ExprKind::Function(function) => *function,
         // `setUp` or `setUp: helper.setUp`
-        ExprKind::Name(_) | ExprKind::Member { .. } => call_of(value, &key, span),
+        ExprKind::Name(_) | ExprKind::Member { .. } => forwarding_function(value, &key, span),
         _ => return None,
     };
 
@@ -254,7 +267,7 @@ fn member_function(member: Property) -> Option<MemberFunction> {
 }
 
 /// Builds a function that calls `callee`. For `setUp` and `tearDown`, it passes on the name of the test.
-fn call_of(callee: Expr, key: &str, span: Span) -> Function {
+fn forwarding_function(callee: Expr, key: &str, span: Span) -> Function {
     // The parameter also needs a unique offset, so it takes the one before the function's name.
     let at = Span {
         start: span.end - 2,

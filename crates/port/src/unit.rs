@@ -1,4 +1,8 @@
 //! The translation of one script, which needs no other file.
+//!
+//! `Unit::new` rewrites the JavaScript, `Unit::scopes` analyzes the result, and `Unit::complete` adds what other code
+//! of the same run may see or change. `translate` runs these steps and the emitter for a script that is about to run;
+//! `project` does so for the files that are ported.
 
 use std::path::Path as FilePath;
 
@@ -44,7 +48,8 @@ pub(crate) fn translate(text: Text<'_>, lookup: &Lookup<'_>) -> Result<Translati
         };
         scopes.requires.insert(request.call.span, required);
     }
-    unit.complete(&mut scopes, lookup, &requests, None);
+    let ported_with = None;
+    unit.complete(&mut scopes, lookup, &requests, ported_with);
 
     let findings = entry::renamed_variables(&unit.source, &scopes);
     let mut translation = emit::script(&unit, &scopes, findings, Audience::Engine);
@@ -87,6 +92,8 @@ pub(crate) struct Unit {
 }
 
 impl Unit {
+    /// Applies the rewrites that a script of this `form` needs. Flattening a suite has to come last: it changes only
+    /// the tree, which an edit of the text would parse anew.
     pub(crate) fn new(source: JsSource, form: Form, file: &FilePath, cycle: Cycle) -> Result<Self, TranslateError> {
         let source = match &form {
             Form::Main | Form::Module => specs::complete(source, file)?,
@@ -197,18 +204,24 @@ impl Unit {
 
         let shared = outermost.filter(|id| {
             let binding = &scopes.bindings[*id];
+            // Only `var` and `function` create properties of the global object.
             let is_property = matches!(binding.kind, BindingKind::Var | BindingKind::Function);
             // `const db = require("internal").db` only repeats a global, and a missing module must stay unused.
             let is_constant =
                 Path::constant(&binding.name).is_some() || scopes.alias(*id).is_some_and(|path| path.is_missing());
 
-            match &self.form {
-                Form::LocalEval(variables) => is_property && variables.contains(&binding.name),
-                _ if is_constant || NAMES_OF_FILE.contains(&&*binding.name) || !self.is_global() => false,
-                Form::GlobalEval => is_property,
-                _ if scopes.may_run_unseen_code => true,
-                _ => is_property && (uses_any_member || members.contains(&binding.name)),
+            if let Form::LocalEval(variables) = &self.form {
+                return is_property && variables.contains(&binding.name);
             }
+            if is_constant || NAMES_OF_FILE.contains(&binding.name.as_str()) || !self.is_global() {
+                return false;
+            }
+            if self.form == Form::GlobalEval {
+                // The `let` and `const` of an `eval` end with it.
+                return is_property;
+            }
+            let is_used_as_member = is_property && (uses_any_member || members.contains(&binding.name));
+            scopes.may_run_unseen_code || is_used_as_member
         });
 
         // A name for one of arangosh's modules stays an alias, so that its members are still checked. So does a
@@ -219,6 +232,7 @@ impl Unit {
             }
             alias => matches!(alias, Some(Path::Builtin(_))),
         });
+        // Other code may assign anything to them, so nothing may be inferred from this file's assignments.
         for id in &scopes.shared {
             scopes.bindings[*id].sources.push(ValueSource::Unknown);
         }

@@ -14,9 +14,11 @@ pub(crate) fn unwrap(program: &mut Program) -> Option<Span> {
         .iter()
         .enumerate()
         .filter_map(|(at, stmt)| Some((at, wrapped(stmt)?)));
-    let (Some((at, body)), None) = (calls.next(), calls.next()) else {
+    let (at, body) = calls.next()?;
+    let has_second_wrapper = calls.next().is_some();
+    if has_second_wrapper {
         return None;
-    };
+    }
 
     // A `return` would end the file.
     let is_last = at + 1 == program.body.len();
@@ -32,7 +34,9 @@ pub(crate) fn unwrap(program: &mut Program) -> Option<Span> {
     }
 
     let body = body.to_vec();
-    program.body.splice(at..=at, body).next().map(|call| call.span)
+    let call_span = program.body[at].span;
+    program.body.splice(at..=at, body);
+    Some(call_span)
 }
 
 /// Returns the body of a function that `stmt` calls without arguments, if the unchanged body can replace the call.
@@ -41,6 +45,7 @@ fn wrapped(stmt: &Stmt) -> Option<&[Stmt]> {
         return None;
     };
     let (callee, args) = call.call()?;
+    // With `(function () { … }).call(this)`, the body has the same `this` as the file.
     let (function, keeps_this) = match (callee.member(), args) {
         (Some((function, "call")), [receiver]) if matches!(receiver.kind, ExprKind::This) => {
             (function.function()?, true)

@@ -3,6 +3,10 @@
 //! The body of a generator is first translated like any other, with a placeholder for each `yield`. Then it is cut into
 //! closures that return the steps of `js::generator`. Rhai's variables are not hoisted, so the closures keep their
 //! meaning.
+//!
+//! A *step* is an array that tells the runtime what to do next, such as `["yield", value]` or `["loop", body]`.
+//! `["then", step, closures…]` runs a step and then each closure in turn. So the body `a(); yield 1; b();` becomes a
+//! closure that calls `a` and returns `["then", ["yield", 1], rest]`, where the closure `rest` calls `b`.
 
 use foldhash::HashSet;
 
@@ -16,6 +20,7 @@ use crate::syntax::{Body, Expr, ExprKind, Function, Intrinsic, Pattern, Span};
 const PLACEHOLDER: &str = "yield";
 
 impl<'a> Emitter<'a> {
+    /// Translates the body of a generator, or a `yield` or `yield*`, which becomes a numbered placeholder.
     pub(super) fn intrinsic(&mut self, intrinsic: Intrinsic, call: &Expr, argument: &'a Expr) -> rhai::Expr {
         let kind = match (intrinsic, argument.function()) {
             (Intrinsic::Generator, Some(body)) => return self.generator(body),
@@ -50,6 +55,7 @@ impl<'a> Emitter<'a> {
         self.at.yields.is_some() && callees.any(|callee| matches!(callee.kind, ExprKind::Intrinsic(_)))
     }
 
+    /// Translates the statements of a generator to a call of `js::generator`.
     fn generator(&mut self, function: &'a Function) -> rhai::Expr {
         let outer_function = std::mem::replace(&mut self.at.function, self.scopes.id_of(function));
         let outer_yields = self.at.yields.replace(0);
@@ -71,6 +77,7 @@ impl<'a> Emitter<'a> {
             yields: HashSet::default(),
         };
         let start = cutter.closure(Vec::new(), body);
+        // A placeholder is left over if the body cannot be cut there, as in `f(yield x)` or inside of `try`.
         if yields != Some(cutter.yields.len()) {
             let advice = "write `yield x;` or `name = yield x;`, outside of try, catch and finally";
             return self.unsupported(function.span, "a generator with this use of yield", advice);
@@ -104,10 +111,11 @@ impl Cutter {
     /// Returns a block whose value is the first step of `body`.
     fn block(&mut self, body: Block) -> Block {
         let cut = self.cut(body);
-        self.joined(cut)
+        self.join(cut)
     }
 
-    fn joined(
+    /// Turns a cut into a block whose value is a single step, which also runs the rest.
+    fn join(
         &self,
         Cut {
             mut start,
@@ -124,10 +132,15 @@ impl Cutter {
         start
     }
 
+    /// Cuts a block at the first statement that suspends the generator. Without such a statement, the step is `()`.
     fn cut(&mut self, mut start: Block) -> Cut {
         let position = start.iter_mut().position(suspends);
         let mut after = start.split_off(position.unwrap_or(start.len()));
-        start.iter_mut().for_each(|stmt| return_jumps(stmt, true));
+        for stmt in &mut start {
+            // Any loop around this block has been cut, and is no longer a Rhai loop.
+            let leaves_loop = true;
+            return_jumps(stmt, leaves_loop);
+        }
         let Some(first) = after.first_mut() else {
             return Cut {
                 start,
@@ -142,33 +155,41 @@ impl Cutter {
         let (step, params) = match placeholder(first) {
             Some(value) if !is_statement => {
                 let call = std::mem::replace(value, rhai::Expr::name(&self.sent));
-                (self.yielded(call), vec![self.sent.clone()])
+                (self.take_step(call), vec![self.sent.clone()])
             }
             _ => (self.step_of(after.remove(0)), Vec::new()),
         };
 
-        let mut rest = Vec::new();
-        if after.iter().any(Stmt::is_code) {
-            // Closures follow each other instead of being nested, unless the later ones need a variable.
-            let mut cut = self.cut(after);
-            let declares = cut
-                .start
-                .iter()
-                .any(|stmt| matches!(stmt.kind, StmtKind::Declare { .. }));
-            let later = if declares {
-                Vec::new()
-            } else {
-                std::mem::take(&mut cut.rest)
-            };
-            rest.push(rhai::Expr::closure(params, self.joined(cut)));
-            rest.extend(later);
-        }
+        let rest = self.continuations(params, after);
         self.line = line;
         Cut { start, step, rest }
     }
 
-    /// Takes the step out of a placeholder.
-    fn yielded(&mut self, call: rhai::Expr) -> rhai::Expr {
+    /// Returns the closures that run the statements `after` a step. The first of them takes `params`.
+    fn continuations(&mut self, params: Vec<String>, after: Block) -> Vec<rhai::Expr> {
+        if !after.iter().any(Stmt::is_code) {
+            return Vec::new();
+        }
+
+        // Closures follow each other instead of being nested, unless the later ones need a variable.
+        let mut cut = self.cut(after);
+        let declares = cut
+            .start
+            .iter()
+            .any(|stmt| matches!(stmt.kind, StmtKind::Declare { .. }));
+        let later = if declares {
+            Vec::new()
+        } else {
+            std::mem::take(&mut cut.rest)
+        };
+
+        let mut closures = vec![rhai::Expr::closure(params, self.join(cut))];
+        closures.extend(later);
+        closures
+    }
+
+    /// Takes the step out of a placeholder, and records its number as handled.
+    fn take_step(&mut self, call: rhai::Expr) -> rhai::Expr {
         let rhai::Expr::Call { mut args, .. } = call else {
             return call;
         };
@@ -182,7 +203,7 @@ impl Cutter {
     fn step_of(&mut self, stmt: Stmt) -> rhai::Expr {
         self.line = stmt.line;
         let branches = match stmt.kind {
-            StmtKind::Effect { expr, .. } => return self.yielded(expr),
+            StmtKind::Effect { expr, .. } => return self.take_step(expr),
             StmtKind::For {
                 element, list, body, ..
             } => return step("for", [list, self.closure(vec![element], body)]),
@@ -255,6 +276,9 @@ fn suspends(stmt: &mut Stmt) -> bool {
 }
 
 /// Makes a statement return a step where it leaves the generator, or a loop that has been cut.
+///
+/// `leaves_loop` says whether a `break` or `continue` here belongs to a loop that has been cut. Inside of a loop that
+/// stays whole, they remain Rhai's own.
 fn return_jumps(stmt: &mut Stmt, mut leaves_loop: bool) {
     let jump = match &mut stmt.kind {
         StmtKind::Return(value) => Some(step("return", value.take())),

@@ -1,6 +1,9 @@
 //! Checks the members of arangosh's objects, such as collections, servers and chai's expectations.
 //!
 //! If the kind of a value is unknown, a missing method is not reported here; calling it aborts the script.
+//!
+//! Such an object is a *handle*, and its members are declared by a module of the standard library. Each check returns
+//! the aborting call that replaces the expression, or `None` if there is nothing to report.
 
 use super::Emitter;
 use crate::interface::ModuleMember;

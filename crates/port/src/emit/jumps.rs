@@ -2,6 +2,9 @@
 //!
 //! Rhai's jumps leave only one loop, and never a closure. A longer jump is passed on: it leaves the innermost frame
 //! with a *note*, a string that names its target, and the code after that frame checks the note and jumps again.
+//!
+//! A *frame* is an enclosing construct that a jump can leave, such as a loop. For example, `break outer` in an inner
+//! loop becomes `jump = "break outer"; break;`, and that loop is followed by `if jump == "break outer" { break; }`.
 
 use super::Emitter;
 use crate::rhai::{self, Block, StmtKind};
@@ -101,6 +104,7 @@ impl<'a> Emitter<'a> {
             let test = note.clone().binary("==", self.note_of(*jump));
             self.push_if(test, |this| this.jump(*jump));
         }
+        // This test comes last: once the strings are ruled out, any note is a result wrapped in an array.
         if jumps.contains(&Jump::Return) {
             let result = note.clone().index(rhai::Expr::integer(0));
             self.push_if(note.clone().binary("!=", rhai::Expr::Unit), |this| {
@@ -109,7 +113,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// A statement with labels.
+    /// Adds a statement with labels. Unless it is a loop, it is wrapped in one that runs once, for `break` to leave.
     pub(super) fn labeled(&mut self, stmt: &'a Stmt, mut labels: Vec<&'a str>) {
         match &stmt.kind {
             syntax::StmtKind::Labeled(label, inner) => {
@@ -139,6 +143,7 @@ impl<'a> Emitter<'a> {
         self.jump_statement(span, target.map(Jump::Continue), tail);
     }
 
+    /// Adds a jump, unless control gets to its target anyway. `jump` is `None` if no target has been found.
     fn jump_statement(&mut self, span: Span, jump: Option<Jump>, tail: Tail) {
         match jump {
             Some(jump) if tail == Tail::Before(jump) => {}
@@ -164,6 +169,7 @@ impl<'a> Emitter<'a> {
         None
     }
 
+    /// Adds a `return`. As the last statement of a function or file, it usually needs no keyword.
     pub(super) fn return_statement(&mut self, value: Option<&'a Expr>, tail: Tail) {
         let function = self.at.frames.iter().rposition(ControlFrame::is_function);
         if let Some(position) = function
@@ -180,6 +186,7 @@ impl<'a> Emitter<'a> {
         }
 
         let value = value.map(|value| self.value(value));
+        // ArangoDB's test runner asks some files for a result, so these must keep their final `return`.
         let has_phases = PHASE_NAMES.iter().any(|name| self.scopes.globals.contains_key(*name));
         match (tail, value) {
             (Tail::File, None) => {}
@@ -189,10 +196,12 @@ impl<'a> Emitter<'a> {
         }
     }
 
+    /// Returns from the JavaScript function. The closure of a `try … finally` returns `[value]` instead, which
+    /// `pass_on` unwraps and returns again.
     fn leave_function(&mut self, value: Option<rhai::Expr>) {
         match self.at.frames.iter().rposition(ControlFrame::is_closure) {
             Some(position) if !self.at.frames[position].is_function() => {
-                self.at.frames[position].pass(Jump::Return);
+                self.at.frames[position].record_passing(Jump::Return);
                 let result = value.unwrap_or(rhai::Expr::Unit);
                 self.push(StmtKind::Return(Some(rhai::Expr::Array([result].into()))));
             }
@@ -200,6 +209,8 @@ impl<'a> Emitter<'a> {
         }
     }
 
+    /// Adds Rhai's own `break` or `continue` if that reaches the target, and otherwise leaves the innermost frame with
+    /// a note.
     fn jump(&mut self, jump: Jump) {
         let (Jump::Break(target) | Jump::Continue(target)) = jump else {
             return self.leave_function(None);
@@ -232,7 +243,7 @@ impl<'a> Emitter<'a> {
     /// Leaves the frame at `position` and records the jump, so that the code after the frame can resume it.
     fn pass_through(&mut self, position: usize, jump: Jump) {
         let note = self.note_of(jump);
-        self.at.frames[position].pass(jump);
+        self.at.frames[position].record_passing(jump);
         if matches!(self.at.frames[position].kind, FrameKind::Protected) {
             return self.push(StmtKind::Return(Some(note)));
         }
@@ -243,6 +254,7 @@ impl<'a> Emitter<'a> {
                 .iter()
                 .filter(|frame| frame.passes_jumps())
                 .count();
+            // The outermost frame never needs a note, so the names start at level 1: `jump`, `inner_jump`, …
             self.unused_name(&format!("{}jump", "inner_".repeat(level.saturating_sub(1))))
         });
         self.at.frames[position].note = Some(variable.clone());
@@ -277,6 +289,7 @@ impl ControlFrame<'_> {
         matches!(self.kind, FrameKind::Function { .. } | FrameKind::Protected)
     }
 
+    /// Returns whether a `break` or `continue` needs a note to get past this frame.
     fn passes_jumps(&self) -> bool {
         !matches!(
             self.kind,
@@ -284,7 +297,7 @@ impl ControlFrame<'_> {
         )
     }
 
-    fn pass(&mut self, jump: Jump) {
+    fn record_passing(&mut self, jump: Jump) {
         if !self.passing.contains(&jump) {
             self.passing.push(jump);
         }

@@ -1,4 +1,18 @@
 //! Array and object literals.
+//!
+//! Rhai's arrays and maps are copied where JavaScript's are shared, and a Rhai map sorts its keys. So a literal is
+//! wrapped in a call that converts it, unless the caller asks for a *plain* one. A literal that Rhai's syntax cannot
+//! express is assembled at run time:
+//!
+//! ```text
+//! [1, 2]              js::list([1, 2])
+//! { b: 1, a: 2 }      js::object(#{ b: 1, a: 2 })
+//! [1, ...rest]        js::chain([1], rest)
+//! { [key]: 1 }        js::from_entries([[key, 1]])
+//! { ...base, a: 1 }   js::assign(#{}, base, #{ a: 1 })
+//! ```
+//!
+//! In a map, an accessor is a function under the key `"get NAME"` or `"set NAME"`.
 
 use foldhash::HashSet;
 
@@ -20,31 +34,41 @@ impl<'a> Emitter<'a> {
             }
             ExprKind::Array(items) => ("list", rhai::Expr::Array(self.elements(expr.span, items))),
             ExprKind::Object(properties) if names_prototype(properties) => {
-                if has_accessor(properties) {
-                    return self.unsupported(expr.span, "an accessor beside __proto__", "use Object.setPrototypeOf");
-                }
-                return match properties.as_slice() {
-                    [Property::Value { value, .. }, others @ ..] if !names_prototype(others) => {
-                        let object = js("create", [self.value(value)]);
-                        self.merged(object, others)
-                    }
-                    _ => self.unsupported(expr.span, "__proto__ after other members", "make it the first member"),
-                };
+                return self.object_with_prototype(expr.span, properties);
             }
             ExprKind::Object(properties) if properties.iter().any(is_spread) => {
-                return self.merged(rhai::Expr::Map(Items::default()), properties);
+                return self.assign_properties(rhai::Expr::Map(Items::default()), properties);
             }
-            ExprKind::Object(properties) if !is_map(properties) => {
-                return self.entries(expr.span, properties);
+            ExprKind::Object(properties) if !fits_rhai_map(properties) => {
+                return self.object_from_entries(expr.span, properties);
             }
-            ExprKind::Object(properties) => ("object", rhai::Expr::Map(self.members(expr.span, properties))),
+            ExprKind::Object(properties) => ("object", rhai::Expr::Map(self.map_members(expr.span, properties))),
             _ => return self.operand(expr),
         };
 
-        match literal {
-            _ if is_plain => literal,
-            _ if expr.is_inert() => js(class, []),
-            _ => converted(class, literal),
+        if is_plain {
+            literal
+        } else if expr.is_inert() {
+            // Only `[]` and `{}` are inert, and they need no argument.
+            js(class, [])
+        } else {
+            wrap_in_conversion(class, literal)
+        }
+    }
+
+    /// Translates `{ __proto__: parent, … }`: creates an object with that prototype, then assigns the other members.
+    fn object_with_prototype(&mut self, span: Span, properties: &'a [Property]) -> rhai::Expr {
+        if has_accessor(properties) {
+            return self.unsupported(span, "an accessor beside __proto__", "use Object.setPrototypeOf");
+        }
+
+        match properties {
+            // One member is `__proto__`. If it is none of the others, it is the first.
+            [Property::Value { value, .. }, others @ ..] if !names_prototype(others) => {
+                let object = js("create", [self.value(value)]);
+                self.assign_properties(object, others)
+            }
+            _ => self.unsupported(span, "__proto__ after other members", "make it the first member"),
         }
     }
 
@@ -72,51 +96,68 @@ impl<'a> Emitter<'a> {
         }
     }
 
+    /// Translates the elements of an array without spreads. A hole, as in `[1, , 2]`, becomes `()`.
     fn elements(&mut self, span: Span, items: &'a [Option<Expr>]) -> Items {
+        // A hole has no span. Placing it at the opening bracket keeps it from starting a line.
         let hole = Span::at(span.start);
         let parts = items
             .iter()
             .map(|item| (item.as_ref().map_or(hole, |item| item.span), item.as_ref()));
         self.items(span, parts, |this, item| {
-            (None, item.map_or(rhai::Expr::Unit, |item| this.operand(item)))
+            let no_key = None;
+            (no_key, item.map_or(rhai::Expr::Unit, |item| this.operand(item)))
         })
     }
 
-    fn members(&mut self, span: Span, properties: &'a [Property]) -> Items {
-        self.items(span, values(properties), |this, LiteralMember { key, kind, value }| {
+    /// Translates members to the entries of a Rhai map. `fits_rhai_map` must hold, so that no key is computed.
+    fn map_members(&mut self, span: Span, properties: &'a [Property]) -> Items {
+        let members = explicit_members(properties);
+        self.items(span, members, |this, LiteralMember { key, kind, value }| {
             let name = if let Key::Name(name) = key { name.as_str() } else { "" };
             (Some(member_key(name, kind)), this.operand(value))
         })
     }
 
-    /// `{ [key]: value }`, and objects that have a key twice.
-    fn entries(&mut self, span: Span, properties: &'a [Property]) -> rhai::Expr {
-        let entries = self.items(span, values(properties), |this, LiteralMember { key, kind, value }| {
-            let key = match key {
-                _ if matches!(kind, MemberKind::Getter | MemberKind::Setter) => this.unsupported(
-                    value.span,
-                    "an accessor beside computed names",
-                    "assign those members afterwards",
-                ),
-                Key::Name(name) => rhai::Expr::string(name),
-                Key::Computed(key) => this.operand(key),
+    /// Builds an object from `[key, value]` pairs, for members that do not fit in a Rhai map.
+    fn object_from_entries(&mut self, span: Span, properties: &'a [Property]) -> rhai::Expr {
+        let members = explicit_members(properties);
+        let entries = self.items(span, members, |this, LiteralMember { key, kind, value }| {
+            let key = if matches!(kind, MemberKind::Getter | MemberKind::Setter) {
+                let advice = "assign those members afterwards";
+                this.unsupported(value.span, "an accessor beside computed names", advice)
+            } else {
+                match key {
+                    Key::Name(name) => rhai::Expr::string(name),
+                    Key::Computed(key) => this.operand(key),
+                }
             };
-            (None, rhai::Expr::Array([key, this.operand(value)].into()))
+            let pair = rhai::Expr::Array([key, this.operand(value)].into());
+            let no_key = None;
+            (no_key, pair)
         });
         js("from_entries", [rhai::Expr::Array(entries)])
     }
 
-    /// `{ ...a, b: 1 }`
-    fn merged(&mut self, target: rhai::Expr, properties: &'a [Property]) -> rhai::Expr {
+    /// Copies `properties` into `target` with `Object.assign`. Each spread object is one argument, and so is each run
+    /// of ordinary members between them.
+    fn assign_properties(&mut self, target: rhai::Expr, properties: &'a [Property]) -> rhai::Expr {
         let mut parts = vec![target];
         for group in properties.chunk_by(|left, right| !is_spread(left) && !is_spread(right)) {
-            let spans = values(group).map(|(span, _)| span);
-            let span = spans.reduce(|all, next| Span { end: next.end, ..all });
-            parts.push(match (group, span) {
-                ([Property::Spread(value)], _) => self.spread_members(value, properties),
-                (_, Some(span)) if is_map(group) => ordered_map(self.members(span, group)),
-                (_, span) => self.entries(span.unwrap_or_default(), group),
-            });
+            if let [Property::Spread(value)] = group {
+                parts.push(self.spread_members(value, properties));
+                continue;
+            }
+
+            // A group is never empty, so it has a span.
+            let spans = explicit_members(group).map(|(span, _)| span);
+            let span = spans
+                .reduce(|all, next| Span { end: next.end, ..all })
+                .unwrap_or_default();
+            if fits_rhai_map(group) {
+                parts.push(ordered_map(self.map_members(span, group)));
+            } else {
+                parts.push(self.object_from_entries(span, group));
+            }
         }
 
         self.call_builtin("Object.assign", parts.into_iter().collect())
@@ -139,23 +180,27 @@ impl<'a> Emitter<'a> {
     }
 
     /// Builds a list that includes the elements of other lists: `[a, ...b]`.
+    ///
+    /// Each spread list is one argument of `js::chain`, and so is each run of ordinary elements between them.
     pub(super) fn spread_list(&mut self, items: &[&'a Expr]) -> rhai::Expr {
         let groups = items.chunk_by(|left, right| !left.is_spread() && !right.is_spread());
         let mut parts: Vec<rhai::Expr> = Vec::new();
         for group in groups {
-            let values = group.iter().map(|item| self.operand(item));
-            parts.push(if group[0].is_spread() {
-                values.last().unwrap_or(rhai::Expr::Unit)
+            let first = group[0];
+            if first.is_spread() {
+                parts.push(self.operand(first));
             } else {
-                rhai::Expr::Array(values.collect())
-            });
+                let elements = group.iter().map(|item| self.operand(item));
+                parts.push(rhai::Expr::Array(elements.collect()));
+            }
 
-            // A later element may change a list that has been spread.
+            // The parts so far are joined by an inner call if no further argument fits, or if the list that has just
+            // been spread must be copied before a later element can change it.
             let end = group[group.len() - 1].span.end;
             let is_changed = items
                 .iter()
                 .any(|later| later.span.start > end && self.has_effects(later));
-            if parts.len() == MAX_ARGUMENTS || (group[0].is_spread() && is_changed) {
+            if parts.len() == MAX_ARGUMENTS || (first.is_spread() && is_changed) {
                 parts = vec![js("chain", parts.into_iter().collect::<Items>())];
             }
         }
@@ -169,7 +214,7 @@ fn is_spread(property: &Property) -> bool {
 }
 
 fn has_accessor(properties: &[Property]) -> bool {
-    values(properties).any(|(_, member)| matches!(member.kind, MemberKind::Getter | MemberKind::Setter))
+    explicit_members(properties).any(|(_, member)| matches!(member.kind, MemberKind::Getter | MemberKind::Setter))
 }
 
 /// A field, method or accessor in an object literal.
@@ -180,7 +225,7 @@ struct LiteralMember<'a> {
 }
 
 /// The members of an object literal that are not spread, each with its span.
-fn values(properties: &[Property]) -> impl Iterator<Item = (Span, LiteralMember<'_>)> {
+fn explicit_members(properties: &[Property]) -> impl Iterator<Item = (Span, LiteralMember<'_>)> {
     properties.iter().filter_map(|property| match property {
         Property::Value { key, kind, value, span } => Some((
             *span,
@@ -195,16 +240,26 @@ fn values(properties: &[Property]) -> impl Iterator<Item = (Span, LiteralMember<
 }
 
 /// Returns whether these members fit in a Rhai map: their names are constant and distinct.
-fn is_map(properties: &[Property]) -> bool {
+fn fits_rhai_map(properties: &[Property]) -> bool {
+    // Accessors can only be written in a map, however large it is.
     if properties.len() > MAX_MAP_MEMBERS && !has_accessor(properties) {
         return false;
     }
 
     let mut seen = HashSet::default();
-    values(properties).all(|(_, LiteralMember { key, kind, value })| match key {
-        Key::Name(name) => (value.is_literal() || !has_kind_prefix(name)) && seen.insert(member_key(name, kind)),
-        Key::Computed(_) => false,
-    })
+    for (_, LiteralMember { key, kind, value }) in explicit_members(properties) {
+        let Key::Name(name) = key else { return false };
+
+        // A function under a name such as "get users" would become an accessor. A literal cannot be a function.
+        if has_kind_prefix(name) && !value.is_literal() {
+            return false;
+        }
+        let is_new = seen.insert(member_key(name, kind));
+        if !is_new {
+            return false;
+        }
+    }
+    true
 }
 
 /// Returns whether `js` would take the start of a name for the kind of the member, as in `"get users"`.
@@ -217,17 +272,18 @@ pub(super) fn ordered_map(members: Items) -> rhai::Expr {
     if members.items.iter().map(|item| &item.key).is_sorted() {
         rhai::Expr::Map(members)
     } else {
-        converted("object", rhai::Expr::Map(members))
+        wrap_in_conversion("object", rhai::Expr::Map(members))
     }
 }
 
 /// Builds `js::object(literal)` or `js::list(literal)`.
-fn converted(class: &'static str, mut literal: rhai::Expr) -> rhai::Expr {
+fn wrap_in_conversion(class: &'static str, mut literal: rhai::Expr) -> rhai::Expr {
     remove_inner_conversions(&mut literal);
     js(class, [literal])
 }
 
-/// The outermost call converts the literals inside as well, and keeps the order of their keys.
+/// Replaces each `js::object(#{ … })` that is nested in a literal with the bare map. The outermost call converts the
+/// literals inside as well, and keeps the order of their keys.
 fn remove_inner_conversions(literal: &mut rhai::Expr) {
     match literal {
         rhai::Expr::Array(parts) | rhai::Expr::Map(parts) => {
@@ -246,9 +302,11 @@ fn remove_inner_conversions(literal: &mut rhai::Expr) {
     }
 }
 
+/// Returns whether the members are written in the order in which a Rhai map would keep them.
 fn are_sorted(properties: &[Property]) -> bool {
-    let keys = values(properties).map(|(_, LiteralMember { key, kind, .. })| match key {
+    let keys = explicit_members(properties).map(|(_, LiteralMember { key, kind, .. })| match key {
         Key::Name(name) => member_key(name, kind),
+        // Any value will do, since an object with a computed key never becomes a map.
         Key::Computed(_) => String::new(),
     });
     keys.is_sorted()
@@ -264,5 +322,5 @@ pub(super) fn member_key(name: &str, kind: MemberKind) -> String {
 }
 
 fn names_prototype(properties: &[Property]) -> bool {
-    values(properties).any(|(_, member)| matches!(member.key, Key::Name(name) if name == "__proto__"))
+    explicit_members(properties).any(|(_, member)| matches!(member.key, Key::Name(name) if name == "__proto__"))
 }

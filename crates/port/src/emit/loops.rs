@@ -1,4 +1,10 @@
 //! Loops.
+//!
+//! `for … of` and `for … in` become Rhai's `for`, and so does a loop that counts up to a fixed bound. Any other `for
+//! (init; test; update)` becomes a `while`, with the update at the end of its body and before each `continue`.
+//!
+//! JavaScript gives each iteration its own `let` variables, while Rhai has one for the whole loop. Where a closure
+//! could see the difference, the iteration starts by copying the variable.
 
 use agencysh_js::ITERATOR_KEY;
 
@@ -40,7 +46,7 @@ impl<'a> Emitter<'a> {
                 test,
                 update,
                 body,
-            } => match self.range(stmt) {
+            } => match self.range_head(stmt) {
                 Some(head) => self.for_loop(head, labels, body),
                 None => self.three_part_loop(stmt, labels, init.as_deref(), test.as_ref(), update.as_ref(), body),
             },
@@ -63,6 +69,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
+    /// Builds the head of `for (pattern of iterated)`. What may not be an array is passed through `js::iterate`.
     fn for_of_head(&mut self, pattern: &'a Pattern, iterated: &'a Expr, body: Span, mode: Mode) -> Head {
         if let Some(head) = self.entries_head(pattern, iterated, mode) {
             return head;
@@ -82,6 +89,7 @@ impl<'a> Emitter<'a> {
         self.head(list, pattern, iterated, mode)
     }
 
+    /// Builds the head of `for (pattern in object)`, which loops over the keys that the object has at the start.
     fn for_in_head(&mut self, pattern: &'a Pattern, object: &'a Expr, body: Span, mode: Mode) -> Head {
         if !self.may_lose_members(object, body) {
             let keys = js("keys_in", [self.operand(object)]);
@@ -127,6 +135,7 @@ impl<'a> Emitter<'a> {
         });
     }
 
+    /// Adds a Rhai `for` loop, whose body is `head.start` followed by the statements that `write` adds.
     pub(super) fn push_for(
         &mut self,
         head: Head,
@@ -211,6 +220,7 @@ impl<'a> Emitter<'a> {
         })
     }
 
+    /// Adds `for (init; test; update)` as the initializer followed by a `while` loop.
     fn three_part_loop(
         &mut self,
         stmt: &'a Stmt,
@@ -220,6 +230,7 @@ impl<'a> Emitter<'a> {
         update: Option<&'a Expr>,
         body: &'a Stmt,
     ) {
+        // Without an initializer the span is empty, and contains no declarations.
         let declared = init.map(|init| init.span).unwrap_or_default();
         let own: Vec<BindingId> = self.scopes.declared_in(self.at.function, declared).collect();
         let copies = own.iter().copied().filter(|id| self.outlives_iteration(*id)).collect();
@@ -239,25 +250,29 @@ impl<'a> Emitter<'a> {
             this.while_loop(labels, test, step, body);
         });
 
-        // The loop variables must not shadow variables of the same name that are used after the loop.
-        let mut namesakes = own
-            .iter()
-            .flat_map(|id| self.scopes.bindings_named(&self.scopes.bindings[*id].name));
-        let is_used_later = namesakes.any(|binding| {
-            let is_own_var = binding.kind == BindingKind::Var && binding.function == self.at.function;
-            let is_in_scope = binding.block.contains(stmt.span.start) || is_own_var;
-            binding.block != stmt.span
-                && is_in_scope
-                && binding.references.iter().any(|reference| reference.at >= stmt.span.end)
-        });
-
-        if is_used_later {
+        if self.shadows_later_use(stmt, &own) {
             self.push(rhai::StmtKind::Block(code))
         } else {
             self.out.block.append(&mut code)
         }
     }
 
+    /// Returns whether the `variables` of the loop `stmt` need a block around them, because they would otherwise shadow
+    /// a variable of the same name that is used after the loop.
+    fn shadows_later_use(&self, stmt: &Stmt, variables: &[BindingId]) -> bool {
+        let mut namesakes = variables
+            .iter()
+            .flat_map(|id| self.scopes.bindings_named(&self.scopes.bindings[*id].name));
+        namesakes.any(|binding| {
+            let is_own_var = binding.kind == BindingKind::Var && binding.function == self.at.function;
+            let is_in_scope = binding.block.contains(stmt.span.start) || is_own_var;
+            binding.block != stmt.span
+                && is_in_scope
+                && binding.references.iter().any(|reference| reference.at >= stmt.span.end)
+        })
+    }
+
+    /// Adds a `while`, or a `loop` if the test is missing or `true`. Each iteration ends with `step`.
     fn while_loop(&mut self, labels: Vec<&'a str>, test: Option<&'a Expr>, step: LoopStep<'a>, body: &'a Stmt) {
         let test = test
             .map(|test| self.condition(test))
@@ -282,6 +297,7 @@ impl<'a> Emitter<'a> {
     pub(super) fn end_iteration(&mut self, step: &LoopStep<'a>) {
         let inner_names = self.at.renamed.clone();
         for id in &step.copies {
+            // If the body may have assigned to the copy, the next iteration has to start from that value.
             let copy = self.at.renamed.remove(id);
             let is_changed = self
                 .writes(*id)
@@ -313,7 +329,7 @@ impl<'a> Emitter<'a> {
     }
 
     /// `for (let i = from; i < to; i++)` becomes a range, if nothing else changes `i` and `to`.
-    fn range(&mut self, stmt: &'a Stmt) -> Option<Head> {
+    fn range_head(&mut self, stmt: &'a Stmt) -> Option<Head> {
         let StmtKind::For {
             init: Some(init),
             test: Some(test),
@@ -352,6 +368,7 @@ impl<'a> Emitter<'a> {
             return None;
         }
 
+        // A range needs integers. `js::range_end` converts other bounds, but only for `<`.
         let has_usable_bounds = self.types.expr(from).is(Kinds::INT) && (is_whole || *operator == BinaryOp::Lt);
         if !has_usable_bounds || !self.is_stable(to, body.span) || !self.is_stable(to, update.span) {
             return None;

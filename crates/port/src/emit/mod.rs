@@ -9,6 +9,10 @@
 //! * `misuse`: uses of names that throw, or that would have no effect here
 //! * `rhai_data`: Rhai's arrays and maps in a session
 //! * `comments`: comments, blank lines and line breaks
+//!
+//! All of them are methods of one `Emitter`. A method for an expression returns its translation, and a method for a
+//! statement appends to the current block, which `Emitter::block` redirects to collect a nested one. Translation does
+//! not fail: an unsupported construct becomes a finding, and a call that aborts the script if it is reached.
 
 mod appends;
 mod assignments;
@@ -90,6 +94,7 @@ pub(crate) fn script(unit: &Unit, scopes: &Scopes<'_>, mut findings: Vec<Finding
     let of_session = (0..scopes.bindings.len()).filter(|id| scopes.is_from_session(*id));
     emitter.out.declared.extend(of_session);
 
+    // The imports are only known at the end. They are then inserted after this many header comments and blank lines.
     let mut heading = 0;
     let mut script = emitter.block(|this| {
         this.heading();
@@ -110,15 +115,7 @@ pub(crate) fn script(unit: &Unit, scopes: &Scopes<'_>, mut findings: Vec<Finding
         emitter.end_with_unit(&mut script);
     }
     emitter.insert_imports(&mut script, heading);
-    if audience == Audience::Reader {
-        rhai::shorten(&mut script);
-    }
-    let (mut text, source_lines) = rhai::print(&script, source.text.starts_with("#!"), audience == Audience::Reader);
-
-    if audience == Audience::Reader {
-        // The printer decides where lines break, and the formatter how far they are indented.
-        text = agencysh_syntax::format(&text).unwrap_or(text);
-    }
+    let (text, source_lines) = render(script, source, audience);
 
     findings.extend(emitter.out.findings);
     findings.sort();
@@ -131,6 +128,22 @@ pub(crate) fn script(unit: &Unit, scopes: &Scopes<'_>, mut findings: Vec<Finding
         functions: emitter.out.functions,
         undeclared_names: emitter.out.undeclared_names,
     }
+}
+
+/// Prints the finished tree for its audience. Returns the text, and the JavaScript line for each of its lines.
+fn render(mut script: rhai::Block, source: &JsSource, audience: Audience) -> (String, Vec<Line>) {
+    let is_for_reader = audience == Audience::Reader;
+    if is_for_reader {
+        rhai::shorten(&mut script);
+    }
+
+    let has_shebang = source.text.starts_with("#!");
+    let (mut text, source_lines) = rhai::print(&script, has_shebang, is_for_reader);
+    if is_for_reader {
+        // The printer decides where lines break, and the formatter how far they are indented.
+        text = agencysh_syntax::format(&text).unwrap_or(text);
+    }
+    (text, source_lines)
 }
 
 /// Translates the code of one file. Each module of this directory adds the methods for its constructs.
@@ -173,6 +186,7 @@ struct EmittedScript {
 /// The surroundings of the code that is being translated.
 #[derive(Default)]
 struct EmitContext<'a> {
+    /// The JavaScript line of the current statement, or 0 before the first one.
     line: Line,
     /// The enclosing JavaScript function, which may have become the body of a loop.
     function: FunctionId,
@@ -196,6 +210,7 @@ struct EmitContext<'a> {
 
 impl Emitter<'_> {
     fn push(&mut self, kind: rhai::StmtKind) {
+        // Code that is added before the first statement counts as line 1.
         self.out.block.push(rhai::Stmt::new(kind, self.at.line.max(1)));
     }
 
@@ -279,6 +294,7 @@ impl Emitter<'_> {
         name
     }
 
+    /// Returns whether a new variable of this name could hide a variable or `fn` that the current code needs.
     fn is_name_taken(&self, name: &String) -> bool {
         let scopes = self.scopes;
         let plan = self.plan;

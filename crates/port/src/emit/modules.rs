@@ -3,6 +3,10 @@
 //! A call of a module's function becomes a plain Rhai call through an `import`. Anything that Rhai's modules cannot
 //! do uses the same module as an object, obtained with `js::require(path)`. So does all code that runs together with
 //! JavaScript that the translator has not seen, because that may replace any member.
+//!
+//! The names arrive here resolved, as a `Path`. A module is *bound late* if its members have to be read from its
+//! object. A *library* module is our version of one of arangosh's; a member that it lacks is reported, unless it may
+//! turn up at run time.
 
 use agencysh_js::builtins::gaps::{may_have_member, may_have_more_parameters};
 use agencysh_js::loader::lookup::{comes_with_arangosh, installation_advice, installed_names};
@@ -21,8 +25,9 @@ use crate::syntax::{Expr, ExprKind, Span};
 const MAX_PRINTED: usize = 8;
 
 impl<'a> Emitter<'a> {
-    /// The alias of a module: the name that the author has given to it, if any.
-    fn alias_of(&mut self, module: &Module) -> String {
+    /// Returns the alias of a module, and registers it for `insert_imports` on first use. The alias is the name that
+    /// the author has given to the module, if any.
+    fn register_alias(&mut self, module: &Module) -> String {
         if let Some(alias) = self.out.aliases.get(&module.path) {
             return alias.clone();
         }
@@ -62,7 +67,7 @@ impl<'a> Emitter<'a> {
 
         // A user module runs when it is required, so its import has to stay at this position.
         if !module.interface.is_library && !self.out.aliases.contains_key(&module.path) {
-            let alias = self.alias_of(&module);
+            let alias = self.register_alias(&module);
             self.push(StmtKind::Import {
                 path: module.path,
                 alias,
@@ -139,7 +144,7 @@ impl<'a> Emitter<'a> {
             }
             Path::Member(module, name) => match (module.member(name), &module.interface.other_members) {
                 (Some(ModuleMember::Value(variable)), _) => {
-                    rhai::Expr::name(format!("{}::{variable}", self.alias_of(module)))
+                    rhai::Expr::name(format!("{}::{variable}", self.register_alias(module)))
                 }
                 (Some(ModuleMember::Getter(getter)), _) => self.module_call(module, getter, Items::default()),
                 (None, Some(function)) => self.module_call(module, function, [rhai::Expr::string(name)].into()),
@@ -188,6 +193,7 @@ impl<'a> Emitter<'a> {
         js("unsupported", [rhai::Expr::string(message)])
     }
 
+    /// Reports a member that a library module lacks, and returns the call that aborts the script.
     pub(super) fn missing_member(&mut self, span: Span, module: &Module, name: &str) -> rhai::Expr {
         let construct = format!("{}.{name}", module.name());
         if installed_names(&module.path).next().is_some() {
@@ -207,6 +213,7 @@ impl<'a> Emitter<'a> {
         self.unsupported(span, &construct, &advice)
     }
 
+    /// Translates a call whose callee is a path. A known function of a module is left to `function_call`.
     pub(super) fn path_call(&mut self, path: &Path, call: &'a Expr, args: &'a [Expr]) -> rhai::Expr {
         let (module, name, function) = match path {
             Path::Builtin(name) if name == LOAD => return self.file_call("load", call, args),
@@ -242,6 +249,8 @@ impl<'a> Emitter<'a> {
         self.function_call(module, name, function, call, args)
     }
 
+    /// Calls a module's function as `alias::name(…)` if Rhai can resolve that, and otherwise as a method of the
+    /// module's object.
     fn function_call(
         &mut self,
         module: &Module,
@@ -256,6 +265,7 @@ impl<'a> Emitter<'a> {
         }
 
         let is_direct = !self.scopes.is_bound_late(module);
+        // The only parameter of such a function is the list of all arguments.
         if is_direct && function.has_rest && function.counts == [1] {
             let list = if spreads {
                 self.argument_list(call, args)
@@ -265,6 +275,7 @@ impl<'a> Emitter<'a> {
             return self.module_call(module, function, [list].into());
         }
 
+        // Rhai has no optional parameters. Take the shortest overload that is long enough, and pad the call with `()`.
         let overload = function.counts.iter().filter(|count| **count >= args.len()).min();
         if is_direct
             && !spreads
@@ -280,9 +291,11 @@ impl<'a> Emitter<'a> {
             return apply_method(object_of(module), name, list);
         }
         let args = self.operands(call, args);
-        self.method(object_of(module), name, args, false)
+        let starts_line = false;
+        self.method(object_of(module), name, args, starts_line)
     }
 
+    /// Reports the first argument that no overload takes, and returns the call that aborts the script.
     pub(super) fn surplus_arguments(
         &mut self,
         span: Span,
@@ -297,7 +310,7 @@ impl<'a> Emitter<'a> {
     }
 
     fn module_call(&mut self, module: &Module, function: &ModuleFunction, args: Items) -> rhai::Expr {
-        rhai::Expr::call(format!("{}::{}", self.alias_of(module), function.name), args)
+        rhai::Expr::call(format!("{}::{}", self.register_alias(module), function.name), args)
     }
 
     /// Translates a call of `require` or `load` that does not become an `import`.
@@ -312,16 +325,25 @@ impl<'a> Emitter<'a> {
         }
     }
 
+    /// Translates a call of a built-in name such as `Math.floor`, without `new`.
     fn builtin_call(&mut self, path: &str, call: &'a Expr, args: &'a [Expr]) -> rhai::Expr {
         let spreads = args.iter().any(Expr::is_spread);
+        if spreads {
+            return self.invoke(js("builtin", [rhai::Expr::string(path)]), call, args);
+        }
+        if path == "print" && self.prints_plainly(args) {
+            return rhai::Expr::call(path, self.operands(call, args));
+        }
+
+        // Without `new`, `Date` returns a string, and `Map` and `Set` throw.
+        if path == "Date" && args.is_empty() {
+            return js("text", [js("date", [])]);
+        }
+        if matches!(path, "Date" | "Map" | "Set") {
+            return self.invoke(js("builtin", [rhai::Expr::string(path)]), call, args);
+        }
+
         match builtin(path) {
-            _ if spreads => self.invoke(js("builtin", [rhai::Expr::string(path)]), call, args),
-            _ if path == "print" && self.prints_plainly(args) => rhai::Expr::call(path, self.operands(call, args)),
-            // Without `new`, `Date` returns a string, and the other two throw.
-            _ if path == "Date" && args.is_empty() => js("text", [js("date", [])]),
-            _ if matches!(path, "Date" | "Map" | "Set") => {
-                self.invoke(js("builtin", [rhai::Expr::string(path)]), call, args)
-            }
             Some(Builtin::Class) => self.construct_builtin(call, path, args),
             Some(Builtin::Function { arguments, .. })
                 if args.len() > *arguments.end()
@@ -394,6 +416,7 @@ pub(super) fn optional_variable_of_file(name: &str) -> Option<rhai::Expr> {
     }
 }
 
+/// Builds the closure that stands for `require` where it is used as a value.
 fn require_function() -> rhai::Expr {
     rhai::Expr::Closure {
         params: vec!["path".to_owned()],

@@ -29,12 +29,15 @@ impl<'a> Emitter<'a> {
         }
     }
 
+    /// Translates `expr`, which is `left operator right`. The inferred types decide between Rhai's operator and a `js`
+    /// function that applies JavaScript's conversions.
     pub(super) fn binary(&mut self, expr: &'a Expr, operator: BinaryOp, left: &'a Expr, right: &'a Expr) -> rhai::Expr {
         let result_type = self.types.expr(expr);
         match (operator, operator_function(operator)) {
             (BinaryOp::And | BinaryOp::Or, _) => self.logical(expr, operator, left, right),
             (BinaryOp::Coalesce, _) => {
                 let value = self.value(left);
+                // Rhai's `??` replaces only `()`, so `null` has to become that first.
                 let value = if self.types.expr(left).may_be(Kinds::NULL) {
                     js("defined", [value])
                 } else {
@@ -49,6 +52,7 @@ impl<'a> Emitter<'a> {
                 self.infix(left, operator, right, Self::operand)
             }
             (_, Some(function)) => self.operator_call(function, left, right),
+            // Only the relations are left, such as `<` and `instanceof`.
             (_, None) => self.condition(expr),
         }
     }
@@ -75,6 +79,9 @@ impl<'a> Emitter<'a> {
     }
 
     /// `a || b` and `a && b` as values.
+    ///
+    /// JavaScript yields one of the operands, while Rhai's operators take only booleans. The general form of `a || b`
+    /// is therefore an `if` that tests `a` and yields `a` or `b`. Three shorter forms are tried first.
     fn logical(&mut self, expr: &'a Expr, operator: BinaryOp, left: &'a Expr, right: &'a Expr) -> rhai::Expr {
         let left_type = self.types.expr(left);
         if left_type.is(Kinds::BOOL) && self.types.expr(right).is(Kinds::BOOL) {
@@ -94,6 +101,7 @@ impl<'a> Emitter<'a> {
         self.block_value(|this| {
             let value = this.value(left);
             let (test, value) = if left_type.is(Kinds::BOOL) {
+                // A boolean that is the result must be `true` for `||` and `false` for `&&`, so it needs no variable.
                 (value, rhai::Expr::Bool(operator == BinaryOp::Or))
             } else {
                 let is_repeatable = left.is_simple() && !this.has_effects(left);

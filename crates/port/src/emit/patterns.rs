@@ -1,4 +1,8 @@
 //! Destructuring.
+//!
+//! Rhai has no patterns, so each name gets a statement of its own that reads its part of the value. The value is put in
+//! a temporary variable if it would otherwise not be evaluated exactly once. A pattern over a module, as in `const {
+//! time } = require('internal')`, is resolved during translation and may need no code at all.
 
 use super::Emitter;
 use super::expressions::is_plain_member;
@@ -12,6 +16,7 @@ impl<'a> Emitter<'a> {
     /// Binds a pattern to the value of an expression.
     pub(super) fn destructure_expr(&mut self, pattern: &'a Pattern, value: &'a Expr, mode: Mode) {
         if mode == Mode::Declare {
+            // If the value is a `require` of a user's module, its import has to come first.
             self.import(value);
             if let Some(path) = self.scopes.path(value)
                 && self.destructure_path(pattern, &path, value)
@@ -21,28 +26,33 @@ impl<'a> Emitter<'a> {
         }
 
         let from = self.value(value);
-        let from = match pattern {
+        match pattern {
             Pattern::Array { items, rest } if self.types.expr(value).is(Kinds::ARRAY) => {
-                let list = self.holder(pattern, "list", from, self.is_constant_name(value));
-                return self.destructure_list(items, rest.as_deref(), &list, mode);
+                let list = self.hold_value(pattern, "list", from, self.is_constant_name(value));
+                self.destructure_list(items, rest.as_deref(), &list, mode);
             }
-            Pattern::Object { .. } if self.may_be_primitive(value) => {
-                self.holder(pattern, "parts", js("to_object", [from]), false)
+            Pattern::Object { entries, rest } => {
+                let object = self.hold_object(pattern, value, from);
+                self.destructure_object(entries, rest.as_deref(), &object, mode);
             }
-            Pattern::Object { .. } => {
-                let wanted = match &value.kind {
-                    ExprKind::Call { .. } => Some("result".to_owned()),
-                    ExprKind::Index { object, .. } => singular(object),
-                    _ => None,
-                };
-                let is_constant = self.is_constant_name(value) || matches!(value.kind, ExprKind::This);
-                self.holder(pattern, wanted.as_deref().unwrap_or("parts"), from, is_constant)
-            }
-            _ => return self.destructure(pattern, from, mode),
-        };
-        if let Pattern::Object { entries, rest } = pattern {
-            self.destructure_object(entries, rest.as_deref(), &from, mode);
+            _ => self.destructure(pattern, from, mode),
         }
+    }
+
+    /// Like `hold_value`, for an object pattern. `translated` is the translation of `value`.
+    fn hold_object(&mut self, pattern: &Pattern, value: &'a Expr, translated: rhai::Expr) -> rhai::Expr {
+        if self.may_be_primitive(value) {
+            let is_constant = false;
+            return self.hold_value(pattern, "parts", js("to_object", [translated]), is_constant);
+        }
+
+        let wanted = match &value.kind {
+            ExprKind::Call { .. } => Some("result".to_owned()),
+            ExprKind::Index { object, .. } => singular(object),
+            _ => None,
+        };
+        let is_constant = self.is_constant_name(value) || matches!(value.kind, ExprKind::This);
+        self.hold_value(pattern, wanted.as_deref().unwrap_or("parts"), translated, is_constant)
     }
 
     /// Declares a pattern's names, except aliases. Returns false if the pattern must be destructured at run time.
@@ -53,6 +63,7 @@ impl<'a> Emitter<'a> {
                     let value = self.path_value(path, value.span);
                     self.push_assign(rhai::Expr::name(&self.plan.shared_name).member(&name.text), value);
                 }
+                // Each use of an alias is translated as its path, so there is nothing to declare.
                 Some(id) if self.scopes.alias(id).is_some() => {}
                 _ => {
                     let value = self.path_value(path, value.span);
@@ -96,7 +107,7 @@ impl<'a> Emitter<'a> {
             }
             Pattern::Object { entries, rest } => {
                 let is_own = matches!(&from, rhai::Expr::Name(name) if self.at.temporaries.contains(name));
-                let object = self.holder(pattern, "parts", from, is_own);
+                let object = self.hold_value(pattern, "parts", from, is_own);
                 self.destructure_object(entries, rest.as_deref(), &object, mode);
             }
             Pattern::Array { items, rest } => {
@@ -105,14 +116,16 @@ impl<'a> Emitter<'a> {
                     Some(_) => js("list", [from]),
                     None => js("iterate", [from, rhai::Expr::position(items.len())]),
                 };
-                let list = self.holder(pattern, "list", elements, false);
+                let is_constant = false;
+                let list = self.hold_value(pattern, "list", elements, is_constant);
                 self.destructure_list(items, rest.as_deref(), &list, mode);
             }
         }
     }
 
-    /// An expression from which all parts of a pattern can be read: the value itself, or a variable that holds it.
-    fn holder(&mut self, pattern: &Pattern, wanted: &str, value: rhai::Expr, is_constant: bool) -> rhai::Expr {
+    /// Returns an expression from which all parts of a pattern can be read. That is `value` itself if it is constant or
+    /// read once; otherwise this declares a variable for it, named after `wanted`.
+    fn hold_value(&mut self, pattern: &Pattern, wanted: &str, value: rhai::Expr, is_constant: bool) -> rhai::Expr {
         let (parts, has_rest) = match pattern {
             Pattern::Object { entries, rest } => (entries.len(), rest.is_some()),
             Pattern::Array { items, rest } => (items.iter().flatten().count(), rest.is_some()),
@@ -127,6 +140,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
+    /// Binds each entry to a member of `object`, and `rest` to an object with the members that no entry names.
     fn destructure_object(
         &mut self,
         entries: &'a [PatternEntry],
@@ -150,6 +164,7 @@ impl<'a> Emitter<'a> {
             };
             keys.push(key.clone());
 
+            // Use `js::property` for special names, and where the script expects that the member may be missing.
             let part = match &entry.key {
                 Key::Name(name) if is_plain_member(name) && !self.scopes.is_part_tested(&entry.value) => {
                     self.member_of_object(object.clone(), key)
@@ -178,7 +193,9 @@ impl<'a> Emitter<'a> {
             }
         }
         if let Some(rest) = rest {
-            let others = self.method(list.clone(), "slice", [rhai::Expr::position(items.len())].into(), false);
+            let start = rhai::Expr::position(items.len());
+            let starts_line = false;
+            let others = self.method(list.clone(), "slice", [start].into(), starts_line);
             self.destructure(rest, others, mode);
         }
     }

@@ -40,6 +40,7 @@ impl<'a> Emitter<'a> {
             return false;
         };
 
+        // Whether `join` and a search are safe depends on all elements, including those that are pushed later.
         let pushed = uses.iter().filter_map(|usage| match usage {
             PlainUse::Push(value) => Some(*value),
             _ => None,
@@ -75,6 +76,8 @@ impl<'a> Emitter<'a> {
         Some(id)
     }
 
+    /// Classifies what the surrounding code does with `expr`, which is `literal` or a use of its variable. Returns
+    /// `None` if that needs a JavaScript array or object.
     fn plain_use(&self, expr: &'a Expr, literal: &Expr) -> Option<PlainUse<'a>> {
         let is_list = matches!(literal.kind, ExprKind::Array(_));
         let user = match self.scopes.parent(expr) {
@@ -101,6 +104,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
+    /// Like `plain_use`, for a call of the array's method `name`.
     fn plain_method_use(&self, call: &'a Expr, name: &str, args: &'a [Expr]) -> Option<PlainUse<'a>> {
         if args.iter().any(Expr::is_spread) {
             return None;

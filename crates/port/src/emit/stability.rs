@@ -39,9 +39,14 @@ impl Emitter<'_> {
             return !self.is_changed_by(id, span);
         }
 
+        if expr.is_literal() || self.scopes.path(expr).is_some() {
+            return true;
+        }
+        if self.is_accessor(expr) {
+            return false;
+        }
+
         match &expr.kind {
-            _ if expr.is_literal() || self.scopes.path(expr).is_some() => true,
-            _ if self.is_accessor(expr) => false,
             ExprKind::This => true,
             // An undeclared name is a member of the global object.
             ExprKind::Name(name) => {

@@ -1,6 +1,14 @@
 //! Statements.
+//!
+//! `statements` translates a block in source order, and then moves the declarations that JavaScript hoists. `statement`
+//! puts the comments around one statement, and `statement_code` dispatches on its kind. `effect` handles expressions
+//! that are used as statements, where `a && b()` can become an `if`.
+//!
+//! The `Tail` that is passed down says which construct ends with the statement, so that a final `return` or `break` can
+//! be left out.
 
 use super::Emitter;
+use super::declarations::Hoisting;
 use super::jumps::Tail;
 use crate::names::BREAKPOINT;
 use crate::operator::{BinaryOp, UnaryOp};
@@ -32,7 +40,9 @@ impl<'a> Emitter<'a> {
         for (at, stmt) in body.iter().enumerate() {
             let tail = if Some(at) == last { tail } else { Tail::Nothing };
             let mut part = self.block(|this| this.statement(stmt, tail));
-            if std::ptr::eq(body, self.source.program.body.as_slice()) {
+            let is_top_level = std::ptr::eq(body, self.source.program.body.as_slice());
+            if is_top_level {
+                // The functions that were lifted out of this statement go before it.
                 part.splice(0..0, std::mem::take(&mut self.out.lifted));
             } else {
                 self.lift_functions(&mut part);
@@ -40,6 +50,11 @@ impl<'a> Emitter<'a> {
             parts.push(part);
         }
 
+        self.push_in_hoisted_order(parts, hoisting);
+    }
+
+    /// Adds `parts`, the translation of each statement of a block, along with the declarations that `hoisting` needs.
+    fn push_in_hoisted_order(&mut self, parts: Vec<Block>, hoisting: Hoisting) {
         let mut ordered: Vec<((usize, Rank), Block)> = Vec::with_capacity(parts.len());
         for (before, id) in &hoisting.variables {
             let declaration = self.block(|this| this.push_let(this.plan.name(*id), rhai::Expr::Unit));
@@ -98,7 +113,7 @@ impl<'a> Emitter<'a> {
 
         let temporaries = self.at.temporaries.len();
         let outer_marks = self.out.marks.len();
-        let mut code = self.block(|this| this.code(stmt, tail));
+        let mut code = self.block(|this| this.statement_code(stmt, tail));
         self.at.temporaries.truncate(temporaries);
 
         // Comments inside expressions, and the comments that mark findings, go before the statement.
@@ -115,7 +130,7 @@ impl<'a> Emitter<'a> {
         self.out.block.append(&mut code);
     }
 
-    fn code(&mut self, stmt: &'a Stmt, tail: Tail) {
+    fn statement_code(&mut self, stmt: &'a Stmt, tail: Tail) {
         match &stmt.kind {
             StmtKind::Expr(expr) => self.effect(expr),
             StmtKind::Declare(kind, declarators) => {
@@ -183,7 +198,10 @@ impl<'a> Emitter<'a> {
                 operator,
                 target,
                 value,
-            } => drop(self.compound(*operator, target, value)),
+            } => {
+                // This adds the assignment. The new value, which it returns, is not needed.
+                self.compound(*operator, target, value);
+            }
             ExprKind::Update { by, target, .. } => self.count(target, *by),
             ExprKind::Binary(operator @ (BinaryOp::And | BinaryOp::Or), left, right) => {
                 let test = self.condition(left);
@@ -204,8 +222,13 @@ impl<'a> Emitter<'a> {
             ExprKind::Unary(UnaryOp::Void | UnaryOp::Not, value) => self.effect(value),
             // A literal has no effect. This also drops "use strict".
             _ if expr.is_literal() => {}
-            _ if self.import(expr) || self.callback_loop(expr) => {}
             _ => {
+                // `require(…)` may become an import, and `list.forEach(…)` a loop.
+                let is_emitted = self.import(expr) || self.callback_loop(expr);
+                if is_emitted {
+                    return;
+                }
+
                 // The translation of a function whose result no caller uses may return any value.
                 let is_own = expr
                     .callee()

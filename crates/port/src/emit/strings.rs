@@ -1,4 +1,8 @@
 //! Template strings and concatenation.
+//!
+//! Both are flattened to a list of pieces, which is then written in the form that reads best: as one Rhai template
+//! string, or as a chain of `+` that keeps the line breaks of the source. A value that Rhai would format differently
+//! from JavaScript is wrapped in `js::text`.
 
 use super::Emitter;
 use crate::operator::BinaryOp;
@@ -9,6 +13,7 @@ use crate::types::Kinds;
 /// Maximum source length of a concatenation that becomes a template string; template strings cannot be wrapped.
 const MAX_TEMPLATE_BYTES: usize = 70;
 
+/// An operand of a concatenation, or a text or value of a template string.
 struct Piece {
     value: rhai::Expr,
     /// Whether the value is certainly a string, not merely something that Rhai formats as JavaScript does.
@@ -22,13 +27,15 @@ impl<'a> Emitter<'a> {
     /// A template string, or a chain of `+` with strings.
     pub(super) fn concatenation(&mut self, expr: &'a Expr) -> rhai::Expr {
         let mut pieces = Vec::new();
-        self.add_pieces(expr, false, &mut pieces);
+        let starts_line = false;
+        self.add_pieces(expr, starts_line, &mut pieces);
 
         if self.fits_template(expr, &pieces) {
-            return rhai::Expr::Template(merged(pieces));
+            return rhai::Expr::Template(merge_literals(pieces));
         }
 
-        let mut pieces = joined(pieces).into_iter();
+        let mut pieces = group_into_templates(pieces).into_iter();
+        // The chain has to start with a string, or its first `+` could add two numbers.
         let first = match pieces.next() {
             Some(Piece {
                 value, is_string: true, ..
@@ -69,6 +76,7 @@ impl<'a> Emitter<'a> {
         texts_fit && is_useful
     }
 
+    /// Flattens `expr` and appends it to `pieces`. `starts_line` says whether a line break precedes it in the source.
     fn add_pieces(&mut self, expr: &'a Expr, starts_line: bool, pieces: &mut Vec<Piece>) {
         match &expr.kind {
             ExprKind::Binary(BinaryOp::Add, left, right) if self.types.expr(expr).is(Kinds::STRING) => {
@@ -104,6 +112,7 @@ impl<'a> Emitter<'a> {
         let value_type = self.types.expr(expr);
         Piece {
             value: self.text(expr),
+            // What is not plain text has been converted by `js::text`.
             is_string: value_type.is(Kinds::STRING) || !value_type.is_plain_text(),
             starts_line,
             bytes: expr.span.end - expr.span.start,
@@ -122,7 +131,7 @@ impl<'a> Emitter<'a> {
 }
 
 /// Turns the neighbours on a line into template strings, as long as these stay short.
-fn joined(pieces: Vec<Piece>) -> Vec<Piece> {
+fn group_into_templates(pieces: Vec<Piece>) -> Vec<Piece> {
     let can_join = |piece: &Piece| match &piece.value {
         rhai::Expr::Str(text) => is_verbatim(text) && !text.contains('\n'),
         value => !matches!(value, rhai::Expr::Template(_)),
@@ -148,8 +157,9 @@ fn joined(pieces: Vec<Piece>) -> Vec<Piece> {
             joined.push(Piece {
                 is_string: true,
                 starts_line: group[0].starts_line,
+                // The length is only needed for grouping, which is done.
                 bytes: 0,
-                value: rhai::Expr::Template(merged(group)),
+                value: rhai::Expr::Template(merge_literals(group)),
             });
         }
     }
@@ -164,7 +174,7 @@ fn literal_text(value: &rhai::Expr) -> Option<&str> {
 }
 
 /// Returns the values of the pieces, with adjacent literals merged.
-fn merged(pieces: Vec<Piece>) -> Vec<rhai::Expr> {
+fn merge_literals(pieces: Vec<Piece>) -> Vec<rhai::Expr> {
     let mut values: Vec<rhai::Expr> = Vec::new();
     for piece in pieces {
         match (values.last_mut(), piece.value) {

@@ -1,4 +1,8 @@
 //! `switch`. Cases do not fall through in Rhai, so each case is followed by copies of the cases that it falls into.
+//!
+//! If all cases are distinct literals, the result is Rhai's `switch`, and otherwise a chain of `if … else`. Neither can
+//! be left with `break`. A `break` at the end of a case is dropped, and for any other the whole statement is wrapped in
+//! a loop that runs once.
 
 use foldhash::HashSet;
 
@@ -35,6 +39,7 @@ impl<'a> Emitter<'a> {
             body.extend(self.block(|this| this.push(rhai::StmtKind::Break)));
             self.push_loop(rhai::StmtKind::Loop { test: None, body }, frame);
         } else if body.len() > 1 {
+            // The block keeps the variables that were declared for the `switch` from the code after it.
             self.push(rhai::StmtKind::Block(body));
         } else {
             self.out.block.append(&mut body);
@@ -60,6 +65,8 @@ impl<'a> Emitter<'a> {
         self.out.block.len() > count
     }
 
+    /// Translates the cases. An empty case shares the branch of the next one, and each body is extended by the code
+    /// that it falls into. `exit` is the jump that leaves this `switch`.
     fn branches(&mut self, cases: &'a [Case], exit: Jump) -> Vec<Branch<'a>> {
         let mut branches: Vec<Branch<'a>> = Vec::new();
         let mut next = Branch::default();
@@ -94,6 +101,7 @@ impl<'a> Emitter<'a> {
         branches
     }
 
+    /// Adds Rhai's own `switch`. `subject` is the translation of `value`.
     fn literal_switch(&mut self, value: &Expr, subject: rhai::Expr, mut branches: Vec<Branch<'a>>) {
         // Rhai's `switch` distinguishes characters from strings, and floats from integers
         let is_plain = self.types.expr(value).is(Kinds::INT | Kinds::STRING);
@@ -113,6 +121,7 @@ impl<'a> Emitter<'a> {
         self.push(rhai::StmtKind::Switch { value, cases });
     }
 
+    /// Adds an `if … else if …` that compares `subject`, the translation of `value`, with each case in turn.
     fn chain_of_conditions(&mut self, value: &Expr, subject: rhai::Expr, branches: Vec<Branch<'a>>) {
         let is_fixed = value.is_literal() || self.is_constant_name(value);
         let subject = if is_fixed {
@@ -128,6 +137,7 @@ impl<'a> Emitter<'a> {
                 otherwise.clone_from(&branch.body);
             }
             let tests = branch.tests.iter().map(|test| match value.kind {
+                // In `switch (true)`, the cases are conditions already.
                 ExprKind::Bool(true) if self.types.expr(test).is(Kinds::BOOL) => self.condition(test),
                 _ => self.strict_equality(value, subject.clone(), test),
             });
@@ -136,6 +146,7 @@ impl<'a> Emitter<'a> {
             }
         }
 
+        // Build the chain from its end: each `if` becomes the `else` of the one before it.
         for (test, then) in conditions.into_iter().rev() {
             otherwise = self.block(|this| this.push(rhai::StmtKind::If { test, then, otherwise }));
         }

@@ -18,7 +18,16 @@ pub(crate) struct SyntaxError {
 }
 
 /// Describes the first error of source code that has one. `fallback` is the offset of the first error node.
-pub(super) fn first_error(mut parser: Parser, source: &str, fallback: usize) -> SyntaxError {
+pub(super) fn first_error(parser: Parser, source: &str, fallback: usize) -> SyntaxError {
+    let offset = recovery_offset(parser, source).unwrap_or(fallback);
+    unexpected_token_error(source, offset)
+}
+
+/// Parses `source` and returns the furthest offset that the parser has reached before its first error recovery.
+///
+/// tree-sitter follows several readings of the text, called versions, and pauses those that fail. It logs
+/// `resume version` when it has to go on with a failed one.
+fn recovery_offset(mut parser: Parser, source: &str) -> Option<usize> {
     let point = Rc::new(Cell::new(None));
     let has_given_up = Cell::new(false);
     let logged = Rc::clone(&point);
@@ -26,8 +35,12 @@ pub(super) fn first_error(mut parser: Parser, source: &str, fallback: usize) -> 
         if line.starts_with("resume version") {
             has_given_up.set(true);
         }
-        if kind == LogType::Parse && !has_given_up.get() {
-            logged.set(logged.get().max(point_in(line)));
+        if kind == LogType::Parse
+            && !has_given_up.get()
+            && let Some(current) = point_in(line)
+        {
+            let furthest = logged.get().unwrap_or(current);
+            logged.set(Some(current.max(furthest)));
         }
     })));
     parser.parse(source, None);
@@ -36,10 +49,7 @@ pub(super) fn first_error(mut parser: Parser, source: &str, fallback: usize) -> 
         let before: usize = source.split_inclusive('\n').take(row).map(str::len).sum();
         before + column
     });
-    unexpected(
-        source,
-        offset.filter(|at| source.is_char_boundary(*at)).unwrap_or(fallback),
-    )
+    offset.filter(|at| source.is_char_boundary(*at))
 }
 
 /// Reads row and column from `process version:0, …, row:3, col:7`.
@@ -53,13 +63,13 @@ fn point_in(line: &str) -> Option<(usize, usize)> {
 }
 
 /// The error for the first token from `offset` on.
-fn unexpected(source: &str, offset: usize) -> SyntaxError {
+fn unexpected_token_error(source: &str, offset: usize) -> SyntaxError {
     if let Some(quote) = unclosed_string(source, offset) {
         let message = "Invalid or unexpected token: this string is not terminated".to_owned();
         return SyntaxError { offset: quote, message };
     }
 
-    let rest = without_comments(&source[offset..]);
+    let rest = skip_comments(&source[offset..]);
     let word_end = rest.find(|letter: char| !letter.is_alphanumeric() && !"_$".contains(letter));
     let word = &rest[..word_end.unwrap_or(rest.len())];
     let operator = &rest[..rest.len() - rest.trim_start_matches(['=', '<', '>', '&', '|', '?', '*']).len()];
@@ -87,7 +97,10 @@ fn unclosed_string(source: &str, end: usize) -> Option<usize> {
     let mut letters = source[start..end].char_indices();
     while let Some((at, letter)) = letters.next() {
         match (letter, open) {
-            ('\\', _) => drop(letters.next()),
+            ('\\', _) => {
+                // Skip the escaped character, which may be a quote.
+                letters.next();
+            }
             ('/', None) if source[start + at..].starts_with("//") => return None,
             ('"' | '\'', None) => open = Some((start + at, letter)),
             (_, Some((_, quote))) if letter == quote => open = None,
@@ -102,7 +115,8 @@ fn unclosed_string(source: &str, end: usize) -> Option<usize> {
     open.map(|(at, _)| at)
 }
 
-fn without_comments(mut text: &str) -> &str {
+/// Skips the white space and the comments at the start of `text`.
+fn skip_comments(mut text: &str) -> &str {
     loop {
         text = text.trim_start();
         let end = match text.get(..2) {

@@ -1,8 +1,11 @@
 //! Expressions.
+//!
+//! This is the part of `AstBuilder` that converts expressions, and decodes the escapes in strings and templates. The
+//! parent module explains the grammar's terms, and the fallbacks for missing fields.
 
 use super::{
-    AstBuilder, FlatNode, ITERATOR_KEY, first_named, intrinsic, is_comment, is_iterator_symbol, method_kind, named,
-    span,
+    AstBuilder, FlatNode, ITERATOR_KEY, first_named, intrinsic, is_comment, is_iterator_symbol, method_kind,
+    named_children, span,
 };
 use crate::operator::{BinaryOp, UnaryOp};
 use crate::syntax::{Expr, ExprKind, Intrinsic, Key, MemberKind, Part, Property, Span};
@@ -20,7 +23,7 @@ pub(super) enum Escapes {
 
 impl AstBuilder<'_> {
     /// Converts an optional expression. A missing one becomes `undefined`.
-    pub(super) fn optional(&self, node: Option<FlatNode<'_>>) -> Expr {
+    pub(super) fn expr_or_undefined(&self, node: Option<FlatNode<'_>>) -> Expr {
         node.map_or(
             Expr {
                 kind: ExprKind::Undefined,
@@ -40,8 +43,9 @@ impl AstBuilder<'_> {
         }
     }
 
+    /// Converts `(inner)`. Our tree has no parentheses; where they matter, a sequence of one item stands for them.
     fn parenthesized(&self, node: FlatNode<'_>) -> Expr {
-        let inner = self.optional(first_named(node));
+        let inner = self.expr_or_undefined(first_named(node));
 
         // In `(a?.b).c`, the parentheses end the chain that `?.` skips.
         let is_continued = node.parent().is_some_and(|parent| {
@@ -67,7 +71,7 @@ impl AstBuilder<'_> {
     }
 
     pub(super) fn expr_kind(&self, node: FlatNode<'_>) -> ExprKind {
-        let boxed = |field| Box::new(self.optional(node.child_by_field_name(field)));
+        let operand = |field| Box::new(self.expr_or_undefined(node.child_by_field_name(field)));
         let optional = node.child_by_field_name("optional_chain").is_some();
 
         match node.kind() {
@@ -96,48 +100,54 @@ impl AstBuilder<'_> {
                     .map(|item| item.map(|item| self.expr(item)))
                     .collect(),
             ),
-            "object" => ExprKind::Object(named(node).into_iter().map(|child| self.property(child)).collect()),
+            "object" => ExprKind::Object(
+                named_children(node)
+                    .into_iter()
+                    .map(|child| self.property(child))
+                    .collect(),
+            ),
             "function_expression" | "arrow_function" | "generator_function" => {
                 ExprKind::Function(Box::new(self.function(node)))
             }
             "class" => ExprKind::Class(Box::new(self.class(node))),
             "unary_expression" => match UnaryOp::from_symbol(operator(node)) {
-                Some(operator) => ExprKind::Unary(operator, boxed("argument")),
+                Some(operator) => ExprKind::Unary(operator, operand("argument")),
                 None => ExprKind::Unsupported(UNKNOWN_OPERATOR),
             },
             "binary_expression" => match BinaryOp::from_symbol(operator(node)) {
-                Some(operator) => ExprKind::Binary(operator, boxed("left"), boxed("right")),
+                Some(operator) => ExprKind::Binary(operator, operand("left"), operand("right")),
                 None => ExprKind::Unsupported(UNKNOWN_OPERATOR),
             },
             "ternary_expression" => {
-                ExprKind::Conditional(boxed("condition"), boxed("consequence"), boxed("alternative"))
+                ExprKind::Conditional(operand("condition"), operand("consequence"), operand("alternative"))
             }
             "update_expression" => ExprKind::Update {
                 by: if operator(node) == "++" { 1 } else { -1 },
+                // The operator is the only child that is not named.
                 prefix: node.children().next().is_some_and(|first| !first.is_named()),
-                target: boxed("argument"),
+                target: operand("argument"),
             },
             "assignment_expression" => ExprKind::Assign {
                 target: Box::new(self.pattern_field(node, "left")),
-                value: boxed("right"),
+                value: operand("right"),
             },
             "augmented_assignment_expression" => match compound_operator(node) {
                 Some(operator) => ExprKind::Compound {
                     operator,
-                    target: boxed("left"),
-                    value: boxed("right"),
+                    target: operand("left"),
+                    value: operand("right"),
                 },
                 None => ExprKind::Unsupported(UNKNOWN_OPERATOR),
             },
             "member_expression" => ExprKind::Member {
-                object: boxed("object"),
+                object: operand("object"),
                 name: node
                     .child_by_field_name("property")
                     .map(|name| self.member_name(name))
                     .unwrap_or_default(),
                 optional,
             },
-            "subscript_expression" => match (boxed("object"), boxed("index")) {
+            "subscript_expression" => match (operand("object"), operand("index")) {
                 (object, index) if is_iterator_symbol(&index) => ExprKind::Member {
                     object,
                     name: ITERATOR_KEY.to_owned(),
@@ -152,21 +162,21 @@ impl AstBuilder<'_> {
             "call_expression" => {
                 let args = node.child_by_field_name("arguments");
                 if let Some(template) = args.filter(|args| args.kind() == "template_string") {
-                    return self.tagged_template(boxed("function"), template);
+                    return self.tagged_template(operand("function"), template);
                 }
                 ExprKind::Call {
-                    callee: boxed("function"),
+                    callee: operand("function"),
                     args: self.args(args),
                     optional,
                 }
             }
             "new_expression" => ExprKind::New {
-                callee: boxed("constructor"),
+                callee: operand("constructor"),
                 args: self.args(node.child_by_field_name("arguments")),
             },
-            "spread_element" => ExprKind::Spread(Box::new(self.optional(first_named(node)))),
+            "spread_element" => ExprKind::Spread(Box::new(self.expr_or_undefined(first_named(node)))),
             "sequence_expression" => {
-                ExprKind::Sequence(named(node).into_iter().map(|child| self.expr(child)).collect())
+                ExprKind::Sequence(named_children(node).into_iter().map(|child| self.expr(child)).collect())
             }
             "await_expression" => ExprKind::Unsupported("await"),
             "yield_expression" => {
@@ -176,24 +186,25 @@ impl AstBuilder<'_> {
                 } else {
                     Intrinsic::Yield
                 };
-                intrinsic(kind, span(node), self.optional(first_named(node)))
+                intrinsic(kind, span(node), self.expr_or_undefined(first_named(node)))
             }
             _ => ExprKind::Unsupported("this expression"),
         }
     }
 
     pub(super) fn args(&self, node: Option<FlatNode<'_>>) -> Vec<Expr> {
-        node.map(named)
+        node.map(named_children)
             .unwrap_or_default()
             .into_iter()
             .map(|arg| self.expr(arg))
             .collect()
     }
 
+    /// Converts a member of an object literal: `...a`, `a() {}`, `a: 1`, or else the shorthand `a`.
     pub(super) fn property(&self, node: FlatNode<'_>) -> Property {
         let span = span(node);
         match node.kind() {
-            "spread_element" => Property::Spread(self.optional(first_named(node))),
+            "spread_element" => Property::Spread(self.expr_or_undefined(first_named(node))),
             "method_definition" => {
                 let (kind, _) = method_kind(node);
                 let key = self.key_field(node, "name");
@@ -205,7 +216,7 @@ impl AstBuilder<'_> {
             }
             "pair" => {
                 let key = self.key_field(node, "key");
-                let value = self.optional(node.child_by_field_name("value"));
+                let value = self.expr_or_undefined(node.child_by_field_name("value"));
                 Property::Value {
                     key,
                     kind: MemberKind::Field,
@@ -258,6 +269,7 @@ impl AstBuilder<'_> {
             return ExprKind::Template(self.template(template, Escapes::Raw));
         }
 
+        // The tag gets one string before, between and after the values, even where that string is empty.
         let mut strings = vec![String::new()];
         let mut values = Vec::new();
         for part in self.template(template, Escapes::Decoded) {
@@ -295,12 +307,13 @@ impl AstBuilder<'_> {
         }
     }
 
+    /// Splits a template string into texts and values. Adjacent texts are joined into one part.
     pub(super) fn template(&self, node: FlatNode<'_>, escapes: Escapes) -> Vec<Part> {
         let mut parts = Vec::new();
         for part in node.children().filter(|part| part.is_named()) {
             let text = match part.kind() {
                 "template_substitution" => {
-                    parts.push(Part::Value(self.optional(first_named(part))));
+                    parts.push(Part::Value(self.expr_or_undefined(first_named(part))));
                     continue;
                 }
                 "escape_sequence" if escapes == Escapes::Decoded => self.escape_sequence(part),

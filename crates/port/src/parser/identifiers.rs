@@ -3,7 +3,7 @@
 use agencysh_js::objects::private_members;
 
 use super::expressions::unescape;
-use super::{AstBuilder, FlatNode, named};
+use super::{AstBuilder, FlatNode, named_children};
 
 impl AstBuilder<'_> {
     /// The name that an identifier stands for: `\u0061b` and `\u{61}b` are `ab`.
@@ -11,6 +11,7 @@ impl AstBuilder<'_> {
         let mut parts = self.source[node.byte_range()].split('\\');
         let mut name = parts.next().unwrap_or_default().to_owned();
         for part in parts {
+            // Each part starts with an escape, which ends at its brace or after four digits.
             let length = part.find('}').map_or("u0000".len(), |brace| brace + 1);
             let (escape, rest) = part.split_at_checked(length).unwrap_or((part, ""));
             name.push_str(&unescape(escape));
@@ -31,13 +32,14 @@ impl AstBuilder<'_> {
         let class = body.and_then(|body| body.parent()).unwrap_or(node);
         let owner = match class.child_by_field_name("name") {
             Some(owner) => self.identifier(owner),
+            // An anonymous class is identified by its offset.
             None => class.byte_range().start.to_string(),
         };
         private_members::key(&owner, &name)
     }
 
     fn declares_member(&self, body: FlatNode<'_>, name: &str) -> bool {
-        named(body).into_iter().any(|member| {
+        named_children(body).into_iter().any(|member| {
             let key = member
                 .child_by_field_name("name")
                 .or_else(|| member.child_by_field_name("property"));

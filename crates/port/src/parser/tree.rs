@@ -32,6 +32,7 @@ static GRAMMAR: LazyLock<Grammar> = LazyLock::new(|| {
     let field = |id| language.field_name_for_id(id).unwrap_or_default();
     Grammar {
         kinds: (0..).take(language.node_kind_count()).map(kind).collect(),
+        // Field ids start at 1. Id 0 means "no field", and gets an empty name.
         fields: (0..).take(language.field_count() + 1).map(field).collect(),
     }
 });
@@ -44,6 +45,7 @@ struct FlatEntry {
     /// Its field in the parent; 0 if it has none.
     field: u16,
     bytes: Range<usize>,
+    /// The index of its parent. The root, at index 0, refers to itself.
     parent: usize,
     /// The index after its last descendant.
     end: usize,
@@ -73,6 +75,7 @@ impl FlatTree {
                 field: cursor.field_id().map_or(0, u16::from),
                 bytes: node.byte_range(),
                 parent: ancestors.last().copied().unwrap_or(0),
+                // This is right for a leaf. For other nodes it is corrected when the walk leaves them.
                 end: entries.len() + 1,
             });
 

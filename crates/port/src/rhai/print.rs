@@ -2,6 +2,9 @@
 //!
 //! To learn whether something fits, it is printed with a *probe*: a printer that breaks only where it must, and stops
 //! at the end of its first line.
+//!
+//! A probe runs the same methods as the real printer, and stops by returning `ProbeStop` through them. That is the only
+//! reason why they return a `Result`.
 
 use super::text::{comment, is_verbatim, quoted, raw};
 use super::{Block, Expr, Item, Items, Link, Stmt, StmtKind};
@@ -41,8 +44,10 @@ struct ScriptPrinter {
     text: String,
     /// The JavaScript line number for each output line so far.
     lines: Vec<Line>,
+    /// The JavaScript line of the code that is being printed.
     line: Line,
     column: usize,
+    /// The level of indentation.
     depth: usize,
     /// Columns for the brackets and the semicolon that will follow on this line.
     reserved: usize,
@@ -63,6 +68,7 @@ enum ProbeStop {
 type PrintResult = Result<(), ProbeStop>;
 
 impl ScriptPrinter {
+    /// Appends text without line breaks, and indents it if it is the first on its line.
     fn write(&mut self, text: &str) -> PrintResult {
         // Without indentation, writing an empty string would record the start of this line twice.
         if text.is_empty() && self.depth == 0 {
@@ -90,6 +96,7 @@ impl ScriptPrinter {
         if self.is_probe {
             return Err(ProbeStop::EndOfLine);
         }
+        // An empty line has not been recorded by `begin_line`.
         if self.text.ends_with('\n') {
             self.lines.push(self.line);
         }
@@ -108,6 +115,7 @@ impl ScriptPrinter {
         let mut probe = Self {
             column,
             is_probe: true,
+            // The probe continues the current line. This dummy entry keeps `write` from beginning a new one.
             lines: vec![0],
             ..Self::default()
         };
@@ -132,6 +140,7 @@ impl ScriptPrinter {
         printed
     }
 
+    /// Prints each statement on its own line. Blank lines are merged, and dropped at both ends of the block.
     fn statements(&mut self, block: &[Stmt]) -> PrintResult {
         let mut previous: Option<&Stmt> = None;
         let mut follows_blank = false;
@@ -171,7 +180,9 @@ impl ScriptPrinter {
             StmtKind::Comment(text) => self.write(&comment(text)),
             StmtKind::Import { path, alias } => self.write(&format!("import {} as {alias};", quoted(path))),
             StmtKind::Export { local, name } => self.write(&format!("export {local} as {name};")),
-            StmtKind::Declare { keywords, name, value } => self.terminated(&format!("{keywords} {name} = "), value),
+            StmtKind::Declare { keywords, name, value } => {
+                self.expr_with_semicolon(&format!("{keywords} {name} = "), value)
+            }
             StmtKind::Function {
                 is_private,
                 title,
@@ -194,13 +205,13 @@ impl ScriptPrinter {
                 value,
             } => {
                 self.expr(target, OPEN)?;
-                self.terminated(&format!(" {operator} "), value)
+                self.expr_with_semicolon(&format!(" {operator} "), value)
             }
-            StmtKind::Effect { expr, .. } => self.terminated("", expr),
+            StmtKind::Effect { expr, .. } => self.expr_with_semicolon("", expr),
             StmtKind::Value(value) => self.expr(value, OPEN),
-            StmtKind::Return(Some(value)) => self.terminated("return ", value),
+            StmtKind::Return(Some(value)) => self.expr_with_semicolon("return ", value),
             StmtKind::Return(None) => self.write("return;"),
-            StmtKind::Throw(value) => self.terminated("throw ", value),
+            StmtKind::Throw(value) => self.expr_with_semicolon("throw ", value),
             StmtKind::Break => self.write("break;"),
             StmtKind::Continue => self.write("continue;"),
             StmtKind::Block(body) => self.block("", body),
@@ -235,7 +246,7 @@ impl ScriptPrinter {
         }
     }
 
-    fn terminated(&mut self, before: &str, value: &Expr) -> PrintResult {
+    fn expr_with_semicolon(&mut self, before: &str, value: &Expr) -> PrintResult {
         self.write(before)?;
         self.expr(value, OPEN)?;
         self.write(";")
@@ -358,6 +369,7 @@ impl ScriptPrinter {
                     }
                 };
                 self.expr(left, minimum(left, precedence(expr)))?;
+                // Operators group to the left, so a right operand of the same precedence needs parentheses.
                 self.right_operand(operator, right, minimum(right, precedence(expr) + 1), *starts_line)
             }
             Expr::If { .. } => self.choice(expr, self.fits(|probe| probe.choice(expr, true))),
@@ -379,6 +391,8 @@ impl ScriptPrinter {
         self.write(")")
     }
 
+    /// Prints an operator and its right operand, on a new line if the original has one or if they do not fit. A range
+    /// is never broken.
     fn right_operand(&mut self, operator: &str, right: &Expr, minimum: u8, starts_line: bool) -> PrintResult {
         if operator.starts_with("..") {
             self.write(operator)?;
@@ -406,6 +420,7 @@ impl ScriptPrinter {
         printed
     }
 
+    /// Prints a chain from its first object on. It may leave `self.depth` raised, which `chain` undoes.
     fn links(&mut self, expr: &Expr, depth: usize) -> PrintResult {
         let Expr::Link { object, link, optional } = expr else {
             // Rhai would read the dot after a number as a decimal point.
@@ -526,6 +541,7 @@ impl ScriptPrinter {
         Ok(())
     }
 
+    /// Prints a list in brackets. It is broken if it is too long, or if the original has line breaks or comments in it.
     fn items(&mut self, open: &str, items: &Items, close: &str) -> PrintResult {
         self.write(open)?;
         if self.break_at == Some(address(items)) {
@@ -533,15 +549,15 @@ impl ScriptPrinter {
         }
 
         let has_layout = !items.last_comments.is_empty() || items.items.iter().any(has_layout);
-        if !has_layout && self.fits_joined(items, close) {
-            self.joined(items, close)
+        if !has_layout && self.fits_on_one_line(items, close) {
+            self.items_on_one_line(items, close)
         } else {
-            self.broken(items, has_layout, close)
+            self.items_on_several_lines(items, has_layout, close)
         }
     }
 
-    fn fits_joined(&self, items: &Items, close: &str) -> bool {
-        if items.items.is_empty() || self.fits(|probe| probe.joined(items, close)) {
+    fn fits_on_one_line(&self, items: &Items, close: &str) -> bool {
+        if items.items.is_empty() || self.fits(|probe| probe.items_on_one_line(items, close)) {
             return true;
         }
 
@@ -549,11 +565,11 @@ impl ScriptPrinter {
         let Some(inner) = last_bracket(items) else { return false };
         self.fits(|probe| {
             probe.break_at = Some(address(inner));
-            probe.joined(items, close)
+            probe.items_on_one_line(items, close)
         })
     }
 
-    fn joined(&mut self, items: &Items, close: &str) -> PrintResult {
+    fn items_on_one_line(&mut self, items: &Items, close: &str) -> PrintResult {
         let padding = if close == "}" && !items.items.is_empty() {
             " "
         } else {
@@ -571,7 +587,8 @@ impl ScriptPrinter {
     }
 
     /// Prints items over several lines. With `has_layout`, the line breaks follow the original.
-    fn broken(&mut self, items: &Items, has_layout: bool, close: &str) -> PrintResult {
+    fn items_on_several_lines(&mut self, items: &Items, has_layout: bool, close: &str) -> PrintResult {
+        // Short values fill their lines, while other items get one line each.
         let is_data = items
             .items
             .iter()
@@ -579,6 +596,7 @@ impl ScriptPrinter {
         let shares_lines = has_layout || is_data;
 
         let line = self.line;
+        // Indent by one level, and keep one column free for the comma.
         self.nested(1, 1, |this| {
             let mut is_line_full = true;
             for (at, item) in items.items.iter().enumerate() {
@@ -645,6 +663,7 @@ fn precedence(expr: &Expr) -> u8 {
             ".." | "..=" => 140,
             "+" | "-" => 150,
             "**" => 190,
+            // `*`, `/` and `%`
             _ => 180,
         },
         _ => ATOM,

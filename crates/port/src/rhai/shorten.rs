@@ -27,34 +27,34 @@ pub(crate) fn shorten(block: &mut [Stmt]) {
                 value,
                 ..
             } => {
-                initializer(value, name);
+                shorten_initializer(value, name);
             }
             StmtKind::Assign { target, value, .. } => {
-                expr(target);
-                expr(value);
+                shorten_expr(target);
+                shorten_expr(value);
             }
             StmtKind::Effect { expr: value, .. }
             | StmtKind::Value(value)
             | StmtKind::Return(Some(value))
-            | StmtKind::Throw(value) => expr(value),
+            | StmtKind::Throw(value) => shorten_expr(value),
             StmtKind::Function { body, .. } | StmtKind::Block(body) | StmtKind::Loop { test: None, body } => {
                 shorten(body);
             }
             StmtKind::If { test, then, otherwise } => {
-                condition(test);
+                shorten_condition(test);
                 shorten(then);
                 shorten(otherwise);
             }
             StmtKind::Loop { test: Some(test), body } | StmtKind::DoWhile { body, test } => {
-                condition(test);
+                shorten_condition(test);
                 shorten(body);
             }
             StmtKind::For { list, body, .. } => {
-                expr(list);
+                shorten_expr(list);
                 shorten(body);
             }
             StmtKind::Switch { value, cases } => {
-                expr(value);
+                shorten_expr(value);
                 cases.iter_mut().for_each(|(_, body)| shorten(body));
             }
             StmtKind::Try { body, handler, .. } => {
@@ -66,88 +66,90 @@ pub(crate) fn shorten(block: &mut [Stmt]) {
     }
 }
 
-fn expr(value: &mut Expr) {
-    initializer(value, "");
+/// Shortens an expression that is not the value of a variable or key.
+fn shorten_expr(value: &mut Expr) {
+    let no_owner = "";
+    shorten_initializer(value, no_owner);
 }
 
 /// Shortens the value of a variable or key. The runtime names a plain closure after that `owner`.
-fn initializer(value: &mut Expr, owner: &str) {
+fn shorten_initializer(value: &mut Expr, owner: &str) {
     match value {
         Expr::Annotated(call, fact) => {
             *value = short_form(std::mem::replace(call, Expr::Unit), fact, owner);
-            expr(value);
+            shorten_expr(value);
         }
         Expr::Call { function, args } if function == "js::variadic" || function == "js::constructor" => {
             args.items
                 .iter_mut()
-                .for_each(|item| initializer(&mut item.value, owner));
+                .for_each(|item| shorten_initializer(&mut item.value, owner));
         }
         Expr::Call { function, args } if function == "js::error" => match args.items.first_mut() {
             Some(Item {
                 value: Expr::Template(parts),
                 ..
             }) => {
-                parts.iter_mut().for_each(expr);
+                parts.iter_mut().for_each(shorten_expr);
                 remove_conversions(parts);
             }
-            _ => items(args),
+            _ => shorten_items(args),
         },
-        Expr::Call { args: parts, .. } | Expr::Array(parts) | Expr::Map(parts) => items(parts),
+        Expr::Call { args: parts, .. } | Expr::Array(parts) | Expr::Map(parts) => shorten_items(parts),
         Expr::Template(parts) => {
-            parts.iter_mut().for_each(expr);
-            if parts.iter_mut().filter_map(converted).count() > 1 {
+            parts.iter_mut().for_each(shorten_expr);
+            if parts.iter_mut().filter_map(text_argument).count() > 1 {
                 remove_conversions(parts);
                 *value = js("text", [std::mem::replace(value, Expr::Unit)]);
             }
         }
         Expr::Link { object, link, .. } => {
-            expr(object);
+            shorten_expr(object);
             match link {
                 Link::Member(_) => {}
-                Link::Index(key) => expr(key),
-                Link::Method { args, .. } => items(args),
+                Link::Index(key) => shorten_expr(key),
+                Link::Method { args, .. } => shorten_items(args),
             }
         }
-        Expr::Unary("!", inner) => condition(inner),
-        Expr::Unary(_, inner) | Expr::Closure { body: inner, .. } => expr(inner),
+        Expr::Unary("!", inner) => shorten_condition(inner),
+        Expr::Unary(_, inner) | Expr::Closure { body: inner, .. } => shorten_expr(inner),
         Expr::Binary {
             operator, left, right, ..
         } => {
             let operand = if matches!(*operator, "&&" | "||") {
-                condition
+                shorten_condition
             } else {
-                expr
+                shorten_expr
             };
             operand(left);
             operand(right);
         }
         Expr::If { test, then, otherwise } => {
-            condition(test);
-            expr(then);
-            expr(otherwise);
+            shorten_condition(test);
+            shorten_expr(then);
+            shorten_expr(otherwise);
         }
         Expr::Block { body, .. } => shorten(body),
         _ => {}
     }
 }
 
-fn items(parts: &mut Items) {
+fn shorten_items(parts: &mut Items) {
     for item in &mut parts.items {
-        initializer(&mut item.value, item.key.as_deref().unwrap_or_default());
+        shorten_initializer(&mut item.value, item.key.as_deref().unwrap_or_default());
     }
 }
 
-/// For the template in a call that converts its values itself.
+/// Replaces each `js::text(x)` among the parts of a template with `x`, for a call that converts the values itself.
 fn remove_conversions(parts: &mut [Expr]) {
     for part in parts {
-        if let Some(inner) = converted(part) {
+        if let Some(inner) = text_argument(part) {
             *part = std::mem::replace(inner, Expr::Unit);
         }
     }
 }
 
 /// Returns `x` for `js::text(x)`.
-fn converted(part: &mut Expr) -> Option<&mut Expr> {
+fn text_argument(part: &mut Expr) -> Option<&mut Expr> {
     match part {
         Expr::Call { function, args }
             if function == "js::text" && !matches!(args.items[0].value, Expr::Template(_)) =>
@@ -160,8 +162,13 @@ fn converted(part: &mut Expr) -> Option<&mut Expr> {
 
 /// Returns the form for a reader, which is the `exact` one if the `fact` is of no use here.
 fn short_form(exact: Expr, fact: &Fact, owner: &str) -> Expr {
+    // This fact helps only in a condition, where `shorten_condition` has applied it already.
+    if *fact == Fact::BuiltInPredicate {
+        return exact;
+    }
+
+    // Each short form is built around the first argument of the `js` call. Only a pointer comes without such a call.
     let (first, mut rest) = match exact {
-        _ if *fact == Fact::BuiltInPredicate => return exact,
         Expr::Call { function, mut args } if function.starts_with("js::") => (args.items.remove(0).value, args),
         pointer => (pointer, Items::default()),
     };
@@ -179,6 +186,7 @@ fn short_form(exact: Expr, fact: &Fact, owner: &str) -> Expr {
 /// Returns the closure or class from a call of `js::function`, with its origin only if that is needed.
 fn short_function(mut function: Expr, needs: &FunctionNeeds, owner: &str) -> Expr {
     let is_plain = if let Expr::Closure { params, .. } = &mut function {
+        // Drop `function__`, the extra first parameter of the exact form. `described` adds it again if it is needed.
         params.remove(0);
 
         // The key in a class may begin with a word such as `static`. Nothing sees the name of a constructor.
@@ -198,12 +206,12 @@ fn short_function(mut function: Expr, needs: &FunctionNeeds, owner: &str) -> Exp
 }
 
 /// Shortens an expression in a place where Rhai accepts only a boolean.
-fn condition(test: &mut Expr) {
+fn shorten_condition(test: &mut Expr) {
     if let Expr::Annotated(call, Fact::BuiltInPredicate) = test
         && let Expr::Call { args, .. } = &mut **call
         && matches!(args.items[0].value, Expr::Link { .. })
     {
         *test = args.items.swap_remove(0).value;
     }
-    expr(test);
+    shorten_expr(test);
 }

@@ -60,6 +60,7 @@ impl Constructors {
         found
     }
 
+    /// Records a constructor that is no declared variable, and so ends the trace.
     fn add_value(&mut self, value: &Expr) {
         match &value.kind {
             // An undeclared name is a member of the global object.
@@ -82,6 +83,7 @@ impl<'a> Scopes<'a> {
         if self.constructors.functions.contains(&function.span) {
             return true;
         }
+        // The untraced constructor may be any function that is used other than by calling it.
         if self.constructors.has_unknown && !function.arrow {
             return self.call_exprs(function).is_none();
         }

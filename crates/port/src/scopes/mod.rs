@@ -2,6 +2,10 @@
 //!
 //! This file defines the result, and `builder` computes it. A binding also records what it requires or exports, so this
 //! module and the modules that handle requires and exports refer to each other.
+//!
+//! A *binding* is a declared name, with its uses and the sources of its values. The syntax tree has neither ids nor
+//! links to parents, so names are identified by their byte offset (`at`), and expressions and functions by their
+//! address.
 
 mod builder;
 mod constructors;
@@ -118,6 +122,7 @@ impl<'a> Binding<'a> {
 
 #[derive(Debug, Default)]
 pub(crate) struct FunctionInfo<'a> {
+    /// `None` for `FILE`.
     pub(crate) function: Option<&'a Function>,
     /// The function as an expression; declarations and methods have none.
     pub(crate) expr: Option<&'a Expr>,
@@ -128,9 +133,11 @@ pub(crate) struct FunctionInfo<'a> {
     /// The `this` expressions that belong to it, including those of its arrow functions.
     pub(crate) this_exprs: Vec<&'a Expr>,
     pub(crate) uses_arguments: bool,
+    /// The value of each `return`, or `None` for one without a value.
     pub(crate) returns: Vec<Option<&'a Expr>>,
 }
 
+/// The construct that an expression is a direct part of.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Parent<'a> {
     Expr(&'a Expr),
@@ -146,6 +153,8 @@ pub(crate) enum Parent<'a> {
     Other,
 }
 
+/// All that is known about the names of one file. `Scopes::of` fills in what the syntax tree shows. The fields about
+/// other files, the installation and the session are set afterwards.
 #[derive(Debug, Default)]
 pub(crate) struct Scopes<'a> {
     pub(crate) bindings: Vec<Binding<'a>>,
@@ -260,6 +269,7 @@ impl<'a> Scopes<'a> {
     /// Returns whether a name is declared outside of functions and blocks.
     pub(crate) fn is_top_level(&self, id: BindingId) -> bool {
         let binding = &self.bindings[id];
+        // The builder lets the file's block end after the last statement, which no other block does.
         binding.function == FILE && binding.block.end > self.statements.last().map_or(0, |last| last.span.end)
     }
 
@@ -371,6 +381,8 @@ impl<'a> Scopes<'a> {
         is_constructor || binding.uses().any(|expr| self.is_used_as_class(expr))
     }
 
+    /// Returns whether this use of a function treats it as an object: it follows `new`, `instanceof` or `extends`, its
+    /// `prototype` is read, or one of its members is written.
     pub(crate) fn is_used_as_class(&self, expr: &Expr) -> bool {
         match (self.parent(expr), self.member_of(expr)) {
             (_, Some(member)) => matches!(member.member(), Some((_, "prototype"))) || self.is_written(member),
@@ -559,6 +571,7 @@ impl<'a> Scopes<'a> {
     }
 }
 
+/// Returns the expressions that start within `span`. `sorted` must be ordered by start offset.
 fn starting_in<'a>(sorted: &[&'a Expr], span: Span) -> impl Iterator<Item = &'a Expr> {
     let first = sorted.partition_point(|expr| expr.span.start < span.start);
     sorted[first..]

@@ -77,9 +77,11 @@ impl Scopes<'_> {
     }
 }
 
+/// Returns whether `user`, the parent of `value`, tests it, as `!value` and `value === undefined` do.
 fn is_test_of(user: &Expr, value: &Expr) -> bool {
     use BinaryOp::{And, Coalesce, Eq, Instanceof, Ne, Or, StrictEq, StrictNe};
 
+    // An optional link, as in `value?.name`, tests its object.
     if let Some((object, true)) = user.link() {
         return std::ptr::eq(object, value);
     }

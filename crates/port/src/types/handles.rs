@@ -30,7 +30,9 @@ impl Types<'_> {
         Some(module)
     }
 
-    fn kind_of(&self, expr: &Expr, variables: usize) -> Option<HandleKind> {
+    /// Returns the kind of handle that an expression yields, if the signatures on the way to it tell. At most
+    /// `variables_left` variables are followed, which also ends cycles.
+    fn kind_of(&self, expr: &Expr, variables_left: usize) -> Option<HandleKind> {
         if let Some(Path::Member(module, name)) = self.scopes.path(expr) {
             return match module.member(&name) {
                 Some(ModuleMember::Getter(getter)) => result_of(getter),
@@ -40,40 +42,42 @@ impl Types<'_> {
         }
 
         match &expr.kind {
-            ExprKind::Index { object, .. } => self.element_of(object, variables),
+            ExprKind::Index { object, .. } => self.element_of(object, variables_left),
             ExprKind::Call { callee, .. } => match (self.scopes.path(callee), callee.member()) {
                 (Some(Path::Member(module, name)), _) => match module.member(&name)? {
                     ModuleMember::Function(function) => result_of(function),
                     _ => None,
                 },
                 (_, Some((list, "filter" | "slice"))) => self
-                    .kind_of(list, variables)
+                    .kind_of(list, variables_left)
                     .filter(|kind| matches!(kind, HandleKind::ListOf(_))),
-                (_, Some((list, "find"))) => self.element_of(list, variables),
-                (_, Some((object, name))) => match self.member_of(object, name, variables)? {
+                (_, Some((list, "find"))) => self.element_of(list, variables_left),
+                (_, Some((object, name))) => match self.member_of(object, name, variables_left)? {
                     ModuleMember::Function(function) | ModuleMember::Getter(function) => result_of(&function),
                     _ => None,
                 },
                 _ => None,
             },
-            ExprKind::Member { object, name, .. } => match self.member_of(object, name, variables)? {
+            ExprKind::Member { object, name, .. } => match self.member_of(object, name, variables_left)? {
                 ModuleMember::Getter(getter) => result_of(&getter),
                 _ => None,
             },
-            _ => self.kind_of_variable(expr, variables.checked_sub(1)?),
+            _ => self.kind_of_variable(expr, variables_left.checked_sub(1)?),
         }
     }
 
     /// The declaration of a member of a handle.
-    fn member_of(&self, object: &Expr, name: &str, variables: usize) -> Option<ModuleMember> {
-        let HandleKind::Handle(module) = self.kind_of(object, variables)? else {
+    fn member_of(&self, object: &Expr, name: &str, variables_left: usize) -> Option<ModuleMember> {
+        let HandleKind::Handle(module) = self.kind_of(object, variables_left)? else {
             return None;
         };
         module.member(name).cloned()
     }
 
     /// The kind that all values of a variable have.
-    fn kind_of_variable(&self, name: &Expr, variables: usize) -> Option<HandleKind> {
+    ///
+    /// Literals are ignored, so that `let c = null; c = db._create("c");` counts as a collection.
+    fn kind_of_variable(&self, name: &Expr, variables_left: usize) -> Option<HandleKind> {
         let id = self.scopes.binding_of(name)?;
         if self.scopes.part_keys.contains_key(&id) {
             return None;
@@ -84,9 +88,10 @@ impl Types<'_> {
             let kind = match source {
                 ValueSource::Uninitialized => continue,
                 ValueSource::Value(value) if value.is_literal() => continue,
-                ValueSource::Value(value) => self.kind_of(value, variables)?,
-                ValueSource::Element(list) => self.element_of(list, variables)?,
-                ValueSource::Argument(callback, 0) => self.element_of(self.receiver_of(*callback)?, variables)?,
+                ValueSource::Value(value) => self.kind_of(value, variables_left)?,
+                ValueSource::Element(list) => self.element_of(list, variables_left)?,
+                // The first parameter of a callback, as in `servers.forEach(server => …)`, is an element.
+                ValueSource::Argument(callback, 0) => self.element_of(self.receiver_of(*callback)?, variables_left)?,
                 _ => return None,
             };
             match &common {
@@ -98,8 +103,8 @@ impl Types<'_> {
         common
     }
 
-    fn element_of(&self, list: &Expr, variables: usize) -> Option<HandleKind> {
-        match self.kind_of(list, variables)? {
+    fn element_of(&self, list: &Expr, variables_left: usize) -> Option<HandleKind> {
+        match self.kind_of(list, variables_left)? {
             HandleKind::ListOf(module) => Some(HandleKind::Handle(module)),
             HandleKind::Handle(_) => None,
         }

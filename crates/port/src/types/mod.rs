@@ -2,6 +2,10 @@
 //!
 //! `kinds` defines the types, `results` gives the types of calls and well-known names, and this file infers the rest.
 //! `handles` follows the values that come from arangosh's API, and `magnitude` decides which products stay integers.
+//!
+//! The inference does not follow control flow: the type of a variable is the union of all that is assigned to it
+//! anywhere. Only the types of variables and of function results are stored, and that of an expression is computed from
+//! them on demand.
 
 mod handles;
 mod kinds;
@@ -74,6 +78,8 @@ impl<'a> Types<'a> {
         }
     }
 
+    /// Computes the union of all values of a variable. The type of an array's elements is kept only if no code can
+    /// change them.
     fn binding_type(&self, id: BindingId) -> Type {
         let sources = self.scopes.bindings[id].sources.iter();
         let assigned: Type = sources.map(|source| self.source_type(id, *source)).collect();
@@ -100,6 +106,7 @@ impl<'a> Types<'a> {
                 self.bindings[id],
                 value.map_or(Type::of(Kinds::INT), |value| self.expr(value)),
             ),
+            // No code sees the initial `undefined`, so it adds nothing to the type.
             ValueSource::Uninitialized if self.scopes.bindings[id].is_assigned_before_use => Type::default(),
             ValueSource::Uninitialized => Type::of(Kinds::UNDEFINED),
             ValueSource::Argument(function, at) => self.argument(function, at),
@@ -161,7 +168,7 @@ impl<'a> Types<'a> {
         };
         let passed = match (self.scopes.call_with(function), self.scopes.calls(declared)) {
             (Some((callee, args)), _) => self.callback_argument(callee, args, at),
-            (None, Some(calls)) => calls.into_iter().map(|args| self.passed(args, at)).collect(),
+            (None, Some(calls)) => calls.into_iter().map(|args| self.passed_type(args, at)).collect(),
             (None, None) => Type::any(),
         };
 
@@ -171,13 +178,16 @@ impl<'a> Types<'a> {
         }
     }
 
-    fn passed(&self, args: &[Expr], at: usize) -> Type {
+    /// Returns the type of the argument at position `at` of one call. After a spread, positions are unknown.
+    fn passed_type(&self, args: &[Expr], at: usize) -> Type {
         if args.iter().any(Expr::is_spread) {
             return Type::any();
         }
         args.get(at).map_or(Type::of(Kinds::UNDEFINED), |arg| self.expr(arg))
     }
 
+    /// Returns the type that `callee` passes to its callback at position `at`. It is known for built-in methods, as in
+    /// `list.map(callback)`, and for their counterparts in lodash, as in `_.map(list, callback)`.
     fn callback_argument(&self, callee: &Expr, args: &[Expr], at: usize) -> Type {
         let path = self.scopes.builtin(callee);
         let lodash = path.as_deref().and_then(|path| path.strip_prefix("lodash."));
@@ -195,6 +205,7 @@ impl<'a> Types<'a> {
             ("reduce" | "reduceRight", 1) | ("sort", 0 | 1) => list.element(),
             ("replace", 0) => Type::of(Kinds::STRING),
             (_, 0) if gets_elements => list.element(),
+            // lodash also iterates over objects, and then passes the key.
             (_, 1) if gets_elements && lodash.is_some() && !list.is(Kinds::ARRAY) => {
                 Type::of(Kinds::STRING | Kinds::INT)
             }
@@ -204,10 +215,12 @@ impl<'a> Types<'a> {
         }
     }
 
+    /// Returns the result type of a function as inferred so far.
     fn result(&self, function: &Function) -> Type {
         self.results[self.scopes.id_of(function)]
     }
 
+    /// Computes the result type of a function anew from its `return` statements.
     fn result_type(&self, function: &Function) -> Type {
         if function.unsupported.is_some() {
             return Type::any();
@@ -293,11 +306,17 @@ impl<'a> Types<'a> {
     }
 
     fn binary(&self, operator: BinaryOp, left: &Expr, right: &Expr) -> Type {
-        let is_positive = matches!(&right.kind, ExprKind::Number(literal) if numbers::value(literal) > Some(0.0));
+        if operator.is_relation() {
+            return Type::of(Kinds::BOOL);
+        }
+
+        let is_positive = match &right.kind {
+            ExprKind::Number(literal) => numbers::value(literal).is_some_and(|value| value > 0.0),
+            _ => false,
+        };
         // An operation that turns two integers into an integer is typed like a subtraction.
         let keeps_integers = || arithmetic(BinaryOp::Sub, self.expr(left), self.expr(right));
         match operator {
-            _ if operator.is_relation() => Type::of(Kinds::BOOL),
             // `n % 0` is NaN, and `n ** -1` a fraction
             BinaryOp::Rem if is_positive => keeps_integers(),
             BinaryOp::Pow if is_positive && self.is_exact(operator, left, right) => keeps_integers(),
@@ -310,6 +329,7 @@ impl<'a> Types<'a> {
 /// The type of the result of an operator.
 pub(crate) fn arithmetic(operator: BinaryOp, left: Type, right: Type) -> Type {
     match operator {
+        // `a && b` yields `a` only if that is falsy, which no object is.
         BinaryOp::And => Type::of(left.kinds & Kinds::PRIMITIVE).or(right),
         BinaryOp::Or | BinaryOp::Coalesce => left.without(Kinds::NULLISH).or(right),
         BinaryOp::BitAnd | BinaryOp::BitOr | BinaryOp::BitXor => Type::of(Kinds::INT),

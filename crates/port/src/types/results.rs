@@ -7,6 +7,8 @@ use crate::scopes::PREDICATES;
 use crate::syntax::{Expr, ExprKind};
 
 impl Types<'_> {
+    /// Returns the result type of a call. It is known for the functions of JavaScript, arangosh and this file, and for
+    /// methods of handles and built-in values whose name the file does not define itself.
     pub(super) fn call(&self, callee: &Expr, args: &[Expr]) -> Type {
         if let Some(path) = self.scopes.path(callee) {
             return self.path_result(&path, args);
@@ -26,7 +28,7 @@ impl Types<'_> {
                     Some(ModuleMember::Function(function)) => documented_type(function),
                     _ => match self.expr(object) {
                         receiver if self.may_be_foreign(receiver) => Type::any(),
-                        receiver => self.method(receiver, name, args),
+                        receiver => self.method_result(receiver, name, args),
                     },
                 }
             }
@@ -45,7 +47,8 @@ impl Types<'_> {
         self.scopes.may_run_unseen_code && value.may_be(Kinds::OBJECT)
     }
 
-    fn method(&self, object: Type, name: &str, args: &[Expr]) -> Type {
+    /// Returns the result type of the built-in method `name`, called on a value of the type `object`.
+    fn method_result(&self, object: Type, name: &str, args: &[Expr]) -> Type {
         match name {
             "toUpperCase" | "toLowerCase" | "trim" | "trimStart" | "trimEnd" | "substring" | "substr" | "replace"
             | "replaceAll" | "join" | "charAt" | "padStart" | "padEnd" | "repeat" | "toFixed" | "toISOString"
@@ -57,6 +60,7 @@ impl Types<'_> {
             "split" => Type::list(Type::of(Kinds::STRING)),
             "match" | "exec" => Type::of(Kinds::ARRAY | Kinds::NULL),
             "map" => Type::list(self.callback_result(args.first())),
+            // Unlike `is`, this test also accepts a receiver that inference has not reached yet.
             "filter" | "slice" | "reverse" | "sort" | "splice" if Kinds::ARRAY.contains(object.kinds) => object,
             "filter" | "reverse" | "sort" | "splice" => Type::of(Kinds::ARRAY),
             "slice" | "concat" if object.is(Kinds::ARRAY | Kinds::STRING) => object.with_any_elements(),
@@ -88,6 +92,7 @@ impl Types<'_> {
         args.first().map_or(Type::any(), |arg| self.expr(arg))
     }
 
+    /// Returns the result type of a module's function, or of a built-in function such as `Object.keys`.
     fn path_result(&self, path: &Path, args: &[Expr]) -> Type {
         if let Path::Member(module, name) = path
             && let Some(ModuleMember::Function(function)) = module.member(name)
@@ -96,6 +101,7 @@ impl Types<'_> {
             return documented_type(function);
         }
 
+        // Any other path gets the empty name, which only the last arm matches.
         match path.builtin().unwrap_or_default() {
             "Object.keys" | "lodash.keys" => Type::list(Type::of(Kinds::STRING)),
             "lodash.sortBy" | "lodash.filter" | "lodash.reject" | "lodash.uniq" | "lodash.difference"
@@ -138,6 +144,7 @@ fn documented_type(function: &ModuleFunction) -> Type {
     }
 }
 
+/// Returns the type of a built-in name that is read as a value.
 pub(super) fn builtin_type(path: &str) -> Type {
     match path {
         "Infinity" | "NaN" => Type::of(Kinds::FLOAT),

@@ -7,7 +7,8 @@ use crate::scopes::{Binding, BindingId, BindingKind, ValueSource};
 use crate::syntax::{DeclKind, Name, Pattern, Span, Stmt, StmtKind, for_each_child};
 
 impl<'a> Walker<'a> {
-    pub(super) fn open(&mut self, span: Span) {
+    /// Enters a scope that covers `span`.
+    pub(super) fn open_scope(&mut self, span: Span) {
         self.blocks.push(BlockScope {
             names: HashMap::default(),
             span,
@@ -16,7 +17,8 @@ impl<'a> Walker<'a> {
         self.block = span;
     }
 
-    pub(super) fn close(&mut self) {
+    /// Leaves the innermost scope, and forgets its assignments, since they may not have run.
+    pub(super) fn close_scope(&mut self) {
         if let Some(block) = self.blocks.pop() {
             self.assigned.truncate(block.assigned_before);
         }
@@ -25,6 +27,7 @@ impl<'a> Walker<'a> {
 
     /// Declares a name in the innermost block; a second declaration there is the same binding.
     pub(super) fn declare(&mut self, name: &Name, kind: BindingKind) -> BindingId {
+        // The file's scope is never closed, so there always is a block.
         let Some(block) = self.blocks.last_mut() else { return 0 };
         let known = block.names.get(&name.text).copied();
         let id = known.unwrap_or_else(|| {
@@ -65,6 +68,8 @@ impl<'a> Walker<'a> {
         }
     }
 
+    /// Declares the `var`s in a statement at any depth, except in functions. `block` is the innermost block around the
+    /// statement; the body of an `if` or a loop counts as one even without braces.
     fn hoist_var(&mut self, stmt: &'a Stmt, block: Span) {
         match &stmt.kind {
             StmtKind::Declare(DeclKind::Var, declarators) => {

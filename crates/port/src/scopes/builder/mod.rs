@@ -1,4 +1,8 @@
 //! Builds the scopes of a file.
+//!
+//! `Walker` goes through the tree with a stack of open scopes. On entering a scope it declares all names of that scope,
+//! so that a use resolves even if it precedes the declaration. On the way it records the parent of each expression,
+//! each use of a variable, and each *source*: a place from which a variable gets a value.
 
 mod declarations;
 
@@ -10,8 +14,8 @@ use super::{
 };
 use crate::operator::BinaryOp;
 use crate::syntax::{
-    Body, Class, DeclKind, Expr, ExprKind, Function, Key, MemberKind, Mode, Part, Pattern, Property, Span, Stmt,
-    StmtKind,
+    Body, Class, DeclKind, Expr, ExprKind, Function, Handler, Key, MemberKind, Mode, Part, Pattern, Property, Span,
+    Stmt, StmtKind,
 };
 
 pub(super) fn build(body: &[Stmt]) -> Scopes<'_> {
@@ -28,7 +32,7 @@ pub(super) fn build(body: &[Stmt]) -> Scopes<'_> {
     walker.scopes.functions.push(FunctionInfo::default());
     let end = body.last().map_or(0, |last| last.span.end);
     // The file's block ends after all others, which is how `Scopes::is_top_level` recognizes it.
-    walker.open(Span { start: 0, end: end + 1 });
+    walker.open_scope(Span { start: 0, end: end + 1 });
     walker.hoist_vars(body);
     walker.hoist_block(body);
     for stmt in body {
@@ -39,6 +43,12 @@ pub(super) fn build(body: &[Stmt]) -> Scopes<'_> {
     scopes.constructors = Constructors::of(&scopes, walker.constructors);
     scopes.call_sites.sort_by_key(|call| call.span.start);
     scopes.written_members.sort_by_key(|member| member.span.start);
+    finish_bindings(&mut scopes);
+    scopes
+}
+
+/// Adds the value sources that depend on all uses of a variable, and indexes the bindings in source order.
+fn finish_bindings(scopes: &mut Scopes<'_>) {
     let mut ids: Vec<BindingId> = (0..scopes.bindings.len()).collect();
     ids.sort_by_key(|id| scopes.bindings[*id].at);
 
@@ -59,8 +69,6 @@ pub(super) fn build(body: &[Stmt]) -> Scopes<'_> {
         scopes.by_owner.entry(binding.function).or_default().push(id);
         scopes.by_name.entry(binding.name.clone()).or_default().push(id);
     }
-
-    scopes
 }
 
 /// Returns whether a variable is used outside its declaring block, or before its declaration in the same function.
@@ -82,6 +90,7 @@ struct Walker<'a> {
     scopes: Scopes<'a>,
     blocks: Vec<BlockScope>,
     function: FunctionId,
+    /// The span of the innermost of the open `blocks`.
     block: Span,
     /// The variables that are assigned on every path to the current code.
     assigned: Vec<BindingId>,
@@ -93,7 +102,7 @@ struct Walker<'a> {
 
 impl<'a> Walker<'a> {
     /// Records a use of a name. Returns its binding, or `None` for a global.
-    fn reference(&mut self, name: &str, at: usize, expr: Option<&'a Expr>) -> Option<BindingId> {
+    fn record_reference(&mut self, name: &str, at: usize, expr: Option<&'a Expr>) -> Option<BindingId> {
         let innermost = self
             .blocks
             .iter()
@@ -132,7 +141,7 @@ impl<'a> Walker<'a> {
         Some(id)
     }
 
-    fn source(&mut self, id: BindingId, source: ValueSource<'a>) {
+    fn add_source(&mut self, id: BindingId, source: ValueSource<'a>) {
         self.scopes.bindings[id].sources.push(source);
     }
 
@@ -148,19 +157,19 @@ impl<'a> Walker<'a> {
                 let id = if mode == Mode::Declare {
                     self.scopes.binding_at(name.span.start)
                 } else {
-                    self.reference(&name.text, name.span.start, None)
+                    self.record_reference(&name.text, name.span.start, None)
                 };
                 let Some(id) = id else { return };
                 if mode == Mode::Declare {
                     self.initialized.insert(id);
                 }
                 match keys {
-                    Some([]) => self.source(id, source),
+                    Some([]) => self.add_source(id, source),
                     Some(keys) if mode == Mode::Declare => {
                         self.scopes.part_keys.insert(id, keys.to_vec());
-                        self.source(id, part_of(source));
+                        self.add_source(id, part_of(source));
                     }
-                    _ => self.source(id, ValueSource::Unknown),
+                    _ => self.add_source(id, ValueSource::Unknown),
                 }
             }
             Pattern::Default(inner, default) => {
@@ -174,7 +183,7 @@ impl<'a> Walker<'a> {
                     let keys = match &entry.key {
                         Key::Name(key) => {
                             self.scopes.member_names.insert(key);
-                            extended(keys, key.clone())
+                            append_key(keys, key.clone())
                         }
                         Key::Computed(key) => {
                             self.expr(key, Parent::Other);
@@ -190,7 +199,7 @@ impl<'a> Walker<'a> {
             Pattern::Array { items, rest, .. } => {
                 for (at, item) in items.iter().enumerate() {
                     if let Some(item) = item {
-                        let keys = extended(keys, at.to_string());
+                        let keys = append_key(keys, at.to_string());
                         self.bind_part(item, source, keys.as_deref(), mode);
                     }
                 }
@@ -204,12 +213,12 @@ impl<'a> Walker<'a> {
 
     fn block_of(&mut self, body: &'a [Stmt], span: Span) {
         self.scopes.blocks.insert(span);
-        self.open(span);
+        self.open_scope(span);
         self.hoist_block(body);
         for stmt in body {
             self.stmt(stmt);
         }
-        self.close();
+        self.close_scope();
     }
 
     /// Reads statements whose assignments do not count for the code after them, since they may be skipped.
@@ -279,7 +288,7 @@ impl<'a> Walker<'a> {
                 update,
                 body,
             } => {
-                self.open(stmt.span);
+                self.open_scope(stmt.span);
                 if let Some(init) = init {
                     self.hoist_block(std::slice::from_ref(init));
                     self.stmt(init);
@@ -288,7 +297,7 @@ impl<'a> Walker<'a> {
                     self.expr(expr, here);
                 }
                 self.stmt(body);
-                self.close();
+                self.close_scope();
             }
             StmtKind::ForEach {
                 of,
@@ -298,7 +307,7 @@ impl<'a> Walker<'a> {
                 body,
             } => {
                 self.expr(right, here);
-                self.open(stmt.span);
+                self.open_scope(stmt.span);
                 for name in left.names() {
                     match kind {
                         Some(DeclKind::Const) => self.declare(name, BindingKind::Const),
@@ -315,7 +324,7 @@ impl<'a> Walker<'a> {
                 self.bind(left, source, mode);
                 self.mark_assigned(left);
                 self.stmt(body);
-                self.close();
+                self.close_scope();
             }
             StmtKind::While { test, body } | StmtKind::DoWhile { body, test } => {
                 self.expr(test, here);
@@ -323,7 +332,7 @@ impl<'a> Walker<'a> {
             }
             StmtKind::Switch { value, cases } => {
                 self.expr(value, here);
-                self.open(stmt.span);
+                self.open_scope(stmt.span);
                 for case in cases {
                     self.hoist_block(&case.body);
                 }
@@ -333,7 +342,7 @@ impl<'a> Walker<'a> {
                     }
                     self.branch(&case.body);
                 }
-                self.close();
+                self.close_scope();
             }
             StmtKind::Try {
                 body,
@@ -343,16 +352,7 @@ impl<'a> Walker<'a> {
                 self.stmt(body);
                 if let Some(handler) = handler {
                     self.scopes.tried.push(body.span);
-                    self.open(handler.body.span);
-                    if let Some(param) = &handler.param {
-                        for name in param.names() {
-                            self.declare(name, BindingKind::Catch);
-                        }
-                        self.bind(param, ValueSource::Caught, Mode::Declare);
-                    }
-                    self.hoist_block(handler.body.statements());
-                    handler.body.statements().iter().for_each(|inner| self.stmt(inner));
-                    self.close();
+                    self.catch_clause(handler);
                 }
 
                 if let Some(finalizer) = finalizer {
@@ -369,6 +369,20 @@ impl<'a> Walker<'a> {
         }
     }
 
+    /// Walks a `catch`. Its parameter and its statements share one scope.
+    fn catch_clause(&mut self, handler: &'a Handler) {
+        self.open_scope(handler.body.span);
+        if let Some(param) = &handler.param {
+            for name in param.names() {
+                self.declare(name, BindingKind::Catch);
+            }
+            self.bind(param, ValueSource::Caught, Mode::Declare);
+        }
+        self.hoist_block(handler.body.statements());
+        handler.body.statements().iter().for_each(|inner| self.stmt(inner));
+        self.close_scope();
+    }
+
     /// Walks a function. `variable` is the variable that it is assigned to, if any.
     fn function(&mut self, function: &'a Function, variable: Option<BindingId>) {
         let id = self.scopes.functions.len();
@@ -381,7 +395,8 @@ impl<'a> Walker<'a> {
         self.scopes.by_function.insert(address(function), id);
         self.function = id;
 
-        self.open(function.span);
+        self.open_scope(function.span);
+        // The name of a declaration has been hoisted already. That of a function expression is visible only inside.
         let is_declaration = function
             .name
             .as_ref()
@@ -395,13 +410,13 @@ impl<'a> Walker<'a> {
                 }
                 _ => {
                     let own = self.declare(name, BindingKind::Function);
-                    self.source(own, ValueSource::Function(function));
+                    self.add_source(own, ValueSource::Function(function));
                 }
             }
         }
 
         // Parameters and variables may hide that name.
-        self.open(function.span);
+        self.open_scope(function.span);
         let patterns = function.params.iter().chain(function.rest.as_deref());
         for pattern in patterns {
             for name in pattern.names() {
@@ -427,8 +442,9 @@ impl<'a> Walker<'a> {
             }
         }
 
-        self.close();
-        self.close();
+        // Leave the scope of the parameters, and then that of the function's own name.
+        self.close_scope();
+        self.close_scope();
         self.function = parent;
     }
 
@@ -445,7 +461,7 @@ impl<'a> Walker<'a> {
                 self.expr(key, Parent::Other);
             }
             if let Key::Name(name) = &member.key {
-                self.method(name, member.kind);
+                self.record_method(name, member.kind);
             }
             if let Some(value) = &member.value {
                 self.expr(value, Parent::Other);
@@ -461,7 +477,8 @@ impl<'a> Walker<'a> {
         self.scopes.function_in(value).is_some()
     }
 
-    fn method(&mut self, name: &str, kind: MemberKind) {
+    /// Records that some object of the file has a method or accessor of this name.
+    fn record_method(&mut self, name: &str, kind: MemberKind) {
         self.scopes.methods.insert(name.to_owned());
         if matches!(kind, MemberKind::Getter | MemberKind::Setter) {
             self.scopes.accessors.insert(name.to_owned());
@@ -469,7 +486,7 @@ impl<'a> Walker<'a> {
     }
 
     /// `this` belongs to the innermost function that is no arrow function.
-    fn this(&mut self, expr: &'a Expr) {
+    fn record_this(&mut self, expr: &'a Expr) {
         let mut id = self.function;
         self.scopes.functions[id].uses_this = true;
         while self.scopes.is_arrow(id) {
@@ -480,7 +497,7 @@ impl<'a> Walker<'a> {
     }
 
     /// `arguments`, too, belongs to the innermost function that is no arrow function.
-    fn arguments(&mut self) {
+    fn record_arguments(&mut self) {
         let mut id = self.function;
         while self.scopes.is_arrow(id) {
             id = self.scopes.functions[id].parent;
@@ -503,14 +520,14 @@ impl<'a> Walker<'a> {
         match &expr.kind {
             ExprKind::Name(name) => {
                 if name == "arguments" {
-                    self.arguments();
+                    self.record_arguments();
                 }
-                self.reference(name, expr.span.start, Some(expr));
+                self.record_reference(name, expr.span.start, Some(expr));
             }
             ExprKind::Intrinsic(_) => self.scopes.has_generators = true,
             ExprKind::This | ExprKind::Super => {
                 self.scopes.this_uses.push((self.function, expr.span.start));
-                self.this(expr);
+                self.record_this(expr);
             }
             ExprKind::Template(parts) => {
                 for part in parts {
@@ -532,7 +549,7 @@ impl<'a> Walker<'a> {
                             if let Key::Name(name) = key
                                 && self.is_method(name, value)
                             {
-                                self.method(name, *kind);
+                                self.record_method(name, *kind);
                             }
                         }
                     }
@@ -559,7 +576,7 @@ impl<'a> Walker<'a> {
                 self.expr(target, here);
                 if let Some(id) = self.scopes.binding_of(target) {
                     // Unlike with `+`, the result is always a number.
-                    self.source(id, ValueSource::Compound(BinaryOp::Sub, None));
+                    self.add_source(id, ValueSource::Compound(BinaryOp::Sub, None));
                 }
             }
             ExprKind::Compound {
@@ -570,7 +587,7 @@ impl<'a> Walker<'a> {
                 self.expr(target, here);
                 self.expr(value, here);
                 if let Some(id) = self.scopes.binding_of(target) {
-                    self.source(id, ValueSource::Compound(*operator, Some(value)));
+                    self.add_source(id, ValueSource::Compound(*operator, Some(value)));
                 }
             }
             ExprKind::Assign { target, value } => {
@@ -584,7 +601,7 @@ impl<'a> Walker<'a> {
                 if let Some((_, name)) = member.member()
                     && self.is_method(name, value)
                 {
-                    self.method(name, MemberKind::Method);
+                    self.record_method(name, MemberKind::Method);
                 }
             }
             ExprKind::Member { object, .. } => self.expr(object, here),
@@ -612,6 +629,7 @@ fn part_of(source: ValueSource<'_>) -> ValueSource<'_> {
     }
 }
 
-fn extended(keys: Option<&[String]>, key: String) -> Option<Vec<String>> {
+/// Appends `key` to a path of keys. An unknown path stays unknown.
+fn append_key(keys: Option<&[String]>, key: String) -> Option<Vec<String>> {
     keys.map(|keys| [keys, &[key]].concat())
 }
