@@ -1,4 +1,8 @@
 //! State shared by the built-in functions of a run.
+//!
+//! Built-in functions are shared by all engines, so they cannot capture this state. Instead, `crate::register` stores
+//! it in the engine's *tag*, a value that Rhai passes along with every call. Namespaces that are defined in other
+//! crates keep their own state in it as *extensions*, which are looked up by type.
 
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -47,6 +51,7 @@ pub struct NativeContext {
     invocation: Mutex<Invocation>,
     output: Mutex<OutputSink>,
     notes: OutputSink,
+    /// The bytes that have been counted against the output limit.
     written: AtomicU64,
     /// Resource limits.
     pub limits: Limits,
@@ -136,6 +141,7 @@ impl NativeContext {
 
     /// Writes a line to the standard error, or wherever the host sends notes.
     pub fn note(&self, line: &str) {
+        // The newline that the sink adds counts, too.
         if self.count_output(line.len() + 1) {
             (self.notes)(line);
         }

@@ -70,6 +70,7 @@ pub fn to_json(value: &Dynamic) -> Result<Value> {
 /// Serializes a value to the same JSON as [`to_json`], but without copying the value.
 pub struct AsJson<'a> {
     value: &'a Dynamic,
+    /// The levels of nesting that are still allowed, including this value.
     levels: usize,
     /// The error for a value that cannot be converted.
     error: &'a RefCell<Option<NativeError>>,
@@ -125,6 +126,8 @@ impl Serialize for AsJson<'_> {
     }
 }
 
+/// Converts a value that has at most `levels` levels of nesting, including itself. The limit also ends the recursion
+/// into a handle that contains itself.
 fn to_json_within(value: &Dynamic, levels: usize) -> Result<Value> {
     let Some(below) = levels.checked_sub(1) else {
         bail!("a value nested deeper than {MAX_DEPTH} levels cannot be represented in JSON");

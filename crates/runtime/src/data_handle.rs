@@ -106,6 +106,8 @@ pub fn into_plain(mut value: Dynamic) -> Dynamic {
     value
 }
 
+/// Searches arrays and maps for handles, and replaces each with a plain copy of its data. `depth` is the number of
+/// containers around `value`.
 fn replace_handles(value: &mut Dynamic, depth: usize) {
     if value.is::<DataHandle>() {
         *value = to_plain_within(value, &mut Vec::new());
@@ -130,6 +132,7 @@ fn replace_handles(value: &mut Dynamic, depth: usize) {
 
 /// Returns an array with the elements of a handle or a tree that is a list; `None` for other values.
 pub(crate) fn open_list(value: &Dynamic) -> Option<Dynamic> {
+    // Handles and trees are custom types, which Rhai calls variants. A shared value may wrap one.
     if !value.is_variant() && !value.is_shared() {
         return None;
     }
@@ -145,6 +148,10 @@ pub(crate) fn open_list(value: &Dynamic) -> Option<Dynamic> {
     }
 }
 
+/// Copies the data behind a handle or a tree into arrays and maps.
+///
+/// `enclosing` holds the handles that are being converted, the outermost first. Meeting one of them again means a
+/// cycle, which is cut with `()`. So is data that is nested too deeply.
 fn to_plain_within(value: &Dynamic, enclosing: &mut Vec<DataHandle>) -> Dynamic {
     if of_tree(value).is_some() {
         return expand_trees(value.flatten_clone());

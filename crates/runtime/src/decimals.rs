@@ -18,6 +18,8 @@ pub fn fixed(number: f64, digits: usize) -> String {
 
 /// Formats a finite number as `1.25e3`, with a fixed number of decimals; ties are rounded away from zero.
 pub fn exponential(number: f64, digits: usize) -> String {
+    // Format extra digits to see what rounding would drop. For 1250 with one decimal, `kept` is `1.2` and `rest` is
+    // `500…0`, which is a tie. The text of a finite number always has an `e`.
     let exact = format!("{number:.*e}", digits + TIE_DIGITS);
     let (mantissa, exponent) = exact.split_once('e').unwrap_or_default();
     let (kept, rest) = mantissa.split_at(mantissa.len().saturating_sub(TIE_DIGITS));

@@ -1,5 +1,8 @@
 //! Describes where two values differ, in lines that fit a terminal. All assertions use it for their messages, each with
 //! its own definition of equality for scalar values.
+//!
+//! Both values are walked in parallel. Each difference is reported with its path, as in `.shards[2]: 1, expected 3`.
+//! Secrets are compared like other values, but masked in the report.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -51,6 +54,7 @@ pub fn without_middle(text: &str, max_chars: usize) -> String {
         return text.to_owned();
     }
 
+    // The end gets a third of the room. The start gets the rest, less one character for the ellipsis.
     let tail = max_chars / 3;
     let start = text.chars().take((max_chars - tail).saturating_sub(1));
     start.chain(['…']).chain(text.chars().skip(length - tail)).collect()
@@ -61,6 +65,7 @@ pub fn without_middle(text: &str, max_chars: usize) -> String {
 pub struct Differences {
     /// The descriptions of the first few differences.
     lines: Vec<String>,
+    /// The number of all differences, including those without a description.
     count: usize,
 }
 
@@ -128,8 +133,10 @@ enum PathSegment {
     Index(usize),
 }
 
+/// The state of a depth-first walk through two values.
 struct DifferenceFinder<'a> {
     is_equal: EqualityTest<'a>,
+    /// Leads from the top level to the parts that are being compared.
     path: Vec<PathSegment>,
     /// The pairs of objects that enclose the current values, to detect cycles.
     enclosing: Vec<(DataHandle, DataHandle)>,
@@ -139,11 +146,12 @@ struct DifferenceFinder<'a> {
 }
 
 impl DifferenceFinder<'_> {
+    /// Records the differences at and below the current path.
     fn compare(&mut self, actual: &Dynamic, expected: &Dynamic) {
+        // An object equals itself. A pair that encloses itself is already being compared further up.
         let handles = DataHandle::of(actual).zip(DataHandle::of(expected));
-        if handles
-            .as_ref()
-            .is_some_and(|pair| pair.0 == pair.1 || self.enclosing.contains(pair))
+        if let Some(pair) = &handles
+            && (pair.0 == pair.1 || self.enclosing.contains(pair))
         {
             return;
         }
@@ -206,6 +214,8 @@ impl DifferenceFinder<'_> {
         }
     }
 
+    /// Compares the element or member at `segment`, which is `None` on a side that lacks it. A secret counts as a
+    /// single difference, so that neither its content nor its structure is shown.
     fn compare_at(
         &mut self,
         segment: PathSegment,
@@ -237,7 +247,9 @@ impl DifferenceFinder<'_> {
         let max_lines = std::mem::take(&mut self.max_lines);
 
         // The path segment is a dummy that only serves to track the depth.
-        self.compare_at(PathSegment::Index(0), Some(actual), Some(expected), false);
+        let segment = PathSegment::Index(0);
+        let is_secret = false;
+        self.compare_at(segment, Some(actual), Some(expected), is_secret);
         let is_equal = self.differences.count == count_before;
 
         self.max_lines = max_lines;
@@ -245,6 +257,7 @@ impl DifferenceFinder<'_> {
         is_equal
     }
 
+    /// Counts a difference at the current path. `description` is called only if the report still has room for it.
     fn add(&mut self, description: impl FnOnce() -> String) {
         self.differences.count += 1;
         if self.differences.count > self.max_lines {
@@ -279,7 +292,8 @@ fn segment_text(segment: &PathSegment) -> String {
 
 /// Returns whether a quoted string is too long to share a line with another one.
 fn is_long(text: &str) -> bool {
-    text.contains('\n') || text.chars().count() + 2 > SHORT_VALUE_CHARS
+    let quotes = 2;
+    text.contains('\n') || text.chars().count() + quotes > SHORT_VALUE_CHARS
 }
 
 /// Describes two unequal values. `is_whole` means that they are the top-level values, which the headline shows.
@@ -310,6 +324,7 @@ fn describe(actual: &Dynamic, expected: &Dynamic, is_whole: bool) -> String {
                 brief(expected)
             )
         }
+        // The headline says it all, and `Differences::below` prints no line for an empty description.
         None if is_whole => String::new(),
         None => format!("{}, expected {}", brief(actual), brief(expected)),
     }

@@ -3,6 +3,10 @@
 //! Rhai reports "function not found" for a wrong argument type. Each name and arity therefore gets a fallback overload
 //! for any types: it fills in omitted parameters of type `Option<T>`, accepts floats without fraction as integers, and
 //! otherwise raises `argument.type` with position and expected type.
+//!
+//! For example, `f(path: ImmutableString, count: Option<INT>)` gets fallbacks for one and for two arguments. A function
+//! without optional or `Dynamic` parameters is also registered with its exact types. Rhai prefers that overload, the
+//! *fast path*, so a call with the right types skips all conversion.
 
 use std::any::TypeId;
 
@@ -45,6 +49,7 @@ pub fn method_arities(native: &FnManifestEntry, receiver: TypeId) -> Vec<usize> 
     let mut arities = Vec::new();
     native.with_param_types(&mut |types| {
         if native.namespace() == FnNamespace::Global && types.first() == Some(&receiver) {
+            // The receiver is not an argument, so the highest arity is one less than the number of parameters.
             let required = types[1..].iter().filter(|id| optional_type(**id).is_none());
             arities.extend(required.count()..types.len());
         }
@@ -76,6 +81,7 @@ fn add_overloads(module: &mut Module, namespace: &'static str, native: &'static 
         registration(native).set_into_module_raw(module, types, func);
     }
 
+    // Optional parameters come last, so a call supplies the first `count` of them.
     let required = types.len() - optional.len();
     for count in 0..=optional.len() {
         let present = optional[..count].iter().map(|(inner, _)| *inner);
@@ -171,12 +177,12 @@ impl Fallback {
         let options = values.pop_if(|last| may_skip && last.is_map() && last_type.is_some_and(|id| !fits(*id, last)));
 
         let mut pairs = self.types.iter().zip(&values);
-        let Some(misfit) = pairs.position(|(expected, value)| !fits(*expected, value)) else {
-            return self.call(call, values, options);
-        };
+        if let Some(misfit) = pairs.position(|(expected, value)| !fits(*expected, value)) {
+            let position = call.call_position();
+            return Err(self.type_error(misfit, &values[misfit]).into_engine_error(position));
+        }
 
-        let position = call.call_position();
-        Err(self.type_error(misfit, &values[misfit]).into_engine_error(position))
+        self.call(call, values, options)
     }
 
     /// Returns the `argument.type` error for the value at `index`.
@@ -198,6 +204,9 @@ impl Fallback {
     }
 
     /// Calls the function with all parameters. A whole float is converted if the parameter is an integer.
+    ///
+    /// `values` must fit their parameters. `options` is a map that was given in the place of an earlier optional
+    /// argument, and is moved to the last parameter.
     fn call(&self, context: Call, mut values: Vec<Dynamic>, options: Option<Dynamic>) -> EngineResult<Dynamic> {
         for (expected, value) in self.types.iter().zip(values.iter_mut()) {
             if *expected == TypeId::of::<i64>()

@@ -60,6 +60,8 @@ pub enum EngineErrorKind<'a> {
 impl<'a> EngineErrorKind<'a> {
     /// Classifies a message of Rhai.
     pub fn of(message: &'a str) -> Self {
+        // Most messages have the form `TITLE: DETAILS`. Those about getters and setters instead name the property and
+        // then its owner in single quotes. A part that a message lacks is left empty.
         let (title, details) = message.split_once(": ").unwrap_or((message, ""));
         let mut quoted = message.split('\'').skip(1).step_by(2);
         let property = quoted.next().unwrap_or_default();
@@ -146,6 +148,7 @@ impl EngineError {
         if let EngineErrorKind::MissingKey(key) = EngineErrorKind::of(&error.message) {
             *caught = missing_key::error(key).to_map().into();
         } else if let Ok(mut map) = caught.as_map_mut() {
+            // Only missing members are added, so the map keeps its message and the empty one is not used.
             let members = NativeError::plain(Self::kind_of(&error.message), "").to_map();
             for (key, value) in members {
                 map.entry(key).or_insert(value);

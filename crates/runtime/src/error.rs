@@ -60,8 +60,11 @@ struct ErrorFields {
     code: Option<i64>,
     message: String,
     context: Map,
+    /// The deadline, limit or interrupt that caused the error.
     stop: Option<Stop>,
+    /// The error of the embedding program that caused this one.
     foreign: Option<ForeignError>,
+    /// If this is `None`, the error gets a new id when it leaves its built-in function.
     id: Option<ErrorId>,
     /// An error raised by a script callback of a built-in function. It is passed on unchanged.
     script_error: Option<Box<EvalAltResult>>,
@@ -259,6 +262,7 @@ pub fn call<T>(
     let tag = call.tag().and_then(|tag| tag.read_lock::<Arc<NativeContext>>());
     let result = match &tag {
         Some(context) => {
+            // While this guard lives, the credentials of the run are masked in messages. A host has done that already.
             let mut _secrets = None;
             if context.serves_foreign_engine.load(std::sync::atomic::Ordering::Relaxed) {
                 _secrets = Some(context.control.credentials().enter());
@@ -269,7 +273,7 @@ pub fn call<T>(
     };
     match result {
         Ok(value) => Ok(value),
-        Err(error) => Err(with_position(error, call, func)),
+        Err(error) => Err(raise_from_call(error, call, func)),
     }
 }
 
@@ -284,7 +288,7 @@ pub fn at_call(mut error: Box<EvalAltResult>, call: &Call) -> Box<EvalAltResult>
 
 /// Adds position, function name and number to an error. It is a separate, cold function to keep successful calls fast.
 #[cold]
-fn with_position(mut error: NativeError, call: &Call, func: &str) -> Box<EvalAltResult> {
+fn raise_from_call(mut error: NativeError, call: &Call, func: &str) -> Box<EvalAltResult> {
     if let Ok(run) = NativeContext::of(call) {
         let failures = run.extension::<Failures>();
         let id = error.0.id.unwrap_or_else(|| failures.new_id(&run));
@@ -294,6 +298,7 @@ fn with_position(mut error: NativeError, call: &Call, func: &str) -> Box<EvalAlt
         error = attribute_to_deadline(error, &run.control).with_id(Some(id));
     }
 
+    // A timeout that is traced is replaced with the error that collects the stack trace on its way up.
     if let Some(stop) = &error.0.stop
         && let Ok(run) = NativeContext::of(call)
         && let trace = run.extension::<TimeoutTrace>()
@@ -330,6 +335,7 @@ pub fn is_error_map(map: &Map) -> bool {
 
 /// Formats an error map as `ArangoError 10: message`.
 pub fn format_error(error: &Map) -> String {
+    // Rhai formats `()` as an empty string, so that stands for both a missing member and one without a value.
     let part = |key: &str| error.get(key).map(Dynamic::to_string).unwrap_or_default();
     match part("error_num") {
         number if number.is_empty() => format!("{}: {}", part("name"), part("message")),

@@ -27,6 +27,7 @@ pub struct ErrorId(i32);
 impl ErrorId {
     /// Returns the number of a thrown or caught value.
     pub fn of(value: &Dynamic) -> Option<Self> {
+        // Rhai's default tag is 0, so numbers start at 1.
         let tag = value.tag();
         if tag > 0 { Some(Self(tag)) } else { None }
     }
@@ -82,7 +83,9 @@ pub struct Failures {
 
 #[derive(Default)]
 struct Numbers {
+    /// The number of the most recent error; 0 before the first.
     latest: i32,
+    /// The most recent error that was raised while all requests of its test were still supported.
     latest_before_unsupported: Option<ErrorId>,
     /// The numbers of Rhai's own errors, by [`place`].
     of_engine: BTreeMap<Option<Position>, ErrorId>,
@@ -101,6 +104,7 @@ fn place(error: &EvalAltResult) -> Option<Position> {
     }
 }
 
+/// Returns the original error inside the wrappers that Rhai adds for each function and module that it leaves.
 fn innermost(error: &mut EvalAltResult) -> &mut EvalAltResult {
     match error {
         EvalAltResult::ErrorInFunctionCall(_, _, inner, _) | EvalAltResult::ErrorInModule(_, inner, _) => {
@@ -150,7 +154,8 @@ impl Failures {
         }
     }
 
-    /// Begins a test or a hook.
+    /// Begins a test or a hook, so that one of Rhai's errors gets a new number even at a place that has failed before.
+    /// Only the `is_all_supported` of the first call is kept.
     pub fn observe(&self, is_all_supported: fn(&Run) -> bool) {
         self.is_all_supported.get_or_init(|| is_all_supported);
         lock(&self.numbers).of_engine.clear();
@@ -158,9 +163,11 @@ impl Failures {
 
     /// Returns whether an error was raised before the first unsupported request of its test.
     pub fn precedes_unsupported(&self, id: ErrorId) -> bool {
-        Some(id) <= lock(&self.numbers).latest_before_unsupported
+        let latest = lock(&self.numbers).latest_before_unsupported;
+        latest.is_some_and(|latest| id <= latest)
     }
 
+    /// Stores the cause of the error `id`, which a script's error map cannot hold. The oldest cause may be evicted.
     pub(crate) fn keep_foreign(&self, id: ErrorId, error: ForeignError) {
         let foreign = &mut lock(&self.numbers).foreign;
         foreign.insert(id, error);

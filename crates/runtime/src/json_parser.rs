@@ -25,7 +25,9 @@ const FIBONACCI_HASH: u64 = 0x9e37_79b9_7f4a_7c15;
 pub struct JsonParser<'d> {
     control: &'d RunControl,
     max_depth: usize,
+    /// Counts the arrays and objects, to space out the deadline checks.
     containers: Cell<u32>,
+    /// A cache of recent strings, indexed by hash. A new string evicts the one in its slot.
     strings: RefCell<Vec<Option<ImmutableString>>>,
 }
 
@@ -77,6 +79,7 @@ impl<'de> DeserializeSeed<'de> for &JsonParser<'_> {
     }
 }
 
+/// Builds one value, which lies inside `depth` arrays and objects.
 #[derive(Clone, Copy)]
 struct DynamicVisitor<'p> {
     parser: &'p JsonParser<'p>,

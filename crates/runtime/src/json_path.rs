@@ -33,6 +33,7 @@ pub fn value_at(value: &Dynamic, path: &Dynamic) -> Result<Dynamic> {
     Ok(part_at(value, &path_segments(path)?).unwrap_or_default())
 }
 
+/// Follows a path through maps and arrays, and returns a copy of the value at its end, if there is one.
 fn part_at(value: &Dynamic, segments: &[ImmutableString]) -> Option<Dynamic> {
     let Some((segment, rest)) = segments.split_first() else {
         return Some(value.flatten_clone());
@@ -44,6 +45,7 @@ fn part_at(value: &Dynamic, segments: &[ImmutableString]) -> Option<Dynamic> {
         return part_at(items.get(segment.parse::<usize>().ok()?)?, rest);
     }
 
+    // Everything below a tree is JSON, so the rest of the path needs no script values.
     let json = of_tree(value)?;
     let part = segments.iter().try_fold(&json, |part, segment| match part.as_array() {
         Some(elements) => elements.get(segment.parse::<usize>().ok()?),

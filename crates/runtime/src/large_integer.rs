@@ -52,11 +52,13 @@ pub(crate) fn register(module: &mut Module) {
 
 /// Adds an operator for all kinds of numbers. Without it, Rhai would say that `large > 0` is false.
 fn add_comparison(module: &mut Module, operator: &'static str, holds: fn(Ordering) -> bool) {
+    // NaN has no order: it is unequal to everything, and all other comparisons with it are false.
     let floats = move |a: FLOAT, b: FLOAT| a.partial_cmp(&b).map_or(operator == "!=", holds);
 
     module.set_native_fn(operator, move |a: LargeInteger, b: LargeInteger| {
         Ok(holds(a.0.cmp(&b.0)))
     });
+    // Every large integer exceeds every ordinary one.
     module.set_native_fn(operator, move |_: LargeInteger, _: INT| Ok(holds(Ordering::Greater)));
     module.set_native_fn(operator, move |_: INT, _: LargeInteger| Ok(holds(Ordering::Less)));
     module.set_native_fn(operator, move |a: LargeInteger, b: FLOAT| Ok(floats(a.to_float(), b)));

@@ -1,4 +1,7 @@
 //! Log messages of scripts, and the levels of their topics.
+//!
+//! Messages come from two sources. Those of the script go straight to the sink. The client and the servers in this
+//! process may run on other threads, so they write to a queue, which the thread of the script drains into the sink.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -68,6 +71,7 @@ pub struct LogSink(pub Option<LogFunction>);
 /// Logs a message if its level is enabled.
 pub fn log(run: &Run, level: LogLevel, topic: &str, message: &Dynamic) -> Result<()> {
     let sink = run.extension::<LogSink>();
+    // A greater level is more verbose.
     if level > run.extension::<LogLevels>().level(topic)? {
         return Ok(());
     }
@@ -212,7 +216,9 @@ impl LogLevels {
 
         let mut topics = lock(&self.topics);
         let mut custom = lock(&self.custom);
+        // `general=level` is treated like a bare level.
         match topics.apply_setting(if is_general { level } else { spec }) {
+            // ArangoDB has no such topic, so it is a custom one. The level `default` makes it follow `general` again.
             Err(LogLevelError::Topic { topic }) => {
                 custom.insert(custom_topic(&topic, &topics)?, level.parse()?);
                 custom.retain(|_, level| *level != LogLevel::Default);

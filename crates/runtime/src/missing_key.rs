@@ -61,6 +61,8 @@ impl MissingKey<'_> {
         NativeError::plain(KIND, message).with_context("key", self.key.to_owned())
     }
 
+    /// Returns the clause that helps to find the right key: a similar key, or else the keys of a small map. It is empty
+    /// if there is nothing to suggest.
     fn proposal(&self) -> String {
         let known = self.known_keys.iter().flatten().map(String::as_str);
         let in_other_case = known.clone().find(|known| known.eq_ignore_ascii_case(self.key));
@@ -81,6 +83,7 @@ impl MissingKey<'_> {
         }
     }
 
+    /// Returns the code that would read the key without failing if it is missing.
     fn remedy(&self) -> String {
         let step = if rhai::is_valid_identifier(self.key) {
             format!(".{}", self.key)

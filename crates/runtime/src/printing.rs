@@ -1,4 +1,8 @@
 //! Formats values for output.
+//!
+//! The layout follows arangosh: `[ 1, 2 ]`, `{ "a" : 1 }`, and `null` for `()`. A cycle, or nesting that is too deep,
+//! is shown as `...`. Text for messages and logs has its secrets masked. The `escape_` functions make any text safe to
+//! write to a terminal.
 
 use std::borrow::{Borrow, Cow};
 use std::cell::RefCell;
@@ -53,7 +57,9 @@ pub fn format_value(run: &Run, value: &Dynamic, is_multiline: bool) -> Result<St
 
 /// Formats the arguments of `print`: strings as they are, other values as `term::compact` or `term::pretty` do.
 pub fn format_printed(run: &Run, values: &[&mut Dynamic]) -> Result<String> {
-    format_printed_with(run, values, &|_, _| None, false)
+    let usual_format: CustomFormat<'_> = &|_, _| None;
+    let is_for_log = false;
+    format_printed_with(run, values, usual_format, is_for_log)
 }
 
 /// Gets a value and its depth, and returns the text to print in its place, or `None` for the usual form.
@@ -129,12 +135,12 @@ impl<'d> ValuePrinter<'d> {
         } else if value.is_unit() {
             out.push_str("null");
         } else if let Some(text) = value.read_lock::<ImmutableString>() {
-            out.push_str(&quoted(&self.shortened(&text)));
+            out.push_str(&quoted(&self.masked_or_truncated(&text)));
         } else if let Some(function) = value.read_lock::<FnPtr>() {
             let name = function_name(&function);
             out.push_str(&format!("[function{}{name}]", if name.is_empty() { "" } else { " " }));
         } else if let Some(items) = value.read_lock::<Array>() {
-            self.list(items.iter().map(|item| (None, item)), ["[", "]"], depth, out);
+            self.write_list(items.iter().map(|item| (None, item)), ["[", "]"], depth, out);
         } else if let Some(bytes) = value.read_lock::<Blob>() {
             out.push_str(&format!("[blob of {} bytes]", bytes.len()));
         } else if let Some(map) = value.read_lock::<Map>() {
@@ -143,7 +149,7 @@ impl<'d> ValuePrinter<'d> {
                 return;
             }
             let items = map.iter().map(|(key, item)| (Some(key.as_str()), item));
-            self.list(items, ["{", "}"], depth, out);
+            self.write_list(items, ["{", "}"], depth, out);
         } else if let Some(json) = of_tree(value) {
             self.write(&top_level(&json), depth, out);
         } else if let Some(number) = value.read_lock::<LargeInteger>() {
@@ -151,14 +157,14 @@ impl<'d> ValuePrinter<'d> {
         } else if let Some(label) = label(value) {
             out.push_str(&format!("[{}]", escape_control_characters(&label)));
         } else if let Some(handle) = DataHandle::of(value) {
-            self.handle(handle, depth, out);
+            self.write_handle(handle, depth, out);
         } else {
             out.push_str(&value.to_string());
         }
     }
 
     /// Writes the data of a handle, which may contain the handle itself.
-    fn handle(&self, handle: DataHandle, depth: usize, out: &mut String) {
+    fn write_handle(&self, handle: DataHandle, depth: usize, out: &mut String) {
         if self.open.borrow().contains(&handle) {
             out.push_str("...");
             return;
@@ -169,7 +175,7 @@ impl<'d> ValuePrinter<'d> {
         self.open.borrow_mut().push(handle);
         match content {
             HandleContent::Elements(elements) => {
-                self.list(elements.iter().map(|element| (None, element)), ["[", "]"], depth, out);
+                self.write_list(elements.iter().map(|element| (None, element)), ["[", "]"], depth, out);
             }
             HandleContent::Members(members) if members.is_empty() => {
                 // arangosh breaks the line even here.
@@ -179,7 +185,7 @@ impl<'d> ValuePrinter<'d> {
             }
             HandleContent::Members(members) => {
                 let members = members.iter().map(|(name, value)| (Some(name.as_str()), value));
-                self.list(members, [&open, "}"], depth, out);
+                self.write_list(members, [&open, "}"], depth, out);
             }
             HandleContent::Bytes(bytes) => out.push_str(&Dynamic::from_blob(bytes).to_string()),
             HandleContent::Null => out.push_str("null"),
@@ -202,7 +208,7 @@ impl<'d> ValuePrinter<'d> {
     }
 
     /// Writes the elements of an array, or the members of a map, which have keys.
-    fn list<'a>(
+    fn write_list<'a>(
         &self,
         items: impl ExactSizeIterator<Item = (Option<&'a str>, impl Borrow<Dynamic>)>,
         [open, close]: [&str; 2],
@@ -227,6 +233,7 @@ impl<'d> ValuePrinter<'d> {
                 out.push_str(&quoted(key));
                 out.push_str(" : ");
             }
+            // A member is a secret because of its key; an element because of the command-line option before it.
             let is_secret = key.map_or(follows_option, is_secret_name);
             follows_option = self.masks_secrets && precedes_secret(item.borrow());
             if self.masks_secrets && is_secret && !item.borrow().is_unit() {
@@ -243,7 +250,8 @@ impl<'d> ValuePrinter<'d> {
         out.push_str(close);
     }
 
-    fn shortened<'a>(&self, text: &'a str) -> Cow<'a, str> {
+    /// Returns a string as it is shown: masked if secrets must be hidden, and otherwise cut to the maximum length.
+    fn masked_or_truncated<'a>(&self, text: &'a str) -> Cow<'a, str> {
         // This comes before the quoting, whose escape sequences would disguise a secret.
         if self.masks_secrets {
             return mask_argument(text, MASK).into();
@@ -282,8 +290,11 @@ fn escape_except(text: &str, kept: &[char]) -> String {
         // Unicode's line and paragraph separators, and the bidirectional controls, which reorder the text
         let is_layout = matches!(letter, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
         let needs_escape = (letter.is_control() || is_layout) && !kept.contains(&letter);
+        if !needs_escape {
+            escaped.push(letter);
+            continue;
+        }
         match letter {
-            _ if !needs_escape => escaped.push(letter),
             '\n' | '\r' | '\t' => escaped.extend(letter.escape_default()),
             _ => escaped.push_str(&format!("\\u{:04x}", u32::from(letter))),
         }

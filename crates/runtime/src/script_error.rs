@@ -1,4 +1,7 @@
 //! The error that a script did not catch.
+//!
+//! `ScriptError` holds it as plain data for the host, with its location, stack trace and causes. It can be rendered as
+//! a text report or as JSON, and converts from and to `NativeError`, the error of built-in functions.
 
 use std::fmt;
 
@@ -32,6 +35,7 @@ impl Location {
         let Some(text) = &mut self.text else { return };
         let masked = mask_source(text);
         if masked != *text {
+            // Masking changes lengths, so the new column is the one after the masked text that precedes the token.
             let before = |column: usize| text.chars().take(column.saturating_sub(1)).collect::<String>();
             self.column = self
                 .column
@@ -279,6 +283,7 @@ impl From<ScriptError> for NativeError {
             return stop.into();
         }
 
+        // This reverses `split_causes`: scripts get the causes both in the message and in the context.
         let causes: Vec<&str> = error.causes().collect();
         let message = [&[error.message.as_str()], &causes[..]].concat().join(": ");
         let mut native = match error.error_num {
@@ -435,6 +440,7 @@ impl ScriptError {
     }
 }
 
+/// Appends the source line, if it is known, with a caret below the column.
 fn add_source_line(text: &mut String, location: &Location) {
     let Some(line) = &location.text else { return };
     text.push_str(&format!("\n  | {line}"));

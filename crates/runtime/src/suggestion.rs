@@ -1,13 +1,15 @@
 //! Suggestions for misspelled names.
 
 /// Returns the known name most similar to `name`, if it differs in at most a third of the characters.
+///
+/// `name` itself is never suggested. Of equally similar names, the one that sorts first wins.
 pub fn nearest<'a, T: AsRef<str> + ?Sized + 'a>(name: &str, known: impl IntoIterator<Item = &'a T>) -> Option<&'a str> {
     let max_distance = name.chars().count() / 3;
     known
         .into_iter()
         .map(AsRef::as_ref)
         .map(|candidate| (strsim::damerau_levenshtein(candidate, name), candidate))
-        .filter(|(distance, _)| (1..=max_distance).contains(distance))
+        .filter(|(distance, _)| *distance != 0 && *distance <= max_distance)
         .min()
         .map(|(_, candidate)| candidate)
 }

@@ -1,6 +1,12 @@
 //! `Tree`: a read-only view of JSON that scripts read like a map or an array.
 //!
 //! Rhai copies maps and arrays whenever it passes them. A tree, and each part of it, is passed in constant time.
+//!
+//! Indexing, iteration and `len` work on the JSON itself. Most other functions *open* the tree: they convert its top
+//! level to a real map or array, whose containers are trees again, and call the ordinary function on that. Functions
+//! that would change it throw `tree.read_only`. To *expand* a tree is to convert all its levels.
+//!
+//! Names such as `index$get$` and `get$len` are those under which Rhai looks up indexers and properties.
 
 use std::any::TypeId;
 use std::convert::Infallible;
@@ -226,6 +232,7 @@ pub fn script_value(run: &Run, value: &Value) -> Result<Dynamic> {
 }
 
 impl MapTree {
+    /// Returns a member, or `()` if there is none.
     fn member(&self, key: &str) -> Dynamic {
         self.0.get(key).map(to_tree).unwrap_or_default()
     }
@@ -351,6 +358,7 @@ fn add_array_functions(module: &mut Module) {
         ctx.call_native_fn_raw("to_map", true, &mut [&mut top_level(&pairs)])
     });
 
+    // As for arrays, these are both methods and properties.
     for prefix in ["", "get$"] {
         module.set_native_fn(format!("{prefix}len"), |tree: ArrayTree| Ok(length(tree.0.len())));
         module.set_native_fn(format!("{prefix}is_empty"), |tree: ArrayTree| Ok(tree.0.is_empty()));
@@ -367,6 +375,7 @@ fn add_method(
 ) {
     let types = [vec![tree], vec![TypeId::of::<Dynamic>(); count]].concat();
     add_function(module, FuncRegistration::new(name), types, move |ctx, arguments| {
+        // Rhai has chosen this overload by the type of the first argument, so that is always a tree.
         method(&ctx, of_tree(arguments[0]).unwrap_or_default(), &mut arguments[1..])
     });
 }

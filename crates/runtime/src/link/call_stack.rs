@@ -1,4 +1,7 @@
 //! The unfinished calls of the tracked files: the innermost is the current line, and all are a stack trace.
+//!
+//! By the time that a `catch` block runs, the calls that its error has left are gone from the stack. So the stack is
+//! copied at the first site that an error leaves, and the sites further out leave that copy alone.
 
 use std::sync::Arc;
 

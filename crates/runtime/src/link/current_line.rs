@@ -27,8 +27,11 @@ use crate::{EngineResult, lock};
 /// The kinds of code that are tracked.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Tracked {
+    /// An expression that may call something. It is on the call stack while it runs.
     Line,
+    /// The block of a `try`. It is never on the call stack, and only records the errors that leave it.
     TryBlock,
+    /// The body of a function, which likewise only records errors.
     FunctionBody,
 }
 
@@ -95,9 +98,9 @@ impl CurrentLine {
         }
         let mut result = if self.failed_locals.is_enabled() {
             // The variables of a body have to stay until they are copied. The end of the call removes them.
+            let rewind_scope = kind != Tracked::FunctionBody;
             #[allow(deprecated, reason = "rhai marks unstable functions as deprecated")]
-            let evaluate =
-                |context: &mut EvalContext| context.eval_expression_tree_raw(input, kind != Tracked::FunctionBody);
+            let evaluate = |context: &mut EvalContext| context.eval_expression_tree_raw(input, rewind_scope);
             self.failed_locals.observe(context, kind == Tracked::TryBlock, evaluate)
         } else {
             context.eval_expression_tree(input)
@@ -156,19 +159,19 @@ impl Tracker {
         }
 
         if is_translated || self.line.includes_top_level.load(Ordering::Relaxed) {
-            self.statements(&mut code.statements);
+            self.track_statements(&mut code.statements);
         }
         for function in &mut code.functions {
-            if let Some(tracker) = self.function(function) {
+            if let Some(tracker) = self.for_function(function) {
                 let mut block = std::mem::take(visit::body(function));
-                tracker.statements(block.statements_mut());
+                tracker.track_statements(block.statements_mut());
                 function.body = tracker.function_body(block);
             }
         }
     }
 
     /// Returns the tracker for a function, if it is tracked.
-    fn function(&self, function: &ScriptFuncDef) -> Option<Self> {
+    fn for_function(&self, function: &ScriptFuncDef) -> Option<Self> {
         let translation = self.code.translation.as_ref();
         let original_function = translation.and_then(|script| script.original_function(function));
         let is_added = translation.is_some() && original_function.is_none();
@@ -197,15 +200,16 @@ impl Tracker {
         }
     }
 
-    fn statements(&self, statements: &mut [Stmt]) {
+    /// Wraps the calling expressions and the `try` blocks in tracking nodes, including those of nested statements.
+    fn track_statements(&self, statements: &mut [Stmt]) {
         for statement in statements {
             Part::Statement(statement).children(&mut |child| match child {
-                Part::Statement(inner) => self.statements(std::slice::from_mut(inner)),
-                Part::Expression(expression) => self.line(expression),
+                Part::Statement(inner) => self.track_statements(std::slice::from_mut(inner)),
+                Part::Expression(expression) => self.track_expression(expression),
                 Part::Target(_) => {}
             });
             if let Stmt::TryCatch(flow, _) = statement {
-                self.watch(&mut flow.body);
+                self.track_try_block(&mut flow.body);
             }
             // In a translation, an assignment to a member may call a setter.
             if self.code.translation.is_some()
@@ -220,9 +224,9 @@ impl Tracker {
     }
 
     /// Makes an expression that is directly in a statement set the line, if it calls anything.
-    fn line(&self, expression: &mut Expr) {
+    fn track_expression(&self, expression: &mut Expr) {
         if let Expr::Stmt(block) = node::unwrapped(expression) {
-            return self.statements(block.statements_mut());
+            return self.track_statements(block.statements_mut());
         }
 
         let is_call = |part: &mut Part<'_>| matches!(part, Part::Expression(inner) if self.may_call(inner));
@@ -233,7 +237,7 @@ impl Tracker {
     }
 
     /// Makes the block of a `try` note where it fails, since an expression without a call can fail as well.
-    fn watch(&self, block: &mut StmtBlock) {
+    fn track_try_block(&self, block: &mut StmtBlock) {
         let start = block.position();
         let watched = self.node(Expr::Stmt(Box::new(std::mem::take(block))), start, Tracked::TryBlock);
         *block = Stmt::Expr(Box::new(watched)).into();

@@ -1,4 +1,8 @@
 //! A linked script or module: its functions, their gateways, and the state in which they run.
+//!
+//! A *gateway* is a stand-in with the signature of a function, through which other files call it. It runs the real body
+//! in a *frame*: a copy of the imports and constants that the file has recorded at its top level. Once a module has run
+//! to its end, its public gateways and exported variables become its *exports*, which importers get.
 
 use std::any::Any;
 use std::collections::HashMap;
@@ -109,6 +113,10 @@ pub(super) struct CallFrame {
 }
 
 impl File {
+    /// Creates the gateways for the functions of `ast`. They can be called once `set_state` has run.
+    ///
+    /// Each gateway exists under two names. The written one is for the exports. A unique one, such as `f__in_file_3`,
+    /// is for function pointers, which are looked up among the gateways of all files.
     pub(super) fn new(number: usize, ast: &AST, sources: &Sources) -> EngineResult<Self> {
         let name = ImmutableString::from(ast.source().unwrap_or_default());
         let mut library = Module::clone(ast.shared_lib());
@@ -316,6 +324,7 @@ impl File {
     pub(super) fn release_gateways(&self) {
         let FileEnvironment { state, idle_frames, .. } = &mut *lock(&self.environment);
         if let Some(global) = state {
+            // The slot cannot be empty, so the file's own library serves as a placeholder.
             global.lib[GATEWAYS_INDEX] = Shared::clone(&self.library);
         }
         for frame in idle_frames {
@@ -323,6 +332,7 @@ impl File {
         }
     }
 
+    /// Forgets which functions earlier calls have resolved to, by dropping the frames that hold those caches.
     pub(super) fn clear_caches(&self) {
         lock(&self.environment).idle_frames.clear();
     }
@@ -343,6 +353,7 @@ impl File {
         });
         let mut frame = self.frame(gateways, caller.call_level()).ok_or(NOT_RUN)?;
 
+        // The scope is moved out and back, because `caller` cannot lend both it and `this` at once.
         let mut scope = std::mem::take(caller.scope_mut());
         let CallFrame { global, caches } = &mut *frame;
         let mut context = EvalContext::new(caller.engine(), global, caches, &mut scope, caller.this_ptr_mut());
@@ -386,6 +397,7 @@ impl File {
         this: Option<&mut Dynamic>,
         arguments: &mut [Dynamic],
     ) -> EngineResult<Dynamic> {
+        // Rhai takes `this` as the first argument, with two flags: that it is a reference, and that it is the receiver.
         let is_method = this.is_some();
         let mut arguments: Vec<&mut Dynamic> = this.into_iter().chain(arguments).collect();
 
@@ -406,6 +418,8 @@ impl File {
     }
 
     /// Completes a module with the variables that its run has left, and returns its exports.
+    ///
+    /// `exports_of` maps an import to the full exports of its file, if it has one. These become sub-modules.
     pub(super) fn finish(
         &self,
         scope: Scope<'_>,
@@ -429,6 +443,7 @@ impl File {
             }
         }
 
+        // A variable may have been assigned since its `export` statement recorded it.
         for variable in lock(&self.variables).iter_mut() {
             variable.value = exports.get_var(&variable.name).unwrap_or_default().flatten();
         }

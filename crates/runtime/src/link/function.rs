@@ -14,7 +14,9 @@ use crate::{EngineResult, NativeContext, lock};
 pub struct LinkedFunction<'a> {
     pointer: &'a FnPtr,
     file: Arc<File>,
+    /// The number of the chosen overload among the functions of `file`.
     number: usize,
+    /// The file that has called the built-in function. Its closures may need the imports of the calling block.
     caller: Option<Arc<File>>,
     gateways: Shared<Module>,
 }
@@ -34,6 +36,7 @@ impl<'a> LinkedFunction<'a> {
         let of_caller = caller.and_then(|caller| Some((caller, &caller.overloads.get(name)?[..])));
         let (file, overloads) = of_caller.or_else(|| files.owner(name))?;
 
+        // Captured variables are curried, and take up the first parameters.
         let wanted = pointer.curry().len() + arguments;
         let fitting = overloads
             .iter()

@@ -51,5 +51,6 @@ fn call_built_in(context: &mut EvalContext, name: &str, parameters: &[ImmutableS
     values.extend(parameters.iter().map(|name| take_argument(context.scope_mut(), name)));
 
     let mut arguments: Vec<&mut Dynamic> = values.iter_mut().collect();
-    context.call_native_fn_raw(name, true, &mut arguments)
+    let is_receiver_by_reference = true;
+    context.call_native_fn_raw(name, is_receiver_by_reference, &mut arguments)
 }

@@ -16,6 +16,7 @@ use crate::{EngineResult, lock};
 pub(crate) struct Locals {
     variables: BTreeMap<String, Dynamic>,
     imports: Imports,
+    /// The number of the file; `None` stands for the running script.
     file: Option<usize>,
 }
 
@@ -96,6 +97,7 @@ impl FailedLocals {
         is_try_block: bool,
         evaluate: impl FnOnce(&mut EvalContext) -> EngineResult<Dynamic>,
     ) -> EngineResult<Dynamic> {
+        // The errors that are already listed belong to the code around this one, and stay whatever happens here.
         let earlier = lock(&self.errors).len();
         let mut result = evaluate(context);
 
@@ -119,7 +121,10 @@ impl FailedLocals {
         }
     }
 
-    /// Replaces all but the `earlier` errors with this one. It keeps the variables of the calls that it has left.
+    /// Records `error`, and drops all others except the first `earlier` ones.
+    ///
+    /// An error is added again at each level that it leaves. The first time, `new` creates its copy of the variables.
+    /// Later, that copy only gains the names of `scope` that it lacks, so the innermost variable of a name wins.
     fn add(&self, error: Option<ErrorId>, earlier: usize, scope: &Scope<'_>, new: impl FnOnce() -> Locals) {
         let mut errors = lock(&self.errors);
         let earlier = earlier.min(errors.len());

@@ -10,6 +10,11 @@
 //! the functions of the file again. Rhai takes closures from the first entry, and searches names from the last.
 //! A script that cannot load modules is not linked at all, unless its [`CurrentLine`] is tracked or one of its
 //! functions would hide the method of a handle.
+//!
+//! A source passes through three steps. `Linker::prepare` rewrites its syntax tree. Linking creates its `File`, and
+//! inserts statements that report its imports and exports. When it runs, the first of these sets up the stack of
+//! libraries. Files are identified by number: the script is 0, and modules and *texts* (code that is evaluated from a
+//! string) count from 1.
 
 mod call_stack;
 mod current_line;
@@ -49,6 +54,9 @@ const SCRIPT: usize = 0;
 
 /// The number of calls that [`Linker::run_text`] counts as, because it takes that much more of the native stack.
 const LEVELS_PER_TEXT: usize = 4;
+
+/// The call depth at which a script or an input begins if it runs during a pause.
+const PAUSED_TEXT_LEVEL: usize = 0;
 
 /// Name of the script's functions as a sub-module of the gateways.
 const SCRIPT_MODULE: &str = "script";
@@ -243,13 +251,7 @@ impl Linker {
         if let Some(language) = self.language() {
             language.apply_first_rules(&mut tree);
         }
-        tree.rewrite(match role {
-            SourceRole::Library => TextKind::Library,
-            _ if self.sources.is_translated(name) => TextKind::Translated,
-            _ if !self.sources.is_users_rhai(name) => TextKind::Library,
-            _ if self.runs_tests() => TextKind::Test,
-            _ => TextKind::Script,
-        });
+        tree.rewrite(self.text_kind(name, role));
 
         // Evaluated strings may share a name, and the closures of earlier ones can still be called. The number keeps
         // the names of their closures distinct.
@@ -278,6 +280,24 @@ impl Linker {
         }
     }
 
+    /// Classifies the source `name`, which decides the rules that are applied to it.
+    fn text_kind(&self, name: &str, role: SourceRole<'_>) -> TextKind {
+        if matches!(role, SourceRole::Library) {
+            return TextKind::Library;
+        }
+        if self.sources.is_translated(name) {
+            return TextKind::Translated;
+        }
+        if !self.sources.is_users_rhai(name) {
+            return TextKind::Library;
+        }
+        if self.runs_tests() {
+            TextKind::Test
+        } else {
+            TextKind::Script
+        }
+    }
+
     /// Makes imports include this many levels of sub-modules; see [`Self::view`].
     pub(crate) fn require_nesting(&self, levels: usize) {
         self.nesting.fetch_max(levels, Ordering::Relaxed);
@@ -286,7 +306,7 @@ impl Linker {
     /// Links a script that has been prepared. When it starts, the constants in its scope become `global::` constants.
     pub fn link_script(&self, ast: &AST) -> EngineResult<AST> {
         let file = if self.is_paused() {
-            self.add_file(ast, Some(0))?
+            self.add_file(ast, Some(PAUSED_TEXT_LEVEL))?
         } else {
             Arc::new(File::new(SCRIPT, ast, &self.sources)?)
         };
@@ -296,7 +316,8 @@ impl Linker {
     /// Links the next input of a session like a script. It continues the former input, with the `inherited` imports.
     pub fn link_input(&self, ast: &AST, inherited: Imports) -> EngineResult<AST> {
         if self.is_paused() {
-            return Ok(with_records(ast, &self.add_file(ast, Some(0))?, inherited));
+            let file = self.add_file(ast, Some(PAUSED_TEXT_LEVEL))?;
+            return Ok(with_records(ast, &file, inherited));
         }
 
         let mut file = File::new(SCRIPT, ast, &self.sources)?;
@@ -372,6 +393,8 @@ impl Linker {
         lock(&self.files).modules.len() + 1
     }
 
+    /// Links a module or a text under the next number, and makes its gateways available to all files. `text_level` is
+    /// the call depth at which a text begins, and `None` for a module.
     fn add_file(&self, ast: &AST, text_level: Option<usize>) -> EngineResult<Arc<File>> {
         let mut file = File::new(self.next_number(), ast, &self.sources)?;
         file.text_level = text_level;
@@ -429,6 +452,7 @@ impl Linker {
         context.global_runtime_state().lib[0].get_var(name)
     }
 
+    /// Lets `refresh` notice new gateways. It must be called after each change of `files.gateways`.
     fn publish(&self, files: &LinkedFiles) {
         self.gateways_address
             .store(Arc::as_ptr(&files.gateways).addr(), Ordering::Relaxed);
@@ -497,6 +521,7 @@ impl Linker {
         let caller = caller.and_then(|number| files.get(number)).cloned();
         let file = files.get(file).cloned();
         let gateways = Shared::clone(&files.gateways);
+        // The function may call other gateways or load modules, both of which take this lock.
         drop(files);
 
         let file = file.ok_or(NOT_RUN)?;
@@ -533,6 +558,7 @@ pub fn calling_file(call: &NativeCallContext) -> Option<Arc<File>> {
 /// Inserts a statement that records the state of a file at its start, and after its exports and imports.
 fn with_records(ast: &AST, file: &Arc<File>, inherited: Imports) -> AST {
     let mut statements = vec![record_statement(file, FileEvent::Begin(inherited))];
+    // Recording copies the state, so consecutive imports share one record. Any other statement is a run of its own.
     for run in ast
         .statements()
         .chunk_by(|a, b| matches!((a, b), (Stmt::Import(..), Stmt::Import(..))))
@@ -561,10 +587,12 @@ fn record_statement(file: &Arc<File>, event: FileEvent) -> Stmt {
     )))
 }
 
+/// Returns the event to record after an `import` or `export` statement.
 fn event_of(statement: &Stmt) -> Option<FileEvent> {
     let (variable, alias) = match statement {
         Stmt::Import(..) => return Some(FileEvent::Import),
         Stmt::Var(variable, flags, _) if flags.intersects(ASTFlags::EXPORTED) => (&variable.0, &variable.0),
+        // In `export x;` without `as`, Rhai leaves the alias empty.
         Stmt::Export(names, _) if names.1.name.is_empty() => (&names.0, &names.0),
         Stmt::Export(names, _) => (&names.0, &names.1),
         _ => return None,
@@ -583,6 +611,8 @@ pub fn script_functions<'a>(call: &'a NativeCallContext) -> Option<&'a Module> {
     script_library(call.namespaces())
 }
 
+/// Finds the script's functions in a stack of libraries. In a linked file, which has three, they are attached to the
+/// gateways. Otherwise, they are the first library.
 fn script_library(libraries: &[Shared<Module>]) -> Option<&Module> {
     match libraries {
         [_, gateways, _] => gateways.get_sub_module(SCRIPT_MODULE),

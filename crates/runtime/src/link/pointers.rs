@@ -19,6 +19,7 @@ use crate::rewrite::{CLOSURE_PREFIX, SyntaxTree, node};
 
 /// Returns the variable or key that a closure initializes, given the name in its pointer. It may be empty.
 pub fn closure_name(function: &str) -> &str {
+    // The name has the form `anon$HASH$OWNER`; see `rename_closures`.
     function.splitn(3, '$').nth(2).unwrap_or_default()
 }
 
@@ -33,6 +34,14 @@ pub fn function_name(function: &FnPtr) -> &str {
 
 /// Gives the closures names that depend on `file`, and replaces the pointers to them.
 pub(super) fn apply(tree: &mut SyntaxTree, file: impl Hash) {
+    let signatures = rename_closures(tree, file);
+    replace_pointers(tree, &signatures);
+}
+
+/// Renames each closure to `anon$HASH$OWNER`, and returns the new signatures by their former names.
+///
+/// The hash covers `file` and the former name. The owner is the variable or key that the closure initializes, if any.
+fn rename_closures(tree: &mut SyntaxTree, file: impl Hash) -> HashMap<ImmutableString, ScriptFuncDef> {
     tree.name_closures(|name, value| (name, value));
     let owners = tree.closure_names.take().unwrap_or_default();
     let required_parameters = &mut tree.analysis.names.required_parameters;
@@ -51,7 +60,11 @@ pub(super) fn apply(tree: &mut SyntaxTree, file: impl Hash) {
         let signature = with_body(closure, ScriptFuncPayload::Statements(StmtBlock::NONE));
         signatures.insert(former_name, signature);
     }
+    signatures
+}
 
+/// Replaces the pointers to the renamed closures, and the calls of Rhai's `Fn`.
+fn replace_pointers(tree: &mut SyntaxTree, signatures: &HashMap<ImmutableString, ScriptFuncDef>) {
     tree.code.walk_up(&mut |part| match part {
         Part::Expression(constant @ Expr::DynamicConstant(..)) => {
             if let Some(signature) = visit::closure(constant).and_then(|(name, _)| signatures.get(&name)) {
@@ -62,7 +75,7 @@ pub(super) fn apply(tree: &mut SyntaxTree, file: impl Hash) {
             if let Expr::FnCall(call, _) = expression
                 && tree.analysis.is_built_in(call, "Fn", 1)
             {
-                *expression = named(call.args[0].take());
+                *expression = pointer_by_name(call.args[0].take());
             }
         }
         _ => {}
@@ -79,11 +92,11 @@ fn new_pointer(position: rhai::Position, signature: ScriptFuncDef) -> Expr {
 }
 
 /// Returns the replacement of `Fn(name)`. Rhai's own pointer is just the name, which could match a function anywhere.
-fn named(name: Expr) -> Expr {
+fn pointer_by_name(name: Expr) -> Expr {
     let position = name.start_position();
-    node::with_purpose(node::Purpose::Other, position, vec![name], move |context, name| {
+    node::with_purpose(node::Purpose::Other, position, vec![name], move |context, children| {
         let text = context
-            .eval_expression_tree(&name[0])?
+            .eval_expression_tree(&children[0])?
             .flatten()
             .into_immutable_string();
         let pointer = text

@@ -155,6 +155,7 @@ impl CallOptions {
         })
     }
 
+    /// Converts an option with `read`, if it is given. If `read` rejects it, the error says that it must be `expected`.
     fn typed<T>(&self, key: &str, expected: &str, read: impl Fn(&Dynamic) -> Option<T>) -> Result<Option<T>> {
         let Some(value) = self.value(key)? else { return Ok(None) };
         read(value).map(Some).ok_or_else(|| wrong_type(key, expected, value))

@@ -94,6 +94,7 @@ pub fn declared(function: &str, tables: Tables) -> Declarations {
                 is_only,
                 names,
             } => {
+                // With `only`, the listed options are taken; with `except`, those that are not listed.
                 let is_taken = |option: &&Declaration| names.contains(&option.name) == *is_only;
                 options.extend(declared(function, tables).iter().filter(is_taken).cloned());
             }
@@ -117,6 +118,7 @@ pub const fn check_references(tables: Tables) {
     }
 }
 
+/// Asserts that each `Options of` line names a function that has options, and only options of that function.
 const fn check_references_of(signature: &Signature, tables: Tables) {
     let mut entries = signature.entries;
     while let [entry, rest @ ..] = entries {
@@ -135,6 +137,7 @@ const fn check_references_of(signature: &Signature, tables: Tables) {
     }
 }
 
+/// Returns the declarations of a function without following their references; none if it is not in `tables`.
 const fn entries_of(function: &str, mut tables: Tables) -> &'static [Entry] {
     while let [signatures, other_files @ ..] = tables {
         let mut signatures = *signatures;
@@ -202,6 +205,7 @@ impl Declaration {
 
 /// Throws `argument.type` unless the value of the option `key` is `()` or has one of the `types`.
 fn check_type<'a>(key: &str, types: impl Iterator<Item = &'a str> + Clone, value: &Dynamic) -> Result<()> {
+    // No value fits an unknown type, which the message then calls by its declared name.
     let types = types.map(|name| match_type(name, value).unwrap_or((false, name)));
     if value.is_unit() || types.clone().any(|(fits, _)| fits) {
         return Ok(());

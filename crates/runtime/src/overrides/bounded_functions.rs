@@ -1,6 +1,9 @@
 //! Replaces Rhai's functions that can run long or create large values in one call.
 //!
 //! These versions have the same results, but enforce the size limits and the deadline.
+//!
+//! Rhai checks both only between operations, which is too late for a call such as `list.pad(1_000_000_000, 0)`. So the
+//! `check_` functions test the size before or while a value grows, and long loops work in chunks.
 
 use std::any::TypeId;
 use std::cmp::Ordering;
@@ -141,13 +144,13 @@ fn low_byte(value: INT) -> u8 {
 
 fn blob(ctx: &Call, length: INT, value: INT) -> EngineResult<Blob> {
     call(ctx, "blob", |run| {
-        let length = checked_length(length, 1)?;
+        let length = checked_length(length, size_of::<u8>())?;
         check_blob(run, length)?;
         Ok(vec![low_byte(value); length])
     })
 }
 
-/// Calls `grow` with chunk lengths that add up to `missing`.
+/// Calls `grow` with chunk lengths that add up to `missing`, and checks the deadline before each call.
 fn in_chunks(run: &Run, missing: usize, mut grow: impl FnMut(usize) -> Result<()>) -> Result<()> {
     for start in (0..missing).step_by(CHUNK_LENGTH) {
         run.control.check()?;
@@ -169,7 +172,7 @@ fn pad_array(ctx: Call, array: &mut Array, length: INT, item: Dynamic) -> Engine
 
 fn pad_blob(ctx: Call, blob: &mut Blob, length: INT, value: INT) -> EngineResult<()> {
     call(&ctx, "pad", |run| {
-        let length = checked_length(length, 1)?;
+        let length = checked_length(length, size_of::<u8>())?;
         check_blob(run, length)?;
         if length > blob.len() {
             blob.resize(length, low_byte(value));
@@ -217,6 +220,7 @@ pub(super) fn replace(ctx: &Call, text: &mut Text, old: &str, new: &str) -> Engi
     })
 }
 
+/// Collects the result of the function `func` into an array, within the size limit and the deadline.
 pub(super) fn collect<T: Into<Dynamic>>(
     ctx: &Call,
     func: &'static str,
@@ -235,6 +239,7 @@ pub(super) fn collect<T: Into<Dynamic>>(
     })
 }
 
+/// Splits a string into at most `parts` parts, of which the last holds the remainder.
 fn split(ctx: &Call, text: &str, by: &str, parts: INT, backwards: bool) -> EngineResult<Array> {
     let func = if backwards { "split_rev" } else { "split" };
     // As in Rhai, splitting an empty string gives one empty part.
@@ -254,6 +259,7 @@ fn not_sortable(subject: &str) -> NativeError {
     NativeError::wrong_type(format!("{subject} cannot be sorted"))
 }
 
+/// Compares two values as floats. The caller has checked that both are numbers.
 fn compare_numbers(a: &Dynamic, b: &Dynamic) -> Ordering {
     let [a, b] = [a, b].map(|number| as_float(number).unwrap_or_default());
     a.total_cmp(&b)
@@ -303,17 +309,23 @@ fn sort(run: &Run, array: &mut Array, order: SortOrder) -> Result<()> {
         SortOrder::Descending => compare(b, a),
     };
 
-    // Merge sort in chunks, so that the deadline is checked in between. Sorting two sorted halves merges them.
-    let mut sorted = CHUNK_LENGTH / 2;
+    sort_in_chunks(run, array, &compare)
+}
+
+/// Sorts chunks of doubling length, so that the deadline can be checked in between.
+///
+/// After the first round, each chunk consists of two sorted halves, which the standard sort only has to merge.
+fn sort_in_chunks(run: &Run, array: &mut [Dynamic], compare: &impl Fn(&Dynamic, &Dynamic) -> Ordering) -> Result<()> {
+    let mut chunk_length = CHUNK_LENGTH;
     loop {
-        for part in array.chunks_mut(sorted * 2) {
+        for chunk in array.chunks_mut(chunk_length) {
             run.control.check()?;
-            part.sort_by(compare);
+            chunk.sort_by(compare);
         }
-        sorted *= 2;
-        if sorted >= array.len() {
+        if chunk_length >= array.len() {
             return Ok(());
         }
+        chunk_length *= 2;
     }
 }
 

@@ -14,6 +14,10 @@ use super::sorting::wrong_result;
 use super::standard_functions::start_index;
 use crate::prelude::*;
 
+// The two verdicts of a predicate on an element.
+const ACCEPTED: bool = true;
+const REJECTED: bool = false;
+
 pub(super) fn register(module: &mut Module) {
     module.set_native_fn("map", map);
     module.set_native_fn("filter", filter);
@@ -28,10 +32,12 @@ pub(super) fn register(module: &mut Module) {
         index_of(ctx, array, test, 0)
     });
     module.set_native_fn("some", |ctx: Call, array: &mut Array, test: FnPtr| {
-        Ok(position(&ctx, "some", array, &test, true, 0)?.is_some())
+        let first_accepted = position(&ctx, "some", array, &test, ACCEPTED, 0)?;
+        Ok(first_accepted.is_some())
     });
     module.set_native_fn("all", |ctx: Call, array: &mut Array, test: FnPtr| {
-        Ok(position(&ctx, "all", array, &test, false, 0)?.is_none())
+        let first_rejected = position(&ctx, "all", array, &test, REJECTED, 0)?;
+        Ok(first_rejected.is_none())
     });
     module.set_native_fn("reduce", reduce);
     module.set_native_fn("reduce", |ctx: Call, array: &mut Array, reducer: FnPtr| {
@@ -45,7 +51,9 @@ pub(super) fn register(module: &mut Module) {
             .map(|((key, value), _)| (key.clone(), value.clone()))
             .collect::<Map>())
     });
-    for (name, removes) in [("drain", true), ("retain", false)] {
+    // `drain` removes what the predicate accepts, and `retain` what it rejects. All verdicts are collected first, so
+    // that nothing is removed if the predicate throws.
+    for (name, removes) in [("drain", ACCEPTED), ("retain", REJECTED)] {
         changing(name).set_into_module(module, move |ctx: Call, array: &mut Array, test: FnPtr| {
             let test = Callback::new(&ctx, name, &test);
             let verdicts = array
@@ -62,6 +70,7 @@ pub(super) fn register(module: &mut Module) {
     }
 }
 
+/// Adds `map` and `filter` for a type of range, which is first expanded into an array.
 fn register_for_range<R: Iterator<Item = INT> + Clone + Send + Sync + 'static>(module: &mut Module) {
     module.set_native_fn("map", |ctx: Call, range: R, mapper: FnPtr| {
         let mut numbers = collect(&ctx, "map", range)?;
@@ -83,6 +92,8 @@ pub(super) fn verdict(ctx: &Call, caller: &str, result: &Dynamic) -> EngineResul
     }
 }
 
+/// Calls a predicate for each member, in the order of the keys. It gets the key, and the value either as `this` or as
+/// its second argument.
 fn verdicts_on_members(ctx: &Call, caller: &str, map: &mut Map, test: &FnPtr) -> EngineResult<Vec<bool>> {
     let results = map.iter_mut().map(|(key, value)| {
         let result = test.call_raw_with_extra_args(caller, ctx, Some(value), [key.into()], [], Some(1))?;
@@ -139,6 +150,8 @@ impl<'a, const N: usize> Callback<'a, N> {
         })
     }
 
+    /// Calls the function for one element: directly if its arity is known, or else through Rhai's search for the form
+    /// that fits. Either way, an error has `caller` in its stack trace.
     fn call(&self, leading: [Dynamic; N], item: &mut Dynamic, index: usize) -> EngineResult<Dynamic> {
         let Self {
             ctx, caller, pointer, ..
@@ -185,12 +198,12 @@ fn filter(ctx: Call, array: &mut Array, test: FnPtr) -> EngineResult<Array> {
 }
 
 fn find(ctx: Call, array: &mut Array, test: FnPtr, start: INT) -> EngineResult<Dynamic> {
-    let found = position(&ctx, "find", array, &test, true, start)?;
+    let found = position(&ctx, "find", array, &test, ACCEPTED, start)?;
     Ok(found.map_or(Dynamic::UNIT, |index| array[index].clone()))
 }
 
 fn index_of(ctx: Call, array: &mut Array, test: FnPtr, start: INT) -> EngineResult<INT> {
-    let found = position(&ctx, "index_of", array, &test, true, start)?;
+    let found = position(&ctx, "index_of", array, &test, ACCEPTED, start)?;
     Ok(found.and_then(|index| index.try_into().ok()).unwrap_or(-1))
 }
 

@@ -62,7 +62,8 @@ fn sorted(ctx: &Call, func: &str, array: &Array, compare: &FnPtr) -> EngineResul
         return sorted_by_key(ctx, func, array, compare);
     }
 
-    // Some comparison functions never return 0, or return only one of -1 and 1.
+    // Some comparison functions never return 0, or return only one of -1 and 1. So `a` moves behind `b` if `b` is
+    // reported as less, or, where that gives 0, if `a` is reported as greater.
     let compared = |a: &Dynamic, b: &Dynamic| call_comparison(ctx, func, compare, a, b);
     merge_sort(array.clone(), &mut |a, b| match compared(b, a)? {
         Ordering::Equal => Ok(compared(a, b)? == Ordering::Greater),
@@ -89,6 +90,7 @@ fn is_defined(ctx: &Call, function: &FnPtr, parameters: usize) -> bool {
         .any(|module| module.get_script_fn(function.fn_name(), parameters).is_some())
 }
 
+/// Sorts stably by the results of `key`, which is called once for each element.
 fn sorted_by_key(ctx: &Call, func: &str, array: &Array, key: &FnPtr) -> EngineResult<Array> {
     let mut items = Vec::with_capacity(array.len());
     for item in array {

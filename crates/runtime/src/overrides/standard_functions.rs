@@ -346,6 +346,7 @@ mod functions {
 
 /// Returns the padding that extends a string to `length`. `func` is the function name for error messages.
 fn padding(ctx: &Call, func: &'static str, text: &str, length: INT, with: &str) -> EngineResult<String> {
+    // A negative length counts as 0.
     let length = usize::try_from(length).unwrap_or_default();
     let missing = length.saturating_sub(text.chars().count());
     call(ctx, func, |run| check_string(run, missing.saturating_mul(with.len())))?;
@@ -379,6 +380,7 @@ fn member(index: usize, pair: Dynamic) -> Result<(ImmutableString, Dynamic)> {
     Ok((key, value))
 }
 
+/// Replaces the lists in an array by their elements, down to `levels` levels. Trees and handles can be lists, too.
 fn flattened(ctx: &Call, array: &Array, levels: INT) -> EngineResult<Array> {
     let mut flat = Array::new();
     for item in array {

@@ -25,6 +25,10 @@ fn push_components(stack: &mut Vec<OsString>, path: &Path) {
 }
 
 /// Resolves all symlinks and `..`. Missing components are kept.
+///
+/// Unlike `Path::canonicalize`, this therefore works for a file that is about to be created. Components move one at a
+/// time from a stack to the result, and a link puts those of its target back on the stack. So a `..` after a link leads
+/// to the parent of the target.
 pub(super) fn resolve_symlinks(path: &Path, last: FinalSymlink) -> io::Result<PathBuf> {
     let mut remaining: Vec<OsString> = Vec::new();
     push_components(&mut remaining, &std::path::absolute(path)?);

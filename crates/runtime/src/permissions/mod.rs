@@ -215,6 +215,7 @@ impl Permissions {
     /// arangosh equivalent: `--javascript.allow-external-process-control false`.
     #[must_use]
     pub fn without_local_processes(mut self) -> Self {
+        // The requests stay allowed only if they were allowed before.
         self.keeps_server_control |= self.granted.remove(&Permission::Processes);
         self
     }
@@ -224,6 +225,7 @@ impl Permissions {
         if self.includes(Permission::Network) {
             self.network.clone()
         } else {
+            // An empty list allows no server.
             Some(Arc::default())
         }
     }
@@ -333,8 +335,13 @@ impl NativeContext {
 
     /// Fails with `permission.environment` for `/proc/PID/environ` if access to the environment is restricted.
     fn check_environ_access(&self, path: &Path, last: FinalSymlink) -> Result<()> {
-        let is_restricted = self.require(Permission::Environment).is_err() || self.permissions.environment.is_some();
-        if !is_restricted || !resolve_symlinks(path, last).is_ok_and(|real| is_environ(&real)) {
+        let has_full_access =
+            self.permissions.includes(Permission::Environment) && self.permissions.environment.is_none();
+        if has_full_access {
+            return Ok(());
+        }
+        let reveals_environment = resolve_symlinks(path, last).is_ok_and(|real| is_environ(&real));
+        if !reveals_environment {
             return Ok(());
         }
 

@@ -50,6 +50,10 @@ impl Permissions {
 
     /// Pins the scripts found by searching the `named` files and directories. If such a script is a link, it was not
     /// named explicitly, so it grants no access to a target outside the directory that contains the link.
+    ///
+    /// A path that leads elsewhere cannot simply be skipped, because it would be pinned to its target on first use. It
+    /// is pinned to a substitute that is permitted anyway: a directory to the first named path, and a script to its
+    /// directory.
     pub fn pin_found_scripts(&self, named: &[PathBuf], found: &[PathBuf]) {
         let searched: Vec<PathBuf> = named.iter().map(|path| self.pin(path)).collect();
         let Some(substitute) = searched.first() else { return };
@@ -104,6 +108,7 @@ impl NativeContext {
         }
 
         let real = real_path(file);
+        // The type is judged after resolving links, so that a link called `x.rhai` cannot expose a data file.
         if is_code(&real) || language.is_some_and(|language| language.is_source(&real)) {
             self.check_source_path(file, pinned)
         } else {

@@ -32,7 +32,7 @@ impl TempDirectory {
     }
 
     /// Returns the directory, creating it on first use or if a script has removed it.
-    fn get(&self) -> std::io::Result<PathBuf> {
+    fn get_or_create(&self) -> std::io::Result<PathBuf> {
         let mut created = lock(&self.created);
         if let Some(path) = self.configured.as_ref().or(created.as_ref()) {
             std::fs::create_dir_all(path)?;
@@ -91,6 +91,6 @@ pub fn temp_directory(run: &Run) -> Result<PathBuf> {
     }
 
     directory
-        .get()
+        .get_or_create()
         .map_err(|error| NativeError::internal("fs.no_temp", format!("no temporary directory: {error}")))
 }

@@ -1,4 +1,7 @@
 //! An analysis of a whole source, for the rules and the linker.
+//!
+//! It is made in one walk before any rule changes the tree. Variables are known by name only, without their scopes, so
+//! a fact about one variable is assumed for all of that name.
 
 use std::collections::{HashMap, HashSet};
 
@@ -88,6 +91,7 @@ impl Analysis {
         self.assigns_this = true;
         for (.., function) in functions.iter_script_fn_info() {
             self.functions.insert((function.name.clone(), function.params.len()));
+            // Captured variables are among a closure's parameters, and cannot be told from the others here.
             if function.name.starts_with(CLOSURE_PREFIX) {
                 self.captured.extend(function.params.iter().cloned());
             }
@@ -138,6 +142,7 @@ impl Analysis {
         }
     }
 
+    /// Records the facts about one part of `function`, without looking at its children.
     fn add(&mut self, part: &mut Part<'_>, function: &NameAndArity) {
         match part {
             Part::Statement(Stmt::Import(import, _)) => {
@@ -152,7 +157,8 @@ impl Analysis {
             }
             Part::Expression(Expr::FnCall(call, _)) => {
                 self.add_path(&call.namespace, member_of(call));
-                let is_overload = call.name == function.0 && call.args.len() != function.1;
+                let (own_name, own_arity) = function;
+                let is_overload = call.name == *own_name && call.args.len() != *own_arity;
                 if !call.is_qualified() && !is_overload {
                     self.names.called.insert(member_of(call).clone());
                 }
@@ -163,7 +169,10 @@ impl Analysis {
             Part::Expression(Expr::MethodCall(call, _)) => {
                 self.methods.insert((call.name.clone(), call.args.len()));
             }
-            Part::Expression(Expr::Variable(variable, ..)) => self.add_path(&variable.2, &variable.1),
+            Part::Expression(Expr::Variable(variable, ..)) => {
+                let (_, name, namespace, _) = &**variable;
+                self.add_path(namespace, name);
+            }
             Part::Expression(Expr::Property(names, _)) => {
                 self.properties.insert(names.2.clone());
             }
@@ -179,10 +188,12 @@ impl Analysis {
         }
     }
 
+    /// Records a qualified name such as `a::b::member`; a name without a namespace is ignored.
     fn add_path(&mut self, namespace: &Namespace, member: &ImmutableString) {
         let Some(root) = namespace.path.first() else { return };
         self.names.qualified.insert((root.name.clone(), member.clone()));
         self.loads_modules |= stdlib::prelude_module(&root.name).is_some();
+        // The first segment is the alias of the import. Only the others are sub-modules.
         self.nesting = self.nesting.max(namespace.path.len() - 1);
     }
 

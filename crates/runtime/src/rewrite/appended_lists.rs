@@ -22,10 +22,12 @@ pub(super) fn apply(code: &mut Code, analysis: &Analysis) {
 /// `+=` in a loop, and never become arrays.
 fn sums(code: &mut Code, analysis: &Analysis) -> HashSet<ImmutableString> {
     let mut sums = HashSet::new();
+    // Code that is not in this source could assign anything.
     if analysis.is_session_input || analysis.has_dynamic_names {
         return sums;
     }
 
+    // Scopes are ignored: a name is ruled out if it may get another value anywhere, for example as a parameter.
     let mut others: HashSet<_> = code
         .functions
         .iter()
@@ -52,6 +54,7 @@ fn sums(code: &mut Code, analysis: &Analysis) -> HashSet<ImmutableString> {
     &sums - &others
 }
 
+/// Wraps the right side of a `+=` in a node that turns a tree or a handle into an array, if it is a list.
 fn convert_value(part: Part<'_>, sums: &HashSet<ImmutableString>) {
     let Part::Statement(Stmt::Assignment(parts)) = part else {
         return;
@@ -61,6 +64,7 @@ fn convert_value(part: Part<'_>, sums: &HashSet<ImmutableString>) {
 
     let is_sum = variable_name(&sides.lhs).is_some_and(|name| sums.contains(&name));
     if is_addition && !is_sum && may_be_list(node::inner(&sides.rhs)) {
+        // The node looks at the target, which evaluates its indexes a second time. That must have no effect.
         let is_repeatable = visit::steps(&sides.lhs).iter().all(ChainStep::is_repeatable);
         let target = if is_repeatable {
             MemberPath::of(&sides.lhs)

@@ -85,7 +85,7 @@ pub(super) fn apply(code: &mut Code, analysis: &Analysis, is_in_test: bool) {
             && analysis.is_built_in(call, "assert", call.args.len())
             && let Some(condition) = call.args.first_mut()
         {
-            rule.condition(
+            rule.rewrite_condition(
                 condition,
                 Claim {
                     assertion: *assertion,
@@ -95,44 +95,50 @@ pub(super) fn apply(code: &mut Code, analysis: &Analysis, is_in_test: bool) {
         }
     });
 
+    // A closure's body is a separate function, which the walk could not reach from the assertion. Its last statement
+    // continues the condition, and may lead to further closures.
     while let Some((name, claim)) = rule.closures.pop() {
         if let Some(closure) = code.closures().find(|closure| closure.name == name)
             && let Some(Stmt::Expr(result) | Stmt::Return(Some(result), ..)) =
                 visit::body(closure).statements_mut().last_mut()
         {
-            rule.condition(result, claim);
+            rule.rewrite_condition(result, claim);
         }
     }
 }
 
 impl AssertionRule<'_> {
     /// Replaces the comparisons of a condition, also those below `&&`, `||` and `!`.
-    fn condition(&mut self, condition: &mut Expr, claim: Claim) {
+    fn rewrite_condition(&mut self, condition: &mut Expr, claim: Claim) {
         if let Some(operator) = ComparisonOperator::of(condition, self.is_in_test) {
-            return claim.comparison(condition, operator);
+            return claim.replace_comparison(condition, operator);
         }
 
         match node::unwrapped(condition) {
-            Expr::And(parts, _) | Expr::Or(parts, _) => parts.iter_mut().for_each(|part| self.condition(part, claim)),
+            Expr::And(parts, _) | Expr::Or(parts, _) => {
+                parts.iter_mut().for_each(|part| self.rewrite_condition(part, claim));
+            }
             Expr::FnCall(call, _) if call.name == "!" => {
                 let expected = !claim.expected;
-                self.condition(&mut call.args[0], Claim { expected, ..claim });
+                self.rewrite_condition(&mut call.args[0], Claim { expected, ..claim });
             }
             Expr::FnCall(call, _) if self.analysis.is_built_in(call, OP_CONTAINS, 2) => {
                 *condition = node::unwrapped(condition).take();
-                claim.membership(condition, self.analysis);
+                claim.replace_membership(condition, self.analysis);
             }
             chain => {
                 if let Some(Expr::MethodCall(call, _)) = visit::chain(chain).pop() {
-                    self.method(call, claim);
+                    self.rewrite_method(call, claim);
                 }
             }
         }
     }
 
-    fn method(&mut self, call: &mut FnCallExpr, claim: Claim) {
+    /// Handles a condition that ends in a method call: replaces a negated `contains`, or queues the closure of `all` or
+    /// `some`.
+    fn rewrite_method(&mut self, call: &mut FnCallExpr, claim: Claim) {
         if self.analysis.is_built_in(call, OP_CONTAINS, 1) && !claim.expected {
-            claim.search_by_method(call);
+            claim.replace_contains_method(call);
         } else if let ("all" | "some", [argument]) = (call.name.as_str(), &call.args[..]) {
             // The result of `list.all(f)` and `list.some(f)` depends on the results of `f`.
             self.closures
@@ -142,7 +148,9 @@ impl AssertionRule<'_> {
 }
 
 impl Claim {
-    fn comparison(self, comparison: &mut Expr, operator: ComparisonOperator) {
+    /// Replaces a comparison by a node that records its operands if the result contradicts this claim, or supports it
+    /// only as `17 != "17"` does. In both cases, the node's value fails the claim.
+    fn replace_comparison(self, comparison: &mut Expr, operator: ComparisonOperator) {
         let keys = AccessedKeys::of_operands(comparison);
         operator.replace(comparison, move |context, mut left, right| {
             let value = operator.compare(context, &mut left, right.clone())?;
@@ -162,7 +170,7 @@ impl Claim {
                 rests_on_digits,
                 is_secret,
             };
-            Ok(self.fail(&node::call_at(context, operator.symbol, operator.position), comparison))
+            Ok(self.record_failure(&node::call_at(context, operator.symbol, operator.position), comparison))
         });
     }
 
@@ -184,11 +192,12 @@ impl Claim {
     }
 
     /// Replaces `item in container` or `item !in container`, which is the negation of a call of `contains`.
-    fn membership(self, test: &mut Expr, analysis: &Analysis) {
+    fn replace_membership(self, test: &mut Expr, analysis: &Analysis) {
         let is_negated = matches!(test, Expr::FnCall(call, _) if call.op_token == Some(Token::NotIn));
         let keys = AccessedKeys::of_operands(test);
         let position = test.position();
         membership::replace(test, analysis, move |context, test| {
+            // The container is only borrowed during the search, so the observer has to copy it if the claim fails.
             let failed = std::cell::Cell::new(None);
             let observe = |item: &Dynamic, container: &Dynamic, result: &Dynamic| {
                 failed.set(
@@ -208,13 +217,14 @@ impl Claim {
                 comparison.result = !comparison.result;
             }
             comparison.is_secret = keys.has_secret(context);
-            Ok(self.fail(&node::call_at(context, OP_CONTAINS, position), comparison))
+            Ok(self.record_failure(&node::call_at(context, OP_CONTAINS, position), comparison))
         });
     }
 
     /// Replaces the method in `!container.contains(item)`. Its operands are only shown if they are the same number.
-    fn search_by_method(self, method: &mut FnCallExpr) {
+    fn replace_contains_method(self, method: &mut FnCallExpr) {
         node::replace_method(method, move |call, container, item| {
+            // As in Rhai, a function that a map stores under this name takes precedence over the built-in one.
             let own = container
                 .as_map_ref()
                 .ok()
@@ -226,14 +236,14 @@ impl Claim {
             if value.as_bool() == Ok(false)
                 && let Some(comparison) = self.failed_search(&item, container, false)
             {
-                return Ok(self.fail(call, comparison));
+                return Ok(self.record_failure(call, comparison));
             }
             Ok(value)
         });
     }
 
     /// Notes a comparison, and returns the result that fails the claim.
-    fn fail(self, call: &Call, comparison: FailedComparison) -> Dynamic {
+    fn record_failure(self, call: &Call, comparison: FailedComparison) -> Dynamic {
         if let Ok(run) = Run::of(call) {
             let source = call.call_source().map(str::to_owned);
             let position = call.call_position();
@@ -268,6 +278,7 @@ fn differ_only_in_form(left: &Dynamic, right: &Dynamic) -> bool {
     match (left.as_immutable_string_ref(), right.as_immutable_string_ref()) {
         (Ok(left), Ok(right)) => *left == *right,
         _ if left.is_int() && right.is_int() => left.as_int() == right.as_int(),
+        // The error of `as_bool` is the name of the type, so `()` equals only `()`.
         _ if left.is_bool() || left.is_unit() => left.as_bool() == right.as_bool(),
         _ => number_or_string_text(left).is_some_and(|left| Some(left) == number_or_string_text(right)),
     }

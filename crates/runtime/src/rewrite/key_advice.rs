@@ -39,6 +39,10 @@ fn reads_key(expression: &mut Expr) -> bool {
     is_found
 }
 
+/// Replaces Rhai's error for a missing key by ours, and returns any other error as it is.
+///
+/// The position in the error identifies the chain of `expression` that has failed, and the step in it. The steps before
+/// that one lead to the map, whose keys are needed for the proposal.
 #[cold]
 fn with_advice(
     context: &mut EvalContext,
@@ -58,6 +62,7 @@ fn with_advice(
         let steps = visit::steps(chain);
         if let Some(failed) = failed_step(&steps, &error) {
             missing.known_keys = keys_at(context, visit::root(chain), &steps[..failed]);
+            // Only the last step gives the value of the chain.
             missing.is_condition = is_condition && failed + 1 == steps.len();
         }
     });
@@ -69,6 +74,7 @@ fn for_each_expression(expression: &mut Expr, is_condition: bool, visit: &mut dy
     let expression = node::unwrapped(expression);
     visit(expression, is_condition);
 
+    // So many leading children are needed as booleans. The message of `assert`, for example, is not.
     let mut conditions = match expression {
         Expr::And(operands, _) | Expr::Or(operands, _) => operands.len(),
         Expr::FnCall(call, _) if call.name == "!" || call.name == "assert" => 1,

@@ -160,6 +160,7 @@ impl MapLiterals {
             return;
         };
 
+        // The computed members are in source order already, so the constant ones are merged in between them.
         let mut computed = std::mem::take(members).into_iter().peekable();
         for LiteralKey { name, maps } in keys {
             if let Some(member) = computed.next_if(|(key, _)| key.name == name.name) {
@@ -172,6 +173,7 @@ impl MapLiterals {
         members.extend(computed);
     }
 
+    /// Identifies a literal by the number in one of its keys if it has one, and otherwise by its position.
     fn id_of(&self, template: &rhai::Map, position: Position) -> LiteralId {
         if self.numbered > 0
             && let Some(number) = template.keys().find_map(|key| number_in(key))

@@ -58,6 +58,7 @@ impl MemberPath {
     /// Calls `action` with the member that `keys` lead to. Returns `None` unless they lead there through maps, arrays
     /// and trees, so no getter is ever called.
     pub(super) fn read<T>(&self, context: &EvalContext, keys: &[Dynamic], action: &dyn Fn(&Dynamic) -> T) -> Option<T> {
+        // The root is `this`, a local variable, a variable of an imported module, or a `global::` constant.
         let Expr::Variable(variable, ..) = &self.root else {
             return read_member(context.this_ptr()?, keys, action);
         };
@@ -82,6 +83,8 @@ impl MemberPath {
     }
 }
 
+/// Follows `keys` from `value`, and calls `action` with the member at their end. A reference could not be returned
+/// instead, because it is only valid while the locks along the path are held.
 fn read_member<T>(value: &Dynamic, keys: &[Dynamic], action: &dyn Fn(&Dynamic) -> T) -> Option<T> {
     let value = value.read_lock::<Dynamic>()?;
     let Some((key, rest)) = keys.split_first() else {

@@ -120,6 +120,8 @@ impl Membership {
         };
         let keys = place.keys(context)?;
 
+        // Strings, trees and all else that cannot be searched in place are left to `contains`. The original call can
+        // only be used if it has no keys to evaluate again, and nobody needs to see its operands.
         let is_collection = |value: &Dynamic| value.is_map() || value.is_array();
         if place.read(context, &keys, &is_collection) != Some(true) {
             if keys.is_empty() && observer.is_none() {
@@ -137,9 +139,11 @@ impl Membership {
             }
             Ok(result)
         });
+        // The container could be read before the item was evaluated, so the item must have interfered with it.
         result.unwrap_or_else(|| Err(EvalAltResult::ErrorDataRace(String::new(), place.root.position()).into()))
     }
 
+    /// The slow path: evaluates `container` to a copy, and passes that to `contains`.
     fn test_copy(
         &self,
         context: &mut EvalContext,
@@ -157,7 +161,7 @@ impl Membership {
         };
 
         let call = node::call_at(context, OP_CONTAINS, self.call.position());
-        let result = call.call_fn_raw(OP_CONTAINS, true, false, &mut [&mut container, &mut item.clone()])?;
+        let result = call_contains(&call, &mut container, &item)?;
         if let Some(observe) = observer {
             observe(&item, &container, &result);
         }
@@ -193,9 +197,21 @@ fn search(call: &Call, container: &Dynamic, item: &Dynamic) -> EngineResult<Dyna
         (Ok(map), Err(_)) => Dynamic::from_map(map.keys().map(|key| (key.clone(), Dynamic::UNIT)).collect()),
         (Err(_), _) => container.clone(),
     };
-    call.call_fn_raw(OP_CONTAINS, true, false, &mut [&mut copy, &mut item.clone()])
+    call_contains(call, &mut copy, item)
 }
 
+fn call_contains(call: &Call, container: &mut Dynamic, item: &Dynamic) -> EngineResult<Dynamic> {
+    let is_first_by_reference = true;
+    let is_method = false;
+    call.call_fn_raw(
+        OP_CONTAINS,
+        is_first_by_reference,
+        is_method,
+        &mut [container, &mut item.clone()],
+    )
+}
+
+/// Applies `==`. Strings and integers are compared directly, which saves looking up the operator.
 fn is_equal(call: &Call, element: &Dynamic, item: &Dynamic) -> EngineResult<bool> {
     if let (Ok(element), Ok(item)) = (element.as_immutable_string_ref(), item.as_immutable_string_ref()) {
         return Ok(*element == *item);

@@ -24,13 +24,14 @@ pub(super) struct MissingKeyRule<'a> {
 impl MissingKeyRule<'_> {
     pub(super) fn apply(&self, part: Part<'_>) {
         match part {
-            Part::Statement(statement) => self.assignment(statement),
+            Part::Statement(statement) => self.rewrite_assignment(statement),
             Part::Expression(Expr::Coalesce(operands, _)) => {
                 if let [values @ .., _default] = &mut operands[..] {
                     values.iter_mut().for_each(allow_last_key);
                 }
             }
             Part::Expression(Expr::FnCall(call, _)) => {
+                // `m.k == ()`, `m.k != ()` and `assert::equal(m.k, ())` ask whether the key is there.
                 let is_operator = matches!(call.op_token, Some(Token::EqualsTo | Token::NotEqualsTo));
                 let is_assertion = call.name == "equal" && call.is_qualified();
                 if let [Expr::Unit(_), other, ..] | [other, Expr::Unit(_), ..] = &mut call.args[..]
@@ -51,7 +52,8 @@ impl MissingKeyRule<'_> {
             .any(|step| step.is_optional() || self.optional_indexes.contains(&step.link.position()))
     }
 
-    fn assignment(&self, statement: &mut Stmt) {
+    /// Lets `m.a?.b = 1` tolerate a missing `a`, and makes `m.k += 1` fail without `k`. Other statements are unchanged.
+    fn rewrite_assignment(&self, statement: &mut Stmt) {
         let Stmt::Assignment(parts) = statement else { return };
         let (operator, sides) = &mut **parts;
         if self.is_optional(&sides.lhs) {
@@ -100,6 +102,7 @@ pub(super) fn failed_step(steps: &[ChainStep<'_>], error: &EvalAltResult) -> Opt
     })
 }
 
+/// Makes a chain give `()` if its last key is missing. In `m.a.b ?? 0`, a missing `a` remains an error.
 fn allow_last_key(chain: &mut Expr) {
     if !ends_with_key(chain) {
         return;

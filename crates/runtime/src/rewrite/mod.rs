@@ -16,6 +16,9 @@
 //! replacements. A node keeps the expressions that it evaluates as its children, so later rules still reach them. To
 //! add a rule, write a file like `caught_errors`, and apply it in `SyntaxTree::rewrite`. The linker, the debugger
 //! and a [language](crate::language) have rules of their own.
+//!
+//! Throughout these modules, a *chain* is a value followed by properties, indexes or method calls, such as
+//! `a.b[c].d()`. `a` is its *root*, and the others are its *steps*. A *node* is an expression that runs Rust code.
 
 mod analysis;
 mod appended_lists;

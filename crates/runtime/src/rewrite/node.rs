@@ -12,11 +12,13 @@ use rhai::{
 
 use crate::prelude::*;
 
+/// The keyword of the custom syntax. The `$` keeps scripts from writing it.
 const KEY: &str = "node$";
 
 /// The function that runs the code of [`replace_method`].
 const METHOD: &str = "replaced_method__";
 
+/// The code of a node. It gets the node's children unevaluated.
 type Evaluate = dyn Fn(&mut EvalContext, &[Expression]) -> EngineResult<Dynamic> + Send + Sync;
 
 /// The kind of a node, for code that cannot look into it.
@@ -40,14 +42,19 @@ struct RustNode {
 /// The code of [`replace_method`], which gets the receiver and the argument.
 type MethodBody = Arc<dyn Fn(&Call, &mut Dynamic, Dynamic) -> EngineResult<Dynamic> + Send + Sync>;
 
+/// Lets an engine evaluate nodes. All of them share one custom syntax, and each carries its code as its state.
 pub(crate) fn register(engine: &mut Engine) {
     let evaluate = |context: &mut EvalContext, children: &[Expression], state: &Dynamic| {
         let node = state.read_lock::<RustNode>().ok_or("a node has no code")?;
         (node.evaluate)(context, children)
     };
-    engine.register_custom_syntax_with_state_raw(KEY, |_, _, _| Ok(None), false, evaluate);
+    let scope_may_be_changed = false;
+    // Nodes are never parsed, so the parsing callback has nothing to do.
+    engine.register_custom_syntax_with_state_raw(KEY, |_, _, _| Ok(None), scope_may_be_changed, evaluate);
 }
 
+/// Adds the function behind `replace_method`, which turns `receiver.f(argument)` into
+/// `receiver.replaced_method__(argument, code)`. It calls `code` with the other two.
 pub(crate) fn register_function(module: &mut Module) {
     let types = [
         TypeId::of::<Dynamic>(),

@@ -25,8 +25,9 @@ pub(super) struct ComparisonOperator {
 }
 
 pub(super) fn apply(part: Part<'_>) {
+    let is_in_test = true;
     if let Part::Expression(comparison) = part
-        && let Some(operator) = ComparisonOperator::of(comparison, true).filter(|operator| operator.needs_alike)
+        && let Some(operator) = ComparisonOperator::of(comparison, is_in_test).filter(|operator| operator.needs_alike)
     {
         operator.replace(comparison, move |context, mut left, right| {
             operator.compare(context, &mut left, right)
@@ -84,6 +85,7 @@ impl ComparisonOperator {
             _ => {}
         }
 
+        // The condition of a wait is exempt, because it may compare a value that does not exist yet.
         if self.needs_alike
             && !are_alike(left, &right)
             && let Some(run) = Run::in_tag(context.tag())
@@ -93,11 +95,9 @@ impl ComparisonOperator {
             let error = failures.record_even_if_caught(&run, self.error(left, &right), context.source(), self.position);
             return Err(error.into_engine_error(self.position));
         }
-        node::call_at(context, self.symbol, self.position).call_native_fn_raw(
-            self.symbol,
-            true,
-            &mut [left, &mut right],
-        )
+        let call = node::call_at(context, self.symbol, self.position);
+        let is_first_by_reference = true;
+        call.call_native_fn_raw(self.symbol, is_first_by_reference, &mut [left, &mut right])
     }
 
     fn error(self, left: &Dynamic, right: &Dynamic) -> NativeError {
@@ -115,6 +115,7 @@ impl ComparisonOperator {
     }
 }
 
+/// Returns whether ordering two values can be meaningful. It never is for `()`; an unknown type is trusted.
 fn are_alike(left: &Dynamic, right: &Dynamic) -> bool {
     if left.is_unit() || right.is_unit() {
         return false;

@@ -20,7 +20,7 @@ use crate::{DataHandle, tree};
 /// The variables that each closure changes, including `this`, by the name of the closure.
 type Changes = HashMap<ImmutableString, HashSet<ImmutableString>>;
 
-pub(super) fn apply(code: &mut Code, analysis: &Analysis) {
+fn changes_by_closure(code: &mut Code, analysis: &Analysis) -> Changes {
     let mut changes = Changes::new();
     for closure in code.closures() {
         let changed = changes.entry(closure.name.clone()).or_default();
@@ -28,7 +28,11 @@ pub(super) fn apply(code: &mut Code, analysis: &Analysis) {
             Part::Statement(statement).walk(&mut |part| changed.extend(changed_variable(part, analysis)));
         }
     }
+    changes
+}
 
+pub(super) fn apply(code: &mut Code, analysis: &Analysis) {
+    let changes = changes_by_closure(code, analysis);
     code.walk_up(&mut |part| {
         if let Part::Expression(chain @ (Expr::Dot(..) | Expr::Index(..))) = part
             && let Some(root) = captured_root(chain, analysis)
@@ -91,6 +95,7 @@ fn reading_method(chain: &mut Expr, root: &str, analysis: &Analysis, changes: &C
 
     // Only the first method gets the variable, and its callback the elements as `this`. The others get results.
     let first = methods.first()?;
+    // An argument that is neither a literal closure nor a constant could be any closure of the source.
     let may_change_this = |argument: &Expr| match visit::closure(argument) {
         Some((closure, _)) => changes_variable(&closure, "this"),
         None => !argument.is_constant() && changes.keys().any(|closure| changes_variable(closure, "this")),
@@ -135,16 +140,14 @@ fn can_use_copy(value: &Dynamic, reader: Option<&ImmutableString>, may_assign: b
     is_handle(value) || reader.is_some_and(|name| !has_own_method(value, name))
 }
 
+/// Wraps a chain in a node that begins it with a copy of the variable `root` where `can_use_copy` allows that.
+///
+/// The choice is made at run time, because it depends on the variable's type. Without a copy, the chain runs as it is
+/// written, and the node only supplies the position of a data race.
 fn replace(chain: &mut Expr, root: ImmutableString, reader: Option<ImmutableString>, may_assign: bool) {
     // It is built on first use, since chains in the arguments of chains would otherwise be copied again and again.
     let from_copy = OnceLock::new();
-    // A data race is blamed on the first method that may get a closure, or else on the first one.
-    let steps = visit::chain(chain);
-    let method = steps
-        .iter()
-        .filter(|step| matches!(step, Expr::MethodCall(..)))
-        .min_by_key(|step| matches!(step, Expr::MethodCall(call, _) if call.constant_args()))
-        .map_or(Position::NONE, |step| step.position());
+    let race_position = blamed_method_position(chain);
 
     node::wrap(chain, move |context, chain| {
         if let Some(value) = context.scope().get(&root)
@@ -155,11 +158,23 @@ fn replace(chain: &mut Expr, root: ImmutableString, reader: Option<ImmutableStri
         node::evaluate(context, chain).map_err(|error| match error.unwrap_inner() {
             // Rhai gives this error no position if a built-in function has called the closure.
             EvalAltResult::ErrorDataRace(name, position) if position.is_none() => {
-                EvalAltResult::ErrorDataRace(name.clone(), method).into()
+                EvalAltResult::ErrorDataRace(name.clone(), race_position).into()
             }
             _ => error,
         })
     });
+}
+
+/// Returns the position for a data race: the first method that may get a closure, or else the first method.
+fn blamed_method_position(chain: &mut Expr) -> Position {
+    let steps = visit::chain(chain);
+    let first_method = steps.iter().find(|step| matches!(step, Expr::MethodCall(..)));
+    let with_closure = steps
+        .iter()
+        .find(|step| matches!(step, Expr::MethodCall(call, _) if !call.constant_args()));
+    with_closure
+        .or(first_method)
+        .map_or(Position::NONE, |step| step.position())
 }
 
 /// Trees and the objects of `js` count as handles here, because their copies are the same value, too.

@@ -2,6 +2,10 @@
 //!
 //! A map is masked by the names of its members while it is rendered. A member that has been taken out of it has no name
 //! any more, so the name has to come from the source.
+//!
+//! The names that a call's arguments read are collected at compile time. Some are only known at run time, as in
+//! `account[key]`. So the last argument, which is evaluated right before the call, becomes a node that decides and
+//! records the place of the call. The called function then asks `has_secret_argument`.
 
 use std::collections::HashMap;
 use std::sync::Mutex;
@@ -22,8 +26,8 @@ pub(super) struct AccessedKeys {
     variables: Vec<ImmutableString>,
 }
 
-pub(super) fn apply(code: &mut Code) {
-    // The keys under which each closure reads its result.
+/// Returns the keys under which each closure reads its result, by the name of the closure.
+fn keys_of_closure_results(code: &mut Code) -> HashMap<ImmutableString, AccessedKeys> {
     let mut results = HashMap::new();
     for closure in code.closures() {
         let keys: &mut AccessedKeys = results.entry(closure.name.clone()).or_default();
@@ -31,7 +35,11 @@ pub(super) fn apply(code: &mut Code) {
             keys.add_part(Part::Statement(last));
         }
     }
+    results
+}
 
+pub(super) fn apply(code: &mut Code) {
+    let results = keys_of_closure_results(code);
     code.walk_up(&mut |part| {
         let Part::Expression(Expr::FnCall(call, position)) = part else {
             return;
@@ -39,6 +47,7 @@ pub(super) fn apply(code: &mut Code) {
         let mut keys = AccessedKeys::default();
         let namespace = call.namespace.path.first().map(|root| root.name.as_str());
         match (namespace, call.name.as_str()) {
+            // The values that an assertion compares are among its first two arguments.
             (Some("assert"), _) => call.args.iter_mut().take(2).for_each(|argument| keys.add(argument)),
             (Some("wait"), "poll") if let Some((name, _)) = call.args.first().and_then(visit::closure) => {
                 keys = results.get(&name).cloned().unwrap_or_default();
@@ -63,6 +72,7 @@ impl AccessedKeys {
     /// looked at, and only as a key: the status of `http::get(url, #{ jwt_token: token })` is no secret.
     fn add(&mut self, expression: &mut Expr) {
         let parts = visit::chain(node::unwrapped(expression));
+        // The length of a secret may be shown.
         if parts.last().is_some_and(|last| is_length(last)) {
             return;
         }
@@ -89,6 +99,7 @@ impl AccessedKeys {
         }
     }
 
+    /// Adds an expression that is used as a key. A literal is checked now, and a variable at run time.
     fn add_key(&mut self, key: &mut Expr) {
         match node::unwrapped(key) {
             Expr::StringConstant(name, _) => self.has_secret |= is_secret_name(name),

@@ -65,6 +65,7 @@ impl Part<'_> {
 
     /// Calls `visit` for everything in this part and then for the part, so that no replacement is visited again.
     pub fn walk_up(mut self, visit: &mut dyn FnMut(Part<'_>)) {
+        // `children` consumes its part, so it gets a reborrowed one.
         let same = match &mut self {
             Self::Statement(statement) => Part::Statement(statement),
             Self::Expression(expression) | Self::Target(expression) => Part::Expression(expression),
@@ -150,6 +151,7 @@ impl ChainStep<'_> {
     }
 }
 
+/// Returns whether an expression consists only of literals, variables and operators.
 fn is_repeatable(expression: &Expr) -> bool {
     if let Expr::Map(map, _) = expression {
         map.0.iter().all(|(_, value)| is_repeatable(value))
@@ -186,6 +188,7 @@ pub fn steps(expression: &Expr) -> Vec<ChainStep<'_>> {
         }
         steps.push(ChainStep {
             link,
+            // The right side is the whole rest of the chain, of which only the start belongs to this step.
             operand: root(&pair.rhs),
         });
         link = &pair.rhs;

@@ -69,6 +69,8 @@ pub fn pause_at_failure(run: &NativeContext, error: impl FnOnce() -> Option<Scri
     }
 }
 
+/// Calls the host's handler with the names that are visible at `locals`, and restores the state of the run afterwards.
+/// Does nothing if there is no handler, or if the run is paused already.
 pub(crate) fn pause(run: &NativeContext, reason: PauseReason<'_>, locals: impl FnOnce() -> Locals) {
     let debugger = run.extension::<Debugger>();
     let Some((handler, checks)) = debugger.handler.get().zip(debugger.checks.get()) else {

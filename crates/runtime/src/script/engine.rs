@@ -55,6 +55,7 @@ impl ReplInput {
         let (Some(text), Some(line)) = (&*text, position.line()) else {
             return false;
         };
+        // Lines and columns count from 1, so skipping as many characters as the column also skips the `_`.
         let from_line = text.split_inclusive('\n').skip(line - 1).flat_map(str::chars);
         let after = from_line.skip(position.position().unwrap_or_default());
         let next: String = after.skip_while(|letter| letter.is_whitespace()).take(2).collect();

@@ -28,6 +28,7 @@ enum ExitReason {
 }
 
 impl ExitRequest {
+    /// Asks the run to end. The first reason wins, unless it is a success.
     fn request(&self, exit: ExitReason) {
         // A cleanup may still fail after `exit(0)`.
         let mut requested = lock(&self.exit);

@@ -125,6 +125,7 @@ fn kept_statement(statement: &Stmt, scope: &Scope<'_>) -> Option<Stmt> {
             Some(Stmt::Var(Box::new((name.clone(), value, *index)), *flags, *position))
         }
         Stmt::Share(_) => Some(statement.clone()),
+        // The linker's statements set up the state in which the functions run.
         Stmt::Expr(expression) if node::purpose(expression) == Some(Purpose::Link) => Some(statement.clone()),
         _ => None,
     }

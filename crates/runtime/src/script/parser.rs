@@ -17,6 +17,12 @@ pub struct Parser {
     literals: Arc<Mutex<MapLiterals>>,
 }
 
+#[derive(Clone, Copy)]
+enum UndeclaredNames {
+    Reject,
+    Allow,
+}
+
 impl Parser {
     pub(super) fn new(context: &NativeContext, repl_input: ReplInput) -> Self {
         let literals = Arc::<Mutex<MapLiterals>>::default();
@@ -42,7 +48,7 @@ impl Parser {
     /// # Errors
     /// The first syntax error or undeclared name.
     pub fn parse(&self, scope: &Scope<'_>, text: &str) -> Result<SyntaxTree, ParseError> {
-        let error = match self.compile(scope, text, true) {
+        let error = match self.compile(scope, text, UndeclaredNames::Reject) {
             Ok(tree) => return Ok(tree),
             Err(error) => error,
         };
@@ -53,7 +59,7 @@ impl Parser {
             ParseErrorType::ModuleUndefined(name) => Some(name),
             _ => return Err(error),
         };
-        let Ok(tree) = self.compile(scope, text, false) else {
+        let Ok(tree) = self.compile(scope, text, UndeclaredNames::Allow) else {
             return Err(error);
         };
 
@@ -66,9 +72,11 @@ impl Parser {
         }
     }
 
-    fn compile(&self, scope: &Scope<'_>, text: &str, is_strict: bool) -> Result<SyntaxTree, ParseError> {
+    fn compile(&self, scope: &Scope<'_>, text: &str, undeclared: UndeclaredNames) -> Result<SyntaxTree, ParseError> {
+        let is_strict = matches!(undeclared, UndeclaredNames::Reject);
         let mut engine = lock(&self.engine);
         let ast = engine.set_strict_variables(is_strict).compile_with_scope(scope, text);
+        // This comes before the check for an error, so that a failed attempt leaves nothing behind for the next one.
         let literals = std::mem::take(&mut *lock(&self.literals));
         SyntaxTree::new(ast?, literals)
     }

@@ -1,4 +1,8 @@
 //! Resolves imports: standard library, modules of the host, files beside the importing script, module directories.
+//!
+//! An import has two steps. `Resolver::locate` turns its path into a `ModuleSource` and checks that the run may read
+//! it; the result of the search is cached for the run. `Resolver::load_once` then compiles and runs the module, whose
+//! exports are cached across runs. A stack of the modules that are being loaded reveals import cycles.
 
 mod lazy;
 
@@ -59,6 +63,7 @@ pub struct Resolver {
     pub search: ModuleSearch,
     /// The context of the host's runs.
     pub context: Arc<NativeContext>,
+    /// The modules that have run to their end, by `ModuleSource::id`.
     loaded: Mutex<HashMap<String, LoadedModule>>,
     /// Scripts being loaded, outermost first.
     loading: Mutex<Vec<ModuleSource>>,
@@ -301,6 +306,7 @@ impl Resolver {
         Ok(module)
     }
 
+    /// Searches without the cache. If nothing is found, the error tells a needless import from a missing module.
     fn search_module(&self, importer: &str, path: &str) -> Result<ModuleSource, NativeError> {
         if let Some(module) = self.embedded_module(importer, path)? {
             return Ok(module);
@@ -363,6 +369,7 @@ impl Resolver {
         candidates
     }
 
+    /// Returns the first candidate that exists, and reports the search to the import hook.
     fn find_file(&self, importer: &str, path: &str) -> Option<PathBuf> {
         let candidates = self.candidates(importer, path);
         let found = candidates.iter().find(|file| file.is_file());
@@ -556,6 +563,8 @@ impl Resolver {
             .map_err(|error| EvalAltResult::ErrorInModule(name.to_owned(), error, call.call_position()).into())
     }
 
+    /// Returns the cached exports of a module if this run has used them or its file is unchanged, and loads it
+    /// otherwise. An embedded module has no hash, and so is never reloaded.
     fn load_once(&self, engine: &Engine, source: ModuleSource, position: Position) -> EngineResult<Shared<Module>> {
         let run = self.run_number();
         if let Some(loaded) = lock(&self.loaded).get_mut(&source.id)
@@ -649,6 +658,7 @@ impl ModuleResolver for ResolverHandle {
         position: Position,
     ) -> EngineResult<Shared<Module>> {
         let module = self.resolve(engine, global.source(), path, position)?;
+        // The importer needs the gateways of the modules that have just been loaded.
         self.0.linker.refresh(global);
         Ok(module)
     }

@@ -2,6 +2,10 @@
 //!
 //! Rhai's callback for operations can only end the run. Exceeding the script's own deadline, the call depth or the
 //! memory limit gives an error that `try` can catch, so that error is raised at the next use of a variable.
+//!
+//! The checks are staged by cost. Every operation tests a few flags, and every few operations read a coarse clock. Only
+//! when that has advanced by some milliseconds, which is called a *tick*, are deadlines and memory checked. If that
+//! calls for a catchable error, `is_due` is set, and `on_variable` raises it.
 
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
@@ -18,6 +22,9 @@ use crate::{MAX_CALL_DEPTH, NativeContext, NativeError};
 /// The CPU time that a script gets after its deadline to notice it and clean up. It starts again after each error. Time
 /// spent waiting or not scheduled does not count.
 const GRACE_PERIOD: Duration = Duration::from_millis(250);
+
+/// Stands for the start of a grace period that has not begun. It is later than any real time.
+const GRACE_NOT_STARTED: u64 = u64::MAX;
 
 /// Processor time after which a script that has used no variable, and so cannot get the error, is terminated.
 const MAX_OVERRUN: Duration = GRACE_PERIOD.saturating_mul(4);
@@ -61,7 +68,7 @@ pub(crate) struct RuntimeChecks {
     tick: AtomicU64,
     /// Set when the next use of a variable has to check deadline and memory.
     is_due: AtomicBool,
-    /// Processor time of the thread at the start of the grace period, in milliseconds; `u64::MAX` before the deadline.
+    /// Processor time of the thread at the start of the grace period, in milliseconds, or `GRACE_NOT_STARTED`.
     grace_start: AtomicU64,
 }
 
@@ -87,7 +94,7 @@ impl RuntimeChecks {
             virtual_time: Mutex::new(None),
             tick: AtomicU64::new(0),
             is_due: AtomicBool::new(false),
-            grace_start: AtomicU64::new(u64::MAX),
+            grace_start: AtomicU64::new(GRACE_NOT_STARTED),
         }
     }
 
@@ -107,6 +114,7 @@ impl RuntimeChecks {
         None
     }
 
+    /// The slow path of `on_operation`, for the operation with the number `total`. `Some` terminates the script.
     #[inline(never)]
     fn check_operation(&self, total: u32) -> Option<Dynamic> {
         if self.exit.is_set() {
@@ -126,7 +134,7 @@ impl RuntimeChecks {
         let watched = self.watched_operations.load(Ordering::Relaxed);
         self.watched_operations
             .store(watched.saturating_sub(1), Ordering::Relaxed);
-        if self.control.is_stopped() || self.has_ticked() {
+        if self.control.is_stopped() || self.advance_tick() {
             return self.check_run().err().and_then(|stop| self.terminate(stop));
         }
         None
@@ -187,8 +195,8 @@ impl RuntimeChecks {
         NativeError::plain("script.stack_overflow", message).into_engine_error(Position::NONE)
     }
 
-    /// Reads a clock that ticks every few milliseconds.
-    fn has_ticked(&self) -> bool {
+    /// Reads the clock. If a tick has passed, starts the next one and returns true.
+    fn advance_tick(&self) -> bool {
         let now = clock_gettime(TICK_CLOCK).map_or(0, |time| millis(time.into()));
         let has_ticked = now.abs_diff(self.tick.load(Ordering::Relaxed)) >= TICK_MS;
         if has_ticked {
@@ -198,6 +206,7 @@ impl RuntimeChecks {
         has_ticked
     }
 
+    /// The checks of a tick. An error ends the run; those that a script can catch are left to `check_variables`.
     #[cold]
     fn check_run(&self) -> Result<(), Stop> {
         self.control.check_run()?;
@@ -233,15 +242,17 @@ impl RuntimeChecks {
     /// `None` before the deadline.
     fn used_grace(&self) -> Option<Duration> {
         if self.control.script_overdue().is_none() {
-            self.grace_start.store(u64::MAX, Ordering::Relaxed);
+            self.grace_start.store(GRACE_NOT_STARTED, Ordering::Relaxed);
             return None;
         }
 
+        // A simulation has to be reproducible, so it measures processor time in operations.
         let now = if self.is_simulated() {
             u64::from(self.total_operations.load(Ordering::Relaxed) / OPERATIONS_PER_MILLISECOND)
         } else {
             millis(clock_gettime(ClockId::CLOCK_THREAD_CPUTIME_ID).ok()?.into())
         };
+        // The first call replaces `GRACE_NOT_STARTED` with `now`, and gives zero. Later calls keep that start.
         let start = self.grace_start.fetch_min(now, Ordering::Relaxed);
         Some(Duration::from_millis(now.saturating_sub(start)))
     }
@@ -269,7 +280,7 @@ impl RuntimeChecks {
 
         if self.used_grace().is_some_and(|used| used >= GRACE_PERIOD) {
             // A script that catches the error gets a new grace period.
-            self.grace_start.store(u64::MAX, Ordering::Relaxed);
+            self.grace_start.store(GRACE_NOT_STARTED, Ordering::Relaxed);
             let stop = Stop::ScriptDeadline {
                 reason: self.control.reason(),
             };
@@ -283,7 +294,12 @@ impl RuntimeChecks {
             )));
         }
 
-        // Check early, so that a string that keeps doubling stops at the limit rather than beyond it.
+        self.check_string_sizes(context)
+    }
+
+    /// Fails if a variable holds a string that takes too large a share of the memory limit, so that a string that keeps
+    /// doubling stops at the limit rather than beyond it.
+    fn check_string_sizes(&self, context: &EvalContext) -> Result<(), Box<EvalAltResult>> {
         let largest = self.memory_limit / STRING_MEMORY_DIVISOR;
         if self.memory_limit > 0
             && let Some((name, ..)) = context

@@ -1,4 +1,7 @@
 //! Source texts of all scripts and modules that a host has compiled.
+//!
+//! Rhai's errors have only the name of a source and a position. Reports look up the rest here: the text of the line,
+//! the original line of a translated source, and the REPL input in which a function was defined.
 
 pub mod stdlib;
 
@@ -165,7 +168,9 @@ impl Sources {
     /// If `name` is a REPL input, returns the name and text of each earlier input.
     pub fn earlier_repl_inputs(&self, name: &str) -> Vec<(String, Arc<str>)> {
         let repl_inputs = lock(&self.repl_inputs);
-        let count = repl_inputs.iter().position(|input| input == name).unwrap_or_default();
+        let Some(count) = repl_inputs.iter().position(|input| input == name) else {
+            return Vec::new();
+        };
         let earlier = repl_inputs[..count].iter();
         earlier
             .filter_map(|input| Some((input.clone(), self.text(input)?)))

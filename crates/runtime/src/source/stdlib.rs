@@ -39,6 +39,7 @@ static SOURCES: LazyLock<HashMap<&str, &str>> = LazyLock::new(|| {
 
 /// Returns the source text of a module, such as `db`.
 pub fn module_source(name: &str) -> Option<&'static str> {
+    // Such a namespace has no file, but an import of it still has to be found.
     if imported_namespace(name).is_some() {
         return Some("//! These functions are built in: `agencysh doc` lists them.\n");
     }
@@ -146,7 +147,7 @@ pub fn command_source_name(name: &str) -> String {
     format!("{SOURCE_PREFIX}{COMMANDS}{name}.rhai")
 }
 
-/// Adds the names of the modules in a directory, at any depth.
+/// Adds the texts of the scripts in a directory, at any depth, under their paths without extension.
 fn collect(folder: &'static Dir<'_>, sources: &mut HashMap<&'static str, &'static str>) {
     for file in folder.files() {
         if let Some(path) = file.path().to_str()
