@@ -1,4 +1,9 @@
 //! Persistent JSON objects: copies share unchanged members.
+//!
+//! A small object is a sorted vector, which is compact, but has to be copied as a whole when one of its clones is
+//! changed. An object that outgrows `MAX_VECTOR_KEYS` therefore becomes a persistent B-tree, in which a change copies
+//! only the nodes on the way to the key. A tree stays a tree when keys are removed, so equal objects may be stored
+//! differently.
 
 use std::cmp::Ordering;
 use std::fmt;
@@ -168,6 +173,7 @@ impl Object {
         Ok(Self::from_sorted(children))
     }
 
+    /// Builds an object from members whose keys are sorted and unique.
     fn from_sorted(mut children: Vec<(Arc<str>, Value)>) -> Self {
         children.shrink_to_fit();
         Self(if children.len() <= MAX_VECTOR_KEYS {
@@ -197,6 +203,7 @@ fn merge<'a>(
     let mut old = old.peekable();
     let mut new = new.peekable();
     std::iter::from_fn(move || {
+        // The side with the smaller key advances alone, as the other side lacks that key. Equal keys advance both.
         let order = match (old.peek(), new.peek()) {
             (Some((a, _)), Some((b, _))) if Arc::ptr_eq(a, b) => Ordering::Equal,
             (Some((a, _)), Some((b, _))) => a.cmp(b),

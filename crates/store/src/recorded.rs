@@ -1,4 +1,13 @@
 //! Finds the tree in a recorded response of an agent or a coordinator, whichever tool has recorded it.
+//!
+//! Recordings do not name their format, so it is inferred from their keys. These all yield the same tree:
+//!
+//! ```text
+//! [{"arango": {"Plan": {}}}]
+//! {"read_db": [{"arango": {"Plan": {}}}]}
+//! {"result": {"agency": {"arango": {"Plan": {}}}}}
+//! {"Plan": {}}
+//! ```
 
 use std::sync::Arc;
 
@@ -51,9 +60,13 @@ fn find_tree(value: &Value, wrappers: usize) -> Option<&Value> {
         }
     }
 
-    match object.get("result").filter(|result| result.as_object().is_some()) {
-        Some(result) if wrappers > 0 => find_tree(result, wrappers - 1),
-        _ if object.get("log").is_some() => None,
-        _ => Some(value),
+    if wrappers > 0
+        && let Some(result @ Value::Object(_)) = object.get("result")
+    {
+        return find_tree(result, wrappers - 1);
     }
+    if object.get("log").is_some() {
+        return None;
+    }
+    Some(value)
 }

@@ -1,4 +1,8 @@
-//! JSON values of the agency.
+//! JSON values of the agency, and how they are built from serde's input.
+//!
+//! An agency's tree repeats the same keys, server ids and small arrays many times. Two caches let such duplicates share
+//! their memory: `intern` for strings, and `RecentContainers` for arrays and objects. Both are tables of a fixed size
+//! in which a new entry evicts the old one, so equal values are usually shared, but no code may rely on it.
 
 use std::borrow::Cow;
 use std::cell::RefCell;
@@ -186,7 +190,8 @@ impl ValueVisitor<'_> {
         }
     }
 
-    fn shared(self, container: Value) -> Value {
+    /// Replaces an array or object by an equal one that was parsed earlier, if this visitor has a cache.
+    fn deduplicate(self, container: Value) -> Value {
         match self.recent {
             Some(recent) => recent.share(container),
             None => container,
@@ -244,7 +249,7 @@ impl<'de> Visitor<'de> for ValueVisitor<'_> {
         while let Some(element) = elements.next_element_seed(nested)? {
             array.push(element);
         }
-        Ok(self.shared(array.into()))
+        Ok(self.deduplicate(array.into()))
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut members: A) -> Result<Value, A::Error> {
@@ -255,7 +260,7 @@ impl<'de> Visitor<'de> for ValueVisitor<'_> {
         }
 
         if !self.unique_keys {
-            return Ok(self.shared(Value::Object(children.into_iter().collect())));
+            return Ok(self.deduplicate(Value::Object(children.into_iter().collect())));
         }
 
         Object::from_unique(children)
@@ -277,7 +282,7 @@ impl Default for RecentContainers {
 }
 
 impl RecentContainers {
-    /// Returns a recent container if it is equal.
+    /// Returns the cached container that equals this one. Otherwise returns this one, and caches it if it is small.
     fn share(&self, container: Value) -> Value {
         // Members are deduplicated before their container, so hashing their addresses is enough.
         let mut hasher = FixedState::default().build_hasher();
@@ -314,7 +319,7 @@ thread_local! {
     static CACHE: RefCell<Vec<Option<Arc<str>>>> = RefCell::new(vec![None; CACHE_SLOTS]);
 }
 
-/// Returns a shared copy of the string if it is cached.
+/// Returns this thread's cached copy of a string. Otherwise allocates a copy, and caches it if it is short.
 pub(crate) fn intern(text: &str) -> Arc<str> {
     if text.len() > MAX_INTERNED_BYTES {
         return text.into();

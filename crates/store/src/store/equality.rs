@@ -1,4 +1,13 @@
 //! The two equality relations of the agency.
+//!
+//! The preconditions `old`, `oldNot` and `intersectionEmpty` are based on `equal`. Those that search an array (`in`,
+//! `notin`) and the operators `erase` and `replace` use `same_element`. In both relations `1` equals `1.0`, but they
+//! differ in two respects:
+//!
+//! | Values | `equal` | `same_element` |
+//! |---|---|---|
+//! | `{"a": null}` and `{}`, or `[null]` and `[]` | no | yes |
+//! | the integer 2^53 + 1 and the double 2^53 | yes | no |
 
 use crate::{Object, Value};
 

@@ -100,6 +100,8 @@ impl Store {
         self.apply_as(operations, ProtocolVersion::Legacy)
     }
 
+    /// Applies all operations or none. The tree is changed in place, and the node that each operation overwrites is
+    /// saved so that it can be restored if a later operation fails.
     fn apply_as(&mut self, operations: &Object, protocol: ProtocolVersion) -> Result<(), OperationError> {
         let ordered = sort_by_path(operations);
         let mut undo = Vec::new();

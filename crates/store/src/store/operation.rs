@@ -1,4 +1,11 @@
-//! Operators of the agency.
+//! The write operators of the agency.
+//!
+//! An operation is either a plain value, which replaces the node at its path, or an object that names an operator and
+//! its arguments, such as `{"op": "push", "new": 1}`. Most operators accept a node of the wrong type and overwrite it:
+//! `push` treats it as `[]`, and `increment` as 0.
+//!
+//! Every operator validates its arguments before it touches the tree. The rollback of a transaction relies on this,
+//! because it undoes only the operations before the failed one.
 
 use std::sync::Arc;
 
@@ -94,9 +101,7 @@ impl Store {
             ("read-lock" | "read-unlock" | "write-lock" | "write-unlock", _) => {
                 let by = argument("by")?;
                 let holder = by.as_str().ok_or_else(failed)?;
-                let readers = node.and_then(Value::as_array).unwrap_or_default();
-                let is_reader = readers.iter().any(|reader| reader.as_str() == Some(holder));
-                if &**op == "read-unlock" && is_reader && readers.iter().any(|reader| reader.as_str().is_none()) {
+                if &**op == "read-unlock" && holds_malformed_read_lock(node, holder) {
                     return Err(structural("Expecting type String"));
                 }
                 self.apply_lock(op, holder, path).ok_or_else(failed)?;
@@ -146,7 +151,7 @@ impl Store {
         self.delete(&segments(path).collect::<Vec<_>>());
     }
 
-    /// The elements at a path; other types count as an empty array.
+    /// Returns the array at a path. A missing node, or one of another type, is first replaced by an empty array.
     fn array_mut(&mut self, path: &str) -> &mut Vec<Value> {
         let node = self.node_mut(segments(path));
         if !matches!(node, Value::Array(_)) {
@@ -157,6 +162,15 @@ impl Store {
             _ => unreachable!("other types have been replaced"),
         }
     }
+}
+
+/// Returns whether `holder` is in a list of readers that also contains something other than strings.
+fn holds_malformed_read_lock(node: Option<&Value>, holder: &str) -> bool {
+    let Some(readers) = node.and_then(Value::as_array) else {
+        return false;
+    };
+    let is_reader = readers.iter().any(|reader| reader.as_str() == Some(holder));
+    is_reader && readers.iter().any(|reader| reader.as_str().is_none())
 }
 
 fn structural(message: &str) -> OperationError {

@@ -1,4 +1,10 @@
 //! Preconditions of transactions.
+//!
+//! The condition for a path is an object of operators that must all hold, such as `{"isArray": true, "notin": 1}`.
+//! Any other value is compared with the node.
+//!
+//! Locks are ordinary nodes: a write lock is the name of its holder, a read lock is an array of such names, and a free
+//! lock is `{}` or missing.
 
 use super::equality::{equal, equal_node, same_element};
 use crate::{Object, Value};
@@ -25,6 +31,7 @@ pub(super) fn holds(node: Option<&Value>, condition: &Value) -> Result<bool, Pre
     Ok(all_hold)
 }
 
+/// Evaluates one operator of a condition. `node` is `None` if the path does not exist.
 fn operator_holds(operator: &str, argument: &Value, node: Option<&Value>) -> Result<bool, PreconditionError> {
     let elements = node.and_then(Value::as_array);
 

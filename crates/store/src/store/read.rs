@@ -1,9 +1,12 @@
-//! Queries.
+//! Read queries, which select parts of the tree by their paths.
+//!
+//! A key that begins with a dot, such as `.agency`, is *hidden*: results omit it unless the query asks for such a key.
 
 use std::sync::Arc;
 
 use crate::{Object, Value, includes_hidden_keys, segments};
 
+/// Merges the nodes at `paths` into one tree, each at its full path. The path `""` selects nothing, unlike `/`.
 pub(super) fn read(root: &Value, paths: &[&str]) -> Value {
     let mut ordered: Vec<&str> = paths.iter().copied().filter(|path| !path.is_empty()).collect();
     ordered.sort_unstable();
@@ -23,7 +26,8 @@ pub(super) fn read(root: &Value, paths: &[&str]) -> Value {
     result
 }
 
-/// Copies the existing part of a path.
+/// Copies the node at a path into `result`. If it is missing, only its existing ancestors are created, as objects:
+/// reading `/a/x` from `{"a": {"b": 1}}` gives `{"a": {}}`.
 fn copy(root: &Value, path: &str, result: &mut Value) {
     let mut node = root;
     let mut copied = result;

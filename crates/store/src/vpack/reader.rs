@@ -1,4 +1,10 @@
 //! Decodes VelocyPack.
+//!
+//! The reader descends recursively and takes members in the order in which they are stored. It checks the size of an
+//! index table but never follows its offsets, so hostile input cannot make it decode the same bytes twice.
+//!
+//! While it is inside an array or object, it cuts off the input at the end of that container. An ordinary bounds check
+//! then catches a member that overruns its parent. The start is never cut off, so errors have absolute offsets.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -51,6 +57,7 @@ trait Decoded: From<Value> + From<Vec<Self>> {
 
 impl Decoded for Value {
     fn object(mut attributes: Vec<(Arc<str>, Self)>) -> std::result::Result<Self, Arc<str>> {
+        // Drop repetitions with the same value, so that only conflicting ones are reported.
         attributes.sort_by(|(a, _), (b, _)| a.cmp(b));
         attributes.dedup();
         Object::from_unique(attributes).map(Self::Object)
@@ -126,6 +133,7 @@ impl<'a> VpackReader<'a> {
         Ok(value)
     }
 
+    /// Decodes the value at the current position, and advances past it.
     fn value<T: Decoded>(&mut self) -> Result<T> {
         self.values_left = self.values_left.checked_sub(1).ok_or(VpackError::TooManyValues)?;
         let header = self.read_head()?;
@@ -223,15 +231,14 @@ impl<'a> VpackReader<'a> {
         Ok(String::from_utf8_lossy(bytes))
     }
 
-    /// An attribute name.
+    /// Reads an attribute name, which is a string or one of the numbers 1 to 5 that stand for `_key` and the like.
     fn name(&mut self) -> Result<Arc<str>> {
         let header = self.read_head()?;
         let number = match header.head {
             head::STRING..=head::LONG_STRING => return Ok(intern(&self.string(header)?)),
             head::SMALL_INT..=head::LAST_SMALL_INT => u64::from(header.head - head::SMALL_INT),
             head::UINT..=head::LAST_UINT => self.uint(header, header.head - head::UINT + 1)?,
-            // No name has the number 0.
-            _ => 0,
+            _ => return Err(header.error(VpackProblem::WrongName)),
         };
 
         let name = (1..).zip(head::ATTRIBUTE_NAMES).find(|(known, _)| *known == number);
@@ -239,7 +246,8 @@ impl<'a> VpackReader<'a> {
             .ok_or_else(|| header.error(VpackProblem::WrongName))
     }
 
-    /// Decodes the members of an array or object.
+    /// Calls `member` at the start of each member of an array or object, and advances past the container. The callback
+    /// must consume exactly one member. After an error the input stays restricted, so the reader cannot be used again.
     fn members(&mut self, header: ValueHead, mut member: impl FnMut(&mut Self) -> Result<()>) -> Result<()> {
         if self.depth == self.max_depth {
             return Err(header.error(VpackProblem::TooDeep));
@@ -283,10 +291,11 @@ impl<'a> VpackReader<'a> {
         let first = if is_array { head::ARRAY } else { head::SORTED_OBJECT };
         let width = 1 << ((header.head - first) % 4);
         let length = self.uint(header, width)?;
-        let end = self.limit(header, length)?;
+        let end = self.restrict_input(header, length)?;
 
         let entry = if header.head < head::INDEXED_ARRAY { 0 } else { width };
         let count = match entry {
+            // An array without an index table does not store the number of its members.
             0 => None,
             // The number of members is at the end.
             8 => {
@@ -316,7 +325,7 @@ impl<'a> VpackReader<'a> {
         let length = varint(self.bytes[self.at..].iter());
         let (length, size) = length.ok_or_else(|| header.error(VpackProblem::Truncated))?;
         self.at += size;
-        let end = self.limit(header, length)?;
+        let end = self.restrict_input(header, length)?;
 
         let count = varint(self.bytes[self.at..].iter().rev());
         let (count, size) = count.ok_or_else(|| header.error(VpackProblem::WrongLength))?;
@@ -330,7 +339,7 @@ impl<'a> VpackReader<'a> {
     }
 
     /// Restricts the input to the value with this length, and returns the position of its end.
-    fn limit(&mut self, header: ValueHead, length: u64) -> Result<usize> {
+    fn restrict_input(&mut self, header: ValueHead, length: u64) -> Result<usize> {
         let end = header.offset.saturating_add(to_size(length));
         match self.bytes.get(..end) {
             Some(_) if end <= self.at => Err(header.error(VpackProblem::WrongLength)),
@@ -347,6 +356,7 @@ impl<'a> VpackReader<'a> {
 /// byte follows.
 fn varint<'b>(bytes: impl Iterator<Item = &'b u8>) -> Option<(u64, usize)> {
     let mut number = 0;
+    // Nine bytes hold 63 bits; a tenth could overflow.
     for (index, byte) in bytes.take(9).enumerate() {
         number |= u64::from(byte & 0x7f) << (7 * index);
         if byte & 0x80 == 0 {

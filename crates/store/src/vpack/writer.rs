@@ -1,4 +1,13 @@
 //! Encodes VelocyPack.
+//!
+//! An array or object begins with its length, and the width of that number depends on the size of the members. They
+//! are therefore encoded into a buffer first (`EncodedMembers`), and then framed in one of these layouts:
+//!
+//! ```text
+//! array with members of equal size   head, length, members
+//! object with one attribute          head, length, member, count
+//! any other                          head, length, count, members, index table
+//! ```
 
 use super::head::{self, SHORT_STRING_MAX};
 use crate::Value;
@@ -75,6 +84,8 @@ fn write_object<'a, T: 'a>(
         write(value, &mut members.bytes);
         index.push((name, offset));
     }
+
+    // The members stay in their given order. Only the index table is sorted by name.
     index.sort_unstable();
     members.offsets = index.into_iter().map(|(_, offset)| offset).collect();
 
@@ -106,7 +117,7 @@ fn write_uint(number: u64, bytes: &mut Vec<u8>) {
     }
 }
 
-/// Writes a type whose first byte encodes the size.
+/// Writes a type whose head encodes the size: `first` stands for one byte of content, `first + 1` for two, and so on.
 fn write_sized(first: u8, content: &[u8], bytes: &mut Vec<u8>) {
     bytes.push(first + content.len() as u8 - 1);
     bytes.extend_from_slice(content);
@@ -127,7 +138,7 @@ fn write_size(size: usize, width: usize, bytes: &mut Vec<u8>) {
     bytes.extend_from_slice(&(size as u64).to_le_bytes()[..width]);
 }
 
-/// The encoded members of an array or object.
+/// The encoded members of an array or object. There is at least one, since empty containers have heads of their own.
 #[derive(Default)]
 struct EncodedMembers {
     bytes: Vec<u8>,
@@ -147,21 +158,24 @@ impl EncodedMembers {
     }
 
     /// Writes the length and the members. If there is an index table, also writes the member count and offsets.
+    ///
+    /// `first` is the first of the four consecutive heads of the type, which select numbers of 1, 2, 4 and 8 bytes.
     fn write(&self, first: u8, bytes: &mut Vec<u8>) {
         // The members of a plain array have equal sizes, so their offsets can be computed.
         let is_indexed = first != head::ARRAY;
         let count = self.offsets.len();
+        // The numbers to write are the length and, with an index table, the count and one offset per member.
         let numbers = if is_indexed { 2 + count } else { 1 };
         let length = |width: usize| 1 + numbers * width + self.bytes.len();
 
         // Find the smallest width that can hold the length, which itself depends on the width.
-        let (width, layout) = [(1, 0), (2, 1), (4, 2)]
+        let (width, head_offset) = [(1, 0), (2, 1), (4, 2)]
             .into_iter()
             .find(|&(width, _)| (length(width) as u64) >> (8 * width) == 0)
             .unwrap_or((8, 3));
 
         let start = bytes.len();
-        bytes.push(first + layout);
+        bytes.push(first + head_offset);
         write_size(length(width), width, bytes);
         if is_indexed && width < 8 {
             write_size(count, width, bytes);
@@ -183,6 +197,7 @@ impl EncodedMembers {
 
     /// Writes an object with one member. Its length has a variable size: seven bits per byte, the lowest first.
     fn write_compact(&self, bytes: &mut Vec<u8>) {
+        // The length covers the head, its own groups of seven bits, the member and the count.
         let length = |groups: usize| (1 + groups + self.bytes.len() + 1) as u64;
         let groups = (1..8).find(|groups| length(*groups) >> (7 * groups) == 0).unwrap_or(8);
 
