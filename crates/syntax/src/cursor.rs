@@ -1,4 +1,8 @@
 //! Syntactic context at a cursor, for completion and signatures.
+//!
+//! The functions here get the text up to the cursor, which is usually not valid Rhai yet. Instead of parsing it, they
+//! match its tokens backwards from the end. In `a.get("Plan/Co`, for example, the unterminated string leads to the open
+//! parenthesis, that to the function `get`, and the dot to the receiver `a`.
 
 use super::tokens::{Token, TokenKind, tokenize};
 
@@ -42,7 +46,8 @@ pub fn context(line: &str) -> Option<(CursorContext<'_>, usize)> {
     match tokens.split_last() {
         Some((last, before)) if last.kind == TokenKind::String && !last.is_closed => {
             let context = string_context(line, &without_trivia(before))?;
-            Some((context, last.start + 1))
+            let after_quote = last.start + 1;
+            Some((context, after_quote))
         }
         Some((last, _)) if last.kind == TokenKind::Comment => None,
         Some((last, before)) if last.kind == TokenKind::Word => {
@@ -133,6 +138,7 @@ fn string_context<'a>(line: &'a str, mut before: &[Token]) -> Option<CursorConte
         return Some(CursorContext::Key { receiver });
     }
 
+    // Step out of any array literals, as in `read([["a`, up to the parenthesis of the call.
     loop {
         let (bracket, _) = open_bracket(line, before)?;
         let kind = before[bracket].text(line);
@@ -177,8 +183,9 @@ pub fn receiver<'a>(line: &'a str, tokens: &[Token]) -> Receiver<'a> {
                 before
             }
             [before @ .., open, key, close] if key.kind == TokenKind::String && is_index(open, close) => {
-                let key = key.text(line);
-                keys.push(key.get(1..key.len() - 1).unwrap_or_default());
+                let literal = key.text(line);
+                let without_quotes = literal.get(1..literal.len() - 1).unwrap_or_default();
+                keys.push(without_quotes);
                 before
             }
             [.., last] if last.kind == TokenKind::String && keys.is_empty() => {

@@ -1,4 +1,9 @@
 //! The formatter: indentation and spacing. Line breaks, comments and tokens stay as they are.
+//!
+//! It makes one pass over the tokens, without a syntax tree, and decides only which whitespace precedes each of them.
+//! A token that begins a line is indented one level deeper than the line of the innermost open bracket, and one more if
+//! it continues a statement. Within a line, the space depends on the two adjacent tokens. Where they are ambiguous, as
+//! with a `-` after `}` that may be unary or binary, the author's choice is kept.
 
 use crate::tokens::{KEYWORDS, Token, TokenKind, tokenize};
 
@@ -42,12 +47,12 @@ pub fn format(text: &str) -> Result<String, FormatError> {
             });
         }
         if token.kind != TokenKind::Whitespace {
-            formatter.token(*token, &tokens[index + 1..])?;
+            formatter.format_token(*token, &tokens[index + 1..])?;
         }
         index += 1;
         if token.opens_interpolation(text) {
             // The code in a string stays as it is.
-            index += formatter.interpolation(&tokens[index..])?;
+            index += formatter.copy_interpolation(&tokens[index..])?;
         }
     }
 
@@ -117,7 +122,7 @@ struct Formatter<'a> {
 
 impl Formatter<'_> {
     /// Writes a token that is not whitespace; `rest` are the tokens after it.
-    fn token(&mut self, token: Token, rest: &[Token]) -> Result<(), FormatError> {
+    fn format_token(&mut self, token: Token, rest: &[Token]) -> Result<(), FormatError> {
         let closed = if token.kind == TokenKind::Close {
             Some(self.close_bracket(token)?)
         } else {
@@ -165,15 +170,25 @@ impl Formatter<'_> {
             };
             self.output.extend(std::iter::repeat_n("    ", self.line_indent));
         } else {
-            match self.space(token) {
-                // Comments at the end of lines may be aligned.
-                _ if token.kind == TokenKind::Comment && !blank.is_empty() => {
-                    self.output.push_str(blank);
-                }
-                Space::None if !self.would_merge(token, blank) => {}
-                Space::Unchanged if blank.is_empty() => {}
-                _ => self.output.push(' '),
-            }
+            self.write_space(token, blank);
+        }
+    }
+
+    /// Writes the space before a token that does not begin a line. `blank` is the whitespace before it in the source.
+    fn write_space(&mut self, token: Token, blank: &str) {
+        // Comments at the end of lines may be aligned.
+        if token.kind == TokenKind::Comment && !blank.is_empty() {
+            self.output.push_str(blank);
+            return;
+        }
+
+        let needs_space = match self.space(token) {
+            Space::None => self.would_merge(token, blank),
+            Space::One => true,
+            Space::Unchanged => !blank.is_empty(),
+        };
+        if needs_space {
+            self.output.push(' ');
         }
     }
 
@@ -212,6 +227,7 @@ impl Formatter<'_> {
         }
     }
 
+    /// Enters a bracket, and records the indentation to which its contents and its closing bracket are relative.
     fn open_bracket(&mut self, token: Token) {
         let statement = self.statements.last().copied().flatten();
         let keyword = statement.map(|first| first.text(self.text));
@@ -226,7 +242,7 @@ impl Formatter<'_> {
     }
 
     /// Copies the tokens up to the end of the current interpolation unchanged, and returns how many there were.
-    fn interpolation(&mut self, tokens: &[Token]) -> Result<usize, FormatError> {
+    fn copy_interpolation(&mut self, tokens: &[Token]) -> Result<usize, FormatError> {
         let mut depth = 1;
         for (index, token) in tokens.iter().enumerate() {
             if token.closes_interpolation(self.text) {
@@ -253,18 +269,22 @@ impl Formatter<'_> {
         })
     }
 
-    /// Writes a token. In a string that continues on the next line, the engine ignores the indentation up to the column
-    /// of the quote.
+    /// Writes the text of a token. Plain line comments lose their trailing whitespace.
     fn write(&mut self, token: Token) {
-        let mut text = token.text(self.text);
-        if !text.starts_with('"') || !text.contains('\n') {
-            if text.starts_with("//") && !is_doc_comment(text) {
-                text = text.trim_end();
-            }
+        let text = token.text(self.text);
+        if text.starts_with('"') && text.contains('\n') {
+            self.write_continued_string(token);
+        } else if text.starts_with("//") && !is_doc_comment(text) {
+            self.output.push_str(text.trim_end());
+        } else {
             self.output.push_str(text);
-            return;
         }
+    }
 
+    /// Writes a string that continues on further lines. The engine ignores their indentation up to the column of the
+    /// opening quote, so if the quote moves, they have to be adjusted for the string to keep its value.
+    fn write_continued_string(&mut self, token: Token) {
+        let text = token.text(self.text);
         let old_column = column_after(&self.text[..token.start]);
         let new_column = column_after(&self.output);
         let mut lines = text.split('\n');
@@ -319,7 +339,7 @@ impl Formatter<'_> {
         match previous_text {
             ";" | "," => false,
             _ if previous.kind == TokenKind::Open => false,
-            // `let x = if a { b }` continues
+            // An `else` lines up with an `if` that begins the statement, but is indented after `let x = if a { b }`.
             "}" if ["else", "catch"].contains(&first_text) => {
                 let statement = self.statements.last().copied().flatten();
                 statement.is_some_and(|start| !["if", "try"].contains(&start.text(self.text)))
@@ -360,6 +380,7 @@ impl Formatter<'_> {
 
         let left = previous.text(self.text);
         let right = token.text(self.text);
+        // The first matching rule wins, so exceptions precede the general rules.
         match (left, right) {
             // `- 1.abs()` and `-1.abs()` differ
             ("-" | "+", _) if self.after_prefix.is_some() && token.kind == TokenKind::Number => Space::Unchanged,

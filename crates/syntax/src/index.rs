@@ -1,4 +1,8 @@
 //! The declarations and names of a script. They are found from its tokens, so this also works for unfinished code.
+//!
+//! `scanner` fills a `ScriptIndex` once, and this file has the queries on it. They use two kinds of position: an
+//! *offset* counts bytes in the text, while an *index* (usually named `at`) counts tokens in `ScriptIndex::code`.
+//! `token_at` and `token_range` convert between them.
 
 mod scanner;
 mod statements;
@@ -109,7 +113,7 @@ pub struct ScriptIndex {
     pub code: Vec<Token>,
     /// The comments.
     pub comments: Vec<Token>,
-    /// Indices in `code` of matching brackets.
+    /// Indices in `code` of matching brackets, as `(open, close)`, sorted by the closing one.
     pub brackets: Vec<(usize, usize)>,
     /// Commas between arguments, elements or members. Each pair has the open bracket's and the comma's index in `code`.
     commas: Vec<(usize, usize)>,
@@ -228,6 +232,7 @@ impl ScriptIndex {
     /// Names by which importing scripts see variables and constants.
     pub fn exported_variables(&self) -> impl Iterator<Item = &str> {
         let exports = (0..self.code.len()).filter(|at| self.token(*at) == "export");
+        // The forms are `export let name`, `export variable as name` and `export name`.
         exports.map(|at| match (self.token(at + 1), self.token(at + 2)) {
             ("let" | "const", name) => name,
             (_, "as") => self.token(at + 3),
@@ -245,10 +250,12 @@ impl ScriptIndex {
 
     /// Paths of all calls of `js::require` with a plain string, with their offsets.
     pub fn requires(&self) -> impl Iterator<Item = (&str, usize)> {
+        const CALL_PREFIX: [&str; 4] = ["js", "::", "require", "("];
+
         self.code.iter().enumerate().filter_map(|(at, token)| {
             let path = token.text(&self.text).strip_prefix('"')?.strip_suffix('"')?;
-            let call = (at.checked_sub(4)?..at).map(|at| self.token(at));
-            let is_required = call.eq(["js", "::", "require", "("]) && self.token(at + 1) == ")";
+            let call = (at.checked_sub(CALL_PREFIX.len())?..at).map(|at| self.token(at));
+            let is_required = call.eq(CALL_PREFIX) && self.token(at + 1) == ")";
             if !is_required || path.contains('\\') {
                 return None;
             }
@@ -259,9 +266,7 @@ impl ScriptIndex {
     /// Returns whether an offset is inside a pair of brackets, such as the body of a function.
     pub fn is_nested(&self, offset: usize) -> bool {
         let at = self.token_at(offset);
-        self.brackets
-            .iter()
-            .any(|(open, close)| (open + 1..*close).contains(&at))
+        self.brackets.iter().any(|(open, close)| *open < at && at < *close)
     }
 
     /// Returns whether the initial value of a variable is a closure.
@@ -300,6 +305,7 @@ impl ScriptIndex {
         }
     }
 
+    /// Counts the commas directly inside the bracket at the index `open`, up to the index `end`.
     fn commas_before(&self, open: usize, end: usize) -> usize {
         self.commas
             .iter()
@@ -315,6 +321,7 @@ impl ScriptIndex {
             match (self.code[at].kind, self.token(at)) {
                 (TokenKind::Close, _) => depth += 1,
                 (TokenKind::Open, _) if depth > 0 => depth -= 1,
+                // Code in a block, such as the body of a closure, does not count as an argument of an outer call.
                 (TokenKind::Open, "{") => return None,
                 (TokenKind::Open, "(") if at > 0 && self.code[at - 1].kind == TokenKind::Word => {
                     let callee = self.code[at - 1];

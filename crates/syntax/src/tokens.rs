@@ -1,4 +1,12 @@
 //! A lossless tokenizer: it accepts unfinished code, keeps comments and whitespace, and reports where tokens end.
+//!
+//! The code in an interpolation is tokenized like any other, and its delimiters belong to the surrounding parts of the
+//! string. The tokenizer counts braces to tell the `}` that resumes the string from one that closes a block or map.
+//!
+//! ```text
+//! source   `a${x}b`
+//! tokens   `a${ (String)   x (Word)   }b` (String)
+//! ```
 
 /// Class of a token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -68,6 +76,8 @@ const OPERATORS: &[&str] = &[
     "??", "?.", "::", ":=", "..", "**", "++", "--", "+=", "-=", "*=", "/=", "%=", "&=", "|=", "^=", "->",
 ];
 
+const BYTE_ORDER_MARK: char = '\u{feff}';
+
 /// Splits code into tokens without gaps.
 pub fn tokenize(text: &str) -> Vec<Token> {
     let mut tokens = Vec::new();
@@ -77,19 +87,18 @@ pub fn tokenize(text: &str) -> Vec<Token> {
     while start < text.len() {
         let rest = &text[start..];
         let is_template_rest = rest.starts_with('}') && interpolations.last() == Some(&0);
+        let is_shebang = rest.starts_with("#!") && text[..start].trim_start_matches(BYTE_ORDER_MARK).is_empty();
         let Lexeme {
             kind,
             length,
             is_closed,
-        } = match rest.as_bytes() {
-            _ if is_template_rest => {
-                interpolations.pop();
-                template(rest)
-            }
-            [b'#', b'!', ..] if text[..start].trim_start_matches('\u{feff}').is_empty() => {
-                Lexeme::complete(TokenKind::Comment, line_length(rest))
-            }
-            _ => next_token(rest),
+        } = if is_template_rest {
+            interpolations.pop();
+            template(rest)
+        } else if is_shebang {
+            Lexeme::complete(TokenKind::Comment, line_length(rest))
+        } else {
+            next_token(rest)
         };
 
         let token = Token {
@@ -180,7 +189,7 @@ fn operator_length(rest: &str) -> Option<usize> {
 }
 
 fn is_blank(letter: char) -> bool {
-    letter.is_whitespace() || letter == '\u{feff}'
+    letter.is_whitespace() || letter == BYTE_ORDER_MARK
 }
 
 fn is_word(letter: char) -> bool {
@@ -240,15 +249,16 @@ fn quoted(rest: &str, quote: char) -> Lexeme {
 
 /// A string in backticks, or the rest of one after an interpolation, up to its end or the next interpolation.
 fn template(rest: &str) -> Lexeme {
+    // Skip the opening backtick, or the `}` of the interpolation.
     let mut at = 1;
     while let Some(offset) = rest[at..].find(['`', '$', '\\']) {
         at += offset;
-        let after = &rest[at..];
-        at += match after {
-            _ if after.starts_with("\\${") => 3,
-            _ if after.starts_with("``") => 2,
-            _ if after.starts_with("${") => return Lexeme::complete(TokenKind::String, at + 2),
-            _ if after.starts_with('`') => return Lexeme::complete(TokenKind::String, at + 1),
+        at += match rest.as_bytes()[at..] {
+            // An escaped `${` and a doubled backtick are ordinary text.
+            [b'\\', b'$', b'{', ..] => 3,
+            [b'`', b'`', ..] => 2,
+            [b'$', b'{', ..] => return Lexeme::complete(TokenKind::String, at + 2),
+            [b'`', ..] => return Lexeme::complete(TokenKind::String, at + 1),
             _ => 1,
         };
     }

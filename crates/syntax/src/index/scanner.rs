@@ -1,4 +1,14 @@
 //! Finds declarations, scopes and names in the tokens of a script.
+//!
+//! The first pass declares the functions. The second walks the tokens with a stack of open scopes, and resolves each
+//! name against the declarations that are visible at that point. Code that fits no pattern is skipped, never an error.
+//!
+//! Most names become visible later than they are declared, and are *pending* in between. A variable waits for the end
+//! of its statement, so the second `a` in `let a = a + 1;` is an earlier variable. A parameter or loop variable waits
+//! for its block, so the same is true of the second `a` in `for a in [a] {}`.
+//!
+//! Throughout this file, `at` is the index of a token in `ScriptIndex::code`, `offset` is a byte position, `depth` is
+//! a number of open brackets, and a declaration or function is an index into `ScriptIndex::declarations`.
 
 use std::collections::HashMap;
 use std::ops::Range;
@@ -59,6 +69,7 @@ struct Scanner {
     /// Variables that become visible when their statement ends, each with the bracket depth of that statement.
     pending: Vec<(usize, usize)>,
     pending_blocks: Vec<PendingBlock>,
+    /// The function whose body is being scanned, if any.
     function: Option<usize>,
 }
 
@@ -102,6 +113,7 @@ impl Scanner {
             }
 
             let mut parameters = Vec::new();
+            // Skip the name and the `(`.
             let mut next = name + 2;
             while self.is_name(next) {
                 parameters.push(self.text(next).to_owned());
@@ -161,7 +173,7 @@ impl Scanner {
             name,
             kind,
             full_range: range.clone(),
-            // The scope stays empty until `show` is called.
+            // The scope stays empty until `make_visible` is called.
             scope: usize::MAX..usize::MAX,
             range,
             is_global,
@@ -173,7 +185,9 @@ impl Scanner {
     }
 
     /// Makes a declaration visible from an offset on.
-    fn show(&mut self, declaration: usize, offset: usize) {
+    ///
+    /// Its scope is unbounded until `close_scope` ends it, which never happens at the top level.
+    fn make_visible(&mut self, declaration: usize, offset: usize) {
         let declared = &mut self.index.declarations[declaration];
         declared.scope = offset..usize::MAX;
         self.visible.entry(declared.name.clone()).or_default().push(declaration);
@@ -182,6 +196,7 @@ impl Scanner {
         }
     }
 
+    /// Begins a scope at an offset, and makes the names that were waiting for it visible.
     fn open_scope(&mut self, end: ScopeEnd, offset: usize, pending: PendingBlock) {
         let outer_function = self.function;
         self.function = pending.function.or(self.function);
@@ -193,10 +208,11 @@ impl Scanner {
         });
         for declaration in pending.declarations {
             self.index.declarations[declaration].function = self.function;
-            self.show(declaration, offset);
+            self.make_visible(declaration, offset);
         }
     }
 
+    /// Ends the innermost scope and hides its names. If it is the body of a function, that function ends here too.
     fn close_scope(&mut self, offset: usize) {
         let Some(scope) = self.scopes.pop() else { return };
         for declaration in scope.declarations {
@@ -234,10 +250,11 @@ impl Scanner {
         while let Some((_, declaration)) = self.pending.pop_if(|(own_depth, _)| *own_depth >= depth) {
             self.index.declarations[declaration].value.end = at;
             self.index.declarations[declaration].full_range.end = self.range(at - 1).end;
-            self.show(declaration, offset);
+            self.make_visible(declaration, offset);
         }
     }
 
+    /// Runs the second pass, and then ends whatever unfinished code has left open.
     fn scan(&mut self) {
         let mut at = 0;
         while at < self.index.code.len() {
@@ -262,20 +279,16 @@ impl Scanner {
         let token = self.index.code[at];
         let depth = self.open.len();
         if token.closes_interpolation(&self.index.text) {
-            self.close(at);
+            self.close_bracket(at);
         }
 
         match token.kind {
-            TokenKind::Word => return self.word(at),
+            TokenKind::Word => return self.scan_word(at),
             TokenKind::Open => self.open_bracket(at),
-            TokenKind::Close => self.close(at),
+            TokenKind::Close => self.close_bracket(at),
             // `Fn("name")` refers to a function
             TokenKind::String if at >= 2 && self.text(at - 1) == "(" && self.text(at - 2) == "Fn" => {
-                let name = self.text(at).trim_matches(['"', '`']).to_owned();
-                let range = token.start + 1..token.end - 1;
-                if self.function_names.contains_key(&name) && range.len() == name.len() {
-                    self.use_name(range, NameTarget::Function(name));
-                }
+                self.scan_function_pointer(at);
             }
             TokenKind::Operator => match self.text(at) {
                 ";" => self.end_statement(depth, at),
@@ -285,7 +298,7 @@ impl Scanner {
                         self.index.commas.push((open, at));
                     }
                 }
-                "|" | "||" if self.begins_closure(at) => return self.closure(at),
+                "|" | "||" if self.begins_closure(at) => return self.scan_closure(at),
                 _ => {}
             },
             _ => {}
@@ -297,6 +310,18 @@ impl Scanner {
         at + 1
     }
 
+    /// Records the string in `Fn("name")` as a use of that function, if the script defines it.
+    fn scan_function_pointer(&mut self, at: usize) {
+        let token = self.index.code[at];
+        let name = self.text(at).trim_matches(['"', '`']).to_owned();
+        let between_quotes = token.start + 1..token.end - 1;
+        // The lengths differ if the closing quote is missing.
+        if self.function_names.contains_key(&name) && between_quotes.len() == name.len() {
+            self.use_name(between_quotes, NameTarget::Function(name));
+        }
+    }
+
+    /// Enters a bracket. Only `{` begins a scope, which takes over the names that are pending at this depth.
     fn open_bracket(&mut self, at: usize) {
         let depth = self.open.len();
         self.open.push(at);
@@ -314,7 +339,8 @@ impl Scanner {
         self.open_scope(ScopeEnd::Bracket, offset, pending);
     }
 
-    fn close(&mut self, at: usize) {
+    /// Leaves the innermost bracket or interpolation, whatever its kind, and ends the statement and scope inside it.
+    fn close_bracket(&mut self, at: usize) {
         self.end_statement(self.open.len(), at);
         let Some(open) = self.open.pop() else { return };
         self.index.brackets.push((open, at));
@@ -364,7 +390,7 @@ impl Scanner {
     }
 
     /// Reads the parameters of a closure.
-    fn closure(&mut self, at: usize) -> usize {
+    fn scan_closure(&mut self, at: usize) -> usize {
         let mut declarations = Vec::new();
         let mut next = at + 1;
         if self.text(at) == "|" {
@@ -387,16 +413,19 @@ impl Scanner {
     }
 
     /// Handles a keyword or a name, and returns the index of the next token.
-    fn word(&mut self, at: usize) -> usize {
+    fn scan_word(&mut self, at: usize) -> usize {
         let depth = self.open.len();
         let is_member = at > 0 && [".", "?."].contains(&self.text(at - 1));
-        if !is_member && ["let", "const", "fn", "import", "export", "for"].contains(&self.text(at)) {
+        if is_member {
+            // After a dot, even a keyword is just a name.
+            return self.scan_name(at, is_member);
+        }
+        if ["let", "const", "fn", "import", "export", "for"].contains(&self.text(at)) {
             // The previous statement may lack its semicolon.
             self.end_statement(depth, at);
         }
 
         match self.text(at) {
-            _ if is_member => {}
             "fn" => {
                 let Some(&function) = self.functions.get(&at) else {
                     return at + 1;
@@ -404,8 +433,8 @@ impl Scanner {
                 let first = self.function_name(at) + 2;
                 return self.block_parameters(first, Some(function));
             }
-            "let" if self.is_name(at + 1) => return self.variable(at, DeclarationKind::Variable),
-            "const" if self.is_name(at + 1) => return self.variable(at, DeclarationKind::Constant),
+            "let" if self.is_name(at + 1) => return self.scan_variable(at, DeclarationKind::Variable),
+            "const" if self.is_name(at + 1) => return self.scan_variable(at, DeclarationKind::Constant),
             "for" => {
                 let first = self.skip(at + 1, "(");
                 return self.block_parameters(first, None);
@@ -413,17 +442,18 @@ impl Scanner {
             "catch" if self.text(at + 1) == "(" && self.is_name(at + 2) => {
                 return self.block_parameters(at + 2, None);
             }
-            "import" => return self.import(at),
+            "import" => return self.scan_import(at),
+            // The alias of an export or of a computed import does not refer to a declaration.
             "as" => return at + 2,
             word if KEYWORDS.contains(&word) => return at + 1,
             _ => {}
         }
 
-        self.name(at, is_member)
+        self.scan_name(at, is_member)
     }
 
     /// Handles `let name` or `const name`, and returns the index of the next token.
-    fn variable(&mut self, at: usize, kind: DeclarationKind) -> usize {
+    fn scan_variable(&mut self, at: usize, kind: DeclarationKind) -> usize {
         let declaration = self.declare(at + 1, kind);
         let start = self.range(at).start;
         let declared = &mut self.index.declarations[declaration];
@@ -435,7 +465,7 @@ impl Scanner {
     }
 
     /// Handles `import "path" as alias`, unless the path is computed, and returns the index of the next token.
-    fn import(&mut self, at: usize) -> usize {
+    fn scan_import(&mut self, at: usize) -> usize {
         let is_string = self
             .index
             .code
@@ -451,7 +481,7 @@ impl Scanner {
         if self.text(at + 2) == "as" && self.is_name(at + 3) {
             let import = self.declare(at + 3, DeclarationKind::Import { path });
             self.index.declarations[import].full_range.start = self.range(at).start;
-            self.show(import, self.range(at + 3).end);
+            self.make_visible(import, self.range(at + 3).end);
             return at + 4;
         }
 
@@ -463,7 +493,7 @@ impl Scanner {
     }
 
     /// Handles `module::name`, and returns the index after it.
-    fn qualified_name(&mut self, at: usize) -> usize {
+    fn scan_qualified_name(&mut self, at: usize) -> usize {
         let module = self.text(at).to_owned();
         let import = self
             .local(&module)
@@ -484,10 +514,10 @@ impl Scanner {
         at + 3
     }
 
-    /// Finds what a name refers to.
-    fn name(&mut self, at: usize, is_member: bool) -> usize {
+    /// Records what a name refers to, and returns the index of the next token. `is_member` is set after a dot.
+    fn scan_name(&mut self, at: usize, is_member: bool) -> usize {
         if self.text(at + 1) == "::" && !is_member {
-            return self.qualified_name(at);
+            return self.scan_qualified_name(at);
         }
 
         let name = self.text(at).to_owned();
@@ -496,14 +526,18 @@ impl Scanner {
         let is_in_map = self.open.last().is_some_and(|open| self.text(*open) == "#{");
         let begins_member = at > 0 && matches!(self.text(at - 1), "#{" | ",");
         let is_key = is_in_map && begins_member && self.text(at + 1) == ":";
-        let target = match self.local(&name) {
-            _ if is_key => NameTarget::Key(name),
-            _ if is_called && is_function => NameTarget::Function(name),
-            _ if is_called && is_member => NameTarget::Unknown(name),
-            _ if is_member => NameTarget::Key(name),
-            Some(local) => NameTarget::Local(local),
-            None if is_function => NameTarget::Function(name),
-            None => NameTarget::Unknown(name),
+
+        // In a call, a function takes precedence over a variable of the same name. Elsewhere the variable does.
+        let target = if is_key || (is_member && !is_called) {
+            NameTarget::Key(name)
+        } else if is_called && is_function {
+            NameTarget::Function(name)
+        } else if !is_member && let Some(local) = self.local(&name) {
+            NameTarget::Local(local)
+        } else if is_function {
+            NameTarget::Function(name)
+        } else {
+            NameTarget::Unknown(name)
         };
 
         self.use_name(self.range(at), target);

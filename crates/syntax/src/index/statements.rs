@@ -1,4 +1,7 @@
 //! Finds the extent and parts of statements, even if they have syntax errors.
+//!
+//! Only brackets and separators are considered. Statements occur at the top level and between `{` and `}`. One ends at
+//! a `;`, or at a `}` unless the next token continues it, as `else` does.
 
 use std::ops::Range;
 
@@ -15,18 +18,22 @@ impl ScriptIndex {
         for before in 0..at {
             self.advance(&mut levels, before);
         }
+
+        // Level 0 is the file. It is never removed and always has a statement, so the defaults are not used.
         let innermost = levels.iter().rposition(Option::is_some).unwrap_or_default();
         let level = if is_outermost { 0 } else { innermost };
         let first = levels[level].unwrap_or_default();
         let start = self.token_range(first).start;
 
+        // Go on until the enclosing block is closed, or another statement begins at the same level.
         for next in at..self.code.len() {
-            let is_own = levels.len() - 1 == level;
-            if is_own && level > 0 && self.code[next].kind == TokenKind::Close {
+            let is_at_own_level = levels.len() - 1 == level;
+            if is_at_own_level && level > 0 && self.code[next].kind == TokenKind::Close {
                 return start..self.code[next].start;
             }
             self.advance(&mut levels, next);
-            if levels.get(level) != Some(&Some(first)) {
+            let current_first = levels.get(level).copied().flatten();
+            if current_first != Some(first) {
                 return start..self.code[next].end;
             }
         }
@@ -43,6 +50,7 @@ impl ScriptIndex {
     /// Returns the literals that are cases of the `switch` at an offset. Rhai's syntax tree has only their hashes.
     pub fn switch_cases(&self, keyword: usize) -> Vec<Token> {
         let mut cases = Vec::new();
+        // The brackets opened since the keyword. A single `{` means that we are directly in the body of the `switch`.
         let mut open = Vec::new();
 
         for (at, token) in self.code.iter().enumerate().skip(self.token_at(keyword) + 1) {
