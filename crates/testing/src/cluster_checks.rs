@@ -1,4 +1,7 @@
 //! Checks of the servers that a test file uses.
+//!
+//! Before a file runs, the runner checks that there are enough servers, and takes a snapshot of their state. Comparing
+//! it with a later snapshot shows what the file has left behind, such as collections or failure points.
 
 use std::time::Duration;
 
@@ -56,6 +59,7 @@ pub(crate) fn unmet_requirement(host: &TestHost, required: &ClusterRequirements)
     Ok(required.unmet_by(found))
 }
 
+/// Returns the numbers of agents, DB-servers and coordinators, in this order.
 fn count_servers(agency: &AgencyClient) -> Result<[usize; 3], ClientError> {
     Ok([
         agency.agents()?.len(),
@@ -81,6 +85,8 @@ pub(crate) fn take_snapshot(host: &TestHost) -> Option<StateSnapshot> {
         (None, None) => StateSnapshot::default(),
     };
 
+    // Failure points have to be read from each server, so ask those that are known to be reachable. Without an agency,
+    // that includes the frontend, which has just supplied the snapshot.
     let reaches_all = host.cluster().is_some();
     let reaches_frontend = reaches_all || host.probe_agency(PROBE_TIMEOUT).is_none();
     if reaches_frontend && let Some(cluster) = host.deployment() {

@@ -1,4 +1,7 @@
 //! Events of the cluster during a test, from the agency's log.
+//!
+//! Before a test, the runner only notes the position of the log in a `LogCheckpoint`. If it needs the events later, it
+//! replays the log and keeps the revisions (states of the tree) from that position on.
 
 use std::time::{Duration, SystemTime};
 
@@ -57,6 +60,14 @@ impl LogCheckpoint {
         }
     }
 
+    /// Returns whether this checkpoint was taken after a revision. Times are compared only if the index is unknown.
+    fn is_after(&self, revision: &Revision) -> bool {
+        match self.index {
+            Some(index) => revision.index <= index,
+            None => revision.time.is_none_or(|time| time < self.time),
+        }
+    }
+
     /// Reads the log since this position. Unless `keeps_all` is set, only the first and the last revision of each term
     /// are kept, which saves memory.
     pub(crate) fn log_since(&self, host: &TestHost, keeps_all: bool) -> LogExcerpt {
@@ -79,11 +90,7 @@ impl LogCheckpoint {
                 revision.time = Some(on_local_clock(time, cluster_now, local_now));
             }
 
-            let is_earlier = match self.index {
-                Some(index) => revision.index <= index,
-                None => revision.time.is_none_or(|time| time < self.time),
-            };
-            if is_earlier {
+            if self.is_after(&revision) {
                 earlier = Some(revision);
                 reaches_test_start = true;
                 return;
@@ -94,11 +101,13 @@ impl LogCheckpoint {
             }
             recorder.observe(&revision);
 
+            // A revision between two others of the same term is neither the first nor the last of that term.
             if !keeps_all && matches!(revisions.as_slice(), [.., before, _] if before.term == revision.term) {
                 revisions.pop();
             }
             revisions.push(revision);
         });
+        // If nothing was written during the test, the revision before it has not been added yet.
         revisions.extend(earlier);
 
         let problem = match read {

@@ -1,4 +1,9 @@
 //! The kind of servers that tests run on: a cluster or a single server, with or without a usable agency.
+//!
+//! A host either has a cluster of its own, or only an endpoint, behind which the runner discovers the servers once. In
+//! the second case it may reach no more than the *frontend*, the coordinator or single server that takes the requests
+//! of tests. Checks therefore ask for the access that they need: `deployment` for the frontend, `cluster` for every
+//! server, and `probe_agency` for the agents.
 
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -36,7 +41,8 @@ impl TestHost {
         {
             let cluster = Cluster::discover(client.clone()).map_err(script_error)?;
             let agency = cluster.agency().ok().filter(|agency| agency.config(None).is_ok());
-            let reaches_all = if client.config(None).is_ok() {
+            let is_agent_endpoint = client.config(None).is_ok();
+            let reaches_all = if is_agent_endpoint {
                 // The endpoint of an agent may be a forwarded port, or serve a dump. A DB-server that shows its id
                 // rules that out.
                 let servers = cluster.observed_servers().unwrap_or_default();
@@ -119,6 +125,7 @@ impl Features {
         let database = get_json(deployment, "/_api/database/current")?;
 
         // The emulator keeps `_system` at replication version 1, so only its command line shows the default.
+        // Joining with `=` makes `--option value` look like `--option=value`.
         let arguments = deployment.frontend().ok()?.arguments.join("=");
         let has_option = arguments.contains("--database.default-replication-version=2");
         Some(Self {

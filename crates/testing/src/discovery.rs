@@ -1,4 +1,8 @@
 //! Finds test files.
+//!
+//! Native tests are recognized by their name, `*_test.rhai`. *Ported suites* are ArangoDB's jsunity and mocha tests,
+//! in JavaScript or translated to Rhai. Their names do not tell them from helper modules, so their contents are
+//! inspected, without running them.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -67,6 +71,7 @@ pub fn find_files(paths: &[PathBuf]) -> Result<Vec<PathBuf>, DiscoveryError> {
     Ok(files)
 }
 
+/// Appends the test files in a folder and its subfolders, in no particular order.
 #[expect(clippy::disallowed_methods, reason = "the user names the tests")]
 fn collect(folder: &Path, files: &mut Vec<PathBuf>) -> Result<(), DiscoveryError> {
     let unreadable = |source| DiscoveryError {
@@ -127,6 +132,7 @@ pub fn is_ported_suite(path: &Path) -> bool {
     // An include file (`NAME.inc`) may run tests too, but only when a suite loads it.
     let is_loaded_part = is_script && has_extension(&path.with_extension(""), "inc");
     let name = path.file_name().unwrap_or_default().to_string_lossy();
+    // A translation is judged by the JavaScript beside it first, and by its own text otherwise.
     match text_of(&path.with_extension("js")) {
         // The file is included so that it is visibly refused instead of being overlooked.
         Some(_) if name.starts_with(TEST_MODULE_PREFIX) => true,
@@ -149,6 +155,8 @@ fn text_of(path: &Path) -> Option<String> {
     Some(String::from_utf8_lossy(&bytes).into_owned())
 }
 
+/// Returns whether JavaScript code runs a jsunity suite.
+///
 /// Helper modules also require jsunity, for its assertions or to run other suites, but unlike suites they have exports.
 ///
 /// This looks at the text only, so that a suite with a syntax error is found and fails.

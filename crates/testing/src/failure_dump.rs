@@ -100,7 +100,7 @@ fn dump(
         ..DumpOptions::new(destination)
     };
 
-    let check = || {
+    let check_cancelled = || {
         if host.is_cancelled() {
             Err(Stop::Interrupted)
         } else {
@@ -110,6 +110,6 @@ fn dump(
 
     let agents = cluster.and_then(|cluster| cluster.dump_targets().ok());
     let agents = agents.unwrap_or_else(|| discover_agents(client, PROBE_TIMEOUT));
-    let dump = dump_agency(client, &agents, &options, &check, &mut |_| {}).map_err(dump_error)?;
+    let dump = dump_agency(client, &agents, &options, &check_cancelled, &mut |_| {}).map_err(dump_error)?;
     Ok(dump.archive)
 }

@@ -1,6 +1,11 @@
 //! Undoes the faults and the maintenance that a test has left behind, for the sake of the next test and of servers that
 //! outlast the run.
+//!
+//! The goal is the state before the test, as recorded in `ActiveFaults`: a server that was already down stays down.
+//! Only the network is always healed completely. Each step appends a phrase such as "resumed dbserver1" to a list of
+//! `actions`, from which the caller builds a note for the report.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -107,6 +112,8 @@ pub(crate) fn end_faults(host: &TestHost, before: &ActiveFaults) -> Result<(Vec<
     Ok((servers, actions))
 }
 
+/// Resets the maintenance keys to their values `before`. It fails rather than interfere with a hot backup, or overwrite
+/// a key that another client changes at the same time.
 fn restore_maintenance(host: &TestHost, before: &ActiveFaults, actions: &mut Vec<String>) -> Result<(), HealingError> {
     let Some(probe) = host.probe_agency(AGENCY_TIMEOUT) else {
         return Ok(());
@@ -167,28 +174,15 @@ fn revive_servers(
     servers.retain(|server| !before.down.contains(&server.name) && server.state != State::Crashed);
     // The other servers cannot start without the agents, and any suspended server may block a start.
     servers.sort_by_key(|server| {
-        (
-            !matches!(server.state, State::Suspended | State::Unreachable),
-            server.role != Role::Agent,
-        )
+        let may_be_suspended = matches!(server.state, State::Suspended | State::Unreachable);
+        Reverse((may_be_suspended, server.role == Role::Agent))
     });
 
     let mut remaining = Vec::new();
     let mut running = Vec::new();
-    for Server { name, state, .. } in &servers {
-        let result = match state {
-            State::Suspended => cluster.resume(name).map(|()| actions.push(format!("resumed {name}"))),
-            // If it was not suspended, only a restart can bring it back.
-            State::Unreachable if responds_after_resume(&cluster, name) => {
-                actions.push(format!("resumed {name}"));
-                Ok(())
-            }
-            State::Stopped | State::Unreachable => {
-                cluster.restart(name).map(|_| actions.push(format!("restarted {name}")))
-            }
-            State::Running | State::Unknown | State::Crashed => Ok(()),
-        };
-        match result {
+    for server in &servers {
+        let Server { name, state, .. } = server;
+        match revive_server(&cluster, server, actions) {
             Ok(()) => running.push(name),
             Err(error) => remaining.push(format!("{name} is still {state}: {}", with_causes(&error))),
         }
@@ -205,7 +199,27 @@ fn revive_servers(
     Ok(servers)
 }
 
-fn responds_after_resume(cluster: &Cluster, name: &str) -> bool {
+/// Resumes or restarts a server, if its state calls for that.
+fn revive_server(cluster: &Cluster, server: &Server, actions: &mut Vec<String>) -> Result<(), ClusterError> {
+    let name = &server.name;
+    match server.state {
+        State::Suspended => {
+            cluster.resume(name)?;
+            actions.push(format!("resumed {name}"));
+        }
+        State::Unreachable if try_resume(cluster, name) => actions.push(format!("resumed {name}")),
+        // If it was not suspended, only a restart can bring it back.
+        State::Stopped | State::Unreachable => {
+            cluster.restart(name)?;
+            actions.push(format!("restarted {name}"));
+        }
+        State::Running | State::Unknown | State::Crashed => {}
+    }
+    Ok(())
+}
+
+/// Resumes a server that may be suspended, and returns whether it responds afterwards.
+fn try_resume(cluster: &Cluster, name: &str) -> bool {
     // The owner may refuse this for a server that is only slow.
     drop(cluster.resume(name));
     cluster

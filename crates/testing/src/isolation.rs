@@ -1,4 +1,8 @@
-//! Objects that a test file leaves behind in cluster and system.
+//! Finds the objects that a test file leaves behind, by comparing snapshots from before and after it.
+//!
+//! An *object* is anything that could disturb a later file: a collection, an open job, an unhealthy server, a child
+//! process. It is identified by the phrase that describes it in a failure, such as "the database shop". Each belongs to
+//! one of the `ISOLATION_CHECKS`, which users can skip by name. Objects that have disappeared are not reported.
 
 use std::collections::BTreeMap;
 
@@ -113,6 +117,7 @@ impl StateSnapshot {
         Some(snapshot)
     }
 
+    /// Lists the objects in an agency's tree, which must contain the paths that `of_agency` reads.
     fn of_tree(tree: &Value) -> Self {
         let mut snapshot = Self::default();
         snapshot.faults.maintenance = crate::healing::maintenance_in(tree);
@@ -160,9 +165,10 @@ impl StateSnapshot {
         self.objects.insert(object, check);
     }
 
-    fn add_all(&mut self, check: &'static str, map: &Value, object: impl Fn(&str) -> String) {
+    /// Adds an object for each key of a JSON map.
+    fn add_all(&mut self, check: &'static str, map: &Value, describe: impl Fn(&str) -> String) {
         for (key, _) in members(map) {
-            self.add(check, object(key));
+            self.add(check, describe(key));
         }
     }
 

@@ -73,6 +73,8 @@ impl PortHeader {
         let first = lines
             .windows(2)
             .position(|pair| pair[0].starts_with(SOURCE_LINE) && pair[1].starts_with(HASHES_LINE))?;
+
+        // Both lines are removed, because the hash of the translation covers everything but them.
         let source_line = lines.remove(first).strip_prefix(SOURCE_LINE)?;
         let name: String = serde_json::from_str(source_line.trim_end_matches(LOADED_MARK)).ok()?;
         let (source_hash, own_hash) = lines

@@ -1,4 +1,8 @@
 //! The protocols of ArangoDB's test runners: implements `getOptions` and `runSetup`, and detects unsupported ones.
+//!
+//! A *protocol* is what a test file expects from its runner besides being run once. Two of them run the file an extra
+//! time before its tests. In `getOptions` it returns the options that its servers need. In `runSetup` it prepares data,
+//! after which the servers are restarted. Files that need any other protocol are refused with an explanation.
 
 use std::path::Path;
 
@@ -104,6 +108,7 @@ pub(crate) fn check_entry_point(script: &TestScript) -> HostResult<()> {
     let index = ScriptIndex::new(script.text.clone());
     let is_declared = index.has_tokens(&["fn", "main"]) || index.has_tokens(&["main", "="]);
     let mentions = (0..index.code.len()).filter(|at| index.token(*at) == "main").count();
+    // A single mention is the declaration itself.
     if is_declared && mentions == 1 {
         return Err(refusal("--javascript.script", SERVER_SCRIPT));
     }
@@ -146,6 +151,7 @@ impl FileOptions {
         Ok(options)
     }
 
+    /// Files one option under `launch` or `arguments`. An array repeats the option for each of its elements.
     fn add(&mut self, name: &str, value: Value) -> HostResult<()> {
         match (name, value) {
             ("opts", Value::Object(counts)) => {
@@ -158,8 +164,12 @@ impl FileOptions {
                 }
             }
             // The runner needs the secret for its own requests.
-            ("server.jwt-secret", secret) => drop(self.launch.insert("jwt_secret".to_owned(), secret)),
-            ("server.jwt-secret-keyfile", file) => drop(self.launch.insert("jwt_secret_file".to_owned(), file)),
+            ("server.jwt-secret", secret) => {
+                self.launch.insert("jwt_secret".to_owned(), secret);
+            }
+            ("server.jwt-secret-keyfile", file) => {
+                self.launch.insert("jwt_secret_file".to_owned(), file);
+            }
             (_, Value::Array(values)) => values.into_iter().try_for_each(|value| self.add(name, value))?,
             (_, Value::Null | Value::Object(_)) => {
                 return Err(invalid_options(&format!(
@@ -237,6 +247,7 @@ pub(crate) fn run_setup(
     let faults = cluster_checks::take_snapshot(host).unwrap_or_default().faults;
     healing::heal(host, &faults).map_err(|error| failed_restart(with_causes(&error)))?;
 
+    // The tests run in the same host, so leave any database that the setup has switched to.
     if script.is_ported && cluster.frontend().is_ok_and(|server| server.role.is_frontend()) {
         let reset = r#"import "arangosh/db" as db; db::_useDatabase("_system");"#;
         drop(host.call("runSetup", TestCode::Text(reset), settings)?);
@@ -252,6 +263,7 @@ fn setup_error(message: String) -> Box<ScriptError> {
 fn restart(cluster: &Cluster, options: &FileOptions, is_crash: bool) -> Result<(), ClusterError> {
     let servers = cluster.observed_servers()?.into_iter();
     let (agents, mut members): (Vec<_>, Vec<_>) = servers.partition(|server| server.role == Role::Agent);
+    // Coordinators depend on DB-servers, so they start last and stop first.
     members.sort_by_key(|server| server.role == Role::Coordinator);
 
     let end = if is_crash { Action::KILL } else { Action::Stop };
@@ -261,12 +273,14 @@ fn restart(cluster: &Cluster, options: &FileOptions, is_crash: bool) -> Result<(
             .flat_map(|(name, value)| [format!("--{name}"), value.clone()])
             .collect(),
     );
+    // Make sure that the servers can be restarted before any of them is stopped.
     cluster.backend().check_action(&start)?;
 
     for server in members.iter().rev().filter(|server| server.state.is_alive()) {
         cluster.act(&server.name, &end)?;
     }
 
+    // Running agents are restarted only if there are no other servers, or to give them the new arguments.
     let includes_agents = members.is_empty() || options.needs_processes();
     let agents = agents.iter().filter(|agent| includes_agents || !agent.state.is_alive());
     agents

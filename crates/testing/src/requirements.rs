@@ -64,6 +64,7 @@ impl ClusterRequirements {
             options,
             ..Self::default()
         };
+        // Report invalid options now, rather than when the cluster is launched.
         #[cfg(feature = "emulator")]
         requirements.options()?;
         Ok(requirements)
@@ -111,6 +112,8 @@ impl ClusterRequirements {
     }
 
     /// The reason why these server counts are too low, if they are. Only counts that the file specifies are checked.
+    ///
+    /// `found` has the numbers of agents, DB-servers and coordinators, in this order.
     pub fn unmet_by(&self, found: [usize; 3]) -> Option<String> {
         let required = [
             ("agents", self.count("agents")),
@@ -125,6 +128,7 @@ impl ClusterRequirements {
         None
     }
 
+    /// The number of servers that an option asks for. A missing option requires none.
     fn count(&self, key: &str) -> usize {
         let count = self.options.get(key).and_then(Value::as_u64);
         count.and_then(|count| usize::try_from(count).ok()).unwrap_or(0)

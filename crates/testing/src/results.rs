@@ -1,4 +1,8 @@
-//! Results of tests.
+//! Results of tests, and the events that report the progress of a run.
+//!
+//! A `TestRun` has a `FileResult` for each file and seed, which has a `TestResult` for each test. A `Failure` belongs
+//! to a test, or to the file if it occurs outside of tests. "Not failed" does not imply "succeeded": an unsupported
+//! test is no failure, but by default it keeps its file from succeeding.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -407,6 +411,8 @@ impl TestRun {
             .collect()
     }
 
+    /// The worst verdict among the `files` of one seed. It passes only if all `file_count` files have a result and the
+    /// early end of the run has skipped none of their tests.
     fn verdict_of_seed(&self, files: &[FileResult], file_count: usize) -> Verdict {
         let has = |verdict: Verdict| {
             files

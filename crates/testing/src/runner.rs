@@ -1,4 +1,8 @@
 //! Runs test files, several at a time.
+//!
+//! The runner first compiles the files and selects their tests. It then runs them in *rounds*, one for each seed.
+//! Worker threads take one file of one round at a time and pass it to a `FileRun`. A failure does not abort the other
+//! workers: they ask `Runner::skip_reason` before each file and test, and skip what is left.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -34,6 +38,7 @@ pub struct Runner<'a> {
     features: OnceLock<Option<Features>>,
 }
 
+/// A selected file, with the names of its selected test functions. One that does not compile is kept, so that it fails.
 pub(crate) struct TestFile {
     pub(crate) path: PathBuf,
     pub(crate) script: Result<TestScript, Box<ScriptError>>,
@@ -104,22 +109,23 @@ impl<'a> Runner<'a> {
         });
 
         let planned: usize = files.iter().map(|file| self.seed_count(file)).sum();
-        let files = self.run_files(&files, observer);
+        let results = self.run_files(&files, observer);
 
         // If only the last test failed, the run did not end early.
-        let has_left_out = (self.settings.fail_fast && files.len() < planned)
-            || files.iter().any(|file| file.has_skips_for(StopReason::FailFast));
+        let has_left_out = (self.settings.fail_fast && results.len() < planned)
+            || results.iter().any(|file| file.has_skips_for(StopReason::FailFast));
         let stopped = match self.interruption() {
             None if has_left_out => Some(StopReason::FailFast),
             interruption => interruption,
         };
         TestRun {
-            files,
+            files: results,
             duration: begin.elapsed(),
             stopped,
         }
     }
 
+    /// The number of rounds in which a file runs. Seeds that are selected for this file override those of the run.
     fn seed_count(&self, file: &TestFile) -> usize {
         let own = file.selection.seeds.get(&file.path);
         own.map_or(self.settings.seeds.max(1) as usize, BTreeSet::len)
@@ -139,6 +145,8 @@ impl<'a> Runner<'a> {
         let rounds = files.iter().map(|file| self.seed_count(file)).max();
         let planned = files.len().saturating_mul(rounds.unwrap_or_default());
         let results = Mutex::new(BTreeMap::new());
+
+        // The work items are numbered round by round: `index = round * files.len() + position of the file`.
         let next = AtomicUsize::new(0);
         let work = || {
             loop {
@@ -294,8 +302,9 @@ impl<'a> Runner<'a> {
 
     /// Asks the servers for their features. If no servers are running, starts them as for a suite at `path`.
     fn ask_for_features(&self, path: &Path) -> Option<Features> {
+        let is_ported = true;
         let request = RequestedServers {
-            requirements: &ClusterRequirements::by_default(self.hosts.default_cluster(path), true),
+            requirements: &ClusterRequirements::by_default(self.hosts.default_cluster(path), is_ported),
             seed: self.seed,
             needs_network: false,
         };

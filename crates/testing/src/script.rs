@@ -1,4 +1,7 @@
-//! Test files and their functions.
+//! What the runner finds out about a test file before it starts any servers.
+//!
+//! The file is compiled in a host without an agency, and its top-level statements do not run. What they will do, such
+//! as adding suites or asking for a phase, is therefore inferred from the calls that appear in its tokens.
 
 use std::path::Path;
 
@@ -99,7 +102,7 @@ pub(crate) struct TestScript {
     pub(crate) runs_own_tests: bool,
     /// The phases that it asks for with `test::in_phase`.
     pub(crate) phases: Vec<LoadPhase>,
-    /// They fail the file after its tests have run.
+    /// Warnings about the code, which fail the file after its tests have run.
     pub(crate) warnings: Vec<ScriptError>,
     functions: Vec<TestFunction>,
 }
@@ -150,12 +153,8 @@ impl TestScript {
         let index = ScriptIndex::new(text.clone());
         let adds_suites =
             tests.is_empty() || ADDING_CALLS.iter().any(|call| index.has_tokens(call)) || imports_own_module(&index);
-        let runs_own_tests = is_ported
-            && ["::", "."]
-                .iter()
-                .any(|link| index.has_tokens(&[link, "run_tests", "("]));
-        let mut phases = LoadPhase::ALL.to_vec();
-        phases.retain(|phase| index.has_tokens(&["test", "::", "in_phase", "(", &format!("\"{}\"", phase.name())]));
+        let runs_own_tests = is_ported && calls_run_tests(&index);
+        let phases = requested_phases(&index);
 
         Ok(Self {
             warnings: host.warnings(path, &text)?,
@@ -179,6 +178,21 @@ impl TestScript {
     pub(crate) fn function(&self, name: &str) -> Option<&TestFunction> {
         self.functions.iter().find(|function| function.name == name)
     }
+}
+
+/// Returns whether a script calls `run_tests`, as a function of a module or as a method.
+fn calls_run_tests(index: &ScriptIndex) -> bool {
+    index.has_tokens(&["::", "run_tests", "("]) || index.has_tokens(&[".", "run_tests", "("])
+}
+
+/// The phases that a script names in calls such as `test::in_phase("getOptions")`.
+fn requested_phases(index: &ScriptIndex) -> Vec<LoadPhase> {
+    let mut phases = LoadPhase::ALL.to_vec();
+    phases.retain(|phase| {
+        let literal = format!("\"{}\"", phase.name());
+        index.has_tokens(&["test", "::", "in_phase", "(", &literal])
+    });
+    phases
 }
 
 /// Returns whether a script loads a module from outside the standard library. Such a module may add suites, too.

@@ -1,4 +1,8 @@
-//! Selection of tests.
+//! Selects tests by name patterns, explicit lists, file tags and shards.
+//!
+//! Names are checked in two steps. `Selection::may_select_from` rules out files by their path alone, so that they need
+//! not be compiled, and `Selection::selects` decides on each test. For the first step, `Glob` can also tell whether a
+//! prefix of a name may still lead to a match.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -39,6 +43,9 @@ impl Glob {
     }
 
     /// Positions in the pattern where a match can continue after `text`.
+    ///
+    /// All alternatives are followed at once, without backtracking. After the text `ab`, the pattern `a*c` is at 1 (the
+    /// `*` takes more characters) or at 2 (`c` comes next). The length of the pattern stands for a complete match.
     fn positions_after(&self, text: &str) -> BTreeSet<usize> {
         let mut positions: BTreeSet<usize> = self.skip_stars(0).collect();
         for letter in text.chars() {
@@ -88,7 +95,7 @@ impl TestShard {
     /// The text has another form, or there is no such part.
     pub fn parse(text: &str) -> Result<Self, ParseShardError> {
         let (number, count) = parse_pair(text)?;
-        if !(1..=count).contains(&number) {
+        if number == 0 || number > count {
             return Err(ParseShardError::NoSuchShard { number, count });
         }
 

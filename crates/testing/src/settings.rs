@@ -86,6 +86,7 @@ pub(crate) struct CallTimeLimit {
 
 impl CallTimeLimit {
     /// The limit on a host's clock. The deadline of all tests is in real time, so it does not limit virtual time.
+    /// In a simulation, this sets that deadline on `control` as a separate limit.
     pub(crate) fn for_host(self, control: &RunControl) -> Duration {
         if control.environment().simulation().is_none() {
             return self.duration;

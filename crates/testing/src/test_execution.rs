@@ -1,4 +1,8 @@
 //! Calls the functions of a test file: tests with their retries, and hooks.
+//!
+//! An *attempt* consists of `set_up`, the test and `tear_down`. After a failure, the timeline and the dump are taken
+//! before `tear_down` can destroy the evidence, and the cluster is healed before the next attempt. All attempts write
+//! to the same `TestResult`: output and notes accumulate, while the failures are those of the last failed attempt.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -32,22 +36,17 @@ impl FileHost<'_> {
             let passed = with_named_stream(self.host.context(), name, || self.attempt(name, &begin, &mut result));
             unsupported.extend(Clusters::take_unsupported(self.host.context()));
 
-            if !passed && began_supported && result.failures.iter().any(|failure| failure.precedes_unsupported) {
+            // A failure that came before the first unsupported feature cannot be blamed on the emulator.
+            let is_genuine_failure =
+                !passed && began_supported && result.failures.iter().any(|failure| failure.precedes_unsupported);
+            if is_genuine_failure {
                 result.notes.extend(unsupported_after_failure(unsupported));
             } else if result.skip_reason.is_none() || unsupported != *inherited {
                 // A skip is kept unless the test itself has hit a limitation of the emulator.
                 result.unsupported = unsupported.into_iter().collect();
             }
-            result.attempts += 1;
             result.output += &self.host.take_output();
-            result.verdict = verdict(&result, passed);
-            if result.verdict != Verdict::Skipped
-                && let Some(reason) = result.skip_reason.take()
-            {
-                result
-                    .notes
-                    .push(format!("attempt {} was skipped: {reason}", result.attempts));
-            }
+            count_attempt(&mut result, passed);
 
             // A crash or an error of a sanitizer fails the test, without a retry.
             let incidents = self.new_incidents();
@@ -66,7 +65,11 @@ impl FileHost<'_> {
 
             // After a timeout, parts of the test may still be running.
             let is_last = passed || result.timed_out() || result.attempts > self.settings.retries;
-            if is_last || !result.unsupported.is_empty() || !self.heal(&mut result) {
+            if is_last || !result.unsupported.is_empty() {
+                return result;
+            }
+            let is_healed = self.heal(&mut result);
+            if !is_healed {
                 return result;
             }
         }
@@ -149,7 +152,8 @@ impl FileHost<'_> {
         passed
     }
 
-    /// Records the cluster after a failure, before `tear_down` changes it. Returns whether the hook has passed.
+    /// Calls the hook `tear_down`, unless the cluster is to be kept. If the test has failed, the cluster is recorded
+    /// before the hook changes it. Returns false if the hook fails, in which case that is added to `failures`.
     fn tear_down(&self, begin: &TestStart, failures: &mut Vec<Failure>, result: &mut TestResult) -> bool {
         let has_failed = !failures.is_empty() || self.host.failures().count() > 0;
         if has_failed {
@@ -260,6 +264,8 @@ impl FileHost<'_> {
         Some(format!("{hook} did not run: all tests have been ended"))
     }
 
+    /// Calls a test or hook: a closure of the current suite if there is one of that name, or else a function of the
+    /// file. Returns its failure, if any, and its duration without the time spent paused in the debugger.
     fn call(&self, function: &str, arguments: Vec<Dynamic>, phase: Phase) -> (Option<Failure>, Duration) {
         let debugger = self.host.context().extension::<Debugger>();
         let begin = Instant::now();
@@ -299,6 +305,18 @@ impl FileHost<'_> {
             self.host.failure(phase, error, self.settings)
         });
         (failure, duration)
+    }
+}
+
+/// Counts a finished attempt and updates the verdict. A skip that does not decide the verdict is turned into a note.
+fn count_attempt(result: &mut TestResult, passed: bool) {
+    result.attempts += 1;
+    result.verdict = verdict(result, passed);
+    if result.verdict != Verdict::Skipped
+        && let Some(reason) = result.skip_reason.take()
+    {
+        let note = format!("attempt {} was skipped: {reason}", result.attempts);
+        result.notes.push(note);
     }
 }
 

@@ -1,4 +1,8 @@
 //! A host that runs the functions of a test file.
+//!
+//! `TestHost` adds the runner's rules to a `ScriptHost`: each call has its own time limit, and a timeout, a panic or a
+//! call of `exit` becomes an error of that call alone. It also gives access to the host's clusters and to the failures
+//! that scripts have recorded without stopping.
 
 use std::any::Any;
 use std::ops::Deref;
@@ -61,6 +65,8 @@ impl TestHost {
                 is_ended = counts.is_none();
                 counts
             });
+
+            // The statements after the suite get a fresh time limit, however long its tests have taken.
             self.context().extension::<TimeoutTrace>().begin_run();
             settings.time_limit_from_now().for_host(&self.context().control)
         };
@@ -86,7 +92,8 @@ impl TestHost {
         script: &TestScript,
         settings: &TestSettings,
     ) -> HostResult<Dynamic> {
-        Ok(self.load(Some(phase), path, script, settings, |_| None)?.0)
+        let (value, _suites) = self.load(Some(phase), path, script, settings, |_suite| None)?;
+        Ok(value)
     }
 
     /// Runs code that must return normally. Error messages refer to the code as `name`.
@@ -143,6 +150,7 @@ impl TestHost {
 
     /// Converts a script error to a failure. After a timeout, the failure also shows what the servers are doing.
     pub(crate) fn failure(&self, phase: Phase, error: ScriptError, settings: &TestSettings) -> Failure {
+        // The error may also be among the recorded failures, and must not be reported twice.
         self.failures().withdraw(error.id);
         let mut failure = Failure::new(phase, error);
         failure.precedes_unsupported = failure_order::precedes_unsupported(self.context(), &failure.error);
@@ -166,7 +174,10 @@ impl TestHost {
         debugger::pause_at_failure(self.context(), || match failure {
             Some(failure) if failure.error.kind == SKIPPED_KIND => None,
             Some(failure) => Some(failure.error.clone()),
-            None => Some(self.explain_check(&self.failures().find(|_| true)?).error),
+            None => {
+                let first_recorded = self.failures().find(|_| true)?;
+                Some(self.explain_check(&first_recorded).error)
+            }
         });
     }
 

@@ -23,6 +23,7 @@ pub(crate) enum MarkerError {
     Timeout,
 }
 
+/// Turns the name of a test into a single key; a slash would begin another level of the tree.
 fn marker_key(test: &str) -> String {
     test.replace('/', "~")
 }
@@ -45,6 +46,7 @@ fn now(host: &TestHost) -> String {
     utc_time(host.context().control.environment().system_now())
 }
 
+/// Writes a marker, if there is an agency. Any error after the time limit is reported as a timeout.
 fn write(host: &TestHost, transaction: &Transaction) -> Result<(), MarkerError> {
     let environment = host.context().control.environment();
     let begin = environment.now();

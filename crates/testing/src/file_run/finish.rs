@@ -1,4 +1,8 @@
 //! Checks what a file has left behind, and keeps, passes on or stops its servers.
+//!
+//! A cluster is *kept* if it stays as it was at a failure, for the user to inspect. It is passed on if all files share
+//! it, or if this file has left its agency unchanged. Any other cluster is stopped here rather than just dropped, so
+//! that what its sanitizers report at exit still counts for this file.
 
 use agencysh_natives::{kill_children, with_causes};
 
@@ -10,6 +14,7 @@ use crate::{Failure, cluster_checks, crash_analysis, healing};
 /// Why the remaining tests are skipped after a failure if [`crate::TestSettings::keep`] is set.
 pub(super) const CLUSTER_KEPT: &str = "the cluster is kept as it was at the failure";
 
+/// Returns whether the faults differ from those before the file. Servers that no longer respond count as a fault.
 fn has_new_faults(host: &FileHost<'_>) -> bool {
     let Some(before) = &host.cluster.state_before_file else {
         return false;
@@ -21,7 +26,7 @@ impl FileRun<'_> {
     /// Reports what the tests have left behind, and then keeps, passes on or stops the cluster.
     pub(super) fn finish_host(&mut self, host: &mut FileHost<'_>) {
         self.result.failures.extend(host.new_incidents());
-        let left_behind = self.left_behind(host);
+        let left_behind = self.check_leftovers(host);
         self.result.failures.extend(left_behind);
         self.result.output += &host.host.take_output();
 
@@ -104,8 +109,9 @@ impl FileRun<'_> {
         }
     }
 
-    /// Failures for what the file has left behind. A cluster that is thrown away is checked only in a strict run.
-    fn left_behind(&mut self, host: &FileHost<'_>) -> Vec<Failure> {
+    /// Returns failures for what the file has left behind, and kills its remaining child processes. Checks that could
+    /// not be completed go directly into the result. A cluster that is thrown away is checked only in a strict run.
+    fn check_leftovers(&mut self, host: &FileHost<'_>) -> Vec<Failure> {
         let skipped_checks = [
             host.settings.skipped_checks.as_slice(),
             host.script.skipped_checks.as_slice(),

@@ -1,6 +1,11 @@
 //! Runs the tests of one file.
 //!
-//! This file loads the script, in as many hosts as it takes. The other steps of a [`FileRun`] are:
+//! A *host* is a script engine with its servers, and *loading* a file means running its top-level statements. These may
+//! add suites of tests, and may *await* one: the script then pauses while the runner runs that suite. All other tests
+//! run after the load. If a test leaves its host unusable, say by a timeout, the file is loaded again in a new host for
+//! the remaining tests.
+//!
+//! This file has that loop. The other steps of a [`FileRun`] are:
 //!
 //! * `start`: creates a host with its servers; `file_host`: that host, and the suites that the file has added to it
 //! * `suites`: runs hooks and tests
@@ -54,7 +59,8 @@ pub(crate) struct FileRun<'a> {
     options: FileOptions,
     /// The host that ran `getOptions`. It is kept because the options may name its temporary files.
     options_host: Option<TestHost>,
-    /// The number of suites whose tests are known, until a host has loaded the whole file.
+    /// The number of suites whose tests are known so far. `None` means that no further suites are expected, because a
+    /// host has loaded the whole file or the load has failed for good.
     known_suites: Option<usize>,
     /// The messages about outdated translations that have been reported.
     outdated_translations: BTreeSet<String>,
@@ -82,35 +88,11 @@ impl<'a> FileRun<'a> {
         }
     }
 
+    /// Runs the selected tests. Errors, including those from reading the file, become failures in the result.
     pub(crate) fn run(mut self) -> FileResult {
         let begin = Instant::now();
         match &self.file.script {
-            Ok(script) => {
-                let requirements = &script.requirements;
-                self.result.has_members = requirements.dbservers() + requirements.coordinators() > 0;
-                if self.result.has_other_seeds
-                    && let Some(seed) = requirements.seed()
-                {
-                    self.result.notes.push(format!(
-                        "the seed {seed} in the options of its cluster takes precedence"
-                    ));
-                }
-
-                let mut remaining = self.file.tests.clone();
-                while !remaining.is_empty() || self.known_suites.is_some() {
-                    if let Some(reason) = self.skip_reason() {
-                        self.skip_all(&remaining, &reason);
-                        break;
-                    }
-                    // After a timeout the next test gets a new host.
-                    remaining = self.run_in_host(script, remaining);
-                }
-
-                let warnings = script.warnings.iter().cloned();
-                self.result
-                    .failures
-                    .extend(warnings.map(|warning| Failure::new(Phase::Check, warning)));
-            }
+            Ok(script) => self.run_script(script),
             Err(error) => {
                 let failure = Failure::new(Phase::Load, (**error).clone());
                 self.result.failures.push(failure);
@@ -119,6 +101,32 @@ impl<'a> FileRun<'a> {
 
         self.result.duration = begin.elapsed();
         self.result
+    }
+
+    /// Runs a compiled file in as many hosts as it takes, and then reports its warnings as failures.
+    fn run_script(&mut self, script: &'a TestScript) {
+        let requirements = &script.requirements;
+        self.result.has_members = requirements.dbservers() + requirements.coordinators() > 0;
+        if self.result.has_other_seeds
+            && let Some(seed) = requirements.seed()
+        {
+            let note = format!("the seed {seed} in the options of its cluster takes precedence");
+            self.result.notes.push(note);
+        }
+
+        // Even without remaining tests, the file has to be loaded as long as it may add further suites.
+        let mut remaining = self.file.tests.clone();
+        while !remaining.is_empty() || self.known_suites.is_some() {
+            if let Some(reason) = self.skip_reason() {
+                self.skip_all(&remaining, &reason);
+                break;
+            }
+            remaining = self.run_in_host(script, remaining);
+        }
+
+        for warning in &script.warnings {
+            self.result.failures.push(Failure::new(Phase::Check, warning.clone()));
+        }
     }
 
     /// The selected tests, all as skipped. The file is loaded only if it may add suites; no hook runs.
@@ -174,6 +182,7 @@ impl<'a> FileRun<'a> {
             }
         };
 
+        // Load the file, and run each suite that it awaits. Their time does not count as start-up time.
         let mut suites_duration = Duration::ZERO;
         let mut awaited = 0;
         let loaded = host.load(|host| {
@@ -209,6 +218,7 @@ impl<'a> FileRun<'a> {
             return tests;
         }
 
+        // The suites that the file has added without awaiting them are still to run.
         if known_suites.is_some() {
             tests.extend(self.added_tests(script, &host.suites[awaited..]));
         }
@@ -229,7 +239,8 @@ impl<'a> FileRun<'a> {
         // The tests may have loaded further modules.
         self.report_outdated_translations(&host);
         // A file may have been loaded only to find out that it has none of the selected tests.
-        if remaining.is_empty() && !(self.file.is_filtered() && self.result.tests.is_empty()) {
+        let is_filtered_out = self.file.is_filtered() && self.result.tests.is_empty();
+        if remaining.is_empty() && !is_filtered_out {
             self.report_remaining_unsupported(Phase::Load, &BTreeSet::new());
         }
         self.finish_host(&mut host);

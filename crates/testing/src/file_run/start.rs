@@ -1,4 +1,7 @@
 //! Creates the host of a file with its servers, and runs the phases `getOptions` and `runSetup`.
+//!
+//! Each phase is an extra run of the file's top-level statements (see `protocols`). `getOptions` needs a host of its
+//! own, because its result decides how the servers for the tests are started.
 
 use std::collections::HashSet;
 
@@ -81,7 +84,9 @@ impl<'a> FileRun<'a> {
         // The statements before the options may have asked a server, for example for its edition.
         if !self.runner.hosts.shares_servers() {
             for cluster in &host.clusters() {
-                self.result.notes.extend(crash_analysis::stop_servers(cluster, true));
+                let is_healthy = true;
+                let notes = crash_analysis::stop_servers(cluster, is_healthy);
+                self.result.notes.extend(notes);
             }
         }
         self.options_host = Some(host);

@@ -1,4 +1,7 @@
 //! Runs the tests of a loaded file, suite by suite.
+//!
+//! `sequence::run_suite` decides the order of hooks and tests, and calls back into `SuiteRun` for each step. The file's
+//! own test functions are treated as one more suite, which has no index.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -28,6 +31,7 @@ impl<'a> FileRun<'a> {
                 .position(|test| host.suite_of(test) != host.suite_index);
             let tests = &remaining[..end.unwrap_or(remaining.len())];
 
+            // Unsupported features that the suite's hooks use must not affect later suites, so the set is restored.
             self.note_unsupported(&host.host, None);
             let outside_suite = self.unsupported.clone();
             // The random numbers of a suite must not depend on which other suites are selected.
@@ -56,7 +60,9 @@ impl<'a> FileRun<'a> {
             .extract_if(.., |test| host.suite_of(test) == Some(suite))
             .collect();
         let first = self.result.tests.len();
-        tests.extend_from_slice(self.run_suites(host, &own));
+        // If the host becomes unusable, the tests that have not run go back into the list for the next one.
+        let not_run = self.run_suites(host, &own);
+        tests.extend_from_slice(not_run);
 
         let mut counts = SuiteCounts::default();
         for test in &self.result.tests[first..] {

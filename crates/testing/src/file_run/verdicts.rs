@@ -1,4 +1,8 @@
 //! Records the results of tests, including those that are skipped or unsupported.
+//!
+//! Once code has asked for a feature that the emulator lacks, its outcome says nothing about ArangoDB, so it counts as
+//! *unsupported* instead of passed or failed. Tests inherit that from the file's statements and from `set_up_all`. If
+//! there is no test to carry the verdict, as after `tear_down_all`, the phase gets a result of its own.
 
 use std::collections::BTreeSet;
 
@@ -62,6 +66,7 @@ impl FileRun<'_> {
         self.result.unsupported_phases.push(result);
     }
 
+    /// Builds the result of a test or phase from the features recorded so far, keeping its failure or skip as a detail.
     fn unsupported_result(&self, name: &str, failure: Option<&Failure>) -> TestResult {
         let mut result = TestResult::new(name, Verdict::Unsupported);
         result.unsupported.extend(self.unsupported.iter().cloned());
@@ -78,6 +83,8 @@ impl FileRun<'_> {
         }
     }
 
+    /// Adds a test's result to the file and tells the observer. The runner learns of a failure at once, so that
+    /// `fail_fast` also stops the files that are running concurrently.
     pub(super) fn report(&mut self, result: TestResult) {
         if result.verdict == Verdict::Failed {
             self.runner.note_failure();

@@ -3,6 +3,9 @@
 use super::{RenderError, unsupported_line};
 use crate::{Failure, FileResult, TestRun, Verdict};
 
+/// Annotations without a location of their own are shown at the top of the file.
+const FALLBACK_LINE: usize = 1;
+
 /// Reports an error for each failure, and a warning for each failed attempt of a flaky test. An unsupported test is an
 /// error, or a warning if its file allows unsupported tests. Failures within such a test are always warnings.
 ///
@@ -14,7 +17,7 @@ pub fn report(run: &TestRun, render: RenderError) -> String {
             let title = file.display_name_of(test);
             if test.verdict == Verdict::Unsupported {
                 let command = if file.allows_unsupported { "warning" } else { "error" };
-                text += &annotation(command, &file.name(), 1, &title, &unsupported_line(test));
+                text += &annotation(command, &file.name(), FALLBACK_LINE, &title, &unsupported_line(test));
             }
 
             let command = if test.verdict == Verdict::Failed {
@@ -23,15 +26,15 @@ pub fn report(run: &TestRun, render: RenderError) -> String {
                 "warning"
             };
             for failure in &test.failures {
-                text += &line(command, &title, file, failure, render);
+                text += &failure_annotation(command, &title, file, failure, render);
             }
             if !test.failures.is_empty() && !test.notes.is_empty() {
-                text += &annotation("notice", &file.name(), 1, &title, &test.notes.join("\n"));
+                text += &annotation("notice", &file.name(), FALLBACK_LINE, &title, &test.notes.join("\n"));
             }
         }
 
         for failure in file.failures_outside_tests() {
-            text += &line("error", &file.display_name(), file, failure, render);
+            text += &failure_annotation("error", &file.display_name(), file, failure, render);
         }
     }
 
@@ -41,10 +44,17 @@ pub fn report(run: &TestRun, render: RenderError) -> String {
     text
 }
 
-fn line(command: &str, title: &str, result: &FileResult, failure: &Failure, render: RenderError) -> String {
+/// Annotates the location of a failure, or the test file if it has none.
+fn failure_annotation(
+    command: &str,
+    title: &str,
+    result: &FileResult,
+    failure: &Failure,
+    render: RenderError,
+) -> String {
     let location = failure.error.location.as_ref();
     let file = location.map_or_else(|| result.name(), |location| location.source.clone());
-    let line = location.map_or(1, |location| location.line);
+    let line = location.map_or(FALLBACK_LINE, |location| location.line);
     let title = format!("{title} ({})", failure.phase);
     let message = format!("{}\nseed: {}", render(&failure.error), result.seed);
     annotation(command, &file, line, &title, &message)

@@ -18,6 +18,8 @@ pub fn report(run: &TestRun, render: RenderError) -> Result<String, SerializeErr
     report.to_string().map(|text| valid_xml_chars(&text))
 }
 
+/// Converts a file to a test suite. JUnit has outcomes only for test cases, so a failure or skip outside of the tests
+/// becomes an extra case that is named after its phase.
 fn suite(file: &FileResult, render: RenderError) -> TestSuite {
     let name = file.display_name();
     let mut suite = TestSuite::new(name.as_str());
@@ -41,6 +43,8 @@ fn suite(file: &FileResult, render: RenderError) -> TestSuite {
     suite
 }
 
+/// Converts a test. JUnit has no outcome "unsupported", so that is a skip if the file allows it, and an error
+/// otherwise. A flaky test is a success with its earlier failures as reruns.
 fn case(file: &FileResult, test: &TestResult, render: RenderError) -> TestCase {
     let mut status = match test.verdict {
         Verdict::Passed | Verdict::Flaky => TestCaseStatus::success(),
@@ -76,6 +80,7 @@ fn case(file: &FileResult, test: &TestResult, render: RenderError) -> TestCase {
     case
 }
 
+/// A status has only one message and type, which are taken from the first failure.
 fn failed_status(failures: &[Failure], description: String) -> TestCaseStatus {
     let first = failures.first();
     let mut status = TestCaseStatus::non_success(first.map_or(NonSuccessKind::Error, kind));

@@ -1,5 +1,9 @@
 //! Report files of arangosh's test framework.
 //!
+//! There is a JSON tree of all results, a text file that lists the failures, an XML file for each test file, and two
+//! files that say whether the run has succeeded and whether anything has crashed. In the tree, the results of files and
+//! tests are stored under their names, right beside fixed keys such as `status`.
+//!
 //! The files that hold `true` or `false` have no line break, because CI scripts compare them as text.
 
 use std::fmt::Write;
@@ -87,6 +91,7 @@ fn crashes(run: &TestRun) -> Vec<&Failure> {
         .collect()
 }
 
+/// The node of a file in `UNITTEST_RESULT.json`. Its durations are in milliseconds, unlike those of the suite.
 fn file_tree(file: &FileResult, render: RenderError) -> Value {
     let suite = file.file.file_stem().unwrap_or_default().to_string_lossy().into_owned();
     let total = |part: fn(&TestResult) -> Duration| millis(file.tests.iter().map(part).sum::<Duration>());
@@ -102,7 +107,7 @@ fn file_tree(file: &FileResult, render: RenderError) -> Value {
         "setUpAllDuration": {(suite.as_str()): millis(file.set_up_all)},
         "teardownAllDuration": {(suite.as_str()): millis(file.tear_down_all)},
     });
-    if failed > file.count(Verdict::Failed) {
+    if file.failures_outside_tests().next().is_some() {
         tree["message"] = failures_text(file.failures_outside_tests(), render).into();
     }
     if let Some(reason) = &file.skip_reason {
@@ -213,6 +218,7 @@ fn prefix(file: &FileResult) -> String {
     format!("{cluster}CE_{SUITE}__")
 }
 
+/// The `<testsuite>` of a file. It always has at least one test case, if only a placeholder.
 fn xml_document(file: &FileResult, render: RenderError) -> String {
     let file_failures: Vec<String> = file
         .failures_outside_tests()
@@ -228,7 +234,7 @@ fn xml_document(file: &FileResult, render: RenderError) -> String {
          <testsuite errors=\"{}\" failures=\"{failures}\" tests=\"{}\" name=\"{}\" time=\"{}\">\n",
         extra_cases + rejected_unsupported(file).count(),
         tests.max(1),
-        attribute(&xml_name(file)),
+        escape_attribute(&xml_name(file)),
         file.duration.as_secs_f64(),
     );
 
@@ -238,7 +244,7 @@ fn xml_document(file: &FileResult, render: RenderError) -> String {
         text += &failed_case(&title, file.duration.as_secs_f64(), &file_failures.join("\n"));
     } else if tests == 0 {
         let title = format!("{prefix}all_tests_in_{}", file.display_name());
-        let _ = writeln!(text, "<testcase name=\"{}\"/>", attribute(&title));
+        let _ = writeln!(text, "<testcase name=\"{}\"/>", escape_attribute(&title));
     }
 
     for test in file.results() {
@@ -256,15 +262,18 @@ fn case(file: &FileResult, test: &TestResult, render: RenderError) -> String {
             let element = if file.allows_unsupported { "skipped" } else { "error" };
             format!(
                 "<testcase name=\"{}\" time=\"{time}\"><{element}><![CDATA[{}]]></{element}></testcase>\n",
-                attribute(&title),
+                escape_attribute(&title),
                 cdata(&unsupported_text(test, render))
             )
         }
         Verdict::Skipped => {
-            format!("<testcase name=\"{}\"><skipped/></testcase>\n", attribute(&title))
+            format!(
+                "<testcase name=\"{}\"><skipped/></testcase>\n",
+                escape_attribute(&title)
+            )
         }
         Verdict::Passed | Verdict::Flaky => {
-            format!("<testcase name=\"{}\" time=\"{time}\"/>\n", attribute(&title))
+            format!("<testcase name=\"{}\" time=\"{time}\"/>\n", escape_attribute(&title))
         }
     }
 }
@@ -272,12 +281,12 @@ fn case(file: &FileResult, test: &TestResult, render: RenderError) -> String {
 fn failed_case(title: &str, time: f64, failure: &str) -> String {
     format!(
         "<testcase name=\"{}\" time=\"{time}\"><failure><![CDATA[{}]]></failure></testcase>\n",
-        attribute(title),
+        escape_attribute(title),
         cdata(failure)
     )
 }
 
-fn attribute(text: &str) -> String {
+fn escape_attribute(text: &str) -> String {
     let text = valid_xml_chars(text)
         .replace('&', "&amp;")
         .replace('<', "&lt;")
@@ -298,6 +307,9 @@ mod tests {
     #[test]
     fn characters_that_xml_forbids_are_escaped() {
         assert_eq!(cdata("a]]>b\u{1}"), "a]]]]><![CDATA[>b\u{fffd}");
-        assert_eq!(attribute("<a \"b\" & c>\n"), "&lt;a &quot;b&quot; &amp; c&gt;&#10;");
+        assert_eq!(
+            escape_attribute("<a \"b\" & c>\n"),
+            "&lt;a &quot;b&quot; &amp; c&gt;&#10;"
+        );
     }
 }

@@ -1,8 +1,14 @@
 //! Gathers a timeline from its three sources: the script, the emulator, and the agency's log.
+//!
+//! The script's part consists of *steps*: its requests, and its changes to servers and network. They are numbered in
+//! the order in which they were recorded, which breaks ties between equal times. The other sources explain the steps
+//! where they can: the log shows what a write has changed, and the emulator which response it has dropped.
 
+use std::ops::RangeInclusive;
 use std::time::{Duration, SystemTime};
 
 use agencysh_client::http::{LostResponse, RequestOutcome, RequestRecord};
+use agencysh_model::Revision;
 use agencysh_natives::cluster::activity::{Activity, NotableRequest, RecordedStep, Recording};
 use agencysh_runtime::link::ScriptLine;
 use agencysh_runtime::script::Location;
@@ -24,6 +30,7 @@ impl TestStart {
         now.duration_since(self.0.time).unwrap_or_default()
     }
 
+    /// Starts a timeline, and discards the steps that the host has recorded so far.
     pub(crate) fn now(host: &TestHost) -> Self {
         let position = LogCheckpoint::now(host);
         host.context().extension::<Activity>().restart();
@@ -50,6 +57,7 @@ impl TestStart {
         let mut requests: Vec<_> = requests.into_iter().chain(writes).collect();
         requests.sort_by_key(|step| step.number);
 
+        // Only the explanation of transactions needs every revision of the log.
         let has_transactions = requests.iter().any(|step| step.what.record.bodies.is_some());
         let log = self.0.log_since(host, has_transactions);
         let names = if changes.is_empty() && requests.is_empty() && log.events.is_empty() {
@@ -83,12 +91,7 @@ impl TestStart {
         }
         steps.sort_by_key(|(number, _)| *number);
 
-        // An election that was running at the failure may have been won while the log was read.
-        let candidacies = host.cluster().and_then(|cluster| cluster.backend().candidacies());
-        let elections = match candidacies {
-            Some(candidacies) => FailedElection::among(candidacies, &(start..=end)),
-            None => FailedElection::between(&log.revisions),
-        };
+        let elections = failed_elections(host, &log.revisions, start..=end);
 
         // The final sort is stable. Cluster events are added first, because at equal times they happen before the
         // response that reports them.
@@ -103,6 +106,7 @@ impl TestStart {
             entries.push(entry(event.time, None, EntryKind::Event(names.in_event(event))));
         }
         entries.extend(steps.into_iter().map(|(_, step)| step));
+        // `test_request` has taken out the responses to the test's own requests.
         for (server, response) in lost {
             let time = Some(response.time);
             entries.push(entry(time, None, EntryKind::LostResponse(server, response)));
@@ -137,12 +141,27 @@ impl From<&Location> for SourceLine {
     }
 }
 
+/// The elections without a winner, from the agents' votes if the backend knows them, and otherwise from the log.
+///
+/// Call this after reading the log: an election that was running at the failure may have been won in the meantime.
+fn failed_elections(
+    host: &TestHost,
+    revisions: &[Revision],
+    period: RangeInclusive<SystemTime>,
+) -> Vec<(Option<SystemTime>, FailedElection)> {
+    match host.cluster().and_then(|cluster| cluster.backend().candidacies()) {
+        Some(candidacies) => FailedElection::among(candidacies, &period),
+        None => FailedElection::between(revisions),
+    }
+}
+
 /// The line in the file that the user has, which may be JavaScript.
 fn original_line(sources: &Sources, line: &ScriptLine) -> Option<SourceLine> {
     let location = sources.location(&line.source, line.position)?;
     Some(SourceLine::from(&sources.original_location(location)))
 }
 
+/// The time at which a request was sent. Its step has the time at which it ended.
 fn start_of(step: &RecordedStep<NotableRequest>) -> SystemTime {
     step.time.checked_sub(step.what.record.duration).unwrap_or(step.time)
 }
@@ -156,6 +175,7 @@ fn decided_in(record: &RequestRecord) -> Option<Vec<DecidedTransaction>> {
     DecidedTransaction::all_in(record.bodies.as_ref()?)
 }
 
+/// The transactions in the test's requests that an agency has applied or refused, in the order of their steps.
 fn own_transactions(
     requests: &[RecordedStep<NotableRequest>],
     sources: &Sources,
@@ -199,6 +219,7 @@ fn test_request(
     } = request.record;
     let server = names.name(&server);
 
+    // A dropped response belongs to this request if it answers the same call, and was sent while that was open.
     let is_own = |(sender, response): &(String, LostResponse)| {
         let age = end.duration_since(response.time).unwrap_or(Duration::MAX);
         outcome == RequestOutcome::ConnectionClosed

@@ -128,6 +128,7 @@ impl Timeline {
                 entry.after = Some(end);
             }
         }
-        self.entries.retain(|entry| entry.after <= Some(end));
+        self.entries
+            .retain(|entry| entry.after.is_none_or(|after| after <= end));
     }
 }

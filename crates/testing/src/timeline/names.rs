@@ -21,6 +21,8 @@ pub(super) struct ServerNames {
 }
 
 impl ServerNames {
+    /// Asks the host's started clusters for their servers, and takes the short names from the log. A cluster that does
+    /// not respond is left out, so that its servers appear under their ids, short names or URLs.
     pub(super) fn of(host: &TestHost, revisions: &[Revision]) -> Self {
         let mut clusters = host.clusters();
         clusters.extend(host.deployment().filter(|deployment| !clusters.contains(deployment)));
@@ -89,6 +91,7 @@ impl ServerNames {
         event
     }
 
+    /// Names the servers in a network fault, and the target of a signal, which was recorded as a process id.
     pub(super) fn in_change(&self, mut change: ClusterChange) -> ClusterChange {
         match &mut change {
             ClusterChange::Network(fault) => {

@@ -1,4 +1,8 @@
 //! As much of a timeline as fits on a screen.
+//!
+//! It is shortened in two passes. `collapse` merges similar entries from the same line of the test into one row, such
+//! as the requests of a polling loop. `select` then ranks the rows by how likely they are to explain the failure, and
+//! keeps the best ones in their original order.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
@@ -54,6 +58,7 @@ struct SummaryRow<'a> {
 /// Merges similar entries, unless the test has changed a server or the network between them.
 fn collapse(entries: &[TimelineEntry]) -> Vec<SummaryRow<'_>> {
     let mut groups: HashMap<_, Vec<usize>> = HashMap::new();
+    // Each change begins a new phase, and entries of different phases never share a group.
     let mut phase = 0;
     for (position, entry) in entries.iter().enumerate() {
         if matches!(entry.kind, EntryKind::Change(_)) {
@@ -228,6 +233,7 @@ impl<'a> Ranking<'a> {
         }
     }
 
+    /// Counts a request in its categories, and ranks it by the best category that still has reserved lines.
     fn rank_request(&mut self, request: &TestRequest, line: Option<&'a SourceLine>) -> Rank {
         let is_unanswered = !request.outcome.has_response();
         if is_unanswered {

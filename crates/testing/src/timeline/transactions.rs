@@ -2,6 +2,9 @@
 //!
 //! The response to a write does not say which precondition has failed, and asking at once would change the course of a
 //! simulation. So the preconditions are evaluated after the test, on the revisions that the request may have seen.
+//!
+//! A *rival write* is a log entry that has made such a precondition fail and cannot be traced to a line of the test.
+//! An *index* is always a log index, and a *position* refers to the slice of transactions or of revisions.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime};
@@ -51,6 +54,7 @@ impl DecidedTransaction {
             Some(Self {
                 paths: parts.first()?.as_object()?.keys().map(ToString::to_string).collect(),
                 preconditions: parts.get(1).and_then(Value::as_object).cloned().unwrap_or_default(),
+                // The agency reports a refusal as the index 0.
                 index: result.as_u64().filter(|index| *index > 0),
             })
         });
@@ -61,7 +65,8 @@ impl DecidedTransaction {
 impl OwnTransaction {
     /// Its index in the log that we have.
     fn logged_index(&self) -> Option<u64> {
-        self.period.and(self.content.index)
+        let has_log = self.period.is_some();
+        if has_log { self.content.index } else { None }
     }
 }
 
@@ -103,7 +108,9 @@ impl<'a> TransactionExplainer<'a> {
     pub(super) fn rival_writes(&self) -> Vec<(Option<SystemTime>, EntryKind)> {
         let entries = self.rivals.iter().map(|(&position, path)| {
             let revision = &self.revisions[position];
+            // `record_origin` only records revisions that have a predecessor.
             let mut changes = differences(&self.revisions[position - 1].tree, &revision.tree);
+            // The contested path comes first, so that it survives when the list is cut off.
             changes.sort_by_key(|change| !overlap(&change.path, path));
 
             let effect = changes_text(&changes, self.names);
@@ -116,6 +123,7 @@ impl<'a> TransactionExplainer<'a> {
         entries.collect()
     }
 
+    /// Describes what the transaction at `position` has changed, or why it was refused.
     fn effect(&mut self, position: usize) -> String {
         let own = &self.transactions[position];
         let paths = listed(own.content.paths.iter().map(|path| self.names.in_text(path)), ", ");
@@ -172,6 +180,7 @@ impl<'a> TransactionExplainer<'a> {
             return format!(", because {}", listed(reasons.into_iter(), "; or "));
         }
 
+        // The log does not show which precondition has failed, so list the candidates.
         let paths: Vec<_> = preconditions
             .keys()
             .map(ToString::to_string)
@@ -184,7 +193,7 @@ impl<'a> TransactionExplainer<'a> {
         format!("; it had preconditions on {}", listed(paths.into_iter(), ", "))
     }
 
-    /// The indexes in `revisions` that were current at some time during a transaction's request.
+    /// The positions in `revisions` that were current at some time during a transaction's request.
     fn revisions_during(&self, position: usize) -> Option<Vec<usize>> {
         let (start, end) = self.transactions[position].period?;
         let current_at = |time| {
@@ -196,17 +205,12 @@ impl<'a> TransactionExplainer<'a> {
 
         // The test's other writes give exact bounds, even within one millisecond or one request.
         let (earlier, later) = self.transactions.split_at(position);
-        let lowest = earlier
-            .iter()
-            .rev()
-            .find_map(OwnTransaction::logged_index)
-            .unwrap_or_default();
-        let beyond = later.iter().find_map(OwnTransaction::logged_index).unwrap_or(u64::MAX);
-        Some(
-            (first..=last)
-                .filter(|met| (lowest..beyond).contains(&self.revisions[*met].index))
-                .collect(),
-        )
+        let previous_write = earlier.iter().rev().find_map(OwnTransaction::logged_index);
+        let next_write = later.iter().find_map(OwnTransaction::logged_index);
+        let possible_indexes = previous_write.unwrap_or(0)..next_write.unwrap_or(u64::MAX);
+        let candidates =
+            (first..=last).filter(|candidate| possible_indexes.contains(&self.revisions[*candidate].index));
+        Some(candidates.collect())
     }
 
     /// Says what a precondition expected, what it found in the revision at `position`, and who had written that.
@@ -232,19 +236,21 @@ impl<'a> TransactionExplainer<'a> {
             return format!("it required term {expected}, but the agency was in term {found}");
         }
 
-        let origin = self.origin(position, &path).unwrap_or_default();
+        let origin = self.record_origin(position, &path).unwrap_or_default();
         let path = self.names.in_text(&path);
         format!("the precondition on {path} failed: expected {expected}, found {found}{origin}")
     }
 
     /// Names the last write to `path` up to the revision at `position`, if it was made during the test.
-    fn origin(&mut self, position: usize, path: &str) -> Option<String> {
+    /// Unless a line of the test has made it, it is recorded as a rival write.
+    fn record_origin(&mut self, position: usize, path: &str) -> Option<String> {
         let revisions = self.revisions;
         let value = node(&revisions[position], path);
-        let written = revisions[..position]
+        let last_different = revisions[..position]
             .iter()
-            .rposition(|revision| node(revision, path) != value)?
-            + 1;
+            .rposition(|revision| node(revision, path) != value)?;
+        let written = last_different + 1;
+        // If the log has a gap there, one of the missing entries may have written the value.
         self.predecessor(written)?;
 
         let verb = if value.is_some() { "written" } else { "removed" };

@@ -21,6 +21,7 @@ const MAX_LISTED: usize = 3;
 
 /// The differences between two values, with paths that are relative to them.
 pub(super) fn differences(before: &Value, after: &Value) -> Vec<TreeChange> {
+    // An error is impossible, as nothing cancels the comparison.
     diff_trees(before, after, &|| ControlFlow::Continue(())).unwrap_or_default()
 }
 
@@ -30,6 +31,9 @@ pub(super) fn value_text(path: &str, value: Option<&Value>) -> String {
 }
 
 /// Two values of `path` as JSON. If the values differ, so do the texts.
+///
+/// Three steps could hide the difference, and each has a fallback. If it is in a masked secret, the second text says
+/// so. If naming the servers removes it, their ids are kept. If it would be cut off, the texts start just before it.
 pub(super) fn contrasted(path: &str, values: [Option<&Value>; 2], names: &ServerNames) -> [String; 2] {
     let stored = values.map(|value| full_text(path, value));
     if stored[0] == stored[1] && values[0] != values[1] {
@@ -50,6 +54,7 @@ pub(super) fn contrasted(path: &str, values: [Option<&Value>; 2], names: &Server
     texts.map(|text| excerpt(&text, start))
 }
 
+/// The whole value as JSON, with its secrets masked.
 fn full_text(path: &str, value: Option<&Value>) -> String {
     let Some(mut value) = value.map(serde_json::Value::from) else {
         return NO_VALUE.to_owned();
