@@ -1,4 +1,8 @@
-//! The model of a running page.
+//! Keeps the model of the page up to date with a running agency, and tells browsers what has changed.
+//!
+//! One thread appends log entries as they arrive, while another repeats the diagnosis at intervals. Updates are not
+//! queued. Each browser has a `Subscription` that says what it has received, and is sent the difference from the
+//! current model, so a slow browser builds up no backlog.
 
 use std::ops::ControlFlow;
 use std::sync::{Arc, Mutex};
@@ -95,6 +99,7 @@ impl Feed {
         })
     }
 
+    /// Appends the agency's log entries to the model as they arrive. It blocks until the source stops or gives up.
     fn append_revisions(&self, source: &Source) {
         let last = lock(&self.model).last_read.clone();
         let followed = source.follow(last, &mut |read| {
@@ -111,12 +116,14 @@ impl Feed {
         }
     }
 
+    /// Replaces the report with one on a fresh snapshot. The model is not locked while that is read and diagnosed.
     fn diagnose(&self, source: &Source) -> Result<(), SourceError> {
         let snapshot = source.snapshot()?;
         let events = lock(&self.model).recorded_events();
         let report = Report::latest(snapshot, &events);
 
         self.update(|model| {
+            // Subscriptions compare the pointer, so unchanged events keep theirs and are not sent again.
             if *model.events != events {
                 model.events = Arc::new(events);
             }
@@ -160,7 +167,7 @@ impl Feed {
     /// Waits for the next message; `None` when the feed has ended.
     pub(crate) async fn next(&self, subscription: &mut Subscription) -> Option<Update> {
         loop {
-            if let Some(update) = self.pending(subscription) {
+            if let Some(update) = self.take_update(subscription) {
                 return Some(update);
             }
             subscription.changed.changed().await.ok()?;
@@ -168,8 +175,10 @@ impl Feed {
         }
     }
 
+    /// Returns the next update that a browser lacks, and marks it as sent.
+    ///
     /// Log entries have the lowest priority, because a busy agency always has new ones.
-    fn pending(&self, subscription: &mut Subscription) -> Option<Update> {
+    fn take_update(&self, subscription: &mut Subscription) -> Option<Update> {
         let model = lock(&self.model);
 
         // Before the first new diagnosis, the browser has the events from the timeline.
@@ -195,7 +204,7 @@ impl Feed {
         if sent == history.index {
             return None;
         }
-        if !(history.oldest.index..history.index).contains(&sent) {
+        if sent < history.oldest.index || sent > history.index {
             return Some(Update::Reload);
         }
         let start = history.entries.partition_point(|entry| entry.index <= sent);

@@ -106,13 +106,16 @@ impl TreeHistory {
     /// Limits the history to the changes since the end of another history. If the log does not reach back that far, the
     /// history gets a single entry with all differences.
     pub(crate) fn limit_to_changes_since(&mut self, before: &Self) {
-        if before.index > 0 && equal(&self.revision_at(before.index).tree, &before.tree) {
+        // A dump without a log index has the index 0. Otherwise, equal trees show that this log continues the other.
+        let continues_before = before.index > 0 && equal(&self.revision_at(before.index).tree, &before.tree);
+        if continues_before {
             while self.entries.front().is_some_and(|entry| entry.index <= before.index) {
                 self.drop_first();
             }
             return;
         }
 
+        // Pretend that one entry, without a known author, has led from the other state to the latest one.
         let latest = Revision {
             client_id: None,
             ..self.revision_at(self.index).clone()

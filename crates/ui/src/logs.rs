@@ -85,6 +85,8 @@ fn participant<'a>(log: &Log<'a>, id: &'a str) -> ParticipantRow<'a> {
     }
 }
 
+/// Estimates the commit index from the *spearheads*, the last entries that the participants have reported. With a
+/// quorum of n it is the n-th highest: spearheads of 9, 7 and 4 and a quorum of 2 give 7.
 fn commit_index(log: &Log<'_>) -> Option<u64> {
     let reported = |id| log.current.at("localStatus").child(id).at("spearhead/index").number();
     let mut indexes: Vec<u64> = log.participants().into_iter().filter_map(reported).collect();

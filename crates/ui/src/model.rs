@@ -1,4 +1,8 @@
 //! The data of the page.
+//!
+//! It has two origins: the agency's log yields the history and the events, and a snapshot of the latest state yields
+//! the diagnosis. A dump may lack either one. Without a snapshot, the end of the log takes its place. Without a log,
+//! the events are reconstructed from the timestamps in the tree. Earlier moments are diagnosed only on request.
 
 use std::sync::{Arc, Mutex};
 

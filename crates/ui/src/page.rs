@@ -69,6 +69,7 @@ impl HtmlPage {
     }
 }
 
+/// The expression with which a content security policy allows an inline script or style with exactly this text.
 fn hash(text: &str) -> String {
     format!("'sha256-{}'", BASE64_STANDARD.encode(Sha256::digest(text)))
 }

@@ -186,6 +186,7 @@ pub(crate) fn unix_millis(time: Option<SystemTime>) -> Option<u64> {
     time?.duration_since(UNIX_EPOCH).ok()?.as_millis().try_into().ok()
 }
 
+/// Groups the collections by their harm, and leaves out the healthy ones.
 fn harm_groups(collections: &[CollectionHealth]) -> Vec<HarmGroup<'_>> {
     // The collections are sorted by harm, with user collections first for each harm.
     let groups = collections.chunk_by(|a, b| a.harm == b.harm).filter_map(|group| {
@@ -213,6 +214,7 @@ fn first_collections(collections: &[CollectionHealth]) -> Vec<HarmedCollection<'
     first.collect()
 }
 
+/// The first `limit` problems, each with the names of the collections that its explanation mentions.
 fn problem_rows(overview: &Overview, limit: usize) -> Vec<ProblemRow<'_>> {
     let names: HashMap<(&str, &str), &str> = overview
         .collections
@@ -245,6 +247,7 @@ fn problem_rows(overview: &Overview, limit: usize) -> Vec<ProblemRow<'_>> {
     rows.collect()
 }
 
+/// The full name of the collection that `distributeShardsLike` refers to, if there is one.
 fn prototype_name(tree: &Tree, health: &CollectionHealth) -> Option<String> {
     let prototype = tree
         .collection(&health.database, &health.id)?

@@ -1,4 +1,7 @@
-//! Serves the page.
+//! Serves the page, its data as JSON, and changes to that data as server-sent events.
+//!
+//! All routes are read-only, but they expose the agency's tree, so each request passes `guard`. On a loopback address
+//! it checks the `Host` header to prevent DNS rebinding. On any other address it requires a random token in the URL.
 
 use std::convert::Infallible;
 use std::io;
@@ -209,6 +212,7 @@ async fn updates(
     Sse::new(stream).keep_alive(KeepAlive::default())
 }
 
+/// Encodes an update. Only log entries have an id, which a browser sends back as `Last-Event-ID` when it reconnects.
 fn event(update: &Update) -> Event {
     match update {
         Update::Entries(entries) => {
