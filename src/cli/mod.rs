@@ -34,7 +34,7 @@ use help::{completions, doc, reference_pages};
 use operator::{command_context, dump, inspect, replay, script_commands, ui};
 use output::OutputFormat;
 use output::report::Reporter;
-use scripting::{fmt, init, lsp, port, run, test};
+use scripting::{check, fmt, init, lsp, port, run, test};
 use servers::{arangod, cluster};
 
 /// Result of a command, or the error in its options.
@@ -396,7 +396,7 @@ fn run_steps(options: &GlobalOptions, rewritten: &RewrittenArgs) -> ExitCode {
         let result = match step {
             ScriptAction::RunFile(file) => run::run_file(options, file, arguments),
             ScriptAction::RunCode(code) => run::run_javascript(options, code, arguments),
-            ScriptAction::CheckFile(file) => run::check(options, std::slice::from_ref(file)),
+            ScriptAction::CheckFile(file) => check::run(options, std::slice::from_ref(file)),
             ScriptAction::RunTests(file) => {
                 test_files.push(file.as_str());
                 continue;
@@ -445,7 +445,7 @@ fn dispatch(cli: Cli, name: &str, command: Option<Command>) -> ExitCode {
             run::eval(&options, &source, &code, &arguments, of_outcome)
         }
         Some(Command::Test(test)) => test::run(&options, &test),
-        Some(Command::Check { paths }) => run::check(&options, &paths),
+        Some(Command::Check { paths }) => check::run(&options, &paths),
         Some(Command::Fmt(fmt)) => Ok(fmt::run(&options, &fmt)),
         Some(Command::Init(init)) => Ok(init::run(&options, &init)),
         Some(Command::Lsp) => lsp::run(&options),

@@ -1,5 +1,6 @@
-//! The commands that run, test, port and format scripts. Start reading with `run`.
+//! The commands that run, check, test, port and format scripts. Start reading with `run`.
 
+pub(super) mod check;
 pub(super) mod fmt;
 pub(super) mod init;
 pub(super) mod lsp;

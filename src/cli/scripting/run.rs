@@ -1,31 +1,27 @@
 //! `run`, `eval`, a script from stdin, and JavaScript on the command line.
 
-use std::collections::HashSet;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use agencysh_client::AgencyClient;
 use agencysh_cluster::{Cluster, LaunchOptions};
 use agencysh_model::words;
 use agencysh_natives::agency::AgencyTarget;
-use agencysh_natives::js::is_javascript;
-use agencysh_natives::{from_json, open_source, source_error};
+use agencysh_natives::{open_source, source_error};
 use agencysh_runtime::script::read_script_bytes;
 use agencysh_syntax::index::ScriptIndex;
 use agencysh_testing::{ClusterRequirements, is_ported_suite};
 
-use super::script_files::scripts_below;
 use super::watch::FileWatch;
 use crate::cli::args::argv::ScriptAction;
 use crate::cli::args::options;
-use crate::cli::args::project::{ProjectHosts, ProjectSettings};
+use crate::cli::args::project::ProjectSettings;
 use crate::cli::operator::inspect::SourceOptions;
 use crate::cli::output::{self, option_hints};
 use crate::cli::repl::show::print_handles;
 use crate::cli::{CommandResult, ExitCode, GlobalOptions, OutputFormat, UsageError, help, interrupt};
-use crate::host::testing::{LaunchOverrides, find_files};
+use crate::host::testing::LaunchOverrides;
 use crate::host::{
-    Host, HostBuilder, HostError, ReplSession, RunResult, Script, ScriptError, ScriptKind, ScriptOutcome, Target,
-    read_script_from,
+    Host, HostBuilder, HostError, ReplSession, RunResult, Script, ScriptKind, ScriptOutcome, Target, read_script_from,
 };
 
 const STDIN: &str = "<stdin>";
@@ -485,95 +481,4 @@ pub(crate) fn exit_code(
             options.profile.exit_code(ExitCode::of_error(error))
         }
     }
-}
-
-/// The named files, plus the scripts and JavaScript suites below the named directories or the working directory.
-fn files_to_check(options: &GlobalOptions, paths: &[PathBuf]) -> CommandResult<Vec<PathBuf>> {
-    let working_directory = [PathBuf::from(".")];
-    let paths = if paths.is_empty() { &working_directory } else { paths };
-
-    let mut files = Vec::new();
-    for path in paths {
-        if !path.is_dir() {
-            files.push(path.clone());
-            continue;
-        }
-
-        let name = path.display();
-        let mut scripts =
-            scripts_below(path).map_err(|error| UsageError::Other(format!("cannot read '{name}': {error}")))?;
-        // Definition files for editors are not scripts.
-        scripts.retain(|file| !file.to_string_lossy().ends_with(".d.rhai"));
-        let suites = find_files(std::slice::from_ref(path)).map_err(UsageError::of)?;
-        scripts.extend(suites.into_iter().filter(|suite| is_javascript(suite)));
-        if scripts.is_empty() {
-            return Err(UsageError::Other(format!(
-                "there are no scripts in '{name}'; name files, or a directory with files *.rhai"
-            )));
-        }
-
-        files.extend(
-            scripts
-                .iter()
-                .map(|file| file.strip_prefix(".").unwrap_or(file).to_owned()),
-        );
-    }
-
-    options.permissions()?.pin_found_scripts(paths, &files);
-    Ok(files)
-}
-
-/// Reports the findings in all files and directories. `--format` prints the findings of readable files as data.
-pub(crate) fn check(options: &GlobalOptions, paths: &[PathBuf]) -> CommandResult {
-    let files = files_to_check(options, paths)?;
-    let hosts = ProjectHosts::new(options.target_builder()?);
-    let reporter = options.reporter();
-    let mut code = ExitCode::OK;
-    let mut rows = Vec::new();
-
-    // Files may import the same modules.
-    let mut checked = HashSet::new();
-    let mut reported = HashSet::new();
-    for file in &files {
-        let findings = match hosts.host_for(file)?.check_new_files(file, &mut checked) {
-            Ok(findings) => findings,
-            Err(error) => {
-                reporter.host_error(&error);
-                code = ExitCode::of_error(&error);
-                continue;
-            }
-        };
-
-        for finding in &findings {
-            if !reported.insert(reporter.render(finding)) {
-                continue;
-            }
-            match options.format {
-                OutputFormat::Text => reporter.script_error(finding),
-                _ => rows.push(finding_json(finding)),
-            }
-            let source = finding.location.as_ref().map(|location| Path::new(&location.source));
-            if !(finding.is_warning() && source.is_some_and(|source| options.is_javascript(source))) {
-                code = ExitCode::FAILED;
-            }
-        }
-    }
-
-    if options.format != OutputFormat::Text {
-        options.print(&from_json(rows.into()));
-    }
-    Ok(code)
-}
-
-fn finding_json(finding: &ScriptError) -> serde_json::Value {
-    let location = finding.location.as_ref();
-    serde_json::json!({
-        "severity": if finding.is_warning() { "warning" } else { "error" },
-        "file": location.map(|location| &location.source),
-        "line": location.map(|location| location.line),
-        "column": location.and_then(|location| location.column),
-        "kind": finding.kind,
-        "message": finding.message,
-        "hint": option_hints::full_hint(finding),
-    })
 }
