@@ -9,6 +9,9 @@ use super::tokens::{KEYWORDS, TokenKind, tokenize};
 use crate::host::{HostError, ReplSession, TranslatedEntry};
 
 /// The lines that can complete a statement of JavaScript in which no bracket is open.
+///
+/// If appending one of them makes an invalid entry valid, the entry is unfinished rather than wrong. For example, `x`
+/// completes `1 +`, and `catch {}` completes `try {}`.
 const ENDINGS: [&str; 9] = [
     "x",
     "{}",
@@ -89,6 +92,7 @@ pub(super) fn is_incomplete(session: &ReplSession, text: &str) -> bool {
     agencysh_port::has_open_end(text) || ENDINGS.into_iter().any(is_valid_with)
 }
 
+/// Returns the first reason not to read an entry as Rhai, or `None` if there is none.
 fn objection(session: &ReplSession, text: &str) -> Option<Objection> {
     if let Some(error) = session.parse_error(text) {
         return Some(match error.err_type() {
@@ -105,6 +109,7 @@ fn objection(session: &ReplSession, text: &str) -> Option<Objection> {
     // Rhai's parser also accepts two things that nobody means as Rhai.
     let tokens = tokenize(text).into_iter().filter(|token| !token.is_trivia());
     let words = tokens.map(|token| (token.kind, token.text(text)));
+    // The patterns below look at the preceding token, so a `;` is put in front of the first one.
     let words: Vec<_> = [(TokenKind::Operator, ";")].into_iter().chain(words).collect();
     (0..words.len()).find_map(|start| match words[start..] {
         // In `orders.insert({})`, Rhai would read a block whose value is `()`, and in `{doc}` one that is `doc`.

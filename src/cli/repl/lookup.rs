@@ -93,6 +93,7 @@ impl ClusterNames {
         let mut lookups = self.lookups.borrow_mut();
         let lookup = lookups.entry(self.key(kind)).or_default();
 
+        // Collect a late response to the previous Tab. At most one request is pending for each lookup.
         lookup.wait(Duration::ZERO);
         if lookup.pending.is_none() {
             let (sender, receiver) = channel();
@@ -118,6 +119,7 @@ impl ClusterNames {
             .is_some_and(|lookup| lookup.pending.is_some())
     }
 
+    /// Returns the key in `lookups`. Its second part is empty while the session has no connection.
     fn key(&self, kind: &NameKind) -> (NameKind, String) {
         let connection = self.probe.connection();
         let place = connection.map(|connection| format!("{}/{}", connection.endpoint(), connection.database()));
@@ -125,6 +127,7 @@ impl ClusterNames {
     }
 }
 
+/// Requests names from the cluster, and blocks until they arrive. Completion shows no errors, so a failure is `None`.
 fn fetch(probe: &TargetProbe, kind: &NameKind) -> Option<Vec<String>> {
     // A simulation skips to the end of a wait, which must not be long enough for a failover.
     let timeout = if probe.is_simulated() {

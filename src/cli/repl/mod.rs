@@ -8,6 +8,9 @@
 //! * `tokens`: highlights the input line; `indentation`: indents continuation lines
 //! * `pause`: opens the REPL at a breakpoint or a failure
 //! * `prompt`, `history`; `transcript`: the script of `:save`
+//!
+//! An *entry* is what the user submits at once: a command, or code of one or more lines. `read_entries` is the loop for
+//! a terminal, and `run_piped` the one for a pipe.
 
 mod arguments;
 mod command;
@@ -109,6 +112,7 @@ pub(crate) fn run_piped(options: &GlobalOptions, args: &ReplArgs) -> CommandResu
         if interrupt::is_pressed() {
             return Ok(ExitCode::INTERRUPTED);
         }
+        // Code that exits chooses the exit code. The command `exit` only ends the input, so earlier failures count.
         if is_exit && !command::ReplCommand::parse(&entry).is_some_and(|command| command.is_exit()) {
             return Ok(runner.code);
         }
@@ -126,6 +130,7 @@ fn read_piped_entry(session: &ReplSession) -> Option<String> {
     // Reading from a pipe may block forever.
     interrupt::exit_on_next();
     let mut entry = String::new();
+    // Whether the entry ends inside brackets or a template. A line that is valid by itself is taken not to close them.
     let mut is_open = false;
     for line in std::io::stdin().lock().split(b'\n').map_while(Result::ok) {
         let line = String::from_utf8_lossy(&line);
@@ -193,7 +198,7 @@ fn read_entries(options: &GlobalOptions, args: &ReplArgs, session: ReplSession, 
         } else {
             prompt.text(
                 runner.code != ExitCode::OK,
-                runner.last,
+                runner.last_duration,
                 session.borrow().uses_javascript,
             )
         };

@@ -67,6 +67,8 @@ pub(super) fn truncate(text: &str) -> (String, Option<String>) {
     truncate_to(text, height().map_or(DEFAULT_LINES, |rows| rows - RESERVED_LINES))
 }
 
+/// Keeps the first lines of `text`, and cuts off overlong ones. The description counts the omitted lines if there are
+/// any, and otherwise the omitted bytes. It is `None` if the text is complete.
 fn truncate_to(text: &str, max_lines: usize) -> (String, Option<String>) {
     let mut lines = Vec::new();
     let mut omitted_bytes = 0;

@@ -30,6 +30,8 @@ pub(crate) fn enable(mut options: GlobalOptions, failures: PausedFailures) -> Ar
         return Arc::new(options);
     }
 
+    // The options own the callback, which needs them to open the REPL, so it refers to them weakly. The lock is held
+    // for a whole pause, which makes tests that run in parallel take turns.
     Arc::<GlobalOptions>::new_cyclic(|shared| {
         let shared = shared.clone();
         let earlier = Mutex::new(EarlierPauses::default());
@@ -46,6 +48,8 @@ pub(crate) fn enable(mut options: GlobalOptions, failures: PausedFailures) -> Ar
     })
 }
 
+/// Shows the new output of the test and the reason for the pause, and runs the REPL until the user leaves it.
+/// `:continue` ends only this pause, whereas `exit` also decides all later ones.
 fn run(options: &GlobalOptions, pause: Pause<'_>, earlier: &mut EarlierPauses) -> AfterPause {
     if let Some(decision) = earlier.decision {
         return decision;
@@ -81,15 +85,20 @@ fn run(options: &GlobalOptions, pause: Pause<'_>, earlier: &mut EarlierPauses) -
 
     match (ending, reason) {
         (ReplEnding::Continue, _) => AfterPause::Continue,
-        (ReplEnding::Exit(_), PauseReason::Failure(_)) => *earlier.decision.insert(AfterPause::Continue),
+        (ReplEnding::Exit(_), PauseReason::Failure(_)) => {
+            earlier.decision = Some(AfterPause::Continue);
+            AfterPause::Continue
+        }
         (ReplEnding::Exit(_), PauseReason::Breakpoint(_)) => {
             // As after Ctrl-C, which also ends `--watch`.
             interrupt::exit_on_next();
-            *earlier.decision.insert(AfterPause::Interrupt)
+            earlier.decision = Some(AfterPause::Interrupt);
+            AfterPause::Interrupt
         }
     }
 }
 
+/// Prints where and why the run has paused, and how to go on.
 fn announce(options: &GlobalOptions, reason: PauseReason<'_>, test: Option<String>, seed: Option<u64>) {
     let test = test
         .map(|name| format!(", in {}", escape_control_characters(&name)))

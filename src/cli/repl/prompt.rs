@@ -109,6 +109,8 @@ impl Prompt {
         Some(without_scheme(endpoint).to_owned())
     }
 
+    /// The prompt without `--prompt`, such as `agencysh(rhai) localhost:8531@_system agent2 t3> `. The leader is left
+    /// out if it is the target itself.
     fn default_text(&self, language: &str) -> String {
         let target = self.target_name();
         let mut words = vec![format!("agencysh({language})")];

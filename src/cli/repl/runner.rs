@@ -1,4 +1,8 @@
 //! Runs entries: code and REPL commands.
+//!
+//! All code ends up as Rhai. `run_code` detects the language and splits pasted text into entries, `run_javascript`
+//! wraps or translates JavaScript, `run_entry` evaluates the Rhai, and `finish` reports the result. They pass along a
+//! callback `show`, with which commands such as `:time` and `:type` choose what to print for the value.
 
 use std::cell::RefCell;
 use std::ops::ControlFlow;
@@ -68,7 +72,7 @@ pub(super) struct EntryRunner<'o> {
     /// Exit code of the last entry.
     pub(super) code: ExitCode,
     /// Duration of the last entry.
-    pub(super) last: Duration,
+    pub(super) last_duration: Duration,
 }
 
 impl<'o> EntryRunner<'o> {
@@ -89,7 +93,7 @@ impl<'o> EntryRunner<'o> {
             transcript: Transcript::default(),
             has_continued: false,
             code: ExitCode::OK,
-            last: Duration::ZERO,
+            last_duration: Duration::ZERO,
         }
     }
 
@@ -128,7 +132,7 @@ impl<'o> EntryRunner<'o> {
                 );
                 ControlFlow::Continue(())
             }
-            Some(command) => self.command(command),
+            Some(command) => self.run_command(command),
             None if text.trim().is_empty() => return ControlFlow::Continue(()),
             None if let Some(code) = command::equivalent_code(text) => {
                 let message = format!("unknown REPL command '{}'", text.trim());
@@ -137,7 +141,7 @@ impl<'o> EntryRunner<'o> {
             }
             None => self.run_code(text, Self::show),
         };
-        self.last = begin.elapsed();
+        self.last_duration = begin.elapsed();
         run::note_unsupported(self.options, self.session.borrow().host());
         next
     }
@@ -149,7 +153,7 @@ impl<'o> EntryRunner<'o> {
         session.host().is_paused() && ["continue", "c", ":c"].contains(&word) && session.variable(word).is_none()
     }
 
-    fn command(&mut self, command: ReplCommand<'_>) -> ControlFlow<()> {
+    fn run_command(&mut self, command: ReplCommand<'_>) -> ControlFlow<()> {
         // `exit` keeps the exit code of the previous entry
         if !command.is_exit() {
             self.code = ExitCode::OK;
@@ -184,7 +188,7 @@ impl<'o> EntryRunner<'o> {
                 return self.run_code(code, |runner, value| {
                     let took = begin.elapsed();
                     runner.show(value);
-                    output::eprintln(&format!("took {}", readable(took)));
+                    output::eprintln(&format!("took {}", format_duration(took)));
                 });
             }
             (ReplAction::Type, code) => {
@@ -401,17 +405,7 @@ impl<'o> EntryRunner<'o> {
         }
 
         let rhai = translated.readable_text.trim();
-        if !std::mem::replace(&mut self.has_noted_javascript, true) {
-            output::note("note: this is JavaScript, and runs as the Rhai below; `:language javascript` switches to it");
-        }
-        for line in rhai.lines().filter(|line| !line.is_empty()) {
-            let line = format!("{TRANSLATION_PROMPT}{}", natives::escape_control_characters(line));
-            output::eprintln(&if self.options.colors_stderr() {
-                tokens::dimmed(&line)
-            } else {
-                line
-            });
-        }
+        self.show_translation(rhai);
 
         // The exact form runs, so that a later entry can still get the source of a function, for example.
         let exact = translated.script.text.clone();
@@ -420,10 +414,29 @@ impl<'o> EntryRunner<'o> {
         self.run_entry(&exact, Saved::Rhai(rhai), show)
     }
 
+    /// Prints the Rhai for an entry in JavaScript to stderr. The first time, a note explains what it is.
+    fn show_translation(&mut self, rhai: &str) {
+        if !self.has_noted_javascript {
+            self.has_noted_javascript = true;
+            output::note("note: this is JavaScript, and runs as the Rhai below; `:language javascript` switches to it");
+        }
+        for line in rhai.lines().filter(|line| !line.is_empty()) {
+            let line = format!("{TRANSLATION_PROMPT}{}", natives::escape_control_characters(line));
+            if self.options.colors_stderr() {
+                output::eprintln(&tokens::dimmed(&line));
+            } else {
+                output::eprintln(&line);
+            }
+        }
+    }
+
     fn run_rhai(&mut self, code: &str, show: impl Fn(&mut Self, &Dynamic)) -> ControlFlow<()> {
         self.run_entry(code, Saved::Rhai(code), show)
     }
 
+    /// Evaluates the Rhai `code`, after declaring the predefined variables that it uses, such as `db`. `saved` is the
+    /// form in which `:save` writes the entry. Code that compiles is recorded even if it fails, since its functions
+    /// remain.
     fn run_entry(&mut self, code: &str, saved: Saved<'_>, show: impl Fn(&mut Self, &Dynamic)) -> ControlFlow<()> {
         // Run the declarations as separate entries, so that `:save` includes them.
         let declarations = match saved {
@@ -453,6 +466,7 @@ impl<'o> EntryRunner<'o> {
         {
             output::write(&format!("{text}\n"));
         }
+        // An unknown name at the very start may be a command without its colon.
         if let Err(HostError { error, .. }) = &mut result
             && ["script.unknown_variable", "script.unknown_function"].contains(&error.kind.as_str())
             && error
@@ -581,6 +595,7 @@ impl<'o> EntryRunner<'o> {
         }
     }
 
+    /// The output of `:vars`: a line for each variable, with its type and its shortened value.
     fn variables(&self) -> String {
         let session = self.session.borrow();
         let mut lines = String::new();
@@ -620,6 +635,9 @@ impl<'o> EntryRunner<'o> {
     }
 
     /// Runs an agencysh command. `arguments` are separated and quoted as in a shell.
+    ///
+    /// The output of a command that only reports is collected, so that it can be paged. Other commands print as they
+    /// go, and are noted in the transcript, because later entries may depend on their effects.
     fn run_program_command(&mut self, name: &str, arguments: &str) -> ExitCode {
         let Some(words) = shlex::split(arguments) else {
             self.reporter.message("a quote is not closed", None);
@@ -689,7 +707,7 @@ fn agency_lines(client: &AgencyClient, target: &TargetSummary) -> String {
     format!("endpoints: {}\n{status}", endpoints.join(" "))
 }
 
-fn readable(duration: Duration) -> String {
+fn format_duration(duration: Duration) -> String {
     let seconds = duration.as_secs_f64();
     if seconds < 1e-3 {
         format!("{:.1} µs", seconds * 1e6)
@@ -706,7 +724,7 @@ mod tests {
 
     #[test]
     fn durations_have_the_unit_that_fits() {
-        let shown = [1_500, 2_500_000, 3_000_000_000].map(|n| readable(Duration::from_nanos(n)));
+        let shown = [1_500, 2_500_000, 3_000_000_000].map(|n| format_duration(Duration::from_nanos(n)));
         assert_eq!(shown, ["1.5 µs", "2.50 ms", "3.000 s"]);
     }
 }

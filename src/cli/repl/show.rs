@@ -55,13 +55,16 @@ struct CursorRows {
     rows: Vec<serde_json::Value>,
     has_more: bool,
     warnings: Vec<String>,
+    /// The name of the method that returns all remaining rows.
     reader: String,
 }
 
 /// The result of `display::states`.
 #[derive(Deserialize)]
 struct States {
+    /// The keys of a row that identify its handle.
     names: Vec<String>,
+    /// The keys of a row that describe the state of its handle.
     columns: Vec<String>,
     rows: Vec<serde_json::Value>,
 }
@@ -74,14 +77,14 @@ pub(super) fn last_value(session: &mut ReplSession) -> Result<ShownValue, HostEr
     let value = session.variable("_last").unwrap_or_default();
 
     if let Some(kind) = kind_of(session, &value) {
-        if let Some(cursor) = ask(session, "cursor", &kind, "_")? {
+        if let Some(cursor) = call_display(session, "cursor", &kind, "_")? {
             return Ok(cursor_text(cursor));
         }
-        if let Some(states) = ask(session, "states", &kind, "[_]")? {
+        if let Some(states) = call_display(session, "states", &kind, "[_]")? {
             return Ok(ShownValue::plain(state_line(&value, &states)));
         }
     } else if let Some(kind) = kind_of_elements(session, &value)
-        && let Some(states) = ask(session, "states", &kind, "_")?
+        && let Some(states) = call_display(session, "states", &kind, "_")?
     {
         return Ok(ShownValue::plain(table(states)?));
     }
@@ -135,7 +138,9 @@ fn kind_of_elements(session: &ReplSession, list: &Dynamic) -> Option<String> {
 }
 
 /// Calls a function of the module `display`. The result is `None` if the function is not meant for this kind.
-fn ask<T: serde::de::DeserializeOwned>(
+///
+/// `argument` is Rhai code, in which `_` is the last value of the session.
+fn call_display<T: serde::de::DeserializeOwned>(
     session: &mut ReplSession,
     function: &str,
     kind: &str,
@@ -151,6 +156,7 @@ fn ask<T: serde::de::DeserializeOwned>(
     session.eval_aside(&code)?.deserialize()
 }
 
+/// Formats the first of the rows that a cursor has fetched. Its warnings and the number of rows become notes.
 fn cursor_text(cursor: CursorRows) -> ShownValue {
     let at_hand = cursor.rows.len();
     let rows = cursor.rows.into_iter().take(MAX_CURSOR_ROWS);

@@ -33,6 +33,7 @@ pub(super) fn highlight(text: &str, brackets: Option<(usize, usize)>, modules: &
 
         match token.kind {
             TokenKind::Word if KEYWORDS.contains(&word) => Some(KEYWORD),
+            // These two arms colour `fs` and `read_text` in `fs::read_text`.
             TokenKind::Word if is_path(index + 1) && is_module(index) => Some(BUILT_IN),
             TokenKind::Word if index >= 2 && is_path(index - 1) && is_module(index - 2) => Some(BUILT_IN),
             TokenKind::Number => Some(NUMBER),
@@ -66,16 +67,19 @@ pub(super) fn bracket_pair(text: &str, cursor: usize) -> Option<(usize, usize)> 
 }
 
 /// The first token after which as many brackets are closed as opened.
-fn first_balanced<'a>(mut tokens: impl Iterator<Item = &'a Token>) -> Option<&'a Token> {
+fn first_balanced<'a>(tokens: impl Iterator<Item = &'a Token>) -> Option<&'a Token> {
     let mut depth = 0_i32;
-    tokens.find(|token| {
+    for token in tokens {
         match token.kind {
             TokenKind::Open => depth += 1,
             TokenKind::Close => depth -= 1,
             _ => {}
         }
-        depth == 0
-    })
+        if depth == 0 {
+            return Some(token);
+        }
+    }
+    None
 }
 
 #[cfg(test)]

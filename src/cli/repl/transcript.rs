@@ -1,4 +1,7 @@
 //! Records a session, and turns it into a script for `:save`.
+//!
+//! A session may define a function again, but a script may not. So functions are cut out of the entries. The script has
+//! the last definition of each, followed by the remaining statements in their order.
 
 use std::ops::Range;
 
@@ -97,6 +100,8 @@ impl Transcript {
 }
 
 /// Returns code in a form after which more code can follow.
+///
+/// A missing `;` is inserted before any trailing comment: `f() // note` becomes `f(); // note`.
 fn terminated(code: &str) -> String {
     let index = ScriptIndex::new(code.to_owned());
     match index.code.last() {
@@ -105,6 +110,7 @@ fn terminated(code: &str) -> String {
     }
 }
 
+/// Returns the key under which a definition replaces an earlier one. Whitespace and `private` do not count.
 fn signature(index: &ScriptIndex, function: &Declaration) -> FunctionKey {
     let head = &index.text[function.full_range.start..function.range.end];
     let count = match &function.kind {
@@ -117,6 +123,7 @@ fn signature(index: &ScriptIndex, function: &Declaration) -> FunctionKey {
 /// Returns the bytes of a function, with its doc comment and its line break.
 fn extent(index: &ScriptIndex, function: &Declaration) -> Range<usize> {
     let Range { start, end } = function.full_range;
+    // The doc comment lies between the end of the previous token, or the start of the text, and the function.
     let previous = index.token_at(start).checked_sub(1).map_or(0, |at| index.code[at].end);
     let doc_comment = index.comments.iter().find(|comment| {
         (previous..start).contains(&comment.start) && function.comment.starts_with(comment.text(&index.text))

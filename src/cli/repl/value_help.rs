@@ -24,6 +24,8 @@ fn starts_with_own_variable(session: &ReplSession, topic: &str) -> bool {
     !is_predefined && session.variable(name).is_some()
 }
 
+/// Returns the help for code such as `leader.suspend`. The method is looked up in agencysh's reference first, then
+/// among the built-in methods of JavaScript, and then among those of Rhai.
 fn of_method(session: &ReplSession, code: &str) -> Option<String> {
     let (CursorContext::Member { receiver }, start) = cursor::context(code)? else {
         return None;
@@ -54,7 +56,9 @@ fn of_method(session: &ReplSession, code: &str) -> Option<String> {
         .reduce(|text, next| format!("{text}\n{next}"))
 }
 
+/// Returns the reference page for the type of an expression, or else the names of the type and its methods.
 fn of_value(session: &ReplSession, code: &str) -> Option<String> {
+    // Completion knows the type of what precedes a dot, so ask it as if the user had typed one.
     let with_dot = format!("{code}.");
     let (CursorContext::Member { receiver }, _) = cursor::context(&with_dot)? else {
         return None;

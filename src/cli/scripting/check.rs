@@ -42,8 +42,7 @@ pub(crate) fn run(options: &GlobalOptions, paths: &[PathBuf]) -> CommandResult {
                 OutputFormat::Text => reporter.script_error(finding),
                 _ => rows.push(finding_json(finding)),
             }
-            let source = finding.location.as_ref().map(|location| Path::new(&location.source));
-            if !(finding.is_warning() && source.is_some_and(|source| options.is_javascript(source))) {
+            if fails_check(options, finding) {
                 code = ExitCode::FAILED;
             }
         }
@@ -53,6 +52,14 @@ pub(crate) fn run(options: &GlobalOptions, paths: &[PathBuf]) -> CommandResult {
         options.print(&from_json(rows.into()));
     }
     Ok(code)
+}
+
+/// Returns whether a finding makes the command fail. All findings do, except warnings about JavaScript.
+fn fails_check(options: &GlobalOptions, finding: &ScriptError) -> bool {
+    match &finding.location {
+        Some(location) if finding.is_warning() => !options.is_javascript(Path::new(&location.source)),
+        _ => true,
+    }
 }
 
 /// The named files, plus the scripts and JavaScript suites below the named directories or the working directory.

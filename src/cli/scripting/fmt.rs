@@ -30,6 +30,7 @@ pub(crate) struct FmtArgs {
     files: Vec<PathBuf>,
 }
 
+/// Formats the files of the command line, or stdin if there are none. A file that fails does not stop the others.
 pub(crate) fn run(options: &GlobalOptions, args: &FmtArgs) -> ExitCode {
     if args.files.is_empty() && stdin().is_terminal() {
         return options.fail(NO_INPUT, ExitCode::USAGE);
@@ -44,18 +45,12 @@ pub(crate) fn run(options: &GlobalOptions, args: &FmtArgs) -> ExitCode {
         args.files.as_slice()
     };
     for path in paths {
-        match scripts_below(path) {
-            _ if path == Path::new(STDIN) => files.push(path.clone()),
-            Ok(scripts) => {
-                for script in scripts {
-                    // A link in an untrusted tree may point to any of the user's files.
-                    if script != *path && script.is_symlink() {
-                        output::note(&format!("note: skipped the symbolic link '{}'", script.display()));
-                    } else {
-                        files.push(script);
-                    }
-                }
-            }
+        if path == Path::new(STDIN) {
+            files.push(path.clone());
+            continue;
+        }
+        match scripts_to_format(path) {
+            Ok(scripts) => files.extend(scripts),
             Err(error) => {
                 let message = format!("cannot read '{}': {error}", path.display());
                 code = options.fail(&message, ExitCode::FAILED);
@@ -69,6 +64,22 @@ pub(crate) fn run(options: &GlobalOptions, args: &FmtArgs) -> ExitCode {
         }
     }
     code
+}
+
+/// Returns the file `path`, or the scripts below that directory.
+///
+/// Symbolic links that the search finds are skipped with a note, because a link in an untrusted tree may point to any
+/// of the user's files.
+fn scripts_to_format(path: &Path) -> io::Result<Vec<PathBuf>> {
+    let mut files = Vec::new();
+    for script in scripts_below(path)? {
+        if script.as_path() != path && script.is_symlink() {
+            output::note(&format!("note: skipped the symbolic link '{}'", script.display()));
+        } else {
+            files.push(script);
+        }
+    }
+    Ok(files)
 }
 
 /// Why a file remains unformatted. Each string is the name of the file.

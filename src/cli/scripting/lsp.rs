@@ -21,6 +21,7 @@ pub(crate) fn run(options: &GlobalOptions) -> CommandResult {
     })
 }
 
+/// Checks each open file with the settings of its project. Invalid settings are reported at the start of the file.
 struct EditorHost(ProjectHosts);
 
 impl ScriptChecker for EditorHost {

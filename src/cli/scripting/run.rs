@@ -1,4 +1,11 @@
 //! `run`, `eval`, a script from stdin, and JavaScript on the command line.
+//!
+//! Each entry point builds a host, reads the code, runs it, and turns the result into an exit code. Most of them share
+//! `read_and_run`, which handles Ctrl-C and `--debug`, and all share `report_result`. `run --watch` repeats these
+//! steps, and arangosh's `--javascript.*` options have entry points of their own.
+//!
+//! Dropping a host stops its servers and the processes that its scripts have started. Where the result does not need
+//! the host, it is dropped first, so that the error message follows any output of that shutdown.
 
 use std::path::Path;
 
@@ -49,9 +56,10 @@ pub(crate) fn run_file(options: &GlobalOptions, file: &Path, arguments: &[String
     {
         return Ok(report_missing_script(options, file, error));
     }
-    Ok(exit_code(options, &result, |_| ExitCode::OK))
+    Ok(report_result(options, &result, |_| ExitCode::OK))
 }
 
+/// Reports that a script does not exist, and suggests a command with a similar name.
 fn report_missing_script(options: &GlobalOptions, file: &Path, error: &HostError) -> ExitCode {
     let hint = suggest_command(file);
 
@@ -81,6 +89,7 @@ fn is_test_file(options: &GlobalOptions, file: &Path) -> bool {
     has_tests(&index) && (file.to_string_lossy().ends_with("_test.rhai") || !has_top_level_call(&index))
 }
 
+/// Returns whether a script adds a suite, or defines a function `test_…` whose name occurs only in its definition.
 fn has_tests(index: &ScriptIndex) -> bool {
     // The script may call a function `test_…` itself.
     let has_test_function = index
@@ -93,6 +102,7 @@ fn occurrences(index: &ScriptIndex, token: &str) -> usize {
     (0..index.code.len()).filter(|at| index.token(*at) == token).count()
 }
 
+/// Returns whether a script seems to call something when it runs. Any `(` outside of its functions counts as a call.
 fn has_top_level_call(index: &ScriptIndex) -> bool {
     (0..index.code.len()).any(|at| {
         let offset = index.token_range(at).start;
@@ -110,6 +120,9 @@ fn reject_test_file(options: &GlobalOptions, file: &Path) -> ExitCode {
 }
 
 /// The builder of the host for a script file, with the settings of its project.
+///
+/// A target that the user has selected takes precedence. Without one, a script gets the cluster of a test if it was
+/// written for arangosh, or if its project has a `[cluster]` table.
 fn file_builder(options: &GlobalOptions, file: &Path) -> CommandResult<HostBuilder> {
     let builder = options.script_builder()?;
     let project = ProjectSettings::of(file, &builder)?;
@@ -117,10 +130,14 @@ fn file_builder(options: &GlobalOptions, file: &Path) -> CommandResult<HostBuild
 
     let is_suite = is_ported_suite(file);
     let is_for_arangosh = is_suite || options.is_javascript(file);
-    match options.connection.selected_target()? {
-        Some(target) if is_suite => return Ok(builder.target(with_empty_agency(target))),
-        None if is_for_arangosh || project.cluster.is_some() => {}
-        _ => return Ok(builder),
+    if let Some(target) = options.connection.selected_target()? {
+        if is_suite {
+            return Ok(builder.target(with_empty_agency(target)));
+        }
+        return Ok(builder);
+    }
+    if !is_for_arangosh && project.cluster.is_none() {
+        return Ok(builder);
     }
 
     // The script gets the cluster that `test` would start.
@@ -165,20 +182,26 @@ fn read_file(host: &Host, file: &Path) -> Result<String, HostError> {
 /// Runs a script file, and runs it again whenever it or one of its modules changes, until Ctrl-C. Servers that it has
 /// started are reused as long as all of them are running.
 pub(crate) fn watch_file(options: &GlobalOptions, file: &Path, arguments: &[String]) -> CommandResult {
-    match std::fs::metadata(file) {
-        _ if file == Path::new("-") => return Err(UsageError::option("--watch", "needs a file, not stdin")),
-        Ok(metadata) if !metadata.is_file() => {
-            return Err(UsageError::option(
-                "--watch",
-                format!("'{}' is not a regular file", file.display()),
-            ));
-        }
-        Ok(_) if is_test_file(options, file) => return Ok(reject_test_file(options, file)),
-        Ok(_) => {}
+    if file == Path::new("-") {
+        return Err(UsageError::option("--watch", "needs a file, not stdin"));
+    }
+    let Ok(metadata) = std::fs::metadata(file) else {
         // `run_file` reports a missing script, and suggests similar commands.
-        Err(_) => return run_file(options, file, arguments),
+        return run_file(options, file, arguments);
+    };
+    if !metadata.is_file() {
+        let problem = format!("'{}' is not a regular file", file.display());
+        return Err(UsageError::option("--watch", problem));
+    }
+    if is_test_file(options, file) {
+        return Ok(reject_test_file(options, file));
     }
 
+    run_on_changes(options, file, arguments)
+}
+
+/// The loop of `--watch`. Each run gets a new host, so only the cluster carries over from one run to the next.
+fn run_on_changes(options: &GlobalOptions, file: &Path, arguments: &[String]) -> CommandResult {
     let scripts = [file.to_owned()];
     let watch = FileWatch::new(&scripts);
     let starts_servers = options.connection.existing_target()?.is_none();
@@ -202,7 +225,10 @@ pub(crate) fn watch_file(options: &GlobalOptions, file: &Path, arguments: &[Stri
         let script = read_file(&host, file).map(|text| Script::of_kind(ScriptKind::File, file, &text));
         let result = script.and_then(|script| host.run(script.arguments(arguments)));
         after_run(options, &host, &result);
-        exit_code(options, &result, |_| ExitCode::OK);
+        // A failure does not end the watch, so the exit code is not needed.
+        report_result(options, &result, |_| ExitCode::OK);
+
+        // This handle keeps reusable servers running. All others that the run has started end with the host.
         cluster = host
             .cluster()
             .ok()
@@ -236,7 +262,7 @@ pub(crate) fn run_stdin(options: &GlobalOptions, arguments: &[String]) -> Comman
     });
     drop(host);
 
-    Ok(exit_code(options, &result, |_| ExitCode::OK))
+    Ok(report_result(options, &result, |_| ExitCode::OK))
 }
 
 /// Runs JavaScript from stdin, and prints the value of its last statement.
@@ -276,7 +302,7 @@ pub(crate) fn run_javascript(options: &GlobalOptions, code: &str, arguments: &[S
     let result = read_and_run(options, &host, || Ok(code.to_owned()), run);
     drop(host);
 
-    Ok(exit_code(options, &result, |outcome| {
+    Ok(report_result(options, &result, |outcome| {
         options.profile.code_of_value(outcome)
     }))
 }
@@ -284,7 +310,7 @@ pub(crate) fn run_javascript(options: &GlobalOptions, code: &str, arguments: &[S
 /// Runs JavaScript files and source strings in one global scope, until one of them fails or exits.
 pub(crate) fn run_together(options: &GlobalOptions, steps: &[ScriptAction], arguments: &[String]) -> CommandResult {
     let host = match steps.iter().find_map(ScriptAction::file) {
-        Some(file) => crate::cli::args::options::build(file_builder(options, file)?)?,
+        Some(file) => options::build(file_builder(options, file)?)?,
         None => options.script_host()?,
     };
     for step in steps {
@@ -301,7 +327,7 @@ pub(crate) fn run_together(options: &GlobalOptions, steps: &[ScriptAction], argu
             host.run(Script::of_kind(ScriptKind::Snippet, "<arangosh>", &entry).arguments(arguments))
         });
 
-        let code = exit_code(options, &result, |outcome| match step.file() {
+        let code = report_result(options, &result, |outcome| match step.file() {
             Some(_) => ExitCode::OK,
             None => options.profile.code_of_value(outcome),
         });
@@ -331,6 +357,7 @@ pub(crate) fn run_unit_tests(
     let result = read_and_run(options, &host, || Ok(code), run);
     drop(host);
 
+    // Even `exit(0)` is a failure here, because it ends the run before the verdict of the tests is known.
     let has_exited = match &result {
         Ok(outcome) => outcome.has_exited,
         Err(error) => error.exit_code().is_some(),
@@ -339,7 +366,7 @@ pub(crate) fn run_unit_tests(
         output::eprintln("error: a test file has called exit; end it with \"return jsunity.done();\" instead");
         return Ok(ExitCode::FAILED);
     }
-    Ok(exit_code(options, &result, ExitCode::of_integer))
+    Ok(report_result(options, &result, ExitCode::of_integer))
 }
 
 fn read_stdin() -> Result<String, HostError> {
@@ -347,6 +374,9 @@ fn read_stdin() -> Result<String, HostError> {
 }
 
 /// Reads a script and runs it.
+///
+/// These are separate steps because Ctrl-C exits the process during `read`, but only interrupts the script during
+/// `run`. With `--debug`, a failure opens the REPL before this function returns.
 fn read_and_run(
     options: &GlobalOptions,
     host: &Host,
@@ -412,7 +442,7 @@ pub(crate) fn eval(
     Ok(print_result(options, &result, of_outcome))
 }
 
-/// As [`exit_code`], after printing the value of a script that has not called `exit`.
+/// As [`report_result`], after printing the value of a script that has not called `exit`.
 fn print_result(
     options: &GlobalOptions,
     result: &RunResult,
@@ -423,7 +453,7 @@ fn print_result(
     {
         options.print(value);
     }
-    exit_code(options, result, |outcome| {
+    report_result(options, result, |outcome| {
         if outcome.has_exited {
             return ExitCode::OK;
         }
@@ -451,6 +481,7 @@ fn run_code_on_dump(options: &GlobalOptions, source: &SourceOptions, script: Scr
     }))
 }
 
+/// Replaces the agency of a host with the snapshot that `source` selects, and prints a note for each of its gaps.
 fn use_dump_as_agency(host: &Host, source: &SourceOptions) -> Result<(), HostError> {
     let dump = source.dump.as_deref().map(Path::to_string_lossy);
     host.run_native(|run| {
@@ -468,7 +499,10 @@ fn use_dump_as_agency(host: &Host, source: &SourceOptions) -> Result<(), HostErr
 }
 
 /// Reports an error, if any, and returns the exit code.
-pub(crate) fn exit_code(
+///
+/// `of_outcome` chooses the code for a script that has succeeded. Nothing is printed for a script that has called
+/// `exit`, or whose suite has reported its own failure.
+fn report_result(
     options: &GlobalOptions,
     result: &RunResult,
     of_outcome: impl Fn(&ScriptOutcome) -> ExitCode,

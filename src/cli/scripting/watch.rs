@@ -1,4 +1,7 @@
 //! `--watch`: waits for changes of scripts and of the files that they import.
+//!
+//! Files are polled for their modification time and size. A run reports each import before it reads the file, so an
+//! edit during the run is noticed afterwards. A change affects all scripts that import the file, even indirectly.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -80,6 +83,7 @@ impl FileWatch {
             }
 
             let new = files.find_changes(&scripts);
+            // Changes accumulate until a poll finds no more. If they affect no script, the wait goes on.
             if new.is_empty() && !changed.is_empty() {
                 let affected = files.take_affected(&changed);
                 scripts.retain(|script| affected.contains(script));
@@ -103,6 +107,7 @@ impl WatchedFiles {
     /// Returns new scripts, and the files that have changed since the last call.
     fn find_changes(&mut self, scripts: &[PathBuf]) -> Vec<PathBuf> {
         for script in scripts {
+            // An unknown script starts as a missing file, so the loop below reports it as changed.
             self.versions.entry(script.clone()).or_default();
         }
 
@@ -160,8 +165,10 @@ fn name_list(files: &BTreeSet<PathBuf>) -> String {
         .take(MAX_LISTED_FILES)
         .map(|file| file.display().to_string())
         .collect();
+    if files.is_empty() {
+        return "the scripts".to_owned();
+    }
     match files.len().saturating_sub(MAX_LISTED_FILES) {
-        _ if files.is_empty() => "the scripts".to_owned(),
         0 => names.join(", "),
         more => format!("{} and {more} more", names.join(", ")),
     }

@@ -1,4 +1,7 @@
 //! `cluster`: starts and controls servers as processes.
+//!
+//! `cluster up` owns the processes, and writes a topology file. The other subcommands find the cluster through that
+//! file, and send their requests to the running `cluster up`.
 
 use std::num::NonZeroU16;
 use std::path::{Path, PathBuf};
@@ -121,7 +124,7 @@ pub(crate) struct ServerArgs {
     names: Vec<String>,
 }
 
-fn failure(error: ProcessClusterError) -> CommandFailure {
+fn process_failure(error: ProcessClusterError) -> CommandFailure {
     let code = match &error {
         ProcessClusterError::NotRunning { .. }
         | ProcessClusterError::NoResponse { .. }
@@ -212,7 +215,7 @@ fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, CommandFailur
     let is_expired = || control.check() == Err(Stop::Deadline);
 
     // A temporary directory is removed at the end.
-    let (data, _temporary) = launch.create_root().map_err(failure)?;
+    let (data, _temporary) = launch.create_root().map_err(process_failure)?;
     let topology = options.connection.announced_topology_file();
     let topology = absolute_path(&topology.unwrap_or_else(|| data.join("topology.json")));
     let cluster_options = ClusterOptions {
@@ -220,7 +223,7 @@ fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, CommandFailur
         output: None,
         topology: topology.clone(),
         contents,
-        ..launch.cluster_options(&data).map_err(failure)?
+        ..launch.cluster_options(&data).map_err(process_failure)?
     };
 
     let started = WatchedCluster::start(cluster_options, &|| control.check().is_err(), Box::new(report_exit));
@@ -229,7 +232,7 @@ fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, CommandFailur
             let message = "the deadline has passed while the cluster was starting";
             (message.to_owned(), ExitCode::DEADLINE)
         }
-        error => failure(error),
+        error => process_failure(error),
     })?;
 
     if !up.single {
@@ -237,6 +240,7 @@ fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, CommandFailur
     }
     output::write(&format!("ready: {}\n", topology.display()));
 
+    // Wait for `cluster down`. A signal or the deadline makes the sleep fail.
     while !cluster.is_down() && control.sleep(POLL_INTERVAL).is_ok() {}
     Ok(if is_expired() { ExitCode::DEADLINE } else { ExitCode::OK })
 }
@@ -256,6 +260,7 @@ fn describe_supervision(topology: &Path) -> &'static str {
     }
 }
 
+/// Reports a server that has ended although this cluster did not stop it.
 fn report_exit(UnexpectedExit { status, log }: &UnexpectedExit) {
     let ServerStatus {
         server, state, exit, ..
@@ -270,7 +275,7 @@ fn report_exit(UnexpectedExit { status, log }: &UnexpectedExit) {
 
 fn cluster_failure(error: ClusterError) -> CommandFailure {
     match error {
-        ClusterError::Processes(error) => failure(error),
+        ClusterError::Processes(error) => process_failure(error),
         ClusterError::UnknownServer { .. } | ClusterError::Secret(_) => (with_causes(&error), ExitCode::USAGE),
         _ => (with_causes(&error), ExitCode::FAILED),
     }
@@ -289,7 +294,7 @@ fn attach(options: &GlobalOptions) -> Result<(Cluster, PathBuf), CommandFailure>
     let cluster = Cluster::adopt(&topology).map_err(cluster_failure)?;
     if !cluster.backend().capabilities().control {
         let source = std::io::ErrorKind::NotFound.into();
-        return Err(failure(ProcessClusterError::NotRunning { topology, source }));
+        return Err(process_failure(ProcessClusterError::NotRunning { topology, source }));
     }
 
     let timeout = options.connection.timeout.unwrap_or(SHORT_NAME_TIMEOUT);

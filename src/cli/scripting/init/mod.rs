@@ -26,7 +26,9 @@ pub(crate) struct InitArgs {
     folder: Option<PathBuf>,
 }
 
+/// Creates the files that the project lacks. Existing files are never changed.
 pub(crate) fn run(options: &GlobalOptions, args: &InitArgs) -> ExitCode {
+    // The empty path stands for the working directory, so that messages show paths without `./`.
     let folder = args.folder.clone().unwrap_or_default();
     let mut files = FILES.to_vec();
     if lacks_output_directory(&folder.join(".gitignore")) {

@@ -43,6 +43,8 @@ impl OutputLayout {
         let path = match &self.output {
             None => shortest_path(&script),
             Some(output) => {
+                // Below --output, a script keeps its path relative to the first of these that contains it. With `port
+                // tests --output out`, `tests/a/b.js` becomes `out/a/b.rhai`.
                 let bases = [&self.folders[..], module_path, &self.parents];
                 let relative = bases.iter().find_map(|folders| relative_to(folders, &script));
                 let relative = relative.ok_or(PortError::OutsideOfOutput)?;
@@ -59,6 +61,8 @@ impl OutputLayout {
     }
 
     /// Returns the directories below --output that have the scripts of the modules in `module_path`.
+    ///
+    /// A module directory outside of the named directories maps to --output itself, as in `script_path`.
     pub(super) fn output_module_path(&self, module_path: &[PathBuf]) -> Vec<PathBuf> {
         let Some(output) = &self.output else { return Vec::new() };
         module_path

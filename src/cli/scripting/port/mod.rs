@@ -4,6 +4,10 @@
 //!
 //! * `layout`: where the scripts go
 //! * `report`: what is left to do by hand; `error`: why a file gets no script
+//!
+//! A *source* is a JavaScript file, and its *script* is the Rhai file. A *finding* is a place that has to be completed
+//! by hand. Each script starts with a `PortHeader`, from which a later run learns whether the source has changed and
+//! whether the script has been edited.
 
 mod error;
 mod layout;
@@ -126,7 +130,7 @@ fn sources_by_settings(
     paths: &[PathBuf],
     builder: &HostBuilder,
 ) -> CommandResult<BTreeMap<ModuleSettings, Vec<PathBuf>>> {
-    let mut roots = BTreeSet::new();
+    let mut seen = BTreeSet::new();
     let mut groups: BTreeMap<ModuleSettings, Vec<PathBuf>> = BTreeMap::new();
     // All files of a directory have the same settings.
     let mut of_folder: HashMap<Option<PathBuf>, ModuleSettings> = HashMap::new();
@@ -137,7 +141,7 @@ fn sources_by_settings(
         })?;
         for source in &sources {
             let file = absolute_file(source);
-            if !roots.insert(file.clone()) {
+            if !seen.insert(file.clone()) {
                 continue;
             }
 
@@ -170,7 +174,8 @@ fn port_together(
     }
 
     let roots: Vec<FileToPort> = sources.iter().map(SourceFile::to_port).collect();
-    let translated = agencysh_port::translate(&roots, search, &CheckedFiles(|_: &Path| Ok(())), &Default::default())
+    let unrestricted_files = CheckedFiles(|_: &Path| Ok(()));
+    let translated = agencysh_port::translate(&roots, search, &unrestricted_files, &Default::default())
         .expect("nothing stops this translation");
     for (source, file) in sources.iter().zip(translated) {
         let outcome = match file.result {
@@ -206,6 +211,8 @@ impl SourceFile {
     }
 
     /// Writes or prints the script, unless an existing one must be kept.
+    ///
+    /// `is_loaded` means that the file was translated for `internal.load`, which makes its names global.
     fn write_script(
         &self,
         translation: Translation,
@@ -216,6 +223,7 @@ impl SourceFile {
         let mut script = PortedScript {
             path: None,
             text: PortHeader::prepend(&self.script, &self.path, &self.hash, is_loaded, &translation.text),
+            // The lines of the header are attributed to the first line of the source.
             source_lines: [vec![1; PortHeader::LINES], translation.source_lines].concat(),
             status: ScriptStatus::Translated,
         };
@@ -260,6 +268,9 @@ impl SourceFile {
     }
 
     /// Decides whether the `new` script replaces an `existing` one.
+    ///
+    /// An unedited translation of this source is replaced. Anything else may be somebody's work, which only --force
+    /// discards. Without that option, an edited script is kept if its source is unchanged, and is a conflict otherwise.
     fn decide(&self, existing: &str, new: &str, is_forced: bool) -> Result<ScriptStatus, PortError> {
         if existing.lines().eq(new.lines()) {
             return Ok(ScriptStatus::Unchanged);
@@ -343,6 +354,7 @@ impl PortedFile {
             let line = script.source_lines.get(index).or(script.source_lines.last());
 
             self.findings.push(Finding {
+                // An edited script has no mapping to its source, so its findings are reported at line 1.
                 line: line.map_or(1, |line| (*line).max(1)),
                 construct: format!("code that `check` rejects ({})", diagnostic.error.message),
                 advice: "`agencysh check` shows the place in the script".to_owned(),

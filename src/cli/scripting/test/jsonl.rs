@@ -11,7 +11,7 @@ use agencysh_testing::Failure;
 use agencysh_testing::reports::jsonl;
 
 use super::report::{ReportError, ReportOption, create_folder_of};
-use super::write_limit::limited;
+use super::write_limit::with_write_limit;
 use crate::cli::output;
 use crate::cli::output::option_hints;
 use crate::host::testing::{Observer, TestEvent, TestRun};
@@ -37,7 +37,7 @@ impl JsonLines {
 
         let target = path.clone();
         let open = move || atomic_file::open_output(&target).map(Arc::new);
-        let state = match create_folder_of(&path, restrictions).and_then(|()| limited(open)) {
+        let state = match create_folder_of(&path, restrictions).and_then(|()| with_write_limit(open)) {
             // A timeout is no usage error: the run ends like any stopped run, with its other reports.
             Err(error) if error.kind() != io::ErrorKind::TimedOut => return Err(ReportError::File { path, error }),
             opened => Mutex::new(opened),
@@ -47,6 +47,7 @@ impl JsonLines {
         })
     }
 
+    /// Writes a line. After an error, further lines are dropped, and `end` reports the error.
     fn write(&self, text: String) {
         let Some(report) = &self.file else {
             return output::write(&text);
@@ -56,7 +57,7 @@ impl JsonLines {
         let Ok(file) = state.as_ref().map(Arc::clone) else {
             return;
         };
-        if let Err(error) = limited(move || (&*file).write_all(text.as_bytes())) {
+        if let Err(error) = with_write_limit(move || (&*file).write_all(text.as_bytes())) {
             *state = Err(error);
         }
     }
@@ -68,8 +69,9 @@ impl JsonLines {
             return Ok(());
         };
 
-        let written = limited(move || {
+        let written = with_write_limit(move || {
             let file = state.into_inner().unwrap_or_else(PoisonError::into_inner)?;
+            // A pipe or a terminal cannot be synced.
             if file.metadata()?.is_file() {
                 file.sync_all()?;
             }

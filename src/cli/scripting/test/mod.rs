@@ -52,6 +52,7 @@ impl Observer for LiveReports {
     }
 }
 
+/// Runs the selected tests. With `--watch`, runs the affected files again after each change, until Ctrl-C.
 pub(crate) fn run(options: &GlobalOptions, args: &TestArgs) -> CommandResult {
     if let Some(folder) = &args.legacy_reports
         && !args.list
@@ -110,17 +111,7 @@ fn run_files(
         runner.file_settings.insert(file.clone(), settings);
     }
 
-    let cancel = &runner.cancel;
-    let on_first_signal = cancel.clone();
-    let on_second_signal = cancel.clone();
-    interrupt::on_ctrl_c_with_cleanups(
-        move || on_first_signal.cancel(),
-        move || on_second_signal.abort_cleanups(),
-    );
-    // With --watch, Ctrl-C may have come between two runs.
-    if interrupt::is_pressed() {
-        cancel.cancel();
-    }
+    cancel_on_ctrl_c(&runner);
 
     if args.list {
         let listed = runner.list(files, selection);
@@ -146,6 +137,7 @@ fn run_files(
     let reports = begin_reports(options, args, paths, restrictions)?;
     let run = reports.text.with_progress(|| runner.run(files, selection, &reports));
 
+    // A run that was stopped early may not have reached a named test, so its absence proves nothing.
     let missing = match run.stopped {
         None => missing_tests(args, paths, files, &run.files),
         Some(_) => Vec::new(),
@@ -156,24 +148,29 @@ fn run_files(
         code => code,
     };
 
-    let problems = write_reports(args, reports.jsonl, &run, code == ExitCode::OK, restrictions);
-    let updated = last_failed::update(&args.output_directory, &run, restrictions);
-
-    reports.text.summary(&run);
-    for problem in &problems {
-        output::eprintln(&format!("error: cannot write a report: {}", with_causes(problem)));
-    }
-    if let Err(error) = updated {
-        let message = "cannot save the list of failed tests for --failed";
-        output::eprintln(&format!("warning: {message}: {error}"));
-    }
+    let has_all_reports = finish_reports(args, reports, &run, code == ExitCode::OK, restrictions);
     print_errors(options, &missing);
 
     keep::wait(&run, ends_at);
     Ok(match code {
-        ExitCode::OK if !problems.is_empty() => interrupt::pending_exit().unwrap_or(ExitCode::FAILED),
+        ExitCode::OK if !has_all_reports => interrupt::pending_exit().unwrap_or(ExitCode::FAILED),
         code => code,
     })
+}
+
+/// Makes the first Ctrl-C cancel the tests, and the second one abort their cleanups.
+fn cancel_on_ctrl_c(runner: &TestRunner) {
+    let on_first_signal = runner.cancel.clone();
+    let on_second_signal = runner.cancel.clone();
+    interrupt::on_ctrl_c_with_cleanups(
+        move || on_first_signal.cancel(),
+        move || on_second_signal.abort_cleanups(),
+    );
+
+    // With --watch, Ctrl-C may have come between two runs.
+    if interrupt::is_pressed() {
+        runner.cancel.cancel();
+    }
 }
 
 /// Creates the reports that are written before and during the run.
@@ -198,6 +195,29 @@ fn begin_reports(
     let repeat = RepeatCommand::new(argv, args, args.failed || paths.names_tests());
     let text = TextReport::new(options, args, repeat, to_stderr);
     Ok(LiveReports { text, jsonl })
+}
+
+/// Writes the reports and the list for `--failed`, then prints the summary and any errors from writing. Returns whether
+/// all reports were written. A list that cannot be saved only causes a warning.
+fn finish_reports(
+    args: &TestArgs,
+    reports: LiveReports,
+    run: &TestRun,
+    success: bool,
+    restrictions: &NativeContext,
+) -> bool {
+    let problems = write_reports(args, reports.jsonl, run, success, restrictions);
+    let updated = last_failed::update(&args.output_directory, run, restrictions);
+
+    reports.text.summary(run);
+    for problem in &problems {
+        output::eprintln(&format!("error: cannot write a report: {}", with_causes(problem)));
+    }
+    if let Err(error) = updated {
+        let message = "cannot save the list of failed tests for --failed";
+        output::eprintln(&format!("warning: {message}: {error}"));
+    }
+    problems.is_empty()
 }
 
 /// Writes the reports of a finished run, and returns an error for each that fails.
@@ -227,6 +247,8 @@ fn write_reports(
 }
 
 /// A message for each `FILE::TEST` that does not exist.
+///
+/// There are none with options such as `--filter`, which may keep an existing test out of the results.
 fn missing_tests(args: &TestArgs, paths: &TestPaths, files: &[PathBuf], results: &[FileResult]) -> Vec<String> {
     if args.has_selecting_options() {
         return Vec::new();

@@ -1,4 +1,6 @@
 //! Options of `test`.
+//!
+//! `TestArgs` turns them into the three inputs of the runner: the servers, the selection of tests, and the settings.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroUsize;
@@ -196,6 +198,7 @@ impl TestArgs {
             ));
         }
 
+        // These options only apply to server processes. They imply that backend, and conflict with the others.
         let process_option = if arangod.is_some() {
             Some("--arangod")
         } else if !self.server_option.is_empty() {
@@ -252,6 +255,7 @@ impl TestArgs {
         failed: Option<&LastFailed>,
         options: &GlobalOptions,
     ) -> Selection {
+        // `--failed` repeats the seeds that have failed, unless the command line chooses others.
         let has_own_seeds = options.connection.seed.is_some() || self.seeds > 1;
         let seeds = match failed {
             Some(failed) if !has_own_seeds => last_failed::seeds(failed, files),

@@ -31,7 +31,7 @@ impl TestPaths {
 
         let entries = arguments
             .iter()
-            .map(|argument| entry(argument))
+            .map(|argument| parse_argument(argument))
             .collect::<Result<_, _>>()?;
         Ok(Self { entries })
     }
@@ -65,9 +65,10 @@ impl TestPaths {
             return None;
         }
 
-        let whole = self.entries.iter().filter(|(_, test)| test.is_none());
-        let whole: Vec<PathBuf> = whole.map(|(path, _)| path.clone()).collect();
-        let whole: BTreeSet<PathBuf> = find_files(&whole)
+        // A file runs as a whole if an argument without `::TEST` names it, or a directory that contains it.
+        let plain_entries = self.entries.iter().filter(|(_, test)| test.is_none());
+        let plain_paths: Vec<PathBuf> = plain_entries.map(|(path, _)| path.clone()).collect();
+        let whole_files: BTreeSet<PathBuf> = find_files(&plain_paths)
             .unwrap_or_default()
             .iter()
             .map(|file| canonical(file))
@@ -75,7 +76,7 @@ impl TestPaths {
 
         let mut only = BTreeSet::new();
         for file in files {
-            if whole.contains(&canonical(file)) {
+            if whole_files.contains(&canonical(file)) {
                 only.insert(file.display().to_string());
             }
             only.extend(self.tests_in(file).map(|test| format!("{}::{test}", file.display())));
@@ -123,7 +124,7 @@ impl TestPaths {
 }
 
 /// Splits an argument into its path and the name of a test.
-fn entry(argument: &Path) -> CommandResult<(PathBuf, Option<String>)> {
+fn parse_argument(argument: &Path) -> CommandResult<(PathBuf, Option<String>)> {
     let text = argument.to_string_lossy();
     if argument.exists() {
         return Ok((argument.to_owned(), None));

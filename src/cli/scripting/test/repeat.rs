@@ -47,8 +47,9 @@ impl RepeatCommand {
             let is_value = words
                 .last()
                 .is_some_and(|last| PATH_LIKE_OPTIONS.contains(&last.as_str()));
-            let is_path = args.paths.iter().any(|path| path.as_os_str() == argument.as_str());
-            let is_path = is_path && !is_value && words.iter().any(|word| word == "test");
+            let equals_path = args.paths.iter().any(|path| path.as_os_str() == argument.as_str());
+            let follows_command = words.iter().any(|word| word == "test");
+            let is_path = equals_path && follows_command && !is_value;
             if !matches!(option, "--watch" | "--failed") && !is_path {
                 words.push(argument);
             }

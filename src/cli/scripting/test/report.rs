@@ -1,4 +1,7 @@
 //! `--report`: machine-readable reports and their destinations.
+//!
+//! This module also writes the files of `--legacy-reports`, and checks the paths of the runner's files against the
+//! permissions of the tests, which its functions take as `restrictions`.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -9,7 +12,7 @@ use agencysh_os::atomic_file;
 use agencysh_testing::reports::{github, junit, legacy};
 use clap::ValueEnum;
 
-use super::write_limit::limited;
+use super::write_limit::with_write_limit;
 use crate::cli::Reporter;
 use crate::cli::output;
 use crate::cli::output::option_hints;
@@ -61,8 +64,9 @@ impl FromStr for ReportOption {
             Some((format, file)) => (format, Some(PathBuf::from(file))),
             None => (text, None),
         };
-        let format =
-            ReportFormat::from_str(format, false).map_err(|_| ParseReportError::UnknownFormat(format.to_owned()))?;
+        let ignore_case = false;
+        let format = ReportFormat::from_str(format, ignore_case)
+            .map_err(|_| ParseReportError::UnknownFormat(format.to_owned()))?;
         Ok(Self { format, file })
     }
 }
@@ -73,6 +77,7 @@ impl ReportOption {
         let text = match self.format {
             ReportFormat::Junit => junit::report(run, render)?,
             ReportFormat::Github => github::report(run, render_annotation),
+            // `JsonLines` writes this report during the run.
             ReportFormat::Jsonl => return Ok(()),
         };
         let Some(file) = &self.file else {
@@ -82,7 +87,7 @@ impl ReportOption {
 
         let target = file.clone();
         let write = move || atomic_file::write_output(&target, text);
-        let written = create_folder_of(file, restrictions).and_then(|()| limited(write));
+        let written = create_folder_of(file, restrictions).and_then(|()| with_write_limit(write));
         written.map_err(|error| ReportError::File {
             path: file.clone(),
             error,
@@ -129,6 +134,7 @@ pub(super) fn write_legacy(
     errors
 }
 
+/// Formats an error as for the terminal, but without colours.
 fn render(error: &ScriptError) -> String {
     Reporter::new(false).render(error)
 }

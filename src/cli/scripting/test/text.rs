@@ -86,6 +86,7 @@ impl TextReport {
         result
     }
 
+    /// Writes complete lines. `text` must end with a newline, or be empty if there is nothing to report.
     fn write(&self, text: &str) {
         let _terminal = output::reserve_terminal();
         let Some(without_newline) = text.strip_suffix('\n') else {
@@ -117,7 +118,7 @@ impl TextReport {
         }
     }
 
-    fn test(&self, file: &str, seed: u64, result: &TestResult) -> String {
+    fn format_test(&self, file: &str, seed: u64, result: &TestResult) -> String {
         let mut text = format!("{} {file}::{}", self.label(result.verdict), result.name);
         if self.seeds > 1 {
             text += &format!(" (seed {seed})");
@@ -134,10 +135,10 @@ impl TextReport {
     fn details(&self, result: &TestResult) -> String {
         let unsupported = result.unsupported_message().unwrap_or_default();
         let mut text = indented(&escape_control_characters(&unsupported));
-        text += &self.failures(&result.failures);
-        text += &timeline(&result.timeline);
+        text += &self.format_failures(&result.failures);
+        text += &timeline_section(&result.timeline);
         if self.show_output || result.ended_with_failure() {
-            text += &printed(&result.output);
+            text += &output_section(&result.output);
         }
 
         for note in &result.notes {
@@ -146,7 +147,7 @@ impl TextReport {
         text
     }
 
-    fn failures(&self, failures: &[Failure]) -> String {
+    fn format_failures(&self, failures: &[Failure]) -> String {
         let mut text = String::new();
         for failure in failures.iter().take(MAX_FAILURES) {
             text += &format!(
@@ -165,12 +166,13 @@ impl TextReport {
         text
     }
 
-    fn file(&self, result: &FileResult) -> String {
+    /// The lines about what happened in a file outside of its tests; usually there are none.
+    fn format_file(&self, result: &FileResult) -> String {
         let own: Vec<Failure> = result.failures_outside_tests().cloned().collect();
         let mut text = String::new();
         if !own.is_empty() {
             text += &format!("{} {}\n", self.label(Verdict::Failed), result.display_name());
-            text += &self.failures(&own);
+            text += &self.format_failures(&own);
         }
         for phase in &result.unsupported_phases {
             text += &format!(
@@ -185,7 +187,7 @@ impl TextReport {
             text += &format!("{} {}: {reason}\n", self.label(Verdict::Skipped), result.display_name());
         }
         if self.show_output || !result.failures.is_empty() {
-            text += &printed(&result.output);
+            text += &output_section(&result.output);
         }
 
         for note in &result.notes {
@@ -197,7 +199,7 @@ impl TextReport {
     /// Writes failed and slow tests, the commands that repeat the failed ones, and the totals.
     pub(super) fn summary(&self, run: &TestRun) {
         let mut text = String::new();
-        let failed = failed(run);
+        let failed = failed_names(run);
         if !failed.is_empty() {
             text += "\nfailures:\n";
             for name in &failed {
@@ -228,8 +230,8 @@ impl Observer for TextReport {
                 words::count(tests, "test"),
                 words::count(files, "file")
             )),
-            TestEvent::TestEnded { file, seed, result } => self.write(&self.test(file, seed, result)),
-            TestEvent::FileEnded { result } => self.write(&self.file(result)),
+            TestEvent::TestEnded { file, seed, result } => self.write(&self.format_test(file, seed, result)),
+            TestEvent::FileEnded { result } => self.write(&self.format_file(result)),
             _ => {}
         }
     }
@@ -240,6 +242,7 @@ fn seed_totals(run: &TestRun, planned: usize) -> String {
     let failed = run.seeds(Verdict::Failed).len();
     let mut text = format!("{failed} of {planned} seeds failed");
 
+    // Every planned seed that has none of the other verdicts counts as skipped.
     let mut skipped = planned - failed;
     for verdict in [Verdict::Passed, Verdict::Flaky, Verdict::Unsupported] {
         let count = run.seeds(verdict).len();
@@ -254,6 +257,7 @@ fn seed_totals(run: &TestRun, planned: usize) -> String {
     text
 }
 
+/// The last line of the summary, such as `5 tests: 4 passed, 1 failed in 0.31 s`.
 fn totals(run: &TestRun) -> String {
     let verdicts = [
         Verdict::Passed,
@@ -303,7 +307,7 @@ fn totals(run: &TestRun) -> String {
 }
 
 /// Names of the failed tests and files.
-fn failed(run: &TestRun) -> Vec<String> {
+fn failed_names(run: &TestRun) -> Vec<String> {
     let mut names = Vec::new();
     for file in &run.files {
         let name = file.display_name();
@@ -379,7 +383,7 @@ fn slow_tests(run: &TestRun) -> String {
 }
 
 /// The summary of a timeline, with a heading; empty if it has no entries.
-fn timeline(timeline: &Timeline) -> String {
+fn timeline_section(timeline: &Timeline) -> String {
     if timeline.entries.is_empty() {
         String::new()
     } else {
@@ -388,7 +392,7 @@ fn timeline(timeline: &Timeline) -> String {
 }
 
 /// The output of a script, with a heading.
-fn printed(text: &str) -> String {
+fn output_section(text: &str) -> String {
     if text.is_empty() {
         String::new()
     } else {

@@ -12,7 +12,10 @@ use crate::cli::{interrupt, output};
 const GRACE_PERIOD: Duration = Duration::from_secs(3);
 
 /// Calls `write`. Abandons it, and fails with [`io::ErrorKind::TimedOut`], if it outlasts the grace period.
-pub(super) fn limited<T: Send + 'static>(write: impl FnOnce() -> io::Result<T> + Send + 'static) -> io::Result<T> {
+pub(super) fn with_write_limit<T: Send + 'static>(
+    write: impl FnOnce() -> io::Result<T> + Send + 'static,
+) -> io::Result<T> {
+    // There is no limit while the run goes on. The grace period starts when `remaining` first sees that it has to end.
     let stopped = OnceCell::new();
     let remaining = || {
         let has_to_end = interrupt::pending_exit().is_some() || output::failure().is_some();

@@ -48,6 +48,8 @@ pub(super) fn normalize_args(args: Vec<OsString>, names: &OptionNames) -> Result
         };
 
         let name = canonical_name(option.split('=').next().unwrap_or_default());
+        // Without `=`, a flag takes the next argument only if that is a boolean, and any other known option always
+        // takes it. An unknown option takes none, and is left for clap to report.
         let value = match (option.split_once('='), names.get(&name)) {
             (Some((_, value)), _) => Some(OsString::from(value)),
             (None, None) => None,
@@ -72,6 +74,7 @@ pub(super) fn normalize_args(args: Vec<OsString>, names: &OptionNames) -> Result
     let mut normalized = configured_options(&config, names, &given)?;
     normalized.extend(result);
 
+    // An argument such as `--uid=` asks for the default, so it is removed.
     let unset = OPTIONAL_VALUES.map(|name| with_value(name, OsStr::new("")));
     normalized.retain(|arg| !unset.contains(arg));
     Ok(normalized)

@@ -1,4 +1,8 @@
 //! Log of an emulated server: to stderr, stdout and files, with levels that can be changed at runtime.
+//!
+//! arangod sets levels by topic, whereas `tracing` filters by crate. The emulator's crate logs as the topic `agency`,
+//! this crate as `general`, and all others as `replication`. Each output is a layer whose filter is rebuilt when the
+//! levels change. One more layer keeps the last messages for clients.
 
 use std::fmt::{Debug, Write as _};
 use std::fs::{File, metadata};
@@ -159,6 +163,7 @@ impl FilteredOutput {
     /// Parses a destination, optionally as `TOPIC=DEST` and followed by `;TOPIC=LEVEL,…`.
     fn parse(text: &str) -> Result<Self, LogOptionError> {
         let (destination, settings) = text.split_once(';').unwrap_or((text, ""));
+        // An `=` after `://` is part of a path, as in `file:///tmp/a=b`.
         let (topic, destination) = match destination.split_once('=') {
             Some((topic, rest)) if !rest.contains('=') && !topic.contains("://") => {
                 (Some(topic.trim().to_ascii_lowercase()), rest)

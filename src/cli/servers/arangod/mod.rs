@@ -60,7 +60,9 @@ fn context<E: Error>(text: impl Display) -> impl FnOnce(E) -> String {
 
 #[cfg(target_os = "linux")]
 fn move_to_background() -> StartupResult<()> {
-    Ok(nix::unistd::daemon(true, false).map_err(context("--daemon: cannot fork"))?)
+    let keep_working_directory = true;
+    let keep_standard_streams = false;
+    Ok(nix::unistd::daemon(keep_working_directory, keep_standard_streams).map_err(context("--daemon: cannot fork"))?)
 }
 
 #[cfg(not(target_os = "linux"))]
@@ -165,6 +167,8 @@ struct ServerSetup {
     log: LogControl,
 }
 
+/// Sets up the process and runs the server, unless an option such as `--version` ends it earlier. `ignored` has the
+/// names of the given options that have no effect on the emulator.
 fn serve(options: &ArangodOptions, ignored: &[String]) -> StartupResult<()> {
     if options.version {
         output::write(&version_text());
@@ -253,14 +257,10 @@ fn setup(options: &ArangodOptions, role: &ArangodRole) -> StartupResult<ServerSe
         ));
     };
 
-    let certificate = match &options.ssl_keyfile {
-        _ if !tls => None,
-        Some(file) => Some(ServerCertificate::from_file(file).map_err(context("--ssl.keyfile cannot be used"))?),
-        None => {
-            return usage_error(format!(
-                "--server.endpoint '{given}' needs --ssl.keyfile: a PEM file with certificate and private key"
-            ));
-        }
+    let certificate = if tls {
+        Some(read_certificate(options, given)?)
+    } else {
+        None
     };
     if options.server_endpoint.len() > 1 {
         tracing::warn!("the emulator listens on one endpoint only: {given}");
@@ -292,6 +292,16 @@ fn setup(options: &ArangodOptions, role: &ArangodRole) -> StartupResult<ServerSe
         certificate,
         log,
     })
+}
+
+/// Reads `--ssl.keyfile`, which is required because `endpoint` uses TLS.
+fn read_certificate(options: &ArangodOptions, endpoint: &str) -> StartupResult<ServerCertificate> {
+    let Some(file) = &options.ssl_keyfile else {
+        return usage_error(format!(
+            "--server.endpoint '{endpoint}' needs --ssl.keyfile: a PEM file with certificate and private key"
+        ));
+    };
+    Ok(ServerCertificate::from_file(file).map_err(context("--ssl.keyfile cannot be used"))?)
 }
 
 /// A server without a database directory keeps its data in memory.

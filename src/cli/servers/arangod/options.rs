@@ -1,4 +1,7 @@
 //! Options of arangod: those that the emulator supports, and those that it ignores.
+//!
+//! An ignored option is also recorded as an unsupported feature, since a test may rely on its effect. The exceptions
+//! are listed in `ROUTINE_OPTIONS` and `LOG_FORMAT_OPTIONS`.
 
 use std::ffi::OsString;
 use std::path::PathBuf;
