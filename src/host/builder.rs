@@ -30,8 +30,8 @@ pub(super) struct WarningSink {
 }
 
 impl WarningSink {
-    /// Returns whether the warnings for a script have not been reported yet.
-    pub(super) fn is_new(&self, name: &str, text: &str) -> bool {
+    /// Records that the warnings for a script are being reported. Returns false if they already were for this text.
+    pub(super) fn mark_reported(&self, name: &str, text: &str) -> bool {
         lock(&self.reported).insert(name.to_owned(), text.to_owned()).as_deref() != Some(text)
     }
 }

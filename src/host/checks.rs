@@ -9,6 +9,7 @@ use agencysh_syntax::tokens::tokenize;
 
 use super::{Host, HostError, ScriptError, ScriptKind};
 
+/// Returns whether a script may catch errors, judging only by its tokens.
 fn catches_errors(text: &str) -> bool {
     tokenize(text)
         .iter()
@@ -32,15 +33,15 @@ impl Host {
         path: &Path,
         checked: &mut HashSet<PathBuf>,
     ) -> Result<Vec<ScriptError>, HostError> {
-        let mut is_new = |path: &Path| checked.insert(path.canonicalize().unwrap_or_else(|_| path.to_owned()));
+        let canonical = |path: &Path| path.canonicalize().unwrap_or_else(|_| path.to_owned());
         let text = self.script_text(path)?;
-        if !is_new(path) {
+        if !checked.insert(canonical(path)) {
             return Ok(Vec::new());
         }
 
         let mut findings = self.check_script(path, &text)?;
         for (name, text) in self.linter().imported_files(&path.to_string_lossy(), &text) {
-            if !is_new(Path::new(&name)) {
+            if !checked.insert(canonical(Path::new(&name))) {
                 continue;
             }
             for finding in self.check_script(Path::new(&name), &text)? {
@@ -66,7 +67,7 @@ impl Host {
         // Warnings are advice for authors of Rhai, except the one about `debugger`.
         let is_translated = translation.is_some();
         let errors = diagnostics.into_iter().map(|diagnostic| diagnostic.error);
-        let errors = errors.filter(|error| !(is_translated && error.is_warning() && error.kind != BREAKPOINT_KIND));
+        let errors = errors.filter(|error| !is_translated || !error.is_warning() || error.kind == BREAKPOINT_KIND);
 
         let mut findings = translation.map(|script| script.findings().to_vec()).unwrap_or_default();
         findings.extend(errors.map(|error| sources.with_original_locations(error)));
@@ -87,6 +88,7 @@ impl Host {
         Linter::new(&self.interpreter)
     }
 
+    /// Reports warnings, and rejects a script that is certain to fail. `ScriptKind` says which of the two apply.
     pub(super) fn check_before_run(&self, kind: ScriptKind, name: &str, text: &str) -> Result<(), HostError> {
         if kind != ScriptKind::Snippet {
             self.report_warnings(name, text)?;
@@ -124,7 +126,7 @@ impl Host {
             return Ok(());
         };
 
-        let warnings = self.warnings(name, text, |name, text| sink.is_new(name, text))?;
+        let warnings = self.warnings(name, text, |name, text| sink.mark_reported(name, text))?;
         // A breakpoint is intended in a run that may pause at it.
         for warning in warnings.into_iter().filter(|warning| warning.kind != BREAKPOINT_KIND) {
             (sink.report)(&warning.into());

@@ -1,4 +1,8 @@
 //! Creates the clusters of a run, within its permissions.
+//!
+//! A script can *launch* new servers, *adopt* running ones from a topology file or a map, or *inherit* those that a
+//! test harness describes in `INSTANCEINFO`. A map with the key `arangods` has the format of that harness, and is
+//! called a *snapshot*. Scripts can choose the paths and endpoints in descriptions, so these are checked before use.
 
 use std::path::Path;
 
@@ -157,7 +161,9 @@ fn adopt_servers(run: &NativeContext, mut attachment: Attachment, source: &Clust
         // A map is what the script itself says, like the options of a call.
         ClusterSource::Map(map) => {
             let mut defaults = target.access_to(&urls);
-            defaults.tls.insecure &= !map.contains_key("insecure");
+            if map.contains_key("insecure") {
+                defaults.tls.insecure = false;
+            }
             defaults.overridden_by(described)
         }
     };
@@ -214,6 +220,7 @@ pub(super) fn restrict_launch(run: &NativeContext, options: &mut LaunchOptions) 
         run.permitted_path(output_directory, FinalSymlink::Follow)?;
     }
 
+    // The server processes must not see variables that the script may not read.
     let names = std::env::vars_os().map(|(name, _)| name);
     *hidden_variables = names
         .filter(|name| !run.can_read_variable(&name.to_string_lossy()))

@@ -25,7 +25,7 @@ pub(crate) struct Pause<'a> {
     pub(crate) session: ReplSession,
     pub(crate) test: Option<String>,
     pub(crate) seed: Option<u64>,
-    /// The test's captured output that has not been shown yet.
+    /// The test's captured output so far. An earlier pause may have shown the start of it.
     pub(crate) captured: String,
 }
 
@@ -59,6 +59,8 @@ impl Host {
         self.context.extension::<Debugger>().handler.get_or_init(|| handler);
     }
 
+    /// Returns the callback that opens a session on the paused interpreter and passes it to `on_pause`. The run's
+    /// output sink and its unsupported features are set aside during the pause, and restored afterwards.
     fn pause_handler(&self, debugging: Debugging, captured: Arc<Mutex<String>>) -> PauseHandler {
         // The context owns the handler, which therefore must not keep servers or the objects of scripts alive.
         let builder = HostBuilder {

@@ -51,6 +51,7 @@ impl InterruptHandle {
     /// After [`Self::interrupt`], ends a cleanup that is still running. Returns whether there was one.
     #[cfg(feature = "cli")]
     pub(crate) fn abort_cleanup(&self) -> bool {
+        // An interrupted run has a reason to stop, except during the grace period of a cleanup.
         let is_cleaning_up = self.stop_reason().is_none();
         if is_cleaning_up {
             self.abort();

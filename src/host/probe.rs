@@ -61,6 +61,8 @@ impl TargetProbe {
         self.control.environment().simulation().is_some()
     }
 
+    /// Returns whether the target is known to run, so that creating a client starts no servers. A connection of
+    /// `arango` proves that, unless a script has pointed it at another server.
     fn is_running(&self) -> bool {
         if self.may_connect {
             return true;

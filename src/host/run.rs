@@ -1,4 +1,10 @@
 //! Runs of scripts and calls of their functions.
+//!
+//! A run takes the lock of the host, starts the deadline, reads or translates the code, compiles and checks it, and
+//! evaluates it on the script stack. Its functions are kept for later calls.
+//!
+//! The engine's result alone does not decide whether a run has succeeded. `to_outcome` also considers limits, `exit`,
+//! recorded failures, failed cleanups and failed suites.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -90,6 +96,8 @@ fn leak_data(scope: Scope<'_>) {
 }
 
 /// Returns whether a value is plain data. A cluster is not, for example, because dropping it stops its servers.
+///
+/// Each visited value uses up one unit of `budget`. Once none is left, the answer is false, so the value is dropped.
 fn is_data(value: &Dynamic, budget: &mut usize) -> bool {
     *budget = budget.saturating_sub(1);
     if *budget == 0 {
@@ -255,6 +263,7 @@ impl Host {
         from_result(self.call(function, arguments)?)
     }
 
+    /// Turns the failure to convert a function's result into an error of the last script.
     fn result_error(&self, error: NativeError) -> HostError {
         let name = self
             .lock_run()
@@ -465,6 +474,8 @@ impl Host {
         self.to_outcome(name, result.map(without_objects))
     }
 
+    /// Compiles a script with the shared variables in scope. The outer error means that there is no stack to compile it
+    /// on, and the inner one is an error in the script.
     pub(super) fn compile(&self, name: &str, text: &str) -> Result<CompileResult, HostError> {
         let name = name.to_owned();
         let text = text.to_owned();
@@ -620,6 +631,7 @@ pub fn eval_with(
 
     host.owner.check()?;
     let remaining = || deadline.map(|deadline| deadline.saturating_duration_since(control.environment().now()));
+    // A callback of a running script must neither take the lock again nor reset the limits of that run.
     if host.run_lock.is_held_by_this_thread() {
         let outcome = control.with_script_timeout(remaining().unwrap_or(Duration::MAX), || -> RunResult {
             // A sleep ends at this kind of deadline without an error.

@@ -55,11 +55,12 @@ impl ScriptStack {
         };
 
         let mut coroutine = Coroutine::with_stack(stack, |caller: &Caller, ()| {
-            let _entered = StackSwitch::to(true);
+            let _entered = StackSwitch::to_script_stack();
             // A panic is returned as a value, so that the stack can be reused.
             CALLER.set(caller, || catch_unwind(AssertUnwindSafe(work)))
         });
         let result = loop {
+            // The registry is taken for one step only, because `on_pause` may run more code of this host.
             let objects = std::mem::take(&mut *lock(&self.objects));
             let (objects, result) = objects.register_during(|| coroutine.resume(()));
             lock(&self.objects).merge(objects);
@@ -78,7 +79,7 @@ impl ScriptStack {
 /// Passes control to the caller of [`ScriptStack::run`], and returns after its `on_pause`.
 pub(super) fn pause() {
     if IS_ON_SCRIPT_STACK.get() {
-        let _left = StackSwitch::to(false);
+        let _left = StackSwitch::to_caller_stack();
         CALLER.with(|caller| caller.suspend(()));
     }
 }
@@ -92,7 +93,7 @@ pub fn on_caller_stack<T>(function: impl FnOnce() -> T + Send) -> T {
     CALLER.with(|caller| {
         caller.on_parent_stack(|| {
             // The function may run scripts, or call this again.
-            let _left = StackSwitch::to(false);
+            let _left = StackSwitch::to_caller_stack();
             function()
         })
     })
@@ -102,8 +103,12 @@ pub fn on_caller_stack<T>(function: impl FnOnce() -> T + Send) -> T {
 struct StackSwitch(bool);
 
 impl StackSwitch {
-    fn to(is_on_script_stack: bool) -> Self {
-        Self(IS_ON_SCRIPT_STACK.replace(is_on_script_stack))
+    fn to_script_stack() -> Self {
+        Self(IS_ON_SCRIPT_STACK.replace(true))
+    }
+
+    fn to_caller_stack() -> Self {
+        Self(IS_ON_SCRIPT_STACK.replace(false))
     }
 }
 

@@ -1,4 +1,7 @@
 //! REPL sessions: variables, functions and imports persist from input to input.
+//!
+//! Each input is compiled as a script of its own. All inputs share one scope for their variables. The functions of
+//! earlier inputs are merged into each new one, and their modules are linked to it.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -264,6 +267,8 @@ impl ReplSession {
         }
     }
 
+    /// Compiles an input, adds the earlier functions and imports, and evaluates it. If it compiles, its functions and
+    /// the modules that it has loaded are kept even if it then fails.
     fn run(&mut self, name: &str, text: &str, file: Option<&Path>) -> RunResult {
         self.host.start_run(file, self.host.timeout);
 
@@ -420,6 +425,7 @@ impl ReplSession {
     }
 }
 
+/// Returns the name of the predefined variable that an error reports as undefined, if it does so.
 fn undeclared_global(error: &ParseError) -> Option<&'static str> {
     let ParseErrorType::VariableUndefined(name) = error.err_type() else {
         return None;
@@ -436,6 +442,7 @@ fn is_error_at_end(text: &str, error: &ParseError) -> bool {
         return unclosed.is_some_and(|string| string.text(text).starts_with(['`', '}']));
     }
 
+    // The error is at the end if it lies after the last token, ignoring comments, or if it has no position.
     let last_token = ScriptIndex::new(text.to_owned()).code.pop();
     let text = &text[..last_token.map_or(0, |token| token.end)];
     let last_line_length = text.lines().last().unwrap_or_default().chars().count();

@@ -61,6 +61,7 @@ impl From<LaunchOptions> for Target {
 }
 
 impl Target {
+    /// Rejects a target that cannot work, without starting or contacting a server.
     pub(super) fn check(&self) -> Result<(), HostError> {
         match self {
             #[cfg(feature = "emulator")]
@@ -117,6 +118,10 @@ impl Target {
     }
 
     /// Makes the target available to scripts.
+    ///
+    /// Built-in functions find it in extensions of their context: `TargetSettings` has the client options, `Clusters`
+    /// the cluster, `AgencyTarget` the agency client, and `ArangoTarget` the connection of `arango`. The last two
+    /// connect on first use.
     pub(super) fn register(
         mut self,
         context: NativeContextBuilder,
@@ -152,6 +157,7 @@ impl Target {
                 context.extension(Arc::new(clusters))
             }
             Self::None | Self::Running { .. } => context.extension(Arc::new(settings.clusters_of_run(None))),
+            // `register_cluster` adds the clusters of the other targets below.
             _ => context,
         };
 

@@ -174,6 +174,7 @@ impl HostSettings {
             .map_err(|error| SettingsError::Invalid(format!("backoff: {error}")))
     }
 
+    /// Returns the target that `launch`, `endpoints` or `topology` describes. No server is started or contacted.
     pub(crate) fn target(&self) -> Result<Target, SettingsError> {
         Self::at_most_one([
             ("launch", self.launch.is_some()),
@@ -287,6 +288,7 @@ impl HostSettings {
             client_key: self.client_key.clone(),
             verify_depth: None,
         };
+        // The configuration is built only to report unusable certificates now, instead of at the first request.
         tls.client_config().map_err(|error| match error {
             HttpError::ClientCert(_) => SettingsError::ClientCert(error),
             _ => SettingsError::Authorities(error),
@@ -320,6 +322,7 @@ impl HostSettings {
         Ok(Routing::new(proxy, mappings.map_err(SettingsError::ConnectTo)?))
     }
 
+    /// Returns the credentials of the settings. Without any, `secret_file` from the topology is used.
     #[expect(clippy::disallowed_methods, reason = "the settings of the host name the file")]
     fn auth(&self, secret_file: Option<PathBuf>) -> Result<ClientAuth, SettingsError> {
         Self::at_most_one(self.credentials())?;

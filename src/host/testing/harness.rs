@@ -112,6 +112,7 @@ impl Harness {
         }
     }
 
+    /// Lists or runs the tests that the arguments select, and returns whether that has succeeded.
     fn try_run(
         &self,
         arguments: impl IntoIterator<Item = String>,
@@ -233,6 +234,8 @@ impl Harness {
         Ok(all)
     }
 
+    /// The name that Cargo shows for a test, or for the file itself if `test` is empty. The path is relative to the
+    /// directory of the harness. If the harness runs a single file, it is that file's name.
     fn name(&self, file: &Path, test: &str) -> String {
         let file = match file.strip_prefix(&self.folder) {
             Ok(rest) if rest != Path::new("") => rest.to_string_lossy(),
@@ -254,7 +257,7 @@ struct HarnessReporter<'a> {
 }
 
 impl HarnessReporter<'_> {
-    fn test(&self, name: &str, result: &TestResult) -> String {
+    fn format_test(&self, name: &str, result: &TestResult) -> String {
         let verdict = match (result.verdict, &result.skip_reason) {
             (Verdict::Passed, _) => "ok".to_owned(),
             (Verdict::Flaky, _) => format!("ok (after {} attempts)", result.attempts),
@@ -287,10 +290,10 @@ impl HarnessReporter<'_> {
     }
 
     /// The failures and unsupported phases outside of the tests of a file.
-    fn file(&self, result: &FileResult) -> String {
+    fn format_file(&self, result: &FileResult) -> String {
         let name = self.harness.name(&result.file, "");
         let phases = result.unsupported_phases.iter();
-        let mut text: String = phases.map(|phase| self.test(&name, phase)).collect();
+        let mut text: String = phases.map(|phase| self.format_test(&name, phase)).collect();
 
         let failures: String = result.failures_outside_tests().map(failure_text).collect();
         if !failures.is_empty() {
@@ -310,9 +313,9 @@ impl Observer for HarnessReporter<'_> {
     fn on_event(&self, event: TestEvent<'_>) {
         let text = match event {
             TestEvent::TestEnded { file, result, .. } => {
-                self.test(&self.harness.name(file.as_ref(), &result.name), result)
+                self.format_test(&self.harness.name(file.as_ref(), &result.name), result)
             }
-            TestEvent::FileEnded { result } => self.file(result),
+            TestEvent::FileEnded { result } => self.format_file(result),
             _ => return,
         };
         let mut output = lock(&self.output);

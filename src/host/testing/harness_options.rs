@@ -33,6 +33,7 @@ impl HarnessOptions {
                 Some((name, value)) if argument.starts_with("--") => (name.to_owned(), Some(value.to_owned())),
                 _ => (argument, None),
             };
+            // Consumes the next argument, unless the option has the form `--name=value`.
             let mut value = || {
                 let value = value.clone().or_else(|| arguments.next());
                 value.ok_or_else(|| HarnessOptionError::NoValue(name.clone()))
@@ -46,6 +47,7 @@ impl HarnessOptions {
                 "--quiet" | "-q" | "--include-ignored" | "--test" => {}
                 "--skip" => options.skips.push(value()?),
                 "--format" => options.terse = value()? == "terse",
+                // These have no effect, but their values must not be taken for filters.
                 "--color" | "-Z" => drop(value()?),
                 "--test-threads" => {
                     let text = value()?;

@@ -1,4 +1,7 @@
 //! Gives the test runner its hosts.
+//!
+//! The crate `agencysh-testing` knows hosts only through two traits. `TestRunner` implements `HostFactory`, which
+//! creates a host for a file, and `RecordingHost` implements `ScriptHost`, which runs the code of that file.
 
 use std::path::Path;
 use std::sync::{Arc, Mutex};
@@ -33,6 +36,7 @@ pub fn list_tests(path: &Path) -> Result<Vec<(String, usize)>, Box<ScriptError>>
 
     // The host that will run the tests may have more modules. If it lacks one, that run fails.
     let text = recording.host.source_text(path).map_err(to_script_error)?;
+    // So every name before a `::` is declared as a module.
     for pair in agencysh_syntax::tokens::tokenize(&text).windows(2) {
         if pair[1].text(&text) == "::" {
             recording
@@ -166,9 +170,13 @@ impl ScriptHost for RecordingHost {
         #[cfg(not(feature = "cli"))]
         let is_debugged = false;
 
-        let warnings = self.host.warnings(&file.to_string_lossy(), text, |_, _| true);
+        let every_file = |_name: &str, _text: &str| true;
+        let warnings = self.host.warnings(&file.to_string_lossy(), text, every_file);
         let mut warnings = warnings.map_err(to_script_error)?;
-        warnings.retain(|warning| !(is_debugged && warning.kind == agencysh_lint::BREAKPOINT_KIND));
+        // With `--debug`, a breakpoint is intended.
+        if is_debugged {
+            warnings.retain(|warning| warning.kind != agencysh_lint::BREAKPOINT_KIND);
+        }
         Ok(warnings)
     }
 
@@ -211,6 +219,7 @@ impl ScriptHost for RecordingHost {
         self.host.start_run(None, Some(timeout));
         let context = &self.host.context;
         let client = match context.extension::<Clusters>().current() {
+            // A single server has no agency. Listing the servers still starts it, and reports a failure to do so.
             Ok(cluster) if cluster.backend().is_single() => cluster.servers().map(|_| None).map_err(cluster_error),
             _ => context.extension::<AgencyTarget>().client(&context.control),
         };
@@ -225,7 +234,8 @@ impl ScriptHost for RecordingHost {
     }
 
     fn probe_agency(&self, timeout: Duration) -> Option<AgencyClient> {
-        TargetProbe::new(&self.host.context, true).client(timeout)
+        let may_connect = true;
+        TargetProbe::new(&self.host.context, may_connect).client(timeout)
     }
 
     fn explain(&self, error: &EvalAltResult, script: &str) -> ScriptError {

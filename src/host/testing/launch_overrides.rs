@@ -1,4 +1,7 @@
 //! Clusters that are started for test files.
+//!
+//! A file states its requirements, and the user's options override them. A file whose requirements conflict with these
+//! options is skipped, which is signalled by an error of the kind `SKIPPED_KIND`.
 
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
@@ -53,6 +56,8 @@ impl LaunchOverrides {
     }
 
     /// The servers for a test file.
+    ///
+    /// A file that needs a real network gets embedded servers instead of simulated ones.
     pub(super) fn test_target(&self, request: RequestedServers<'_>, run: &NativeContext) -> NativeResult<Target> {
         let mut target = self.target(request.requirements, run, Some(request.seed))?;
         if let Target::Launched(options) = &mut target
@@ -98,7 +103,11 @@ impl LaunchOverrides {
     }
 
     /// The file's options are subject to the restrictions of `run`, but the overrides are not.
+    ///
+    /// That takes two sets of options. `chosen` has the file's choices, without the programs that are overridden, and
+    /// is checked against the permissions. `options` adds the overrides, and is the result.
     fn options(&self, requirements: &ClusterRequirements, run: &NativeContext) -> NativeResult<LaunchOptions> {
+        // A single server counts as no agents, no DB-servers and no coordinators.
         if self.single
             && let Some(reason) = requirements.unmet_by([0, 0, 0])
         {

@@ -66,6 +66,8 @@ impl TestRunner {
     ) -> Result<TestRun, HostError> {
         // `running` is dropped at the end of the tests.
         let (running, ended) = sync_channel::<()>(0);
+        // The scope waits for the tests even during a panic. So a panic in the hook is caught, cancels the tests, and
+        // is resumed once they have ended.
         let mut hook_panic = None;
         let run = std::thread::scope(|scope| {
             let tests = std::thread::Builder::new().name("agencysh-tests".to_owned());

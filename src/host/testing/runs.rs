@@ -123,6 +123,7 @@ pub fn run_tests(
     };
     pass_on_cancellation();
 
+    // The host remains usable after a panic, so the test run has to be removed from it in that case too.
     let run = catch_unwind(AssertUnwindSafe(|| {
         runner.run_while(&files, selection, observer, || {
             pass_on_cancellation();

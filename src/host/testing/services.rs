@@ -25,6 +25,8 @@ struct HostTestServices {
     interpreter: Weak<Interpreter>,
 }
 
+/// Makes the services available to the scripts of a host. The tests that they start get the settings of `builder`,
+/// except for its target and those that only suit the main script of a process.
 pub(in crate::host) fn register(builder: &HostBuilder, interpreter: &Arc<Interpreter>) {
     let services = HostTestServices {
         builder: HostBuilder {
@@ -106,6 +108,7 @@ fn run_json(run: &TestRun) -> Value {
     json!({"tests": tests, "failures": failures, "skip_reason": skip_reason})
 }
 
+/// The result of one test for scripts, in which an unsupported test counts as failed.
 fn test_json(test: &TestResult) -> Value {
     let mut failures: Vec<Value> = test.failures.iter().map(failure_json).collect();
     let mut verdict = test.verdict;
