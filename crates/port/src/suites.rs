@@ -117,7 +117,7 @@ fn only_run_position(body: &[Stmt]) -> Option<usize> {
 /// `function name () { … }` or `const name = function () { … };`
 fn declared_function<'s>(stmt: &'s Stmt, name: &str) -> Option<&'s Function> {
     match &stmt.kind {
-        StmtKind::Function(function) if function.name.as_ref()?.text == name => Some(function),
+        StmtKind::Function(function) if function.name.as_ref().is_some_and(|own| own.text == name) => Some(function),
         StmtKind::Declare(_, declarators) => match declarators.as_slice() {
             [
                 Declarator {

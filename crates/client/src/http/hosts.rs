@@ -70,7 +70,7 @@ impl HostPattern {
         }
         match name.strip_prefix("*.") {
             Some(domain) => host.strip_suffix(domain).is_some_and(|rest| rest.ends_with('.')),
-            None if name == "localhost" => name == host || is_loopback(host),
+            None if name == "localhost" && is_loopback(host) => true,
             None => name == host,
         }
     }

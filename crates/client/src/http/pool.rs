@@ -24,7 +24,7 @@ const MAX_IDLE_CONNECTIONS: usize = 64;
 
 /// The idle connections of a client with the times of their last use, the most recent last.
 #[derive(Default, derive_more::Debug)]
-#[debug("Pool")]
+#[debug("ConnectionPool")]
 pub(super) struct ConnectionPool(Mutex<Vec<(Instant, PooledConnection)>>);
 
 impl ConnectionPool {

@@ -267,10 +267,9 @@ pub fn kill_children(run: &Run) -> Vec<String> {
     let children = run.extension::<Children>();
     let mut table = children.lock();
 
-    let running = table.iter().filter(|child| !child.state.has_ended());
     let killed_tools = crate::cluster::tools::kill_tools(run);
     let mut killed = Vec::new();
-    for child in running {
+    for child in table.iter().filter(|child| !child.state.has_ended()) {
         // ESRCH is ignored: it means that the child has already exited.
         let _ = send_signal(Pid::from_raw(child.pid), Some(Signal::SIGKILL));
         killed.push(format!("{} (process {})", child.argv.join(" "), child.pid));

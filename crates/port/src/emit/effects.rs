@@ -138,9 +138,8 @@ impl<'a> Emitter<'a> {
         if is_second || self.is_built_in_method(callee, &["replace", "replaceAll"]) {
             return args.get(1);
         }
-        let first = args.first()?;
         if self.is_built_in_method(callee, CALLBACK_METHODS) {
-            return Some(first);
+            return args.first();
         }
         None
     }

@@ -129,8 +129,8 @@ impl NativeContext {
 /// Returns whether a path is a Rhai file, a JSON file of a package, or a directory that may have such files.
 fn is_code(path: &Path) -> bool {
     let is_of_package = path.ends_with("package.json") || path.iter().any(|name| name == "node_modules");
-    let is_package_json = has_extension(path, "json") && is_of_package;
-    has_extension(path, "rhai") || is_package_json || path.is_dir()
+    let is_json_in_package = has_extension(path, "json") && is_of_package;
+    has_extension(path, "rhai") || is_json_in_package || path.is_dir()
 }
 
 fn absolute(path: &Path) -> PathBuf {
