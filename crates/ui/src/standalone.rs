@@ -1,4 +1,8 @@
 //! The page as one file that contains its data.
+//!
+//! Such a file has no server to ask, so each piece of data is embedded as a *document*: an element with an id and
+//! compressed JSON. A *moment* is a past log index for which the file has a report. Reports are large, so only the
+//! most important moments get one.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -32,7 +36,8 @@ pub fn standalone_page(model: &PageModel) -> io::Result<String> {
     Ok(HtmlPage::with_data(&(reports? + &history?)))
 }
 
-/// All documents but the history.
+/// Returns all documents but the history. Moments are added in order of importance until one does not fit, and the
+/// timeline tells the page which of them it has.
 fn reports(model: &PageModel, max_moments_bytes: usize) -> io::Result<String> {
     let mut documents = String::new();
     let mut moments = BTreeSet::new();
