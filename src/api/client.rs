@@ -1,4 +1,7 @@
 //! The agency, for programs that use it without a script.
+//!
+//! Each operation holds a guard, `_secrets`, until it returns. Masking uses the credentials that the current thread has
+//! entered, and the caller's thread has not entered those of this client.
 
 use std::ops::ControlFlow;
 use std::time::Duration;
@@ -20,6 +23,7 @@ use crate::{HostError, InterruptHandle};
 pub struct AgencyClient(pub(crate) agencysh_client::AgencyClient);
 
 impl AgencyClient {
+    /// Wraps a client, and makes its calls fail when the calling thread's `CancelToken` is cancelled.
     pub(crate) fn new(client: agencysh_client::AgencyClient) -> Self {
         client.control().obey_cancellation(agencysh_control::OnCancel::FailCall);
         Self(client)
@@ -110,7 +114,10 @@ impl AgencyClient {
         let (_, results) = self.0.transact(&items)?;
 
         let outcomes = results.into_iter().zip(&items).map(|(result, item)| {
-            let is_rejected = item[0].is_object() && result.as_u64().unwrap_or(0) == 0;
+            // A write begins with the object of its operations, and a read with a path. The result of a write is a
+            // positive log index only if it was applied.
+            let is_write = item[0].is_object();
+            let is_rejected = is_write && result.as_u64().is_none_or(|index| index == 0);
             if is_rejected { None } else { Some(result) }
         });
         Ok(outcomes.collect())

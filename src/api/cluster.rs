@@ -1,4 +1,6 @@
 //! Clusters, for programs that start or control servers without a script.
+//!
+//! As in `client`, the guard `_secrets` makes the caller's thread mask the credentials of this cluster during a call.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -65,6 +67,7 @@ impl LaunchOptions {
 pub struct Cluster(pub(crate) agencysh_cluster::Cluster);
 
 impl Cluster {
+    /// Wraps a cluster, makes its calls obey the calling thread's `CancelToken`, and registers its secret for masking.
     pub(crate) fn new(cluster: agencysh_cluster::Cluster) -> Self {
         cluster
             .control()
