@@ -7,9 +7,12 @@
 //! One request to stop often arrives twice: a wrapper such as timeout(1) passes on a signal that the whole process
 //! group has received, and the reader of a pipe ends at the same signal as its writer. So signals within a second of
 //! the first count as one, and the loss of stdout never makes a signal the second.
+//!
+//! There is one handler at a time, which a background thread calls for each signal. That thread does not listen for
+//! SIGPIPE: `SignalKind::pipe()` only tells a handler that the call comes from `raise`.
 
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc::{RecvTimeoutError, channel};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::sync::{Mutex, Once};
 use std::time::{Duration, Instant};
 
@@ -18,7 +21,7 @@ use agencysh_os::lock;
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::exit::ExitCode;
-use super::{GlobalOptions, output};
+use super::{GlobalOptions, Reporter, output};
 use crate::host::{Host, InterruptHandle};
 
 /// Time that a script has to end after an interrupt or its deadline.
@@ -96,7 +99,7 @@ pub(crate) fn on_ctrl_c_with_cleanups(
 ) {
     let has_interrupted = AtomicBool::new(false);
     on_signal(move |signal| {
-        if is_first(signal) {
+        if count_request(signal) == StopRequest::First {
             has_interrupted.store(true, Ordering::SeqCst);
             return interrupt();
         }
@@ -109,13 +112,28 @@ pub(crate) fn on_ctrl_c_with_cleanups(
     });
 }
 
-/// Counts a signal, and returns whether it is the first request to stop.
-fn is_first(signal: SignalKind) -> bool {
-    signal == SignalKind::pipe() || !EXITS_ON_NEXT.swap(true, Ordering::SeqCst)
+/// Whether the run has been asked to stop before.
+#[derive(PartialEq, Eq)]
+enum StopRequest {
+    First,
+    Repeated,
 }
 
-/// Notes the arrival of a signal, and returns whether it only repeats the first one.
-fn is_duplicate() -> bool {
+/// Counts a signal as a request to stop. A call from `raise` is always a first request, and is not counted.
+fn count_request(signal: SignalKind) -> StopRequest {
+    if signal == SignalKind::pipe() {
+        return StopRequest::First;
+    }
+    let was_asked = EXITS_ON_NEXT.swap(true, Ordering::SeqCst);
+    if was_asked {
+        StopRequest::Repeated
+    } else {
+        StopRequest::First
+    }
+}
+
+/// Notes the arrival of a signal, and returns whether it is only a copy of the first one.
+fn record_arrival() -> bool {
     let mut first = lock(&FIRST_SIGNAL);
     let is_duplicate = first.is_some_and(|first| first.elapsed() < DUPLICATE_WINDOW);
     first.get_or_insert_with(Instant::now);
@@ -125,7 +143,7 @@ fn is_duplicate() -> bool {
 /// Makes Ctrl-C stop the entry that is running in the REPL, but never the REPL itself.
 pub(crate) fn on_ctrl_c_in_repl(handle: InterruptHandle) {
     on_signal(move |signal| {
-        if is_first(signal) {
+        if count_request(signal) == StopRequest::First {
             handle.interrupt();
         } else if signal == SignalKind::interrupt() {
             handle.abort();
@@ -190,6 +208,7 @@ fn is_ignored(kind: SignalKind) -> bool {
         .lines()
         .find_map(|line| line.strip_prefix("SigIgn:"))
         .unwrap_or_default();
+    // The mask is hexadecimal, and its lowest bit stands for signal 1.
     u128::from_str_radix(mask.trim(), 16).is_ok_and(|mask| mask & (1 << (kind.as_raw_value() - 1)) != 0)
 }
 
@@ -207,7 +226,8 @@ fn listen() -> std::io::Result<()> {
         let mut signals = signal(kind)?;
         handle.spawn(async move {
             while signals.recv().await.is_some() {
-                if !is_duplicate() {
+                let is_duplicate = record_arrival();
+                if !is_duplicate {
                     call_handler(kind);
                 }
             }
@@ -226,29 +246,35 @@ pub(crate) fn run_script<T>(options: &GlobalOptions, host: &Host, run: impl FnOn
 
     // Nothing is sent: dropping `running` ends the watchdog.
     let (running, ended) = channel::<()>();
-    std::thread::spawn(move || {
-        let mut stopped = None;
-        while ended.recv_timeout(CHECK_INTERVAL) == Err(RecvTimeoutError::Timeout) {
-            // There is no reason to stop while a cleanup uses its own grace period.
-            let reason = match handle.stop_reason() {
-                Some(reason) if !IS_PAUSED.load(Ordering::SeqCst) => reason,
-                _ => {
-                    stopped = None;
-                    continue;
-                }
-            };
-            if stopped.get_or_insert_with(Instant::now).elapsed() >= GRACE_PERIOD {
-                let waited = GRACE_PERIOD.as_secs();
-                let message = format!("{reason}, but a built-in function has not returned within {waited} s; exiting");
-                // The blocked call may be a write that holds stderr.
-                let _ = agencysh_control::RunControl::after(Some(CHECK_INTERVAL * 5))
-                    .run_detached(move || reporter.message(&message, None));
-                exit_now(ExitCode::of_stop(&reason));
-            }
-        }
-    });
+    std::thread::spawn(move || run_watchdog(&handle, reporter, &ended));
 
     let result = run();
     drop(running);
     result
+}
+
+/// Exits the process once the script has had a reason to stop for the whole `GRACE_PERIOD`. Returns when the sender of
+/// `ended` is dropped.
+fn run_watchdog(handle: &InterruptHandle, reporter: Reporter, ended: &Receiver<()>) {
+    let mut stopping_since = None;
+    while ended.recv_timeout(CHECK_INTERVAL) == Err(RecvTimeoutError::Timeout) {
+        // There is no reason to stop while a cleanup uses its own grace period.
+        let reason = match handle.stop_reason() {
+            Some(reason) if !IS_PAUSED.load(Ordering::SeqCst) => reason,
+            _ => {
+                stopping_since = None;
+                continue;
+            }
+        };
+
+        let since = stopping_since.get_or_insert_with(Instant::now);
+        if since.elapsed() >= GRACE_PERIOD {
+            let waited = GRACE_PERIOD.as_secs();
+            let message = format!("{reason}, but a built-in function has not returned within {waited} s; exiting");
+            // The blocked call may be a write that holds stderr, so the message gets only a short time.
+            let _ = agencysh_control::RunControl::after(Some(CHECK_INTERVAL * 5))
+                .run_detached(move || reporter.message(&message, None));
+            exit_now(ExitCode::of_stop(&reason));
+        }
+    }
 }

@@ -254,6 +254,7 @@ pub fn run_command_line(argv: impl IntoIterator<Item = OsString>) -> u8 {
 fn parse_and_run(argv: &[OsString]) -> clap::error::Result<ExitCode> {
     let program = base_command();
     let tokens = tokens::tokenize(argv.to_vec(), &program);
+    // Declaring the options of a script command compiles its script, so that is only done where it may be needed.
     let wants_help = tokens.iter().any(|token| token.is("help") || token.is_help_option());
     let is_mentioned = |name: &str| wants_help || tokens.iter().any(|token| token.is(name));
     let mut program = script_commands::add(program, is_mentioned);
@@ -279,28 +280,35 @@ fn parse_and_run(argv: &[OsString]) -> clap::error::Result<ExitCode> {
         .and_then(|()| option_checks::target_option(&program, &command, &rewritten, &matches));
     cli.options.target_option = match target_option {
         Ok(option) => option,
-        Err(error) => return Ok(usage_error(&cli.options, Err(error))),
+        Err(error) => return Ok(code_or_report(&cli.options, Err(error))),
     };
 
+    run_parsed(cli, &matches, &rewritten)
+}
+
+/// Runs what a valid command line asks for. After a failure that depends on the seed, says how to repeat it.
+fn run_parsed(cli: Cli, matches: &clap::ArgMatches, rewritten: &RewrittenArgs) -> clap::error::Result<ExitCode> {
     if rewritten.checks_configuration() {
         let checked = cli.options.builder().and_then(|_| cli.options.connection.target());
-        return Ok(usage_error(&cli.options, checked.map(|_| ExitCode::OK)));
+        return Ok(code_or_report(&cli.options, checked.map(|_| ExitCode::OK)));
     }
 
-    if let Some((name, arguments)) = script_commands::selected_command(&matches) {
+    if let Some((name, arguments)) = script_commands::selected_command(matches) {
         let result = script_commands::run(&cli.options, name, arguments);
-        return Ok(usage_error(&cli.options, result));
+        return Ok(code_or_report(&cli.options, result));
     }
 
-    let selected = matches.subcommand().map(|_| Command::from_arg_matches(&matches));
+    let selected = matches.subcommand().map(|_| Command::from_arg_matches(matches));
+    // The name is empty for the REPL, for stdin and for scripts in arangosh's options.
     let name = matches.subcommand_name().unwrap_or_default();
+    // The run consumes the options, and fills in this shared cell.
     let used_seed = cli.options.connection.used_seed();
     let has_seed = cli.options.connection.seed.is_some();
 
     let code = if rewritten.steps.is_empty() {
         dispatch(cli, name, selected.transpose()?)
     } else {
-        run_steps(&repl::pause::enable(cli.options, PausedFailures::None), &rewritten)
+        run_steps(&repl::pause::enable(cli.options, PausedFailures::None), rewritten)
     };
     // `test` reports the seed of each file itself.
     if let Some(seed) = *agencysh_runtime::lock(&used_seed)
@@ -385,7 +393,7 @@ fn run_steps(options: &GlobalOptions, rewritten: &RewrittenArgs) -> ExitCode {
         other => matches!(other, ScriptAction::RunCode(_)),
     };
     if options.profile.is_arangosh() && steps.len() > 1 && steps.iter().all(is_javascript) {
-        return usage_error(options, run::run_together(options, steps, arguments));
+        return code_or_report(options, run::run_together(options, steps, arguments));
     }
 
     let mut test_files = Vec::new();
@@ -402,13 +410,13 @@ fn run_steps(options: &GlobalOptions, rewritten: &RewrittenArgs) -> ExitCode {
                 continue;
             }
         };
-        match usage_error(options, result) {
-            ExitCode::OK => {}
-            failed => return failed,
+        let code = code_or_report(options, result);
+        if code != ExitCode::OK {
+            return code;
         }
     }
 
-    usage_error(
+    code_or_report(
         options,
         run::run_unit_tests(options, &test_files, rewritten.test_filters(), arguments),
     )
@@ -476,7 +484,7 @@ fn dispatch(cli: Cli, name: &str, command: Option<Command>) -> ExitCode {
         None if options.connection.has_arangosh_options => run::run_javascript_from_stdin(&options),
         None => run::run_stdin(&options, &[]),
     };
-    usage_error(&options, result)
+    code_or_report(&options, result)
 }
 
 /// The failures at which a command opens the REPL; `None` if it does not even do so at a breakpoint.
@@ -490,8 +498,8 @@ fn paused_failures(command: &Command) -> Option<PausedFailures> {
     }
 }
 
-/// Reports an invalid option and returns the exit code.
-fn usage_error(options: &GlobalOptions, result: CommandResult) -> ExitCode {
+/// Returns the exit code of a command. If its options were invalid, reports that first.
+fn code_or_report(options: &GlobalOptions, result: CommandResult) -> ExitCode {
     result.unwrap_or_else(|error| {
         options.reporter().usage_error(&error.to_string());
         options.profile.exit_code(ExitCode::USAGE)

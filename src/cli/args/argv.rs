@@ -3,6 +3,15 @@
 //! `FILE` stands for `run FILE` and `-e CODE` for `eval CODE`. Options of arangosh that differ only in name are clap
 //! aliases. This module handles the rest: scripts to run, booleans with a value, and options that only concern V8. As
 //! in arangosh, they may come from a configuration file, and `@NAME@` in their values is an environment variable.
+//!
+//! `rewrite` first reads the options up to the command. One of `ARANGOSH_OPTIONS` is taken out, and recorded either as
+//! a *step*, which is a script to run, or as a *setting*. Settings are translated into our own options only after all
+//! of them are known, because a later value replaces an earlier one. Finally, the options of the configuration files
+//! are added, except for those that the command line overrides. For example:
+//!
+//! ```text
+//! agencysh --console.colors false -e 1   =>   agencysh --color=never eval 1
+//! ```
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ffi::OsStr;
@@ -206,6 +215,7 @@ impl ScriptAction {
     }
 }
 
+/// A command line, divided into the arguments for clap and the options of arangosh that clap does not see.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct RewrittenArgs {
     /// Our own arguments, beginning with the program's name.
@@ -338,6 +348,7 @@ impl RewrittenArgs {
 
     /// Lets the last value of an option count, as in arangosh, if only arangosh's spelling repeats it.
     pub(crate) fn allow_repetition(&self, option: clap::Arg) -> clap::Arg {
+        // Only arangosh's names contain dots.
         let given = self.args.iter().filter(|token| token.names(&option));
         let (aliases, ours): (Vec<_>, Vec<_>) = given.partition(|token| token.option.contains('.'));
         if aliases.is_empty() || ours.len() > 1 || matches!(option.get_action(), clap::ArgAction::Append) {
@@ -370,6 +381,7 @@ impl RewrittenArgs {
             (Some((name, Flag(..) | FixedFlag(..))), None) => {
                 self.record(name, "true")?;
             }
+            // clap gets the token's normalised name, without the doubled dashes.
             _ if token.words[0].as_encoded_bytes().starts_with(b"----") => {
                 self.args.push(token.replaced(&token.option, token.value.as_deref()));
                 return Ok(());
@@ -442,7 +454,7 @@ impl RewrittenArgs {
         }
     }
 
-    /// Takes the command or its short form, and all that follows.
+    /// Takes the command or its short form, and all that follows. `tokens` must not be empty.
     fn add_command(
         &mut self,
         mut tokens: Vec<ArgToken>,
@@ -455,6 +467,7 @@ impl RewrittenArgs {
             tokens.insert(0, ArgToken::new("run"));
         }
 
+        // Our own arguments end before `--`, or after the script of `run`.
         let mut end = tokens.iter().position(|token| token.is("--")).unwrap_or(tokens.len());
         if tokens[0].is("run")
             && let Some(script) = (1..end).find(|index| !tokens[*index].is_option())
@@ -478,6 +491,35 @@ impl RewrittenArgs {
             }
         }
         self.has_arangosh_options = had_arangosh_options;
+        Ok(())
+    }
+
+    /// Inserts options directly after the program's name.
+    fn prepend_options(&mut self, options: Vec<ArgToken>) {
+        self.args.splice(1..1, options);
+    }
+
+    /// Fails if the program's name or a test filter calls for a script that is not among the steps.
+    ///
+    /// This runs before the settings of configuration files are added, so a filter in such a file needs no tests.
+    fn check_steps(&self, typed: &[ArgToken]) -> CommandResult<()> {
+        if let Profile::Arangosh(name @ ("arangoinspect" | "foxx-manager")) = self.profile
+            && self.steps.is_empty()
+            && !typed.iter().any(ArgToken::is_help_option)
+        {
+            return Err(UsageError::Other(format!(
+                "{name} is a link to agencysh, which has found no {name}.conf that names a script to run; \
+                 give that file with -c, or use ArangoDB's own program"
+            )));
+        }
+
+        let runs_tests = self.steps.iter().any(|step| matches!(step, ScriptAction::RunTests(_)));
+        if self.settings.contains_key(TEST_FILTER) && !runs_tests {
+            return Err(UsageError::Needs(
+                "--javascript.unit-test-filter",
+                "--javascript.unit-tests",
+            ));
+        }
         Ok(())
     }
 }
@@ -508,7 +550,9 @@ pub(crate) fn rewrite(tokens: &[ArgToken], command: &clap::Command) -> CommandRe
         if token.is("--version") && profile.is_arangosh() {
             return rewrite(&[&[program], &VERSION_OPTIONS.map(ArgToken::new)[..]].concat(), command);
         }
-        if token.is_option() && !(token.is("-e") && result.steps.is_empty()) {
+        // `-e` looks like an option, but it is the command unless an option has already named a script.
+        let is_eval = token.is("-e") && result.steps.is_empty();
+        if token.is_option() && !is_eval {
             result.add_option(token, &mut config)?;
             continue;
         }
@@ -528,6 +572,7 @@ pub(crate) fn rewrite(tokens: &[ArgToken], command: &clap::Command) -> CommandRe
             .extend(arguments.iter().map(|word| word.to_string_lossy().into_owned()));
     }
 
+    // What remains is the command. If it is named, the defaults of an installed arangosh do not apply.
     let has_command = !rest.is_empty();
     let defaults = match rest.front() {
         Some(first) if is_command(first, command) => &[],
@@ -536,7 +581,7 @@ pub(crate) fn rewrite(tokens: &[ArgToken], command: &clap::Command) -> CommandRe
     if has_command {
         result.add_command(rest.into(), command, &mut config)?;
     }
-    result.args.splice(1..1, result.translated_settings()?);
+    result.prepend_options(result.translated_settings()?);
     result.has_arangosh_options |= !has_command && profile.is_arangosh();
 
     result.expand_aliases(command, &config);
@@ -546,31 +591,12 @@ pub(crate) fn rewrite(tokens: &[ArgToken], command: &clap::Command) -> CommandRe
         result.steps = from_files.steps;
     }
 
-    if let Profile::Arangosh(name @ ("arangoinspect" | "foxx-manager")) = profile
-        && result.steps.is_empty()
-        && !tokens.iter().any(ArgToken::is_help_option)
-    {
-        return Err(UsageError::Other(format!(
-            "{name} is a link to agencysh, which has found no {name}.conf that names a script to run; \
-             give that file with -c, or use ArangoDB's own program"
-        )));
-    }
-
-    let runs_tests = result
-        .steps
-        .iter()
-        .any(|step| matches!(step, ScriptAction::RunTests(_)));
-    if result.settings.contains_key(TEST_FILTER) && !runs_tests {
-        return Err(UsageError::Needs(
-            "--javascript.unit-test-filter",
-            "--javascript.unit-tests",
-        ));
-    }
+    result.check_steps(tokens)?;
 
     result.configured.clone_from(&from_files.args);
     result.settings.extend(from_files.settings);
 
-    result.args.splice(1..1, from_files.args);
+    result.prepend_options(from_files.args);
     if profile.is_arangosh() {
         result.keep_last_endpoint();
     }
@@ -668,11 +694,18 @@ fn configured_options(
         .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
     for (name, value) in defaults.chain(config.read(&known)?) {
         let is_replaced = typed.settings.contains_key(name.as_str()) || is_overridden(&name, &typed.args, command);
-        if !is_replaced && !result.record(&name, &value)? {
+        if is_replaced {
+            continue;
+        }
+
+        let was_recorded = result.record(&name, &value)?;
+        if !was_recorded {
+            // The name is an alias of one of our options, so clap understands it.
             result.args.push(ArgToken::new(format!("--{name}={value}")));
         }
     }
 
+    // Only after the translation can a setting be compared with options that were typed in our own spelling.
     result.args.extend(result.translated_settings()?);
     result.args.retain(|token| match token.option.as_str() {
         // This was `log.file`, to which `--log.output` adds further destinations.

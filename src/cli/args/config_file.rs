@@ -1,4 +1,12 @@
 //! Configuration files of arangod and arangosh, and the placeholders `@NAME@` in their options.
+//!
+//! A section is the prefix of the names in it that have no dot, so this file sets `server.endpoint`:
+//!
+//! ```text
+//! @include common.conf
+//! [server]
+//! endpoint = tcp://@HOST@:8529
+//! ```
 
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
@@ -19,6 +27,7 @@ pub(crate) struct ConfigFiles {
     /// Whether each `FILE` is followed by `FILE.local`, if that exists. An option there replaces the earlier values.
     pub(crate) reads_local: bool,
     definitions: BTreeMap<String, String>,
+    /// `enterprise` or `community`. It is only determined if a section asks for it.
     edition: OnceCell<&'static str>,
 }
 
@@ -73,7 +82,8 @@ impl ConfigFiles {
         Ok(options)
     }
 
-    /// Appends the options from a file and from the files that it includes.
+    /// Appends the options from a file and from the files that it includes. `depth` is the number of `@include` lines
+    /// that have led to this file.
     fn read_file(
         &self,
         path: &Path,
@@ -89,6 +99,7 @@ impl ConfigFiles {
             error,
         })?;
 
+        // The section is empty until the first heading.
         let mut section = "";
         let mut is_other_edition = false;
         for (number, line) in (1..).zip(text.trim_start_matches(BYTE_ORDER_MARK).lines()) {
@@ -144,6 +155,7 @@ impl ConfigFiles {
             let known = after
                 .split_once('@')
                 .and_then(|(name, rest)| Some((self.value_of(name)?, rest)));
+            // An `@` that opens no known placeholder is plain text, and the next one may still open one.
             let (value, rest) = known.unwrap_or_else(|| ("@".to_owned(), after));
             expanded.extend([before, &value]);
             text = rest;

@@ -1,4 +1,11 @@
 //! Options that select the servers and the credentials for them.
+//!
+//! The selected servers are the *target*. They either run already (`--endpoint`, `--topology`), or are our *own*, which
+//! this process starts (`--embedded`, `--simulated`, `--processes`, `--arangod`). An option takes precedence over
+//! `AGENCYSH_ENDPOINT`, and that over `AGENCYSH_TOPOLOGY`. These two variables are read here and not by clap, so the
+//! fields `endpoint` and `topology` only hold what an option has given.
+//!
+//! The seed is here too, because scripts share it with a simulated target.
 
 use std::io::{BufRead, BufReader, IsTerminal, Write};
 use std::path::PathBuf;
@@ -8,6 +15,7 @@ use std::time::Duration;
 use agencysh_client::http::{Endpoint, TlsOptions};
 use agencysh_cluster::{BackendKind, LaunchOptions, Topology};
 use agencysh_control::{long_random_seed, random_seed};
+use agencysh_logging::secrets::mask_endpoint;
 use agencysh_natives::ParentTarget;
 use agencysh_natives::with_causes;
 use agencysh_runtime::lock;
@@ -165,12 +173,15 @@ pub(crate) struct TargetSummary {
 }
 
 impl ConnectionArgs {
-    /// Drops the values of environment variables that contradict an option on the command line.
+    /// Drops the values of environment variables that contradict an option on the command line, and records a
+    /// routing option for `reject_routing`.
     pub(crate) fn prefer_command_line(&mut self, matches: &ArgMatches) {
         let is_given = |id: &str| matches.value_source(id) == Some(ValueSource::CommandLine);
         let has_token = is_given("jwt_secret_file") || is_given("jwt_token");
         let has_user = is_given("username") || is_given("password") || is_given("password_file");
 
+        // Credentials of different kinds exclude each other. But a variable may complete an option of its own kind,
+        // as AGENCYSH_PASSWORD_FILE does for --username.
         if has_token || has_user {
             if !is_given("jwt_secret_file") {
                 self.jwt_secret_file = None;
@@ -320,11 +331,13 @@ impl ConnectionArgs {
         self.own_servers().map(|(backend, _)| backend)
     }
 
+    /// The backend and size from --processes, --embedded or --simulated. `target_of_options` reports a conflict.
     fn own_servers(&self) -> Option<(BackendKind, ClusterSize)> {
         match (self.processes, self.embedded, self.simulated) {
             (Some(size), _, _) => Some((BackendKind::Processes, size)),
             (_, Some(size), _) => Some((BackendKind::Embedded, size)),
-            (_, _, size) => Some((BackendKind::Simulated, size?)),
+            (_, _, Some(size)) => Some((BackendKind::Simulated, size)),
+            (None, None, None) => None,
         }
     }
 
@@ -378,7 +391,7 @@ impl ConnectionArgs {
     /// Members of `env::options()` that describe the connection; no secrets.
     pub(crate) fn to_json(&self) -> serde_json::Value {
         serde_json::json!({
-            "endpoint": self.endpoint.iter().map(|url| without_credentials(url, true)).collect::<Vec<_>>(),
+            "endpoint": self.endpoint.iter().map(|url| mask_endpoint(url)).collect::<Vec<_>>(),
             "topology": self.topology,
             "embedded": self.embedded.map(servers_json),
             "simulated": self.simulated.map(servers_json),
@@ -424,6 +437,7 @@ impl ConnectionArgs {
         Ok(target)
     }
 
+    /// Selects the target by the precedence that the module describes. Fails if several options select one.
     fn target_of_options(&self) -> CommandResult<Option<Target>> {
         let selections = [
             ("--endpoint", !self.endpoint.is_empty()),
@@ -533,7 +547,7 @@ impl ConnectionArgs {
             }
             Target::Running { .. } => {
                 let given = self.endpoints().and_then(|(_, all)| all.into_iter().next());
-                summary.endpoint = given.map(|endpoint| without_credentials(endpoint.trim(), true));
+                summary.endpoint = given.map(|endpoint| mask_endpoint(endpoint.trim()));
                 summary.exists = true;
             }
             _ => {}
@@ -559,6 +573,7 @@ impl ConnectionArgs {
         self.endpoints_target(":target", &[url.to_owned()])
     }
 
+    /// The servers at `endpoints`, or no servers for the endpoint `none`. Errors name `option` as their source.
     fn endpoints_target(&self, option: &str, endpoints: &[String]) -> CommandResult<Target> {
         if endpoints.iter().all(|endpoint| endpoint == "none") {
             return Ok(Target::None);
@@ -597,20 +612,7 @@ impl ConnectionArgs {
             None if assumes_root => Some("root".to_owned()),
             given => given.clone(),
         };
-        let password = match (&username, &self.password_file) {
-            (Some(_), Some(file)) => {
-                let text = std::fs::read_to_string(file)
-                    .map_err(|error| UsageError::option("--password-file", format!("'{}': {error}", file.display())))?;
-                Some(text.trim_end_matches(['\r', '\n']).to_owned())
-            }
-            (None, Some(_)) if self.jwt_token.is_none() => {
-                return Err(UsageError::Needs("--password-file", "--username"));
-            }
-            (Some(name), None) if self.password.is_none() => {
-                self.typed_password.get_or_init(|| read_password(name)).clone()
-            }
-            _ => self.password.clone(),
-        };
+        let password = self.obtain_password(username.as_deref())?;
 
         let settings = HostSettings {
             username,
@@ -638,6 +640,23 @@ impl ConnectionArgs {
             SettingsError::ClientCert(source) => UsageError::option("--client-cert", with_causes(source)),
             _ => UsageError::option("--ca-file", with_causes(&error)),
         })
+    }
+
+    /// Takes the password from --password-file or --server.password, or else asks the terminal for it. The answer is
+    /// kept, because a run may select its target several times.
+    fn obtain_password(&self, username: Option<&str>) -> CommandResult<Option<String>> {
+        match (username, &self.password_file) {
+            (Some(_), Some(file)) => {
+                let text = std::fs::read_to_string(file)
+                    .map_err(|error| UsageError::option("--password-file", format!("'{}': {error}", file.display())))?;
+                Ok(Some(text.trim_end_matches(['\r', '\n']).to_owned()))
+            }
+            (None, Some(_)) if self.jwt_token.is_none() => Err(UsageError::Needs("--password-file", "--username")),
+            (Some(name), None) if self.password.is_none() => {
+                Ok(self.typed_password.get_or_init(|| read_password(name)).clone())
+            }
+            _ => Ok(self.password.clone()),
+        }
     }
 }
 
@@ -678,7 +697,9 @@ fn read_password(user: &str) -> Option<String> {
 
     // Restore the echo even if reading has failed.
     let restored = tcsetattr(&terminal, SetArg::TCSAFLUSH, &settings);
-    read.ok().and(restored.ok())?;
+    if read.is_err() || restored.is_err() {
+        return None;
+    }
     Some(line.trim_end_matches(['\r', '\n']).to_owned())
 }
 
@@ -704,6 +725,7 @@ pub(crate) struct ClusterSize {
 }
 
 impl ClusterSize {
+    /// Returns whether there are servers besides the agents.
     fn has_members(self) -> bool {
         self.dbservers + self.coordinators > 0
     }
@@ -731,9 +753,11 @@ fn parse_servers(text: &str) -> Result<ClusterSize, ClusterSizeError> {
 
     let mut seen = Vec::new();
     for (index, part) in text.split(',').enumerate() {
-        let (role, number) = match part.split_once('=') {
-            Some((role, number)) => (role.trim(), number),
-            None => (roles.get(index).copied().unwrap_or_default(), part),
+        // A number without a name has the role of its position.
+        let (role, number) = match (part.split_once('='), roles.get(index)) {
+            (Some((role, number)), _) => (role.trim(), number),
+            (None, Some(role)) => (*role, part),
+            (None, None) => return Err(ClusterSizeError::UnknownRole(part.to_owned())),
         };
         let count = match role {
             "agents" => &mut servers.agents,

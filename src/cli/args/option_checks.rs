@@ -1,4 +1,8 @@
 //! Refuses shared options that a command takes, but that would be ignored or violated.
+//!
+//! These checks run after clap has parsed the command line. They keep a user from relying on an option that has no
+//! effect: in `agencysh fix.rhai --read-only`, for example, the option would only be an argument of the script. An
+//! option is *typed* if it comes from the command line itself, and not from a variable or a configuration file.
 
 use std::path::{Path, PathBuf};
 
@@ -24,8 +28,13 @@ pub(crate) fn check_restrictions(
     };
     for option in program.get_arguments().filter(is_broken) {
         let id = option.get_id().as_str();
+        let is_switched_off = matches!(matches.try_get_one::<bool>(id), Ok(Some(false)));
+        if is_switched_off {
+            continue;
+        }
+
+        // The options of configuration files reach clap as part of the command line.
         let source = match (matches.value_source(id), option.get_env()) {
-            _ if matches!(matches.try_get_one::<bool>(id), Ok(Some(false))) => continue,
             (Some(ValueSource::EnvVariable), Some(variable)) => variable.display().to_string(),
             (Some(ValueSource::CommandLine), _) => option.to_string(),
             _ => continue,
@@ -49,6 +58,7 @@ pub(crate) fn target_option(
         let mut options = program.get_arguments().filter(|option| option.get_long() == Some(name));
         options.any(|option| {
             let id = option.get_id().as_str();
+            // `--endpoint none` selects no servers.
             let is_none = id == "endpoint" && matches.get_raw(id).into_iter().flatten().all(|value| value == "none");
             matches.value_source(id) == Some(ValueSource::CommandLine) && !rewritten.is_configured(option) && !is_none
         })
@@ -57,14 +67,14 @@ pub(crate) fn target_option(
 
     // The REPL can use the secret for another target.
     let is_repl = command.path.is_empty() && rewritten.steps.is_empty() && output::is_interactive();
-    let without_secret = if command.path == ["test"] {
+    let ignoring_secret = if command.path == ["test"] {
         &own_servers[..]
     } else {
         &["embedded", "simulated"]
     };
     if !is_repl
         && is_typed(&"jwt-secret-file")
-        && let Some(name) = without_secret.iter().copied().find(is_typed)
+        && let Some(name) = ignoring_secret.iter().copied().find(is_typed)
     {
         return Err(UsageError::Other(format!(
             "--jwt-secret-file has no effect on the servers of --{name}; set jwt_secret_file in [cluster] of \
@@ -91,11 +101,14 @@ pub(crate) fn check_script_arguments(
         _ => return Ok(()),
     };
 
-    let count = matches.get_raw("arguments").map_or(0, Iterator::count);
     // A script's `-c` or `--log` may take no value, unlike ours. So each word counts by itself.
     let words = words(tokens);
+
+    // The arguments of the script are the last words of the command line.
+    let argument_count = matches.get_raw("arguments").map_or(0, Iterator::count);
+    let first_argument = words.len().saturating_sub(argument_count);
     let before_separator = words.iter().take_while(|word| *word != "--");
-    for word in before_separator.skip(words.len().saturating_sub(count)) {
+    for word in before_separator.skip(first_argument) {
         let name = ArgToken::new(word).option;
         if let Some(value) = protective_value(program, &name) {
             return Err(UsageError::Other(format!(
@@ -119,8 +132,11 @@ fn protective_value(program: &Command, name: &str) -> Option<String> {
         .declared_in(program)
         .filter(|option| is_protective(option))?;
 
+    // An option of arangosh such as `--javascript.allow-port-testing` protects by being false.
+    if flag.is_some() {
+        return Some(" false".to_owned());
+    }
     Some(match option.get_value_names() {
-        _ if flag.is_some() => " false".to_owned(),
         Some([value]) if takes_next_word(option) => format!(" {value}"),
         _ => String::new(),
     })

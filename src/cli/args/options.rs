@@ -1,4 +1,9 @@
 //! Options of all commands, and the host they configure.
+//!
+//! Hosts are configured in layers. `builder` has the permissions, limits and module directories, and `host_builder`
+//! adds the target, the deadline and the output. On top of these, `script_host` is for a user's script, which gets an
+//! emulated cluster by default. `command_host` is for our commands that insist on a selected agency, and
+//! `offline_host` for those that need none.
 
 use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
@@ -94,15 +99,14 @@ impl GlobalOptions {
     /// Makes a host refuse a dump if an option has selected servers, which would be ignored.
     pub(crate) fn exclude_dumps(&self, host: &Host) {
         if let Some(option) = self.target_option {
+            // If the host already knows an option, that one stays.
             let _ = host.run_native(|run| Ok(run.extension::<agencysh_natives::TargetOption>().0.set(option)));
         }
     }
 
     /// Adds what clap does not derive: `--json`, the precedence of options, and the defaults of arangosh.
     pub(crate) fn complete(&mut self, matches: &ArgMatches, rewritten: &RewrittenArgs) {
-        // The later one of `--json` and `--format` counts.
-        let is_typed = matches.value_source("format") == Some(clap::parser::ValueSource::CommandLine);
-        if self.json && !(is_typed && matches.index_of("format") > matches.index_of("json")) {
+        if self.json && !is_format_after_json(matches) {
             self.format = OutputFormat::Json;
         }
         self.module_path.extend(rewritten.module_folders());
@@ -257,12 +261,13 @@ impl GlobalOptions {
 
     /// A builder with all options except target, deadline and output.
     pub(crate) fn builder(&self) -> CommandResult<HostBuilder> {
+        let (compresses_responses, request_threshold) = self.compression;
         let mut builder = Host::builder()
             .permissions(self.permissions()?.into())
             .limits(self.restrictions.limits())
             .options(self.to_json())
             .force_json(self.connection.force_json)
-            .compression(self.compression.0, self.compression.1)
+            .compression(compresses_responses, request_threshold)
             .tls(self.connection.tls_options())
             .operation_timeout(self.connection.timeout);
         builder.javascript_files.clone_from(&self.javascript_files);
@@ -319,6 +324,17 @@ impl GlobalOptions {
     }
 }
 
+/// Returns whether `--format` follows `--json` on the command line. The later one counts.
+fn is_format_after_json(matches: &ArgMatches) -> bool {
+    let (Some(format), Some(json)) = (matches.index_of("format"), matches.index_of("json")) else {
+        return false;
+    };
+    // clap also gives an index to a default and to the value of a variable.
+    let is_typed = matches.value_source("format") == Some(clap::parser::ValueSource::CommandLine);
+    is_typed && format > json
+}
+
+/// Builds a host, whose scripts can pause if the builder has debugging enabled.
 pub(crate) fn build(builder: HostBuilder) -> CommandResult<Host> {
     let host = builder.build().map_err(|error| UsageError::option("target", error))?;
     host.enable_pauses(Default::default());

@@ -1,4 +1,7 @@
 //! The language and the defaults that the name of the program selects.
+//!
+//! Through a link called `arangosh`, agencysh stands in for that program. Its callers then expect arangosh's
+//! configuration files, exit codes and wording of exceptions, which `Profile` supplies.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -83,6 +86,7 @@ impl Profile {
             Some(folder) if folder != Path::new("") => Some(folder.to_owned()),
             _ => std::env::split_paths(&search_path).find(|folder| folder.join(name).is_file()),
         };
+        // The first directory that has the file wins. The empty path is the working directory.
         let folders = [
             Some("etc/relative".into()),
             bin.map(|bin| bin.join("../etc/arangodb3")),
@@ -109,8 +113,10 @@ impl Profile {
 
     /// Returns the code for a command line that cannot be parsed.
     pub(crate) fn usage_code(self, kind: ErrorKind) -> ExitCode {
+        if !self.is_arangosh() {
+            return ExitCode::USAGE;
+        }
         match kind {
-            _ if !self.is_arangosh() => ExitCode::USAGE,
             ErrorKind::UnknownArgument => ARANGOSH_UNKNOWN_OPTION,
             ErrorKind::Io => ARANGOSH_UNREADABLE_CONFIG,
             _ => ARANGOSH_INVALID_VALUE,

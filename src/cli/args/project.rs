@@ -1,4 +1,8 @@
 //! `agencysh.toml`: sets the module directories and the cluster for the scripts in a directory and below.
+//!
+//! The files are applied from the root down to the directory of a script, so the nearest one wins. Since they are
+//! found without the user naming them, they are not fully trusted: `check_trusted` skips a file that someone else may
+//! have planted, and `resolve_permitted` keeps a file from getting around `--fs-root`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, ErrorKind};
@@ -51,6 +55,7 @@ pub(crate) struct ModuleSettings {
     working_dir: Option<PathBuf>,
 }
 
+/// The contents of one file. Values keep their spans so that an error can name the line.
 #[derive(Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 struct ProjectKeys {
@@ -60,9 +65,11 @@ struct ProjectKeys {
     cluster: Option<Spanned<BTreeMap<String, Spanned<Value>>>>,
 }
 
+/// One file that has been read but not yet parsed.
 struct ProjectFile<'a> {
     /// Its canonical directory.
     folder: &'a Path,
+    /// Its path as messages show it.
     name: PathBuf,
     text: String,
     restrictions: &'a NativeContext,
@@ -150,7 +157,9 @@ impl<'a> ProjectFile<'a> {
             restrictions,
         };
 
-        let real = file.confined(path, 0..0)?;
+        // The file itself may be a link that leads out of its tree, so it is checked before its text is read.
+        let start_of_file = 0..0;
+        let real = file.resolve_permitted(path, start_of_file)?;
         file.text = read_script(&real).map_err(UsageError::of)?;
         Ok(file)
     }
@@ -188,13 +197,13 @@ impl<'a> ProjectFile<'a> {
             return Err(self.error(folder.span(), &problem));
         }
 
-        let real = self.confined(&path, folder.span())?;
+        let real = self.resolve_permitted(&path, folder.span())?;
         Ok(shortest_path(&real))
     }
 
     /// Returns the canonical path, or an error at `span`. Scripts may read all module directories, so an untrusted
     /// project file must not name a directory that is outside its own tree and forbidden by --fs-root.
-    fn confined(&self, path: &Path, span: Range<usize>) -> CommandResult<PathBuf> {
+    fn resolve_permitted(&self, path: &Path, span: Range<usize>) -> CommandResult<PathBuf> {
         let real = path.canonicalize();
         let real = real.map_err(|error| self.error(span.clone(), &error.to_string()))?;
         if !real.starts_with(self.folder) {
@@ -240,6 +249,7 @@ impl<'a> ProjectFile<'a> {
         }
     }
 
+    /// Returns the error `FILE:LINE: problem` for a range of bytes in the file.
     fn error(&self, span: Range<usize>, problem: &str) -> UsageError {
         let line = self.text.bytes().take(span.start).filter(|byte| *byte == b'\n').count() + 1;
         let message = format!("{}:{line}: {problem}", self.name.display());

@@ -13,7 +13,7 @@ pub(crate) enum SecondsError {
 
 /// Parses a positive number of seconds.
 pub(crate) fn parse_seconds(text: &str) -> Result<Duration, SecondsError> {
-    let seconds: f64 = text.trim().parse().unwrap_or_default();
+    let seconds: f64 = text.trim().parse().map_err(|_| SecondsError::NotPositive)?;
     match Duration::try_from_secs_f64(seconds) {
         Ok(duration) if !duration.is_zero() => Ok(duration),
         Err(_) if seconds > 0.0 => Err(SecondsError::TooMany(seconds)),

@@ -25,6 +25,8 @@ pub(crate) fn print_masked(error: &clap::Error) -> std::io::Result<()> {
     Ok(())
 }
 
+/// Returns the words after the program's name, with their secrets masked. `--option=value` becomes two words if its
+/// value has to be changed.
 fn mask(tokens: &[ArgToken]) -> Vec<String> {
     let mut definitions = ConfigFiles::default();
     for token in tokens.iter().filter(|token| token.option == DEFINE) {
@@ -35,16 +37,15 @@ fn mask(tokens: &[ArgToken]) -> Vec<String> {
     let mut masked: Vec<String> = Vec::new();
     for word in tokens.iter().skip(1).flat_map(|token| &token.words) {
         let before = ArgToken::new(masked.last().map_or("", String::as_str));
+        // The option whose value this word may be. It is empty if the word before is no option or has its own value.
         let owner = if before.value.is_none() {
             before.option.as_str()
         } else {
             ""
         };
-        if let ArgToken {
-            option,
-            value: Some(value),
-            ..
-        } = ArgToken::new(word)
+        // A password may itself look like `--option=value`, and is then masked as a whole.
+        let ArgToken { option, value, .. } = ArgToken::new(word);
+        if let Some(value) = value
             && !is_secret_option(owner)
             && let shown = masked_value(&option, &value, &definitions)
             && shown != value
@@ -57,6 +58,7 @@ fn mask(tokens: &[ArgToken]) -> Vec<String> {
     masked
 }
 
+/// Returns what may be shown of the value of `option`. For a word that belongs to no option, `option` is empty.
 fn masked_value(option: &str, value: &str, definitions: &ConfigFiles) -> String {
     let is_endpoint = ENDPOINT_OPTIONS.contains(&option);
     if is_secret_option(option) {

@@ -3,6 +3,13 @@
 //! A command declares them with `#[command(add = …)]`, so that clap refuses the others. They may also appear before the
 //! command, and are then moved behind it. Environment variables and configuration files serve many commands, so a
 //! command skips the settings that do not concern it.
+//!
+//! The file begins with sets of option names, from which the declarations (`SharedOptions`) are composed. Then
+//! `SelectedCommand` finds the command in a command line and does the moving:
+//!
+//! ```text
+//! agencysh --insecure shard --json move s1   =>   agencysh shard move --insecure --json s1
+//! ```
 
 use std::collections::VecDeque;
 
@@ -87,6 +94,7 @@ pub(crate) struct SharedOptions {
 
 impl CommandExt for SharedOptions {}
 
+// The declarations. In each, the first list has the options that the help shows, and the second the rare ones.
 pub(crate) const NONE: SharedOptions = SharedOptions::new(&[], &[]);
 pub(crate) const WRITES_FILES: SharedOptions = NONE.breaking(&["fs-root"]);
 
@@ -155,6 +163,7 @@ impl SharedOptions {
         }
     }
 
+    /// Declares the restrictions that the command would break, as `fmt` does `--fs-root` by writing files.
     const fn breaking(self, unenforceable: OptionSet) -> Self {
         Self { unenforceable, ..self }
     }
@@ -248,6 +257,8 @@ impl SelectedCommand {
         let mut path = Vec::new();
         let mut options = Vec::new();
 
+        // Descend to the innermost command, and set aside the shared options on the way. Unknown options and those
+        // without their value stay where they are, for clap to handle.
         while command.has_subcommands()
             && let Some(mut token) = rest.front().cloned()
         {
@@ -285,8 +296,10 @@ impl SelectedCommand {
         let is_help = has_help_option || has_help_command;
         let is_incomplete = command.is_subcommand_required_set();
         // `arangod` refuses all options before its name with a message of its own.
-        let has_options = !is_incomplete && !is_help && path != ["arangod"];
+        let checks_options = !is_incomplete && !is_help && path != ["arangod"];
 
+        // An option that moves behind the command is checked against the command's declaration. One that stays before
+        // it is parsed by the program, which accepts all shared options.
         let mut moved = Vec::new();
         for LeadingOption { option, token, depth } in &options {
             let recurs_after_command = *depth < path.len() && rest.iter().any(|other| other.names(option));
@@ -295,21 +308,25 @@ impl SelectedCommand {
                 .any(|other| other.option == *option && other.depth > *depth);
             let is_repeated = recurs_after_command || recurs_within_command;
             let is_list = matches!(option.get_action(), clap::ArgAction::Append);
-            if is_repeated && is_list && has_options && !rewritten.is_configured(option) {
+            if is_repeated && is_list && checks_options && !rewritten.is_configured(option) {
                 let name = option.get_long().unwrap_or_default();
                 return Err(format!(
                     "--{name} appears both before and after the command; give all its values in one place"
                 ));
             }
 
-            // An option before the command is a default for the same one behind it.
             let stays = if shared.takes(option) {
+                // An option before the command is a default for the same one behind it.
                 is_repeated
             } else {
+                // A typed option moves so that clap refuses it, but a configuration file serves other commands too.
                 rewritten.is_configured(option)
             };
-            let place = if has_options && !stays { &mut moved } else { &mut args };
-            place.push(token.clone());
+            if checks_options && !stays {
+                moved.push(token.clone());
+            } else {
+                args.push(token.clone());
+            }
         }
 
         args.extend(path.iter().map(ArgToken::new).chain(moved).chain(rest));

@@ -129,6 +129,7 @@ pub(crate) fn words<'a>(tokens: impl IntoIterator<Item = &'a ArgToken>) -> Vec<O
     tokens.into_iter().flat_map(|token| token.words.clone()).collect()
 }
 
+/// Returns whether the value of an option may be a word of its own. That of `--embedded=3`, for example, may not.
 pub(crate) fn takes_next_word(option: &Arg) -> bool {
     option.get_action().takes_values() && !option.is_require_equals_set()
 }

@@ -67,6 +67,9 @@ fn with_script_types(text: &str) -> String {
 
 /// Returns a signature for each number of arguments. Optional parameters have the type `Option<T>`, and results have
 /// the type `EngineResult<T>`.
+///
+/// For example, `fn f(n: Option<INT>) -> EngineResult<Map>;` becomes `fn f() -> map;` and `fn f(n: int) -> map;`. This
+/// relies on the optional parameters being the last ones.
 fn signatures(line: &str) -> String {
     let (start, rest) = line.split_once('(').unwrap_or((line, ""));
     let (parameters, result) = rest.rsplit_once(") -> ").unwrap_or((rest, ""));

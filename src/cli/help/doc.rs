@@ -40,7 +40,7 @@ pub(crate) fn print(name: Option<&str>, list_command: &str) -> ExitCode {
 
     let name = name.unwrap_or_default();
     let fallback_hint = format!("`{list_command}` lists all names");
-    unknown(
+    report_unknown(
         &format!("unknown name '{name}'"),
         nearest_name(name).as_deref(),
         fallback_hint,
@@ -48,7 +48,7 @@ pub(crate) fn print(name: Option<&str>, list_command: &str) -> ExitCode {
 }
 
 /// Reports an unknown name, and suggests the closest one or else how to list all names.
-fn unknown(problem: &str, near: Option<&str>, fallback_hint: String) -> ExitCode {
+fn report_unknown(problem: &str, near: Option<&str>, fallback_hint: String) -> ExitCode {
     let hint = near.map_or(fallback_hint, |near| format!("did you mean '{near}'?"));
     output::eprintln(&format!("{problem}; {hint}"));
     ExitCode::FAILED
@@ -67,7 +67,7 @@ pub(crate) fn print_source(name: &str) -> ExitCode {
         .chain(stdlib::public_module_names())
         .collect();
     let problem = format!("the standard library has no script '{name}'");
-    unknown(
+    report_unknown(
         &problem,
         nearest(name, &known),
         format!("expected one of {}", known.join(", ")),
@@ -126,7 +126,10 @@ pub(crate) fn namespaces() -> &'static [&'static str] {
     &NAMES
 }
 
-/// The reference of a name; `None` if it is unknown.
+/// The reference of a name, or the overview without one; `None` if the name is unknown.
+///
+/// A name may have several meanings, of which the first wins: a page such as `array`, a finding of `doctor`, a group
+/// of functions, one of Rhai's functions, one of ours, and finally a name of arangosh that has no counterpart.
 pub(crate) fn text(name: Option<&str>) -> Option<String> {
     let docs = functions();
     let Some(name) = name.map(str::trim).filter(|name| !name.is_empty()) else {
@@ -142,37 +145,43 @@ pub(crate) fn text(name: Option<&str>) -> Option<String> {
     }
 
     let all = docs.iter().chain(language_reference());
-    let members: Vec<&NativeDoc> = all.clone().filter(|doc| is_member(doc, name)).collect();
+    let members: Vec<&NativeDoc> = all.filter(|doc| is_member(doc, name)).collect();
     if !members.is_empty() {
         return Some(summaries(&members) + properties(name).as_str());
     }
 
-    // The bare name of one of Rhai's functions also finds the built-in functions of the same name.
-    let called = name.trim_end_matches("()");
-    let matching: Vec<&NativeDoc> = if language_reference().iter().any(|doc| doc.name == called) {
-        all.filter(|doc| doc.name == called).collect()
-    } else {
-        language_reference()
-            .iter()
-            .filter(|doc| doc.full_name() == called)
-            .collect()
-    };
-    match matching.as_slice() {
-        [] => {}
-        [doc] => return Some(details(doc)),
-        several => return Some(summaries(several)),
-    }
+    describe_matches(&language_matches(name))
+        .or_else(|| describe_matches(&reference::find(docs, name)))
+        .or_else(|| unmapped_name_text(name))
+}
 
-    match reference::find(docs, name).as_slice() {
-        [] => arangosh_names::find_unmapped_name(name).map(|replacement| match replacement {
-            UnmappedName::Alternative(way) => format!("{name} in arangosh: {way}\n"),
-            UnmappedName::NotProvided(reason) => {
-                format!("{name} in arangosh is not provided: {reason}\n")
-            }
-        }),
+/// Finds Rhai's own functions by name. A bare name also finds the built-in functions of the same name.
+fn language_matches(name: &str) -> Vec<&'static NativeDoc> {
+    let name = name.trim_end_matches("()");
+    let language = language_reference();
+    if language.iter().any(|doc| doc.name == name) {
+        let all = functions().iter().chain(language);
+        all.filter(|doc| doc.name == name).collect()
+    } else {
+        language.iter().filter(|doc| doc.full_name() == name).collect()
+    }
+}
+
+/// Shows a single function in full, and several as a list to choose from.
+fn describe_matches(docs: &[&NativeDoc]) -> Option<String> {
+    match docs {
+        [] => None,
         [doc] => Some(details(doc)),
         several => Some(summaries(several)),
     }
+}
+
+/// Explains a name of arangosh that no function replaces.
+fn unmapped_name_text(name: &str) -> Option<String> {
+    Some(match arangosh_names::find_unmapped_name(name)? {
+        UnmappedName::Alternative(way) => format!("{name} in arangosh: {way}\n"),
+        UnmappedName::NotProvided(reason) => format!("{name} in arangosh is not provided: {reason}\n"),
+    })
 }
 
 /// Returns whether a function belongs to the namespace, the module or the type of handles that is called `name`.
@@ -206,6 +215,7 @@ fn properties(name: &str) -> String {
 
 /// Shows the common functions of `array`, `map` or `string`, each as an example with its value.
 pub(crate) fn common_functions(name: &str) -> Option<String> {
+    // Blank lines separate the pages of this file, and each begins with `NAME: `.
     let mut pages = include_str!("common_functions.txt").trim_end().split("\n\n");
     let page = pages.find_map(|page| page.strip_prefix(name)?.strip_prefix(": "))?;
     Some(format!(
@@ -243,6 +253,7 @@ fn overview<'a>(docs: impl Iterator<Item = &'a NativeDoc>) -> String {
     text
 }
 
+/// The sort key of a namespace in the overview. Those outside `CORE` share a rank, so that their names decide.
 fn rank(namespace: &str) -> usize {
     if namespace == LANGUAGE_NAMESPACE {
         return usize::MAX;

@@ -54,6 +54,7 @@ pub(crate) fn add_pages(program: Command) -> Command {
     let page = |command: &Command, path: &str, shared| command_page(command, path, shared, &options);
 
     let overview = overview(&program);
+    // A topic is a hidden command, so that clap's `help NAME` finds it.
     let topics = TOPICS.map(|topic| {
         Command::new(topic.name)
             .hide(true)
@@ -74,6 +75,7 @@ pub(crate) fn add_repl_page(command: Command) -> Command {
 }
 
 /// Replaces the help of a command and its subcommands. `page` gets each command with its path, such as `shard move`.
+/// `parent` is the path of the command above, which is empty at the top level.
 fn with_page(
     command: Command,
     parent: &str,
@@ -150,6 +152,7 @@ fn command_page(command: &Command, path: &str, shared: SharedOptions, options: &
 /// The text of `agencysh help TOPIC`.
 fn topic_page(topic: &Topic, shared: &[Arg]) -> StyledStr {
     let options = shared.iter().filter(|option| topic.has(option));
+    // Unlike the page of a command, a topic shows the aliases.
     let options = options.map(|option| {
         let aliases = option
             .get_all_aliases()

@@ -155,6 +155,7 @@ pub(crate) fn wrap(text: &str, indent: usize, columns: usize) -> Vec<String> {
     let mut line = text[..text.len() - words.len()].to_owned();
     let mut has_word = false;
 
+    // `rest` is the text from the current word on, and `unit` the part of it that has to fit on the line.
     let mut rest = words;
     for word in words.split(' ') {
         // A command that does not fit begins a new line, so that it can be pasted.
@@ -163,7 +164,7 @@ pub(crate) fn wrap(text: &str, indent: usize, columns: usize) -> Vec<String> {
         } else {
             word
         };
-        rest = rest.get(word.len() + 1..).unwrap_or_default();
+        rest = rest.get(word.len() + " ".len()..).unwrap_or_default();
 
         if has_word && line.chars().count() + 1 + unit.chars().count() > columns {
             lines.push(std::mem::replace(&mut line, " ".repeat(indent)));

@@ -1,4 +1,7 @@
 //! `replay`: applies the raft log in a dump again.
+//!
+//! The result has to equal the tree that the same agent has recorded in the dump. A follower's tree may lag behind its
+//! log, and is then compared with a replay that ends at the index of that tree.
 
 use std::path::PathBuf;
 

@@ -1,4 +1,8 @@
 //! Commands such as `get` and `set`: scripts of the standard library that declare their own options.
+//!
+//! Such a script has two functions. `command` returns the declaration of its options, from which the clap command is
+//! built. `main` gets their values as a map, and its result is the exit code. The commands that are written in Rust
+//! share `run_in_host` and `report` with these.
 
 use agencysh_natives::command_line::CommandLine;
 use clap::{ArgMatches, Command};
@@ -36,13 +40,13 @@ pub(crate) fn selected_command(matches: &ArgMatches) -> Option<(&str, &ArgMatche
         .filter(|(name, _)| stdlib::command_source(name).is_some())
 }
 
-/// The command line that the script's function `command` declares.
+/// The command line that the script's function `command` declares. `name` must be one of `stdlib::command_names`.
 fn declaration(name: &str) -> CommandLine {
     const VALID: &str = "the commands of the standard library declare their options";
 
     let text = stdlib::command_source(name).unwrap_or_default();
     let mut engine = Engine::new_raw();
-    // The host's engine accepts deeper expressions than a new one.
+    // The host's engine accepts deeper expressions than a new one. A depth of 0 is no limit.
     engine.set_max_expr_depths(0, 0);
     let ast = engine.compile(text).expect(VALID);
 
@@ -65,7 +69,7 @@ pub(crate) fn run_in_host(
     name: &str,
     command: impl FnOnce(&Host) -> Result<ExitCode, HostError>,
 ) -> CommandResult {
-    // Commands that read a dump need no agency.
+    // Commands that read a dump need no agency. So an error in selecting one is kept until the command asks for it.
     let (host, missing) = match options.command_host(name) {
         Ok(host) => (host, None),
         Err(missing) => (options.offline_host()?, Some(missing)),
@@ -117,10 +121,14 @@ fn call(host: &Host, name: &str, arguments: Map) -> Result<ExitCode, HostError> 
 /// Reports the error of a command, and returns the exit code.
 pub(crate) fn report(reporter: &Reporter, error: &HostError) -> ExitCode {
     let exit_code = ExitCode::of_error(error);
+    if error.is_reported_by_script() {
+        return exit_code;
+    }
+
     match crate::host::script_error(error) {
-        _ if error.is_reported_by_script() => {}
         Some(error) if is_script_bug(error) => reporter.command_error(error),
         Some(error) => {
+            // The user has not written the script, so a position in it would not help.
             let mut error = error.clone();
             error.location = None;
             error.trace.clear();

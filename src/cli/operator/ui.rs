@@ -50,7 +50,9 @@ pub(crate) fn run(options: &GlobalOptions, args: &UiArgs) -> CommandResult {
     Ok(shown.unwrap_or_else(|(problem, code)| options.fail(&problem, code)))
 }
 
+/// Reads the agency or the dumps, and then either writes the page to a file or serves it until the run is stopped.
 fn show(options: &GlobalOptions, args: &UiArgs, host: &Host) -> Result<ExitCode, CommandFailure> {
+    // Reading is a run of the host, but serving goes on after that run. Ctrl-C has to stop both.
     let control = host.independent_control();
     control.set_run_timeout(options.deadline);
     let handle = host.interrupt_handle();
@@ -67,7 +69,8 @@ fn show(options: &GlobalOptions, args: &UiArgs, host: &Host) -> Result<ExitCode,
         };
         let (source, model) = read(&context, &args.dumps, &control)?;
         let code = context.report_gaps(model.gaps(), ExitCode::OK);
-        Ok((source, model, code, run.require(Permission::Processes).is_ok()))
+        let may_start_browser = run.require(Permission::Processes).is_ok();
+        Ok((source, model, code, may_start_browser))
     });
     let (source, model, code, may_start_browser) = opened.map_err(|error| {
         (
@@ -92,6 +95,7 @@ fn show(options: &GlobalOptions, args: &UiArgs, host: &Host) -> Result<ExitCode,
         open_browser(&server.url());
     }
 
+    // The server works in the background. Ctrl-C is the normal way to end it, and so is no failure.
     let stop = if source.is_live() {
         Some(feed.follow(&source, &control))
     } else {
@@ -138,7 +142,8 @@ fn open_browser(url: &str) {
     let has_display = ["DISPLAY", "WAYLAND_DISPLAY"]
         .iter()
         .any(|name| std::env::var_os(name).is_some());
-    if !std::io::stdout().is_terminal() || !(has_display || cfg!(target_os = "macos")) {
+    let has_desktop = has_display || cfg!(target_os = "macos");
+    if !std::io::stdout().is_terminal() || !has_desktop {
         return;
     }
 

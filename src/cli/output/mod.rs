@@ -1,6 +1,7 @@
 //! Output of the process: data to stdout, everything else to stderr.
 //!
-//! This file writes values, log lines and the status line.
+//! This file writes values, log lines and the status line. Writing returns no error. Instead, stdout counts as *lost*
+//! after its first failed write: the run is stopped, and `failure` has the exit code for the process.
 //!
 //! * `report` prints errors with their source lines and call stacks.
 //! * `option_hints` names the command-line options that help with an error.
@@ -214,9 +215,11 @@ impl LogOutput {
         Ok(outputs)
     }
 
+    /// Opens `DEST` or `TOPIC=DEST`. An `=` after `file://` belongs to the path, in which `$PID` is replaced.
     fn open(text: &str, color: ColorChoice) -> Result<Self, LogDestinationError> {
         let (topic, text) = match text.split_once('=') {
             Some((topic, destination)) if !topic.contains("://") => {
+                // This lookup only serves to reject an unknown topic.
                 TopicLevels::default().get(topic)?;
                 (Some(topic.to_ascii_lowercase()), destination)
             }
@@ -263,6 +266,7 @@ pub(crate) fn log(record: &LogRecord, json: bool, outputs: &[LogOutput]) {
         _ => None,
     };
 
+    // If no output has the record's topic, `topic` is `None`, which selects the outputs without one.
     let mut topics = outputs.iter().filter_map(|output| output.topic.as_ref());
     let topic = topics.find(|topic| **topic == record.topic);
     for output in outputs.iter().filter(|output| output.topic.as_ref() == topic) {
@@ -273,7 +277,7 @@ pub(crate) fn log(record: &LogRecord, json: bool, outputs: &[LogOutput]) {
     }
 }
 
-/// Writes a line to stderr.
+/// Writes a line to stderr. If text for stdout is being held, the line is held too, so that it does not overtake it.
 pub(crate) fn eprintln(line: &str) {
     if let Some(held) = lock(&HELD).as_mut().filter(|held| !held.text.is_empty()) {
         return held.notes.push(line.to_owned());

@@ -64,6 +64,7 @@ pub(crate) fn full_hint(error: &ScriptError) -> Option<String> {
     }
 }
 
+/// Like `for_kind`, but leaves out or replaces advice that would mislead for this particular error.
 fn for_error(error: &ScriptError) -> Option<String> {
     // The module path does not apply to a module such as `./helper`.
     let module = error.context.get("module").and_then(|module| module.as_str());

@@ -68,6 +68,8 @@ impl Reporter {
         self.render_escaped(error, escape_within_lines, Calls::SourceLines)
     }
 
+    /// Renders an error with its secrets masked. `escape` is applied to the message, the notes and the hint, and
+    /// decides whether their line breaks survive.
     fn render_escaped(&self, error: &ScriptError, escape: fn(&str) -> String, calls: Calls) -> String {
         let error = &error.clone().without_secrets();
         let message = escape(&error.message);

@@ -32,6 +32,8 @@ pub(crate) fn write_all(stream: impl AsFd, mut bytes: &[u8]) -> io::Result<()> {
     Ok(())
 }
 
+/// Waits until a write would not block. The reader may take any time while the run goes on; the stall timeout only
+/// begins once a signal has come or the deadline has passed.
 fn wait_for_room(stream: &impl AsFd) -> io::Result<()> {
     let mut ending_since = None;
     loop {
@@ -40,15 +42,21 @@ fn wait_for_room(stream: &impl AsFd) -> io::Result<()> {
             POLL_MILLISECONDS,
         );
         // If the stream has an error, the write reports it.
-        if !matches!(ready, Ok(0) | Err(Errno::EINTR)) {
+        let may_be_full = matches!(ready, Ok(0) | Err(Errno::EINTR));
+        if !may_be_full {
             return Ok(());
         }
+        if interrupt::pending_exit().is_none() {
+            continue;
+        }
+
         let timeout = if stream.as_fd().is_terminal() {
             TERMINAL_STALL_TIMEOUT
         } else {
             STALL_TIMEOUT
         };
-        if interrupt::pending_exit().is_some() && ending_since.get_or_insert_with(Instant::now).elapsed() >= timeout {
+        let since = ending_since.get_or_insert_with(Instant::now);
+        if since.elapsed() >= timeout {
             return Err(ErrorKind::TimedOut.into());
         }
     }

@@ -25,6 +25,7 @@ pub(super) fn expected(before: &str) -> Option<(ExpectedArgument, &str)> {
     let mut words = complete.split_whitespace();
     let mut command = definition(words.next()?)?;
 
+    // Walk the finished words, to find the innermost subcommand and the number of positional arguments so far.
     let mut position = 0;
     // The option that takes the next word as its value.
     let mut option = None;
@@ -70,9 +71,10 @@ pub(super) fn is_report(name: &str, words: &[String]) -> bool {
     };
 
     let mut ids = matches.ids().map(clap::Id::as_str);
-    !ids.any(|id| {
+    let streams_or_asks = ids.any(|id| {
         ["fix", "follow", "watch"].contains(&id) && matches.value_source(id) == Some(ValueSource::CommandLine)
-    })
+    });
+    !streams_or_asks
 }
 
 fn definition(name: &str) -> Option<Command> {
@@ -82,6 +84,7 @@ fn definition(name: &str) -> Option<Command> {
     AgencyCommand::all().find_subcommand(name).cloned()
 }
 
+/// Finds the option for `--name` or `-n`. `word` must begin with a dash.
 fn find_option(command: &Command, word: &str) -> Option<Arg> {
     let is_named = |option: &&Arg| match word.strip_prefix("--") {
         Some(long) => option.get_long() == Some(long),
@@ -103,6 +106,8 @@ fn positional(command: &Command, position: usize) -> Option<&Arg> {
     command.get_positionals().nth(position).or(last)
 }
 
+/// Infers what an argument takes from its long name or its placeholder, such as `--server` or `FILE`. If neither tells,
+/// the candidates are the values that clap allows.
 fn values(argument: &Arg, typed: &str) -> ExpectedArgument {
     let placeholder = argument.get_value_names().and_then(<[_]>::first);
     let placeholder = placeholder.map(|name| name.to_lowercase()).unwrap_or_default();

@@ -48,7 +48,7 @@ impl ReplAction {
 struct CommandSpec {
     name: &'static str,
     action: ReplAction,
-    /// In brackets if it is optional.
+    /// The placeholder of the argument. It is in brackets if the argument is optional, and empty if there is none.
     argument: &'static str,
     description: &'static str,
 }
@@ -220,7 +220,7 @@ pub(super) fn with_colon(code: &str) -> Option<String> {
     let mut words = code.trim().trim_end_matches(';').split_whitespace();
     let name = format!(":{}", words.next()?.split('(').next()?);
 
-    // In `size + 1`, a variable is meant.
+    // In `size + 1`, a variable is meant. But in `ls /`, the slash is a path.
     let is_operand = words
         .next()
         .is_some_and(|next| next != "/" && !next.contains(char::is_alphanumeric));
@@ -269,6 +269,7 @@ pub(super) fn help_argument(before: &str) -> Option<&str> {
     of_call.or_else(|| argument(before, &[ReplAction::Help, ReplAction::Doc, ReplAction::ListCommands]))
 }
 
+/// Returns the argument typed so far, if the text `before` the cursor is a command with one of these actions.
 fn argument<'a>(before: &'a str, actions: &[ReplAction]) -> Option<&'a str> {
     let (name, rest) = before.trim_start().split_once(' ')?;
     if !actions.contains(&ReplAction::of_name(name)?) {

@@ -1,4 +1,10 @@
 //! Completion candidates at the cursor, found without running code.
+//!
+//! The *receiver* is the expression before a dot or a bracket. If it is a variable of the session or a part of one,
+//! its value supplies the keys. Its methods come from its *namespace*, the type or module under which the reference
+//! documents them. Where there is no value, as after a call, the language server's inference finds the namespace.
+//!
+//! The same lookups give the signature hint for an unfinished call, and the topics of `help`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
@@ -80,14 +86,18 @@ impl CompletionSources<'_> {
                 kind.map_or_else(Vec::new, |kind| name_candidates(self.names, &kind, escaped))
             }
             CursorContext::Import => stdlib::public_module_names().into_iter().map(candidate).collect(),
-            CursorContext::Name => match infer(self.session, before, |types| types.option_keys(types.index.text.len()))
-            {
-                Some(keys) => keys.into_iter().map(|key| candidate(format!("{key}: "))).collect(),
-                None => self.names(before.trim().is_empty()),
-            },
+            CursorContext::Name => {
+                // Within the options map of a call, only its keys are offered.
+                let option_keys = infer(self.session, before, |types| types.option_keys(types.index.text.len()));
+                match option_keys {
+                    Some(keys) => keys.into_iter().map(|key| candidate(format!("{key}: "))).collect(),
+                    None => self.names(before.trim().is_empty()),
+                }
+            }
         }
     }
 
+    /// What may follow `module::`. A module that the session has imported hides a namespace of the same name.
     fn module_items(&self, module: &str) -> Vec<Pair> {
         let functions = self.session.functions();
         let imported = functions
@@ -115,6 +125,8 @@ impl CompletionSources<'_> {
     }
 
     /// The methods and properties of a value.
+    ///
+    /// Either the value or the namespace may be unknown. It is then `()` or empty, and contributes nothing.
     fn members(&self, receiver: &Receiver<'_>) -> Vec<Pair> {
         let value = value_of(self.session, receiver).unwrap_or_default();
         let mut properties = properties(&value);
@@ -151,7 +163,7 @@ impl CompletionSources<'_> {
         members
     }
 
-    /// Variables, functions, modules and keywords.
+    /// Variables, functions, modules and keywords. The first word of an entry may also be a command such as `help`.
     fn names(&self, is_first: bool) -> Vec<Pair> {
         let mut names = Vec::new();
         for (name, _) in self.session.variables() {
@@ -251,6 +263,7 @@ fn session_namespace(session: &ReplSession, receiver: &Receiver<'_>) -> Option<S
             Some(predefined.namespace.to_owned())
         }
         Receiver::Variable { name, keys } if keys.len() == 1 => {
+            // Any member of `db`, such as `db.orders`, is taken for a collection.
             let owner = session_namespace(session, &Receiver::Variable { name, keys: Vec::new() })?;
             if owner != DB {
                 return None;

@@ -57,8 +57,11 @@ impl Helper for LineHelper {}
 impl Validator for LineHelper {
     fn validate(&self, context: &mut ValidationContext<'_>) -> rustyline::Result<ValidationResult> {
         let text = &without_prompts(context.input());
+        if ends_with_empty_lines(text) {
+            return Ok(ValidationResult::Valid(None));
+        }
+
         let is_complete = match ReplCommand::parse(text) {
-            _ if ends_with_empty_lines(text) => true,
             Some(command) => command.code().is_none_or(|code| self.is_complete(code)),
             None => self.is_complete(text),
         };
@@ -73,8 +76,11 @@ impl Validator for LineHelper {
 impl Completer for LineHelper {
     type Candidate = Pair;
 
+    /// Returns the candidates, and the offset from which they replace the text up to the cursor. The line is first
+    /// tried as a command of the REPL, then as one of agencysh, and otherwise completed as code.
     fn complete(&self, line: &str, position: usize, context: &Context<'_>) -> rustyline::Result<(usize, Vec<Pair>)> {
         let before = &line[..position];
+        // This is no real completion: `Indentation` uses it to rewrite the current line.
         if let Some(replacement) = self.indentation.take_replacement() {
             let start = before.rfind('\n').map_or(0, |end| end + 1);
             return Ok((start, vec![completion::candidate(replacement)]));

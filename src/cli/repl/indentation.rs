@@ -32,6 +32,7 @@ impl Indentation {
 }
 
 impl ConditionalEventHandler for Indentation {
+    /// Indents while the cursor is at the end of the entry. `None` leaves the key its usual effect.
     fn handle(&self, event: &Event, _: RepeatCount, _: bool, context: &EventContext) -> Option<Cmd> {
         let text = context.line();
         if context.pos() < text.len() {
@@ -44,7 +45,9 @@ impl ConditionalEventHandler for Indentation {
             if !line.trim().is_empty() {
                 return None;
             }
-            *lock(&self.replacement) = Some(format!("{}{bracket}", INDENT.repeat(depth(text)? - 1)));
+            // The bracket belongs to the level outside its block. A depth is never 0.
+            let outer_depth = depth(text)? - 1;
+            *lock(&self.replacement) = Some(format!("{}{bracket}", INDENT.repeat(outer_depth)));
             return Some(Cmd::Complete);
         }
 
@@ -61,15 +64,23 @@ pub(super) fn ends_with_empty_lines(text: &str) -> bool {
 }
 
 /// Counts the lines that contain a still unclosed bracket. `None` if there are none, or inside a string.
+///
+/// Counting lines rather than brackets makes `f(#{` indent by only one level.
 fn depth(text: &str) -> Option<usize> {
     let code = ReplCommand::parse(text).map_or(Some(text), |command| command.code())?;
 
+    // The line number of each bracket that is still open, the innermost last.
     let mut lines = Vec::new();
     for token in tokenize(code) {
+        if !token.is_closed {
+            return None;
+        }
         match token.kind {
-            _ if !token.is_closed => return None,
             TokenKind::Open => lines.push(code[..token.start].matches('\n').count()),
-            TokenKind::Close => _ = lines.pop()?,
+            TokenKind::Close => {
+                // Code that closes more than it has opened gets no indentation.
+                lines.pop()?;
+            }
             _ => {}
         }
     }

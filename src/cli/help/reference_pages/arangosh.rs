@@ -10,6 +10,9 @@ use super::page::{MarkdownPage, escape_html};
 use crate::cli::help::doc::{self, ARANGOSH_PREFIX, JS};
 use crate::host::stdlib;
 
+/// The prefix of links from this page, which is in the reference directory itself.
+const PATH_TO_ROOT: &str = "";
+
 const INTRODUCTION: &str = "\
 What replaces the [globals](#globals), [functions](#functions) and [modules](#modules) of arangosh, and
 [what has no counterpart](#names-without-a-counterpart). `agencysh doc NAME` looks up one name. `agencysh port`
@@ -51,14 +54,17 @@ pub(super) fn page() -> MarkdownPage {
     page.block(MODULES_INTRODUCTION);
     let mut modules = stdlib::public_module_names();
     modules.retain(|name| name.starts_with(ARANGOSH_PREFIX));
-    page.list(modules.iter().map(|name| functions::index_item(name, "")));
+    page.list(modules.iter().map(|name| functions::index_item(name, PATH_TO_ROOT)));
     page
 }
 
 fn add_replacements(page: &mut MarkdownPage, docs: &[NativeDoc], names: &BTreeSet<&str>) {
-    let rows = names
-        .iter()
-        .map(|name| [format!("`{name}`"), functions::links(replacements(docs, name), "")]);
+    let rows = names.iter().map(|name| {
+        [
+            format!("`{name}`"),
+            functions::links(replacements(docs, name), PATH_TO_ROOT),
+        ]
+    });
     page.table(["In arangosh", "Here"], rows);
 }
 

@@ -55,23 +55,7 @@ fn add_command(page: &mut MarkdownPage, program: &Command, command: &Command, pa
         page.paragraph(&sentence(paragraph));
     }
 
-    // `arangod` has a parser of its own
-    let mut parser = if path == "arangod" {
-        arangod::supported_command()
-    } else {
-        command.clone()
-    };
-    parser.build();
-
-    // Every command takes some shared options. Adding one of them makes clap print `[OPTIONS]`.
-    let color = program.get_arguments().find(|option| option.get_id() == "color");
-    let usage = parser.clone().args(color).render_usage().to_string();
-    page.code("text", &unindented(usage.trim_start_matches("Usage:")));
-
-    for (heading, arguments) in by_heading(parser.get_arguments()) {
-        page.block(&format!("{heading}:"));
-        page.list(arguments.into_iter().map(describe));
-    }
+    add_usage(page, program, command, path);
 
     let shared = inherited.of_subcommand(command);
     let options: Vec<Arg> = program.get_arguments().cloned().collect();
@@ -94,6 +78,27 @@ fn add_command(page: &mut MarkdownPage, program: &Command, command: &Command, pa
     add_after_help(page, command);
     for (path, child) in children {
         add_command(page, program, child, &path, shared);
+    }
+}
+
+/// Adds the usage line of a command, and the lists of its own arguments and options.
+fn add_usage(page: &mut MarkdownPage, program: &Command, command: &Command, path: &str) {
+    // `arangod` has a parser of its own.
+    let mut parser = if path == "arangod" {
+        arangod::supported_command()
+    } else {
+        command.clone()
+    };
+    parser.build();
+
+    // Every command takes some shared options. Adding one of them makes clap print `[OPTIONS]`.
+    let color = program.get_arguments().find(|option| option.get_id() == "color");
+    let usage = parser.clone().args(color).render_usage().to_string();
+    page.code("text", &unindented(usage.trim_start_matches("Usage:")));
+
+    for (heading, arguments) in by_heading(parser.get_arguments()) {
+        page.block(&format!("{heading}:"));
+        page.list(arguments.into_iter().map(describe));
     }
 }
 
@@ -151,25 +156,29 @@ fn describe(argument: &Arg) -> String {
     let help = argument.get_long_help().or(argument.get_help()).unwrap_or_default();
     let mut text = format!("{short}`{argument}`: {}", sentence(&help.to_string()));
 
-    let mut add = |label: &str, values: Vec<String>| {
-        if !values.is_empty() {
-            text.push_str(&format!(" {label}: `{}`.", values.join("`, `")));
-        }
-    };
     if argument.get_action().takes_values() {
         let values = argument.get_possible_values();
         let visible = values.iter().filter(|value| !value.is_hide_set());
-        add("Values", visible.map(|value| value.get_name().to_owned()).collect());
+        text += &labelled_list("Values", visible.map(|value| value.get_name().to_owned()));
 
         let defaults = argument.get_default_values().iter();
-        add("Default", defaults.map(|value| value.display().to_string()).collect());
+        text += &labelled_list("Default", defaults.map(|value| value.display().to_string()));
     }
     if let Some(variable) = argument.get_env() {
-        add("Environment", vec![variable.display().to_string()]);
+        text += &labelled_list("Environment", [variable.display().to_string()]);
     }
     let aliases = argument.get_all_aliases().unwrap_or_default();
-    add("Alias", aliases.iter().map(|alias| format!("--{alias}")).collect());
+    text += &labelled_list("Alias", aliases.iter().map(|alias| format!("--{alias}")));
     text
+}
+
+/// A sentence that lists values as code, with a space before it; empty if there are no values.
+fn labelled_list(label: &str, values: impl IntoIterator<Item = String>) -> String {
+    let values = Vec::from_iter(values);
+    if values.is_empty() {
+        return String::new();
+    }
+    format!(" {label}: `{}`.", values.join("`, `"))
 }
 
 /// Converts help text to Markdown, with the period that clap leaves out.

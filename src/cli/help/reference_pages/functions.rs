@@ -146,6 +146,7 @@ fn add_function(page: &mut MarkdownPage, function: &NativeDoc) {
     }
     page.paragraph(&escape_html(&function.summary));
 
+    // A description is one paragraph, which a bulleted list may follow.
     let description = escape_html(&function.description);
     let mut parts = description.split("\n* ");
     if let Some(text) = parts.next().filter(|text| !text.is_empty()) {
@@ -186,6 +187,7 @@ fn add_module_comment(page: &mut MarkdownPage, module: &str) {
     for (position, part) in module_comment(module).split("```").enumerate() {
         let is_fenced = position % 2 == 1;
         if is_fenced {
+            // Parse the block as the comment of a nameless function, so that it is treated like any other example.
             add_example(page, &NativeDoc::parse(module, "", &format!("```{part}```")));
             continue;
         }
@@ -199,6 +201,7 @@ fn add_module_comment(page: &mut MarkdownPage, module: &str) {
     }
 }
 
+/// The text of the `//!` lines at the start of a module. It is empty for a built-in namespace, which has no script.
 fn module_comment(module: &str) -> String {
     let source = stdlib::module_source(module).unwrap_or_default();
     let lines = source.lines().map_while(|line| line.strip_prefix("//!"));
@@ -228,6 +231,7 @@ pub(super) fn links<'a>(functions: impl IntoIterator<Item = &'a NativeDoc>, root
     links.collect::<Vec<_>>().join(", ")
 }
 
+/// The file of a namespace's page, relative to the reference directory.
 fn path(namespace: &str) -> String {
     if namespace == JS {
         format!("{JS}.md")

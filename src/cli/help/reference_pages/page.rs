@@ -100,13 +100,17 @@ fn characters(text: &str) -> Vec<(char, bool)> {
     marked
 }
 
+/// Returns whether a character is safe at the start of a line, where `-`, `>` or `1.` would begin a list or a quote.
+fn may_begin_line(character: char) -> bool {
+    character.is_alphabetic() || matches!(character, '`' | '[' | '(' | '"')
+}
+
 /// Fills lines; the first starts with `marker`, the others with `indent`.
 fn wrap(markdown: &str, marker: &str, indent: &str) -> String {
     let characters = characters(&markdown.trim().replace('\n', " "));
 
-    // At the start of a line, words such as `-`, `>` or `1.` would begin a list or a quote.
-    let may_begin_line = |next: char| next.is_alphabetic() || matches!(next, '`' | '[' | '(' | '"');
-    let words = characters.chunk_by(|&last, &(next, _)| last != (' ', false) || !may_begin_line(next));
+    // A line may only break at a space outside of code. Each word keeps the space that follows it.
+    let words = characters.chunk_by(|&(last, is_code), &(next, _)| last != ' ' || is_code || !may_begin_line(next));
 
     let mut lines = Vec::new();
     let mut line = marker.to_owned();

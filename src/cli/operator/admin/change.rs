@@ -1,4 +1,7 @@
 //! The steps of every change to a cluster: read once, decide, preview, ask, write the undo file, send one transaction.
+//!
+//! The cluster keeps running while the user reads the preview. What the decision has read therefore becomes the
+//! preconditions of the transaction, and the agency rejects it if any of that has changed.
 
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
@@ -17,6 +20,9 @@ use super::{CommandContext, ExitCode, refusal_error, usage_error};
 
 /// Number of steps, and of changed paths, that a preview lists.
 const MAX_PREVIEW_LINES: usize = 30;
+
+/// Number of spaces before the continuation of a wrapped line.
+const CONTINUATION_INDENT: usize = 4;
 
 /// How long a command waits for a leader before it looks for the reason.
 const LEADER_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(3);
@@ -88,17 +94,20 @@ impl CommandContext<'_> {
         let client = self.client()?;
         let impatient = client.clone().with_timeout(client.timeout().min(LEADER_TIMEOUT));
         let read = impatient.get(paths::PLAN_VERSION);
-        if !matches!(
+        // Any other error is left for the command's own requests to report.
+        let may_lack_leader = matches!(
             read,
             Err(ClientError::NoLeader { .. } | ClientError::Timeout { .. } | ClientError::Rejected { status: 503, .. })
-        ) {
+        );
+        if !may_lack_leader {
             return Ok(client);
         }
 
         if let Ok((members, _)) = impatient.probe_agents() {
             let size = members.agents.len();
             let missing = members.agents.iter().filter(|agent| agent.error.is_some()).count();
-            if missing > 0 && 2 * missing >= size {
+            let lacks_majority = missing > 0 && 2 * missing >= size;
+            if lacks_majority {
                 let message =
                     format!("the agency has no quorum and no leader: {missing} of {size} agents do not respond");
                 return Err(NativeError::arango(
@@ -125,6 +134,7 @@ impl CommandContext<'_> {
         let job = change.steps().iter().find_map(|step| step.job.as_deref());
 
         let outcome = match job {
+            // The job exists already, for example from an interrupted command. Follow it as if it were new.
             Some(job) if change.transaction().is_none() => {
                 self.say(&format!("job {job} is already doing this"));
                 self.emit(json!({ "applied": false, "actions": [], "jobs": [job], "changes": [] }))?;
@@ -186,7 +196,7 @@ impl CommandContext<'_> {
         self.preview(change, options, undo.as_ref().err().copied());
         let outcome = match self.ask(options)? {
             Some(outcome) => outcome,
-            None => self.send(client, &transaction, undo.as_ref().ok().zip(undo_file.as_deref()))?,
+            None => self.send_with_undo(client, &transaction, undo.as_ref().ok().zip(undo_file.as_deref()))?,
         };
 
         let is_applied = outcome == ChangeOutcome::Applied;
@@ -208,11 +218,11 @@ impl CommandContext<'_> {
         self.say_some(change.steps().iter().map(Step::result), "done");
     }
 
-    /// Prints the first lines of a list, and how many were left out.
+    /// Prints the first lines of a list, and how many were left out. `rest` follows that number, as in `3 more steps`.
     pub(crate) fn say_some(&self, lines: impl ExactSizeIterator<Item = String>, rest: &str) {
         let omitted = lines.len().saturating_sub(MAX_PREVIEW_LINES);
         for line in lines.take(MAX_PREVIEW_LINES) {
-            self.say_wrapped(&line, 4);
+            self.say_wrapped(&line, CONTINUATION_INDENT);
         }
         if omitted > 0 {
             self.say(&format!("… and {omitted} more {rest}; --format json lists all"));
@@ -238,7 +248,7 @@ impl CommandContext<'_> {
             .map(|warning| format!("warning: {warning}"));
         for line in warnings.chain(irreversible.map(|reason| format!("this cannot be undone: {reason}"))) {
             if self.is_text() {
-                self.say_wrapped(&line, 4);
+                self.say_wrapped(&line, CONTINUATION_INDENT);
             } else {
                 self.note(&line);
             }
@@ -288,7 +298,7 @@ impl CommandContext<'_> {
     }
 
     /// Sends a transaction, with the undo file for it if there is one, and reports a failed precondition.
-    fn send(
+    fn send_with_undo(
         &self,
         client: &AgencyClient,
         transaction: &Transaction,
@@ -319,7 +329,8 @@ impl CommandContext<'_> {
             None => {}
         }
 
-        if result.map_err(NativeError::from)? {
+        let is_applied = result.map_err(NativeError::from)?;
+        if is_applied {
             return Ok(ChangeOutcome::Applied);
         }
 

@@ -62,6 +62,7 @@ pub(super) fn job_end(jobs: &Tree, id: &str) -> Option<JobEnd> {
 
 /// Returns whether the agency runs a supervision. Without one, waiting for a job is pointless.
 pub(super) fn has_supervision(client: &AgencyClient) -> NativeResult<bool> {
+    // An agent that does not report the setting is assumed to have one.
     Ok(client.config(None)?["configuration"]["supervision"] != false)
 }
 
@@ -107,6 +108,7 @@ fn describe(jobs: &Tree, id: &str) -> String {
         return format!("job {id} is queued");
     }
 
+    // The parts of a job are the jobs that have it as their parent. They are counted by state.
     let parts = JobState::ALL.map(|state| Job::all(jobs, state).filter(|job| job.parent() == Some(id)).count());
     let [_, _, finished, failed] = parts;
     let total: usize = parts.iter().sum();

@@ -95,16 +95,19 @@ pub(super) fn run(context: &CommandContext<'_>, command: &ServerSubcommand) -> N
         } => context.change(
             change,
             |snapshot| server::clean_out(snapshot, name),
-            |client| has_none_left(context, client, name, Replicas::All),
+            |client| confirm_none_left(context, client, name, Replicas::All),
         ),
         ServerSubcommand::CleanOut { .. } => list(context, "no DB-server can be cleaned out", |server| {
             server.role() == Some(Role::DbServer) && server.is_good() && !server.is_cleaned()
         }),
-        ServerSubcommand::Resign { server: name, change } => context.change(
-            change,
-            |snapshot| server::resign(snapshot, name, true),
-            |client| has_none_left(context, client, name, Replicas::Leaders),
-        ),
+        ServerSubcommand::Resign { server: name, change } => {
+            let undo_moves = true;
+            context.change(
+                change,
+                |snapshot| server::resign(snapshot, name, undo_moves),
+                |client| confirm_none_left(context, client, name, Replicas::Leaders),
+            )
+        }
         ServerSubcommand::Remove {
             server: Some(name),
             change,
@@ -119,6 +122,7 @@ pub(super) fn run(context: &CommandContext<'_>, command: &ServerSubcommand) -> N
     }
 }
 
+/// Requests the start or the end of a server's maintenance, and waits until the supervision has put it into effect.
 fn set_maintenance(
     context: &CommandContext<'_>,
     name: &str,
@@ -139,6 +143,7 @@ fn set_maintenance(
     context.change(
         options,
         |snapshot| {
+            // This read only decides whether to wait, so it must not become a precondition.
             is_delayed.set(snapshot.tree.without_recording().maintenance(snapshot.now).is_active());
             match mode {
                 Switch::On => maintenance::start_for_server(snapshot, name, duration),
@@ -163,7 +168,7 @@ fn is_in_mode(tree: &Tree, name: &str, mode: Switch) -> bool {
 /// Returns whether a server has no replicas (or leaderships) left, and lists any that remain.
 ///
 /// A job also counts as finished if it had to leave some shards or logs where they are.
-fn has_none_left(
+fn confirm_none_left(
     context: &CommandContext<'_>,
     client: &AgencyClient,
     name: &str,
@@ -191,10 +196,12 @@ fn has_none_left(
 pub(super) fn abort(context: &CommandContext<'_>, id: &str, options: &ChangeOptions) -> NativeResult<ExitCode> {
     let client = context.client_with_quorum()?;
     let change = Change::of(&client.snapshot_of_tree()?, |snapshot| job::abort(snapshot, id)).map_err(refusal_error)?;
-    match context.apply(&client, &change, options)? {
-        ChangeOutcome::Applied => {}
-        ChangeOutcome::Unneeded if !options.dry_run => {}
-        outcome => return Ok(outcome.exit_code()),
+    let outcome = context.apply(&client, &change, options)?;
+
+    // Even if there was nothing to write, the job may not have ended yet.
+    let awaits_end = outcome == ChangeOutcome::Applied || (outcome == ChangeOutcome::Unneeded && !options.dry_run);
+    if !awaits_end {
+        return Ok(outcome.exit_code());
     }
 
     match progress::follow(context, &client, id)? {

@@ -108,6 +108,9 @@ fn wait_for_mode(context: &CommandContext<'_>, client: &AgencyClient, mode: &str
 }
 
 /// Waits until the supervision has acted on a request, for at most the timeout of an operation; returns whether it has.
+///
+/// `is_in_effect` sees a tree with only `paths`. Without a supervision nothing would ever act, so the written request
+/// counts as success.
 pub(super) fn wait_for_supervision(
     context: &CommandContext<'_>,
     client: &AgencyClient,

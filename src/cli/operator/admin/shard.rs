@@ -1,4 +1,7 @@
 //! `shard move`, `shard rebalance`, `shard resync` and `shard failover`.
+//!
+//! All but `rebalance` are one transaction, and go through `CommandContext::change`. A rebalancing asks once for its
+//! whole plan, and `MoveQueue` then creates the jobs a few at a time.
 
 use std::collections::VecDeque;
 use std::num::NonZeroUsize;
@@ -147,6 +150,10 @@ pub(super) fn run(context: &CommandContext<'_>, command: &ShardCommand) -> Nativ
     }
 }
 
+/// Replaces a follower of the shard `name`.
+///
+/// A follower that counts as in sync may only be replaced if its documents differ from the leader's. Only in that case
+/// are the replicas compared, once for the decision and once more after the replacement.
 fn run_resync(
     context: &CommandContext<'_>,
     name: &str,
@@ -157,7 +164,9 @@ fn run_resync(
     let tree = client.tree()?;
     let id = tree.find_server(server).map_or(server, |server| server.id);
     let in_sync = tree.find_shard(name).map(|shard| shard.in_sync()).unwrap_or_default();
-    let comparison = if in_sync.iter().skip(1).any(|follower| *follower == id) {
+    // The first server in that list is the leader.
+    let is_follower_in_sync = in_sync.iter().skip(1).any(|follower| *follower == id);
+    let comparison = if is_follower_in_sync {
         compare(&client, name)?
     } else {
         Comparison::default()
@@ -204,13 +213,14 @@ fn check_replacement(
     }
 
     let comparison = compare(client, name)?;
-    context.note(&match &comparison.obstacle {
-        _ if !comparison.diverged.is_empty() => {
-            format!("a follower of {name} still differs; see `agencysh shards --checksums`")
-        }
-        Some(obstacle) => format!("the replicas of {name} were not compared again: {obstacle}"),
-        None => format!("the replicas of {name} are equal now"),
-    });
+    let verdict = if !comparison.diverged.is_empty() {
+        format!("a follower of {name} still differs; see `agencysh shards --checksums`")
+    } else if let Some(obstacle) = &comparison.obstacle {
+        format!("the replicas of {name} were not compared again: {obstacle}")
+    } else {
+        format!("the replicas of {name} are equal now")
+    };
+    context.note(&verdict);
     Ok(comparison.obstacle.is_none() && comparison.diverged.iter().all(|id| id != removed))
 }
 
@@ -263,6 +273,8 @@ fn list(
     Ok(ExitCode::OK)
 }
 
+/// Plans moves, asks, and carries them out. It also waits for the moves of an earlier run, which is how an interrupted
+/// rebalancing resumes.
 fn run_rebalance(context: &CommandContext<'_>, args: &RebalanceArgs) -> NativeResult<ExitCode> {
     let snapshot = match &args.dump {
         Some(dump) => natives::open_source(context.run, Some(&dump.to_string_lossy()), None)?
@@ -277,29 +289,9 @@ fn run_rebalance(context: &CommandContext<'_>, args: &RebalanceArgs) -> NativeRe
         ));
     }
 
-    let Rebalancing {
-        replicas,
-        running,
-        moves,
-    } = rebalance::plan(&snapshot, args.max.get());
-
-    for (id, number) in &replicas {
-        context.say(&format!(
-            "{} has {}",
-            names(&snapshot, [&**id]),
-            count(*number, "replica")
-        ));
-    }
-    if !running.is_empty() {
-        context.say(&format!(
-            "under way since an earlier run, and counted as done: {}",
-            count(running.len(), "move")
-        ));
-    }
-    for planned in &moves {
-        context.say(&args.change.announce(&planned.action));
-    }
-    context.emit(json!({ "replicas": replicas, "running": running, "moves": moves }))?;
+    let plan = rebalance::plan(&snapshot, args.max.get());
+    show_plan(context, &snapshot, &plan, &args.change)?;
+    let Rebalancing { running, moves, .. } = plan;
 
     if moves.is_empty() {
         context.say("no move that is possible now improves the balance");
@@ -334,6 +326,32 @@ fn run_rebalance(context: &CommandContext<'_>, args: &RebalanceArgs) -> NativeRe
     Ok(code)
 }
 
+/// Prints the number of replicas on each server, and the moves that would even them out.
+fn show_plan(
+    context: &CommandContext<'_>,
+    snapshot: &Snapshot,
+    plan: &Rebalancing,
+    options: &ChangeOptions,
+) -> NativeResult<()> {
+    for (id, number) in &plan.replicas {
+        context.say(&format!(
+            "{} has {}",
+            names(snapshot, [&**id]),
+            count(*number, "replica")
+        ));
+    }
+    if !plan.running.is_empty() {
+        context.say(&format!(
+            "under way since an earlier run, and counted as done: {}",
+            count(plan.running.len(), "move")
+        ));
+    }
+    for planned in &plan.moves {
+        context.say(&options.announce(&planned.action));
+    }
+    context.emit(json!({ "replicas": plan.replicas, "running": plan.running, "moves": plan.moves }))
+}
+
 /// The moves of a rebalancing. Each is checked again when its turn comes, as a separate change.
 struct MoveQueue<'a> {
     context: &'a CommandContext<'a>,
@@ -348,6 +366,7 @@ struct MoveQueue<'a> {
 }
 
 impl MoveQueue<'_> {
+    /// Keeps up to `parallel` jobs running until all moves have ended, and prints the totals.
     fn carry_out(&mut self, parallel: usize) -> NativeResult<ExitCode> {
         if !has_supervision(self.client)? {
             self.context
@@ -362,7 +381,9 @@ impl MoveQueue<'_> {
             if !batch.is_empty() {
                 self.start(&batch)?;
             }
-            if !self.collect_ended(&watch)? && !self.running.is_empty() {
+            // A job that has ended makes room for the next move, so there is no reason to wait then.
+            let has_any_ended = self.collect_ended(&watch)?;
+            if !has_any_ended && !self.running.is_empty() {
                 watch.wait()?;
             }
         }
@@ -378,6 +399,9 @@ impl MoveQueue<'_> {
     }
 
     /// Creates the jobs for a batch in one transaction. Moves that are no longer allowed count as failed.
+    ///
+    /// If a precondition fails, the batch is decided again on a new snapshot. The whole batch counts as failed after
+    /// `MAX_ATTEMPTS`, or if the endpoints now lead to another cluster.
     fn start(&mut self, batch: &[Move]) -> NativeResult<()> {
         for _ in 0..MAX_ATTEMPTS {
             let snapshot = self.client.snapshot_of_tree()?;

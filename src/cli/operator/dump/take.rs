@@ -1,4 +1,8 @@
 //! Takes a dump.
+//!
+//! The agents come from the topology file of a running `cluster up`, or are discovered through the given endpoints.
+//! An agent that fails does not prevent the dump: the manifest records its errors, and `report` derives the exit code
+//! from them.
 
 use std::io::{IsTerminal, Write};
 use std::path::{Path, PathBuf};
@@ -60,7 +64,8 @@ pub(super) fn run(options: &GlobalOptions, args: &DumpArgs) -> CommandResult {
     })
 }
 
-/// Returns the dump, and whether the leader is missing from it because it was unreachable.
+/// Returns the dump, and whether the leader is missing from it because it was unreachable. `known` has the agents of
+/// the topology; if it is empty, they are discovered.
 fn take(
     args: &DumpArgs,
     client: ClientOptions,
@@ -184,6 +189,7 @@ fn report(options: &GlobalOptions, dump: &CompletedDump) -> ExitCode {
         }
     }
 
+    // Only a dump for stdout has its content in memory.
     let archive = if dump.content.is_empty() {
         output::write(&format!("{}\n", dump.archive.display()));
         dump.archive.display().to_string()
@@ -191,6 +197,13 @@ fn report(options: &GlobalOptions, dump: &CompletedDump) -> ExitCode {
         output::write_bytes(&dump.content);
         "the manifest of the dump".to_owned()
     };
+    report_failure(options, dump, &archive)
+}
+
+/// Prints an error if the dump was cut short or has no data at all, and returns the exit code. The error refers the
+/// user to `archive` for the details.
+fn report_failure(options: &GlobalOptions, dump: &CompletedDump, archive: &str) -> ExitCode {
+    let agents = &dump.manifest.agents;
     let fail = |problem: &str, hint, code| {
         options.reporter().message(&format!("{problem}; see {archive}"), hint);
         code
@@ -206,7 +219,8 @@ fn report(options: &GlobalOptions, dump: &CompletedDump) -> ExitCode {
         );
     }
 
-    if files.any(|file| !file.name.ends_with(".error.json")) {
+    let has_data = files.any(|file| !file.name.ends_with(".error.json"));
+    if has_data {
         return ExitCode::OK;
     }
     if is_unauthorized(&dump.manifest) {
@@ -259,6 +273,7 @@ impl DownloadProgress {
         }
         self.next_refresh = Instant::now() + REFRESH_INTERVAL;
 
+        // The last column stays free, because a line that has wrapped cannot be overwritten.
         let width = output::stderr_columns();
         let line = escape_control_characters(&line(progress));
         let line: String = line.chars().take(width.saturating_sub(1)).collect();

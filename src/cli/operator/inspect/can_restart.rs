@@ -1,4 +1,8 @@
 //! `can-restart`: whether servers can restart without an outage.
+//!
+//! `agencysh_doctor::can_restart` answers that for a snapshot. This file decides whether the snapshot can be trusted:
+//! the agency learns of a crash only after some seconds, and a wrong yes would cause an outage. So the servers of a
+//! live cluster are checked first, and whatever cannot be confirmed turns a yes into "unknown".
 
 use std::time::Duration;
 
@@ -125,6 +129,9 @@ fn recorded_verdict(snapshot: &Snapshot, ids: &[&str]) -> RestartVerdict {
 }
 
 /// Also considers the `unchecked` servers: a health record stays `GOOD` for some seconds after its server has died.
+///
+/// These are the servers that could be checked neither by a request nor by their heartbeats. They only matter if the
+/// records allow the restart, and if it concerns more than agents.
 fn live_verdict(
     context: &CommandContext<'_>,
     client: &AgencyClient,
@@ -155,6 +162,7 @@ fn live_verdict(
         return Ok(by_records);
     }
 
+    // The supervision can check them in our place, but not while it is in maintenance.
     let silent = &snapshot.tree.liveness().silent;
     if agents.is_indirect && silent.is_empty() && !snapshot.tree.maintenance(snapshot.now).is_active() {
         return verdict_of_supervision(context, client, snapshot, ids);

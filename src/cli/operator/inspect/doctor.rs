@@ -88,11 +88,12 @@ pub(super) fn run(context: &CommandContext<'_>, args: &DoctorArgs) -> NativeResu
 
     let snapshot = context.source(&args.source)?.checked_snapshot().map_err(source_error)?;
     let mut findings = diagnose(&snapshot, &as_strs(&args.only));
+    // Severities are ordered with the worst first.
     findings.retain(|finding| finding.severity <= args.severity.into());
 
     // A filter must not make an incompletely read tree look healthy.
-    let is_judged = snapshot.tree.is_whole();
-    if !is_judged && findings.iter().all(|finding| finding.id != "tree-incomplete") {
+    let is_whole = snapshot.tree.is_whole();
+    if !is_whole && findings.iter().all(|finding| finding.id != "tree-incomplete") {
         context.note("only a part of the tree could be read; `agencysh doctor --only tree-incomplete` says which");
     }
     if context.is_text() {
@@ -128,6 +129,7 @@ fn show(context: &CommandContext<'_>, findings: &[Finding]) {
 }
 
 fn show_finding(context: &CommandContext<'_>, finding: &Finding) {
+    // `paths` includes `path`, which is the one that is shown.
     let others = match finding.paths.len() - 1 {
         0 => String::new(),
         others => format!(" and {others} more"),
@@ -149,6 +151,8 @@ fn show_finding(context: &CommandContext<'_>, finding: &Finding) {
     );
 }
 
+/// Fixes the findings with these ids in one change. The tree as it would be afterwards is diagnosed again, so that the
+/// user learns what will remain before being asked.
 fn run_fix(context: &CommandContext<'_>, ids: &[&str], options: &ChangeOptions) -> NativeResult<ExitCode> {
     let client = context.client_with_quorum()?;
     let mut snapshot = Source::Live(client.clone()).snapshot().map_err(source_error)?;
@@ -163,7 +167,7 @@ fn run_fix(context: &CommandContext<'_>, ids: &[&str], options: &ChangeOptions) 
     // A notice that first appears with the fix only says that the cluster has not carried out the fix yet.
     remaining.retain(|finding| {
         let is_old = |old: &Finding| old.id == finding.id && old.paths.contains(&finding.path);
-        finding.severity < Severity::Notice || before.iter().any(is_old)
+        finding.severity != Severity::Notice || before.iter().any(is_old)
     });
 
     for finding in &remaining {
@@ -176,6 +180,7 @@ fn run_fix(context: &CommandContext<'_>, ids: &[&str], options: &ChangeOptions) 
         context.say("no problems found");
     }
 
+    // Even for an empty change, `apply` emits the result that a program expects. In text, all has been said.
     let outcome = if change.steps().is_empty() && context.is_text() {
         ChangeOutcome::Unneeded
     } else {

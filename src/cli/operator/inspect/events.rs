@@ -1,4 +1,8 @@
 //! `events`: what has happened, according to the agency's log.
+//!
+//! Each revision of the tree is shown to an `EventRecorder`, which derives the events. The whole log is read before
+//! the options become a filter, because they may name servers and collections that no longer exist. Without a log,
+//! the timestamps in the tree give a rough substitute.
 
 use std::ops::{Bound, ControlFlow};
 use std::path::{Path, PathBuf};
@@ -108,7 +112,7 @@ pub(super) fn run(context: &CommandContext<'_>, args: &EventsArgs) -> NativeResu
     if history.last.is_none() && !args.follow {
         history.recorder = EventRecorder::from_timestamps(&source.snapshot().map_err(source_error)?.tree);
     }
-    let filter = filter(context, args, &source, &history)?;
+    let filter = build_filter(context, args, &source, &history)?;
 
     let mut printer = EventPrinter { context, date: None };
     if context.is_text() {
@@ -130,7 +134,7 @@ pub(super) fn run(context: &CommandContext<'_>, args: &EventsArgs) -> NativeResu
         context.say("no events");
     } else {
         for event in &events {
-            printer.line(event);
+            printer.print_line(event);
         }
     }
 
@@ -154,6 +158,8 @@ fn follow(
         Source::Live(client) => client.cluster_time()?,
         Source::Dump(_) => None,
     };
+    // The last entry has a time on the cluster's clock, which may differ from ours. If its age is unknown, it counts
+    // as new.
     let age = last
         .as_ref()
         .and_then(|last| cluster_time?.duration_since(last.time?).ok());
@@ -188,7 +194,8 @@ fn follow(
     printed.map(|()| ExitCode::OK)
 }
 
-fn filter(
+/// Turns the options into a filter. A server or collection that the log never mentions is an error.
+fn build_filter(
     context: &CommandContext<'_>,
     args: &EventsArgs,
     source: &Source,
@@ -207,6 +214,12 @@ fn filter(
         filter.collections.extend(find_collections(&history.recorder, name)?);
     }
 
+    limit_range(&mut filter, args, source, history)?;
+    Ok(filter)
+}
+
+/// Applies `--since` and `--until`. Both are inclusive, and each is either an index or a time.
+fn limit_range(filter: &mut EventFilter, args: &EventsArgs, source: &Source, history: &LogHistory) -> NativeResult<()> {
     let since = args.since.map(|moment| position(moment, source, history)).transpose()?;
     let until = args.until.map(|moment| position(moment, source, history)).transpose()?;
     let has_time_limit = [since, until]
@@ -229,12 +242,15 @@ fn filter(
         Some(position @ LogPosition::Time(time)) => {
             // A time without a fraction covers its whole second.
             let end = time + Duration::from_millis(999);
-            let is_whole_second = position.compare_entry(0, Some(end)).is_some_and(|order| order.is_eq());
+            let any_index = 0;
+            let is_whole_second = position
+                .compare_entry(any_index, Some(end))
+                .is_some_and(|order| order.is_eq());
             filter.times.1 = Bound::Included(if is_whole_second { end } else { time });
         }
         None => {}
     }
-    Ok(filter)
+    Ok(())
 }
 
 /// Resolves a moment such as `10m`, which counts back from the present or from the end of a dump.
@@ -248,7 +264,9 @@ fn position(moment: Moment, source: &Source, history: &LogHistory) -> NativeResu
         (_, Source::Dump(_)) => source.snapshot().map_err(source_error)?.now,
     };
 
-    let now = now.max(history.last.as_ref().and_then(|last| last.time));
+    // The present cannot be earlier than the last entry. An absolute moment does not depend on it.
+    let last_time = history.last.as_ref().and_then(|last| last.time);
+    let now = [now, last_time].into_iter().flatten().max();
     Ok(moment.position(history.first_time, now.unwrap_or(SystemTime::UNIX_EPOCH)))
 }
 
@@ -266,7 +284,7 @@ fn find_servers(recorder: &EventRecorder, name: &str) -> NativeResult<Vec<String
     }
 
     let known = servers.keys().chain(servers.values().flatten());
-    Err(unknown("server", name, known.map(String::as_str), "servers"))
+    Err(unknown_name_error("server", name, known.map(String::as_str), "servers"))
 }
 
 fn without_scheme(name: &str) -> &str {
@@ -287,7 +305,7 @@ fn find_collections(recorder: &EventRecorder, name: &str) -> NativeResult<Vec<St
     }
 
     let spellings = known.iter().map(|full_name| spelled_like(name, full_name));
-    Err(unknown("collection", name, spellings, "shards"))
+    Err(unknown_name_error("collection", name, spellings, "shards"))
 }
 
 /// Returns the name of a collection, qualified with its database only if `given` is.
@@ -298,7 +316,13 @@ fn spelled_like<'a>(given: &str, full_name: &'a str) -> &'a str {
     }
 }
 
-fn unknown<'a>(noun: &str, name: &str, known: impl Iterator<Item = &'a str>, command: &str) -> natives::NativeError {
+/// Suggests a similar name among the `known` ones, or else the `command` that lists such names.
+fn unknown_name_error<'a>(
+    noun: &str,
+    name: &str,
+    known: impl Iterator<Item = &'a str>,
+    command: &str,
+) -> natives::NativeError {
     let hint = agencysh_runtime::did_you_mean(name, known);
     let hint = hint.unwrap_or_else(|| format!("`agencysh {command}` lists the current ones"));
     usage_error("name", format!("the log mentions no {noun} '{name}'; {hint}"))
@@ -312,7 +336,7 @@ struct EventPrinter<'a> {
 }
 
 impl EventPrinter<'_> {
-    fn line(&mut self, event: &Event) {
+    fn print_line(&mut self, event: &Event) {
         let when = match event.time.map(date_and_clock) {
             Some((date, time)) => {
                 if self.date.as_ref() != Some(&date) {
@@ -339,7 +363,7 @@ impl EventPrinter<'_> {
                 OutputFormat::Json => self.context.run.write(&format!("{}\n", json!(event))),
                 // In YAML, consecutive one-element arrays read as a single array.
                 OutputFormat::Yaml => self.context.emit(json!([event]))?,
-                OutputFormat::Text | OutputFormat::Table => self.line(event),
+                OutputFormat::Text | OutputFormat::Table => self.print_line(event),
             }
         }
         Ok(())

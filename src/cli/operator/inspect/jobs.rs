@@ -64,6 +64,7 @@ pub(super) fn run(context: &CommandContext<'_>, args: &JobsArgs) -> NativeResult
     Ok(context.report_gaps(&snapshot.gaps, code))
 }
 
+/// Prints the jobs that the options select. The exit code says whether a partial dump may have hidden some.
 fn list(
     context: &CommandContext<'_>,
     snapshot: &Snapshot,
@@ -83,14 +84,8 @@ fn list(
     jobs.retain(|job| is_wanted(&args.state, &job.state) && is_wanted(&args.kind, &job.kind));
 
     let matching = jobs.len();
-    let mut counts = HashMap::new();
     let default_limit = if context.is_text() { DEFAULT_LIMIT } else { usize::MAX };
-    let limit = args.limit.unwrap_or(default_limit);
-    jobs.retain(|job| {
-        let number = counts.entry(job.state.clone()).or_insert(0);
-        *number += 1;
-        *number <= limit
-    });
+    truncate_each_state(&mut jobs, args.limit.unwrap_or(default_limit));
 
     if context.is_text() {
         show_list(context, &jobs, matching)?;
@@ -101,11 +96,22 @@ fn list(
     let states = STATES.iter().filter(|state| is_wanted(&args.state, state));
     let paths: Vec<String> = states.map(|state| format!("Target/{state}")).collect();
     let paths: Vec<&str> = paths.iter().map(String::as_str).collect();
-    Ok(if context.note_missing(snapshot, &paths) {
+    let is_incomplete = context.note_missing(snapshot, &paths);
+    Ok(if is_incomplete {
         ExitCode::FINDINGS
     } else {
         ExitCode::OK
     })
+}
+
+/// Keeps the first `limit` jobs of each state.
+fn truncate_each_state(jobs: &mut Vec<JobSummary>, limit: usize) {
+    let mut counts = HashMap::new();
+    jobs.retain(|job| {
+        let number = counts.entry(job.state.clone()).or_insert(0);
+        *number += 1;
+        *number <= limit
+    });
 }
 
 /// Returns whether a value matches a repeatable filter option. Every value matches if the option is absent.
@@ -113,7 +119,7 @@ fn is_wanted(wanted: &[String], value: &str) -> bool {
     wanted.is_empty() || wanted.iter().any(|choice| choice == value)
 }
 
-/// Open jobs get a paragraph each, the others a row.
+/// Open jobs get a paragraph each, the others a row. `matching` is the number of jobs before `--limit` was applied.
 fn show_list(context: &CommandContext<'_>, jobs: &[JobSummary], matching: usize) -> NativeResult<()> {
     let (open, ended): (Vec<_>, Vec<_>) = jobs.iter().partition(|job| job.waiting.is_some());
     for (position, job) in open.iter().enumerate() {
@@ -166,6 +172,7 @@ fn show_field(context: &CommandContext<'_>, label: &str, text: Option<&str>) {
     }
 }
 
+/// Prints each of these jobs with its raw entry in `Target`. An unknown id fails the command, but does not end it.
 fn show_details(
     context: &CommandContext<'_>,
     snapshot: &Snapshot,

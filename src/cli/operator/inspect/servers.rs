@@ -1,4 +1,6 @@
 //! `servers`: the health of agents, DB-servers and coordinators, and what they hold.
+//!
+//! Each server has two forms: a *record* with all its data for JSON and YAML, and a *row* for the table.
 
 use agencysh_doctor::{ReplicaCounts, ServerHealth, server_health};
 use agencysh_model::{AgentState, Agents};
@@ -53,21 +55,7 @@ pub(super) fn run(context: &CommandContext<'_>, args: &ServersArgs) -> NativeRes
         .iter()
         .map(server_row)
         .chain(agent_records.into_iter().map(agent_row));
-    let rows: Vec<Json> = rows.filter(is_wanted).collect();
-
-    if rows.is_empty() {
-        context.say("no servers");
-    } else {
-        let counted: Vec<String> = ["shards", "logs"]
-            .into_iter()
-            .filter(|column| rows.iter().any(|row| !row[*column].is_null()))
-            .map(str::to_uppercase)
-            .collect();
-        context.say_table(&COLUMNS, rows)?;
-        if context.is_text() && !counted.is_empty() {
-            context.note(&format!("{}: as leader + as follower", counted.join(", ")));
-        }
-    }
+    show_table(context, rows.filter(is_wanted).collect())?;
 
     // An agent that cannot be reached through a forwarded port may still be working.
     let is_healthy = records
@@ -94,6 +82,25 @@ pub(super) fn run(context: &CommandContext<'_>, args: &ServersArgs) -> NativeRes
     Ok(context.report_gaps(&snapshot.gaps, code))
 }
 
+/// Prints the rows, and a legend for those columns of replica counts that appear.
+fn show_table(context: &CommandContext<'_>, rows: Vec<Json>) -> NativeResult<()> {
+    if rows.is_empty() {
+        context.say("no servers");
+        return Ok(());
+    }
+
+    let count_columns: Vec<String> = ["shards", "logs"]
+        .into_iter()
+        .filter(|column| rows.iter().any(|row| !row[*column].is_null()))
+        .map(str::to_uppercase)
+        .collect();
+    context.say_table(&COLUMNS, rows)?;
+    if context.is_text() && !count_columns.is_empty() {
+        context.note(&format!("{}: as leader + as follower", count_columns.join(", ")));
+    }
+    Ok(())
+}
+
 /// Leaders and followers, such as `3 + 5`; `None` if there are neither.
 fn counts(counts: ReplicaCounts) -> Option<String> {
     if counts.led + counts.followed == 0 {
@@ -116,15 +123,28 @@ fn server_row(server: &ServerHealth) -> Json {
     })
 }
 
+/// Derives the status of an agent, and a note on it, from its own response. It is GOOD if it leads, or follows the
+/// agency's leader.
+fn agent_status(agents: &Agents, agent: &AgentState) -> (&'static str, String) {
+    if agent.is_unknown() {
+        return ("UNKNOWN", "cannot be queried from here".to_owned());
+    }
+    if let Some(error) = &agent.error {
+        return ("BAD", format!("unreachable: {error}"));
+    }
+    if agent.leading {
+        return ("GOOD", "leader".to_owned());
+    }
+    match &agent.leader_id {
+        Some(_) if agent.leader_id == agents.leader_id => ("GOOD", "follower".to_owned()),
+        Some(leader) => ("BAD", format!("responds, but follows {leader} without a majority")),
+        None => ("BAD", "responds, but knows no leader".to_owned()),
+    }
+}
+
+/// The record of an agent, which always has exactly one note.
 fn agent_record(agents: &Agents, agent: &AgentState) -> Json {
-    let (status, note) = match (&agent.error, &agent.leader_id) {
-        _ if agent.is_unknown() => ("UNKNOWN", "cannot be queried from here".to_owned()),
-        (Some(error), _) => ("BAD", format!("unreachable: {error}")),
-        _ if agent.leading => ("GOOD", "leader".to_owned()),
-        (None, Some(_)) if agent.leader_id == agents.leader_id => ("GOOD", "follower".to_owned()),
-        (None, Some(leader)) => ("BAD", format!("responds, but follows {leader} without a majority")),
-        (None, None) => ("BAD", "responds, but knows no leader".to_owned()),
-    };
+    let (status, note) = agent_status(agents, agent);
     json!({
         "id": agent.id, "name": agent.id, "role": "agent", "status": status, "endpoint": agent.endpoint,
         "version": agent.config.string("/version"), "leading": agent.leading, "term": agent.term,

@@ -1,4 +1,8 @@
 //! `shards`: collections and shards with their replicas, the worst first.
+//!
+//! The data is the `Overview` of `agencysh_doctor`. There, the `problem` of a collection or shard is an index into
+//! `Overview::problems`, and its `harm` is the impact of that problem. Both are ordered with the worst first. The text
+//! shows the problems as footnotes of the table, numbered from 1.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -139,18 +143,13 @@ pub(super) fn run(context: &CommandContext<'_>, args: &ShardsArgs) -> NativeResu
         None => Grouping::Collection,
     };
 
+    // The text leaves out healthy system collections, unless they are asked for or count towards a server's totals.
     let is_named = args.collection.as_ref().is_some_and(|name| !name.ends_with('/'));
     let selected = overview.collections.len();
     if context.is_text() && !args.system && !is_named && grouping != Grouping::Server {
-        overview.collections.retain(|collection| {
-            let mut compared = collection
-                .shards
-                .iter()
-                .filter_map(|shard| comparisons.get(&shard.name));
-            !collection.is_system
-                || collection.harm.is_some()
-                || compared.any(|comparison| verdict(comparison) <= ChecksumVerdict::Unknown)
-        });
+        overview
+            .collections
+            .retain(|collection| !collection.is_system || needs_attention(collection, &comparisons));
     }
 
     let is_whole = snapshot.tree.is_whole();
@@ -166,11 +165,14 @@ pub(super) fn run(context: &CommandContext<'_>, args: &ShardsArgs) -> NativeResu
         limit,
     };
 
-    match grouping {
-        _ if selected == 0 && context.is_text() => context.say("no shards"),
-        Grouping::Collection => listing.by_collection()?,
-        Grouping::Shard => listing.by_shard()?,
-        Grouping::Server => listing.by_server()?,
+    if selected == 0 && context.is_text() {
+        context.say("no shards");
+    } else {
+        match grouping {
+            Grouping::Collection => listing.show_by_collection()?,
+            Grouping::Shard => listing.show_by_shard()?,
+            Grouping::Server => listing.show_by_server()?,
+        }
     }
     if selected > overview.collections.len() {
         let folded = count(selected - overview.collections.len(), "system collection");
@@ -184,13 +186,31 @@ pub(super) fn run(context: &CommandContext<'_>, args: &ShardsArgs) -> NativeResu
     }
 
     let is_healthy = is_whole && overview.collections.iter().all(|collection| collection.harm.is_none());
-    let code = match comparisons.values().map(verdict).min() {
-        _ if !is_healthy => ExitCode::FINDINGS,
+    let code = if is_healthy {
+        code_of_comparisons(&comparisons)
+    } else {
+        ExitCode::FINDINGS
+    };
+    Ok(context.report_gaps(&snapshot.gaps, code))
+}
+
+/// Returns whether a collection is harmed, or has replicas that differ or could not be compared.
+fn needs_attention(collection: &CollectionHealth, comparisons: &BTreeMap<String, Comparison>) -> bool {
+    let mut compared = collection
+        .shards
+        .iter()
+        .filter_map(|shard| comparisons.get(&shard.name));
+    collection.harm.is_some()
+        || compared.any(|shard| matches!(verdict(shard), ChecksumVerdict::Diverged | ChecksumVerdict::Unknown))
+}
+
+/// The exit code for the worst result of `--checksums`.
+fn code_of_comparisons(comparisons: &BTreeMap<String, Comparison>) -> ExitCode {
+    match comparisons.values().map(verdict).min() {
         Some(ChecksumVerdict::Diverged) => ExitCode::FINDINGS,
         Some(ChecksumVerdict::Unknown) => ExitCode::UNREACHABLE,
         _ => ExitCode::OK,
-    };
-    Ok(context.report_gaps(&snapshot.gaps, code))
+    }
 }
 
 /// Keeps the collections and shards that the arguments ask for.
@@ -219,7 +239,7 @@ fn select(
     let Some(name) = &args.server else { return Ok(()) };
     let server = context.named_server(snapshot, name, Some(Role::DbServer))?.name();
     for collection in collections.iter_mut() {
-        let is_of_shard = collection
+        let is_problem_of_shard = collection
             .shards
             .iter()
             .any(|shard| shard.problem == collection.problem);
@@ -227,19 +247,20 @@ fn select(
             .shards
             .retain(|shard| shard.replicas.iter().any(|replica| replica.server == server));
         // The shard with the worst problem may just have been filtered out.
-        if is_of_shard {
+        if is_problem_of_shard {
             collection.problem = collection.shards.iter().filter_map(|shard| shard.problem).min();
             collection.harm = collection.problem.map(|index| overview.problems[index].finding.impact);
         }
     }
     collections.retain(|collection| !collection.shards.is_empty());
 
+    // Restore the order: the worst harm first, and the unharmed collections last.
     collections.sort_by_key(|collection| (collection.harm.is_none(), collection.harm));
     Ok(())
 }
 
 impl Listing<'_> {
-    fn by_collection(&self) -> NativeResult<()> {
+    fn show_by_collection(&self) -> NativeResult<()> {
         let all = &self.overview.collections;
         let shown = &all[..all.len().min(self.limit)];
         if !self.context.is_text() {
@@ -282,10 +303,11 @@ impl Listing<'_> {
         })
     }
 
-    fn by_shard(&self) -> NativeResult<()> {
+    fn show_by_shard(&self) -> NativeResult<()> {
         let collections = self.overview.collections.iter();
         let shards = collections.flat_map(|collection| collection.shards.iter().map(move |shard| (collection, shard)));
         let mut all: Vec<_> = shards.collect();
+        // Diverged shards come first, then the harmed ones by their harm. In these keys, false sorts before true.
         all.sort_by_key(|(_, shard)| {
             (
                 self.verdict(shard) != Some(ChecksumVerdict::Diverged),
@@ -370,7 +392,7 @@ impl Listing<'_> {
         })
     }
 
-    fn by_server(&self) -> NativeResult<()> {
+    fn show_by_server(&self) -> NativeResult<()> {
         let loads = server_loads(self.overview);
         let rows: Vec<Json> = loads.iter().take(self.limit).map(|load| json!(load)).collect();
         if !self.context.is_text() {
@@ -386,7 +408,8 @@ impl Listing<'_> {
             "unavailable",
             "degraded",
         ];
-        self.say_rows(&columns, rows, loads.iter().map(|_| None))
+        let no_problems = loads.iter().map(|_| None);
+        self.say_rows(&columns, rows, no_problems)
     }
 
     /// Such as `degraded [2]`, with the number of the problem below the table.
@@ -471,6 +494,7 @@ fn server_loads(overview: &Overview) -> Vec<ServerReplicas<'_>> {
             }
             match shard.harm {
                 Some(Impact::Unavailable) => load.unavailable += 1,
+                // Every milder impact counts as degraded.
                 Some(impact) if impact > Impact::Unavailable => load.degraded += 1,
                 _ => {}
             }
@@ -478,6 +502,7 @@ fn server_loads(overview: &Overview) -> Vec<ServerReplicas<'_>> {
     }
 
     let mut loads: Vec<_> = loads.into_values().collect();
+    // False sorts first: servers with unavailable shards, then those that are not GOOD, then those that are behind.
     loads.sort_by_key(|load| {
         (
             load.unavailable == 0,

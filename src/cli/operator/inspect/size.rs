@@ -60,6 +60,7 @@ pub(super) fn run(context: &CommandContext<'_>, args: &SizeArgs) -> NativeResult
     };
     let omitted = size.subtrees.split_off(args.limit.min(size.subtrees.len()));
 
+    // The log is only reported for the whole tree. That takes the states of the agents, so one small key is enough.
     let snapshot = match args.path {
         Some(_) => None,
         None => Some(source.snapshot_of(&[paths::PLAN_VERSION]).map_err(source_error)?),
@@ -83,6 +84,7 @@ pub(super) fn run(context: &CommandContext<'_>, args: &SizeArgs) -> NativeResult
     Ok(context.report_gaps(gaps, ExitCode::OK))
 }
 
+/// Estimates the length from the configuration of the leader, or else of any agent that has reported a commit index.
 fn log_length(snapshot: &Snapshot) -> Option<LogLength> {
     let agents = &snapshot.agents;
     let agent = agents

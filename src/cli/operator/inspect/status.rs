@@ -1,4 +1,7 @@
 //! `status`: is anything unavailable, since when, why, and what to do.
+//!
+//! The report is the `Overview` of `agencysh_doctor`: a headline, the worst problems, and a summary of the cluster.
+//! The agency's log is only read if it is needed to tell when a problem began.
 
 use std::collections::{BTreeMap, HashSet};
 use std::io::IsTerminal;
@@ -82,7 +85,10 @@ fn has_problems(snapshot: &Snapshot, overview: &Overview) -> bool {
 /// Reads the log. If that fails, the start of some problems is shown as unknown, but the report is still valid.
 fn record_events(context: &CommandContext<'_>, source: &Source) -> NativeResult<EventRecorder> {
     let mut recorder = EventRecorder::default();
-    if !matches!(source.history(&mut |revision| recorder.observe(revision)), Ok(None)) {
+    let read = source.history(&mut |revision| recorder.observe(revision));
+    let is_complete = read.is_ok_and(|gap| gap.is_none());
+    if !is_complete {
+        // An interrupt or the deadline must not be swallowed with the other errors.
         context.run.control.check()?;
         // With a truncated log, a problem could get the start time of an earlier one.
         return Ok(EventRecorder::default());
@@ -90,6 +96,10 @@ fn record_events(context: &CommandContext<'_>, source: &Source) -> NativeResult<
     Ok(recorder)
 }
 
+/// Repeats the report until the run is stopped.
+///
+/// A terminal is redrawn in every round, so that the ages advance. Other output only gets a report when the
+/// `fingerprint` has changed, and only such a change makes it worth reading the log again.
 fn watch(context: &CommandContext<'_>, source: &Source) -> NativeResult<ExitCode> {
     let redraws = context.is_text() && std::io::stdout().is_terminal();
     let mut shown = None;
@@ -101,6 +111,7 @@ fn watch(context: &CommandContext<'_>, source: &Source) -> NativeResult<ExitCode
         });
         context.run.control.check()?;
 
+        // All errors have the same fingerprint, so that a pipe gets one report for an outage.
         let state = read
             .as_ref()
             .map_or(Json::Null, |(snapshot, overview)| fingerprint(snapshot, overview));
