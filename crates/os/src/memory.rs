@@ -227,7 +227,8 @@ impl MemoryAccount {
 
     /// Records whether the limit is exceeded, and returns it as an error if the run has to end.
     ///
-    /// After the first excess, the script may take another quarter of the limit while it handles the error.
+    /// After the first excess, the script may take another quarter of the limit while it handles the error. A run that
+    /// is far over the limit ends at once.
     fn check_limit(&mut self, growth: u64) -> Result<(), u64> {
         if !self.is_exceeded(growth) {
             self.exceeded_at = None;

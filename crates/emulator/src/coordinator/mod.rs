@@ -146,9 +146,9 @@ impl Coordinator {
         Ok(response)
     }
 
-    /// Brings the local tree up to date, so that a client sees what it has changed through another coordinator. Then
-    /// rejects the request if its database does not exist, or if it would change a database, collection or index while
-    /// the cluster is read-only.
+    /// Except for the most frequent requests, brings the local tree up to date, so that a client sees what it has
+    /// changed through another coordinator. Then rejects the request if its database does not exist, or if it would
+    /// change a database, collection or index while the cluster is read-only.
     async fn prepare(&self, request: &ApiRequest) -> ApiResult<()> {
         let segments = request.path.decoded_segments();
         let segments: Vec<&str> = segments.iter().map(|segment| &**segment).collect();

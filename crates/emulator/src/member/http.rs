@@ -121,7 +121,7 @@ impl RunningMember {
             self.registered()?.service.check_database(&request.database).await?;
         }
 
-        // The forwarded request carries a superuser token, so forwarding is limited to monitoring endpoints.
+        // The forwarded request carries a superuser token, so forwarding is limited to `/_admin`.
         if let Some(server) = request.parameter("serverId")
             && matches!(request.path.segments().as_slice(), ["_admin", ..])
             && self.config.role == MemberRole::Coordinator
@@ -140,7 +140,7 @@ impl RunningMember {
         ROUTES.respond(self, Segments::Raw, request).await
     }
 
-    /// Forwards a monitoring request to the server that it names, and returns that server's response.
+    /// Forwards a request to the server that it names, and returns that server's response.
     async fn forward(&self, request: &ApiRequest, server: &str) -> ApiResult {
         let member = &self.registered()?.member;
         let tree = member.view.tree();

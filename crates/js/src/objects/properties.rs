@@ -246,7 +246,8 @@ pub(crate) fn set(ctx: &Call, object: &JsObject, key: &Dynamic, value: Dynamic) 
     }
 }
 
-/// The part of `set` for a key that is neither an index nor private. Some names change more than a property.
+/// The part of `set` for all but private members and the elements of arrays and buffers. Some names change more than a
+/// property.
 fn set_named(ctx: &Call, object: &JsObject, name: ImmutableString, value: Dynamic) -> Result<()> {
     if name == "length" && object.is_array() {
         let length = checked_length(ctx, &value)?;

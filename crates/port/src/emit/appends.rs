@@ -39,7 +39,7 @@ impl<'a> Emitter<'a> {
 
     /// Returns whether the current statement may append to the same string many times.
     ///
-    /// That is so in any loop, and in a function if the string outlives the call.
+    /// A statement counts as repeated in any loop, and in a function if the string outlives the call.
     fn may_grow(&self, target: &Expr, suffix: &Expr) -> bool {
         // In a session, the object may be a map of Rhai, which only Rhai's own assignment can change.
         if self.scopes.session.is_some() && target.link().is_some() {

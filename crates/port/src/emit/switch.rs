@@ -1,8 +1,8 @@
 //! `switch`. Cases do not fall through in Rhai, so each case is followed by copies of the cases that it falls into.
 //!
-//! If all cases are distinct literals, the result is Rhai's `switch`, and otherwise a chain of `if … else`. Neither can
-//! be left with `break`. A `break` at the end of a case is dropped, and for any other the whole statement is wrapped in
-//! a loop that runs once.
+//! If all cases are distinct literals and share no variables, the result is Rhai's `switch`, and otherwise a chain of
+//! `if … else`. Neither can be left with `break`. A `break` at the end of a case is dropped, and for any other the
+//! whole statement is wrapped in a loop that runs once.
 
 use foldhash::HashSet;
 

@@ -2,8 +2,8 @@
 //!
 //! These versions have the same results, but enforce the size limits and the deadline.
 //!
-//! Rhai checks both only between operations, which is too late for a call such as `list.pad(1_000_000_000, 0)`. So the
-//! `check_` functions test the size before or while a value grows, and long loops work in chunks.
+//! Without them, the deadline and most sizes would be checked only after a call has returned. So the `check_` functions
+//! test the size before or while a value grows, and long loops work in chunks.
 
 use std::any::TypeId;
 use std::cmp::Ordering;

@@ -1,7 +1,7 @@
 //! VelocyPack, ArangoDB's binary encoding of JSON.
 //!
 //! [`decode`] supports all layouts of the format: with and without padding, index tables of every width, sorted and
-//! unsorted, and the compact ones. Input is not trusted: inconsistent lengths, counts, index tables and names are
+//! unsorted, and the compact ones. Input is not trusted: inconsistent lengths, counts, table sizes and names are
 //! errors, and time and memory are limited to a small multiple of the input size.
 //!
 //! Types without a JSON equivalent are errors: binary data, packed decimals, tagged values, custom and external types,

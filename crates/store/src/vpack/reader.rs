@@ -21,7 +21,7 @@ use crate::{Object, Value};
 ///
 /// # Errors
 /// Truncated or inconsistent input, trailing bytes, conflicting attributes, more than 200 levels of nesting, types
-/// without a JSON equivalent, invalid UTF-8, more than [`MAX_VALUES`] values.
+/// without a JSON equivalent, more than [`MAX_VALUES`] values.
 pub fn decode(bytes: &[u8]) -> Result<Value> {
     decode_with_max_values(MAX_VALUES, bytes)
 }

@@ -169,6 +169,7 @@ struct ScoredMove {
     /// Position in [`Distribution::shards`].
     shard_index: usize,
     /// The load of the source before the move, less that of the destination after it. Always positive.
+    /// For a leader's move, the number of the collection's shards that a server leads is added to its load.
     gain: u64,
 }
 
