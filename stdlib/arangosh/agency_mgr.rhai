@@ -130,17 +130,17 @@ fn unWrapQueriedItem(key, tree) { js::get(tree, ["arango"] + key.split("/").filt
 /// Sets a key and returns `results`.
 ///
 /// `agency_mgr::set(key: string, value: any) -> Object`
-fn set(key, value) { change(key, js::object(#{ op: "set", "new": value })) }
+fn set(key, value) { write_key(key, js::object(#{ op: "set", "new": value })) }
 
 /// Removes a key and returns `results`.
 ///
 /// `agency_mgr::remove(key: string) -> Object`
-fn remove(key) { change(key, #{ op: "delete" }) }
+fn remove(key) { write_key(key, #{ op: "delete" }) }
 
 /// Increments a key and returns `results`.
 ///
 /// `agency_mgr::increaseVersion(key: string) -> Object`
-fn increaseVersion(key) { change(key, #{ op: "increment" }) }
+fn increaseVersion(key) { write_key(key, #{ op: "increment" }) }
 
 /// Adds to a key atomically and returns its previous value.
 ///
@@ -556,7 +556,8 @@ fn createTermSpecification(term, participants, leader) {
     js::object(specs::term(cluster::current(), term, leader))
 }
 
-private fn change(key, operation) {
+/// Applies one operation, such as `#{ op: "delete" }`, to a key below `/arango/`.
+private fn write_key(key, operation) {
     let operations = js::object();
     operations["/arango/" + key] = operation;
     write([[operations]])

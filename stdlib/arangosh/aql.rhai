@@ -41,12 +41,16 @@ fn literal(text) {
 /// `aql::join(values: List, separator?: string) -> Object`
 fn join(values) { join(values, ()) }
 fn join(values, separator) {
+    // A template has one more string than values: for three values, `["", separator, separator, ""]`.
     let strings = [""];
     strings.pad(values.len, separator ?? " ");
     aql(strings + [""], values)
 }
 
-/// `names` maps the values that are bound already to their parameters.
+/// Appends a template to the query and the bind parameters in `built`.
+///
+/// `names` maps the values that are bound already to their parameters. Like `built`, it is a JavaScript object, so the
+/// caller sees the changes.
 private fn append_template(built, names, template) {
     built.query += template.strings[0];
     for position in 0..template.args.len {
@@ -55,6 +59,9 @@ private fn append_template(built, names, template) {
     }
 }
 
+/// Appends one value of a template: a nested result of `aql`, a literal, or else a bind parameter.
+///
+/// The name of a parameter for a collection or view begins with `@`, so the query refers to it as `@@valueN`.
 private fn append_value(built, names, value) {
     let is_object = js::is_object(value);
     if is_object && js::is_function(value._source) {

@@ -13,6 +13,7 @@
 import "<stdlib>/arangosh/support/requests" as requests;
 import "<stdlib>/arangosh/support/values" as values;
 
+// The transport errors which mean that the response to a request was lost.
 const LOST = ["http.broken", "http.closed", "http.timeout", "http.truncated"];
 
 // Holds the `secret` set by `setJwtSecret`.
@@ -22,48 +23,48 @@ const STATE = js::object();
 ///
 /// `arango::GET(path: string, headers?: Object) -> any`
 fn GET(path) { GET(path, ()) }
-fn GET(path, headers) { body_for("GET", path, (), headers) }
+fn GET(path, headers) { send_for_body("GET", path, (), headers) }
 
 /// Sends a HEAD request and returns `code` and `error`.
 ///
 /// `arango::HEAD(path: string, headers?: Object) -> Object`
 fn HEAD(path) { HEAD(path, ()) }
-fn HEAD(path, headers) { body_for("HEAD", path, (), headers) }
+fn HEAD(path, headers) { send_for_body("HEAD", path, (), headers) }
 
 /// Sends a DELETE request and returns the parsed body.
 ///
 /// `arango::DELETE(path: string, body?: any, headers?: Object) -> any`
 fn DELETE(path) { DELETE(path, (), ()) }
 fn DELETE(path, body) { DELETE(path, body, ()) }
-fn DELETE(path, body, headers) { body_for("DELETE", path, body, headers) }
+fn DELETE(path, body, headers) { send_for_body("DELETE", path, body, headers) }
 
 /// Sends an OPTIONS request and returns the parsed body.
 ///
 /// `arango::OPTIONS(path: string, body?: any, headers?: Object) -> any`
 fn OPTIONS(path) { OPTIONS(path, (), ()) }
 fn OPTIONS(path, body) { OPTIONS(path, body, ()) }
-fn OPTIONS(path, body, headers) { body_for("OPTIONS", path, body, headers) }
+fn OPTIONS(path, body, headers) { send_for_body("OPTIONS", path, body, headers) }
 
 /// Sends a PATCH request and returns the parsed body.
 ///
 /// `arango::PATCH(path: string, body?: any, headers?: Object) -> any`
 fn PATCH(path) { PATCH(path, (), ()) }
 fn PATCH(path, body) { PATCH(path, body, ()) }
-fn PATCH(path, body, headers) { body_for("PATCH", path, body, headers) }
+fn PATCH(path, body, headers) { send_for_body("PATCH", path, body, headers) }
 
 /// Sends a POST request and returns the parsed body.
 ///
 /// `arango::POST(path: string, body?: any, headers?: Object) -> any`
 fn POST(path) { POST(path, (), ()) }
 fn POST(path, body) { POST(path, body, ()) }
-fn POST(path, body, headers) { body_for("POST", path, body, headers) }
+fn POST(path, body, headers) { send_for_body("POST", path, body, headers) }
 
 /// Sends a PUT request and returns the parsed body.
 ///
 /// `arango::PUT(path: string, body?: any, headers?: Object) -> any`
 fn PUT(path) { PUT(path, (), ()) }
 fn PUT(path, body) { PUT(path, body, ()) }
-fn PUT(path, body, headers) { body_for("PUT", path, body, headers) }
+fn PUT(path, body, headers) { send_for_body("PUT", path, body, headers) }
 
 /// Sends a GET request and returns `code`, `error`, `headers`, `body` and `parsedBody`.
 ///
@@ -71,48 +72,48 @@ fn PUT(path, body, headers) { body_for("PUT", path, body, headers) }
 ///
 /// A status of 400 or more is also the `errorNum`; the server's own number is in `parsedBody`.
 fn GET_RAW(path) { GET_RAW(path, ()) }
-fn GET_RAW(path, headers) { response_for("GET", path, (), headers) }
+fn GET_RAW(path, headers) { send_for_response("GET", path, (), headers) }
 
 /// Sends a HEAD request and returns the response, like `GET_RAW`.
 ///
 /// `arango::HEAD_RAW(path: string, headers?: Object) -> Object`
 fn HEAD_RAW(path) { HEAD_RAW(path, ()) }
-fn HEAD_RAW(path, headers) { response_for("HEAD", path, (), headers) }
+fn HEAD_RAW(path, headers) { send_for_response("HEAD", path, (), headers) }
 
 /// Sends a DELETE request and returns the response, like `GET_RAW`.
 ///
 /// `arango::DELETE_RAW(path: string, body?: any, headers?: Object) -> Object`
 fn DELETE_RAW(path) { DELETE_RAW(path, (), ()) }
 fn DELETE_RAW(path, body) { DELETE_RAW(path, body, ()) }
-fn DELETE_RAW(path, body, headers) { response_for("DELETE", path, body, headers) }
+fn DELETE_RAW(path, body, headers) { send_for_response("DELETE", path, body, headers) }
 
 /// Sends an OPTIONS request and returns the response, like `GET_RAW`.
 ///
 /// `arango::OPTIONS_RAW(path: string, body?: any, headers?: Object) -> Object`
 fn OPTIONS_RAW(path) { OPTIONS_RAW(path, (), ()) }
 fn OPTIONS_RAW(path, body) { OPTIONS_RAW(path, body, ()) }
-fn OPTIONS_RAW(path, body, headers) { response_for("OPTIONS", path, body, headers) }
+fn OPTIONS_RAW(path, body, headers) { send_for_response("OPTIONS", path, body, headers) }
 
 /// Sends a PATCH request and returns the response, like `GET_RAW`.
 ///
 /// `arango::PATCH_RAW(path: string, body?: any, headers?: Object) -> Object`
 fn PATCH_RAW(path) { PATCH_RAW(path, (), ()) }
 fn PATCH_RAW(path, body) { PATCH_RAW(path, body, ()) }
-fn PATCH_RAW(path, body, headers) { response_for("PATCH", path, body, headers) }
+fn PATCH_RAW(path, body, headers) { send_for_response("PATCH", path, body, headers) }
 
 /// Sends a POST request and returns the response, like `GET_RAW`.
 ///
 /// `arango::POST_RAW(path: string, body?: any, headers?: Object) -> Object`
 fn POST_RAW(path) { POST_RAW(path, (), ()) }
 fn POST_RAW(path, body) { POST_RAW(path, body, ()) }
-fn POST_RAW(path, body, headers) { response_for("POST", path, body, headers) }
+fn POST_RAW(path, body, headers) { send_for_response("POST", path, body, headers) }
 
 /// Sends a PUT request and returns the response, like `GET_RAW`.
 ///
 /// `arango::PUT_RAW(path: string, body?: any, headers?: Object) -> Object`
 fn PUT_RAW(path) { PUT_RAW(path, (), ()) }
 fn PUT_RAW(path, body) { PUT_RAW(path, body, ()) }
-fn PUT_RAW(path, body, headers) { response_for("PUT", path, body, headers) }
+fn PUT_RAW(path, body, headers) { send_for_response("PUT", path, body, headers) }
 
 /// Sends a POST request with the content of a file, and returns the parsed body.
 ///
@@ -250,7 +251,8 @@ fn toString() {
     `[object ArangoConnection:${getEndpoint()},${state}]`
 }
 
-private fn body_for(method, path, body, headers) {
+/// Sends a request for `GET` and the like, and returns the body. A lost response becomes a result with `error`.
+private fn send_for_body(method, path, body, headers) {
     try {
         return requests::body_of(requests::raw(method, path, body, headers));
     } catch (error) {
@@ -258,7 +260,8 @@ private fn body_for(method, path, body, headers) {
     }
 }
 
-private fn response_for(method, path, body, headers) {
+/// Like `send_for_body`, but returns the whole response, for `GET_RAW` and the like.
+private fn send_for_response(method, path, body, headers) {
     try {
         return requests::raw(method, path, body, headers);
     } catch (error) {

@@ -12,4 +12,4 @@ import "<stdlib>/arangosh/support/requests" as requests;
 /// `arangosh::checkRequestResult(result: any) -> any`
 ///
 /// Errors: an ArangoError if `error` is true, or if there is no result.
-fn checkRequestResult(result) { requests::checked(result) }
+fn checkRequestResult(result) { requests::check_result(result) }

@@ -73,5 +73,5 @@ private fn get(segments) { send("GET", segments, ()) }
 /// Returns the body unchanged, because `error` in the response about a shard describes the shard, not the request.
 private fn send(method, segments, body) {
     let path = "/_api/cluster/cluster-info/" + segments.map(|segment| values::encoded(segment)).join("/");
-    requests::checked(servers::privileged_request(method, path, body)).parsedBody
+    requests::check_result(servers::privileged_request(method, path, body)).parsedBody
 }

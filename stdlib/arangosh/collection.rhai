@@ -20,6 +20,7 @@ import "<stdlib>/db/support" as support;
 
 export const isArangoCollection = true;
 
+// The module of an ArangoDB installation that has the simple queries, and its methods once it has been loaded.
 const INSTALLED_FILE = "@arangodb/arango-collection-common";
 const INSTALLED_METHODS = js::object();
 
@@ -165,6 +166,7 @@ fn drop(options) {
 ///
 /// An edge can also be given as `insert(from, to, data, options)`. With the option `silent` the result is true.
 fn insert(first, second, third, fourth) {
+    // The arguments are either `(data, options)` or, for an edge, `(from, to, data, options)`.
     if js::is_nil(third) || this._type == global::DOCUMENT_TYPE {
         return documents::insert(this, first, second);
     }
@@ -251,12 +253,12 @@ fn toArray() { js::apply_method(this.all(), "toArray", []) }
 /// Returns a cursor over all documents.
 ///
 /// `collection.all() -> example_cursor`
-fn all() { matching(this, #{}) }
+fn all() { cursor_by_example(this, #{}) }
 
 /// Returns a cursor over the documents that match an example: an object, or alternating names and values.
 ///
 /// `collection.byExample(rest: List) -> example_cursor`
-fn byExample(rest) { matching(this, documents::example_of(rest)) }
+fn byExample(rest) { cursor_by_example(this, documents::example_of(rest)) }
 
 /// Returns a document that matches an example, as for `byExample`; null if there is none.
 ///
@@ -325,34 +327,34 @@ fn ensureIndex(description) {
 /// Creates a hash index on the fields in `rest`, whose last element may be an object with options.
 ///
 /// `collection.ensureHashIndex(rest: List) -> Object`
-fn ensureHashIndex(rest) { index_on(this, rest, #{ type: "hash" }) }
+fn ensureHashIndex(rest) { ensure_index_on(this, rest, #{ type: "hash" }) }
 
 /// Creates a unique hash index on the fields in `rest`, whose last element may be an object with options.
 ///
 /// `collection.ensureUniqueConstraint(rest: List) -> Object`
-fn ensureUniqueConstraint(rest) { index_on(this, rest, #{ type: "hash", unique: true }) }
+fn ensureUniqueConstraint(rest) { ensure_index_on(this, rest, #{ type: "hash", unique: true }) }
 
 /// Creates a skiplist index on the fields in `rest`, whose last element may be an object with options.
 ///
 /// `collection.ensureSkiplist(rest: List) -> Object`
-fn ensureSkiplist(rest) { index_on(this, rest, #{ type: "skiplist" }) }
+fn ensureSkiplist(rest) { ensure_index_on(this, rest, #{ type: "skiplist" }) }
 
 /// Creates a unique skiplist index on the fields in `rest`, whose last element may be an object with options.
 ///
 /// `collection.ensureUniqueSkiplist(rest: List) -> Object`
-fn ensureUniqueSkiplist(rest) { index_on(this, rest, #{ type: "skiplist", unique: true }) }
+fn ensureUniqueSkiplist(rest) { ensure_index_on(this, rest, #{ type: "skiplist", unique: true }) }
 
 /// Creates a full-text index on a field, for words of at least `minLength` characters.
 ///
 /// `collection.ensureFulltextIndex(field: string, minLength?: integer) -> Object`
-fn ensureFulltextIndex(field, minLength) { index_on(this, [field], #{ type: "fulltext", minLength: minLength }) }
+fn ensureFulltextIndex(field, minLength) { ensure_index_on(this, [field], #{ type: "fulltext", minLength: minLength }) }
 
 /// Creates a geo index on two fields, or on one field whose coordinates are in GeoJSON's order if `second` is true.
 ///
 /// `collection.ensureGeoIndex(first: string, second?: string | boolean) -> Object`
 fn ensureGeoIndex(first, second) {
     let fields = if js::is_string(second) { [first, second] } else { [first] };
-    index_on(this, fields, #{ type: "geo", geoJson: second == true })
+    ensure_index_on(this, fields, #{ type: "geo", geoJson: second == true })
 }
 
 /// The same as `ensureGeoIndex`.
@@ -364,6 +366,7 @@ fn ensureGeoConstraint(first, second) { this.ensureGeoIndex(first, second) }
 ///
 /// `collection.documents(keys: List) -> Object`
 fn documents(keys) {
+    // A stored document may have an attribute `error`, too. Unlike the entry for a missing one, it has a key.
     let found = js::filter(this.document(keys), |document| document.error != true || document._key != ());
     js::object(#{ documents: found })
 }
@@ -488,7 +491,7 @@ fn _revisionTreeVerification() {
     let collection = this;
     let batch = api::send(this, "POST /_api/replication/batch", #{ fields: #{ ttl: global::BATCH_TTL_SECONDS } });
     js::finally(
-        || revision_tree(collection, "GET", #{ verification: true, onlyPopulated: true, batchId: batch.id }),
+        || send_to_revision_tree(collection, "GET", #{ verification: true, onlyPopulated: true, batchId: batch.id }),
         || api::send(#{ _dbName: collection._dbName, id: batch.id }, "DELETE /_api/replication/batch/{id}"),
     )
 }
@@ -502,14 +505,14 @@ fn _revisionTreePendingUpdates() { api::send(this, "GET /_api/replication/revisi
 ///
 /// `collection._revisionTreeRebuild() -> Object`
 fn _revisionTreeRebuild() {
-    revision_tree(this, "POST", #{});
+    send_to_revision_tree(this, "POST", #{});
     js::object(#{ result: true })
 }
 
 /// Overwrites count and hash of the revision tree; this needs a server with failure points.
 ///
 /// `collection._CollectionRevisionTreeCorrupt(count: integer, hash: integer) -> any`
-fn _CollectionRevisionTreeCorrupt(count, hash) { revision_tree(this, "PUT", #{ count: count, hash: hash }) }
+fn _CollectionRevisionTreeCorrupt(count, hash) { send_to_revision_tree(this, "PUT", #{ count: count, hash: hash }) }
 
 /// Returns `[ArangoCollection: ID]`.
 ///
@@ -525,13 +528,14 @@ fn _PRINT(context) {
     context.output += `[ArangoCollection ${this._id}, "${this._name}" (type ${kind}, status ${status})]`;
 }
 
-private fn index_on(collection, rest, description) {
+/// Creates an index on the fields in `rest`, which may end with options. `description` overrides these options.
+private fn ensure_index_on(collection, rest, description) {
     let options = options_or(js::last(rest), #{});
     let fields = js::filter(rest, |field| js::is_string(field) || js::is_list(field));
     js::apply_method(collection, "ensureIndex", [js::assign(js::object(), options, description, #{ fields: fields })])
 }
 
-private fn revision_tree(collection, method, query) {
+private fn send_to_revision_tree(collection, method, query) {
     query.collection = collection._name;
     api::send(collection, method + " /_api/replication/revisions/tree", #{ query: query, verbatim: true })
 }
@@ -560,15 +564,17 @@ private fn check_last_argument(options, next) {
 
 private fn vertex_id(vertex) { if js::is_object(vertex) { vertex._id } else { vertex } }
 
-private fn matching(collection, example) {
+private fn cursor_by_example(collection, example) {
     js::cursor(api::handle("example_cursor", #{ _collection: collection, _example: example, _skip: 0 }))
 }
 
+/// Runs a query by example that ends with the AQL in `ending`, and returns its first row, or null.
 private fn first_row(collection, example, ending) {
     let cursor = queries::execute(collection, documents::example_query(collection, example, ending, #{}));
     if cursor.hasNext() { cursor.next() } else { js::NULL }
 }
 
+/// Applies an AQL `operation`, such as `REMOVE doc`, to the documents that match an example. Returns their number.
 private fn write_matching(collection, example, operation, bind_vars, options) {
     let options = values::options(options, ["keepNull", "limit", "mergeObjects", "waitForSync"]);
     let limit = if js::truthy(options?.limit) { `LIMIT ${js::number(options.limit)} ` } else { "" };
@@ -590,7 +596,10 @@ private fn index_target(collection, index) {
     #{ _dbName: collection._dbName, _name: collection._name, index: segments[-1] }
 }
 
-/// Calls one of the methods that ArangoDB's file adds to collections. That file also replaces ours, which is undone.
+/// Calls one of the methods that ArangoDB's `INSTALLED_FILE` adds to collections.
+///
+/// Loading that file overwrites our methods in the prototype of all collections. The first call therefore saves ours,
+/// loads the file, copies its versions to `INSTALLED_METHODS`, and restores ours, even if loading fails.
 private fn simple_query(collection, name, arguments) {
     let installed = js::handle(global::INSTALLED_METHODS);
     if js::is_empty(installed) {

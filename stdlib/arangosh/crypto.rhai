@@ -72,6 +72,7 @@ fn jwtEncode(key, claims, algorithm) {
 /// Errors: those of `jwt::decode`.
 fn jwtDecode(key, token) { jwtDecode(key, token, ()) }
 fn jwtDecode(key, token, noVerify) {
+    // This throws for an invalid token; the result is not needed.
     if js::truthy(noVerify) { jwt::decode_unverified(token) } else { jwt::decode(key, token) };
 
     // The map that those functions return loses the order of the claims.
@@ -150,6 +151,7 @@ fn genRandomSalt(length) { random::salt(length) }
 /// `crypto::uuidv4() -> string`
 fn uuidv4() { random::uuid_v4() }
 
+/// Returns the entry of `jwtAlgorithms` for an HMAC. The `segments` of a JWT are header, payload and signature.
 private fn signer(hash) {
     let digest = |key, segments| crypto::hmac(key, js::join(segments, "."), hash);
     #{

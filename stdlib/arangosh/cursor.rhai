@@ -10,6 +10,8 @@
 import "<stdlib>/arangosh/support/api" as api;
 
 // Placeholders only: each cursor has its own values for these fields. `data` is the response with the latest batch.
+// Reading and printing advance separately: `_position` is the index in `data.result` of the next row to read, and
+// `_printed`, once it is set, that of the next row to print.
 export const data = ();
 export const planCacheKey = ();
 export const _cached = ();
@@ -36,6 +38,7 @@ fn toArray() {
 fn hasNext() {
     // A batch of a streaming query may be empty.
     while this._position >= this.data.result.len && this.data.hasMore == true {
+        // Both indexes are relative to the batch that is about to be replaced.
         this._printed = max((this._printed ?? 0) - this.data.result.len, 0);
         this.data = next_batch(this);
         this._position = 0;
@@ -105,7 +108,7 @@ fn dispose() {
 ///
 /// `cursor.toString() -> string`
 fn toString() {
-    term::write(next_page(this));
+    term::write(take_page_to_print(this));
     ""
 }
 
@@ -114,7 +117,7 @@ fn toString() {
 /// `cursor._PRINT(context: Object) -> ()`
 ///
 /// If there are further rows, the cursor becomes the global variable `more`.
-fn _PRINT(context) { context.output += next_page(this); }
+fn _PRINT(context) { context.output += take_page_to_print(this); }
 
 /// Requests the next batch. With `allowRetry`, the server keeps it until the one after it is requested.
 private fn next_batch(cursor) {
@@ -130,15 +133,18 @@ private fn next_batch(cursor) {
             let batch = api::send(target, "POST /_api/cursor/{_id}/{batch}");
             return if cursor._retriable { js::assign(batch, #{ id: cursor._id }) } else { batch };
         } catch (error) {
-            let lasting = [errors::QUERY_KILLED, errors::CURSOR_NOT_FOUND, errors::CURSOR_BUSY];
-            if attempts == 0 || js::caught(error).errorNum in lasting {
+            let permanent_errors = [errors::QUERY_KILLED, errors::CURSOR_NOT_FOUND, errors::CURSOR_BUSY];
+            if attempts == 0 || js::caught(error).errorNum in permanent_errors {
                 throw error;
             }
         }
     }
 }
 
-private fn next_page(cursor) {
+/// Returns the text for the next rows that have been neither read nor printed, and marks them as printed.
+///
+/// This requests batches until the page is full, and sets the global variable `more` if rows remain.
+private fn take_page_to_print(cursor) {
     let start = max(cursor._printed ?? 0, cursor._position);
     let end = start + global::PAGE_ROWS;
     while cursor.data.result.len < end && cursor.data.hasMore == true {
@@ -163,6 +169,7 @@ private fn next_page(cursor) {
     text + "\n"
 }
 
+/// Returns the line above the rows, such as `[object ArangoQueryCursor, count: 2, …]`.
 private fn summary(cursor, has_more) {
     let parts = [if cursor.data.id == () { "ArangoQueryCursor" } else { `ArangoQueryCursor ${cursor.data.id}` }];
     if cursor.planCacheKey != () {

@@ -172,6 +172,7 @@ fn _create(name) { _create(name, (), (), ()) }
 fn _create(name, properties) { _create(name, properties, (), ()) }
 fn _create(name, properties, type) { _create(name, properties, type, ()) }
 fn _create(name, properties, type, options) {
+    // In `_create(name, properties, options)`, the options take the place of the type.
     if !js::is_nil(type) && js::typeof(type) == "object" {
         return _create(name, properties, (), js::pick(type, global::CREATE_OPTIONS));
     }
@@ -216,7 +217,7 @@ fn member(name) { js::defined(_collection(name)) ?? js::defined(_view(name)) }
 /// `db::_collections() -> [collection]`
 fn _collections() {
     let descriptions = api::send(#{}, "GET /_api/collection").result;
-    js::map(by_name(descriptions), |description| data_sources::handle_of("collection", description))
+    js::map(sorted_by_name(descriptions), |description| data_sources::handle_of("collection", description))
 }
 
 /// Drops a collection, given by name, id or handle; a missing one is ignored.
@@ -320,6 +321,7 @@ fn _explain(query, bindVars, options) {
         return explainer().explain(body);
     }
 
+    // An invalid query still has to throw the server's error.
     _createStatement(body).explain();
     js::unsupported("the text of db._explain is not provided; db._createStatement(query).explain() returns the plan");
 }
@@ -338,6 +340,7 @@ fn _profileQuery(query, bindVars, options) {
         return explainer().profileQuery(body);
     }
 
+    // The query still runs, so that its own error comes first.
     queries::execute(#{}, body).dispose();
     js::unsupported("the text of db._profileQuery is not provided; use db._query with {profile: 2}, and getExtra()");
 }
@@ -407,7 +410,7 @@ fn _view(name) { data_source("view", name) }
 /// `db::_views() -> [view]`
 fn _views() {
     let descriptions = api::send(#{}, "GET /_api/view").result;
-    js::map(by_name(descriptions), |description| data_sources::handle_of("view", description))
+    js::map(sorted_by_name(descriptions), |description| data_sources::handle_of("view", description))
 }
 
 /// Drops a view, given by name, id or handle; a missing one is ignored.
@@ -428,6 +431,7 @@ fn _replicatedLog(id) {
 /// `db::_createReplicatedLog(spec: Object) -> replicated_log`
 fn _createReplicatedLog(spec) { log_handle(api::send(#{}, "POST /_api/log", #{ body: spec }).result.id) }
 
+/// Converts the `type` of `_create` for the server. A number is passed on, and any word but "edge" means documents.
 private fn type_number(type) {
     if type == "edge" {
         global::EDGE_TYPE
@@ -459,7 +463,7 @@ private fn description_of(kind, name) {
     }
 }
 
-private fn by_name(sources) { js::sort_by(sources, |source| source.name.to_lower()) }
+private fn sorted_by_name(sources) { js::sort_by(sources, |source| source.name.to_lower()) }
 
 /// A handle for a collection that need not exist.
 private fn handle_for(collection) {
@@ -471,6 +475,7 @@ private fn handle_for(collection) {
 
 private fn collection_of(id) { handle_for(documents::collection_name(id)) }
 
+/// Calls the method "replace", "update" or "remove" on the collection that `id` names. A list of ids is refused.
 private fn change_document(method, id, arguments) {
     if js::is_list(id) {
         let is_removal = method == "remove";

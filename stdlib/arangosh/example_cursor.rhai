@@ -17,14 +17,14 @@ const NO_LIMIT = 9007199254740991;
 /// Returns a cursor over the first documents of this one.
 ///
 /// `example_cursor.limit(count: integer) -> example_cursor`
-fn limit(count) { narrowed(this, this._skip, min(checked(count), this._limit ?? global::NO_LIMIT)) }
+fn limit(count) { copy_with_range(this, this._skip, min(require_count(count), this._limit ?? global::NO_LIMIT)) }
 
 /// Returns a cursor without the first documents of this one.
 ///
 /// `example_cursor.skip(count: integer) -> example_cursor`
 fn skip(count) {
-    let count = checked(count ?? 0);
-    narrowed(this, this._skip + count, if this._limit == () { () } else { max(this._limit - count, 0) })
+    let count = require_count(count ?? 0);
+    copy_with_range(this, this._skip + count, if this._limit == () { () } else { max(this._limit - count, 0) })
 }
 
 /// Returns the documents that have not been read yet.
@@ -71,14 +71,15 @@ fn _PRINT(context) {
     context.output += `SimpleQuery${kind}(${this._collection._name})${skip}${limit}`;
 }
 
-private fn checked(count) {
+private fn require_count(count) {
     if !js::is_integer(count) || count < 0 {
         throw api::error(errors::BAD_PARAMETER, "limit and skip must be non-negative integers");
     }
     count
 }
 
-private fn narrowed(cursor, skip, limit) {
+/// Returns a cursor for the same example whose query has not run yet. A `limit` of `()` means none.
+private fn copy_with_range(cursor, skip, limit) {
     let members = #{ _collection: cursor._collection, _example: cursor._example, _skip: skip, _limit: limit };
     js::cursor(api::handle("example_cursor", members))
 }

@@ -11,102 +11,118 @@
 
 import "<stdlib>/arangosh/support/expectations" as expectations;
 
+// A chain such as `expect(x).to.not.equal(1)` is evaluated word by word. A function `get_WORD` implements the property
+// `WORD`. Each word returns an expectation for the next one, whose `_state` has the `subject` under test, the user's
+// `message`, and these flags:
+//
+//   is_negated        set by `not`
+//   is_deep           set by `deep`
+//   needs_any         set by `any`, and cleared by `all`
+//   is_about_length   set by `length`
+//   allows_others     set by `include`
+//
+// A flag that no word has set is `()`, which Rhai does not accept as a condition. That is why flags are compared with
+// `true`.
+//
+// An assertion works out whether its claim holds, and calls `expectations::verify`. That applies `not`, and throws on
+// failure. Its last two arguments are the claim and its operands, for the error message.
+
 /// Has no meaning.
 ///
 /// `expectation.get_to() -> expectation`
-fn get_to() { link(this) }
+fn get_to() { next_link(this) }
 
 /// Has no meaning.
 ///
 /// `expectation.get_be() -> expectation`
-fn get_be() { link(this) }
+fn get_be() { next_link(this) }
 
 /// Has no meaning.
 ///
 /// `expectation.get_been() -> expectation`
-fn get_been() { link(this) }
+fn get_been() { next_link(this) }
 
 /// Has no meaning.
 ///
 /// `expectation.get_is() -> expectation`
-fn get_is() { link(this) }
+fn get_is() { next_link(this) }
 
 /// Has no meaning.
 ///
 /// `expectation.get_that() -> expectation`
-fn get_that() { link(this) }
+fn get_that() { next_link(this) }
 
 /// Has no meaning.
 ///
 /// `expectation.get_which() -> expectation`
-fn get_which() { link(this) }
+fn get_which() { next_link(this) }
 
 /// Has no meaning.
 ///
 /// `expectation.get_and() -> expectation`
-fn get_and() { link(this) }
+fn get_and() { next_link(this) }
 
 /// Has no meaning.
 ///
 /// `expectation.get_has() -> expectation`
-fn get_has() { link(this) }
+fn get_has() { next_link(this) }
 
 /// Has no meaning.
 ///
 /// `expectation.get_have() -> expectation`
-fn get_have() { link(this) }
+fn get_have() { next_link(this) }
 
 /// Has no meaning.
 ///
 /// `expectation.get_with() -> expectation`
-fn get_with() { link(this) }
+fn get_with() { next_link(this) }
 
 /// Has no meaning.
 ///
 /// `expectation.get_at() -> expectation`
-fn get_at() { link(this) }
+fn get_at() { next_link(this) }
 
 /// Has no meaning.
 ///
 /// `expectation.get_of() -> expectation`
-fn get_of() { link(this) }
+fn get_of() { next_link(this) }
 
 /// Has no meaning.
 ///
 /// `expectation.get_same() -> expectation`
-fn get_same() { link(this) }
+fn get_same() { next_link(this) }
 
 /// Negates the assertions that follow.
 ///
 /// `expectation.get_not() -> expectation`
-fn get_not() { expectations::changed(this, #{ is_negated: true }) }
+fn get_not() { expectations::copy_with(this, #{ is_negated: true }) }
 
 /// Makes `equal` compare contents, and `property` take a path.
 ///
 /// `expectation.get_deep() -> expectation`
-fn get_deep() { expectations::changed(this, #{ is_deep: true }) }
+fn get_deep() { expectations::copy_with(this, #{ is_deep: true }) }
 
 /// Makes `keys` require one of the keys.
 ///
 /// `expectation.get_any() -> expectation`
-fn get_any() { expectations::changed(this, #{ needs_any: true }) }
+fn get_any() { expectations::copy_with(this, #{ needs_any: true }) }
 
 /// Makes `keys` require all of the keys.
 ///
 /// `expectation.get_all() -> expectation`
-fn get_all() { expectations::changed(this, #{ needs_any: false }) }
+fn get_all() { expectations::copy_with(this, #{ needs_any: false }) }
 
 /// Makes comparisons apply to the length. When called as a method, it is the same as `lengthOf`.
 ///
 /// `expectation.get_length() -> expectation`
 fn get_length() {
-    callable(expectations::changed(this, #{ is_about_length: true }), |n, message| this.lengthOf(n, message))
+    callable(expectations::copy_with(this, #{ is_about_length: true }), |n, message| this.lengthOf(n, message))
 }
 
 /// Does nothing; called with the name of a type, such as "array", it asserts that type.
 ///
 /// `expectation.get_a() -> expectation`
-fn get_a() { callable(link(this), |type, message| has_type(noted(this, message), type)) }
+fn get_a() { callable(next_link(this), |type, message| assert_type(with_message(this, message), type)) }
 
 /// Same as `a`.
 ///
@@ -117,8 +133,8 @@ fn get_an() { this.a }
 ///
 /// `expectation.get_include() -> expectation`
 fn get_include() {
-    let flagged = expectations::changed(this, #{ allows_others: true });
-    callable(flagged, |part, message| has_part(noted(this, message), part))
+    let flagged = expectations::copy_with(this, #{ allows_others: true });
+    callable(flagged, |part, message| assert_includes(with_message(this, message), part))
 }
 
 /// Same as `include`.
@@ -179,7 +195,8 @@ fn get_empty() {
 ///
 /// `expectation.equal(value: any, message?: any) -> expectation`
 fn equal(value, message) {
-    expectations::verify(noted(this, message), is_same(this._state, this._state.subject, value), "equal", [value])
+    let expectation = with_message(this, message);
+    expectations::verify(expectation, is_same(this._state, this._state.subject, value), "equal", [value])
 }
 
 /// Same as `equal`.
@@ -200,7 +217,10 @@ fn eql(value, message) { this.deep.equal(value, message) }
 /// Asserts that the value, or its length, is above a limit.
 ///
 /// `expectation.above(limit: any, message?: any) -> expectation`
-fn above(limit, message) { compared(noted(this, message), js::greater(measure(this._state), limit), "above", [limit]) }
+fn above(limit, message) {
+    let holds = js::greater(compared_value(this._state), limit);
+    assert_comparison(with_message(this, message), holds, "above", [limit])
+}
 
 /// Same as `above`.
 ///
@@ -215,7 +235,10 @@ fn gt(limit, message) { this.above(limit, message) }
 /// Asserts that the value, or its length, is below a limit.
 ///
 /// `expectation.below(limit: any, message?: any) -> expectation`
-fn below(limit, message) { compared(noted(this, message), js::less(measure(this._state), limit), "below", [limit]) }
+fn below(limit, message) {
+    let holds = js::less(compared_value(this._state), limit);
+    assert_comparison(with_message(this, message), holds, "below", [limit])
+}
 
 /// Same as `below`.
 ///
@@ -231,7 +254,8 @@ fn lt(limit, message) { this.below(limit, message) }
 ///
 /// `expectation.least(limit: any, message?: any) -> expectation`
 fn least(limit, message) {
-    compared(noted(this, message), js::at_least(measure(this._state), limit), "at least", [limit])
+    let holds = js::at_least(compared_value(this._state), limit);
+    assert_comparison(with_message(this, message), holds, "at least", [limit])
 }
 
 /// Same as `least`.
@@ -242,7 +266,10 @@ fn gte(limit, message) { this.least(limit, message) }
 /// Asserts that the value, or its length, is at most a limit.
 ///
 /// `expectation.most(limit: any, message?: any) -> expectation`
-fn most(limit, message) { compared(noted(this, message), js::at_most(measure(this._state), limit), "at most", [limit]) }
+fn most(limit, message) {
+    let holds = js::at_most(compared_value(this._state), limit);
+    assert_comparison(with_message(this, message), holds, "at most", [limit])
+}
 
 /// Same as `most`.
 ///
@@ -253,24 +280,26 @@ fn lte(limit, message) { this.most(limit, message) }
 ///
 /// `expectation.within(low: any, high: any, message?: any) -> expectation`
 fn within(low, high, message) {
-    let value = measure(this._state);
-    compared(noted(this, message), js::at_least(value, low) && js::at_most(value, high), "within", [[low, high]])
+    let value = compared_value(this._state);
+    let holds = js::at_least(value, low) && js::at_most(value, high);
+    assert_comparison(with_message(this, message), holds, "within", [[low, high]])
 }
 
 /// Asserts a length.
 ///
 /// `expectation.lengthOf(length: integer, message?: any) -> expectation`
 fn lengthOf(length, message) {
-    expectations::verify(noted(this, message), js::same(length_of(this._state), length), "have a length of", [length])
+    let holds = js::same(require_length(this._state), length);
+    expectations::verify(with_message(this, message), holds, "have a length of", [length])
 }
 
 /// Asserts an object of a class.
 ///
 /// `expectation.instanceof(class: any, message?: any) -> expectation`
 fn instanceof(class, message) {
-    has_type(expectations::about(class, message), "function");
+    assert_type(expectations::about(class, message), "function");
     let holds = js::instance_of(this._state.subject, class);
-    expectations::verify(noted(this, message), holds, "be an instance of", [class])
+    expectations::verify(with_message(this, message), holds, "be an instance of", [class])
 }
 
 /// Same as `instanceof`.
@@ -282,8 +311,8 @@ fn instanceOf(class, message) { this.instanceof(class, message) }
 ///
 /// `expectation.oneOf(list: List, message?: any) -> expectation`
 fn oneOf(list, message) {
-    has_type(expectations::about(list, message), "array");
-    expectations::verify(noted(this, message), list.indexOf(this._state.subject) >= 0, "be one of", [list])
+    assert_type(expectations::about(list, message), "array");
+    expectations::verify(with_message(this, message), list.indexOf(this._state.subject) >= 0, "be one of", [list])
 }
 
 /// Asserts a list with these elements in any order; after `include` it may have others.
@@ -291,34 +320,35 @@ fn oneOf(list, message) {
 /// `expectation.members(list: List, message?: any) -> expectation`
 fn members(list, message) {
     let state = this._state;
-    has_type(expectations::about(state.subject, message), "array");
-    has_type(expectations::about(list, message), "array");
+    assert_type(expectations::about(state.subject, message), "array");
+    assert_type(expectations::about(list, message), "array");
 
     let holds = is_subset(state, list, state.subject)
         && (state.allows_others == true || is_subset(state, state.subject, list));
-    expectations::verify(noted(this, message), holds, "have the members", [list])
+    expectations::verify(with_message(this, message), holds, "have the members", [list])
 }
 
 /// Asserts that a regular expression matches.
 ///
 /// `expectation.match_(pattern: RegExp, message?: any) -> expectation`
 fn match_(pattern, message) {
-    expectations::verify(noted(this, message), js::truthy(pattern.exec(this._state.subject)), "match", [pattern])
+    expectations::verify(with_message(this, message), js::truthy(pattern.exec(this._state.subject)), "match", [pattern])
 }
 
 /// Asserts a string with a substring.
 ///
 /// `expectation.string(part: string, message?: any) -> expectation`
 fn string(part, message) {
-    has_type(precondition(noted(this, message)), "string");
-    has_part(noted(this, message), js::text(part))
+    assert_type(without_negation(with_message(this, message)), "string");
+    assert_includes(with_message(this, message), js::text(part))
 }
 
 /// Asserts an own member.
 ///
 /// `expectation.ownProperty(name: string, message?: any) -> expectation`
 fn ownProperty(name, message) {
-    expectations::verify(noted(this, message), js::has_own(this._state.subject, name), "have the own property", [name])
+    let holds = js::has_own(this._state.subject, name);
+    expectations::verify(with_message(this, message), holds, "have the own property", [name])
 }
 
 /// Same as `ownProperty`.
@@ -330,40 +360,32 @@ fn haveOwnProperty(name, message) { this.ownProperty(name, message) }
 ///
 /// `expectation.property(name: string, rest: List) -> expectation`
 fn property(name, rest) {
-    let expectation = noted(this, rest[1]);
+    // The arguments come as a list, because an explicit `undefined` is a value to compare with.
+    let expected = rest[0];
+    let message = rest[1];
+    let expectation = with_message(this, message);
     let state = this._state;
     // Only a deep path may pass through a missing value, even after `not`.
     let value = if state.is_deep == true { js::get(state.subject, name) } else { js::property(state.subject, name) };
-    let exists = value != () || if state.is_deep == true {
-        js::has(state.subject, name)
-    } else {
-        !js::is_string(state.subject) && !js::is_number(state.subject) && js::in_object(name, state.subject)
-    };
+    let exists = value != () || subject_has_property(state, name);
 
     if js::is_empty(rest) {
         expectations::verify(expectation, exists, "have the property", [name]);
     } else {
         // `not` negates only the comparison of the value.
         let has_value = if state.is_negated == true { value != () } else { exists };
-        expectations::verify(precondition(expectation), has_value, "have the property", [name]);
-        expectations::verify(expectation, js::identical(value, rest[0]), `have the property '${name}' of`, [rest[0]]);
+        expectations::verify(without_negation(expectation), has_value, "have the property", [name]);
+        let holds = js::identical(value, expected);
+        expectations::verify(expectation, holds, `have the property '${name}' of`, [expected]);
     }
-    expectations::changed(expectation, #{ subject: value })
+    expectations::copy_with(expectation, #{ subject: value })
 }
 
 /// Asserts exactly these keys, given as arguments, as a list, or as the keys of an object.
 ///
 /// `expectation.keys(rest: List) -> expectation`
 fn keys(rest) {
-    let first = rest[0];
-    let names = if js::is_list(first) { first } else if js::is_object(first) { js::keys(first) } else { rest };
-    if js::is_empty(names) {
-        throw js::error("keys required");
-    }
-    if js::is_object(first) && rest.length > 1 {
-        throw js::error("keys takes one list, one object, or several strings");
-    }
-
+    let names = expected_keys(rest);
     let state = this._state;
     let actual = js::keys(state.subject);
     let matches = js::size(js::filter(names, |name| js::includes(actual, name)));
@@ -381,23 +403,25 @@ fn keys(rest) {
 ///
 /// `expectation.throw_(expected?: any, text?: any, message?: any) -> expectation`
 fn throw_(expected, text, message) {
-    let expectation = noted(this, message);
-    has_type(precondition(expectation), "function");
+    let expectation = with_message(this, message);
+    assert_type(without_negation(expectation), "function");
 
     try {
         js::invoke(this._state.subject);
     } catch (error) {
         let error = js::caught(error);
         // After `not`, chai requires both the class and the message to differ.
-        let is_either = this._state.is_negated == true && js::is_function(expected) && js::truthy(text);
-        let results = [fits(error, expected), fits(error, text)];
-        let holds = if is_either { true in results } else { false !in results };
+        let one_suffices = this._state.is_negated == true && js::is_function(expected) && js::truthy(text);
+        let matches_expected = error_matches(error, expected);
+        let matches_text = error_matches(error, text);
+        let holds = if one_suffices { matches_expected || matches_text } else { matches_expected && matches_text };
         let wanted = [expected, text].filter(|operand| operand != ());
         expectations::verify(expectation, holds, `throw (it threw ${js::text(error)})`, wanted);
-        return expectations::changed(expectation, #{ subject: error });
+        return expectations::copy_with(expectation, #{ subject: error });
     }
 
-    expectations::verify(expectation, false, "throw", [])
+    let has_thrown = false;
+    expectations::verify(expectation, has_thrown, "throw", [])
 }
 
 /// Ends the run.
@@ -406,59 +430,84 @@ fn throw_(expected, text, message) {
 fn member(name) { js::unsupported(`chai's '${name}' has no translation`) }
 
 /// The result of a no-op word. After `length` and similar words it stays callable, as in `length.of(2)`.
-private fn link(expectation) {
-    if js::is_function(expectation) { expectation } else { expectations::changed(expectation, #{}) }
+private fn next_link(expectation) {
+    if js::is_function(expectation) { expectation } else { expectations::copy_with(expectation, #{}) }
 }
 
-/// A function that also has the members of an expectation.
+/// Returns a function that also has the members of an expectation.
+///
+/// Some words are both a method and a property, as in `include(1)` and `include.keys("a")`.
 private fn callable(expectation, function) { js::set_prototype(js::bind(function, expectation), expectation) }
 
 /// The expectation with the message of an assertion, if it has one.
-private fn noted(expectation, message) {
-    if js::truthy(message) { expectations::changed(expectation, #{ message: message }) } else { expectation }
+private fn with_message(expectation, message) {
+    if js::truthy(message) { expectations::copy_with(expectation, #{ message: message }) } else { expectation }
 }
 
 /// The expectation without `not`, for conditions that must hold whether or not the assertion is negated.
-private fn precondition(expectation) { expectations::changed(expectation, #{ is_negated: false }) }
+private fn without_negation(expectation) { expectations::copy_with(expectation, #{ is_negated: false }) }
 
+/// Compares two values by `===`, or by their contents after `deep`.
 private fn is_same(state, a, b) { if state.is_deep == true { js::is_equal(a, b) } else { js::identical(a, b) } }
 
 private fn is_subset(state, part, whole) { js::every(part, |a| js::some(whole, |b| is_same(state, a, b))) }
 
-private fn length_of(state) {
+/// Returns whether the subject has a property, even one whose value is undefined. After `deep`, `name` is a path.
+private fn subject_has_property(state, name) {
+    if state.is_deep == true {
+        return js::has(state.subject, name);
+    }
+
+    // JavaScript's `in` throws for a string or a number.
+    !js::is_string(state.subject) && !js::is_number(state.subject) && js::in_object(name, state.subject)
+}
+
+/// Returns the names that the arguments of `keys` stand for. Throws if there are none, or if the forms are mixed.
+private fn expected_keys(arguments) {
+    let first = arguments[0];
+    let names = if js::is_list(first) { first } else if js::is_object(first) { js::keys(first) } else { arguments };
+    if js::is_empty(names) {
+        throw js::error("keys required");
+    }
+    if js::is_object(first) && arguments.length > 1 {
+        throw js::error("keys takes one list, one object, or several strings");
+    }
+    names
+}
+
+/// Returns the length of the subject. A subject without one fails the assertion, even after `not`.
+private fn require_length(state) {
     let length = js::optional(state.subject, "length");
     expectations::verify(expectations::about(state.subject, state.message), length != (), "have a length", []);
     length
 }
 
 /// The operand of a comparison: the subject, or its length after `length`.
-private fn measure(state) { if state.is_about_length == true { length_of(state) } else { state.subject } }
+private fn compared_value(state) { if state.is_about_length == true { require_length(state) } else { state.subject } }
 
-private fn compared(expectation, holds, relation, operands) {
+/// Asserts the result of a comparison. `relation`, such as "at least", is for the error message.
+private fn assert_comparison(expectation, holds, relation, operands) {
     let verb = if expectation._state.is_about_length == true { "have a length" } else { "be" };
     expectations::verify(expectation, holds, `${verb} ${relation}`, operands)
 }
 
-private fn has_type(expectation, type) {
+/// Asserts the type of the subject, as `Object.prototype.toString` names it: "array" stands for `[object Array]`.
+private fn assert_type(expectation, type) {
     let actual = js::class_text(expectation._state.subject).to_lower();
     expectations::verify(expectation, actual == `[object ${type.to_lower()}]`, "be of the type", [type])
 }
 
-private fn has_part(expectation, part) {
+/// Asserts that `part` is an element of a list, a substring of a string, or some of the properties of an object.
+///
+/// In a list, a plain object is found by its contents, and any other value by `===`.
+private fn assert_includes(expectation, part) {
     let whole = expectation._state.subject;
     let is_container = js::class_text(whole) in ["[object Array]", "[object Object]", "[object String]"];
-    expectations::verify(precondition(expectation), is_container, "be a list, an object or a string", []);
+    expectations::verify(without_negation(expectation), is_container, "be a list, an object or a string", []);
 
     let is_object = js::class_text(part) == "[object Object]";
     if is_object && !js::is_list(whole) {
-        if expectation._state.is_negated == true {
-            let has_all = js::every(js::entries(part), |entry| js::is_equal(js::property(whole, entry[0]), entry[1]));
-            return expectations::verify(expectation, has_all, "include", [part]);
-        }
-        for name in js::keys(part) {
-            js::apply_method(expectation, "property", [name, part[name]]);
-        }
-        return link(expectation);
+        return assert_properties(expectation, part);
     }
 
     let holds = if is_object {
@@ -469,8 +518,23 @@ private fn has_part(expectation, part) {
     expectations::verify(expectation, holds, "include", [part])
 }
 
+/// Asserts that the subject has all properties of `part` with their values.
+private fn assert_properties(expectation, part) {
+    // After `not`, one difference is enough, so the properties cannot be asserted one by one.
+    if expectation._state.is_negated == true {
+        let whole = expectation._state.subject;
+        let has_all = js::every(js::entries(part), |entry| js::is_equal(js::property(whole, entry[0]), entry[1]));
+        return expectations::verify(expectation, has_all, "include", [part]);
+    }
+
+    for name in js::keys(part) {
+        js::apply_method(expectation, "property", [name, part[name]]);
+    }
+    next_link(expectation)
+}
+
 /// Returns whether a thrown value is what an argument of `throw` describes. chai ignores arguments of other types.
-private fn fits(error, expected) {
+private fn error_matches(error, expected) {
     let text = js::text(js::optional(error, "message") ?? error);
     switch js::class_text(expected) {
         "[object Function]" => js::instance_of(error, expected),

@@ -98,6 +98,7 @@ fn _removeVertexCollection(name, dropCollection) {
     change(this, "DELETE", "vertex/" + values::encoded(name), #{ query: #{ dropCollection: dropCollection == true } });
 }
 
+/// Sends a change of the graph, and stores the new description from the response in the handle.
 private fn change(graph, method, path, parts) {
     graph._description = api::send(graph, method + " /_api/gharial/{_name}/" + path, parts).graph;
 

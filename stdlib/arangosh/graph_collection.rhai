@@ -16,6 +16,7 @@ import "<stdlib>/arangosh/support/documents" as documents;
 /// Its vertices need not exist.
 /// Errors: an ArangoError; 1906 if the edge definition does not have the collections of the vertices.
 fn insert(first, second, third) {
+    // The arguments are either `(edge, options)` or `(from, to, data)`.
     let is_whole = js::is_object(first);
     let edge = if is_whole { first } else { js::assign(js::object(), third, #{ _from: first, _to: second }) };
 

@@ -90,7 +90,7 @@ fn rememberConnection() {
 /// `instance_manager::reconnectMe() -> boolean`
 fn reconnectMe() {
     let remembered = global::REMEMBERED;
-    if !("handle" in remembered) {
+    if "handle" !in remembered {
         return reconnect();
     }
     arango::use_handle(remembered.handle) && arango::set_database(remembered.database)

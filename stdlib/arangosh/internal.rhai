@@ -497,7 +497,7 @@ fn executeExternal(program, words, usePipes) { executeExternal(program, words, u
 fn executeExternal(program, words, usePipes, variables) { executeExternal(program, words, usePipes, variables, ()) }
 fn executeExternal(program, words, usePipes, variables, cwd) {
     try {
-        return status_of(process::start(program, words_of(words), child_options(usePipes, variables, cwd)));
+        return status_object(process::start(program, words_of(words), prepare_child(usePipes, variables, cwd)));
     } catch (error) {
         if error.kind != "process.not_found" {
             throw error;
@@ -536,19 +536,20 @@ fn statusExternal(pid, wait, milliseconds) {
     if js::is_null(pid) {
         return js::object(#{ status: "NOT-FOUND", errorMessage: "there is no pid" });
     }
+    // `executeExternal` returns this pid for a program that it has not found.
     if pid_of(pid) == 0 {
         return js::object(global::NOT_STARTED);
     }
 
     let options = if js::truthy(milliseconds) { #{ timeout: milliseconds / 1000.0 } } else { #{} };
     options.wait = js::truthy(wait) || "timeout" in options;
-    status_of(process::status(pid_of(pid), options))
+    status_object(process::status(pid_of(pid), options))
 }
 
 /// Lists `pid`, `status`, `executable` and `arguments` of the child processes whose exit has not been reported yet.
 ///
 /// `internal::getExternalSpawned() -> List`
-fn getExternalSpawned() { js::list(process::children().map(|child| status_of(child))) }
+fn getExternalSpawned() { js::list(process::children().map(|child| status_object(child))) }
 
 /// Returns the resource usage of a process, as `process::statistics` does, with names such as `residentSize`.
 ///
@@ -604,8 +605,8 @@ fn killExternal(pid, signal) {
     let pid = pid_of(pid);
     let signal = values::given_or(signal, process::SIGTERM);
     let instance = servers::instance_with_pid(pid);
-    if instance == () || !(signal in [process::SIGTERM, process::SIGKILL, process::SIGABRT]) {
-        return status_of(process::kill(pid, signal));
+    if instance == () || signal !in [process::SIGTERM, process::SIGKILL, process::SIGABRT] {
+        return status_object(process::kill(pid, signal));
     }
 
     // The cluster would mistake a signal that it did not send for a crash.
@@ -696,6 +697,7 @@ private fn without_replaced(options) {
         if type_of(value) == "map" {
             options[name] = without_replaced(value);
         } else if type_of(value) == "array" {
+            // This is -1 if all values are strings, which keeps them all. A final boolean or integer replaces the list.
             let last = js::find_last_index(value, |element| !js::is_string(element));
             options[name] = if last == value.len() - 1 { value[last] } else { value.extract(max(last, 0)) };
         }
@@ -703,7 +705,8 @@ private fn without_replaced(options) {
     options
 }
 
-private fn child_options(use_pipes, variables, cwd) {
+/// Applies the script's changes of `process.env`, which a child inherits, and returns options for `process::start`.
+private fn prepare_child(use_pipes, variables, cwd) {
     environment::apply();
 
     let options = #{ env: js::plain(variables) ?? [] };
@@ -716,7 +719,8 @@ private fn child_options(use_pipes, variables, cwd) {
     options
 }
 
-private fn status_of(status) {
+/// Converts the status of a process to an object with arangosh's names.
+private fn status_object(status) {
     if "error_message" in status {
         status.errorMessage = status.remove("error_message");
     }

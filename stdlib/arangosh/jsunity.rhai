@@ -30,6 +30,7 @@ fn run_tests() {
     for declared in test::functions() {
         let function = declared.function;
         if declared.name in global::HOOKS {
+            // `set_up` and `tear_down` are called with the name of the test, but need not declare that parameter.
             let ignores_name = declared.parameters == 0 && !declared.name.ends_with("_all");
             hooks[declared.name] = if ignores_name { |name| function.call() } else { function };
         } else {
@@ -156,6 +157,9 @@ fn runRhai(path) {
     result
 }
 
+/// Runs a test file as the body of a function, since it ends with `return jsunity.done()`, and returns its value.
+///
+/// The file sees the variables `getOptions` and `runSetup`. Both are false, which tells it to run its tests.
 private fn run_javascript_file(path) {
     let body = if "test-module-" in path.split("/")[-1] {
         `return require(${js::stringify(fs::absolute(path))}).run({ getOptions, runSetup });`
@@ -167,6 +171,7 @@ private fn run_javascript_file(path) {
     js::invoke(js::execute_script("(function (getOptions, runSetup) {" + body + "\n})", path), false, false)
 }
 
+/// Runs a Rhai test file with the current filters, records its results as those of a suite, and returns `done()`.
 private fn run_rhai_file(path) {
     let patterns = js::plain(results::current().filters);
     for pattern in patterns {
@@ -196,7 +201,10 @@ private fn run_rhai_file(path) {
     done()
 }
 
-/// Runs tests, which are arrays of a name and a function, and returns the test counts.
+/// Runs those tests of a suite that the filters select, and returns their counts. A test is `[name, function]`.
+///
+/// While `agencysh test` loads the file, the suite is handed to that runner, which reports the tests itself. Otherwise
+/// it runs here, unless the filters have left no test: then its hooks do not run either.
 private fn run_all(name, tests, hooks) {
     results::begin_suite();
     let file = results::current();
@@ -215,6 +223,7 @@ private fn run_all(name, tests, hooks) {
     js::object(#{ total: passed + failed, passed: passed, failed: failed })
 }
 
+/// Runs tests with their hooks, and adds each outcome to the results of the file.
 private fn run_and_record(tests, hooks) {
     // The log of a job that CI has killed must show which test hung.
     if env::options()?["as-arangosh"] == true {
@@ -243,9 +252,14 @@ private fn is_selected(suite, test) {
     })
 }
 
+/// Returns whether a pattern of `setTestFilter` matches a whole name.
+///
+/// The pattern is converted to a regular expression. Character classes stay, the operators are translated, and all
+/// other punctuation is escaped: `test{A,B}*` becomes `test(A|B).*`.
 private fn matches_glob(pattern, name) {
     let operators = #{ "*": ".*", "?": ".", "{": "(", ",": "|", "}": ")" };
     let source = js::replace(pattern, js::regex(`[^\w\[\]-]`, "g"), |sign| operators.get(sign) ?? "\\" + sign);
+    // The sign that negates a class has just been escaped, too. `replace` changes the string in place.
     source.replace("[\\!", "[^");
     source.replace("[\\^", "[^");
     pattern == name || js::regex(`^(${source})$`).test(name)

@@ -13,6 +13,11 @@
 import "arangosh/jsunity" as jsunity;
 import "<stdlib>/arangosh/support/results" as results;
 
+// A spec is processed in two phases. First, `describe` and `it` build a tree of groups, whose root stands for the file.
+// Then `run` flattens the tree into a suite of jsunity. As jsunity has no nesting, the suite's `setUp` *enters* the
+// groups of each test, which runs their `before` hooks, and `tearDown` *leaves* those that have no more tests, which
+// runs their `after` hooks. Each such suite is a *round*; tests that are declared meanwhile go into the next one.
+
 // The groups around the declaration that is being read, and those whose `before` has run; outermost first.
 const OPEN_GROUPS = js::list();
 const ENTERED_GROUPS = js::list();
@@ -32,6 +37,7 @@ fn globals() {
         xdescribe: |title, body| xdescribe(title, body),
         it: |title, body| it(title, body),
         xit: |title| xit(title),
+        // A description may precede the function of a hook.
         before: |first, second| before(second ?? first),
         after: |first, second| after(second ?? first),
         beforeEach: |first, second| beforeEach(second ?? first),
@@ -157,6 +163,7 @@ private fn pending_names() {
 /// Returns whether a group is the file's root group, and has to stay entered for another round.
 private fn awaits_round(group) { js::identical(group, file_group()) && !js::is_empty(pending_names()) }
 
+/// Runs the pending tests as one suite of jsunity, and marks them as taken.
 private fn run_round() {
     let tests = global::TESTS;
     let suite = js::object(#{
@@ -184,6 +191,15 @@ private fn run_round() {
     jsunity::run(|| suite);
 }
 
+/// Creates a group. `context` is the `this` of its hooks and tests, `tests` has names, and `inner` the nested groups.
+///
+/// Further members are `()` until the tests run:
+///
+/// * `has_started`: whether its `before` hooks have run.
+/// * `failure` and `unsupported`: the error of those hooks, and the unsupported features that they have requested.
+/// * `last_test`: the name of the test after which the group is left.
+/// * `ignores_groups`: whether a `describe` in it has no effect at present.
+/// * `filters`: those of `run`, only in the file's group.
 private fn new_group(title, context, is_skipped) {
     let hooks = #{ before: [], after: [], beforeEach: [], afterEach: [] };
     js::object(#{ title: title, context: context, hooks: hooks, is_skipped: is_skipped, tests: [], inner: [] })
@@ -203,6 +219,7 @@ private fn innermost_group() {
 
 private fn file_group() { js::head(global::OPEN_GROUPS) }
 
+/// Adds a group to the innermost one, and keeps it open while `body` declares its contents.
 private fn declare_group(title, body, is_skipped) {
     let parent = innermost_group();
     if parent.ignores_groups == true {
@@ -248,6 +265,7 @@ private fn run_hooks(group, kind) {
     group.ignores_groups = false;
 }
 
+/// Enters the groups of a test, and runs their `beforeEach` hooks, outermost first. A skipped test has no groups.
 private fn start_test(name) {
     let groups = global::TESTS[name].groups;
     if js::is_empty(groups) {
@@ -265,6 +283,7 @@ private fn start_test(name) {
     }
 }
 
+/// Runs the `afterEach` hooks of a test, innermost first. Even if one throws, the groups that end here are left.
 private fn finish_test(name) {
     // An error that cannot be caught may have ended the test within a `describe`.
     js::set_member(global::OPEN_GROUPS, "length", 1);
@@ -281,6 +300,7 @@ private fn finish_test(name) {
     js::finally(run_after_each, || leave_groups(|group| group.last_test == name && !awaits_round(group)));
 }
 
+/// Runs the `before` hooks of a group unless it is entered already. Their error is thrown for each of its tests.
 private fn enter_group(group) {
     let entered = global::ENTERED_GROUPS;
     if !js::includes(entered, group) {

@@ -67,39 +67,40 @@ fn request(options) {
 ///
 /// `request::get(url: string | Object, options?: Object) -> Object`
 fn get(url) { get(url, ()) }
-fn get(url, options) { with_method("GET", url, options) }
+fn get(url, options) { send_with_method("GET", url, options) }
 
 /// Sends a HEAD request, like `request`.
 ///
 /// `request::head(url: string | Object, options?: Object) -> Object`
 fn head(url) { head(url, ()) }
-fn head(url, options) { with_method("HEAD", url, options) }
+fn head(url, options) { send_with_method("HEAD", url, options) }
 
 /// Sends a DELETE request, like `request`.
 ///
 /// `request::delete(url: string | Object, options?: Object) -> Object`
 fn delete(url) { delete(url, ()) }
-fn delete(url, options) { with_method("DELETE", url, options) }
+fn delete(url, options) { send_with_method("DELETE", url, options) }
 
 /// Sends a PATCH request, like `request`.
 ///
 /// `request::patch(url: string | Object, options?: Object) -> Object`
 fn patch(url) { patch(url, ()) }
-fn patch(url, options) { with_method("PATCH", url, options) }
+fn patch(url, options) { send_with_method("PATCH", url, options) }
 
 /// Sends a POST request, like `request`.
 ///
 /// `request::post(url: string | Object, options?: Object) -> Object`
 fn post(url) { post(url, ()) }
-fn post(url, options) { with_method("POST", url, options) }
+fn post(url, options) { send_with_method("POST", url, options) }
 
 /// Sends a PUT request, like `request`.
 ///
 /// `request::put(url: string | Object, options?: Object) -> Object`
 fn put(url) { put(url, ()) }
-fn put(url, options) { with_method("PUT", url, options) }
+fn put(url, options) { send_with_method("PUT", url, options) }
 
-private fn with_method(method, url, options) {
+/// Calls `request` with a default method. `url` is a string, or an object whose members override `options`.
+private fn send_with_method(method, url, options) {
     let target = if type_of(url) == "string" { #{ url: url } } else { url };
     request(js::assign(js::object(#{ "method": method }), options, target))
 }
@@ -133,6 +134,7 @@ private fn content_of(options) {
 
 private fn typed_body(type, body) { #{ body: body, headers: #{ "content-type": type } } }
 
+/// Encodes the option `qs` or `form` as `a=1&b=2`. A string counts as encoded already.
 private fn form_text(form, options) {
     if type_of(form) == "string" {
         return if form.starts_with("?") { form.sub_string(1) } else { form };
@@ -145,7 +147,10 @@ private fn form_text(form, options) {
     pairs.join("&")
 }
 
-/// Encodes a nested value as `a[0][b]=1`. The flat form repeats the name for a list, and leaves an object empty.
+/// Returns the encoded `name=value` pairs for one member of a form.
+///
+/// By default, nesting shows in the names, as in `a[0][b]=1`, and undefined is left out. The flat form of the option
+/// `useQuerystring` repeats the name for a list, as in `a=1&a=2`, and gives an object an empty value.
 private fn pairs_of(name, value, is_flat) {
     if js::instance_of(value, "Date") && !is_flat {
         return pairs_of(name, value.toISOString(), is_flat);
@@ -167,12 +172,14 @@ private fn pairs_of(name, value, is_flat) {
     pairs
 }
 
+/// Converts the option `auth` to options of `internal.download`. A token takes precedence over a password.
 private fn credentials_of(auth) {
     let auth = values::options(auth, ["bearer", "jwt", "password", "username"]);
     let token = auth.jwt ?? auth?.bearer;
     if token == () { auth } else { #{ jwt: token } }
 }
 
+/// Converts a result of `http::request` to a `Response`. The body stays a buffer only if `encoding` is null.
 private fn response_of(received, options) {
     let bytes = js::value(received?.body);
     let response = js::assign(js::construct(global::Response), #{
@@ -187,14 +194,14 @@ private fn response_of(received, options) {
     if bytes != () && !js::is_null(options?.encoding) {
         response.body = bytes.toString(options?.encoding);
         if options?.json != false {
-            response.json = parsed(response.body);
+            response.json = try_parse_json(response.body);
         }
     }
     response
 }
 
 /// The value of JSON text; undefined for other text.
-private fn parsed(text) {
+private fn try_parse_json(text) {
     try {
         return js::parse(text);
     } catch {

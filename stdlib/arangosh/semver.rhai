@@ -15,7 +15,7 @@ const PATTERN = `^(<=|>=|<|>|=|~>?|\^)?v?(\d+|[xX*])(?:\.(\d+|[xX*]))?(?:\.(\d+|
 
 export const SemVer = js::class("SemVer", #{
     constructor: |version| { js::assign(this, members_of(version)); },
-    compare: |other| ordering(version_of(this), version_of(other)),
+    compare: |other| ordering(require_version(this), require_version(other)),
     format: || this.version,
     toString: || this.version,
 });
@@ -64,22 +64,22 @@ fn valid(version) {
 /// Returns the first number of a version.
 ///
 /// `semver::major(version: string) -> integer`
-fn major(version) { version_of(version).numbers[0] }
+fn major(version) { require_version(version).numbers[0] }
 
 /// Returns the second number of a version.
 ///
 /// `semver::minor(version: string) -> integer`
-fn minor(version) { version_of(version).numbers[1] }
+fn minor(version) { require_version(version).numbers[1] }
 
 /// Returns the third number of a version.
 ///
 /// `semver::patch(version: string) -> integer`
-fn patch(version) { version_of(version).numbers[2] }
+fn patch(version) { require_version(version).numbers[2] }
 
 /// Returns -1, 0 or 1 if `a` is before, equal to or after `b`.
 ///
 /// `semver::compare(a: string, b: string) -> integer`
-fn compare(a, b) { ordering(version_of(a), version_of(b)) }
+fn compare(a, b) { ordering(require_version(a), require_version(b)) }
 
 /// Like `compare`, in reverse order.
 ///
@@ -150,7 +150,7 @@ fn ltr(version, range) { is_outside(version, range, ">") }
 
 /// Whether the version violates, in each alternative, a bound whose operator begins with `side`.
 private fn is_outside(version, range, side) {
-    let version = version_of(version);
+    let version = require_version(version);
     let alternatives = parse_range(range) ?? throw js::error(`Invalid range: ${js::text(range)}`, "TypeError");
     alternatives.all(|bounds| bounds.some(|bound| bound.operator.starts_with(side) && !holds(bound, version)))
 }
@@ -163,6 +163,7 @@ private fn parse_comparator(text) {
     }
 
     let numbers = [];
+    // Groups 2 to 4 are major, minor and patch. A wildcard and a missing group are both NaN.
     for index in 2..5 {
         if js::is_nan(groups[index]) {
             break;
@@ -176,7 +177,7 @@ private fn parse_comparator(text) {
 }
 
 private fn members_of(version) {
-    let parsed = version_of(version);
+    let parsed = require_version(version);
     let raw = js::text(version);
     #{
         build: js::trim(raw).split("+").get(1)?.split(".") ?? [],
@@ -189,13 +190,14 @@ private fn members_of(version) {
     }
 }
 
+/// Parses a version, which is a comparator for equality with all three numbers; `()` for anything else.
 private fn parse_version(version) {
     let text = if js::instance_of(version, global::SemVer) { version.version } else { version };
     let parsed = if type_of(text) == "string" { parse_comparator(js::trim(text)) } else { () };
     if parsed?.operator == "=" && parsed.numbers.len() == 3 { parsed } else { () }
 }
 
-private fn version_of(text) {
+private fn require_version(text) {
     parse_version(text) ?? throw js::error(`Invalid Version: ${js::text(text)}`, "TypeError")
 }
 
@@ -203,6 +205,7 @@ private fn version_of(text) {
 private fn parse_range(range) {
     let alternatives = [];
     for text in js::text(range).split("||") {
+        // Attach each operator to its version, so that `>= 3.11` is one word.
         let text = js::replace(text, js::regex(`([<>=~^])\s+`, "g"), "$1");
         let words = text.split().filter(|word| word != "");
         if words.len() == 3 && words[1] == "-" {
@@ -219,10 +222,14 @@ private fn parse_range(range) {
 }
 
 /// Rewrites a comparator as bounds: complete versions with the operators `<`, `<=`, `>` and `>=`.
+///
+/// A partial version stands for all versions that begin with it. So `3.11` becomes `>=3.11.0 <3.12.0`, and `>3.11`
+/// becomes `>=3.12.0`.
 private fn bounds_of(comparator) {
     let numbers = comparator.numbers;
     let count = numbers.len();
     if count == 0 {
+        // `*` matches every version. Nothing is below or above it, which is expressed as `<0.0.0`.
         return if comparator.operator in ["<", ">"] { [bound("<", [], [])] } else { [] };
     }
 
@@ -234,10 +241,12 @@ private fn bounds_of(comparator) {
         "<=" => [highest],
         "<" => [lowest + #{ operator: "<" }],
         ">" => [highest + #{ operator: if count == 3 { ">" } else { ">=" } }],
+        // The first number other than 0 is fixed: `^3.4.1` is below 4.0.0, and `^0.4.1` below 0.5.0.
         "^" => {
             let first_nonzero = numbers.index_of(|number| number != 0);
             [lowest, below_next(numbers, if first_nonzero < 0 { count - 1 } else { first_nonzero })]
         }
+        // With `~` and `~>`, the minor version is fixed if it is given: `~3.4.1` is below 3.5.0, and `~3` below 4.0.0.
         _ => [lowest, below_next(numbers, min(count - 1, 1))],
     }
 }
@@ -262,6 +271,7 @@ private fn holds(bound, version) {
     }
 }
 
+/// Returns -1, 0 or 1 if the parsed version `a` is before, equal to or after `b`.
 private fn ordering(a, b) {
     if a.numbers != b.numbers {
         return list_ordering(a.numbers, b.numbers);

@@ -32,12 +32,12 @@ fn status() { api::send(this, "GET /_api/transaction/{_id}").result }
 /// Commits the transaction, and returns `id` and `status`.
 ///
 /// `transaction.commit() -> Object`
-fn commit() { ended(this, api::send(this, "PUT /_api/transaction/{_id}").result) }
+fn commit() { mark_ended(this, api::send(this, "PUT /_api/transaction/{_id}").result) }
 
 /// Aborts the transaction, and returns `id` and `status`.
 ///
 /// `transaction.abort() -> Object`
-fn abort() { ended(this, api::send(this, "DELETE /_api/transaction/{_id}").result) }
+fn abort() { mark_ended(this, api::send(this, "DELETE /_api/transaction/{_id}").result) }
 
 /// Runs a query in the transaction; the arguments are those of `db._query`.
 ///
@@ -62,7 +62,8 @@ fn collection(collection) {
 /// `transaction._PRINT(context: Object) -> ()`
 fn _PRINT(context) { context.output += `[ArangoTransaction ${this._id}]`; }
 
-private fn ended(transaction, result) {
+/// Records that the server has committed or aborted the transaction, and passes its `result` on.
+private fn mark_ended(transaction, result) {
     transaction._done = true;
     result
 }

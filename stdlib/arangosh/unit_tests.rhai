@@ -39,6 +39,7 @@ fn run(files, filters) {
     summary
 }
 
+/// Returns the path at which the harness expects the summary; `()` if `INSTANCEINFO` names no directory.
 private fn result_file() {
     let description = env::all().get("INSTANCEINFO") ?? "";
     if description == "" {
@@ -55,6 +56,7 @@ private fn write_summary(path, summary) {
     }
 }
 
+/// Runs a file with mocha if it is a spec, or else with jsunity. The argument `true` asks both for detailed results.
 private fn run_file(file, filters) {
     if "-spec" in file.split("/")[-1] && !file.ends_with(".rhai") {
         return js::invoke(js::require("arangosh/mocha_runner"), file, true, filters);

@@ -126,6 +126,7 @@ fn revokeCollection(user, database, collection) { send_grant("DELETE", user, dat
 
 private fn send(user, method, parts) { api::send(#{ user: user }, method + " /_api/user/{user}", parts) }
 
+/// Sends a request about the level of a user for a collection, a database or, if both are missing, all databases.
 private fn send_grant(method, user, database, collection, parts) {
     let path = if js::is_nil(database) { "" } else if js::is_nil(collection) { "/{db}" } else { "/{db}/{collection}" };
     let target = #{ user: user, db: database, collection: collection };

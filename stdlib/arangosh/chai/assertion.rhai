@@ -14,7 +14,7 @@ import "<stdlib>/arangosh/support/expectations" as expectations;
 /// `assertion::addProperty(name: string, getter: function) -> ()`
 fn addProperty(name, getter) {
     let get = || {
-        let expectation = expectations::changed(this, #{});
+        let expectation = expectations::copy_with(this, #{});
         js::call_on(expectation, getter) ?? expectation
     };
     js::define_property(js::require("arangosh/expectation"), name, #{ get: get });

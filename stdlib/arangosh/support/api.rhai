@@ -28,11 +28,13 @@ const VELOCYPACK = "application/x-velocypack";
 fn send(target, route) { send(target, route, #{}) }
 fn send(target, route, parts) {
     let words = route.split(" ");
+    let method = words[0];
+    let path_template = words[1];
     let body = if "fields" in parts { values::members(parts.remove("fields")) } else { parts.remove("body") };
     let is_verbatim = parts.remove("verbatim") == true;
 
-    let result = exchange(target, words[0], path_of(target, words[1]), body, take(parts));
-    if is_verbatim || js::is_undefined(result) { result } else { requests::checked(result) }
+    let result = exchange(target, method, path_of(target, path_template), body, take(parts));
+    if is_verbatim || js::is_undefined(result) { result } else { requests::check_result(result) }
 }
 
 /// The core of `send`, which takes a complete path and returns the body as it is.
@@ -46,13 +48,15 @@ fn exchange(target, method, path, body, parts) {
         js::unsupported(`arango.${method} is replaced, but db would still use the original: replace a method of db`);
     }
 
-    let unless = parts.remove("unless");
-    parts += #{ database: target?._dbName, transaction: id_of(target?._transaction) };
+    let ignored_errors = parts.remove("unless") ?? [];
+    parts += #{ database: target?._dbName, transaction: running_transaction_id(target?._transaction) };
     let response = requests::exchange(method, path, body, take(parts));
     if !response.error && "parsed_body" in response {
         js::value(response.parsed_body)
-    } else if response?.error_num !in (unless ?? []) {
-        unusual_body(requests::result_of(take(response)))
+    } else if response?.error_num in ignored_errors {
+        ()
+    } else {
+        unparsed_body_or_throw(requests::result_of(take(response)))
     }
 }
 
@@ -86,9 +90,9 @@ fn error(number, message, code) {
 }
 
 /// Throws the error of a response, or returns a body that is neither JSON nor VelocyPack.
-private fn unusual_body(response) {
+private fn unparsed_body_or_throw(response) {
     if response.error {
-        requests::checked(response);
+        throw requests::error_of(response);
     }
     // A caller would read missing members from the bytes. Decoding them throws an error that names the reason.
     if response.body != () && response.headers["content-type"] == global::VELOCYPACK {
@@ -108,7 +112,8 @@ private fn path_of(target, template) {
     path
 }
 
-private fn id_of(transaction) {
+/// Returns the id to send for a transaction handle, or `()` without one. Throws if the transaction has ended.
+private fn running_transaction_id(transaction) {
     if transaction == () {
         return;
     }

@@ -34,15 +34,16 @@ fn details() {
     own + js::plain(facts ?? #{})
 }
 
-/// Returns `()` if there is no such program, or if the run may not start it.
+/// Returns the cached facts of the `arangod` beside this program; `()` if there is none, or the run may not start it.
 private fn of_program() {
     let cache = global::CACHE;
-    if !("program" in cache) {
+    if "program" !in cache {
         cache.program = ask_program();
     }
     cache.program
 }
 
+/// Runs `arangod --version`, and collects its lines of the form `name: value`. Returns `()` if it cannot be run.
 private fn ask_program() {
     let program = fs::join(env::program(), "..", "arangod");
     let result = ();
@@ -71,11 +72,11 @@ private fn ask_program() {
     facts
 }
 
-/// Returns `()` if no server responds.
+/// Returns the facts of the current server, which are requested once for each endpoint; `()` if no server responds.
 private fn of_server() {
     let cache = global::CACHE;
     let endpoint = requests::if_connected(|| arango::endpoint()) ?? return;
-    if !(endpoint in cache) && arango::is_connected() {
+    if endpoint !in cache && arango::is_connected() {
         let version = requests::send("GET", "/_api/version?details=true");
         cache[endpoint] = js::assign(js::pick(version, ["license"]), version.details);
     }

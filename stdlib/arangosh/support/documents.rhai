@@ -29,7 +29,7 @@ fn insert(collection, data, options) {
     if js::is_object(options) {
         parts = #{ query: js::pick(options, global::INSERT_OPTIONS), headers: headers_of(options) };
     }
-    unless_silent(requests::checked(api::exchange(collection, "POST", path_of(collection), data, parts)), options)
+    unless_silent(requests::check_result(api::exchange(collection, "POST", path_of(collection), data, parts)), options)
 }
 
 /// Reads the documents for a selector or a list of selectors; the result is `()` for the error numbers in `unless`.
@@ -38,11 +38,12 @@ fn insert(collection, data, options) {
 fn read(collection, selector, options, unless) {
     let parts = #{ headers: headers_of(options), unless: unless };
     if js::is_list(selector) {
+        // The selectors go in the body, so ArangoDB takes this read as a PUT with `onlyget`.
         parts.query = #{ onlyget: true, ignoreRevs: false };
         return api::exchange(collection, "PUT", path_of(collection), selector, parts);
     }
 
-    parts.headers += precondition(selector);
+    parts.headers += revision_header(selector);
     api::exchange(collection, "GET", `${path_of(collection)}/${key_of(collection, selector)}`, (), take(parts))
 }
 
@@ -52,6 +53,7 @@ fn read(collection, selector, options, unless) {
 fn change(collection, method, selector, data, options) {
     let ignores_revisions = js::truthy(options?.overwrite);
     let query = js::pick(options, global::WRITE_OPTIONS);
+    // `db._replace` and `db._update` set `_ignoresRevisionInData`. The revision of the selector still counts then.
     query.ignoreRevs = ignores_revisions || collection._ignoresRevisionInData == true;
     let parts = #{ query: query, headers: headers_of(options) };
     if js::is_list(selector) {
@@ -65,7 +67,7 @@ fn change(collection, method, selector, data, options) {
         parts.body = js::serialize(data);
     }
     if !ignores_revisions {
-        parts.headers += precondition(selector);
+        parts.headers += revision_header(selector);
     }
 
     unless_silent(api::send(collection, method + " /_api/document/{_name}/" + key, parts), options)
@@ -116,11 +118,13 @@ fn key_of(collection, selector) { arango::document_key(js::text(collection._name
 
 private fn path_of(collection) { "/_api/document/" + js::encode_uri_component(collection._name) }
 
-private fn precondition(selector) {
+/// Returns the header that makes the server check the `_rev` of a selector; an empty map if it has none.
+private fn revision_header(selector) {
     let has_revision = js::is_object(selector) && !js::is_nil(selector?._rev);
     if has_revision { #{ "if-match": js::stringify(selector._rev) } } else { #{} }
 }
 
+/// Returns the options that are sent as headers. A header whose value is `()` is left out of the request.
 private fn headers_of(options) {
     if !js::is_object(options) {
         return #{};
@@ -129,6 +133,7 @@ private fn headers_of(options) {
     #{ "x-arango-allow-dirty-read": allows_dirty_reads, "x-arango-trx-id": options?.transactionId }
 }
 
+/// Returns the response, or `true` if the option `silent` is set.
 private fn unless_silent(response, options) {
     if js::is_object(options) && js::truthy(options?.silent) { true } else { response }
 }
@@ -141,6 +146,8 @@ private fn with_identities(selectors, documents) {
     js::zip_with(selectors, documents, |selector, document| with_identity(selector, document))
 }
 
+/// Returns a copy of a document with the key and revision of its selector.
+///
 /// The server reports invalid elements one by one, so they are not refused here.
 private fn with_identity(selector, document) {
     if !js::is_object(document) || js::is_list(document) {

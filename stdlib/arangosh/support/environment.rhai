@@ -15,7 +15,7 @@ const STATE = js::object();
 /// `environment::variables() -> Object`
 fn variables() {
     let state = global::STATE;
-    if !("variables" in state) {
+    if "variables" !in state {
         state.variables = js::assign(js::create(js::require("arangosh/env")), env::all());
     }
     state.variables

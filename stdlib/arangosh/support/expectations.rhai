@@ -1,8 +1,11 @@
 //! The state behind the handles of `arangosh/expectation`.
 //!
+//! Each word in a chain such as `expect(x).to.not.equal(1)` returns an expectation, called a *link*. Its `_state` has
+//! the `subject` under test, the user's `message`, and the flags that earlier words have set.
+//!
 //! ```rhai
 //! import "<stdlib>/arangosh/support/expectations" as expectations;
-//! let negated = expectations::changed(expectations::about(1, ()), #{ is_negated: true });
+//! let negated = expectations::copy_with(expectations::about(1, ()), #{ is_negated: true });
 //! expectations::verify(negated, false, "be even", []);
 //! ```
 
@@ -13,10 +16,10 @@ fn about(subject, message) { handle_of(js::object(#{ subject: subject, message: 
 
 /// Returns a copy of an expectation with another `subject`, or with more flags.
 ///
-/// `expectations::changed(expectation: expectation, changes: map) -> expectation`
+/// `expectations::copy_with(expectation: expectation, changes: map) -> expectation`
 ///
 /// It is never the same object: Rhai writes the links of a chain back, which would make the object contain itself.
-fn changed(expectation, changes) { handle_of(js::assign(js::object(), expectation._state, changes)) }
+fn copy_with(expectation, changes) { handle_of(js::assign(js::object(), expectation._state, changes)) }
 
 /// Throws unless a claim about the subject holds (or, after `not`, does not hold). Returns the next link of the chain.
 ///
@@ -27,7 +30,8 @@ fn changed(expectation, changes) { handle_of(js::assign(js::object(), expectatio
 fn verify(expectation, holds, claim, operands) {
     let state = expectation._state;
     let is_negated = state.is_negated == true;
-    if holds != is_negated {
+    let passes = holds != is_negated;
+    if passes {
         return handle_of(state);
     }
 

@@ -80,8 +80,9 @@ fn crash(instance) {
         throw errors::of_kind("cluster.unsupported", `${instance.name} has no failure points, and cannot be killed`);
     }
 
-    responds(instance, "PUT", "/_admin/debug/crash");
-    wait::poll(|| !responds(instance, "GET", "/_api/version"), #{ label: `${instance.name} to end` });
+    // Another process owns the server, so ask the server to crash. It may do so before it responds.
+    try_request(instance, "PUT", "/_admin/debug/crash");
+    wait::poll(|| !try_request(instance, "GET", "/_api/version"), #{ label: `${instance.name} to end` });
 }
 
 private fn clear_now(instance, point) {
@@ -99,7 +100,8 @@ private fn if_supported(action) {
     }
 }
 
-private fn responds(instance, method, path) {
+/// Sends a request, and returns whether any response has arrived, whatever its status.
+private fn try_request(instance, method, path) {
     try {
         instance.request(method, path);
         return true;

@@ -30,7 +30,7 @@ fn pick(count) { store::random_servers(cluster::current(), count ?? 3) }
 fn create(database, config, participants, state_type, awaited) {
     let log = at(database, servers::agency().unique_id());
     store::set_part(log, "Target", specs::target(log, config, participants, (), state_type ?? "black-hole"));
-    summary_when(log, participants, || not_established(log, (), awaited))
+    wait_and_summarize(log, participants, || not_established(log, (), awaited))
 }
 
 /// Creates a log in the Plan, with the first participant as its leader, and waits until all of them work.
@@ -38,7 +38,7 @@ fn create_in_plan(database, config, participants) {
     let log = at(database, servers::agency().unique_id());
     store::set_part(log, "Plan", specs::plan(log, config, participants, participants[0], "black-hole"));
 
-    let summary = summary_when(log, participants, || not_ready(log, 1, participants, participants[0]));
+    let summary = wait_and_summarize(log, participants, || not_ready(log, 1, participants, participants[0]));
     summary + #{ remaining: store::eligible_servers(log.cluster).filter(|id| id !in participants) }
 }
 
@@ -104,6 +104,7 @@ fn of_collection(database, collection) {
         throw errors::of_kind("recovery.collection_not_found", `database ${database} has no collection ${collection}`);
     }
 
+    // The name of a shard is `s` followed by its number.
     let logs = shards.map(|shard| [shard.name, parse_int(shard.log ?? shard.name.sub_string(1))]).to_map();
     #{ shards: shards.map(|shard| shard.name), shardsToLogs: logs }
 }
@@ -114,7 +115,8 @@ fn wait_for_leader(log, problem) {
     wait::poll(|| problem.call() ?? true, polling);
 }
 
-private fn summary_when(log, participants, problem) {
+/// Waits until the function `problem` returns `()`, and describes the log as `createReplicatedLog` does.
+private fn wait_and_summarize(log, participants, problem) {
     wait_for_leader(log, problem);
 
     let plan = store::read_part(log, "Plan");
@@ -123,7 +125,9 @@ private fn summary_when(log, participants, problem) {
     #{ logId: log.id, servers: participants, leader: leader, term: plan.currentTerm.term, followers: followers }
 }
 
-/// Checks that the log is in Plan and Current.
+/// Returns what the log still lacks in Plan or Current, or `()` if nothing.
+///
+/// The checks below also return a reason or `()`, so that a chain of `??` yields the first problem.
 private fn missing_part(state) {
     if state.plan == () {
         "it is not in the Plan"

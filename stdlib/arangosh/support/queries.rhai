@@ -62,6 +62,9 @@ fn execute(owner, body) {
 /// `queries::text_of(query: any) -> any`
 fn text_of(query) { if js::is_object(query) && js::is_function(query?.toAQL) { query.toAQL() } else { query } }
 
+/// Completes the body of a query. `cursor_options` become members of the body itself, and `options` go below it.
+///
+/// A script may pass one object for both, so `cursor_options` also serves as `options` if those are missing.
 private fn with_options(body, cursor_options, options) {
     body.query = text_of(body.query);
     // ArangoDB refuses null.

@@ -1,5 +1,11 @@
 //! Requests to the current server, with the results and errors of arangosh.
 //!
+//! A response passes through three forms, and a caller stops at the one that it needs:
+//!
+//! 1. `exchange` returns the Rhai map of `arango::request_raw`, with names such as `parsed_body`.
+//! 2. `raw` converts that to the object that arangosh's `arango.GET_RAW` returns, with names such as `parsedBody`.
+//! 3. `send` returns only the body, and throws an ArangoError if the request has failed.
+//!
 //! ```rhai
 //! import "<stdlib>/arangosh/support/requests" as requests;
 //! assert::equal(requests::send("GET", "/_api/version").server, "arango");
@@ -7,6 +13,7 @@
 
 import "<stdlib>/arangosh/support/values" as values;
 
+// The values of `content-type` from which arangosh strips parameters such as `; charset=utf-8`.
 const KNOWN_MEDIA_TYPES = [
     "application/json",
     "application/x-arango-batchpart",
@@ -33,7 +40,9 @@ fn raw(method, path, body, headers) {
 ///
 /// `requests::exchange(method: string, path: string, body: any, parts: map) -> map`
 fn exchange(method, path, body, parts) {
-    let encoded = if body != () { encoded_body(body, parts.headers?["content-type"]) };
+    let encoded = if body == () { () } else { encoded_body(body, parts.headers?["content-type"]) };
+
+    // Rhai copies arguments. `take` moves them instead, which matters for a large body.
     arango::request_raw(method, path, take(encoded), take(parts))
 }
 
@@ -47,6 +56,7 @@ fn result_of(response) {
         response.headers["content-type"] = media_type;
     }
 
+    // arangosh reports the status line as if it were a header.
     response.headers["http/1.1"] = `${response.code} ${response.message}`;
     let result = js::object(#{ code: response.code, error: response.error, headers: response.headers });
     if response.error {
@@ -67,12 +77,13 @@ fn result_of(response) {
 /// `requests::body_of(response: Object) -> any`
 fn body_of(response) { response.parsedBody ?? response.body ?? js::omit(response, ["headers"]) }
 
-/// Returns a result without its member `error`.
+/// Throws if a result reports an error, and otherwise deletes its member `error` and returns it.
 ///
-/// `requests::checked(result: any) -> any`
+/// `requests::check_result(result: any) -> any`
 ///
+/// This is arangosh's `checkRequestResult`. It accepts a result of `raw` as well as a parsed body.
 /// Errors: an ArangoError if `error` is true, or if there is no result.
-fn checked(result) {
+fn check_result(result) {
     if js::is_nil(result) {
         let message = "the request has no result";
         throw js::arango_error(#{ error: true, code: 500, errorNum: errors::INTERNAL, errorMessage: message });
@@ -83,15 +94,25 @@ fn checked(result) {
         return result;
     }
     if js::truthy(result.error) {
-        // The error object of a proxy has neither number nor status.
-        let has_error_body = js::truthy(js::get(result, "parsedBody.errorNum"));
-        let message = js::get(result, "parsedBody.message", result.errorMessage);
-        let status = js::assign(js::clone(result), #{ errorMessage: message });
-        throw js::arango_error(if has_error_body { result.parsedBody } else { status });
+        throw error_of(result);
     }
 
     js::delete(result, "error");
     result
+}
+
+/// Returns the ArangoError for a result whose member `error` is true.
+///
+/// `requests::error_of(result: Object) -> Error`
+fn error_of(result) {
+    // The body has the server's own error number, whereas a result of `raw` only repeats the HTTP status there.
+    if js::truthy(js::get(result, "parsedBody.errorNum")) {
+        return js::arango_error(result.parsedBody);
+    }
+
+    // The body from a proxy has neither number nor status, but it may have a message.
+    let message = js::get(result, "parsedBody.message", result.errorMessage);
+    js::arango_error(js::assign(js::clone(result), #{ errorMessage: message }))
 }
 
 /// Sends a request and returns the body of a successful response.
@@ -120,6 +141,7 @@ fn if_connected(action) {
     }
 }
 
+/// Returns the string or blob to send. Strings and bytes count as encoded already, so a string is not quoted.
 private fn encoded_body(body, media_type) {
     if type_of(body) in ["string", "blob"] {
         body
@@ -132,9 +154,10 @@ private fn encoded_body(body, media_type) {
     }
 }
 
+/// Returns the body of a result of `raw`. Throws if either the HTTP status or the body reports an error.
 private fn successful_body(response) {
     if response.error {
-        checked(response);
+        throw error_of(response);
     }
-    checked(body_of(response))
+    check_result(body_of(response))
 }

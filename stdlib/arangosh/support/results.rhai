@@ -6,6 +6,7 @@
 //! assert(!result.status && "closed" in result.message);
 //! ```
 
+// Holds the `file` that `current` returns. The members of an object can change even though it is a constant.
 const STATE = js::object();
 
 // The framework does not treat these members of a file's result as tests.
@@ -54,6 +55,7 @@ fn of_file(path, filter, action) {
     let file = new_file(path, filter);
 
     state.file = file;
+    // The file runs as the only test of a contained suite, so that its failure is recorded and does not fail the run.
     let load = || { js::set_member(file, "value", action.call()); };
     test::run_suite([["test_file", load]], #{}, |outcome| {
         for failure in outcome.failures {
@@ -79,7 +81,7 @@ fn add_test(test) {
         entry += #{ skipped: true, message: test.skip_reason };
     } else if !entry.status {
         let name = test.name;
-        entry.message = js::join(test.failures.map(|failure| note_failure(name, failure)), "\n");
+        entry.message = js::join(test.failures.map(|failure| print_failure(name, failure)), "\n");
     }
     print(`${test.verdict.to_upper()} ${test.name}`);
 
@@ -103,7 +105,7 @@ fn add_skipped(name, reason) {
 /// `results::add_failure(place: string, failure: map) -> ()`
 fn add_failure(place, failure) {
     let result = current().result;
-    result.message = (result.message ?? "") + `${place}: ${note_failure(place, failure)}` + "\n";
+    result.message = (result.message ?? "") + `${place}: ${print_failure(place, failure)}` + "\n";
     add_counts(0, 1);
 }
 
@@ -124,7 +126,9 @@ private fn new_file(path, filter) {
     js::object(#{ path: path, filters: filters(filter), passed: 0, is_done: false, result: result })
 }
 
-/// Two suites of a file may have tests of the same name. The prefix that our mocha adds is left out.
+/// Returns the key for a test in the result, without the prefix that our mocha adds.
+///
+/// Two suites of a file may have tests of the same name. The second one then becomes `NAME (2)`.
 private fn unused_name(result, name) {
     let first = js::replace(name, js::regex("^test: "), "");
     let name = first;
@@ -137,7 +141,7 @@ private fn unused_name(result, name) {
 }
 
 /// Prints a failure to stderr, and returns its text.
-private fn note_failure(name, failure) {
+private fn print_failure(name, failure) {
     let text = failure.report ?? js::text(js::caught(failure.error));
     term::note(`${name}: ${text}`);
     text

@@ -15,6 +15,7 @@ fn digits(length) { salt_without(length, "[^0-9]") }
 /// `secure_random::alphanumeric(length: integer) -> string`
 fn alphanumeric(length) { salt_without(length, "[^0-9A-Za-z]") }
 
+/// Draws random characters, and discards those that match the pattern `unwanted`, until there are `length` of them.
 private fn salt_without(length, unwanted) {
     let text = "";
     do {

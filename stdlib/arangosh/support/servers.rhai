@@ -8,6 +8,7 @@
 import "<stdlib>/arangosh/support/requests" as requests;
 import "<stdlib>/arangosh/support/values" as values;
 
+// In this file, an *instance* is our own `Server`, and a *handle* is the object of `arangosh/server` for it.
 // Scripts store members of their own in a handle, so there is only one for each server.
 const HANDLES = js::object();
 
@@ -69,7 +70,7 @@ fn instance_with_pid(pid) {
 fn handle_of(instance) {
     let handles = global::HANDLES;
     let key = `${instance.cluster.number}/${instance.name}`;
-    if !(key in handles) {
+    if key !in handles {
         let status = instance.status();
         handles[key] = js::assign(js::create(js::require("arangosh/server")), #{
             endpoint: status.endpoint,
@@ -125,7 +126,7 @@ fn structure() {
 /// Returns the build details that the servers report.
 private fn build_details() {
     let build = global::BUILD;
-    if !("details" in build) {
+    if "details" !in build {
         // A test may have stopped the frontend, and the others may be unreachable.
         let running = all_instances().filter(|instance| may_respond(instance));
         let instance = running.find(|instance| instance.role == "coordinator") ?? running.get(0);
