@@ -106,8 +106,8 @@ fn create(collection_name, properties, options) {
     support::check_maps("db::create(name, properties, options)", properties, options);
     let database = options.database ?? name();
     let query = #{
-        waitForSyncReplication: flag(options.wait_for_sync_replication),
-        enforceReplicationFactor: flag(options.enforce_replication_factor),
+        waitForSyncReplication: query_flag(options.wait_for_sync_replication),
+        enforceReplicationFactor: query_flag(options.enforce_replication_factor),
     };
     let body = (properties ?? #{}) + #{ name: collection_name };
     body.type = switch body?.type {
@@ -134,7 +134,7 @@ fn collection(collection_name, options) {
     let database = options.database ?? name();
     let parts = #{ database: database, unless: [errors::ARANGO_DATA_SOURCE_NOT_FOUND] };
     let existing = support::send("GET", path("collection", collection_name), (), parts, options);
-    support::collection(existing ?? missing(`collection '${collection_name}'`, database), database, ())
+    support::collection(existing ?? throw_not_found(`collection '${collection_name}'`, database), database, ())
 }
 
 /// Lists the names of the collections, including system collections.
@@ -345,7 +345,7 @@ fn view_properties(view_name, changes, options) {
     let parts = #{ unless: [errors::ARANGO_DATA_SOURCE_NOT_FOUND] };
     let existing = support::send(method, path("view", view_name) + "/properties", changes, parts, options);
 
-    let all = support::without_status(existing ?? missing(`view '${view_name}'`, name()));
+    let all = support::without_status(existing ?? throw_not_found(`view '${view_name}'`, name()));
     all.filter(|key, value| key !in ["globallyUniqueId", "id", "name", "type"])
 }
 
@@ -464,6 +464,7 @@ fn drop_task(id, options) {
     ()
 }
 
+/// Sends a request to the current database. `limit` has the caller's options, of which only `timeout` counts.
 private fn send(method, path, body, limit) { support::send(method, path, body, #{}, limit) }
 
 private fn get_body(path, limit) { send("GET", path, (), limit) }
@@ -476,7 +477,8 @@ private fn path(api, name) {
     `/_api/${api}/${http::percent_encode(name)}`
 }
 
-private fn flag(option) { if option != () { if option { 1 } else { 0 } } }
+/// Converts a boolean option to 1 or 0. A missing one stays `()`, so that the server's default applies.
+private fn query_flag(option) { if option == () { () } else if option { 1 } else { 0 } }
 
 private fn sorted_names(descriptions) {
     let names = descriptions.map(|description| description.name);
@@ -497,7 +499,7 @@ private fn transaction_body(collections, given) {
 }
 
 /// Throws the same not-found error that the server would return.
-private fn missing(description, database) {
+private fn throw_not_found(description, database) {
     let message = `there is no ${description} in database '${database}'`;
     throw support::error(errors::ARANGO_DATA_SOURCE_NOT_FOUND, message) + #{ code: 404 };
 }

@@ -104,6 +104,7 @@ private fn table(handles, names, columns, identify, read) {
     #{ names: names, columns: columns + ["note"], rows: rows }
 }
 
+/// Returns `state`, `leader` and `followers` of a shard. With replication version 2, they are those of its log.
 private fn shard_state(shard) {
     let sections = ["Plan/Databases", "Plan/Collections", "Plan/CollectionGroups", "Current/Collections"];
     let model = model::read(shard.cluster.agency(), sections.map(|section| `${section}/${shard.database}`));

@@ -56,7 +56,7 @@ fn plain(value) {
 /// ```
 fn typed_strictly(text) {
     let start = text.sub_string(0, 1);
-    if !(start in ["{", "[", "\""]) { return typed(text); }
+    if start !in ["{", "[", "\""] { return typed(text); }
 
     try {
         return json::parse(text);

@@ -29,7 +29,7 @@ fn find(tree, path) {
 
     let value = tree;
     for key in segments(absolute) {
-        if type_of(value) != "map" || !(key in value) {
+        if type_of(value) != "map" || key !in value {
             return #{ exists: false, value: () };
         }
         value = value[key];

@@ -25,9 +25,9 @@ fn change_lines(changes) {
             after = after.sub_string(0, global::MAX_SHOWN_CHARS) + "…";
         }
 
-        if !("after" in change) {
+        if "after" !in change {
             `would remove ${change.path}: ${before}`
-        } else if !("before" in change) {
+        } else if "before" !in change {
             `would add ${change.path}: ${after}`
         } else {
             `would change ${change.path}: ${before} -> ${after}`
@@ -105,6 +105,8 @@ fn send(agency, transactions, options) {
             return #{ applied: false, results: [0], client_ids: [transactions[0].get(2)] };
         }
 
+        // `guarded` is the transaction with preconditions for the values that the preview has examined. If another
+        // client has changed one of them, the write fails, and the next attempt examines them again.
         result = write(agency, [preview.guarded], preview.undo, options.undo);
         if result.applied { break; }
         if !preview.rejected.is_empty() {
@@ -157,7 +159,10 @@ private fn create_undo_file(file, undo) {
     }
 }
 
-/// Saves the undo file first, so that it also exists if the outcome is unknown.
+/// Sends transactions, and saves `undo` in `file`. `file` is `()` if none is wanted, and `undo` if nothing changes.
+///
+/// The file is saved first, so that it also exists if the outcome is unknown. It is removed if no transaction was
+/// applied, which the agency reports as the index 0 for each.
 private fn write(agency, transactions, undo, file) {
     let has_file = file != () && undo != ();
     if has_file { create_undo_file(file, undo); }

@@ -98,11 +98,12 @@ fn credentials_in(arguments) {
     #{ username: "root", password: "" }
 }
 
+/// Suspends the leader until the other agents agree on a new one, and resumes it even if that wait fails.
 private fn suspend_until_replaced(leader, options) {
     let replace = || {
         let others = operation::cluster_in(options).servers("agent").filter(|agent| agent.name != leader.name);
         leader.suspend();
-        operation::keep_busy(options.meanwhile, || others.some(|agent| wait::retry(|| view_of(agent)).is_leading));
+        operation::keep_busy(options.meanwhile, || others.some(|agent| wait::retry(|| fetch_view(agent)).is_leading));
         wait_for_common_leader(options, leader);
     };
     errors::finally(replace, || if leader.state() in ["suspended", "unreachable"] { leader.resume() }, #{
@@ -120,7 +121,7 @@ private fn wait_for_common_leader(options, absent) {
             expect_alive(agent);
         }
 
-        let views = agents.map(|agent| view_of(agent));
+        let views = agents.map(|agent| fetch_view(agent));
         let leading = views.filter(|view| view.is_leading);
         if leading.len() != 1 || views.some(|view| view.leader_id != leading[0].id) {
             return views.map(|view| describe(view)).join(", ");
@@ -141,7 +142,7 @@ private fn expect_alive(agent) {
 }
 
 /// Asks an agent what it knows about the election.
-private fn view_of(agent) {
+private fn fetch_view(agent) {
     let config = requests::to_server(agent, "GET", "/_api/agency/config", #{ timeout: global::PROBE_TIMEOUT_SECONDS });
     #{
         agent: agent,

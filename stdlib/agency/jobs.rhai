@@ -125,8 +125,10 @@ fn all(options) {
     })
 }
 
+/// Starts a job, and returns its handle. `model::apply` checks the rules, writes the job and returns its id.
 private fn start(cluster, change) { store::job_handle(cluster, model::apply(cluster.agency(), change)) }
 
+/// Starts a job about one DB-server. A name refers to the current cluster, whereas a `Server` knows its own.
 private fn start_for(server, options, change) {
     operation::write_once(`the start of ${change.type} for ${server}`, options, || {
         let cluster = if type_of(server) == "Server" { server.cluster } else { cluster::current() };

@@ -119,6 +119,9 @@ fn of_shard(shard, options) {
 
 private fn database_in(options) { options.database ?? arango::database() }
 
+/// Chooses the participants and the id of a new log, writes its Target or Plan, and returns its handle.
+///
+/// This is repeated after temporary errors, so the write of the log has to be the last step.
 private fn write_log(config, options) {
     let cluster = operation::cluster_in(options);
     check_database(cluster, database_in(options));
@@ -135,6 +138,7 @@ private fn write_log(config, options) {
     log
 }
 
+/// Throws unless the database exists and has replication version 2.
 private fn check_database(cluster, database) {
     let planned = cluster.agency().tree(`Plan/Databases/${database}`);
     if planned?.replicationVersion != "2" {
@@ -158,6 +162,7 @@ private fn checked_config(options) {
     })
 }
 
+/// Checks the `config` of `create`, and fills in the defaults that depend on each other or on the listed servers.
 private fn complete_config(given, options) {
     for name in given.keys().filter(|name| name in options) {
         throw errors::of_kind("argument.invalid", `'${name}' belongs in the second map: logs::create(config, options)`);
@@ -187,6 +192,7 @@ private fn choose_servers(cluster, count, given, leader) {
     }
 
     let ids = given.map(|server| store::dbserver_id(cluster, server));
+    // The participants are keyed by id, so a server that is listed twice counts once.
     if specs::participants(ids).len() != count {
         throw errors::of_kind("argument.invalid", `servers must be ${count} different ones, not ${given.join(", ")}`);
     }

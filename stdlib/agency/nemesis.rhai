@@ -87,6 +87,11 @@ fn schedule(options) {
         check_fault(cluster, fault);
     }
 
+    draw_steps(cluster, faults, names, options)
+}
+
+/// Draws the steps of a schedule. Where a step may overlap the `active` ones, it does so in three of four cases.
+private fn draw_steps(cluster, faults, names, options) {
     let steps = [];
     let active = [];
     for index in 0..options.count {
@@ -145,6 +150,7 @@ fn run(steps, work, options) {
     if options.timeout == () {
         inject_all.call();
     } else {
+        // With a single attempt, this only applies the timeout.
         wait::retry(inject_all, limit + #{ label: "the schedule of faults", attempts: 1 });
     }
     ()
@@ -157,6 +163,7 @@ private fn draw(key, limit) { parse_int(crypto::sha256(key).sub_string(0, 12), 1
 
 private fn pick(key, choices) { choices[draw(key, choices.len())] }
 
+/// Draws the parameters of one fault. `key` identifies the step, and `names` are the servers to choose from.
 private fn draw_step(cluster, key, fault, names, max_seconds) {
     let server = pick(`${key}/server`, names);
     let step = #{ fault: fault, server: server, seconds: 1 + draw(`${key}/seconds`, max_seconds) };
@@ -164,6 +171,7 @@ private fn draw_step(cluster, key, fault, names, max_seconds) {
     switch fault {
         "election" => #{ fault: fault },
         "restart" => #{ fault: fault, server: server },
+        // These positions wrap around when the step runs. 12 is divisible by each number of choices up to 4.
         "move_shard" => #{
             fault: fault,
             shard: draw(`${key}/shard`, 1000),
@@ -180,11 +188,13 @@ private fn draw_step(cluster, key, fault, names, max_seconds) {
     }
 }
 
+/// Returns whether a step can join the `active` ones: it must not need the agency, nor affect one of their servers.
 private fn can_overlap(active, step) {
     let needs_agency = global::FAULTS[step.fault].needs_agency ?? false;
     !active.is_empty() && !needs_agency && active.all(|other| other?.server != step.server)
 }
 
+/// Returns those of `DEFAULT_FAULTS` that concern the roles, without the ones that this cluster does not allow.
 private fn default_faults(cluster, roles) {
     let faults = [];
     for fault in global::DEFAULT_FAULTS {
@@ -306,6 +316,9 @@ private fn source_of(step) {
     "#{ " + keys.map(|key| `${key}: ${term::compact(step[key])}`).join(", ") + " }"
 }
 
+/// Injects the faults of overlapping steps one after the other, and heals them together, even after an error.
+///
+/// `total` is the number of steps in the schedule, for the log. `limit` is a map with the `timeout` of each wait.
 private fn run_group(cluster, group, total, work, limit) {
     let inject_all = || for (step, index) in group {
         log::info(`nemesis: step ${step.number} of ${total}: ${source_of(step)}`);
@@ -318,17 +331,18 @@ private fn run_group(cluster, group, total, work, limit) {
     // The servers are listed now, because that may take a request to the agency, which may be down later.
     let names = group.filter(|step| takes_down(step)).map(|step| step.server);
     let victims = cluster.servers().filter(|server| server.name in names);
-    let heal = || {
-        if group.some(|step| step.fault in global::NETWORK_FAULTS) {
-            cluster.heal();
-        }
+    errors::finally(inject_all, || heal_group(cluster, group, victims));
+}
 
-        // A restart may use up the cleanup time limit, so the suspended servers come first.
-        let suspended = group.filter(|step| step.fault == "suspend").map(|step| step.server);
-        let is_suspended = |server| server.name in suspended;
-        revive(victims.filter(is_suspended) + victims.filter(|server| !is_suspended.call(server)));
-    };
-    errors::finally(inject_all, heal);
+/// Ends the faults of a group of steps. `victims` are the servers that these take down.
+private fn heal_group(cluster, group, victims) {
+    if group.some(|step| step.fault in global::NETWORK_FAULTS) {
+        cluster.heal();
+    }
+
+    // A restart may use up the cleanup time limit, so the suspended servers come first.
+    let suspended = group.filter(|step| step.fault == "suspend").map(|step| step.server);
+    revive(victims.filter(|server| server.name in suspended) + victims.filter(|server| server.name !in suspended));
 }
 
 /// Brings all servers back, even if one of them fails. Agents must come first, since the others need them to start.
@@ -343,6 +357,7 @@ private fn revive(servers) {
         let state = server.state();
         if state != "crashed" { operation::bring_back(server, state); }
     };
+    // The recursion handles the earlier servers first, and `finally` gets to this one even if they fail.
     errors::finally(|| revive(servers), bring_back, #{
         left_behind: `${server} may still be down; servers::revive_all() brings it back`,
     });
@@ -370,6 +385,9 @@ private fn inject(cluster, step, active, work, limit) {
     }
 }
 
+/// Resolves the positions in a step to a shard and two servers, and starts the move; only logs if none is possible.
+///
+/// Unless the step overlaps the next one, this calls `work` until the job has ended.
 private fn move_shard(cluster, step, work, limit) {
     let shards = wait::retry(|| store::planned_shards(cluster, ()), limit);
     let own = shards.filter(|shard| !shard.collection.starts_with("_"));
@@ -401,4 +419,5 @@ private fn move_shard(cluster, step, work, limit) {
     }
 }
 
+/// Returns the element at a position, which defaults to 0 and wraps around; `()` if there are no choices.
 private fn at(choices, position) { if !choices.is_empty() { choices[(position ?? 0) % choices.len()] } }

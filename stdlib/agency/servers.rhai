@@ -141,6 +141,7 @@ fn revive_all(options) {
     })
 }
 
+/// Brings back the servers that are down, and returns them. All start before the first wait, as agents need a quorum.
 private fn revive(servers, timeout) {
     let down = servers.filter(|server| server.state() != "running");
     for server in down {
@@ -152,6 +153,11 @@ private fn revive(servers, timeout) {
     down
 }
 
+/// Restarts one server in maintenance mode, so that the supervision does not replace it while it is down.
+///
+/// A DB-server resigns first, because the supervision runs no jobs in that mode. A coordinator holds no shards, and
+/// needs neither step. If the mode is on already, it is left as it is. `limit` is a map with the `timeout` of each
+/// wait.
 private fn restart_without_failover(server, upgrade, limit) {
     let cluster = server.cluster;
     let location = limit + #{ cluster: cluster };
@@ -185,6 +191,7 @@ private fn restart_without_failover(server, upgrade, limit) {
     }
 }
 
+/// Calls `action` in maintenance mode, and ends the mode even after an error. `location` has `cluster` and `timeout`.
 private fn during_maintenance(location, action) {
     let work = || {
         set_maintenance(true, location);

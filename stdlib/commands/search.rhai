@@ -43,10 +43,10 @@ fn main(args) {
 
         let absolute = if path.starts_with("/") { path } else { "/arango/" + path };
         let start = paths::segments(absolute).map(|segment| "/" + segment).join("");
-        rows += below(start, entry.value, text.to_lower());
+        rows += find_matches(start, entry.value, text.to_lower());
     }
 
-    output::show(rows, rows.map(|row| `${row.path}: ${short(row.value)}`));
+    output::show(rows, rows.map(|row| `${row.path}: ${abbreviated_json(row.value)}`));
     if read.gap != () {
         term::note(read.gap);
         return 3;
@@ -54,8 +54,8 @@ fn main(args) {
     if rows.is_empty() { 1 } else { 0 }
 }
 
-/// Matches in a value; `text` is in lower case.
-fn below(path, value, text) {
+/// Returns `path` and `value` of each key or scalar in a value that contains `text`, which must be in lower case.
+fn find_matches(path, value, text) {
     let matches = [];
     if type_of(value) == "map" {
         for key in value.keys() {
@@ -64,13 +64,13 @@ fn below(path, value, text) {
             if key.to_lower().contains(text) {
                 matches.push(#{ path: inner, value: item });
             } else if may_contain(item, text) {
-                matches += below(inner, item, text);
+                matches += find_matches(inner, item, text);
             }
         }
     } else if type_of(value) == "array" {
         for index in 0..value.len() {
             let item = value[index];
-            if may_contain(item, text) { matches += below(`${path}/${index}`, item, text); }
+            if may_contain(item, text) { matches += find_matches(`${path}/${index}`, item, text); }
         }
     } else if `${value}`.to_lower().contains(text) {
         matches.push(#{ path: path, value: value });
@@ -85,7 +85,7 @@ fn may_contain(value, text) {
     json::stringify(value).to_lower().contains(escaped.sub_string(1, escaped.len - 2))
 }
 
-fn short(value) {
+fn abbreviated_json(value) {
     const MAX_CHARS = 200;
 
     let text = json::stringify(value);

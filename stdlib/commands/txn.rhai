@@ -36,6 +36,7 @@ fn main(args) {
 
     let rows = [];
     for (index, position) in response.results {
+        // The agency returns the log index of each transaction, or 0 for one that it has not applied.
         let applied = index > 0;
         if !applied {
             for path in agency.preview([transactions[position]]).failed {

@@ -50,6 +50,7 @@ fn main(args) {
     let _has_ended = agency::current().watch(path, |value| {
         printed += 1;
         code = if program.is_empty() { print_line(value) } else { run(program, path, value) };
+        // Returning true ends the watch. Without `--count`, `count` is `()` and is never reached.
         code != 0 || printed == count
     }, #{ timeout: seconds });
     code

@@ -296,6 +296,7 @@ fn Collection.drop_index(index, options) {
     let index = support::plain(take(index));
 
     let given = if type_of(index) == "map" { index.id ?? index?.name } else { index };
+    // An index is `ID` or `COLLECTION/ID`. A value of another type is refused below, like an empty id.
     let segments = if type_of(given) in ["i64", "string"] { `${given}`.split("/") } else { [""] };
     if segments.len() == 2 && segments[0] != this.name {
         throw support::error(errors::ARANGO_CROSS_COLLECTION_REQUEST);
@@ -320,6 +321,7 @@ fn Collection.drop(options) {
     ()
 }
 
+/// Returns the `database` and `transaction` for the requests of a collection. Throws if its transaction has ended.
 private fn scope_of(collection) {
     let transaction = collection._transaction;
     if transaction == () { #{ database: collection.database } } else { support::scope_of(transaction) }
@@ -338,10 +340,11 @@ private fn send_to_indexes(collection, method, body, limit) {
     support::send(method, "/_api/index", body, parts, limit)
 }
 
-/// The result is `()` for the error numbers in `unless`.
+/// Reads the documents for a selector or an array of them. The result is `()` for the error numbers in `unless`.
 private fn read(collection, selector, unless, limit) {
     let parts = scope_of(collection) + #{ unless: unless };
     if type_of(selector) == "array" {
+        // The selectors go in the body, so ArangoDB takes this read as a PUT with `onlyget`.
         parts.query = #{ onlyget: true, ignoreRevs: false };
         return support::send("PUT", documents_path(collection), take(selector), parts, limit);
     }
@@ -357,6 +360,7 @@ private fn change(collection, method, selector, data, given) {
     if method != "DELETE" {
         check_type(type_of(data));
     }
+    // The server knows our option `overwrite` as `ignoreRevs`.
     let parts = scope_of(collection) + #{ query: arango::parameters(given + #{ overwrite: () }) };
     parts.query.ignoreRevs = given.overwrite == true;
 
@@ -380,6 +384,7 @@ private fn id_of(selector) { if type_of(selector) == "map" { selector._id ?? sel
 
 private fn revision_of(selector) { if type_of(selector) == "map" { selector?._rev } }
 
+/// Returns the header that makes the server check the `_rev` of a selector; `()` if it has none.
 private fn precondition(selector) {
     let revision = revision_of(selector);
     if revision != () { #{ "if-match": json::stringify(revision) } }

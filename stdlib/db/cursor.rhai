@@ -101,6 +101,7 @@ private fn take_row(cursor) {
     })
 }
 
+/// Removes the unread rows from the batch, and returns them. The position is then at the end of the batch.
 private fn take_rest_of_batch(cursor) {
     cursor._state.call(|| this.batch.result.split(this.position))
 }

@@ -2,6 +2,8 @@
 //!
 //! A *scope* is a map with the `database` and the `transaction` of a request, as `arango::request` takes them.
 //!
+//! Rhai copies maps and arrays when it passes them. `take` moves them instead, so it is used for documents and rows.
+//!
 //! ```rhai
 //! import "<stdlib>/db/support" as support;
 //! assert::equal(support::without_status(#{ code: 200, count: 3 }), #{ count: 3 });
@@ -63,6 +65,7 @@ fn within(limit, action) {
         arango::set_timeout(limit.timeout);
         errors::finally(action, || arango::set_timeout(usual))
     };
+    // With a single attempt, this only applies the timeout.
     wait::retry(attempt, #{ timeout: limit.timeout, attempts: 1 })
 }
 
@@ -203,5 +206,7 @@ fn without_status(body) { body.filter(|name, value| name !in ["code", "error"]) 
 fn error(number) { error(number, errors::message_of(number)) }
 fn error(number, message) { errors::make(number, message) + #{ kind: "arango.error", code: 400 } }
 
-/// `arango::parameters` leaves out `timeout`, which has no other spelling.
+/// Converts a name such as `wait_for_sync` to `waitForSync`, by passing it through `arango::parameters` as a key.
+///
+/// That function leaves out `timeout`, which has no other spelling.
 private fn camel_case(name) { arango::parameters([[name, true]].to_map()).keys().get(0) ?? name }

@@ -35,7 +35,7 @@ const CHANGE_OPTIONS = OPERATION_OPTIONS + #{ wait: #{ type: "boolean", "default
 fn Log.read() { this.read(#{}) }
 fn Log.read(options) {
     let options = errors::check_options(options, global::READ_OPTIONS);
-    reading(this, options, |log| store::read_parts(log))
+    run_read(this, options, |log| store::read_parts(log))
 }
 
 /// Returns the number of the planned term.
@@ -44,7 +44,7 @@ fn Log.read(options) {
 fn Log.term() { this.term(#{}) }
 fn Log.term(options) {
     let options = errors::check_options(options, global::READ_OPTIONS);
-    reading(this, options, |log| store::read_part(log, "Plan").currentTerm?.term ?? 0)
+    run_read(this, options, |log| store::read_part(log, "Plan").currentTerm?.term ?? 0)
 }
 
 /// Returns the planned leader. A leader that has just failed is still returned until the failover.
@@ -56,7 +56,7 @@ fn Log.term(options) {
 fn Log.leader() { this.leader(#{}) }
 fn Log.leader(options) {
     let options = errors::check_options(options, global::READ_OPTIONS);
-    find_leader(this, reading(this, options, |log| status_of(log).leader))
+    find_leader(this, run_read(this, options, |log| status_of(log).leader))
 }
 
 /// Lists the planned participants other than the leader.
@@ -66,7 +66,7 @@ fn Log.followers() { this.followers(#{}) }
 fn Log.followers(options) {
     let options = errors::check_options(options, global::READ_OPTIONS);
 
-    reading(this, options, |log| {
+    run_read(this, options, |log| {
         let plan = store::read_part(log, "Plan");
         find_servers(log, specs::participants_of(plan).keys().filter(|id| id != specs::leader_of(plan)))
     })
@@ -78,7 +78,7 @@ fn Log.followers(options) {
 fn Log.participants() { this.participants(#{}) }
 fn Log.participants(options) {
     let options = errors::check_options(options, global::READ_OPTIONS);
-    reading(this, options, |log| find_servers(log, planned_flags(log).keys()))
+    run_read(this, options, |log| find_servers(log, planned_flags(log).keys()))
 }
 
 /// Returns the planned flags of a participant: `allowedAsLeader`, `allowedInQuorum` and `forced`.
@@ -90,7 +90,7 @@ fn Log.flags(server) { this.flags(server, #{}) }
 fn Log.flags(server, options) {
     let options = errors::check_options(options, global::READ_OPTIONS);
 
-    reading(this, options, |log| {
+    run_read(this, options, |log| {
         let participants = planned_flags(log);
         specs::checked_flags(#{}) + participants[participant_id(log, participants, server)]
     })
@@ -102,7 +102,7 @@ fn Log.flags(server, options) {
 fn Log.commit_failure() { this.commit_failure(#{}) }
 fn Log.commit_failure(options) {
     let options = errors::check_options(options, global::READ_OPTIONS);
-    let reason = reading(this, options, |log| store::read_part(log, "Current")).leader?.commitStatus?.reason;
+    let reason = run_read(this, options, |log| store::read_part(log, "Current")).leader?.commitStatus?.reason;
     if reason != "NothingToCommit" { reason }
 }
 
@@ -135,7 +135,7 @@ fn Log.entry(index) { this.entry(index, #{}) }
 fn Log.entry(index, options) {
     let options = errors::check_options(options, global::READ_OPTIONS);
     let fetch = |log| requests::to_server(established_leader(log), "GET", route(log, `entry/${index}`), #{});
-    reading(this, options, fetch).result?.payload
+    run_read(this, options, fetch).result?.payload
 }
 
 /// Adds a DB-server as a follower.
@@ -356,18 +356,23 @@ fn Log.wait_until(check, options) {
 
     wait_for(this, `a state of ${this}`, options, |log| {
         let state = store::read_parts(log);
-        if state.target == () && state.plan == () { dropped(log) } else { check.call(state) }
+        if state.target == () && state.plan == () { throw_dropped(log) } else { check.call(state) }
     })
 }
 
-private fn reading(log, options, action) { operation::read(log, options, || action.call(log)) }
+/// Returns `action(log)`, which must change nothing: with a `timeout`, it is repeated after temporary errors.
+private fn run_read(log, options, action) { operation::read(log, options, || action.call(log)) }
 
+/// Waits until `check(log)` returns true. Any other result describes the obstacle, for the message of a timeout.
 private fn wait_for(log, goal, options, check) {
     let watching = #{ label: goal, agency: log.cluster.agency(), watch: store::paths(log) };
     wait::poll(|| check.call(log), options + watching)
 }
 
-/// Writes `change(log, part)`, and waits until the log is ready, under `appointed` if that is given.
+/// Replaces the Target or the Plan by `change(log, old)`, which is called again after a concurrent write.
+///
+/// With `options.wait`, this then waits until the log is ready. `appointed` is the server that the change makes the
+/// leader, or `()`. A log can be ready under another leader, so the wait checks this separately.
 private fn change_part(log, part, options, change) { change_part(log, part, options, (), change) }
 private fn change_part(log, part, options, appointed, change) {
     let write = || store::update_part(log, part, |old| {
@@ -387,6 +392,7 @@ private fn change_part(log, part, options, appointed, change) {
     })
 }
 
+/// Throws if the log could never be ready with this Target, so that the caller does not wait for its timeout.
 private fn check_feasible(log, target, appointed) {
     let in_quorum = target.participants.values().filter(|own| own?.allowedInQuorum != false).len();
     let problem = if in_quorum < target.config.writeConcern {
@@ -399,6 +405,7 @@ private fn check_feasible(log, target, appointed) {
     }
 }
 
+/// Like `change_part`, for a user's `change(old)`. The result only has to be well-formed, and nothing is awaited.
 private fn edit_part(log, part, change, options) {
     let write = || store::update_part(log, part, |old| specs::checked(log, part, change.call(old)));
     operation::write_once(`the change of ${log}`, options, write)
@@ -424,9 +431,9 @@ private fn job_steps(log, changes) {
     operations
 }
 
-private fn status_of(log) { store::status_of(log) ?? dropped(log) }
+private fn status_of(log) { store::status_of(log) ?? throw_dropped(log) }
 
-private fn dropped(log) {
+private fn throw_dropped(log) {
     throw errors::of_kind("log.not_found", `${log} has been dropped`, #{ database: log.database, log_id: log.id });
 }
 

@@ -1,6 +1,7 @@
 //! What all operations of the manager have in common: one timeout, retries during elections, and a known outcome.
 
 const WORK_PAUSE_SECONDS = 0.05;
+// For each `outcome` of a failed operation, the words that follow its label in the error message.
 const OUTCOMES = #{
     unchanged: "has changed nothing",
     unknown: "has an unknown outcome",
@@ -29,7 +30,11 @@ fn run_steps(label, options, check, steps) { run(label, options, check, steps, "
 ///
 /// Every error of `work` is passed on. The pause lets a simulation advance even if `work` takes no time.
 fn keep_busy(work, is_over) {
-    while work != () {
+    if work == () {
+        return;
+    }
+
+    loop {
         work.call();
         time::sleep(global::WORK_PAUSE_SECONDS);
         if is_over.call() {
@@ -53,6 +58,10 @@ fn controlled_cluster_in(options, actions) {
     cluster
 }
 
+/// Retries `begin` until it succeeds, calls `finish` once with its result, and tells in errors what has been changed.
+///
+/// Once `begin` has succeeded, any error has the outcome `outcome_after_begin`. Before that, nothing has changed,
+/// unless the error has an outcome of its own, as after a write whose response was lost.
 private fn run(label, options, begin, finish, outcome_after_begin) {
     let limit = #{ label: label, timeout: options.timeout };
     let has_begun = false;
@@ -63,10 +72,13 @@ private fn run(label, options, begin, finish, outcome_after_begin) {
     };
 
     try {
+        // With a single attempt, this only puts both phases under one timeout.
         return wait::retry(steps, limit + #{ attempts: 1, timeout: options.total ?? options.timeout });
     } catch (caught) {
         let error = errors::normalize(caught);
-        if !has_begun && error.context.elapsed == () && error.context.outcome == () {
+        // An error of `begin` itself, such as an invalid argument, needs no remark about the outcome.
+        let has_timed_out = error.context.elapsed != ();
+        if !has_begun && !has_timed_out && error.context.outcome == () {
             throw;
         }
 

@@ -16,6 +16,7 @@ fn to_server(server, method, path, options) {
         412 => "agency.precondition_failed",
         _ => "agency.bad_response",
     };
+    // Prefer the server's message, but keep the whole body if it is not one of ArangoDB's errors.
     let reason = response.body;
     try { reason = json::parse(reason).errorMessage ?? reason; } catch {}
 

@@ -42,6 +42,7 @@ fn read_part(log, part) {
 fn status_of(log) {
     let model = model::read(log.cluster, paths(log) + shard_paths(`/${log.database}`));
     if model.get(`Plan/Databases/${log.database}`) != () {
+        // Only this log has been read. If the model does not list it, it is either new and only in Target, or gone.
         let unplanned = #{ problem: "it is not in the Plan", leader: (), term: (), readable: false };
         model.logs().get(0) ?? if model.get(path(log, "Target")) != () { unplanned }
     }
@@ -161,8 +162,10 @@ fn server_name(log, id) { `${log.cluster.servers("dbserver").find(|server| serve
 
 private fn path(log, part) { `${part}/ReplicatedLogs/${log.database}/${log.id}` }
 
+/// Lists the parts of the Plan that describe shards. `suffix` is `/DATABASE`, or empty for all databases.
 private fn shard_paths(suffix) { ["Databases", "Collections", "CollectionGroups"].map(|name| `Plan/${name}${suffix}`) }
 
+/// Applies the same operation to each of the parts, and increments their versions, in one transaction.
 private fn write_parts(log, parts, operation, preconditions) {
     let changes = parts.map(|part| [path(log, part), operation]).to_map();
     commit(log.cluster.agency(), changes, parts.map(|part| `${part}/Version`), preconditions);
