@@ -8,6 +8,7 @@ use agencysh_runtime::options;
 use agencysh_runtime::rewrite::CLOSURE_PREFIX;
 use agencysh_runtime::source::stdlib;
 use rhai::Engine;
+use rhai::plugin::ModuleManifest;
 
 use super::{NAMESPACES, arangosh_names, declared_options, errors};
 
@@ -34,13 +35,30 @@ const ELEMENT_TYPES: &[(&str, &str)] = &[
 ///
 /// Overloads share one entry: the one with a doc comment.
 pub fn reference() -> &'static [NativeDoc] {
-    static DOCS: LazyLock<Vec<NativeDoc>> = LazyLock::new(read_reference);
+    static DOCS: LazyLock<Vec<NativeDoc>> = LazyLock::new(|| read_reference(NAMESPACES));
     &DOCS
 }
 
-fn read_reference() -> Vec<NativeDoc> {
+/// Returns the part of the [`reference()`] for one built-in namespace. It is read on first use.
+///
+/// The checks before a run need only a few namespaces, and reading all takes longer than a short script.
+fn namespace_reference(namespace: &str) -> &'static [NativeDoc] {
+    static DOCS: LazyLock<HashMap<&str, OnceLock<Vec<NativeDoc>>>> =
+        LazyLock::new(|| NAMESPACES.iter().map(|(name, _)| (*name, OnceLock::new())).collect());
+
+    let Some(docs) = DOCS.get(namespace) else {
+        return &[];
+    };
+    docs.get_or_init(|| {
+        let mut manifests = NAMESPACES.to_vec();
+        manifests.retain(|(name, _)| *name == namespace);
+        read_reference(&manifests)
+    })
+}
+
+fn read_reference(manifests: &[(&'static str, &'static ModuleManifest)]) -> Vec<NativeDoc> {
     let mut engine = Engine::new_raw();
-    register_metadata(&mut engine);
+    register_manifests(&mut engine, manifests);
     let include_standard_packages = false;
     let mut docs = engine.collect_fn_metadata(None, |info| Some(function_doc(&info)), include_standard_packages);
     merge_overloads(&mut docs);
@@ -68,7 +86,11 @@ pub fn constants(namespace: &str) -> Option<Vec<String>> {
 
 /// Registers the built-in functions with doc comments, for an engine that only provides metadata.
 pub fn register_metadata(engine: &mut Engine) {
-    for parts in NAMESPACES.chunk_by(|(left, _), (right, _)| left == right) {
+    register_manifests(engine, NAMESPACES);
+}
+
+fn register_manifests(engine: &mut Engine, manifests: &[(&'static str, &'static ModuleManifest)]) {
+    for parts in manifests.chunk_by(|(left, _), (right, _)| left == right) {
         let mut module = rhai::Module::new();
         for (_, manifest) in parts {
             module.combine_manifest(manifest);
@@ -177,17 +199,16 @@ pub fn namespaces() -> &'static [&'static str] {
 
 /// Returns the functions of one of the [`namespaces`], without methods.
 pub fn functions_of(namespace: &str) -> impl Iterator<Item = &'static NativeDoc> {
-    let (name, docs) = match stdlib::prelude_module(namespace) {
-        Some(path) => (path, module_reference(path)),
-        None => (namespace, reference()),
+    let docs = match stdlib::prelude_module(namespace) {
+        Some(path) => module_reference(path),
+        None => namespace_reference(namespace),
     };
-    docs.iter()
-        .filter(move |doc| doc.namespace == name && doc.signature.receiver().is_none())
+    docs.iter().filter(|doc| doc.signature.receiver().is_none())
 }
 
 /// Returns the methods of a type of handles: first those that are written in Rust, then those in Rhai.
 pub fn methods_of(handle: &HandleType) -> impl Iterator<Item = &'static NativeDoc> {
-    let docs = reference()
+    let docs = namespace_reference(&handle.name.to_ascii_lowercase())
         .iter()
         .chain(handle.module.into_iter().flat_map(module_reference));
     docs.filter(|doc| {
@@ -220,6 +241,15 @@ mod tests {
                 has_functions,
                 "{name}"
             );
+        }
+    }
+
+    #[test]
+    fn a_built_in_method_is_in_the_namespace_of_its_type() {
+        for doc in reference() {
+            if let Some(handle) = doc.signature.receiver().and_then(crate::handle::type_named) {
+                assert!(methods_of(handle).any(|method| method == doc), "{}", doc.signature);
+            }
         }
     }
 
