@@ -83,7 +83,12 @@ fn is_test_file(options: &GlobalOptions, file: &Path) -> bool {
     let Ok(bytes) = read_script_bytes(file) else {
         return false;
     };
-    let index = ScriptIndex::new(String::from_utf8_lossy(&bytes).into_owned());
+    // Indexing a long script takes time, and no deadline applies yet.
+    let text = String::from_utf8_lossy(&bytes);
+    if !text.contains("test_") && !text.contains("add_suite") {
+        return false;
+    }
+    let index = ScriptIndex::new(text.into_owned());
 
     // A file with another name is an ordinary script, unless it has no top-level call.
     has_tests(&index) && (file.to_string_lossy().ends_with("_test.rhai") || !has_top_level_call(&index))
