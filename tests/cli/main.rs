@@ -19,3 +19,7 @@ mod support;
 mod terminal;
 
 use agencysh_test_support::{files, page, running_cluster, server, snapshot, wait, walkthrough};
+
+/// The allocator of the program, with which embedded servers and replays take less time.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
