@@ -48,8 +48,10 @@ fn read_exceptions(subjects) {
     exceptions
 }
 
-fn launch(arangod) {
+fn launch(subject, arangod) {
     let options = #{ agents: 3, dbservers: 3, coordinators: 2, dump_agency_on_shutdown: false };
+    // Followers take a third of the emulator's time, and only these subjects ask them or ask about them.
+    if arangod == () && subject !in ["agency", "cluster"] { options.agents = 1; }
     if arangod != () {
         options.arangod = arangod;
         options.arguments = #{ coordinator: ["--cluster.default-replication-factor", "1"] };
@@ -166,7 +168,7 @@ fn delete(coordinator, kind, name) {
 }
 
 fn play_subject(subject, arangod) {
-    let deployment = launch(arangod);
+    let deployment = launch(subject, arangod);
     let played = [];
     for scenario in read_scenarios(subject) {
         let servers = name_servers(deployment);
