@@ -14,6 +14,10 @@ pub(super) fn check(map: Node<'_>, names: &KnownNames<'_>) -> Vec<Diagnostic> {
     let Some(argument_index) = call.arguments().position(|argument| argument == map) else {
         return Vec::new();
     };
+    // Translations pass each object literal to `js`, which has no options, and whose reference takes long to read.
+    if matches!(call.built_in_call(), Some((Some("js"), _))) {
+        return Vec::new();
+    }
     let Some(doc) = call.documented_callee() else {
         return Vec::new();
     };
