@@ -42,12 +42,9 @@ arangosh, the names begin with `ERROR_`.";
 
 /// Writes all pages into a directory; other files in it stay.
 pub(crate) fn write(options: &GlobalOptions, folder: &Path) -> ExitCode {
-    let mut pages = vec![commands::page(), names::page(), arangosh::page(), errors()];
-    pages.extend(functions::pages());
-
-    match write_files(&pages, folder) {
-        Ok(()) => {
-            output::eprintln(&format!("wrote {} pages to '{}'", pages.len(), folder.display()));
+    match write_pages(folder) {
+        Ok(count) => {
+            output::eprintln(&format!("wrote {count} pages to '{}'", folder.display()));
             ExitCode::OK
         }
         Err(error) => {
@@ -57,12 +54,16 @@ pub(crate) fn write(options: &GlobalOptions, folder: &Path) -> ExitCode {
     }
 }
 
-fn write_files(pages: &[MarkdownPage], folder: &Path) -> io::Result<()> {
+/// Returns the number of pages.
+fn write_pages(folder: &Path) -> io::Result<usize> {
     std::fs::create_dir_all(folder.join(functions::FOLDER))?;
-    for page in pages {
+
+    let mut pages = vec![commands::page(), names::page(), arangosh::page(), errors()];
+    pages.extend(functions::pages());
+    for page in &pages {
         atomic_file::replace(&atomic_file::path_below(folder, page.path.as_ref())?, &page.text)?;
     }
-    Ok(())
+    Ok(pages.len())
 }
 
 fn errors() -> MarkdownPage {
