@@ -234,7 +234,7 @@ fn the_warnings_of_the_page_are_reported_and_true() {
             "{checked:?}"
         );
 
-        let run = agencysh(&["run", &script]);
+        let run = agencysh(&["run", "--embedded=1", &script]);
         let (_, output) = example.rsplit_once(" // ").unwrap();
         assert_eq!(
             (run.stdout.as_str(), kinds(&run.stderr)),
