@@ -47,7 +47,7 @@ impl Ending {
             Self::Error => r#"fs::write("ready", ""); throw "failure";"#,
             Self::Exit => r#"fs::write("ready", ""); exit(9);"#,
             Self::ClosedOutput | Self::StalledOutput | Self::StalledOutputAndSignal => {
-                r#"fs::write("ready", ""); for line in 0..500 { print(random::alphanumeric(1000)); }"#
+                r#"fs::write("ready", ""); for line in 0..500 { print("x".repeat(1000)); }"#
             }
             _ => r#"process::run("sh", ["-c", "sleep 600 & echo $! > pid; mv pid ready; wait"]);"#,
         }
