@@ -184,6 +184,14 @@ fn run_and_port(files: &[(&str, &str)]) -> [ProgramOutput; 2] {
     [original, offline(&folder, "run", "main.rhai")]
 }
 
+/// Translates a script, and runs only the translation.
+fn run_translation(main: &str) -> ProgramOutput {
+    let folder = Folder::new();
+    folder.file("main.js", main);
+    offline(&folder, "port", ".");
+    offline(&folder, "run", "main.rhai")
+}
+
 fn offline(folder: &Folder, command: &str, file: &str) -> ProgramOutput {
     output_of(
         program()
@@ -252,7 +260,7 @@ fn nothing_hides_the_rare_case_of_a_short_form() {
         "(function () { try { print(rows[0].missing); } finally { return 1; } })();",
     ] {
         let main = format!("const rows = JSON.parse('[\"a\"]'); {hiding} print('passed');");
-        let [_, ported] = run_and_port(&[("main.js", &main)]);
+        let ported = run_translation(&main);
         assert_contains(&ported.stderr, "js::property(value, \"missing\")");
         assert_eq!(ported.stdout, "");
     }
@@ -277,7 +285,7 @@ fn a_stop_runs_the_finally_blocks_which_cannot_cancel_it() {
                 try {{ work(); }} catch (e) {{ print('caught'); }} finally {{ print('outer'); }}
                 print('passed');"
             );
-            let [_, ported] = run_and_port(&[("main.js", &main)]);
+            let ported = run_translation(&main);
             assert_eq!(ported.stdout, "inner\nouter\n", "{main}");
             assert_eq!(ported.code, Some(1), "{main}");
             assert_contains(&ported.stderr, message);
