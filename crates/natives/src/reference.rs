@@ -173,6 +173,7 @@ fn read_module(module: &str) -> Vec<NativeDoc> {
     let mut engine = Engine::new_raw();
     // A raw engine has a lower expression depth than the host's. A depth of 0 means no limit.
     engine.set_max_expr_depths(0, 0);
+    engine.set_optimization_level(rhai::OptimizationLevel::None);
     let Some(ast) = stdlib::module_source(module).and_then(|text| engine.compile(text).ok()) else {
         return Vec::new();
     };
