@@ -8,10 +8,24 @@ pub fn segments(mut path: &str) -> impl Iterator<Item = &str> {
 }
 
 /// Removes the first key from a path. Every look-up in the tree does this, and `str::split` is slow for short parts.
+///
+/// The loops use no iterator, because a debug build would call an unoptimized `next` of another crate for each byte.
 fn take_segment<'a>(path: &mut &'a str) -> Option<&'a str> {
-    let start = path.bytes().position(|byte| byte != b'/')?;
-    let rest = &path[start..];
-    let (key, rest) = rest.split_at(rest.bytes().position(|byte| byte == b'/').unwrap_or(rest.len()));
+    let bytes = path.as_bytes();
+    let mut start = 0;
+    while start < bytes.len() && bytes[start] == b'/' {
+        start += 1;
+    }
+    if start == bytes.len() {
+        return None;
+    }
+
+    let mut end = start;
+    while end < bytes.len() && bytes[end] != b'/' {
+        end += 1;
+    }
+    let (taken, rest) = path.split_at(end);
+    let (_slashes, key) = taken.split_at(start);
     *path = rest;
     Some(key)
 }
