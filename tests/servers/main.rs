@@ -20,3 +20,8 @@ mod protocol;
 mod simulated;
 
 use agencysh_test_support::{agents, mocks, server, wait};
+
+/// The allocator of the program, with which simulations take less time.
+#[cfg(feature = "cli")]
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
