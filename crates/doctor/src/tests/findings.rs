@@ -492,9 +492,11 @@ fn any_part_of_a_healthy_tree_has_no_finding_but_that_it_is_a_part() {
         .chain(["Plan/Collections/d/10".to_owned()])
         .collect();
 
+    // Both orders of a pair give the same tree.
     let pairs = parts
         .iter()
-        .flat_map(|first| parts.iter().map(move |second| vec![first, second]));
+        .enumerate()
+        .flat_map(|(at, first)| parts[at..].iter().map(move |second| vec![first, second]));
     let all_but_one = sections
         .iter()
         .map(|missing| sections.iter().filter(|other| *other != missing).collect());

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use agencysh_model::repair::collection::Settings;
 use agencysh_model::repair::{collection, rebalance, server, shard};
-use agencysh_model::{Change, Transaction};
+use agencysh_model::{Change, Snapshot, Transaction};
 use rand::rngs::StdRng;
 use rand::seq::{IndexedRandom, SliceRandom};
 use rand::{RngExt, SeedableRng};
@@ -161,8 +161,7 @@ impl Generator {
     }
 
     /// Any repair that is not refused, with its name.
-    fn repair(&mut self, cluster: &TestCluster) -> Option<(&'static str, Change)> {
-        let snapshot = &cluster.snapshot();
+    fn repair(&mut self, snapshot: &Snapshot) -> Option<(&'static str, Change)> {
         let name = format!("s{}", self.one_of(&COLLECTIONS) + 1);
         let [first, second] = [0, 1].map(|_| format!("PRMR-{}", self.one_of(&SERVERS[..4])));
         let settings = Settings {
@@ -356,7 +355,8 @@ fn apply_safely(cluster: &mut TestCluster, transaction: &Transaction, warning: &
 fn run(seed: u64) -> Option<(&'static str, bool)> {
     let mut generator = Generator(StdRng::seed_from_u64(seed));
     let mut cluster = generator.cluster();
-    let (kind, change) = (0..10).find_map(|_| generator.repair(&cluster))?;
+    let snapshot = cluster.snapshot();
+    let (kind, change) = (0..10).find_map(|_| generator.repair(&snapshot))?;
     let warning = change
         .steps()
         .iter()
