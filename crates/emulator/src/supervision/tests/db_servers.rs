@@ -220,7 +220,8 @@ impl DbServers {
 
     /// Reports the state of a participant if it has changed.
     fn report_status(&mut self, agency: &mut TestAgency, log: &DatabaseAndId, server: &str, state: ParticipantState) {
-        let reported = self.current(agency, log).local_status.remove(server);
+        let path = format!("{}/localStatus/{server}", paths::current_log(&log.0, &log.1));
+        let reported: Option<LocalStatus> = agency.tree().read(&path).ok().flatten();
         let SimulatedParticipant {
             term,
             reboot_id,
@@ -239,8 +240,6 @@ impl DbServers {
             snapshot_available: true,
             reboot_id,
         };
-
-        let path = format!("{}/localStatus/{server}", paths::current_log(&log.0, &log.1));
         report(agency, log, term, Transaction::new().set(path, &status));
     }
 }

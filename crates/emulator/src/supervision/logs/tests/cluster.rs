@@ -185,6 +185,6 @@ impl Cluster {
     }
 }
 
-fn at(tree: &str, path: &str) -> String {
+pub(super) fn at(tree: &str, path: &str) -> String {
     format!("/arango/{tree}/ReplicatedLogs/{DATABASE}/1/{path}")
 }

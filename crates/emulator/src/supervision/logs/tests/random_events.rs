@@ -3,13 +3,12 @@
 use std::collections::BTreeSet;
 
 use agencysh_model::{LogPlan, LogTarget, paths};
-use agencysh_store::{Value, from_value};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value as Json, json};
 
-use super::cluster::{Cluster, target};
+use super::cluster::{Cluster, at, target};
 use crate::supervision::logs::checks::LogContext;
 use crate::supervision::round::HealthMap;
 
@@ -238,10 +237,10 @@ impl Walk {
 
 /// Returns the usable participants in the Plan.
 fn usable(cluster: &Cluster, health: &HealthMap) -> Option<Vec<String>> {
-    let [target, plan, current] = ["Target", "Plan", "Current"].map(|tree| Value::from(cluster.get(tree, "")));
-    let target: LogTarget = from_value(&target).ok()?;
-    let plan: LogPlan = from_value(&plan).ok()?;
-    let current = from_value(&current).ok();
+    let tree = cluster.agency.tree();
+    let target: LogTarget = tree.read(&at("Target", "")).ok()??;
+    let plan: LogPlan = tree.read(&at("Plan", "")).ok()??;
+    let current = tree.read(&at("Current", "")).ok().flatten();
     let log = LogContext {
         target: &target,
         plan: &plan,
