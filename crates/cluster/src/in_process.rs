@@ -39,7 +39,6 @@ const MAX_PING: Duration = Duration::from_millis(1200);
 
 /// Time for the first election, and for the servers to become GOOD.
 const READY_TIMEOUT: Duration = Duration::from_secs(60);
-const READY_POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 const SIGKILL: i32 = 9;
 
@@ -67,6 +66,8 @@ pub struct EmulatorSettings {
     pub heartbeat: Duration,
     /// Their delays and timeouts.
     pub timing: MemberTiming,
+    /// Time between two checks whether started servers are ready.
+    pub ready_poll_interval: Duration,
     /// Changes the configuration of each agent.
     #[debug(skip)]
     pub configure_agent: Arc<dyn Fn(&mut AgentConfig) + Send + Sync>,
@@ -80,6 +81,7 @@ impl Default for EmulatorSettings {
         Self {
             heartbeat: Duration::from_secs(1),
             timing: MemberTiming::default(),
+            ready_poll_interval: Duration::from_millis(5),
             configure_agent: Arc::new(|_| {}),
             on_start: None,
         }
@@ -117,6 +119,7 @@ struct Running {
     unlimited: RunControl,
     /// Ensures that the supervision is started only once.
     supervision: Once,
+    ready_poll_interval: Duration,
 }
 
 /// A server, and the data that is kept across its restarts.
@@ -273,7 +276,7 @@ impl Running {
 
         let start = control.environment().now();
         while let Some(problem) = problem(&agency) {
-            control.sleep(READY_POLL_INTERVAL)?;
+            control.sleep(self.ready_poll_interval)?;
             if control.environment().since(start) >= READY_TIMEOUT {
                 return Err(ClusterError::NotReady {
                     seconds: READY_TIMEOUT.as_secs(),
@@ -373,6 +376,7 @@ impl InProcess {
             slots: Mutex::default(),
             unlimited,
             supervision: Once::new(),
+            ready_poll_interval: self.settings.ready_poll_interval,
         };
 
         self.start_agency(&running, control)?;

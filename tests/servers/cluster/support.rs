@@ -66,12 +66,21 @@ pub(crate) struct TestCluster {
 impl TestCluster {
     /// Starts a cluster with one agent.
     pub(crate) fn with_members(dbservers: usize, coordinators: usize) -> Self {
-        Self::start(simulated::options(1, dbservers, coordinators))
+        let settings = EmulatorSettings {
+            // The servers need a second to become GOOD; frequent checks would be a large part of a short test.
+            ready_poll_interval: Duration::from_millis(50),
+            ..EmulatorSettings::default()
+        };
+        Self::start_with(simulated::options(1, dbservers, coordinators), settings)
     }
 
     /// Starts a cluster with the default timings and with [`DATABASE`].
     pub(crate) fn start(options: LaunchOptions) -> Self {
-        let control = simulated::launch(options, EmulatorSettings::default());
+        Self::start_with(options, EmulatorSettings::default())
+    }
+
+    fn start_with(options: LaunchOptions, settings: EmulatorSettings) -> Self {
+        let control = simulated::launch(options, settings);
         let client = control.agency().unwrap();
         let cluster = Self {
             control,
