@@ -34,7 +34,15 @@ struct Shop {
 
 impl Shop {
     fn open() -> Self {
-        let cluster = TestCluster::start(simulated::options(3, 3, 1));
+        Self::open_in(TestCluster::start(simulated::options(3, 3, 1)))
+    }
+
+    /// Cheaper than [`Self::open`], for incidents that do not involve the agents.
+    fn with_one_agent() -> Self {
+        Self::open_in(TestCluster::with_members(3, 1))
+    }
+
+    fn open_in(cluster: TestCluster) -> Self {
         cluster.client.remove("Plan/Databases/d").unwrap();
         cluster.client.remove("Plan/Collections/d").unwrap();
         for (name, replicas) in [("carts", 1), ("products", 3)] {
@@ -139,7 +147,7 @@ impl Shop {
 
 #[test]
 fn names_that_look_like_secrets_do_not_change_the_diagnosis_of_a_dump() {
-    let shop = Shop::open();
+    let shop = Shop::with_one_agent();
     let password = "a-database-like-the-password";
     let _secrets = agencysh_logging::credentials::Credentials::default().enter();
     secrets::register(password);
@@ -189,7 +197,7 @@ fn a_server_keeps_restarting() {
 
 #[test]
 fn a_coordinator_cannot_reach_a_leader() {
-    let shop = Shop::open();
+    let shop = Shop::with_one_agent();
     let from = "coordinator1".to_owned();
     let to = shop.holder.clone();
     shop.cluster.control.inject(agencysh::Fault::Cut { from, to }).unwrap();
@@ -199,7 +207,7 @@ fn a_coordinator_cannot_reach_a_leader() {
 
 #[test]
 fn the_only_copy_is_lost() {
-    let shop = Shop::open();
+    let shop = Shop::with_one_agent();
     shop.kill(&shop.holder);
     shop.advance(FAILOVER_SECONDS);
     shop.assert_status("again, or restore a backup");
@@ -207,7 +215,7 @@ fn the_only_copy_is_lost() {
 
 #[test]
 fn a_server_has_failed_over() {
-    let shop = Shop::open();
+    let shop = Shop::with_one_agent();
     shop.kill(&shop.other);
     shop.advance(FAILOVER_SECONDS);
     shop.assert_status("Nothing is unavailable, but");
@@ -227,7 +235,7 @@ fn a_move_hangs() {
 
 #[test]
 fn no_server_is_free_for_a_clean_out() {
-    let shop = Shop::open();
+    let shop = Shop::with_one_agent();
     let body = json!({"server": shop.other});
     shop.cluster
         .send_to_coordinator("POST", "/_admin/cluster/cleanOutServer", Some(body));
@@ -237,7 +245,7 @@ fn no_server_is_free_for_a_clean_out() {
 
 #[test]
 fn the_maintenance_is_left_on_and_hides_a_death() {
-    let shop = Shop::open();
+    let shop = Shop::with_one_agent();
     shop.set("Supervision/Maintenance", json!("2999-01-01T00:00:00Z"));
     shop.advance(FAILOVER_SECONDS);
     shop.assert_status("supervision-maintenance");
@@ -315,7 +323,7 @@ fn a_running_server_is_cut_off_from_the_agency() {
 
 #[test]
 fn another_server_runs_at_the_endpoint_of_a_failed_one() {
-    let shop = Shop::open();
+    let shop = Shop::with_one_agent();
     shop.kill(&shop.holder);
     let path = |id| format!("Current/ServersRegistered/{id}/endpoint");
     shop.set(
@@ -328,7 +336,7 @@ fn another_server_runs_at_the_endpoint_of_a_failed_one() {
 
 #[test]
 fn the_licence_has_expired() {
-    let shop = Shop::open();
+    let shop = Shop::with_one_agent();
     shop.set(".license", json!({"features": {"expires": 1}}));
     shop.assert_status("licence-expired");
 }
