@@ -1,4 +1,6 @@
 //! Compares the store with the model, on random trees and transactions.
+//!
+//! The strategies are boxed, because their deeply nested types would take long to compile.
 
 use proptest::collection::vec;
 use proptest::prelude::*;
@@ -10,12 +12,12 @@ use super::{model, store, verdict};
 use crate::value::Value;
 
 /// Few keys, so that paths collide; some are hidden, some sort before or after the slash.
-fn key() -> impl Strategy<Value = &'static str> {
-    select(vec!["a", "b", "a", "b", "c", ".h", "a-b", "é"])
+fn key() -> BoxedStrategy<&'static str> {
+    select(vec!["a", "b", "a", "b", "c", ".h", "a-b", "é"]).boxed()
 }
 
 /// A path with random extra slashes.
-fn path() -> impl Strategy<Value = String> {
+fn path() -> BoxedStrategy<String> {
     (
         select(vec!["", "/", "/", "//"]),
         vec((key(), select(vec!["/", "/", "/", "//"])), 0..4),
@@ -33,9 +35,10 @@ fn path() -> impl Strategy<Value = String> {
                 path.trim_end_matches('/').to_owned()
             }
         })
+        .boxed()
 }
 
-fn scalar() -> impl Strategy<Value = Json> {
+fn scalar() -> BoxedStrategy<Json> {
     select(vec![
         json!(null),
         json!(true),
@@ -55,28 +58,31 @@ fn scalar() -> impl Strategy<Value = Json> {
         json!("b"),
         json!("1"),
     ])
+    .boxed()
 }
 
-fn object(value: impl Strategy<Value = Json>) -> impl Strategy<Value = Json> {
-    vec((key(), value), 0..4).prop_map(|members| {
-        Json::Object(
-            members
-                .into_iter()
-                .map(|(key, value)| (key.to_owned(), value))
-                .collect(),
-        )
-    })
+fn object(value: BoxedStrategy<Json>) -> BoxedStrategy<Json> {
+    vec((key(), value), 0..4)
+        .prop_map(|members| {
+            Json::Object(
+                members
+                    .into_iter()
+                    .map(|(key, value)| (key.to_owned(), value))
+                    .collect(),
+            )
+        })
+        .boxed()
 }
 
-fn array(value: impl Strategy<Value = Json>) -> impl Strategy<Value = Json> {
-    vec(value, 0..4).prop_map(Json::Array)
+fn array(value: BoxedStrategy<Json>) -> BoxedStrategy<Json> {
+    vec(value, 0..4).prop_map(Json::Array).boxed()
 }
 
-fn readers() -> impl Strategy<Value = Json> {
-    array(select(vec![json!("a"), json!("b"), json!("c")]))
+fn readers() -> BoxedStrategy<Json> {
+    array(select(vec![json!("a"), json!("b"), json!("c")]).boxed()).boxed()
 }
 
-fn value() -> impl Strategy<Value = Json> {
+fn value() -> BoxedStrategy<Json> {
     let leaf = prop_oneof![4 => scalar(), 1 => readers()];
     leaf.prop_recursive(
         3,
@@ -84,10 +90,11 @@ fn value() -> impl Strategy<Value = Json> {
         4,
         |inner| prop_oneof![2 => object(inner.clone()), 1 => array(inner)],
     )
+    .boxed()
 }
 
 /// A tree, sometimes with an object near the size where its representation changes.
-fn tree() -> impl Strategy<Value = Json> {
+fn tree() -> BoxedStrategy<Json> {
     let wide = (object(value()), 60..68_usize).prop_map(|(mut tree, width)| {
         tree["a"] = (0..width)
             .map(|i| (format!("k{i:02}"), json!(i)))
@@ -95,11 +102,11 @@ fn tree() -> impl Strategy<Value = Json> {
             .into();
         tree
     });
-    prop_oneof![8 => object(value()), 1 => wide, 1 => value()]
+    prop_oneof![8 => object(value()), 1 => wide, 1 => value()].boxed()
 }
 
 /// A value, sometimes with an invalid key.
-fn stored() -> impl Strategy<Value = Json> {
+fn stored() -> BoxedStrategy<Json> {
     prop_oneof![
         9 => value(),
         1 => (value(), value()).prop_map(|(inner, mut outer)| {
@@ -109,9 +116,10 @@ fn stored() -> impl Strategy<Value = Json> {
             outer
         }),
     ]
+    .boxed()
 }
 
-fn operation() -> impl Strategy<Value = Json> {
+fn operation() -> BoxedStrategy<Json> {
     let op = select(vec![
         json!("set"),
         json!("delete"),
@@ -136,10 +144,10 @@ fn operation() -> impl Strategy<Value = Json> {
     let usually = |strategy| prop::option::weighted(0.8, strategy);
     let operator = (
         op,
-        usually(stored().boxed()),
+        usually(stored()),
         prop::option::weighted(0.6, value()),
         prop::option::weighted(0.4, count()),
-        usually(count().boxed()),
+        usually(count()),
         prop::option::weighted(0.5, count()),
         usually(prop_oneof![4 => select(vec![json!("a"), json!("b")]), 1 => scalar()].boxed()),
     )
@@ -161,16 +169,17 @@ fn operation() -> impl Strategy<Value = Json> {
             operation
         });
 
-    prop_oneof![1 => stored(), 3 => operator]
+    prop_oneof![1 => stored(), 3 => operator].boxed()
 }
 
 /// Valid and invalid numbers.
-fn count() -> impl Strategy<Value = Json> {
+fn count() -> BoxedStrategy<Json> {
     prop_oneof![
         6 => (0..4_i64).prop_map(Json::from),
         1 => select(vec![json!(-1), json!(-7), json!(1.9), json!(-0.5), json!(-2.9)]),
         1 => scalar(),
     ]
+    .boxed()
 }
 
 /// A precondition.
@@ -197,7 +206,7 @@ const OPERATORS: [&str; 12] = [
     "rev",
 ];
 
-fn condition() -> impl Strategy<Value = Condition> {
+fn condition() -> BoxedStrategy<Condition> {
     let flag =
         (select(vec!["oldEmpty", "isArray"]), any::<bool>()).prop_map(|(operator, flag)| json!({ operator: flag }));
     let holder = (select(OPERATORS[7..11].to_vec()), select(vec!["a", "b", "c"]))
@@ -210,6 +219,7 @@ fn condition() -> impl Strategy<Value = Condition> {
         1 => (select(vec!["", "old", "oldNot", "in", "notin", "intersectionEmpty"]), any::<bool>())
             .prop_map(|(operator, element)| Condition::Present { operator, element }),
     ]
+    .boxed()
 }
 
 impl Condition {
@@ -235,10 +245,10 @@ impl Condition {
 /// Operations by path, conditions by path.
 type Draft = (Vec<(String, Json)>, Vec<(String, Condition)>);
 
-fn draft() -> impl Strategy<Value = Draft> {
+fn draft() -> BoxedStrategy<Draft> {
     let conditions =
         prop_oneof![1 => Just(0), 1 => 0..3_usize].prop_flat_map(|length| vec((path(), condition()), length));
-    (vec((path(), operation()), 1..4), conditions)
+    (vec((path(), operation()), 1..4), conditions).boxed()
 }
 
 /// Builds a transaction. Of equivalent paths only the first is used, because their order is undefined.

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::pin::Pin;
 use std::sync::Arc;
 
 use agencysh_store::{LogEntry, Value};
@@ -307,6 +308,8 @@ fn truncating_and_purging_survive_a_crash_at_any_time() {
 }
 
 fn block_on<T>(future: impl Future<Output = T>) -> T {
+    // Without the box, the runtime would be compiled again for each caller.
+    let future: Pin<Box<dyn Future<Output = T> + '_>> = Box::pin(future);
     tokio::runtime::Runtime::new().unwrap().block_on(future)
 }
 
