@@ -2,12 +2,16 @@
 
 fn cluster() { #{ agents: 1, dbservers: 3, coordinators: 1 } }
 
-fn set_up() {
+fn set_up_all() {
     db::create_database("shop");
     db::use_database("shop");
 }
 
 fn tear_down() {
+    if "orders" in db::collections() { db::drop("orders"); }
+}
+
+fn tear_down_all() {
     db::use_database("_system");
     db::drop_database("shop");
 }
