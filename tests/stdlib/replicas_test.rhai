@@ -10,11 +10,15 @@ fn tear_down() {
     cluster::current().wait_until_healthy();
     db::use_database("_system");
     if "shop" in db::databases() { db::drop_database("shop"); }
+    if "orders" in db::collections() { db::drop("orders"); }
 }
 
 fn create_orders(version) {
-    db::create_database("shop", #{ replicationVersion: version });
-    db::use_database("shop");
+    // A new database is slow, because of its system collections.
+    if version != "1" {
+        db::create_database("shop", #{ replicationVersion: version });
+        db::use_database("shop");
+    }
     let orders = db::create("orders", #{ numberOfShards: 2, replicationFactor: 3, writeConcern: 2 });
     orders.insert(#{ _key: "first" });
     orders

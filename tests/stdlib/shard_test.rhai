@@ -16,16 +16,19 @@ fn tear_down() {
     c.wait_until_healthy();
 
     db::use_database("_system");
-    // A skipped test has not created it.
     if c.agency().exists("Plan/Databases/shop") {
         db::drop_database("shop");
     }
+    if "orders" in db::collections() { db::drop("orders"); }
 }
 
-fn orders(version, replicas) {
+fn orders(replicas) { db::create("orders", #{ numberOfShards: 2, replicationFactor: replicas }) }
+
+/// Slower than `orders`, as the system collections of the new database fail over, too.
+fn shop_orders(version, replicas) {
     db::create_database("shop", #{ replicationVersion: version });
     db::use_database("shop");
-    db::create("orders", #{ numberOfShards: 2, replicationFactor: replicas })
+    orders(replicas)
 }
 
 fn survive_two_failovers(orders, take_down, bring_back) {
@@ -46,21 +49,21 @@ fn survive_two_failovers(orders, take_down, bring_back) {
 }
 
 fn test_failovers_with_replication_version_1() {
-    survive_two_failovers(orders("1", 3), |server| server.kill(), |server| server.restart());
+    survive_two_failovers(orders(3), |server| server.kill(), |server| server.restart());
 }
 
 fn test_failovers_with_replication_version_2() {
     test::skip_without("replication2");
     if cluster::current().capabilities().real_servers {
         // A DB-server of 3.12.7-devel that held a replicated log was seen to crash at its restart.
-        survive_two_failovers(orders("2", 3), |server| server.suspend(), |server| server.resume());
+        survive_two_failovers(shop_orders("2", 3), |server| server.suspend(), |server| server.resume());
     } else {
-        survive_two_failovers(orders("2", 3), |server| server.kill(), |server| server.restart());
+        survive_two_failovers(shop_orders("2", 3), |server| server.kill(), |server| server.restart());
     }
 }
 
 fn test_a_failover_that_is_over_already_counts_once() {
-    let shard = orders("1", 2).shard("first");
+    let shard = orders(2).shard("first");
     let former = shard.leader();
     former.suspend();
     former.wait_until_failed();
@@ -73,7 +76,7 @@ fn test_a_failover_that_is_over_already_counts_once() {
 fn test_the_state_before_a_fault_ends_no_wait() {
     test::skip_without("faults");
     let c = cluster::current();
-    let shard = orders("1", 2).shard("first");
+    let shard = orders(2).shard("first");
     let follower = shard.followers()[0];
 
     // The server still runs, and for the next 5 s the agency says that it is GOOD and in sync.
@@ -89,7 +92,7 @@ fn test_the_state_before_a_fault_ends_no_wait() {
 }
 
 fn test_a_new_replication_factor_is_awaited() {
-    let orders = orders("1", 1);
+    let orders = orders(1);
     let shard = orders.shard("first");
     for factor in [3, 2] {
         orders.properties(#{ replicationFactor: factor });
@@ -99,7 +102,7 @@ fn test_a_new_replication_factor_is_awaited() {
 }
 
 fn test_a_timeout_says_what_was_awaited_and_what_was_seen() {
-    let shard = orders("1", 1).shard("first");
+    let shard = shop_orders("1", 1).shard("first");
     let leader = shard.leader();
     leader.kill();
 
@@ -113,7 +116,7 @@ fn test_a_timeout_says_what_was_awaited_and_what_was_seen() {
 
 fn test_shards_are_found_until_they_are_dropped() {
     let c = cluster::current();
-    let orders = orders("1", 1);
+    let orders = shop_orders("1", 1);
     let shards = c.shards("orders", "shop");
     assert::equal(shards.len(), 2);
     assert(orders.shard("first") in shards && c.shard(shards[1].name) == shards[1]);
