@@ -8,12 +8,14 @@ fn cluster() { #{ agents: 3, dbservers: 4, coordinators: 1 } }
 
 // These send no request, or are themselves the faults and the life cycle of a cluster.
 const NOT_OPERATIONS = #{
-    agency: "connect current endpoints with_velocypack",
-    agents: "credentials_in",
-    cluster: "adopt agency capabilities check_alive current cut delay heal launch lose_responses partition run_tool "
-        + "shutdown snapshot start_tool stop_tool wait_tool",
-    nemesis: "run schedule",
-    server: "kill log_tail power_off resume state status stop suspend",
+    agency: ["connect", "current", "endpoints", "with_velocypack"],
+    agents: ["credentials_in"],
+    cluster: [
+        "adopt", "agency", "capabilities", "check_alive", "current", "cut", "delay", "heal", "launch",
+        "lose_responses", "partition", "run_tool", "shutdown", "snapshot", "start_tool", "stop_tool", "wait_tool",
+    ],
+    nemesis: ["run", "schedule"],
+    server: ["kill", "log_tail", "power_off", "resume", "state", "status", "stop", "suspend"],
 };
 
 // How often a call may have taken effect, by the `outcome` of its error.
@@ -312,7 +314,7 @@ fn checked_run(operation, it, options, disturb) {
 fn test_the_table_has_every_operation() {
     let listed = operations().map(|row| row[0]);
     for owner in global::NOT_OPERATIONS.keys() {
-        listed += global::NOT_OPERATIONS[owner].split(" ").map(|name| `${owner}::${name}`);
+        listed += global::NOT_OPERATIONS[owner].map(|name| `${owner}::${name}`);
     }
 
     // Another test keeps this list equal to the public API.
