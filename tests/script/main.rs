@@ -38,3 +38,8 @@ mod tree;
 mod waits;
 
 use agencysh_test_support::{agents, engine, files, server, stop_cause, tls, wait};
+
+/// The allocator of the program, with which simulations take less time.
+#[cfg(feature = "cli")]
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
