@@ -40,7 +40,7 @@ pub(super) fn lower<'a>(source: &'a IndexedSource, ast: &AST) -> AnalyzedScript<
 
     lowering.block(ast.statements(), Position::START);
     for function in functions {
-        let node = lowering.function(function, None);
+        let node = lowering.named_function(function);
         lowering
             .script
             .functions
@@ -56,7 +56,7 @@ struct Lowering<'a, 'ast> {
     script: AnalyzedScript<'a>,
     /// Rhai turns each closure into a function with a generated name. It is lowered where that name is used.
     closures: HashMap<&'ast str, &'ast Shared<ScriptFuncDef>>,
-    /// Variables in scope, innermost last.
+    /// Variables in scope, innermost last. A scope ends by truncating this to the length that it had at its start.
     visible: Vec<VariableId>,
 }
 
@@ -98,10 +98,6 @@ impl Lowering<'_, '_> {
         variables
     }
 
-    fn pop_variables(&mut self, variables: &[VariableId]) {
-        self.visible.truncate(self.visible.len() - variables.len());
-    }
-
     /// Links the variables from `push_variables` with the node that declares them, and returns that node.
     fn declare(&mut self, node: NodeId, variables: Vec<VariableId>) -> NodeId {
         for variable in &variables {
@@ -111,23 +107,36 @@ impl Lowering<'_, '_> {
         node
     }
 
-    /// Adds a function or a closure. A closure comes with its position and the number of variables that it captures.
-    fn function(&mut self, function: &Shared<ScriptFuncDef>, closure: Option<(Position, usize)>) -> NodeId {
-        let (position, captured) = closure.unwrap_or((function.body.start_position(), 0));
-        let outer = self.visible.len();
+    fn named_function(&mut self, function: &ScriptFuncDef) -> NodeId {
+        let kind = NodeKind::Function {
+            name: Some(function.name.clone()),
+        };
+        self.function(kind, function, function.params.iter(), function.body.start_position())
+    }
+
+    /// Adds a closure that captures `captured` variables.
+    fn closure(&mut self, function: &ScriptFuncDef, captured: usize, position: Position) -> NodeId {
         // Rhai lists captured variables as leading parameters. Skipping them resolves their uses to the outer scope.
-        let parameters = self.push_variables(function.params.iter().skip(captured));
+        let parameters = function.params.iter().skip(captured);
+        self.function(NodeKind::Function { name: None }, function, parameters, position)
+    }
+
+    /// Adds a node that declares `parameters` and has the body of `function` as its child.
+    fn function<'n>(
+        &mut self,
+        kind: NodeKind,
+        function: &ScriptFuncDef,
+        parameters: impl IntoIterator<Item = &'n Name>,
+        position: Position,
+    ) -> NodeId {
+        let outer = self.visible.len();
+        let parameters = self.push_variables(parameters);
 
         let ScriptFuncPayload::Statements(body) = &function.body;
         let body = self.block(body.statements(), position);
         self.visible.truncate(outer);
 
-        let name = if closure.is_none() {
-            Some(function.name.clone())
-        } else {
-            None
-        };
-        let node = self.add(NodeKind::Function { name }, position, vec![body]);
+        let node = self.add(kind, position, vec![body]);
         self.declare(node, parameters)
     }
 
@@ -147,7 +156,10 @@ impl Lowering<'_, '_> {
             Stmt::Expr(expression) => return self.expression(expression),
             Stmt::FnCall(call, position) => return self.call(call, *position),
             Stmt::Block(block) => return self.body(block),
-            Stmt::Var(parts, ..) => return self.declaration(&parts.0, &parts.1),
+            Stmt::Var(parts, ..) => {
+                let (name, value, ..) = &**parts;
+                return self.declaration(name, value);
+            }
             Stmt::For(parts, position) => return self.for_loop(parts, *position),
             Stmt::TryCatch(parts, position) => return self.try_catch(parts, *position),
             Stmt::Assignment(parts) => {
@@ -189,7 +201,10 @@ impl Lowering<'_, '_> {
             Stmt::BreakLoop(value, flags, _) if flags.contains(ASTFlags::BREAK) => {
                 (NodeKind::Break, self.expressions(value.as_deref()))
             }
-            Stmt::Import(parts, _) => (NodeKind::Other, self.expressions([&parts.0])),
+            Stmt::Import(parts, _) => {
+                let (path, ..) = &**parts;
+                (NodeKind::Other, self.expressions([path]))
+            }
             _ => (NodeKind::Other, Vec::new()),
         };
         self.add(kind, statement.position(), children)
@@ -220,9 +235,10 @@ impl Lowering<'_, '_> {
         let (element, counter, flow) = parts;
         let iterated = self.expression(&flow.expr);
 
+        let outer = self.visible.len();
         let variables = self.push_variables(std::iter::once(element).chain(counter).map(|name| &name.name));
         let body = self.body(&flow.body);
-        self.pop_variables(&variables);
+        self.visible.truncate(outer);
 
         let node = self.add(NodeKind::For, position, vec![iterated, body]);
         self.declare(node, variables)
@@ -231,12 +247,16 @@ impl Lowering<'_, '_> {
     fn try_catch(&mut self, parts: &FlowControl, position: Position) -> NodeId {
         let tried = self.body(&parts.body);
 
+        let outer = self.visible.len();
         let variables = match &parts.expr {
-            Expr::Variable(error, ..) => self.push_variables([&error.1]),
+            Expr::Variable(error, ..) => {
+                let (_, name, ..) = &**error;
+                self.push_variables([name])
+            }
             _ => Vec::new(),
         };
         let handler = self.body(&parts.branch);
-        self.pop_variables(&variables);
+        self.visible.truncate(outer);
 
         let node = self.add(NodeKind::Try, position, vec![tried, handler]);
         self.declare(node, variables)
@@ -254,7 +274,7 @@ impl Lowering<'_, '_> {
         if let Some((name, captured)) = closure_of(expression)
             && let Some(closure) = self.closures.get(name.as_str()).copied()
         {
-            return self.function(closure, Some((position, captured)));
+            return self.closure(closure, captured, position);
         }
 
         let (kind, children) = match expression {
@@ -279,12 +299,13 @@ impl Lowering<'_, '_> {
             Expr::InterpolatedString(parts, _) => (NodeKind::Template, self.expressions(parts)),
             Expr::Array(elements, _) => (NodeKind::Array, self.expressions(elements)),
             Expr::Map(map, _) => {
-                let keys = map.0.iter().map(|(key, _)| (key.name.clone(), key.pos));
+                let (entries, ..) = &**map;
+                let keys = entries.iter().map(|(key, _)| (key.name.clone(), key.pos));
                 self.script.keys.extend(keys.clone().map(|(name, _)| name));
                 let keys = keys.collect();
                 (
                     NodeKind::Map(keys),
-                    self.expressions(map.0.iter().map(|(_, value)| value)),
+                    self.expressions(entries.iter().map(|(_, value)| value)),
                 )
             }
             Expr::And(operands, _) => (NodeKind::Operator("&&".into()), self.expressions(operands.iter())),
@@ -345,7 +366,10 @@ impl Lowering<'_, '_> {
 
         let mut children = vec![value];
         let kind = match step {
-            Expr::Property(property, _) if !is_index => NodeKind::Member(property.2.clone()),
+            Expr::Property(property, _) if !is_index => {
+                let (_getter, _setter, name) = &**property;
+                NodeKind::Member(name.clone())
+            }
             Expr::MethodCall(call, _) if !is_index => {
                 children.extend(self.expressions(&call.args));
                 NodeKind::Method(call.name.clone())
