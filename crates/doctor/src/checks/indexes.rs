@@ -82,24 +82,28 @@ fn edge_index_broken(_: &Snapshot, collection: &Collection<'_>) -> Option<Proble
         return None;
     }
 
-    let edge_indexes = EDGE_INDEXES.into_iter().map(|(id, field)| {
-        json!({ "id": id, "type": "edge", "name": "edge", "fields": [field], "unique": false, "sparse": false }).into()
-    });
-    let others = planned_indexes(collection)
-        .iter()
-        .filter(|index| kind(index) != Some("edge"));
-    let mut repaired: Vec<Value> = edge_indexes.chain(others.cloned()).collect();
-    // This moves the primary index to the front. The sort is stable, so the edge indexes come right after it.
-    repaired.sort_by_key(|index| kind(index) != Some("primary"));
-
+    let repaired = with_new_edge_indexes(planned_indexes(collection));
     let node = collection.plan.at("indexes");
     let fix = Step::new("restore", format!("the edge index of {}", collection.full_name())).set(&node, repaired);
     let cause = format!("there is no edge index on {field}");
     let problem = Degraded.at(&node, "may fail in graph queries", cause);
+    // The fix writes only the Plan. With replication version 2, the supervision derives that entry from Target.
     if collection.has_logs() {
         return Some(problem);
     }
     Some(problem.fix(fix))
+}
+
+/// Returns the planned indexes with the two regular edge indexes in place of any others of that type.
+fn with_new_edge_indexes(planned: &[Value]) -> Vec<Value> {
+    let edge_indexes = EDGE_INDEXES.into_iter().map(|(id, field)| {
+        json!({ "id": id, "type": "edge", "name": "edge", "fields": [field], "unique": false, "sparse": false }).into()
+    });
+    let others = planned.iter().filter(|index| kind(index) != Some("edge"));
+    let mut repaired: Vec<Value> = edge_indexes.chain(others.cloned()).collect();
+    // This moves the primary index to the front. The sort is stable, so the edge indexes come right after it.
+    repaired.sort_by_key(|index| kind(index) != Some("primary"));
+    repaired
 }
 
 fn type_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
@@ -192,14 +196,41 @@ fn counterpart<'a>(indexes: &'a [Value], index: &Value) -> Option<&'a Value> {
     indexes.iter().find(|candidate| index_id(candidate) == index_id(index))
 }
 
-/// Compares each shard's planned and reported indexes, matched by id. `compare` returns the consequence and the cause.
+/// The wording of a problem with one index of a shard.
+struct Discrepancy {
+    consequence: String,
+    cause: String,
+}
+
+/// The entries for one index id in the Plan and in the report of a shard. At least one of them exists.
+struct IndexPair<'a> {
+    planned: Option<&'a Value>,
+    reported: Option<&'a Value>,
+}
+
+/// Matches indexes by id. The planned ones come first, followed by those that are only reported.
+fn pair_by_id<'a>(planned: &'a [Value], reported: &'a [Value]) -> impl Iterator<Item = IndexPair<'a>> {
+    let expected = planned.iter().map(move |index| IndexPair {
+        planned: Some(index),
+        reported: counterpart(reported, index),
+    });
+    let surplus = reported
+        .iter()
+        .filter(move |index| counterpart(planned, index).is_none())
+        .map(|index| IndexPair {
+            planned: None,
+            reported: Some(index),
+        });
+    expected.chain(surplus)
+}
+
+/// Calls `compare` for each index of each shard, and makes a problem of each discrepancy that it returns.
 ///
-/// It is called as `compare(planned, reported)`, with `None` for the side that lacks the index, and returns `None` if
-/// there is no problem. Shards that report no indexes at all are skipped.
+/// Shards that report no indexes at all are skipped.
 fn compare_reports(
     collection: &Collection<'_>,
     impact: Impact,
-    compare: impl Fn(Option<&Value>, Option<&Value>) -> Option<(String, String)>,
+    compare: impl Fn(IndexPair<'_>) -> Option<Discrepancy>,
 ) -> Vec<Problem> {
     let planned = planned_indexes(collection);
     let Some(reports) = collection.current.value().and_then(Value::as_object) else {
@@ -215,23 +246,14 @@ fn compare_reports(
             continue;
         }
 
-        let expected = planned.iter().map(|index| (Some(index), counterpart(reported, index)));
-        let surplus = reported
-            .iter()
-            .filter(|index| counterpart(planned, index).is_none())
-            .map(|index| (None, Some(index)));
-
-        let problems_before = problems.len();
-        for (consequence, cause) in expected
-            .chain(surplus)
-            .filter_map(|(plan, report)| compare(plan, report))
-        {
+        let discrepancies: Vec<Discrepancy> = pair_by_id(planned, reported).filter_map(&compare).collect();
+        if discrepancies.is_empty() {
+            last_correct = reported;
+        }
+        for Discrepancy { consequence, cause } in discrepancies {
             let node = collection.current.child(&**shard).at("indexes");
             let problem = impact.at(&node, consequence, cause);
             problems.push(problem.affecting(collection, Some(shard.as_ref())));
-        }
-        if problems.len() == problems_before {
-            last_correct = reported;
         }
     }
     problems
@@ -239,18 +261,24 @@ fn compare_reports(
 
 /// Reports an index for which a shard has an error. A vector index that is not ready is left to `missing`.
 fn creation_failed(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
-    compare_reports(collection, Degraded, |planned, reported| {
+    compare_reports(collection, Degraded, |pair| {
+        let planned = pair.planned?;
+        let reported = pair.reported?;
         // If building an index fails, the client gets the error and the coordinator removes the index again.
-        let planned = planned.filter(|index| !is_true(index, "isBuilding"))?;
-        let failed = reported.filter(|index| is_true(index, "error") && training_state(index).is_none())?;
-        let id = plain(failed.get("id"));
-        let number = plain(failed.get("errorNum"));
-        let message = plain(failed.get("errorMessage"));
+        if is_true(planned, "isBuilding") {
+            return None;
+        }
+        let has_failed = is_true(reported, "error") && training_state(reported).is_none();
+        if !has_failed {
+            return None;
+        }
+
+        let id = plain(reported.get("id"));
+        let number = plain(reported.get("errorNum"));
+        let message = plain(reported.get("errorMessage"));
         let consequence = format!("may fail in queries that use the index {}", label(planned));
-        Some((
-            consequence,
-            format!("index {id} could not be created: error {number}, {message}"),
-        ))
+        let cause = format!("index {id} could not be created: error {number}, {message}");
+        Some(Discrepancy { consequence, cause })
     })
 }
 
@@ -261,9 +289,13 @@ fn training_state(reported: &Value) -> Option<&str> {
 
 /// Reports an index that is complete in the Plan, but that a shard has not reported or has not trained yet.
 fn missing(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
-    compare_reports(collection, Note, |planned, reported| {
-        let index = planned.filter(|index| !is_true(index, "isBuilding"))?;
-        let cause = match reported {
+    compare_reports(collection, Note, |pair| {
+        let index = pair.planned?;
+        if is_true(index, "isBuilding") {
+            return None;
+        }
+
+        let cause = match pair.reported {
             None => "the index is planned, but the leader has not reported it".to_owned(),
             Some(reported) => match training_state(reported)? {
                 "unusable" => {
@@ -273,15 +305,16 @@ fn missing(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
                 state => format!("the vector index is still {state}"),
             },
         };
-        Some((format!("cannot use the index {} yet", label(index)), cause))
+        let consequence = format!("cannot use the index {} yet", label(index));
+        Some(Discrepancy { consequence, cause })
     })
 }
 
 /// Reports an index whose `fields` or `unique` differ. An attribute that only one side has is no difference.
 fn mismatch(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
-    compare_reports(collection, Note, |planned, reported| {
-        let planned = planned?;
-        let reported = reported?;
+    compare_reports(collection, Note, |pair| {
+        let planned = pair.planned?;
+        let reported = pair.reported?;
         let differs = |key: &str| {
             planned
                 .get(key)
@@ -301,17 +334,24 @@ fn mismatch(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
             "the index {} has different fields than planned, or differs in \"unique\"",
             label(planned)
         );
-        Some(("may give wrong results in queries".to_owned(), cause))
+        let consequence = "may give wrong results in queries".to_owned();
+        Some(Discrepancy { consequence, cause })
     })
 }
 
 fn leftover(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
-    compare_reports(collection, Leftover, |planned, reported| {
-        let index = reported.filter(|index| planned.is_none() && !is_true(index, "error"))?;
+    compare_reports(collection, Leftover, |pair| {
+        let index = pair.reported?;
+        // An entry with an error stands for an index that could not be created.
+        if pair.planned.is_some() || is_true(index, "error") {
+            return None;
+        }
+
         let cause = format!(
             "the index {} is reported, but not planned: the leader has not dropped it",
             label(index)
         );
-        Some(("may use more disk space than needed".to_owned(), cause))
+        let consequence = "may use more disk space than needed".to_owned();
+        Some(Discrepancy { consequence, cause })
     })
 }

@@ -33,7 +33,7 @@ struct AvailabilityIncident {
     /// The affected shards by name. A log has a single entry.
     harmed: HashMap<String, Harmed>,
     /// True if a reported problem has ended. The end of the incident then has to be reported as well.
-    is_reported: bool,
+    owes_recovery_notice: bool,
     /// The servers that have caused the harms that were reported.
     servers: BTreeSet<String>,
 }
@@ -143,13 +143,15 @@ impl AvailabilityIncident {
         lost: &mut LostServers,
         timeline: &mut EventTimeline,
     ) {
+        if matches!(shards, ShardSelection::All) {
+            // The loop below does not visit shards that have left the Plan, so their harms would never end.
+            self.harmed
+                .retain(|name, _| collection.plan.at("shards").child(name).exists());
+        }
+
         let names: Vec<&str> = match shards {
             ShardSelection::Named(names) => names.into_iter().collect(),
-            ShardSelection::All => {
-                self.harmed
-                    .retain(|name, _| collection.plan.at("shards").child(name).exists());
-                collection.shard_names()
-            }
+            ShardSelection::All => collection.shard_names(),
         };
 
         for name in names {
@@ -181,31 +183,56 @@ impl AvailabilityIncident {
             return;
         }
 
-        let reported = self.take_reported_harm(name, timeline);
-        self.is_reported |= reported.is_some();
-        self.servers.extend(reported.iter().flat_map(Harm::servers).cloned());
+        let previous = self.take_reported_harm(name, timeline);
+        if let Some(previous) = &previous {
+            self.end_harm(previous, harm.as_ref(), &affected, timeline);
+        }
+        if let Some(harm) = harm {
+            let provisional = self.report_harm(entry, previous, &harm, &affected, timeline);
+            self.harmed.insert(name.to_owned(), Harmed { harm, provisional });
+        }
+    }
 
-        let was_outage = reported.as_ref().is_some_and(Harm::is_outage);
-        if was_outage && !harm.as_ref().is_some_and(Harm::is_outage) {
+    /// Remembers a reported harm for the notice of recovery. Reports the end of an outage, unless `next` is one too.
+    fn end_harm(
+        &mut self,
+        ended: &Harm,
+        next: Option<&Harm>,
+        affected: &impl Fn() -> Affected,
+        timeline: &mut EventTimeline,
+    ) {
+        self.owes_recovery_notice = true;
+        self.servers.extend(ended.servers().iter().cloned());
+
+        if ended.is_outage() && !next.is_some_and(Harm::is_outage) {
             let available = Occurrence::notice(EventKind::Available, "");
             let available = available.of(affected(), " can be read and written again");
             timeline.add(available.servers(&self.servers));
         }
+    }
 
-        let Some(harm) = harm else { return };
-        let needs_report = self.needs_report(reported.as_ref(), &harm);
-
-        let mut provisional = None;
-        if needs_report {
-            let added = timeline.add(harm.occurrence(affected(), |id| server_name(entry, id)));
-            if harm.may_be_transient() || was_outage {
-                provisional = Some(ProvisionalReport {
-                    occurrence: added,
-                    previous: reported,
-                });
-            }
+    /// Reports a harm if it deserves a line after `previous`. Returns the report if it may be withdrawn later.
+    fn report_harm(
+        &self,
+        entry: &EntryDiff<'_>,
+        previous: Option<Harm>,
+        harm: &Harm,
+        affected: &impl Fn() -> Affected,
+        timeline: &mut EventTimeline,
+    ) -> Option<ProvisionalReport> {
+        if !self.needs_report(previous.as_ref(), harm) {
+            return None;
         }
-        self.harmed.insert(name.to_owned(), Harmed { harm, provisional });
+        let occurrence = timeline.add(harm.occurrence(affected(), |id| server_name(entry, id)));
+
+        // After an outage, only another outage gets here. The timeline already shows that the data is unavailable, so
+        // the new reason is worth a line only if it lasts.
+        let continues_outage = previous.as_ref().is_some_and(Harm::is_outage);
+        if harm.may_be_transient() || continues_outage {
+            Some(ProvisionalReport { occurrence, previous })
+        } else {
+            None
+        }
     }
 
     /// Forgets the present harm of a shard or log, and returns the harm that the timeline has last reported for it.
@@ -236,7 +263,7 @@ impl AvailabilityIncident {
 
     /// Returns whether no harm is left, and reports the recovery if the harm was reported.
     fn end_if_recovered(&self, affected: impl Fn() -> Affected, timeline: &mut EventTimeline) -> bool {
-        if self.harmed.is_empty() && self.is_reported {
+        if self.harmed.is_empty() && self.owes_recovery_notice {
             let in_sync = Occurrence::notice(EventKind::InSync, "all replicas of ");
             timeline.add(in_sync.of(affected(), " are in sync again").servers(&self.servers));
         }
