@@ -12,7 +12,7 @@ use agencysh_runtime::source::stdlib;
 use super::lookup::{Inclusion, ResolvedModule, ShellModule, comes_with_arangosh, installation_advice};
 use super::{FoundModules, caller_of, find, read_permitted, with_lookup};
 
-/// Precedes a name for [`require`] that means ArangoDB's file, although we have a module of that name.
+/// Precedes a name for [`require`] that means ArangoDB's file, although agencysh has a module of that name.
 pub const INSTALLED_PREFIX: &str = "installed:";
 
 /// The result of [`require`].
@@ -46,7 +46,7 @@ pub fn require(call: &Call, path: &str) -> EngineResult<RequiredModule> {
     let at_call = |error: NativeError| error.into_engine_error(position);
     let (resolver, caller) = caller_of(call)?;
     let location = locate(&resolver, caller.name(), path);
-    // In arangosh this `require` would succeed, so a `catch` must not hide that we lack the module.
+    // In arangosh this `require` would succeed, so a `catch` must not hide that agencysh lacks the module.
     if location.as_ref().is_err_and(|error| error.kind() == "import.not_found") && comes_with_arangosh(path) {
         let advice = installation_advice(path, resolver.context.has_startup_directory);
         return Err(abort(
@@ -78,11 +78,14 @@ fn read_json(resolver: &Resolver, source: &ModuleSource) -> Result<String> {
     Ok(text)
 }
 
+/// The name of a module and its source text, as `Resolver::read_module` returns them for an import.
+type NameAndText = (String, String);
+
 /// Returns the name and source text of the module that `importer` requires as `path`; `None` if it has no code.
 ///
 /// # Errors
 /// It is not found, or cannot be read.
-pub fn read_required(resolver: &Resolver, importer: &str, path: &str) -> Result<Option<(String, String)>, NativeError> {
+pub fn read_required(resolver: &Resolver, importer: &str, path: &str) -> Result<Option<NameAndText>, NativeError> {
     let ModuleLocation::Source(module) = locate(resolver, importer, path)? else {
         return Ok(None);
     };
@@ -101,10 +104,7 @@ fn locate(resolver: &Resolver, importer: &str, path: &str) -> Result<ModuleLocat
         return resolver.permitted_source(&file).map(ModuleLocation::Source);
     }
 
-    // JavaScript must not get a module such as `options` from the standard library in place of its own.
-    let is_ours = stdlib::module_name(path).starts_with("arangosh/") || resolver.search.host_modules.contains_key(path);
-    let is_of_rhai = !resolver.sources.is_translated(importer) && ShellModule::named(path).is_none();
-    if (is_ours || is_of_rhai)
+    if may_require_embedded(resolver, importer, path)
         && let Some(module) = resolver.embedded_module(importer, path.strip_suffix(".js").unwrap_or(path))?
     {
         return Ok(ModuleLocation::Source(module));
@@ -128,6 +128,19 @@ fn locate(resolver: &Resolver, importer: &str, path: &str) -> Result<ModuleLocat
     }
 }
 
+/// Returns whether `importer` may get a module of the standard library or of the host for `path`.
+///
+/// Every script may require the modules of the host and those below `arangosh/`. The rest of the standard library is
+/// only for scripts written in Rhai, since JavaScript must not get a module such as `options` in place of its own.
+/// Even in Rhai, the name of a `ShellModule` keeps the meaning that it has in arangosh.
+fn may_require_embedded(resolver: &Resolver, importer: &str, path: &str) -> bool {
+    if stdlib::module_name(path).starts_with("arangosh/") || resolver.search.host_modules.contains_key(path) {
+        return true;
+    }
+    let is_written_in_rhai = !resolver.sources.is_translated(importer);
+    is_written_in_rhai && ShellModule::named(path).is_none()
+}
+
 fn not_found(resolver: &Resolver, path: &str) -> NativeError {
     let reason = if is_file_path(path) {
         "there is no such file"
@@ -140,7 +153,7 @@ fn not_found(resolver: &Resolver, path: &str) -> NativeError {
     NativeError::arango("import.not_found", ErrorCode::ModuleNotFound, message).with_context("module", path.to_owned())
 }
 
-/// Returns whether [`require`] can find ArangoDB's file for a module that is ours.
+/// Returns whether [`require`] can find ArangoDB's file for a module that agencysh also provides.
 pub fn is_installed(call: &Call, name: &str) -> bool {
     caller_of(call).is_ok_and(|(resolver, caller)| {
         with_lookup(&resolver, caller.name(), |lookup| lookup.installed(name)).is_some()

@@ -11,20 +11,24 @@ use rhai::{Expr, FnCallExpr, ScriptFuncDef};
 /// Functions of `js` that test a value. They neither fail nor run a script.
 const VALUE_TESTS: [&str; 4] = ["identical", "is_list", "truthy", "typeof"];
 
-/// How source code is run, which decides where its top-level names live, and whether it has a value.
+/// How source code is run.
+///
+/// This decides whether top-level declarations such as `var x` become globals that other code can see, and whether the
+/// code returns a result, as `eval("1 + 2")` returns 3.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Form {
-    /// The script of a run. Its names are global, unless it is a test file or has exports.
+    /// The file that a run starts with. It declares globals, unless it is a test file or has exports.
     Main,
-    /// As [`Self::Main`], for code that is typed or given on the command line. It has a value.
+    /// Code that is typed or given on the command line. It is treated like [`Self::Main`], but returns a result.
     Entry,
-    /// The file of a `require`. Its names are its own.
+    /// A file that `require` loads. Its declarations are local to the file.
     Module,
-    /// The text of `load` or `executeScript`. Its names are global, and it has a value.
+    /// Code that `load` or `executeScript` runs. It declares globals and returns a result.
     Script,
-    /// The text of an `eval` in the global scope. As [`Self::Script`], but `let`, `const` and `class` stay local.
+    /// Code that `eval` runs in the global scope. It returns a result. `var` and `function` declare globals, while
+    /// `let`, `const` and `class` stay local.
     GlobalEval,
-    /// The text of any other `eval`, which can use these variables of its caller. It has a value.
+    /// Code that `eval` runs in any other scope. It returns a result, and can use the listed variables of its caller.
     LocalEval(Vec<String>),
 }
 
