@@ -13,7 +13,9 @@ pub(super) struct RandomSource {
     stream: Mutex<RandomStream>,
     /// The first seed that a script has read or drawn numbers from.
     used_seed: OnceLock<u64>,
-    /// The result of [`current_seed`] while there is no seed.
+    /// The result of [`current_seed`] while there is no seed. Callers such as the background writer need a number to
+    /// seed their own generators even then. It is chosen once, so that all calls agree, and never seeds `stream`, which
+    /// has to stay unpredictable.
     substitute_seed: OnceLock<u64>,
 }
 

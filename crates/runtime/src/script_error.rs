@@ -16,6 +16,23 @@ use crate::{ErrorName, NativeContext, NativeError};
 /// The error kind for an expired script deadline. The script can catch this error.
 const SCRIPT_DEADLINE: &str = "deadline.script";
 
+/// The kinds of errors about the text of a script. An unknown function or property is not among them, because it may
+/// result from the type of a value.
+const SOURCE_ERROR_KINDS: &[&str] = &[
+    "import.cycle",
+    "import.not_found",
+    "import.not_needed",
+    "port.not_translated",
+    "script.missing",
+    "script.not_utf8",
+    "script.syntax",
+    "script.too_long",
+    "script.unknown_module",
+    "script.unknown_variable",
+    "script.unreadable",
+    "test.no_tests",
+];
+
 /// A position in a script.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Location {
@@ -60,22 +77,46 @@ pub struct Frame {
     pub location: Option<Location>,
 }
 
-/// The kinds of errors about the text of a script. An unknown function or property is not among them, because it may
-/// result from the type of a value.
-const SOURCE_ERROR_KINDS: &[&str] = &[
-    "import.cycle",
-    "import.not_found",
-    "import.not_needed",
-    "port.not_translated",
-    "script.missing",
-    "script.not_utf8",
-    "script.syntax",
-    "script.too_long",
-    "script.unknown_module",
-    "script.unknown_variable",
-    "script.unreadable",
-    "test.no_tests",
-];
+impl Frame {
+    /// Returns whether the standard library has made this call.
+    fn is_in_library(&self) -> bool {
+        let location = self.location.as_ref();
+        location.is_some_and(|location| location.source.starts_with(SOURCE_PREFIX))
+    }
+
+    fn to_json(&self) -> Value {
+        let location = self.location.as_ref();
+        json!({
+            "function": self.function,
+            "file": location.map(|location| &location.source),
+            "line": location.map(|location| location.line),
+            "column": location.and_then(|location| location.column),
+        })
+    }
+}
+
+/// A stack frame in a report. It also represents the calls that it led to inside the standard library.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct FoldedFrame<'a> {
+    /// The call.
+    pub frame: &'a Frame,
+    /// Number of calls that are left out.
+    pub folded: usize,
+}
+
+impl fmt::Display for FoldedFrame<'_> {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "in {}", self.frame.function)?;
+        if let Some(location) = &self.frame.location {
+            write!(formatter, ", called at {location}")?;
+        }
+        match self.folded {
+            0 => Ok(()),
+            1 => formatter.write_str(" (and 1 call in the standard library)"),
+            count => write!(formatter, " (and {count} calls in the standard library)"),
+        }
+    }
+}
 
 /// An error that a script did not catch.
 ///
@@ -108,31 +149,36 @@ pub struct ScriptError {
     pub stop: Option<Stop>,
     /// True if a check has found the error, so that the script was not started.
     pub prevented_start: bool,
-    /// Its number in the run.
+    /// The serial number that the run gave the error. It stays the same if a script catches and rethrows the error.
     pub id: Option<ErrorId>,
     /// The original of `cause`, if that is an error of the embedding program.
     pub(crate) foreign: Option<ForeignError>,
 }
 
-impl std::error::Error for ScriptError {
-    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
-        match &self.foreign {
-            Some(foreign) => Some(&*foreign.0),
-            None => Some(self.cause.as_deref()?),
-        }
-    }
-}
-
-impl fmt::Display for ScriptError {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match &self.location {
-            Some(location) => write!(formatter, "{location}: {}", self.message),
-            None => formatter.write_str(&self.message),
-        }
-    }
-}
-
 impl ScriptError {
+    /// Creates an error with a kind and a message.
+    pub fn new(kind: impl Into<String>, message: impl Into<String>) -> Self {
+        Self {
+            kind: kind.into(),
+            message: message.into(),
+            ..Self::default()
+        }
+    }
+
+    /// Adds a hint.
+    #[must_use]
+    pub fn with_hint(mut self, hint: impl Into<String>) -> Self {
+        self.hint = Some(hint.into());
+        self
+    }
+
+    /// Adds one member of `context`.
+    #[must_use]
+    pub fn with_context(mut self, key: &str, value: impl Into<Value>) -> Self {
+        self.context.insert(key.to_owned(), value.into());
+        self
+    }
+
     /// Masks passwords, tokens and keys in all parts. The errors that a host returns are masked already.
     #[must_use]
     pub fn without_secrets(mut self) -> Self {
@@ -148,23 +194,15 @@ impl ScriptError {
         self
     }
 
-    /// Takes over the number of `error`, and the [source](NativeError::with_source) that it had before it passed
-    /// through a script of `run`.
+    /// Copies the `id` of `error`, and restores its [source](NativeError::with_source).
+    ///
+    /// The value that a script throws carries only the id. The underlying Rust error is kept by `run` under that id.
     #[must_use]
     pub fn with_identity_of(mut self, error: &rhai::EvalAltResult, run: &NativeContext) -> Self {
         let failures = run.extension::<Failures>();
         self.id = failures.id_of(error);
         self.foreign = self.id.and_then(|id| failures.foreign(id));
         self
-    }
-
-    /// Creates an error with a kind and a message.
-    pub fn new(kind: impl Into<String>, message: impl Into<String>) -> Self {
-        Self {
-            kind: kind.into(),
-            message: message.into(),
-            ..Self::default()
-        }
     }
 
     /// Returns whether this is a warning of a check: the script can be run.
@@ -177,23 +215,11 @@ impl ScriptError {
         self.kind.starts_with("assert.")
     }
 
-    /// Returns whether the code could not be found, read or compiled, which no seed changes.
+    /// Returns whether the code could not be found, read or compiled.
+    ///
+    /// Such an error does not depend on chance, so running the script with another random seed would not help.
     pub fn is_source_error(&self) -> bool {
         self.prevented_start || SOURCE_ERROR_KINDS.contains(&self.kind.as_str())
-    }
-
-    /// Adds a hint.
-    #[must_use]
-    pub fn with_hint(mut self, hint: impl Into<String>) -> Self {
-        self.hint = Some(hint.into());
-        self
-    }
-
-    /// Adds one member of `context`.
-    #[must_use]
-    pub fn with_context(mut self, key: &str, value: impl Into<Value>) -> Self {
-        self.context.insert(key.to_owned(), value.into());
-        self
     }
 
     /// Messages of the underlying errors, outermost first.
@@ -238,23 +264,92 @@ impl ScriptError {
             None => None,
         }
     }
-}
 
-impl Frame {
-    /// Returns whether the standard library has made this call.
-    fn is_in_library(&self) -> bool {
-        let location = self.location.as_ref();
-        location.is_some_and(|location| location.source.starts_with(SOURCE_PREFIX))
+    /// Returns the stack trace, innermost call first. Calls that the standard library has made are folded into the
+    /// user's call that led to them.
+    pub fn folded_trace(&self) -> Vec<FoldedFrame<'_>> {
+        let mut calls: Vec<FoldedFrame<'_>> = Vec::new();
+        for frame in &self.trace {
+            match calls.last_mut() {
+                Some(outer) if frame.is_in_library() && !outer.frame.is_in_library() => outer.folded += 1,
+                _ => calls.push(FoldedFrame { frame, folded: 0 }),
+            }
+        }
+
+        calls.reverse();
+        calls
     }
 
-    fn to_json(&self) -> Value {
-        let location = self.location.as_ref();
-        json!({
-            "function": self.function,
-            "file": location.map(|location| &location.source),
-            "line": location.map(|location| location.line),
-            "column": location.and_then(|location| location.column),
-        })
+    /// Returns the lines that every report has below the source line: the causes, the given lines of the call stack,
+    /// and the context.
+    pub fn notes(&self, call_stack: Vec<String>) -> Vec<String> {
+        let causes = self.causes().map(|cause| format!("caused by: {cause}"));
+        causes.chain(call_stack).chain(self.context_lines()).collect()
+    }
+
+    /// Returns a `key: value` line for each member of `context` that the message does not already mention.
+    fn context_lines(&self) -> Vec<String> {
+        self.context
+            .iter()
+            .filter_map(|(key, value)| self.context_line(key, value))
+            .collect()
+    }
+
+    fn context_line(&self, key: &str, value: &Value) -> Option<String> {
+        // An assertion's message already shows these values, abbreviated to the relevant part.
+        let is_compared = self.is_assertion() && ["actual", "expected", "item", "pattern"].contains(&key);
+        // `func` names the built-in function that has failed, which the source line usually shows.
+        if key == "func" || is_compared {
+            return None;
+        }
+
+        let value = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+        if self.message.contains(&value) {
+            return None;
+        }
+        Some(format!("{key}: {value}"))
+    }
+
+    /// Formats the error on several lines.
+    ///
+    /// The report has the kind and message, the source line with a caret below the column, the causes, the stack trace,
+    /// the context and the hint.
+    pub fn report(&self) -> String {
+        let mut text = format!("{}: {}", self.kind, self.message);
+        if let Some(number) = self.error_num {
+            text.push_str(&format!(" (error {number})"));
+        }
+        if let Some(location) = &self.location {
+            text.push_str(&format!("\n  --> {location}"));
+            add_source_line(&mut text, location);
+        }
+
+        let calls = self.folded_trace().iter().map(ToString::to_string).collect();
+        for line in self.notes(calls) {
+            text.push_str(&format!("\n  {line}"));
+        }
+        if let Some(hint) = &self.hint {
+            text.push_str(&format!("\n  hint: {hint}"));
+        }
+        text
+    }
+}
+
+impl std::error::Error for ScriptError {
+    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
+        match &self.foreign {
+            Some(foreign) => Some(&*foreign.0),
+            None => Some(self.cause.as_deref()?),
+        }
+    }
+}
+
+impl fmt::Display for ScriptError {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.location {
+            Some(location) => write!(formatter, "{location}: {}", self.message),
+            None => formatter.write_str(&self.message),
+        }
     }
 }
 
@@ -345,99 +440,6 @@ pub fn split_causes(
     let suffix = format!(": {}", causes.join(": "));
     let message = message.strip_suffix(&suffix).map(str::to_owned).unwrap_or(message);
     (message, Cause::chain(causes))
-}
-
-/// A stack frame in a report. It also represents the calls that it led to inside the standard library.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct FoldedFrame<'a> {
-    /// The call.
-    pub frame: &'a Frame,
-    /// Number of calls that are left out.
-    pub folded: usize,
-}
-
-impl fmt::Display for FoldedFrame<'_> {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "in {}", self.frame.function)?;
-        if let Some(location) = &self.frame.location {
-            write!(formatter, ", called at {location}")?;
-        }
-        match self.folded {
-            0 => Ok(()),
-            1 => formatter.write_str(" (and 1 call in the standard library)"),
-            count => write!(formatter, " (and {count} calls in the standard library)"),
-        }
-    }
-}
-
-impl ScriptError {
-    /// Returns the stack trace, innermost call first. Calls that the standard library has made are folded into the
-    /// user's call that led to them.
-    pub fn folded_trace(&self) -> Vec<FoldedFrame<'_>> {
-        let mut calls: Vec<FoldedFrame<'_>> = Vec::new();
-        for frame in &self.trace {
-            match calls.last_mut() {
-                Some(outer) if frame.is_in_library() && !outer.frame.is_in_library() => outer.folded += 1,
-                _ => calls.push(FoldedFrame { frame, folded: 0 }),
-            }
-        }
-
-        calls.reverse();
-        calls
-    }
-
-    /// Returns the lines that every report has below the source line: the causes, the given lines of the call stack,
-    /// and the context.
-    pub fn notes(&self, call_stack: Vec<String>) -> Vec<String> {
-        let causes = self.causes().map(|cause| format!("caused by: {cause}"));
-        causes.chain(call_stack).chain(self.context_lines()).collect()
-    }
-
-    /// Returns a `key: value` line for each member of `context` that the message does not already mention.
-    fn context_lines(&self) -> Vec<String> {
-        self.context
-            .iter()
-            .filter_map(|(key, value)| self.context_line(key, value))
-            .collect()
-    }
-
-    fn context_line(&self, key: &str, value: &Value) -> Option<String> {
-        // An assertion's message already shows these values, abbreviated to the relevant part.
-        let is_compared = self.is_assertion() && ["actual", "expected", "item", "pattern"].contains(&key);
-        if key == "func" || is_compared {
-            return None;
-        }
-
-        let value = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-        if self.message.contains(&value) {
-            return None;
-        }
-        Some(format!("{key}: {value}"))
-    }
-
-    /// Formats the error on several lines.
-    ///
-    /// The report has the kind and message, the source line with a caret below the column, the causes, the stack trace,
-    /// the context and the hint.
-    pub fn report(&self) -> String {
-        let mut text = format!("{}: {}", self.kind, self.message);
-        if let Some(number) = self.error_num {
-            text.push_str(&format!(" (error {number})"));
-        }
-        if let Some(location) = &self.location {
-            text.push_str(&format!("\n  --> {location}"));
-            add_source_line(&mut text, location);
-        }
-
-        let calls = self.folded_trace().iter().map(ToString::to_string).collect();
-        for line in self.notes(calls) {
-            text.push_str(&format!("\n  {line}"));
-        }
-        if let Some(hint) = &self.hint {
-            text.push_str(&format!("\n  hint: {hint}"));
-        }
-        text
-    }
 }
 
 /// Appends the source line, if it is known, with a caret below the column.
