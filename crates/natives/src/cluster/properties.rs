@@ -1,5 +1,8 @@
 //! Agencies, clusters, servers and shards as handles, with properties such as `cluster.number` and `server.id`.
 //!
+//! A handle is subject to the limits of the run that it belongs to. `through` rebinds it for another run: it returns
+//! the same agency, server or shard as reached through that run's handle of the cluster.
+//!
 //! Each pair in `alternatives` is a member that users are likely to guess, and what an error suggests in its place.
 //! The functions at the end of the file convert the status, exit and crash of a server to the JSON that scripts see.
 
@@ -79,14 +82,14 @@ impl Handle for Cluster {
     }
 
     fn is_same(&self, other: &Self) -> Result<bool> {
-        // A script can reach the same cluster twice, for example through `cluster::adopt` or `agency::connect`.
-        let is_attached = [self, other]
-            .iter()
-            .any(|cluster| cluster.backend().kind() == BackendKind::Attached);
         if self == other {
             return Ok(true);
         }
-        if !is_attached {
+
+        // Different handles can mean the same cluster only if one was attached to running servers, for example by
+        // `cluster::adopt` or `agency::connect`. They then have an agent in common.
+        let is_attached = |cluster: &Self| cluster.backend().kind() == BackendKind::Attached;
+        if !is_attached(self) && !is_attached(other) {
             return Ok(false);
         }
 
@@ -124,10 +127,9 @@ impl Handle for ServerHandle {
 
     /// The server's name, followed by its short name if the two have different numbers.
     fn label(&self) -> String {
-        match self.status() {
-            Ok(server) => self.cluster().labels(&[server]).concat(),
-            Err(_) => self.text(),
-        }
+        let Ok(server) = self.status() else { return self.text() };
+        let label = self.cluster().labels(&[server]).pop();
+        label.unwrap_or_else(|| self.text())
     }
 
     fn text(&self) -> String {
