@@ -40,6 +40,10 @@ fn command() {
 }
 
 fn main(args) {
+    const SUCCESS = 0;
+    const WOULD_NOT_APPLY = 1;
+    const PRECONDITION_FAILED = 6;
+
     let text = args.value;
     if text == "-" {
         text = transactions::read_stdin();
@@ -49,18 +53,23 @@ fn main(args) {
 
     let agency = agency::current();
     let value = if args.string { text } else { output::typed_strictly(text) };
-    let operations = [[args.path, #{ "op": "set", "new": value }]].to_map();
+    let operations = #{};
+    operations[args.path] = #{ "op": "set", "new": value };
+    let transaction = [operations];
 
     let options = #{ dry_run: args.dry_run, force: args.force, undo: args.undo };
-    let result = transactions::send(agency, [[operations]], options);
-    if args.dry_run { return if result.applied { 0 } else { 1 }; }
+    let result = transactions::send(agency, [transaction], options);
+    if args.dry_run {
+        if !result.applied { return WOULD_NOT_APPLY; }
+        return SUCCESS;
+    }
     if !result.applied {
         term::note(`precondition failed: '${args.path}' was changed by another client`);
-        return 6;
+        return PRECONDITION_FAILED;
     }
 
     output::show(#{ path: args.path, index: result.results[0] }, `${args.path} is set, at index ${result.results[0]}`);
-    0
+    SUCCESS
 }
 
 exit(main(env::parse(command())));
