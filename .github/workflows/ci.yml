@@ -47,7 +47,7 @@ jobs:
       - uses: ./.github/actions/rust
       - uses: Swatinem/rust-cache@v2
       - run: cargo test --locked --no-fail-fast
-      - run: cargo test --locked --test cli --test script -- --ignored howto_pages tutorials runbooks scenarios_on_processes
+      - run: cargo test --locked --test cli --test script -- --ignored howto_pages tutorials runbooks scenarios_on
       - run: cargo test --locked --tests -- --ignored exchanges port_cases scripts_page incidents_end examples
       - run: cargo test --locked -p agencysh -p agencysh-c --test programs --test tools
 
