@@ -30,9 +30,9 @@ pub(crate) enum Token {
     Name(String),
     Number(Value),
     String(String),
-    /// `@name`; has the key in `bindVars`.
+    /// A bind parameter. For `@name`, this holds `name`, which is its key in the request's `bindVars`.
     Parameter(String),
-    /// `@@name`; has the key in `bindVars`, which begins with `@`.
+    /// A bind parameter for a collection. For `@@name`, this holds the key `@name`.
     CollectionParameter(String),
     End,
 }
@@ -93,7 +93,7 @@ impl<'a> Lexer<'a> {
             '0'..='9' => self.number()?,
             '.' if self.is_at_fraction() => self.number()?,
             'a'..='z' | 'A'..='Z' | '_' | '$' => self.word(),
-            _ => match SYMBOLS.iter().find(|symbol| self.accept(symbol)) {
+            _ => match self.accept_any(SYMBOLS) {
                 Some(symbol) => Token::Reserved(symbol),
                 None => return Err(self.error(format!("unexpected character {first:?}"))),
             },
@@ -152,6 +152,11 @@ impl<'a> Lexer<'a> {
             }
         }
 
+        self.decimal_number()
+    }
+
+    /// Reads a number such as `12`, `.5` or `1.5e-3`. An integer that exceeds 64 bits becomes a double.
+    fn decimal_number(&mut self) -> Result<Token> {
         let whole = self.digits();
         if whole.len() > 1 && whole.starts_with('0') {
             return Err(self.error("number with a leading zero"));
@@ -160,10 +165,7 @@ impl<'a> Lexer<'a> {
             self.accept(".");
             self.digits();
         }
-        let has_exponent = ["e+", "e-", "e", "E+", "E-", "E"]
-            .iter()
-            .any(|exponent| self.accept(exponent));
-        if has_exponent {
+        if self.accept_any(&["e+", "e-", "e", "E+", "E-", "E"]).is_some() {
             self.digits();
         }
 
@@ -252,6 +254,13 @@ impl<'a> Lexer<'a> {
         };
         self.rest = rest;
         true
+    }
+
+    /// Skips the first of `prefixes` that comes next, and returns it.
+    fn accept_any(&mut self, prefixes: &[&'static str]) -> Option<&'static str> {
+        let prefix = prefixes.iter().copied().find(|&prefix| self.rest.starts_with(prefix))?;
+        self.accept(prefix);
+        Some(prefix)
     }
 
     fn take_while(&mut self, matches: impl Fn(char) -> bool) -> &'a str {

@@ -187,8 +187,10 @@ impl<'a> QueryParser<'a> {
         let value = self.parameter(key)?;
         let names = value.as_array().unwrap_or(std::slice::from_ref(value));
         let path: Option<Vec<&str>> = names.iter().map(Value::as_str).collect();
-        path.filter(|path| !path.is_empty())
-            .ok_or_else(|| QueryError::ParameterType(key.clone()))
+        match path {
+            Some(path) if !path.is_empty() => Ok(path),
+            _ => Err(QueryError::ParameterType(key.clone())),
+        }
     }
 
     /// Parses the rest of `[index]`, after the opening bracket.
