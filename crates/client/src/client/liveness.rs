@@ -65,11 +65,7 @@ impl AgencyClient {
     /// The deadline has passed.
     pub fn check_servers(&self, snapshot: &mut Snapshot) -> Result<Vec<String>> {
         let Snapshot { tree, agents, gaps, .. } = &*snapshot;
-        let monitored = tree
-            .known_servers()
-            .into_iter()
-            .filter(|server| server.status().is_some());
-        let mut servers: Vec<_> = monitored.map(|server| (server, Liveness::Unknown)).collect();
+        let mut servers = monitored_servers(tree);
         if servers.is_empty() || self.recorded.is_some() {
             return Ok(Vec::new());
         }
@@ -94,35 +90,21 @@ impl AgencyClient {
             .iter()
             .any(|(server, liveness)| *liveness == Liveness::Alive && server.role() == Some(Role::DbServer));
 
-        let responding = servers.iter().filter(|(_, liveness)| *liveness == Liveness::Alive);
-        let responding: BTreeSet<&str> = responding.map(|(server, _)| server.id).collect();
+        let responding: BTreeSet<&str> = alive_servers(&servers).iter().map(|server| server.id).collect();
 
-        // A server that the supervision has declared failed is of interest only if it responds nevertheless.
         let mut report = LivenessReport::default();
-        for (server, liveness) in &servers {
-            if server.is_failed() && *liveness == Liveness::Alive {
-                report.responding.insert(server.id.to_owned());
-            }
-        }
-        servers.retain(|(server, _)| !server.is_failed());
+        remove_failed_servers(&mut servers, &mut report);
 
         // Settle the remaining doubts by the heartbeats, or else through the coordinator.
         if let Some(first) = heartbeats {
-            let missed = if is_network_open {
-                MISSED_HEARTBEATS
-            } else {
-                MISSED_HEARTBEATS_ALONE
-            };
-            self.watch_heartbeats(&first, heartbeat_interval(tree) * missed, &budget, &mut servers)?;
+            self.watch_heartbeats(&first, tolerated_silence(tree, is_network_open), &budget, &mut servers)?;
         } else if agents.is_indirect && !has_asked_agents && !is_network_open {
             self.probe_through_coordinator(&mut servers)?;
         }
 
         // Without the agency, a coordinator may refuse to relay anything.
         if gaps.is_empty() {
-            let alive = servers.iter().filter(|(_, liveness)| *liveness == Liveness::Alive);
-            let alive: Vec<Server<'_>> = alive.map(|(server, _)| *server).collect();
-            self.probe_routes(tree, &alive, &responding, &mut report)?;
+            self.probe_routes(tree, &alive_servers(&servers), &responding, &mut report)?;
         }
 
         let unchecked = record_verdicts(servers, is_network_open, is_at_leader, &mut report);
@@ -320,9 +302,35 @@ impl AgencyClient {
             Ok(results) => results,
         };
         let heartbeats = results.first().and_then(|tree| tree.pointer(paths::HEARTBEATS));
-        let heartbeats = heartbeats.filter(|all| all.as_object().is_some_and(|all| !all.is_empty()));
-        Ok(Some(heartbeats.cloned().unwrap_or_default()))
+        match heartbeats {
+            Some(Json::Object(by_id)) if !by_id.is_empty() => Ok(Some(Json::Object(by_id.clone()))),
+            _ => Ok(Some(Json::Null)),
+        }
     }
+}
+
+/// Returns the servers that have a health record, in the state in which the check begins.
+fn monitored_servers(tree: &Tree) -> Vec<(Server<'_>, Liveness)> {
+    tree.known_servers()
+        .into_iter()
+        .filter(|server| server.status().is_some())
+        .map(|server| (server, Liveness::Unknown))
+        .collect()
+}
+
+fn alive_servers<'a>(servers: &[(Server<'a>, Liveness)]) -> Vec<Server<'a>> {
+    let alive = servers.iter().filter(|(_, liveness)| *liveness == Liveness::Alive);
+    alive.map(|(server, _)| *server).collect()
+}
+
+/// Removes the servers that the supervision has already declared failed, and reports those that respond nevertheless.
+fn remove_failed_servers(servers: &mut Vec<(Server<'_>, Liveness)>, report: &mut LivenessReport) {
+    for server in alive_servers(servers) {
+        if server.is_failed() {
+            report.responding.insert(server.id.to_owned());
+        }
+    }
+    servers.retain(|(server, _)| !server.is_failed());
 }
 
 /// Adds the servers that are down or unverified to `report`. Returns the ids of those about which nothing was learnt.
@@ -353,6 +361,16 @@ fn record_verdicts(
         }
     }
     unchecked
+}
+
+/// Returns how long a server may send no heartbeat before it counts as down.
+fn tolerated_silence(tree: &Tree, is_network_open: bool) -> Duration {
+    let missed = if is_network_open {
+        MISSED_HEARTBEATS
+    } else {
+        MISSED_HEARTBEATS_ALONE
+    };
+    heartbeat_interval(tree) * missed
 }
 
 /// The time in which a heartbeat changes: at least a second, as its timestamp has no fraction.

@@ -105,7 +105,7 @@ pub struct AgencyClient {
 struct ClientInner {
     options: ClientOptions,
     endpoints: Endpoints,
-    /// `None` before the first write.
+    /// The last known term and log index, which keep a write from applying twice. This is set by the first write.
     fence: Mutex<Option<once::Fence>>,
     control: RunControl,
     /// A forked child must not use the connections.
@@ -249,7 +249,7 @@ impl AgencyClient {
         ))
     }
 
-    /// Shares the connections, but not the likely leader.
+    /// Creates a client that uses the same connections as this one, but keeps track of the leader on its own.
     fn with_options(&self, options: ClientOptions, endpoints: Endpoints, control: RunControl) -> Self {
         Self {
             inner: Arc::new(ClientInner {

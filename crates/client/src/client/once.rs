@@ -45,6 +45,15 @@ pub(super) enum WriteCall {
     Transact,
 }
 
+impl WriteCall {
+    fn path(self) -> &'static str {
+        match self {
+            Self::Write => WRITE_PATH,
+            Self::Transact => TRANSACT_PATH,
+        }
+    }
+}
+
 /// The origin of the client ids of a request.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum IdOrigin {
@@ -64,6 +73,22 @@ struct SentWrite<'a> {
 }
 
 impl SentWrite<'_> {
+    /// Returns whether it is too late for the request to take effect. `cause` is the error with which it has ended.
+    fn can_no_longer_apply(&self, current_term: Option<u64>, cause: &ClientError) -> bool {
+        // An error object comes from the agent itself, so the agent has finished with the request.
+        let is_answered = matches!(
+            cause,
+            ClientError::NoLeader { .. } | ClientError::Rejected { error_num: Some(_), .. }
+        );
+        match (self.fence.term, current_term) {
+            (Some(sent_in), Some(current)) if current == sent_in => is_answered,
+            (Some(sent_in), Some(current)) => current > sent_in,
+            (Some(_), None) => false,
+            // Without a fence, a late request can apply in any term.
+            (None, _) => is_answered,
+        }
+    }
+
     /// Sets the results of an inquiry to 0 where they belong to earlier requests. Returns `None` if an index cannot be
     /// attributed to one transaction.
     fn own_indices(&self, client_ids: &[String], mut indices: Vec<u64>) -> Option<Vec<u64>> {
@@ -185,13 +210,9 @@ impl AgencyClient {
         };
 
         let body = to_json(with_fence.as_deref().unwrap_or(items))?;
-        let target = match call {
-            WriteCall::Write => WRITE_PATH,
-            WriteCall::Transact => TRANSACT_PATH,
-        };
         let request = ApiCall {
             is_idempotent: false,
-            ..ApiCall::post(target, &body)
+            ..ApiCall::post(call.path(), &body)
         };
 
         // A clear success or failure returns here. What remains is the reason why the outcome is in doubt.
@@ -219,9 +240,21 @@ impl AgencyClient {
             fence,
             earlier_indices,
         };
-        match self.inquire_after_loss(&sent, &cause, budget).await {
+        self.resolve_doubt(&sent, cause, budget).await
+    }
+
+    /// Determines the results of a request whose outcome is in doubt because of `cause`. Pauses before returning if
+    /// some items have to be sent again.
+    async fn resolve_doubt(
+        &self,
+        sent: &SentWrite<'_>,
+        cause: ClientError,
+        budget: &RetryBudget<'_>,
+    ) -> Result<DecidedResults> {
+        let item_count = sent.items.len();
+        match self.inquire_after_loss(sent, &cause, budget).await {
             // Either all items are decided, or there is time to resend the rest after a pause.
-            Ok(Some(progress)) if progress.results.len() == items.len() || budget.backoff().await? => Ok(progress),
+            Ok(Some(progress)) if progress.results.len() == item_count || budget.backoff().await? => Ok(progress),
             // The time is up, but nothing was applied, so this is an ordinary failure.
             Ok(Some(progress)) if progress.results.is_empty() => Err(cause),
             Err(ClientError::Stopped(stop)) if stop.ends_run() => Err(stop.into()),
@@ -293,14 +326,7 @@ impl AgencyClient {
     ) -> Result<Option<DecidedResults>> {
         let SentWrite { call, items, fence, .. } = *sent;
         let ids = client_ids(items);
-        // An error object comes from the agent itself, so the agent has finished with the request.
-        let is_answered = matches!(
-            cause,
-            ClientError::NoLeader { .. } | ClientError::Rejected { error_num: Some(_), .. }
-        );
-
         let budget = budget.extended_to(self.min_inquiry_time(cause));
-
         let mut waits_since = None;
 
         loop {
@@ -311,13 +337,7 @@ impl AgencyClient {
             } else {
                 None
             };
-            let is_final = match (fence.term, term) {
-                (Some(sent_in), Some(current)) if current == sent_in => is_answered,
-                (Some(sent_in), Some(current)) => current > sent_in,
-                (Some(_), None) => false,
-                // Without a fence, a late request can apply in any term.
-                (None, _) => is_answered,
-            };
+            let is_final = sent.can_no_longer_apply(term, cause);
             let Some(indices) = sent.own_indices(&ids, self.inquire_with_budget(&ids, &budget).await?) else {
                 return Ok(None);
             };

@@ -102,7 +102,7 @@ impl AgencyClient {
                 None => 0,
             };
             let new = old.checked_add(step)?;
-            Some((new, new))
+            Some(CounterUpdate { result: new, new })
         })
     }
 
@@ -213,8 +213,9 @@ impl AgencyClient {
     ) -> Result<Option<Value>, E> {
         self.swap_with_retries(path, |old| {
             let new = change(old)?;
-            let change = new.as_ref().map(|new| assignment(path, new));
-            Ok((new.or_else(|| old.cloned()), change))
+            let write = new.as_ref().map(|new| assignment(path, new));
+            let value_afterwards = new.or_else(|| old.cloned());
+            Ok((value_afterwards, write))
         })
     }
 
@@ -270,8 +271,10 @@ impl AgencyClient {
     /// # Errors
     /// [`ClientError::BadArgument`] for anything but `[operations, preconditions?, id?]`.
     pub fn parse_transaction(element: &Value) -> Result<Transaction> {
-        let parts = element.as_array().filter(|parts| (1..=3).contains(&parts.len()));
-        let parts = parts.ok_or_else(|| invalid_transaction("it must be an array with one to three elements"))?;
+        let parts = match element {
+            Value::Array(parts) if matches!(parts.len(), 1..=3) => parts,
+            _ => return Err(invalid_transaction("it must be an array with one to three elements")),
+        };
 
         let operations = parse_path_map(parts.first(), "operations")?;
         let preconditions = parse_path_map(parts.get(1), "preconditions")?;
@@ -316,20 +319,35 @@ impl AgencyClient {
                 None | Some(Value::Null) => 1,
                 Some(number) => number.as_u64()?.max(1),
             };
-            Some((next, next.checked_add(count.into())?))
+            Some(CounterUpdate {
+                result: next,
+                new: next.checked_add(count.into())?,
+            })
         })
     }
 
     /// Replaces a number by compare-and-swap. `step` returns the result of the call and the new value, or `None` if the
     /// current value is not an integer or the new one would overflow.
-    fn update_counter<N: Into<Value>>(&self, path: &str, step: impl Fn(Option<&Value>) -> Option<(N, N)>) -> Result<N> {
+    fn update_counter<N: Into<Value>>(
+        &self,
+        path: &str,
+        step: impl Fn(Option<&Value>) -> Option<CounterUpdate<N>>,
+    ) -> Result<N> {
         self.swap_with_retries(path, |current| match step(current) {
-            Some((result, new)) => Ok((result, Some(assignment(path, &new.into())))),
+            Some(CounterUpdate { result, new }) => Ok((result, Some(assignment(path, &new.into())))),
             None => Err(ClientError::NotAnInteger {
                 path: absolute_path(path),
             }),
         })
     }
+}
+
+/// One change of a number in the agency.
+struct CounterUpdate<N> {
+    /// The number to return to the caller.
+    result: N,
+    /// The number to store.
+    new: N,
 }
 
 fn assignment(path: &str, value: &Value) -> Transaction {
@@ -356,7 +374,10 @@ fn parse_path_map(part: Option<&Value>, name: &str) -> Result<Map<String, Value>
 
 /// Parses a non-empty array of strings; makes them absolute paths.
 fn parse_path_list(element: &Value) -> Option<Vec<String>> {
-    let paths = element.as_array().filter(|paths| !paths.is_empty())?;
+    let paths = element.as_array()?;
+    if paths.is_empty() {
+        return None;
+    }
     paths.iter().map(|path| path.as_str().map(absolute_path)).collect()
 }
 

@@ -42,6 +42,21 @@ struct ReplicaSample {
     commit_index: Option<u64>,
 }
 
+/// What each pass of a comparison hands on to the next.
+#[derive(Default)]
+struct PassHistory {
+    /// The latest readings, by the name of the shard.
+    shards: HashMap<String, ShardReadings>,
+    /// The error message for each server that has timed out, by its id.
+    silent_servers: HashMap<String, String>,
+}
+
+/// The states of the in-sync replicas of one shard.
+struct ShardReadings {
+    readings: Vec<ReplicaReading>,
+    unchanged_since: Instant,
+}
+
 impl AgencyClient {
     /// Compares the in-sync followers of these shards with their leaders. The result has an entry for each name.
     ///
@@ -53,35 +68,12 @@ impl AgencyClient {
         // A shard keeps this result only if no pass finds it in the tree.
         let dropped = inconclusive("it is no longer in the Plan");
         let mut results: BTreeMap<_, _> = shards.iter().map(|&name| (name.to_owned(), dropped.clone())).collect();
-        // This has the last readings of each shard, and the time since which they have been the same.
-        let mut earlier: HashMap<String, (Vec<ReplicaReading>, Instant)> = HashMap::new();
-        let mut silent = HashMap::new();
+        let mut history = PassHistory::default();
         let mut retries_began = None;
 
         loop {
             let pass_began = clock.now();
-            let tree = self.tree()?;
-            let mut is_complete = true;
-            for shard in tree.shards() {
-                let Some(result) = results.get_mut(shard.name) else {
-                    continue;
-                };
-                if result.obstacle.is_none() {
-                    // An earlier pass has already reached a verdict.
-                    continue;
-                }
-
-                // The readings name their servers in order, so a change of the leader also restarts the settle time.
-                let readings = self.read_replicas(&shard, &mut silent)?;
-                let since = match earlier.remove(shard.name) {
-                    Some((before, since)) if before == readings => since,
-                    _ => clock.now(),
-                };
-                let is_settled = pass_began.saturating_duration_since(since) >= SETTLE_TIME;
-                *result = compare_with_leader(&readings, is_settled);
-                is_complete &= result.obstacle.is_none();
-                earlier.insert(shard.name.to_owned(), (readings, since));
-            }
+            let is_complete = self.compare_undecided_shards(&mut results, &mut history, pass_began)?;
 
             let retries_began = *retries_began.get_or_insert_with(|| clock.now());
             let is_over = match control.operation_remaining() {
@@ -94,6 +86,44 @@ impl AgencyClient {
             }
             control.sleep(RETRY_DELAY)?;
         }
+    }
+
+    /// Makes one pass, which updates the results that have an obstacle. Returns whether each shard that it has compared
+    /// now has a verdict.
+    fn compare_undecided_shards(
+        &self,
+        results: &mut BTreeMap<String, Comparison>,
+        history: &mut PassHistory,
+        pass_began: Instant,
+    ) -> Result<bool> {
+        let tree = self.tree()?;
+        let mut is_complete = true;
+        for shard in tree.shards() {
+            let Some(result) = results.get_mut(shard.name) else {
+                continue;
+            };
+            if result.obstacle.is_none() {
+                // An earlier pass has already reached a verdict.
+                continue;
+            }
+
+            // The readings name their servers in order, so a change of the leader also restarts the settle time.
+            let readings = self.read_replicas(&shard, &mut history.silent_servers)?;
+            let unchanged_since = match history.shards.remove(shard.name) {
+                Some(earlier) if earlier.readings == readings => earlier.unchanged_since,
+                _ => self.control().environment().now(),
+            };
+            let is_settled = pass_began.saturating_duration_since(unchanged_since) >= SETTLE_TIME;
+            *result = compare_with_leader(&readings, is_settled);
+            is_complete &= result.obstacle.is_none();
+
+            let latest = ShardReadings {
+                readings,
+                unchanged_since,
+            };
+            history.shards.insert(shard.name.to_owned(), latest);
+        }
+        Ok(is_complete)
     }
 
     /// Reads the in-sync replicas, the leader first. `silent` collects the servers that have timed out, with the

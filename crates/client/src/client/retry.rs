@@ -35,6 +35,62 @@ const MAX_CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 /// Maximum size of an agent's response: parsed, it takes several times as much memory.
 const MAX_RESPONSE_BYTES: u64 = 256 << 20;
 
+/// The timeout of one operation, and the number of its retries, from which the backoff policy derives the next pause.
+pub(super) struct RetryBudget<'a> {
+    runtime: Runtime<'a>,
+    start: Instant,
+    operation_timeout: Duration,
+    retries: AtomicU32,
+    allows_retries: bool,
+}
+
+impl<'a> RetryBudget<'a> {
+    pub(super) fn new(runtime: Runtime<'a>, operation_timeout: Duration) -> Self {
+        Self {
+            runtime,
+            start: runtime.now(),
+            operation_timeout: runtime.request_timeout(operation_timeout),
+            retries: AtomicU32::default(),
+            allows_retries: true,
+        }
+    }
+
+    /// Makes the first failure final, for a caller that wants to know of it.
+    pub(super) fn without_retries(mut self) -> Self {
+        self.allows_retries = false;
+        self
+    }
+
+    /// Returns a budget with the remaining time of this one, but at least `minimum`.
+    pub(super) fn extended_to(&self, minimum: Duration) -> Self {
+        Self::new(self.runtime, self.remaining().max(minimum))
+    }
+
+    pub(super) fn elapsed(&self) -> Duration {
+        self.runtime.now().saturating_duration_since(self.start)
+    }
+
+    pub(super) fn remaining(&self) -> Duration {
+        self.operation_timeout.saturating_sub(self.elapsed())
+    }
+
+    /// Waits before the next attempt, with exponential backoff; returns false when the timeout has passed.
+    ///
+    /// # Errors
+    /// The run was stopped.
+    pub(super) async fn backoff(&self) -> Result<bool, Stop> {
+        if !self.allows_retries {
+            return Ok(false);
+        }
+
+        let retries = self.retries.fetch_add(1, Ordering::Relaxed);
+        let delay = self.runtime.backoff().pause(retries, self.runtime.random());
+        let remaining = self.remaining();
+        self.runtime.sleep(delay.min(remaining)).await?;
+        Ok(remaining > delay)
+    }
+}
+
 /// A request that is not addressed to an endpoint yet.
 #[derive(Debug, Clone)]
 pub(super) struct ApiCall<'a> {
@@ -85,7 +141,7 @@ impl<'a> ApiCall<'a> {
         }
     }
 
-    /// Returns whether 412 is a valid result.
+    /// Returns whether the call writes, so that status 412, a failed precondition, is a result rather than an error.
     pub(super) fn is_write(&self) -> bool {
         matches!(self.target, WRITE_PATH | TRANSACT_PATH)
     }
@@ -210,56 +266,62 @@ impl AgencyClient {
         let attempt = self.attempt_with_discovery(call, &mut choice.endpoint, budget).await?;
         let endpoint = choice.endpoint.clone();
 
-        // Most results return from here. What remains is an error that rules out this endpoint, but not the others.
-        let rejection = match attempt {
+        match attempt {
             Attempt::Done(response) => {
                 selector.succeeded(&endpoint);
                 if call.needs_leader() {
                     self.log_leader(&endpoint);
                 }
-                return Ok(NextStep::Return(response));
+                Ok(NextStep::Return(response))
             }
-            Attempt::Redirected(location) => {
-                log::agency(self.control(), || {
-                    format!("{} redirects {call} to {}", endpoint.url(), location.url())
-                });
-                match self.redirect_target(&endpoint, location) {
-                    Ok(leader) => {
-                        if selector.redirected(endpoint.clone(), leader) {
-                            return Ok(NextStep::Continue);
-                        }
-                        let reason = AttemptError::RedirectLoop.summary();
-                        return Ok(NextStep::BackOff { endpoint, reason });
-                    }
-                    Err(error) => error,
-                }
-            }
+            Attempt::Redirected(location) => Ok(self.record_redirect(call, selector, choice, location)),
             Attempt::MaybeExecuted(error) if !call.is_idempotent => {
                 log::agency(self.control(), || {
                     format!("{} may have executed {call}: {}", endpoint.url(), error.summary())
                 });
                 selector.leave(&endpoint, &error);
-                return Err(unknown_outcome(Vec::new(), self.give_up(error, budget)));
+                Err(unknown_outcome(Vec::new(), self.give_up(error, budget)))
             }
             Attempt::MaybeExecuted(error) | Attempt::Retry(error) => {
-                match self.forwarding_problem(&choice, &error).await {
-                    Some(problem) => problem,
-                    None => {
-                        let reason = error.summary();
-                        selector.failed(&choice, error, is_cut_short);
-                        return Ok(NextStep::BackOff { endpoint, reason });
-                    }
+                if let Some(problem) = self.forwarding_problem(&choice, &error).await {
+                    return Ok(rule_out_endpoint(selector, choice, problem));
                 }
+                let reason = error.summary();
+                selector.failed(&choice, error, is_cut_short);
+                Ok(NextStep::BackOff { endpoint, reason })
             }
-            Attempt::Rejected(error) if self.is_worth_another_endpoint(call, &endpoint, &error) => error,
-            Attempt::Rejected(error) => return Err(error),
+            Attempt::Rejected(error) if self.is_worth_another_endpoint(call, &endpoint, &error) => {
+                Ok(rule_out_endpoint(selector, choice, error))
+            }
+            Attempt::Rejected(error) => Err(error),
+        }
+    }
+
+    /// Tells `selector` that the chosen endpoint has redirected to `location`. If the client may not go there, that
+    /// counts as a rejection by the chosen endpoint.
+    fn record_redirect(
+        &self,
+        call: &ApiCall<'_>,
+        selector: &mut EndpointSelector<'_>,
+        choice: Choice,
+        location: Endpoint,
+    ) -> NextStep {
+        log::agency(self.control(), || {
+            format!("{} redirects {call} to {}", choice.endpoint.url(), location.url())
+        });
+        let leader = match self.redirect_target(&choice.endpoint, location) {
+            Ok(leader) => leader,
+            Err(error) => return rule_out_endpoint(selector, choice, error),
         };
 
-        let reason = rejection.kind();
-        if selector.rejected(choice, rejection) {
-            return Ok(NextStep::Continue);
+        let may_follow = selector.redirected(choice.endpoint.clone(), leader);
+        if may_follow {
+            return NextStep::Continue;
         }
-        Ok(NextStep::BackOff { endpoint, reason })
+        NextStep::BackOff {
+            endpoint: choice.endpoint,
+            reason: AttemptError::RedirectLoop.summary(),
+        }
     }
 
     /// Returns whether a rejection is about the endpoint, rather than about the request.
@@ -451,6 +513,17 @@ impl AgencyClient {
     }
 }
 
+/// Tells `selector` of an error that rules out the chosen endpoint, but not the others.
+fn rule_out_endpoint(selector: &mut EndpointSelector<'_>, choice: Choice, rejection: ClientError) -> NextStep {
+    let endpoint = choice.endpoint.clone();
+    let reason = rejection.kind();
+    let may_continue_at_once = selector.rejected(choice, rejection);
+    if may_continue_at_once {
+        return NextStep::Continue;
+    }
+    NextStep::BackOff { endpoint, reason }
+}
+
 pub(super) fn to_json(value: &(impl Serialize + ?Sized)) -> Result<Vec<u8>> {
     serde_json::to_vec(value).map_err(bad_argument)
 }
@@ -488,62 +561,6 @@ fn no_response(error: AttemptError, budget: &RetryBudget<'_>, endpoints: String)
             source: Some(source),
         },
         _ => ClientError::ConnectionReset { endpoints, source },
-    }
-}
-
-/// The timeout of one operation, and the number of its retries, from which the backoff policy derives the next pause.
-pub(super) struct RetryBudget<'a> {
-    runtime: Runtime<'a>,
-    start: Instant,
-    operation_timeout: Duration,
-    retries: AtomicU32,
-    allows_retries: bool,
-}
-
-impl<'a> RetryBudget<'a> {
-    pub(super) fn new(runtime: Runtime<'a>, operation_timeout: Duration) -> Self {
-        Self {
-            runtime,
-            start: runtime.now(),
-            operation_timeout: runtime.request_timeout(operation_timeout),
-            retries: AtomicU32::default(),
-            allows_retries: true,
-        }
-    }
-
-    /// Makes the first failure final, for a caller that wants to know of it.
-    pub(super) fn without_retries(mut self) -> Self {
-        self.allows_retries = false;
-        self
-    }
-
-    /// Returns a budget with the remaining time of this one, but at least `minimum`.
-    pub(super) fn extended_to(&self, minimum: Duration) -> Self {
-        Self::new(self.runtime, self.remaining().max(minimum))
-    }
-
-    pub(super) fn elapsed(&self) -> Duration {
-        self.runtime.now().saturating_duration_since(self.start)
-    }
-
-    pub(super) fn remaining(&self) -> Duration {
-        self.operation_timeout.saturating_sub(self.elapsed())
-    }
-
-    /// Waits before the next attempt, with exponential backoff; returns false when the timeout has passed.
-    ///
-    /// # Errors
-    /// The run was stopped.
-    pub(super) async fn backoff(&self) -> Result<bool, Stop> {
-        if !self.allows_retries {
-            return Ok(false);
-        }
-
-        let retries = self.retries.fetch_add(1, Ordering::Relaxed);
-        let delay = self.runtime.backoff().pause(retries, self.runtime.random());
-        let remaining = self.remaining();
-        self.runtime.sleep(delay.min(remaining)).await?;
-        Ok(remaining > delay)
     }
 }
 

@@ -163,9 +163,13 @@ impl AgencyClient {
 
         // An agent is behind a forwarded port if it does not respond at its own address in the pool.
         let member = members.iter().find(|agent| Some(&*agent.id) == own_id(&config))?;
-        let address = self.pool_endpoint(member).ok().filter(|address| address != follower)?;
+        let address = self.pool_endpoint(member).ok()?;
+        if address == *follower {
+            return None;
+        }
         let at_address = self.fetch_config(&address, POOL_PROBE_TIMEOUT).await;
-        if own_id(&at_address.unwrap_or_default()) == own_id(&config) || member.is_leader {
+        let responds_at_pool_address = own_id(&at_address.unwrap_or_default()) == own_id(&config);
+        if responds_at_pool_address || member.is_leader {
             return None;
         }
 
@@ -207,7 +211,7 @@ impl AgencyClient {
         match self.first_contact() {
             Err(ClientError::NotAnAgent { .. }) => Ok(Route::Coordinator),
             Ok(first) if first.is_leader() => Ok(Route::Leader),
-            first => Ok(self.probe_from(&first?)?.1),
+            first => self.probe_from(&first?).map(|(_agents, route)| route),
         }
     }
 

@@ -127,25 +127,39 @@ impl AgencyClient {
     ) -> Result<bool, E> {
         let path = absolute_path(path);
         let total = self.budget_for(timeout);
-        let max_timeout = self.timeout();
 
-        // Each request has its usual timeout, and ends with the watch.
-        let budget = |minimum: Duration| self.budget_for(total.remaining().max(minimum).min(max_timeout));
         // With a timeout of zero, the value still has to be read once.
-        let min_first_timeout = if timeout.is_zero() { max_timeout } else { Duration::ZERO };
+        let min_first_timeout = if timeout.is_zero() {
+            self.timeout()
+        } else {
+            Duration::ZERO
+        };
         // The index is read before the value, so that no change between the two requests is missed.
-        let mut next = match self.commit_index(&budget(min_first_timeout)) {
+        let next = match self.commit_index(&self.watch_request_budget(&total, min_first_timeout)) {
             Err(ClientError::NotAnAgent { .. }) => {
                 return self.watch_by_reading(&path, &total, changed);
             }
             index => index?.saturating_add(1),
         };
 
-        let mut value = finish(self.get_with_budget(&path, &budget(min_first_timeout)))?;
+        let value = finish(self.get_with_budget(&path, &self.watch_request_budget(&total, min_first_timeout)))?;
         if changed(value.as_ref())?.is_break() {
             return Ok(true);
         }
 
+        self.watch_by_polling(&path, &total, next, value, changed)
+    }
+
+    /// Continues a watch from the log index `next` on. `value` is the one that `changed` has seen last, and `total` is
+    /// the time of the whole watch.
+    fn watch_by_polling<E: From<ClientError>>(
+        &self,
+        path: &str,
+        total: &RetryBudget<'_>,
+        mut next: u64,
+        mut value: Option<Value>,
+        mut changed: impl FnMut(Option<&Value>) -> Result<ControlFlow<()>, E>,
+    ) -> Result<bool, E> {
         // This budget paces polls that return nothing. It is replaced on progress, which resets its backoff.
         let mut idle_budget = self.budget_for(total.remaining());
         loop {
@@ -154,19 +168,9 @@ impl AgencyClient {
                 return Ok(false);
             }
 
-            // The last poll gets little extra time, so that the watch ends on time.
-            let wait = self.inner.control.clamp(left.min(WATCH_POLL_TIMEOUT));
-            let slack = POLL_GRACE.min(left.saturating_sub(wait) + WATCH_GRACE);
             let poll_timer = self.budget();
-            // The first attempt has no retries, so that a loss of contact is noticed and reported at once.
-            let poll = finish(self.poll_within(&self.budget_for(wait + slack).without_retries(), next, wait, slack));
-            let poll = self.regain_contact(&path, &total, poll, || {
-                finish(self.poll_within(&budget(WATCH_GRACE), next, Duration::ZERO, POLL_GRACE))
-            });
-            let poll = match poll {
-                Err(ClientError::Timeout { .. }) if total.remaining().is_zero() => {
-                    return Ok(false);
-                }
+            let poll = match self.poll_watched(path, total, next, left) {
+                Err(ClientError::Timeout { .. }) if total.remaining().is_zero() => return Ok(false),
                 polled => polled?,
             };
 
@@ -180,19 +184,17 @@ impl AgencyClient {
                 }
             }
 
-            let has_changed = may_have_changed(&poll, next, &path);
+            let needs_read = may_have_changed(&poll, next, path);
             // The position moves only past entries that were received, or that the following read covers.
-            if has_changed || poll.first_index.is_some() {
+            if needs_read || poll.first_index.is_some() {
                 next = poll.commit_index.saturating_add(1);
             }
-            if !has_changed {
+            if !needs_read {
                 continue;
             }
 
-            let newer = match self.read_watched(&path, &total, || budget(WATCH_GRACE)) {
-                Err(ClientError::Timeout { .. }) if total.remaining().is_zero() => {
-                    return Ok(false);
-                }
+            let newer = match self.read_watched(path, total, || self.watch_request_budget(total, WATCH_GRACE)) {
+                Err(ClientError::Timeout { .. }) if total.remaining().is_zero() => return Ok(false),
                 read => read?,
             };
 
@@ -231,6 +233,26 @@ impl AgencyClient {
                 .sleep(READ_INTERVAL.min(total.remaining()))
                 .map_err(ClientError::from)?;
         }
+    }
+
+    /// Returns the budget for one request of a watch: the time left of `total`, but at least `minimum`, and at most the
+    /// usual timeout.
+    fn watch_request_budget(&self, total: &RetryBudget<'_>, minimum: Duration) -> RetryBudget<'_> {
+        self.budget_for(total.remaining().max(minimum).min(self.timeout()))
+    }
+
+    /// Polls from the index `next` on, for a watch that ends after the time `left`. Outlasts a loss of contact.
+    fn poll_watched(&self, path: &str, total: &RetryBudget<'_>, next: u64, left: Duration) -> Result<PollResult> {
+        // The last poll gets little extra time, so that the watch ends on time.
+        let wait = self.inner.control.clamp(left.min(WATCH_POLL_TIMEOUT));
+        let slack = POLL_GRACE.min(left.saturating_sub(wait) + WATCH_GRACE);
+
+        // The first attempt has no retries, so that a loss of contact is noticed and reported at once.
+        let first = finish(self.poll_within(&self.budget_for(wait + slack).without_retries(), next, wait, slack));
+        self.regain_contact(path, total, first, || {
+            let budget = self.watch_request_budget(total, WATCH_GRACE);
+            finish(self.poll_within(&budget, next, Duration::ZERO, POLL_GRACE))
+        })
     }
 
     /// Reads the value of a watch that has begun, and outlasts a loss of contact. `total` is the time of the whole

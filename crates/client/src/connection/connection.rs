@@ -131,24 +131,23 @@ impl Connection {
         // A header set by the caller replaces the connection's credentials.
         let has_auth_header = request.headers.iter().any(|(name, _)| name == "authorization");
         let given = self.auth().header().map_err(ConnectionError::Credentials)?;
-        let auth = match &given {
-            _ if has_auth_header => None,
-            None => Some(Auth::default_user()),
-            Some(user @ Auth::Basic { username, password }) => {
-                if self.credentials.current().is_none() {
-                    let body = json!({ "username": username, "password": password });
-                    let login = ServerRequest::new("POST", LOGIN_PATH).body(RequestBody::Text(body.to_string()));
-                    let no_auth = None;
-                    let response = self.exchange(login, LOGIN_PATH, no_auth, remaining(), settings, control)?;
-                    let is_logged_in = self.credentials.store_login(&response, user, self.endpoint())?;
-                    if !is_logged_in {
-                        return Ok(response);
-                    }
-                }
-                // The new token may have expired already.
-                self.credentials.current().or_else(|| given.clone())
+        if !has_auth_header
+            && let Some(user @ Auth::Basic { username, password }) = &given
+            && self.credentials.current().is_none()
+        {
+            let body = json!({ "username": username, "password": password });
+            let login = ServerRequest::new("POST", LOGIN_PATH).body(RequestBody::Text(body.to_string()));
+            let no_auth = None;
+            let response = self.exchange(login, LOGIN_PATH, no_auth, remaining(), settings, control)?;
+            let is_logged_in = self.credentials.store_login(&response, user, self.endpoint())?;
+            if !is_logged_in {
+                return Ok(response);
             }
-            Some(Auth::Bearer(_)) => given,
+        }
+        let auth = if has_auth_header {
+            None
+        } else {
+            Some(self.auth_to_send(given))
         };
 
         let path = self.full_path(&request.path);
@@ -158,6 +157,15 @@ impl Connection {
             self.credentials.forget();
         }
         Ok(response)
+    }
+
+    /// Chooses the credentials of a request. The token from a login replaces a password, unless it has expired already.
+    fn auth_to_send(&self, given: Option<Auth>) -> Auth {
+        match given {
+            None => Auth::default_user(),
+            Some(user @ Auth::Basic { .. }) => self.credentials.current().unwrap_or(user),
+            Some(token @ Auth::Bearer(_)) => token,
+        }
     }
 
     /// Requests version and role of the server in this database.
@@ -247,7 +255,7 @@ pub enum ConnectionError {
     /// A token cannot be signed.
     #[error("cannot create the credentials")]
     Credentials(#[source] ClientError),
-    /// A new server rejected the check.
+    /// The server has refused the request for its version, with which a new connection is checked.
     #[error("{text}")]
     Rejected { status: u16, text: String },
     /// The body of a response is not what its media type says.
@@ -289,6 +297,17 @@ pub struct ConnectionOptions {
 }
 
 impl ConnectionOptions {
+    /// Creates the options for the database `_system`, without credentials.
+    pub fn new(endpoint: Endpoint) -> Self {
+        Self {
+            configured_address: endpoint.to_string(),
+            endpoint,
+            database: SYSTEM_DATABASE.to_owned(),
+            access: ServerAccess::default(),
+            hosts: None,
+        }
+    }
+
     /// Parses an endpoint.
     ///
     /// # Errors
@@ -304,16 +323,5 @@ impl ConnectionOptions {
             configured_address: configured_address.to_owned(),
             ..options
         })
-    }
-
-    /// The database `_system` without credentials.
-    pub fn new(endpoint: Endpoint) -> Self {
-        Self {
-            configured_address: endpoint.to_string(),
-            endpoint,
-            database: SYSTEM_DATABASE.to_owned(),
-            access: ServerAccess::default(),
-            hosts: None,
-        }
     }
 }

@@ -18,6 +18,9 @@ const VELOCYPACK: &str = "application/x-velocypack";
 /// The VelocyPack for "no value", with which ArangoDB answers `POST /_admin/log`.
 const VELOCYPACK_NONE: [u8; 1] = [0];
 
+/// Bodies from this size on are parsed on a detached thread.
+pub(super) const LARGE_BODY_BYTES: usize = 128 * 1024;
+
 /// Body of a request.
 #[derive(Debug, Clone, Default)]
 pub enum RequestBody {
@@ -100,7 +103,8 @@ impl ServerRequest {
             && body.len() >= settings.compress_from_bytes
             && !is_encoded
             && !is_login
-            && let Some(compressed) = deflate(&body).filter(|compressed| compressed.len() < body.len())
+            && let Some(compressed) = deflate(&body)
+            && compressed.len() < body.len()
         {
             set_default_header(&mut headers, "content-encoding", "deflate");
             return (headers, compressed);
@@ -120,9 +124,6 @@ fn set_default_header(headers: &mut Vec<(String, String)>, name: &str, value: &s
         headers.push((name.to_owned(), value.to_owned()));
     }
 }
-
-/// Bodies from this size on are parsed on a detached thread.
-pub(super) const LARGE_BODY_BYTES: usize = 128 * 1024;
 
 /// Body of a response.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -157,6 +158,21 @@ impl ServerResponse {
     /// [`ConnectionError::InvalidBody`], [`HttpError::TooManyValues`].
     pub(super) fn new(mut response: Response) -> Result<Self, ConnectionError> {
         let bytes = std::mem::take(&mut response.body);
+        let (content, parsed) = Self::decode_body(&response, bytes)?;
+        Ok(Self {
+            status: response.status,
+            reason: response.message,
+            headers: response.headers,
+            content,
+            parsed,
+        })
+    }
+
+    /// Interprets `bytes` by the media type of `response`. Returns the values of the fields `content` and `parsed`.
+    fn decode_body(response: &Response, bytes: Vec<u8>) -> Result<(ResponseContent, Option<Json>), ConnectionError> {
+        if bytes.is_empty() {
+            return Ok((ResponseContent::Empty, None));
+        }
         let media_type = response.header("content-type").unwrap_or_default();
         let media_type = media_type.split(';').next().unwrap_or_default().trim();
 
@@ -169,8 +185,7 @@ impl ServerResponse {
             media_type: media_type.to_owned(),
             reason,
         };
-        let (content, parsed) = match media_type.to_ascii_lowercase().as_str() {
-            _ if bytes.is_empty() => (ResponseContent::Empty, None),
+        Ok(match media_type.to_ascii_lowercase().as_str() {
             name if name == JSON || name.ends_with("+json") => {
                 if json::has_too_many_values(&bytes) {
                     return Err(too_many().into());
@@ -195,20 +210,6 @@ impl ServerResponse {
             },
             name if name.starts_with("text/") => (lossy_text(bytes), None),
             _ => (ResponseContent::Bytes(bytes), None),
-        };
-
-        let Response {
-            status,
-            message: reason,
-            headers,
-            ..
-        } = response;
-        Ok(Self {
-            status,
-            reason,
-            headers,
-            content,
-            parsed,
         })
     }
 

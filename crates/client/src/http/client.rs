@@ -121,21 +121,7 @@ impl HttpClient {
         control: &RunControl,
         sink: impl FnOnce(u16) -> Option<&'s mut dyn Write>,
     ) -> Result<Response> {
-        let timeout = control
-            .clamp(control.request_timeout(request.timeout.unwrap_or(self.options.timeout)))
-            .min(MAX_TIMEOUT);
-        if timeout.is_zero() {
-            // The deadline may have passed since the caller checked it.
-            control.check().map_err(HttpError::Stopped)?;
-            return Err(HttpError::NoTimeLeft { url: request.url });
-        }
-
-        let start = control.environment().now();
-        let mut time = RequestDeadline {
-            control,
-            start,
-            end: start + timeout,
-        };
+        let mut time = self.deadline_for(&request, control)?;
         let mut followed = 0;
         let is_confidential = request.is_confidential();
 
@@ -178,31 +164,37 @@ impl HttpClient {
                 return Ok(response);
             }
 
-            let mut location = redirect_target(&request.url, &response)?;
-            // The scheme `h2` selects HTTP/2. A redirect within the same server keeps that version.
-            if endpoint.is_http2() && endpoint.serves(&location) && location.starts_with("http") {
-                location.replace_range(.."http".len(), "h2");
-            }
+            let location = keep_http_version(&endpoint, redirect_target(&request.url, &response)?);
             if followed == request.max_redirects {
                 return Err(HttpError::TooManyRedirects {
                     limit: followed,
                     location,
                 });
             }
-
-            log::http(control, LogLevel::Debug, || {
-                format!("{} redirects to {}", logged_url(&request.url), logged_url(&location))
-            });
+            readdress(&mut request, location, control);
             followed += 1;
-            request.recipient = None;
             redirected_by = Some(endpoint);
-            request.url = location;
-
-            // The caller's headers were meant for the first server; only the type of a body is kept.
-            request
-                .headers
-                .retain(|(name, _)| name.eq_ignore_ascii_case("content-type") && !request.body.is_empty());
         }
+    }
+
+    /// Computes the deadline of a request that begins now. Fails if there is no time left for it.
+    fn deadline_for<'c>(&self, request: &Request, control: &'c RunControl) -> Result<RequestDeadline<'c>> {
+        let requested = request.timeout.unwrap_or(self.options.timeout);
+        let timeout = control.clamp(control.request_timeout(requested)).min(MAX_TIMEOUT);
+        if timeout.is_zero() {
+            // The deadline may have passed since the caller checked it.
+            control.check().map_err(HttpError::Stopped)?;
+            return Err(HttpError::NoTimeLeft {
+                url: request.url.clone(),
+            });
+        }
+
+        let start = control.environment().now();
+        Ok(RequestDeadline {
+            control,
+            start,
+            end: start + timeout,
+        })
     }
 
     /// Sends a request to one server, which has to show its id first if its address is a learnt one.
@@ -456,6 +448,29 @@ fn head_of(request: &Request, endpoint: &Endpoint) -> Result<http::Request<()>> 
             .or_insert(HeaderValue::from_static("localhost"));
     }
     Ok(message)
+}
+
+/// Gives `location` the scheme `h2` or `h2s` if it stays on a server that was reached by HTTP/2.
+fn keep_http_version(from: &Endpoint, mut location: String) -> String {
+    if from.is_http2() && from.serves(&location) && location.starts_with("http") {
+        location.replace_range(.."http".len(), "h2");
+    }
+    location
+}
+
+/// Points a request at the target of a redirect, and logs that.
+fn readdress(request: &mut Request, location: String, control: &RunControl) {
+    log::http(control, LogLevel::Debug, || {
+        format!("{} redirects to {}", logged_url(&request.url), logged_url(&location))
+    });
+    request.recipient = None;
+    request.url = location;
+
+    // The caller's headers were meant for the first server; only the type of a body is kept.
+    let has_body = !request.body.is_empty();
+    request
+        .headers
+        .retain(|(name, _)| has_body && name.eq_ignore_ascii_case("content-type"));
 }
 
 /// Checks whether a redirect may be followed.

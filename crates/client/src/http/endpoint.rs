@@ -13,37 +13,6 @@ use url::{Position, Url};
 /// Port of an endpoint without one.
 const DEFAULT_PORT: u16 = 8529;
 
-/// Address of a server; displayed as in ArangoDB's messages, such as `http+tcp://127.0.0.1:8529`.
-#[derive(Debug, Clone, PartialEq, Eq, Hash, derive_more::Display)]
-#[allow(missing_docs, reason = "the variants describe their fields")]
-pub enum Endpoint {
-    /// TCP, encrypted with `tls`. The host is a name or an IP address, IPv6 in brackets. The prefix precedes the
-    /// path of each request: it is empty, or a path such as `/graphs` below which a proxy offers the server.
-    #[display("{version}+{}://{host}:{port}{prefix}", if *tls { "ssl" } else { "tcp" })]
-    Tcp {
-        host: String,
-        port: u16,
-        tls: bool,
-        prefix: String,
-        version: HttpVersion,
-    },
-    /// A Unix socket.
-    #[display("http+unix://{}", path.display())]
-    Unix { path: PathBuf },
-}
-
-impl serde::Serialize for Endpoint {
-    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_str(self)
-    }
-}
-
-impl<'de> serde::Deserialize<'de> for Endpoint {
-    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        Self::parse(&String::deserialize(deserializer)?).map_err(serde::de::Error::custom)
-    }
-}
-
 /// The version of HTTP for an endpoint. All versions are equal and have the same hash, because they lead to the same
 /// server, with the same credentials and permissions.
 #[derive(Debug, Clone, Copy, Eq, derive_more::Display)]
@@ -97,6 +66,37 @@ impl EndpointError {
     }
 }
 
+/// Address of a server; displayed as in ArangoDB's messages, such as `http+tcp://127.0.0.1:8529`.
+#[derive(Debug, Clone, PartialEq, Eq, Hash, derive_more::Display)]
+#[allow(missing_docs, reason = "the variants describe their fields")]
+pub enum Endpoint {
+    /// TCP, encrypted with `tls`. The host is a name or an IP address, IPv6 in brackets. The prefix precedes the
+    /// path of each request: it is empty, or a path such as `/graphs` below which a proxy offers the server.
+    #[display("{version}+{}://{host}:{port}{prefix}", if *tls { "ssl" } else { "tcp" })]
+    Tcp {
+        host: String,
+        port: u16,
+        tls: bool,
+        prefix: String,
+        version: HttpVersion,
+    },
+    /// A Unix socket.
+    #[display("http+unix://{}", path.display())]
+    Unix { path: PathBuf },
+}
+
+impl serde::Serialize for Endpoint {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
+    }
+}
+
+impl<'de> serde::Deserialize<'de> for Endpoint {
+    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        Self::parse(&String::deserialize(deserializer)?).map_err(serde::de::Error::custom)
+    }
+}
+
 impl Endpoint {
     /// Parses `SCHEME://HOST:PORT` or `HOST:PORT`. Schemes are `http`, `https`, `tcp`, `ssl` and `unix`, optionally
     /// with prefix `http+`. For HTTP/2 they are `h2` or `h2+tcp`, and `h2s` or `h2+ssl`.
@@ -142,26 +142,17 @@ impl Endpoint {
         } else {
             HttpVersion::Http1
         };
-        let (default_port, tls) = match scheme.strip_prefix("http+").unwrap_or(&scheme) {
-            "http" | "tcp" | "h2" | "h2+tcp" => (plain_port, false),
-            "https" | "ssl" | "h2s" | "h2+ssl" => (tls_port, true),
-            other if other.starts_with("vst") => {
-                return Err(EndpointError::Protocol {
-                    text: mask_endpoint(text),
-                });
-            }
-            "unix" if !rest.is_empty() => return Ok(Self::Unix { path: rest.into() }),
-            "unix" => {
-                return Err(EndpointError::Address {
-                    text: mask_endpoint(text),
-                });
-            }
-            _ => {
-                return Err(EndpointError::Scheme {
-                    text: mask_endpoint(text),
-                });
-            }
+        // An endpoint may contain a password, which an error must not show.
+        let masked = || mask_endpoint(text);
+        let tls = match scheme.strip_prefix("http+").unwrap_or(&scheme) {
+            "http" | "tcp" | "h2" | "h2+tcp" => false,
+            "https" | "ssl" | "h2s" | "h2+ssl" => true,
+            "unix" if rest.is_empty() => return Err(EndpointError::Address { text: masked() }),
+            "unix" => return Ok(Self::Unix { path: rest.into() }),
+            other if other.starts_with("vst") => return Err(EndpointError::Protocol { text: masked() }),
+            _ => return Err(EndpointError::Scheme { text: masked() }),
         };
+        let default_port = if tls { tls_port } else { plain_port };
 
         let (address, prefix) = split_address(rest);
         // The prefix is empty or begins with a slash, so the first piece is always empty.
@@ -172,12 +163,8 @@ impl Endpoint {
         }
 
         match address.map(|(host, port)| (host, port.unwrap_or(default_port))) {
-            None | Some((_, 0)) => Err(EndpointError::Address {
-                text: mask_endpoint(text),
-            }),
-            Some((host, _)) if host == "0.0.0.0" || host == "[::]" => Err(EndpointError::AnyAddress {
-                text: mask_endpoint(text),
-            }),
+            None | Some((_, 0)) => Err(EndpointError::Address { text: masked() }),
+            Some((host, _)) if host == "0.0.0.0" || host == "[::]" => Err(EndpointError::AnyAddress { text: masked() }),
             Some((host, port)) => Ok(Self::Tcp {
                 host,
                 port,
