@@ -42,6 +42,29 @@ pub struct Preview {
     pub undo: Option<Json>,
 }
 
+impl Preview {
+    /// Applies one transaction to the local copy `store`, and records its outcome.
+    fn apply_and_record(&mut self, transaction: &Transaction, store: &mut Store) {
+        let previous = store.clone();
+        let outcome = apply(store, &transaction.to_value());
+        self.applied.push(matches!(outcome, TransactionOutcome::Applied { .. }));
+
+        match outcome {
+            TransactionOutcome::Applied { .. } => {
+                self.lost.extend(lost_paths(transaction, &previous, store));
+            }
+            TransactionOutcome::PreconditionFailed { paths } => self.failed.extend(paths),
+            TransactionOutcome::Forbidden => self.rejected.push("reserved path".into()),
+            TransactionOutcome::OperationFailed => {
+                self.rejected.push("an operator is unknown or has failed".into());
+            }
+            TransactionOutcome::Structural { message } | TransactionOutcome::Malformed { message } => {
+                self.rejected.push(message)
+            }
+        }
+    }
+}
+
 impl AgencyClient {
     /// Applies transactions to a copy of the values that they concern.
     ///
@@ -53,25 +76,7 @@ impl AgencyClient {
 
         let mut store = before.clone();
         for transaction in transactions {
-            let previous = store.clone();
-            let outcome = apply(&mut store, &transaction.to_value());
-            preview
-                .applied
-                .push(matches!(outcome, TransactionOutcome::Applied { .. }));
-
-            match outcome {
-                TransactionOutcome::Applied { .. } => {
-                    preview.lost.extend(lost_paths(transaction, &previous, &store));
-                }
-                TransactionOutcome::PreconditionFailed { paths } => preview.failed.extend(paths),
-                TransactionOutcome::Forbidden => preview.rejected.push("reserved path".into()),
-                TransactionOutcome::OperationFailed => {
-                    preview.rejected.push("an operator is unknown or has failed".into());
-                }
-                TransactionOutcome::Structural { message } | TransactionOutcome::Malformed { message } => {
-                    preview.rejected.push(message)
-                }
-            }
+            preview.apply_and_record(transaction, &mut store);
         }
 
         add_exact_changes("", Some(before.root()), Some(store.root()), &mut preview.changes);

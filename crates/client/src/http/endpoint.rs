@@ -13,6 +13,9 @@ use url::{Position, Url};
 /// Port of an endpoint without one.
 const DEFAULT_PORT: u16 = 8529;
 
+/// Suffix of URL hosts that encode the path of a Unix socket; `.invalid` never resolves.
+const UNIX_SUFFIX: &str = ".unix-socket.invalid";
+
 /// The version of HTTP for an endpoint. All versions are equal and have the same hash, because they lead to the same
 /// server, with the same credentials and permissions.
 #[derive(Debug, Clone, Copy, Eq, derive_more::Display)]
@@ -275,19 +278,16 @@ fn is_prefix_segment(segment: &str) -> bool {
     is_plain && !segment.starts_with('_') && !matches!(segment, "" | "." | "..")
 }
 
-/// Suffix of URL hosts that encode the path of a Unix socket; `.invalid` never resolves.
-const UNIX_SUFFIX: &str = ".unix-socket.invalid";
-
 /// Parses `HOST`, `HOST:PORT` or `[IPV6]:PORT`; a user name and password are ignored. The host is in lower case, IPv6
 /// in brackets.
 pub(super) fn parse_address(text: &str) -> Option<(String, Option<u16>)> {
     let text = text.rsplit_once('@').map_or(text, |(_, host)| host);
     // The scheme has no default port, because `Url` would drop a port that equals the default.
     let url = Url::parse(&format!("tcp://{}", text.to_ascii_lowercase())).ok()?;
-    let host = url.host_str().filter(|host| !host.is_empty())?;
+    let host = url.host_str()?;
 
     let is_valid = |byte: u8| byte.is_ascii_alphanumeric() || b"-._[]:".contains(&byte);
-    let is_address = host.bytes().all(is_valid) && url[Position::AfterPort..].is_empty();
+    let is_address = !host.is_empty() && host.bytes().all(is_valid) && url[Position::AfterPort..].is_empty();
     if !is_address {
         return None;
     }

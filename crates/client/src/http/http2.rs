@@ -24,23 +24,29 @@ use super::{HttpError, UreqResult, current_request, to_ureq_error};
 /// How much the server may send before it waits for us.
 const WINDOW_BYTES: u32 = 4 << 20;
 
-/// One connection, which carries one request at a time. It is empty during a request, and after it has ended.
+/// One connection, which carries one request at a time.
 #[derive(Clone)]
-pub(super) struct Http2Connection(Arc<Mutex<Option<Session>>>);
+pub(super) struct Http2Connection {
+    /// This is `None` during a request, and after the connection has ended.
+    session: Arc<Mutex<Option<Session>>>,
+}
 
 impl Http2Connection {
     pub(super) fn new(transport: Box<dyn Transport>) -> UreqResult<Self> {
-        Ok(Self(Arc::new(Mutex::new(Some(Session::open(transport)?)))))
+        let session = Session::open(transport)?;
+        Ok(Self {
+            session: Arc::new(Mutex::new(Some(session))),
+        })
     }
 
     /// Returns whether a connection that has been used can carry another request.
     pub(super) fn is_reusable(&self) -> bool {
-        lock(&self.0).as_mut().is_some_and(Session::is_open)
+        lock(&self.session).as_mut().is_some_and(Session::is_open)
     }
 
     /// Sends a request. The body of the response is not read yet.
     pub(super) fn send(&self, request: http::Request<Vec<u8>>) -> UreqResult<http::Response<ureq::Body>> {
-        let mut session = lock(&self.0).take().ok_or(ureq::Error::ConnectionFailed)?;
+        let mut session = lock(&self.session).take().ok_or(ureq::Error::ConnectionFailed)?;
         let response = session.sender.send_request(request.map(Full::from));
         let response = session.driver.run(response)?;
         Ok(response.map(|body| {
@@ -56,7 +62,7 @@ impl Http2Connection {
 
     fn put_back(&self, mut session: Session) {
         if session.is_open() {
-            *lock(&self.0) = Some(session);
+            *lock(&self.session) = Some(session);
         }
     }
 }
@@ -101,20 +107,17 @@ impl SessionDriver {
     /// Blocks until an operation of hyper is complete.
     fn run<T>(&mut self, operation: impl Future<Output = hyper::Result<T>>) -> UreqResult<T> {
         let mut operation = pin!(operation);
-        let waker = Waker::from(Arc::clone(&self.shared.0));
+        let waker = Waker::from(Arc::clone(&self.shared.state));
         let mut context = Context::from_waker(&waker);
         loop {
-            self.shared.0.is_woken.store(false, Ordering::Relaxed);
-            // The tasks are polled outside the lock, because one of them may spawn another.
-            let mut tasks = std::mem::take(&mut *lock(&self.shared.0.tasks));
-            tasks.retain_mut(|task| task.as_mut().poll(&mut context).is_pending());
-            lock(&self.shared.0.tasks).append(&mut tasks);
+            self.shared.state.is_woken.store(false, Ordering::Relaxed);
+            self.shared.state.poll_tasks(&mut context);
 
             if let Poll::Ready(result) = operation.as_mut().poll(&mut context) {
                 return result.map_err(|error| self.convert_error(&error));
             }
             // Blocking on the socket is safe only when no task can go on without input.
-            if !self.shared.0.is_woken.load(Ordering::Relaxed) {
+            if !self.shared.state.is_woken.load(Ordering::Relaxed) {
                 self.exchange_bytes()?;
             }
         }
@@ -122,7 +125,7 @@ impl SessionDriver {
 
     /// Sends what hyper has written, and waits for input.
     fn exchange_bytes(&mut self) -> io::Result<()> {
-        let shared = &self.shared.0;
+        let shared = &self.shared.state;
         if shared.has_ended.load(Ordering::Relaxed) {
             return Err(ErrorKind::UnexpectedEof.into());
         }
@@ -141,7 +144,7 @@ impl SessionDriver {
         if current_request::is_tls_only() {
             return to_ureq_error(HttpError::TlsOnly { endpoint });
         }
-        if self.shared.0.has_ended.load(Ordering::Relaxed) {
+        if self.shared.state.has_ended.load(Ordering::Relaxed) {
             return io::Error::from(ErrorKind::UnexpectedEof).into();
         }
 
@@ -155,14 +158,16 @@ impl Drop for SessionDriver {
     fn drop(&mut self) {
         // The tasks refer to the state that holds them, so this cycle has to be broken or it would leak. They are
         // dropped after the lock has been released.
-        let tasks = std::mem::take(&mut *lock(&self.shared.0.tasks));
+        let tasks = std::mem::take(&mut *lock(&self.shared.state.tasks));
         drop(tasks);
     }
 }
 
 /// The socket, the executor and the waker that hyper sees.
 #[derive(Clone, Default)]
-struct HyperIo(Arc<HyperIoState>);
+struct HyperIo {
+    state: Arc<HyperIoState>,
+}
 
 #[derive(Default)]
 struct HyperIoState {
@@ -175,6 +180,16 @@ struct HyperIoState {
     is_woken: AtomicBool,
 }
 
+impl HyperIoState {
+    /// Polls each background task of hyper once, and drops those that have finished.
+    fn poll_tasks(&self, context: &mut Context<'_>) {
+        // The tasks are polled outside the lock, because one of them may spawn another.
+        let mut tasks = std::mem::take(&mut *lock(&self.tasks));
+        tasks.retain_mut(|task| task.as_mut().poll(context).is_pending());
+        lock(&self.tasks).append(&mut tasks);
+    }
+}
+
 impl Wake for HyperIoState {
     fn wake(self: Arc<Self>) {
         self.is_woken.store(true, Ordering::Relaxed);
@@ -183,8 +198,8 @@ impl Wake for HyperIoState {
 
 impl<F: Future<Output = ()> + Send + 'static> hyper::rt::Executor<F> for HyperIo {
     fn execute(&self, task: F) {
-        lock(&self.0.tasks).push(Box::pin(task));
-        self.0.wake_by_ref();
+        lock(&self.state.tasks).push(Box::pin(task));
+        self.state.wake_by_ref();
     }
 }
 
@@ -195,8 +210,8 @@ impl hyper::rt::Read for HyperIo {
         _: &mut Context<'_>,
         mut buffer: hyper::rt::ReadBufCursor<'_>,
     ) -> Poll<io::Result<()>> {
-        let mut input = lock(&self.0.input);
-        if input.is_empty() && !self.0.has_ended.load(Ordering::Relaxed) {
+        let mut input = lock(&self.state.input);
+        if input.is_empty() && !self.state.has_ended.load(Ordering::Relaxed) {
             return Poll::Pending;
         }
 
@@ -209,7 +224,7 @@ impl hyper::rt::Read for HyperIo {
 
 impl hyper::rt::Write for HyperIo {
     fn poll_write(self: Pin<&mut Self>, _: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
-        Poll::Ready(lock(&self.0.output).write(bytes))
+        Poll::Ready(lock(&self.state.output).write(bytes))
     }
 
     fn poll_flush(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {

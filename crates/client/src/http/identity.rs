@@ -121,23 +121,6 @@ impl ShownIdentity {
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct KnownServers(Arc<Mutex<Knowledge>>);
 
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
-struct Knowledge {
-    given: HashSet<Endpoint>,
-    learnt: HashMap<Endpoint, Identity>,
-    /// The members of the agency, as they were last listed. Empty until it has been reached.
-    pool: Vec<Agent>,
-    /// The id of the cluster, once its tree has been read through a coordinator.
-    cluster_id: Option<String>,
-    /// The given endpoints at which an agent has responded, and those at which a coordinator has. Pool and cluster id
-    /// cannot be compared with each other, so an endpoint that changes from one to the other counts as another agency.
-    agent_endpoints: HashSet<Endpoint>,
-    coordinator_endpoints: HashSet<Endpoint>,
-    /// The credentials of the target, and the trust settings with which they may be sent.
-    #[serde(skip)]
-    credentials: Option<(ClientAuth, TlsOptions)>,
-}
-
 impl KnownServers {
     /// Returns a copy that learns on its own.
     #[must_use]
@@ -320,6 +303,24 @@ impl KnownServers {
             },
         })
     }
+}
+
+/// The state that the clones of a `KnownServers` share.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+struct Knowledge {
+    given: HashSet<Endpoint>,
+    learnt: HashMap<Endpoint, Identity>,
+    /// The members of the agency, as they were last listed. Empty until it has been reached.
+    pool: Vec<Agent>,
+    /// The id of the cluster, once its tree has been read through a coordinator.
+    cluster_id: Option<String>,
+    /// The given endpoints at which an agent has responded, and those at which a coordinator has. Pool and cluster id
+    /// cannot be compared with each other, so an endpoint that changes from one to the other counts as another agency.
+    agent_endpoints: HashSet<Endpoint>,
+    coordinator_endpoints: HashSet<Endpoint>,
+    /// The credentials of the target, and the trust settings with which they may be sent.
+    #[serde(skip)]
+    credentials: Option<(ClientAuth, TlsOptions)>,
 }
 
 impl Knowledge {

@@ -32,6 +32,14 @@ const RESERVED: u8 = 0;
 const SUCCEEDED: u8 = 0;
 const PORT_BYTES: usize = 2;
 
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize, derive_more::Display)]
+enum ProxyProtocol {
+    #[display("http")]
+    Connect,
+    #[display("socks5")]
+    Socks5,
+}
+
 /// A proxy, parsed from `http://[USER:PASSWORD@]HOST:PORT` or `socks5://…`. It is shown without its credentials.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize, derive_more::Display, derive_more::Debug)]
 #[display("{protocol}://{host}:{port}")]
@@ -42,74 +50,6 @@ pub struct Proxy {
     pub(super) port: u16,
     /// User name and password.
     login: Option<(String, String)>,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize, derive_more::Display)]
-enum ProxyProtocol {
-    #[display("http")]
-    Connect,
-    #[display("socks5")]
-    Socks5,
-}
-
-impl Proxy {
-    /// Makes the current host mask the password, which may be older than that host.
-    pub fn register_secret(&self) {
-        if let Some((_, password)) = &self.login {
-            secrets::register(password);
-        }
-    }
-}
-
-/// An invalid URL of a proxy. The message does not quote it, because it may contain a password.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("a proxy is http://HOST:PORT or socks5://HOST:PORT, optionally with a user and a password before the host")]
-pub struct ProxyUrlError;
-
-impl FromStr for Proxy {
-    type Err = ProxyUrlError;
-
-    fn from_str(url: &str) -> Result<Self, ProxyUrlError> {
-        let (scheme, rest) = url.split_once("://").unwrap_or(("http", url));
-        let protocol = match scheme.to_ascii_lowercase().as_str() {
-            "http" => ProxyProtocol::Connect,
-            "socks5" | "socks5h" => ProxyProtocol::Socks5,
-            _ => return Err(ProxyUrlError),
-        };
-        let (host, port) = parse_address(rest.trim_end_matches('/')).ok_or(ProxyUrlError)?;
-
-        let mut login = None;
-        if let Some((credentials, _)) = rest.rsplit_once('@') {
-            let decode = |text| percent_decode_str(text).decode_utf8_lossy().into_owned();
-            let (user, password) = credentials.split_once(':').unwrap_or((credentials, ""));
-            secrets::register(&decode(password));
-            login = Some((decode(user), decode(password)));
-        }
-        Ok(Self {
-            protocol,
-            host,
-            port: port.unwrap_or(DEFAULT_PORT),
-            login,
-        })
-    }
-}
-
-/// Why there is no tunnel. The reasons continue a sentence that begins with the proxy.
-#[derive(Debug, thiserror::Error)]
-pub(super) enum TunnelError {
-    /// Another attempt would fail in the same way.
-    #[error("{0}")]
-    Refused(String),
-    /// The proxy has tried to connect. The server may be down, as during a failover.
-    #[error("cannot reach it ({0})")]
-    ServerUnreachable(String),
-    /// This is how `ssh -D` reports a server that is down.
-    #[error("has closed the connection")]
-    Closed(#[from] io::Error),
-}
-
-fn refused(reason: &str) -> TunnelError {
-    TunnelError::Refused(reason.to_owned())
 }
 
 impl Proxy {
@@ -180,6 +120,65 @@ impl Proxy {
             _ => Err(self.login_error()),
         }
     }
+
+    /// Registers the password as a secret, so that it is masked in the output. Parsing does that too, but the proxy may
+    /// have been parsed before the current script host was created.
+    pub fn register_secret(&self) {
+        if let Some((_, password)) = &self.login {
+            secrets::register(password);
+        }
+    }
+}
+
+/// An invalid URL of a proxy. The message does not quote it, because it may contain a password.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("a proxy is http://HOST:PORT or socks5://HOST:PORT, optionally with a user and a password before the host")]
+pub struct ProxyUrlError;
+
+impl FromStr for Proxy {
+    type Err = ProxyUrlError;
+
+    fn from_str(url: &str) -> Result<Self, ProxyUrlError> {
+        let (scheme, rest) = url.split_once("://").unwrap_or(("http", url));
+        let protocol = match scheme.to_ascii_lowercase().as_str() {
+            "http" => ProxyProtocol::Connect,
+            "socks5" | "socks5h" => ProxyProtocol::Socks5,
+            _ => return Err(ProxyUrlError),
+        };
+        let (host, port) = parse_address(rest.trim_end_matches('/')).ok_or(ProxyUrlError)?;
+
+        let mut login = None;
+        if let Some((credentials, _)) = rest.rsplit_once('@') {
+            let decode = |text| percent_decode_str(text).decode_utf8_lossy().into_owned();
+            let (user, password) = credentials.split_once(':').unwrap_or((credentials, ""));
+            secrets::register(&decode(password));
+            login = Some((decode(user), decode(password)));
+        }
+        Ok(Self {
+            protocol,
+            host,
+            port: port.unwrap_or(DEFAULT_PORT),
+            login,
+        })
+    }
+}
+
+/// Why there is no tunnel. The reasons continue a sentence that begins with the proxy.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum TunnelError {
+    /// Another attempt would fail in the same way.
+    #[error("{0}")]
+    Refused(String),
+    /// The proxy has tried to connect. The server may be down, as during a failover.
+    #[error("cannot reach it ({0})")]
+    ServerUnreachable(String),
+    /// This is how `ssh -D` reports a server that is down.
+    #[error("has closed the connection")]
+    Closed(#[from] io::Error),
+}
+
+fn refused(reason: &str) -> TunnelError {
+    TunnelError::Refused(reason.to_owned())
 }
 
 /// Reads the head of an HTTP response and nothing beyond it. Returns `None` if it is not valid.

@@ -65,16 +65,7 @@ pub struct RecordedBodies {
 }
 
 impl RecordedBodies {
-    /// The body of the request, if it is JSON or VelocyPack.
-    pub fn request(&self) -> Option<Value> {
-        decode(&self.request)
-    }
-
-    /// The body of the response, if there was one in JSON or VelocyPack.
-    pub fn response(&self) -> Option<Value> {
-        decode(&self.response)
-    }
-
+    /// Returns `None` if the response is too large to be kept.
     fn new(request: Vec<u8>, result: &Result<Response>) -> Option<Self> {
         let response: &[u8] = match result {
             Ok(response) => &response.body,
@@ -87,6 +78,16 @@ impl RecordedBodies {
             request,
             response: response.to_vec(),
         })
+    }
+
+    /// The body of the request, if it is JSON or VelocyPack.
+    pub fn request(&self) -> Option<Value> {
+        decode(&self.request)
+    }
+
+    /// The body of the response, if there was one in JSON or VelocyPack.
+    pub fn response(&self) -> Option<Value> {
+        decode(&self.response)
     }
 }
 
@@ -169,8 +170,7 @@ pub(super) fn recorded(
     };
 
     // `send` consumes the request, so all that the record needs is taken from it first.
-    let mut hasher = DefaultHasher::new();
-    (&request.method, target, &request.body).hash(&mut hasher);
+    let fingerprint = fingerprint(&request, target);
     let method = request.method.clone();
     let path = recorded_path(target);
     let is_read = is_read(&request, &path);
@@ -187,13 +187,20 @@ pub(super) fn recorded(
         server: endpoint.url(),
         method,
         path,
-        fingerprint: hasher.finish(),
+        fingerprint,
         duration: control.environment().since(start),
         outcome: RequestOutcome::of(&result),
         is_read,
         bodies: body.and_then(|body| RecordedBodies::new(body, &result)),
     });
     result
+}
+
+/// Hashes a request without its server. `target` is the path and query of its URL.
+fn fingerprint(request: &Request, target: &str) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    (&request.method, target, &request.body).hash(&mut hasher);
+    hasher.finish()
 }
 
 /// Returns whether a request changes nothing. Unlike [`is_read_only_request`], it looks at the body, and is not strict

@@ -36,17 +36,6 @@ pub(super) struct ServerVerifier {
     algorithms: WebPkiSupportedAlgorithms,
 }
 
-/// The authorities of the operating system, or of `SSL_CERT_FILE` and `SSL_CERT_DIR`. A minimal container has none, and
-/// gets Mozilla's list.
-fn machine_authorities() -> Vec<TrustAnchor<'static>> {
-    let mut store = rustls::RootCertStore::empty();
-    store.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-    if store.is_empty() {
-        return webpki_roots::TLS_SERVER_ROOTS.to_vec();
-    }
-    store.roots
-}
-
 impl ServerVerifier {
     pub(super) fn new(options: &TlsOptions, algorithms: WebPkiSupportedAlgorithms) -> Result<Self, HttpError> {
         let trusted = options.ca_file.as_deref().map(read_ca_file).transpose()?;
@@ -122,13 +111,7 @@ impl ServerVerifier {
         // The callback can return only webpki's errors, so ours is kept beside it.
         let rejection = Cell::new(None);
         let check = |path: &VerifiedPath<'_>| {
-            // An expired root and its renewal are equal as anchors, so the chain needs just one of them to be valid.
-            let candidates = roots.iter().zip(anchors).filter(|(_, anchor)| *anchor == path.anchor());
-            let result = candidates
-                .map(|(root, _)| self.check_path(&server, path, Some(root), now))
-                .reduce(Result::or);
-            result
-                .unwrap_or_else(|| self.check_path(&server, path, None, now))
+            self.check_path_with_any_root(&server, path, &roots, anchors, now)
                 .map_err(|error| {
                     rejection.set(Some(error));
                     webpki::Error::UnknownIssuer
@@ -151,6 +134,26 @@ impl ServerVerifier {
                 .map(drop)
         });
         result.map_err(|error| rejection.take().unwrap_or_else(|| server.rejection(error.into())))
+    }
+
+    /// Checks a chain with each of the `roots` from the CA file in which it may end. `anchors` has the anchor of each
+    /// root at the same position.
+    ///
+    /// An expired root and its renewal are equal as anchors, so the chain needs just one of them to be valid.
+    fn check_path_with_any_root(
+        &self,
+        server: &Certificate<'_>,
+        path: &VerifiedPath<'_>,
+        roots: &[&CertificateDer<'_>],
+        anchors: &[TrustAnchor<'_>],
+        now: UnixTime,
+    ) -> Result<(), Rejection> {
+        let candidates = roots.iter().zip(anchors).filter(|(_, anchor)| *anchor == path.anchor());
+        let result = candidates
+            .map(|(root, _)| self.check_path(server, path, Some(root), now))
+            .reduce(Result::or);
+        // Without a candidate, the chain ends in one of the machine's authorities.
+        result.unwrap_or_else(|| self.check_path(server, path, None, now))
     }
 
     /// Checks each issuer of a chain. There is no `root` for one of the machine's authorities.
@@ -266,6 +269,17 @@ impl ServerCertVerifier for ServerVerifier {
         }
         schemes
     }
+}
+
+/// The authorities of the operating system, or of `SSL_CERT_FILE` and `SSL_CERT_DIR`. A minimal container has none, and
+/// gets Mozilla's list.
+fn machine_authorities() -> Vec<TrustAnchor<'static>> {
+    let mut store = rustls::RootCertStore::empty();
+    store.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+    if store.is_empty() {
+        return webpki_roots::TLS_SERVER_ROOTS.to_vec();
+    }
+    store.roots
 }
 
 /// Reads the certificates of a PEM file. The result is never empty, as an empty list means that there is no CA file.
