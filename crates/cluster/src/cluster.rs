@@ -28,32 +28,6 @@ const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
 /// Timeout of a read from the agency whose result is not essential.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Returns whether a name has the form of `DBServer0001` or `Coordinator0001`.
-fn is_short_name(name: &str) -> bool {
-    let name = name.to_ascii_lowercase();
-    let number = name
-        .strip_prefix("dbserver")
-        .or_else(|| name.strip_prefix("coordinator"));
-    number.is_some_and(|number| number.len() >= 4 && number.bytes().all(|byte| byte.is_ascii_digit()))
-}
-
-/// Returns whether `name` is the name, id, URL or endpoint of a server.
-fn is_listed_name(server: &Server, name: &str) -> bool {
-    server.name.eq_ignore_ascii_case(name)
-        || server.id.as_deref() == Some(name)
-        || Endpoint::parse(name).is_ok_and(|endpoint| endpoint.url() == server.url)
-}
-
-/// Returns whether a server runs on this host or Kubernetes pod. Without an id, only its host can match.
-fn runs_on(server: &Server, host_or_pod: &str) -> bool {
-    is_host_or_pod(host_or_pod, server.id.as_deref().unwrap_or_default(), &server.endpoint)
-}
-
-/// Looks a server up in the value of [`paths::SHORT_IDS`].
-fn short_name<'a>(names: &'a Value, server: &Server) -> Option<&'a str> {
-    names[server.id.as_deref()?]["ShortName"].as_str()
-}
-
 /// A cluster that is simulated, runs in this process or in child processes, or was started elsewhere. Clones refer to
 /// the same cluster, and servers that it has started stop when the last clone is dropped.
 ///
@@ -357,18 +331,7 @@ impl Cluster {
             return Ok(servers.swap_remove(index));
         }
 
-        let (mut on_host, others): (Vec<_>, Vec<_>) = servers.into_iter().partition(|server| runs_on(server, name));
-        match on_host.len() {
-            0 => Err(ClusterError::UnknownServer {
-                name: name.to_owned(),
-                known: others.into_iter().map(|server| server.name).collect(),
-            }),
-            1 => Ok(on_host.remove(0)),
-            _ => Err(ClusterError::AmbiguousServer {
-                name: name.to_owned(),
-                servers: on_host.into_iter().map(|server| server.name).collect(),
-            }),
-        }
+        only_server_on(name, servers)
     }
 
     /// Returns whether `name` is one of the names by which [`Self::find`] finds a server.
@@ -534,17 +497,21 @@ impl Cluster {
             return Err(ClusterError::InvalidArgument(message));
         }
 
-        // The backend knows servers only by their own names.
+        self.resolve_names(&mut fault)?;
+        self.backend.inject(&fault, &self.control)
+    }
+
+    /// Replaces each name in a fault by the one that the backend knows. Fails if two refer to the same server.
+    fn resolve_names(&self, fault: &mut Fault) -> Result<()> {
         let mut named = Vec::new();
-        for server in crate::servers_in(&mut fault) {
+        for server in crate::servers_in(fault) {
             *server = self.find(server)?.name;
             if named.contains(server) {
                 return Err(ClusterError::InvalidArgument(format!("'{server}' is named twice")));
             }
             named.push(server.clone());
         }
-
-        self.backend.inject(&fault, &self.control)
+        Ok(())
     }
 
     /// Separates groups of servers from each other and from the rest; short for [`Fault::Partition`].
@@ -703,4 +670,46 @@ impl Cluster {
     pub fn shutdown(&self) -> Result<()> {
         self.shutdown_within(SHUTDOWN_TIMEOUT)
     }
+}
+
+/// Returns whether a name has the form of `DBServer0001` or `Coordinator0001`.
+fn is_short_name(name: &str) -> bool {
+    let name = name.to_ascii_lowercase();
+    let number = name
+        .strip_prefix("dbserver")
+        .or_else(|| name.strip_prefix("coordinator"));
+    number.is_some_and(|number| number.len() >= 4 && number.bytes().all(|byte| byte.is_ascii_digit()))
+}
+
+/// Returns whether `name` is the name, id, URL or endpoint of a server.
+fn is_listed_name(server: &Server, name: &str) -> bool {
+    server.name.eq_ignore_ascii_case(name)
+        || server.id.as_deref() == Some(name)
+        || Endpoint::parse(name).is_ok_and(|endpoint| endpoint.url() == server.url)
+}
+
+/// Returns the server on the host or pod `name`. Fails unless there is exactly one.
+fn only_server_on(name: &str, servers: Vec<Server>) -> Result<Server> {
+    let (mut on_host, others): (Vec<_>, Vec<_>) = servers.into_iter().partition(|server| runs_on(server, name));
+    match on_host.len() {
+        0 => Err(ClusterError::UnknownServer {
+            name: name.to_owned(),
+            known: others.into_iter().map(|server| server.name).collect(),
+        }),
+        1 => Ok(on_host.remove(0)),
+        _ => Err(ClusterError::AmbiguousServer {
+            name: name.to_owned(),
+            servers: on_host.into_iter().map(|server| server.name).collect(),
+        }),
+    }
+}
+
+/// Returns whether a server runs on this host or Kubernetes pod. Without an id, only its host can match.
+fn runs_on(server: &Server, host_or_pod: &str) -> bool {
+    is_host_or_pod(host_or_pod, server.id.as_deref().unwrap_or_default(), &server.endpoint)
+}
+
+/// Looks a server up in the value of [`paths::SHORT_IDS`].
+fn short_name<'a>(names: &'a Value, server: &Server) -> Option<&'a str> {
+    names[server.id.as_deref()?]["ShortName"].as_str()
 }

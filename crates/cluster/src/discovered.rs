@@ -101,10 +101,12 @@ impl DiscoveredCluster {
         // Agents also reject the credentials of a user. The tree can still be read through the coordinator then.
         let urls = agent_urls(&servers);
         let endpoints = urls.iter().filter_map(|url| Endpoint::parse(url).ok()).collect();
-        let agents = client.with_agents(endpoints).ok();
-        let usable = agents.filter(|agents| agents.probe(AGENT_PROBE_TIMEOUT).config(None).is_ok());
+        let agency = match client.with_agents(endpoints) {
+            Ok(agents) if agents.probe(AGENT_PROBE_TIMEOUT).config(None).is_ok() => agents,
+            _ => client,
+        };
         Ok(Self {
-            agency: usable.unwrap_or(client),
+            agency,
             listed: Some(servers),
             seen: Mutex::default(),
         })

@@ -88,38 +88,12 @@ impl Default for EmulatorSettings {
     }
 }
 
-pub(crate) struct InProcess {
-    options: LaunchOptions,
-    settings: EmulatorSettings,
-    simulation: Option<Arc<Simulation>>,
-    phase: Mutex<ClusterPhase>,
-    /// True until the members that [`LaunchOptions::defer_members`] holds back are ready.
-    has_deferred_members: Mutex<bool>,
-    host_logs: HostLogs,
-    /// In the order in which they were noticed.
-    crashes: Mutex<Vec<Crash>>,
-    /// The records of unsupported features, by role and number. They outlive the servers.
-    unsupported: Mutex<BTreeMap<(Role, usize), UnsupportedRecorder>>,
-}
-
 /// The servers are started on first use, and only once.
 enum ClusterPhase {
     New,
     Running(Arc<Running>),
     /// With the last status of the servers.
     Ended(Vec<Server>),
-}
-
-/// The servers; they end when this is dropped.
-struct Running {
-    driver: EnvironmentDriver,
-    /// By role and number.
-    slots: Mutex<BTreeMap<(Role, usize), Slot>>,
-    /// A `RunControl` without a deadline, which provides the environment for requests.
-    unlimited: RunControl,
-    /// Ensures that the supervision is started only once.
-    supervision: Once,
-    ready_poll_interval: Duration,
 }
 
 /// A server, and the data that is kept across its restarts.
@@ -179,6 +153,18 @@ impl Slot {
             ..known
         }
     }
+}
+
+/// The servers; they end when this is dropped.
+struct Running {
+    driver: EnvironmentDriver,
+    /// The servers by role and number, such as `(Role::Agent, 1)` for `agent1`.
+    slots: Mutex<BTreeMap<(Role, usize), Slot>>,
+    /// A `RunControl` without a deadline, which provides the environment for requests.
+    unlimited: RunControl,
+    /// Ensures that the supervision is started only once.
+    supervision: Once,
+    ready_poll_interval: Duration,
 }
 
 impl Running {
@@ -263,6 +249,38 @@ impl Running {
         Ok(())
     }
 
+    /// Records the signal with which an action ends a server, if it has one.
+    fn record_signal(&self, key: (Role, usize), action: &Action) {
+        // No real signal is sent. It is only recorded, so that the exit status looks like that of a process.
+        let signal = match action {
+            Action::Kill(signal) => *signal,
+            Action::PowerOff => SIGKILL,
+            _ => return,
+        };
+
+        if let Some(slot) = lock(&self.slots).get_mut(&key) {
+            slot.signal = Some(signal);
+        }
+    }
+
+    /// Applies an action to the server `name`. If the wait for a graceful stop is cut short, the server is killed.
+    fn apply_until_deadline(
+        &self,
+        name: &str,
+        server: InProcessServer,
+        action: &Action,
+        control: &RunControl,
+    ) -> Result<()> {
+        let acted = self.run_until_deadline(apply_action(server, action.clone()), control);
+        if acted.is_err() && matches!(action, Action::Stop | Action::Restart(_)) {
+            // Otherwise a cleanup would find the server running, although it is about to end.
+            let server = self.server(name)?;
+            self.driver.run(async move { server.kill().await }, &self.unlimited)?;
+        }
+        acted?;
+        Ok(())
+    }
+
     /// Waits until `problem` returns `None`.
     fn wait_ready(&self, control: &RunControl, problem: impl Fn(&AgencyClient) -> Option<String>) -> Result<()> {
         let urls = agent_urls(&self.servers());
@@ -303,6 +321,21 @@ impl Drop for Running {
         // A destructor has no caller to report to.
         let _ = self.driver.run(end_all, &self.unlimited);
     }
+}
+
+/// The backend for emulated servers inside this process.
+pub(crate) struct InProcess {
+    options: LaunchOptions,
+    settings: EmulatorSettings,
+    simulation: Option<Arc<Simulation>>,
+    phase: Mutex<ClusterPhase>,
+    /// True until the members that [`LaunchOptions::defer_members`] holds back are ready.
+    has_deferred_members: Mutex<bool>,
+    host_logs: HostLogs,
+    /// The crashes so far, in the order in which they were noticed.
+    crashes: Mutex<Vec<Crash>>,
+    /// The records of unsupported features, by role and number. They outlive the servers.
+    unsupported: Mutex<BTreeMap<(Role, usize), UnsupportedRecorder>>,
 }
 
 impl InProcess {
@@ -438,24 +471,29 @@ impl InProcess {
         ordered_pool.rotate_left(first);
         for index in (0..count).rev().map(|position| (position + first) % count) {
             let (id, endpoint) = &pool[index];
-            let mut config = AgentConfig {
-                min_ping: MIN_PING,
-                max_ping: MAX_PING,
-                wait_for_sync: self.options.wait_for_sync,
-                storage: Storage::Emulated(EmulatedDisk::default()),
-                supervision: self.options.supervision_config(),
-                host_logs: self.host_logs.clone(),
-                names: names.clone(),
-                unsupported: self.unsupported_recorder((Role::Agent, index + 1)),
-                ..AgentConfig::new(id, endpoint, ordered_pool.clone())
-            };
-
-            (self.settings.configure_agent)(&mut config);
-            let config = ServerConfig::Agent(config.into());
+            let config = self.agent_config(index + 1, &names, AgentConfig::new(id, endpoint, ordered_pool.clone()));
             running.start((Role::Agent, index + 1), addresses[index].clone(), config, control)?;
         }
 
         self.initialize_agency(running, control)
+    }
+
+    /// Applies this cluster's settings to the configuration of an agent. `names` has the name for each agent's id.
+    fn agent_config(&self, number: usize, names: &BTreeMap<String, String>, defaults: AgentConfig) -> ServerConfig {
+        let mut config = AgentConfig {
+            min_ping: MIN_PING,
+            max_ping: MAX_PING,
+            wait_for_sync: self.options.wait_for_sync,
+            storage: Storage::Emulated(EmulatedDisk::default()),
+            supervision: self.options.supervision_config(),
+            host_logs: self.host_logs.clone(),
+            names: names.clone(),
+            unsupported: self.unsupported_recorder((Role::Agent, number)),
+            ..defaults
+        };
+
+        (self.settings.configure_agent)(&mut config);
+        ServerConfig::Agent(config.into())
     }
 
     /// Waits for the first election, and writes the initial tree unless the agency is to be empty.
@@ -607,28 +645,8 @@ impl Backend for InProcess {
             ));
         }
 
-        // No real signal is sent. It is only recorded, so that the exit status looks like that of a process.
-        let signal = match action {
-            Action::Kill(signal) => Some(*signal),
-            Action::PowerOff => Some(SIGKILL),
-            _ => None,
-        };
-
-        if signal.is_some()
-            && let Some(slot) = lock(&running.slots).get_mut(&key)
-        {
-            slot.signal = signal;
-        }
-
-        let acted = running.run_until_deadline(apply_action(server, action.clone()), control);
-        if acted.is_err() && matches!(action, Action::Stop | Action::Restart(_)) {
-            // Otherwise a cleanup would find the server running, although it is about to end.
-            let server = running.server(name)?;
-            running
-                .driver
-                .run(async move { server.kill().await }, &running.unlimited)?;
-        }
-        acted?;
+        running.record_signal(key, action);
+        running.apply_until_deadline(name, server, action, control)?;
 
         if matches!(action, Action::Restart(_)) {
             self.record_crashes();

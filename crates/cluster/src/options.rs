@@ -19,6 +19,18 @@ use crate::processes::import::has_files;
 use crate::processes::{ClusterOptions, ProcessClusterError, file_error, replace_options};
 use crate::{BackendKind, Role, program_from_environment};
 
+/// The file in the root directory to which the option `jwt_secret` is written.
+pub(crate) const SECRET_FILE: &str = "jwt-secret";
+
+/// The keys of the option `arguments`.
+const ROLES: [&str; 4] = ["agent", "dbserver", "coordinator", "single"];
+const MAX_AGENTS: usize = 99;
+const MAX_MEMBERS_PER_ROLE: usize = 100;
+/// An unknown option that is at most this many edits away from a known one counts as a typo.
+const MAX_TYPO_DISTANCE: usize = 3;
+/// Maximum length of the option `name` in the name of a directory.
+const MAX_FOLDER_NAME_CHARS: usize = 64;
+
 /// Reaction of a script to a crashed server.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -52,18 +64,6 @@ impl FromStr for ServerOption {
         }
     }
 }
-
-/// The file in the root directory to which the option `jwt_secret` is written.
-pub(crate) const SECRET_FILE: &str = "jwt-secret";
-
-/// The keys of the option `arguments`.
-const ROLES: [&str; 4] = ["agent", "dbserver", "coordinator", "single"];
-const MAX_AGENTS: usize = 99;
-const MAX_MEMBERS_PER_ROLE: usize = 100;
-/// An unknown option that is at most this many edits away from a known one counts as a typo.
-const MAX_TYPO_DISTANCE: usize = 3;
-/// Maximum length of the option `name` in the name of a directory.
-const MAX_FOLDER_NAME_CHARS: usize = 64;
 
 /// Describes a cluster to start. The fields are the options of `cluster::launch` in scripts.
 #[derive(derive_more::Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -169,35 +169,6 @@ impl Default for LaunchOptions {
     }
 }
 
-/// Errors in the options.
-#[derive(Debug, thiserror::Error)]
-#[allow(missing_docs, reason = "the messages name the fields")]
-pub enum LaunchError {
-    /// The number of agents is even or too large.
-    #[error("the number of agents must be odd and at most {MAX_AGENTS}, not {agents}")]
-    AgencySize { agents: usize },
-    /// An option is unknown or has an invalid value.
-    #[error("{0}")]
-    Invalid(String),
-    /// Wrong type of a value.
-    #[error("invalid cluster options")]
-    Malformed(#[from] serde_json::Error),
-    /// The option is not available for servers inside this process.
-    #[error("servers inside this process do not support '{option}'")]
-    Unsupported { option: &'static str },
-}
-
-impl LaunchError {
-    /// Error kind, such as `usage.options`.
-    pub fn kind(&self) -> &'static str {
-        match self {
-            Self::AgencySize { .. } => "usage.agency_size",
-            Self::Invalid(_) | Self::Malformed(_) => "usage.options",
-            Self::Unsupported { .. } => "cluster.unsupported",
-        }
-    }
-}
-
 impl LaunchOptions {
     /// The default options with these numbers of servers; supervised only if there are DB-servers or coordinators.
     pub fn new(backend: BackendKind, agents: usize, dbservers: usize, coordinators: usize) -> Self {
@@ -294,17 +265,7 @@ impl LaunchOptions {
         check_member_count("dbservers", self.dbservers)?;
         check_member_count("coordinators", self.coordinators)?;
 
-        check_seconds("supervision_grace_period", self.supervision_grace_period)?;
-        check_seconds("supervision_ok_threshold", self.supervision_ok_threshold)?;
-        check_seconds("supervision_frequency", self.supervision_frequency)?;
-
-        let supervision = self.supervision_config();
-        if supervision.ok_threshold >= supervision.grace_period {
-            return Err(invalid_option(
-                "supervision_ok_threshold",
-                "must be less than supervision_grace_period",
-            ));
-        }
+        self.check_supervision_times()?;
 
         if let Some((from, to)) = self.ports {
             let needed = self.agents + self.dbservers + self.coordinators;
@@ -319,6 +280,26 @@ impl LaunchOptions {
             return Err(invalid_option("arguments", &problem));
         }
 
+        self.check_compatibility()
+    }
+
+    fn check_supervision_times(&self) -> Result<(), LaunchError> {
+        check_seconds("supervision_grace_period", self.supervision_grace_period)?;
+        check_seconds("supervision_ok_threshold", self.supervision_ok_threshold)?;
+        check_seconds("supervision_frequency", self.supervision_frequency)?;
+
+        let supervision = self.supervision_config();
+        if supervision.ok_threshold >= supervision.grace_period {
+            return Err(invalid_option(
+                "supervision_ok_threshold",
+                "must be less than supervision_grace_period",
+            ));
+        }
+        Ok(())
+    }
+
+    /// Checks that the options can be used with each other and with the backend.
+    fn check_compatibility(&self) -> Result<(), LaunchError> {
         if self.jwt_secret.is_some() && self.jwt_secret_file.is_some() {
             return Err(invalid_option("jwt_secret", "cannot be combined with jwt_secret_file"));
         }
@@ -440,6 +421,35 @@ impl LaunchOptions {
             None => std::env::current_exe()?,
         };
         Ok(vec![program.into(), "arangod".into()])
+    }
+}
+
+/// Errors in the options.
+#[derive(Debug, thiserror::Error)]
+#[allow(missing_docs, reason = "the messages name the fields")]
+pub enum LaunchError {
+    /// The number of agents is even or too large.
+    #[error("the number of agents must be odd and at most {MAX_AGENTS}, not {agents}")]
+    AgencySize { agents: usize },
+    /// An option is unknown or has an invalid value.
+    #[error("{0}")]
+    Invalid(String),
+    /// Wrong type of a value.
+    #[error("invalid cluster options")]
+    Malformed(#[from] serde_json::Error),
+    /// The option is not available for servers inside this process.
+    #[error("servers inside this process do not support '{option}'")]
+    Unsupported { option: &'static str },
+}
+
+impl LaunchError {
+    /// Error kind, such as `usage.options`.
+    pub fn kind(&self) -> &'static str {
+        match self {
+            Self::AgencySize { .. } => "usage.agency_size",
+            Self::Invalid(_) | Self::Malformed(_) => "usage.options",
+            Self::Unsupported { .. } => "cluster.unsupported",
+        }
     }
 }
 

@@ -179,9 +179,9 @@ impl Server {
 
     /// Its name, followed by its short name if their numbers differ, as in `dbserver1/DBServer0003`.
     pub fn label(&self, short_name: Option<&str>) -> String {
-        match short_name.filter(|short_name| number_in(short_name) != number_in(&self.name)) {
-            Some(short_name) => format!("{}/{short_name}", self.name),
-            None => self.name.clone(),
+        match short_name {
+            Some(short) if number_in(short) != number_in(&self.name) => format!("{}/{short}", self.name),
+            _ => self.name.clone(),
         }
     }
 

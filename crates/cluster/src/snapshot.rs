@@ -31,12 +31,6 @@ const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// The backend for the servers of a snapshot.
-struct SnapshotCluster {
-    snapshot: ClusterSnapshot,
-    access: ServerAccess,
-}
-
 /// Result of `snapshot()` in scripts. Its files have not been read yet, so a caller can check them first.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -50,6 +44,72 @@ pub struct ClusterSnapshot {
     /// The certificate of the authority, if the servers use TLS.
     pub ca_file: Option<PathBuf>,
     arangods: Vec<InstanceSnapshot>,
+}
+
+impl ClusterSnapshot {
+    /// Reads a result of `snapshot()` in scripts, or of `instanceManager.getStructure()`.
+    ///
+    /// # Errors
+    /// The snapshot is invalid.
+    pub fn parse(snapshot: &Map<String, Value>) -> Result<Self> {
+        let mut description = Value::from(snapshot.clone());
+        let is_from_framework = !snapshot.contains_key("instanceCount");
+        if is_from_framework {
+            description = from_framework(&description);
+        }
+        serde_json::from_value(description).map_err(ClusterError::Description)
+    }
+
+    /// Returns whether a server has a process id.
+    pub fn has_processes(&self) -> bool {
+        self.arangods.iter().any(|instance| instance.process().is_some())
+    }
+
+    /// The base URLs of the servers.
+    pub fn urls(&self) -> Vec<String> {
+        self.arangods
+            .iter()
+            .map(|instance| instance.status.url.clone())
+            .collect()
+    }
+
+    /// The files and directories that the cluster may read.
+    pub fn paths_mut(&mut self) -> impl Iterator<Item = &mut PathBuf> {
+        let files = self
+            .arangods
+            .iter_mut()
+            .flat_map(|instance| [&mut instance.status.log_file, &mut instance.jwt_secret_file]);
+        files.chain([&mut self.root_dir, &mut self.ca_file]).flatten()
+    }
+
+    /// Returns the credentials and trust settings that are named here.
+    ///
+    /// # Errors
+    /// The secret is invalid.
+    pub fn access(&self) -> Result<ServerAccess> {
+        let secret = self.arangods.iter().find_map(|instance| instance.jwt.as_deref());
+        let file = self
+            .arangods
+            .iter()
+            .find_map(|instance| instance.jwt_secret_file.as_deref());
+
+        let secret = match secret {
+            // The secret is redacted in snapshots without `with_secrets`.
+            Some(secret) if secret != agencysh_logging::secrets::DATA_MASK => Some(JwtSecret::new(secret.as_bytes())?),
+            _ => file.map(JwtSecret::from_file).transpose()?,
+        };
+        Ok(ServerAccess::new(secret, self.ca_file.clone()))
+    }
+
+    /// Creates the cluster, without any request to its servers.
+    pub fn attach(self, access: ServerAccess, control: RunControl) -> Cluster {
+        let number = self.instance_count;
+        let backend = Arc::new(SnapshotCluster { snapshot: self, access });
+        match number {
+            Some(number) => Cluster::numbered(backend, control, number),
+            None => Cluster::new(backend, control),
+        }
+    }
 }
 
 #[derive(Deserialize)]
@@ -157,70 +217,10 @@ fn server_from_framework(server: &Value, name: &str) -> Value {
     converted
 }
 
-impl ClusterSnapshot {
-    /// Reads a result of `snapshot()` in scripts, or of `instanceManager.getStructure()`.
-    ///
-    /// # Errors
-    /// The snapshot is invalid.
-    pub fn parse(snapshot: &Map<String, Value>) -> Result<Self> {
-        let mut description = Value::from(snapshot.clone());
-        let is_from_framework = !snapshot.contains_key("instanceCount");
-        if is_from_framework {
-            description = from_framework(&description);
-        }
-        serde_json::from_value(description).map_err(ClusterError::Description)
-    }
-
-    /// Returns whether a server has a process id.
-    pub fn has_processes(&self) -> bool {
-        self.arangods.iter().any(|instance| instance.process().is_some())
-    }
-
-    /// The base URLs of the servers.
-    pub fn urls(&self) -> Vec<String> {
-        self.arangods
-            .iter()
-            .map(|instance| instance.status.url.clone())
-            .collect()
-    }
-
-    /// The files and directories that the cluster may read.
-    pub fn paths_mut(&mut self) -> impl Iterator<Item = &mut PathBuf> {
-        let files = self
-            .arangods
-            .iter_mut()
-            .flat_map(|instance| [&mut instance.status.log_file, &mut instance.jwt_secret_file]);
-        files.chain([&mut self.root_dir, &mut self.ca_file]).flatten()
-    }
-
-    /// Returns the credentials and trust settings that are named here.
-    ///
-    /// # Errors
-    /// The secret is invalid.
-    pub fn access(&self) -> Result<ServerAccess> {
-        let secret = self.arangods.iter().find_map(|instance| instance.jwt.as_deref());
-        let file = self
-            .arangods
-            .iter()
-            .find_map(|instance| instance.jwt_secret_file.as_deref());
-
-        let secret = match secret {
-            // The secret is redacted in snapshots without `with_secrets`.
-            Some(secret) if secret != agencysh_logging::secrets::DATA_MASK => Some(JwtSecret::new(secret.as_bytes())?),
-            _ => file.map(JwtSecret::from_file).transpose()?,
-        };
-        Ok(ServerAccess::new(secret, self.ca_file.clone()))
-    }
-
-    /// Creates the cluster, without any request to its servers.
-    pub fn attach(self, access: ServerAccess, control: RunControl) -> Cluster {
-        let number = self.instance_count;
-        let backend = Arc::new(SnapshotCluster { snapshot: self, access });
-        match number {
-            Some(number) => Cluster::numbered(backend, control, number),
-            None => Cluster::new(backend, control),
-        }
-    }
+/// The backend for the servers of a snapshot.
+struct SnapshotCluster {
+    snapshot: ClusterSnapshot,
+    access: ServerAccess,
 }
 
 impl SnapshotCluster {
@@ -261,6 +261,23 @@ impl SnapshotCluster {
             ))
         })
     }
+}
+
+/// Waits until the last thread of a server has ended, for at most `STOP_TIMEOUT`.
+fn wait_for_end(name: &str, process: ForeignProcess, control: &RunControl) -> Result<()> {
+    let begin = Instant::now();
+    while has_live_thread(process) {
+        control.check()?;
+        if begin.elapsed() >= STOP_TIMEOUT {
+            return Err(ClusterError::NotEnded {
+                name: name.to_owned(),
+                seconds: STOP_TIMEOUT.as_secs(),
+            });
+        }
+        std::thread::sleep(POLL_INTERVAL);
+    }
+
+    Ok(())
 }
 
 /// A process is a zombie as soon as its main thread has ended, but its port stays open until the last thread has.
@@ -356,18 +373,9 @@ impl Backend for SnapshotCluster {
         let process = ForeignProcess::find(pid);
         kill(pid, signal).map_err(|error| not_ours(&format!("{instance} cannot get a signal: {error}")))?;
 
-        let begin = Instant::now();
-        while ends_process && process.is_some_and(has_live_thread) {
-            control.check()?;
-            if begin.elapsed() >= STOP_TIMEOUT {
-                return Err(ClusterError::NotEnded {
-                    name: instance.to_owned(),
-                    seconds: STOP_TIMEOUT.as_secs(),
-                });
-            }
-            std::thread::sleep(POLL_INTERVAL);
+        if ends_process && let Some(process) = process {
+            wait_for_end(instance, process, control)?;
         }
-
         Ok(())
     }
 

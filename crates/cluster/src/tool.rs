@@ -19,14 +19,16 @@ use agencysh_client::http::{Endpoint, Request};
 
 use crate::{BackendKind, Cluster, ClusterError, Exit, Result, Server, layout};
 
-/// The client tools, and whether each has the option `--server.jwt-secret-keyfile` (the manual, 3.11 to 4.x).
-const TOOLS: [(&str, bool); 5] = [
-    ("arangobench", false),
-    ("arangodump", true),
-    ("arangoexport", false),
-    ("arangoimport", false),
-    ("arangorestore", true),
+const TOOLS: [&str; 5] = [
+    "arangobench",
+    "arangodump",
+    "arangoexport",
+    "arangoimport",
+    "arangorestore",
 ];
+
+/// The tools that have the option `--server.jwt-secret-keyfile`, according to the manuals of 3.11 to 4.x.
+const TOOLS_WITH_SECRET: [&str; 2] = ["arangodump", "arangorestore"];
 
 /// Directories of the tools, relative to arangod's directory.
 const TOOL_FOLDERS: [&str; 2] = [".", "../bin"];
@@ -54,12 +56,59 @@ pub struct ToolCall {
     pub environment: BTreeMap<OsString, OsString>,
 }
 
+impl ToolCall {
+    fn has_argument(&self, option: &str) -> bool {
+        self.arguments
+            .iter()
+            .any(|argument| argument.split('=').next() == Some(option))
+    }
+
+    /// Returns the options for the endpoint and the credentials. Credentials in the call take precedence. Without any,
+    /// the tool uses `secret_file`, or else logs in as `root` with an empty password.
+    fn connection_options(&self, server: &Server, secret_file: Option<PathBuf>) -> Vec<(&'static str, OsString)> {
+        let mut options = vec![("--server.endpoint", OsString::from(&server.endpoint))];
+        if !self.has_argument("-c") {
+            // This machine's configuration files may have the credentials of another deployment.
+            options.push(("--configuration", "none".into()));
+            // Without its configuration file, a tool logs only to a terminal.
+            options.push(("--log.file", "-".into()));
+        }
+
+        // The tools reject a user together with a secret or token.
+        if self.has_argument("--server.jwt-secret-keyfile") || self.has_argument("--server.jwt-token") {
+            return options;
+        }
+
+        let has_user = self.username.is_some()
+            || self.password.is_some()
+            || self.has_argument("--server.username")
+            || self.has_argument("--server.password");
+        if let Some(file) = secret_file
+            && !has_user
+        {
+            options.push(("--server.jwt-secret-keyfile", file.into()));
+            return options;
+        }
+
+        // Without a password, even an empty one, the tool would prompt for it.
+        let password = match self.password.as_deref() {
+            None | Some("") => String::new(),
+            Some(_) => format!("@{PASSWORD_VARIABLE}@"),
+        };
+        // A single `@` would start the name of a variable.
+        let username = self.username.as_deref().unwrap_or("root").replace('@', "@@");
+        options.push(("--server.username", username.into()));
+        options.push(("--server.password", password.into()));
+        options
+    }
+}
+
 /// Reason why a client tool does not start.
 #[derive(Debug, thiserror::Error)]
 #[allow(missing_docs, reason = "the messages name the fields")]
 pub enum ToolError {
     /// No client tool has this name.
-    #[error("'{tool}' is not a client tool; expected one of {}", TOOLS.map(|(name, _)| name).join(", "))]
+    #[error("'{tool}' is not a client tool; expected one of {}", TOOLS.join(", "))]
     Unknown { tool: String },
     /// The tool is not installed.
     #[error("'{tool}' is neither beside arangod nor on the PATH: install ArangoDB's client tools, or give the path")]
@@ -79,7 +128,7 @@ impl Cluster {
     /// The tool is unknown or not installed, the cluster is simulated, or it has no running coordinator.
     pub fn start_tool(&self, call: &ToolCall) -> Result<ToolProcess, ToolError> {
         let name = Path::new(&call.tool).file_name().unwrap_or_default();
-        let Some((_, accepts_secret)) = TOOLS.into_iter().find(|(known, _)| name == *known) else {
+        let Some(tool) = TOOLS.into_iter().find(|known| name == *known) else {
             return Err(ToolError::Unknown {
                 tool: call.tool.clone(),
             });
@@ -99,7 +148,7 @@ impl Cluster {
             command.env(PASSWORD_VARIABLE, password);
         }
 
-        let secret_file = if accepts_secret {
+        let secret_file = if TOOLS_WITH_SECRET.contains(&tool) {
             self.backend().jwt_secret_file()
         } else {
             None
@@ -170,53 +219,6 @@ impl Cluster {
             }
         }
         layout::find_program(call.tool.as_ref(), search_path)
-    }
-}
-
-impl ToolCall {
-    fn has_argument(&self, option: &str) -> bool {
-        self.arguments
-            .iter()
-            .any(|argument| argument.split('=').next() == Some(option))
-    }
-
-    /// Returns the options for the endpoint and the credentials. Credentials in the call take precedence. Without any,
-    /// the tool uses `secret_file`, or else logs in as `root` with an empty password.
-    fn connection_options(&self, server: &Server, secret_file: Option<PathBuf>) -> Vec<(&'static str, OsString)> {
-        let mut options = vec![("--server.endpoint", OsString::from(&server.endpoint))];
-        if !self.has_argument("-c") {
-            // This machine's configuration files may have the credentials of another deployment.
-            options.push(("--configuration", "none".into()));
-            // Without its configuration file, a tool logs only to a terminal.
-            options.push(("--log.file", "-".into()));
-        }
-
-        // The tools reject a user together with a secret or token.
-        if self.has_argument("--server.jwt-secret-keyfile") || self.has_argument("--server.jwt-token") {
-            return options;
-        }
-
-        let has_user = self.username.is_some()
-            || self.password.is_some()
-            || self.has_argument("--server.username")
-            || self.has_argument("--server.password");
-        if let Some(file) = secret_file
-            && !has_user
-        {
-            options.push(("--server.jwt-secret-keyfile", file.into()));
-            return options;
-        }
-
-        // Without a password, even an empty one, the tool would prompt for it.
-        let password = match self.password.as_deref() {
-            None | Some("") => String::new(),
-            Some(_) => format!("@{PASSWORD_VARIABLE}@"),
-        };
-        // A single `@` would start the name of a variable.
-        let username = self.username.as_deref().unwrap_or("root").replace('@', "@@");
-        options.push(("--server.username", username.into()));
-        options.push(("--server.password", password.into()));
-        options
     }
 }
 

@@ -52,23 +52,6 @@ trait ServerOwner: Send + Sync {
     fn shutdown(&self, control: &RunControl) -> Result<()>;
 }
 
-/// Running servers and how to reach them. The files named here have not been read yet, so a caller can check them
-/// first.
-#[derive(derive_more::Debug, Clone)]
-pub struct Attachment {
-    /// The servers.
-    pub servers: Vec<Server>,
-    /// File with their JWT secret.
-    pub jwt_secret_file: Option<PathBuf>,
-    /// A secret or a token that was given in place of the file.
-    auth: ClientAuth,
-    /// Verification of their certificates.
-    pub tls: TlsOptions,
-    #[debug(skip)]
-    owner: Option<Arc<dyn ServerOwner>>,
-    launch: Option<TopologyLaunch>,
-}
-
 /// Argument of `cluster::adopt`.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -88,6 +71,32 @@ struct ClusterDescription {
     client_key: Option<PathBuf>,
     #[serde(default)]
     insecure: bool,
+}
+
+impl ClusterDescription {
+    /// Checks that this describes either a cluster with agents, or a single server on its own.
+    fn check_roles(&self) -> Result<()> {
+        let invalid = |message: &str| Err(ClusterError::InvalidArgument(message.to_owned()));
+        if self.single.is_none() && self.agents.is_empty() {
+            return invalid("a cluster has at least one agent: give `agents`, or `single` for a single server");
+        }
+        if self.single.is_some() && self.agents.len() + self.dbservers.len() + self.coordinators.len() > 0 {
+            return invalid("a single server belongs to no cluster: give `single` without any other servers");
+        }
+        Ok(())
+    }
+
+    /// Returns the secret or token that the description itself contains. A secret file is not read here.
+    fn inline_auth(&self) -> Result<ClientAuth> {
+        match (&self.jwt_secret_file, &self.jwt_secret, &self.jwt_token) {
+            (_, None, None) => Ok(ClientAuth::None),
+            (None, Some(secret), None) => Ok(ClientAuth::secret(JwtSecret::new(secret.as_bytes())?)),
+            (None, None, Some(token)) => Ok(ClientAuth::token(token.clone())),
+            _ => Err(ClusterError::InvalidArgument(
+                "give only one of `jwt_secret_file`, `jwt_secret` and `jwt_token`".to_owned(),
+            )),
+        }
+    }
 }
 
 /// A server in a description: either just its endpoint, or an object with further details.
@@ -139,6 +148,23 @@ fn add_servers(servers: &mut Vec<Server>, role: Role, descriptions: Vec<ServerDe
     Ok(())
 }
 
+/// Running servers and how to reach them. The files named here have not been read yet, so a caller can check them
+/// first.
+#[derive(derive_more::Debug, Clone)]
+pub struct Attachment {
+    /// The servers.
+    pub servers: Vec<Server>,
+    /// File with their JWT secret.
+    pub jwt_secret_file: Option<PathBuf>,
+    /// A secret or a token that was given in place of the file.
+    auth: ClientAuth,
+    /// Verification of their certificates.
+    pub tls: TlsOptions,
+    #[debug(skip)]
+    owner: Option<Arc<dyn ServerOwner>>,
+    launch: Option<TopologyLaunch>,
+}
+
 impl Attachment {
     /// Reads an object with `single`, or with `agents` and optionally `dbservers` and `coordinators`. It may also have
     /// one of `jwt_secret_file`, `jwt_secret` and `jwt_token`, and `ca_file`, `client_cert`, `client_key`, `insecure`.
@@ -146,51 +172,27 @@ impl Attachment {
     /// # Errors
     /// It has another shape, or the secret is invalid.
     pub fn from_description(description: &Map<String, Value>) -> Result<Self> {
-        let ClusterDescription {
-            single,
-            jwt_secret,
-            jwt_token,
-            agents,
-            dbservers,
-            coordinators,
-            jwt_secret_file,
-            ca_file,
-            client_cert,
-            client_key,
-            insecure,
-        } = serde_json::from_value(description.clone().into()).map_err(ClusterError::Description)?;
-
-        let invalid = |message: &str| Err(ClusterError::InvalidArgument(message.to_owned()));
-        if single.is_none() && agents.is_empty() {
-            return invalid("a cluster has at least one agent: give `agents`, or `single` for a single server");
-        }
-        if single.is_some() && agents.len() + dbservers.len() + coordinators.len() > 0 {
-            return invalid("a single server belongs to no cluster: give `single` without any other servers");
-        }
-
-        let auth = match (&jwt_secret_file, jwt_secret, jwt_token) {
-            (_, None, None) => ClientAuth::None,
-            (None, Some(secret), None) => ClientAuth::secret(JwtSecret::new(secret.as_bytes())?),
-            (None, None, Some(token)) => ClientAuth::token(token),
-            _ => return invalid("give only one of `jwt_secret_file`, `jwt_secret` and `jwt_token`"),
-        };
+        let description: ClusterDescription =
+            serde_json::from_value(description.clone().into()).map_err(ClusterError::Description)?;
+        description.check_roles()?;
+        let auth = description.inline_auth()?;
 
         let mut servers: Vec<Server> = Vec::new();
-        if let Some(single) = single {
+        if let Some(single) = description.single {
             servers.push(single.into_server(Role::Single, 1)?);
         }
-        add_servers(&mut servers, Role::Agent, agents)?;
-        add_servers(&mut servers, Role::DbServer, dbservers)?;
-        add_servers(&mut servers, Role::Coordinator, coordinators)?;
+        add_servers(&mut servers, Role::Agent, description.agents)?;
+        add_servers(&mut servers, Role::DbServer, description.dbservers)?;
+        add_servers(&mut servers, Role::Coordinator, description.coordinators)?;
 
         Ok(Self {
             servers,
-            jwt_secret_file,
+            jwt_secret_file: description.jwt_secret_file,
             tls: TlsOptions {
-                insecure,
-                ca_file,
-                client_cert,
-                client_key,
+                insecure: description.insecure,
+                ca_file: description.ca_file,
+                client_cert: description.client_cert,
+                client_key: description.client_key,
                 verify_depth: None,
             },
             auth,

@@ -134,7 +134,11 @@ fn newest_match(pattern: &str, root: &Path, pids: Pids) -> Option<PathBuf> {
     }
 
     let files = paths.into_iter().filter_map(|path| {
-        let file = path.metadata().ok().filter(|file| file.is_file() && file.len() > 0)?;
+        let file = path.metadata().ok()?;
+        let has_content = file.is_file() && file.len() > 0;
+        if !has_content {
+            return None;
+        }
         Some((file.modified().ok()?, path))
     });
     files.max().map(|(_, path)| path)

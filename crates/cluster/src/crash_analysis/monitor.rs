@@ -53,6 +53,21 @@ pub struct ServerIncident {
     pub details: Vec<(&'static str, String)>,
 }
 
+/// Identifies a crash. It includes the pid, because a restarted server can crash again.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct CrashId {
+    cluster: i64,
+    server: String,
+    pid: i64,
+}
+
+/// A running server that may be hung.
+struct HangSuspect {
+    name: String,
+    pid: u32,
+    responds: bool,
+}
+
 /// Reports each crash and each sanitizer error once, and analyses servers that hang.
 ///
 /// Debuggers get three minutes for each call, and end when `interrupted` returns true. Their whole output goes to
@@ -77,21 +92,6 @@ pub struct IncidentMonitor {
     crashes: BTreeSet<CrashId>,
     /// The report readers, by cluster number and server name.
     readers: BTreeMap<(i64, String), ReportReader>,
-}
-
-/// Identifies a crash. It includes the pid, because a restarted server can crash again.
-#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct CrashId {
-    cluster: i64,
-    server: String,
-    pid: i64,
-}
-
-/// A running server that may be hung.
-struct HangSuspect {
-    name: String,
-    pid: u32,
-    responds: bool,
 }
 
 impl IncidentMonitor {
@@ -154,24 +154,7 @@ impl IncidentMonitor {
         let limit = AnalysisDeadline::new(ANALYSIS_TIMEOUT, interrupted);
         let mut suspects = Vec::new();
         for cluster in clusters {
-            let backend = cluster.backend();
-            let wants_all =
-                backend.kind() == BackendKind::Processes && backend.capabilities().real_servers == Some(true);
-
-            for server in settled_processes(cluster, limit) {
-                let Some(pid) = server.process_id() else { continue };
-                if server.state != State::Running || is_suspended(pid) || interrupted() {
-                    continue;
-                }
-                let responds = responds(cluster, &server);
-                if wants_all || !responds {
-                    suspects.push(HangSuspect {
-                        name: server.name,
-                        pid,
-                        responds,
-                    });
-                }
-            }
+            suspects.extend(hang_suspects(cluster, limit, interrupted));
         }
 
         // Servers that do not respond come first, in case the time runs out.
@@ -319,6 +302,30 @@ impl IncidentMonitor {
     fn output_path(&self, server: &str, pid: i64, content: &str) -> PathBuf {
         self.output.join(format!("{server}_{pid}_{content}.txt"))
     }
+}
+
+/// Probes the running servers of a cluster, and returns those to which a debugger should be attached.
+fn hang_suspects(cluster: &Cluster, limit: AnalysisDeadline<'_>, interrupted: &dyn Fn() -> bool) -> Vec<HangSuspect> {
+    let backend = cluster.backend();
+    let has_started_real_servers =
+        backend.kind() == BackendKind::Processes && backend.capabilities().real_servers == Some(true);
+
+    let mut suspects = Vec::new();
+    for server in settled_processes(cluster, limit) {
+        let Some(pid) = server.process_id() else { continue };
+        if server.state != State::Running || is_suspended(pid) || interrupted() {
+            continue;
+        }
+        let responds = responds(cluster, &server);
+        if has_started_real_servers || !responds {
+            suspects.push(HangSuspect {
+                name: server.name,
+                pid,
+                responds,
+            });
+        }
+    }
+    suspects
 }
 
 fn no_stacks(error: &AnalysisError) -> Vec<(&'static str, String)> {

@@ -76,7 +76,7 @@ const RUNTIME_FUNCTIONS: [&str; 16] = [
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct StackFrame {
-    /// `??` without symbols.
+    /// The name of the function, or `??` if the debugger has no symbols for it.
     pub(super) function: String,
     /// File and line, or the library; without directories.
     pub(super) location: Option<String>,
@@ -110,14 +110,14 @@ impl fmt::Display for StackFrame {
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Thread {
-    /// Its number in the debugger.
+    /// The number by which the debugger refers to the thread.
     pub(super) number: i64,
-    /// Its id in the system; for the main thread on Linux, the pid.
+    /// The id that the operating system has given the thread. On Linux, the main thread has the id of the process.
     pub(super) id: Option<i64>,
     pub(super) name: Option<String>,
-    /// Selected by the debugger; in a core file, the thread that got the signal.
+    /// Whether the debugger has selected this thread. In a core file, that is the thread that got the signal.
     pub(super) is_current: bool,
-    /// The innermost first.
+    /// The call stack, beginning with the innermost frame.
     pub(super) frames: Vec<StackFrame>,
 }
 
@@ -171,7 +171,7 @@ fn busy_lines(mut busy: Vec<&Thread>) -> Vec<String> {
     let groups = group_by(busy, |thread| thread.frames.clone());
 
     let mut lines = Vec::new();
-    for (frames, threads) in groups.iter().take(MAX_STACKS) {
+    for ThreadGroup { key: frames, threads } in groups.iter().take(MAX_STACKS) {
         // Of the innermost runtime frames, only the one that the server called is of interest. A stack without any
         // of the server's own frames is shown from the top.
         let first_own = frames.iter().position(|frame| !frame.is_runtime());
@@ -187,32 +187,42 @@ fn busy_lines(mut busy: Vec<&Thread>) -> Vec<String> {
 fn idle_lines(idle: Vec<&Thread>) -> Vec<String> {
     // A thread that is stuck on a condition variable looks idle, so rare stacks are listed first.
     let mut groups = group_by(idle, idle_place);
-    groups.sort_by_key(|(_, threads)| threads.len());
+    groups.sort_by_key(|group| group.threads.len());
 
     let mut lines = Vec::new();
-    for (place, threads) in groups.iter().take(MAX_IDLE_LINES) {
+    for ThreadGroup { key: place, threads } in groups.iter().take(MAX_IDLE_LINES) {
         lines.push(format!("{} in {place}", count(threads.len(), "idle")));
     }
     lines.extend(omitted(&groups, MAX_IDLE_LINES, "other idle"));
     lines
 }
 
+/// Threads that share one entry of a summary.
+struct ThreadGroup<'a, K> {
+    /// What the threads have in common: their stack, or the place in which they wait.
+    key: K,
+    threads: Vec<&'a Thread>,
+}
+
 /// Groups threads with equal keys. The groups are in the order of their first threads.
-fn group_by<K: PartialEq>(threads: Vec<&Thread>, key: impl Fn(&Thread) -> K) -> Vec<(K, Vec<&Thread>)> {
-    let mut groups: Vec<(K, Vec<&Thread>)> = Vec::new();
+fn group_by<K: PartialEq>(threads: Vec<&Thread>, key: impl Fn(&Thread) -> K) -> Vec<ThreadGroup<'_, K>> {
+    let mut groups: Vec<ThreadGroup<'_, K>> = Vec::new();
     for thread in threads {
         let key = key(thread);
-        match groups.iter_mut().find(|(known, _)| *known == key) {
-            Some((_, group)) => group.push(thread),
-            None => groups.push((key, vec![thread])),
+        match groups.iter_mut().find(|group| group.key == key) {
+            Some(group) => group.threads.push(thread),
+            None => groups.push(ThreadGroup {
+                key,
+                threads: vec![thread],
+            }),
         }
     }
     groups
 }
 
 /// The line that counts the threads in all but the first `shown` groups.
-fn omitted<K>(groups: &[(K, Vec<&Thread>)], shown: usize, adjective: &str) -> Option<String> {
-    let threads: usize = groups.iter().skip(shown).map(|(_, threads)| threads.len()).sum();
+fn omitted<K>(groups: &[ThreadGroup<'_, K>], shown: usize, adjective: &str) -> Option<String> {
+    let threads: usize = groups.iter().skip(shown).map(|group| group.threads.len()).sum();
     if threads == 0 {
         return None;
     }

@@ -17,22 +17,40 @@ use crate::{
     ServerAccess,
 };
 
-/// Adapts a `WatchedCluster` to the trait `Backend`, and owns its temporary directory.
-pub(crate) struct Processes {
-    options: LaunchOptions,
-    state: Mutex<LaunchState>,
-}
-
 /// The phase of a cluster. Before its first use, neither `running` nor `ended` is set; afterwards exactly one is.
 #[derive(Default)]
 struct LaunchState {
     /// Declared before the directory, so that the servers are stopped first.
     running: Option<Arc<WatchedCluster>>,
-    /// Last status and crashes of a cluster that has been shut down.
-    ended: Option<(Vec<Server>, Vec<Crash>)>,
+    ended: Option<EndedCluster>,
     root: Option<PathBuf>,
     /// Deletes `root` when it is dropped. This is `None` if the user has chosen the directory.
     temporary: Option<tempfile::TempDir>,
+}
+
+impl LaunchState {
+    /// Returns the directory of the cluster, which is created on the first call.
+    fn ensure_root(&mut self, options: &LaunchOptions) -> Result<PathBuf> {
+        if let Some(root) = &self.root {
+            return Ok(root.clone());
+        }
+        let (root, temporary) = options.create_root()?;
+        self.temporary = temporary;
+        self.root = Some(root.clone());
+        Ok(root)
+    }
+}
+
+/// The last status and the crashes of a cluster that has been shut down.
+struct EndedCluster {
+    servers: Vec<Server>,
+    crashes: Vec<Crash>,
+}
+
+/// Adapts a `WatchedCluster` to the trait `Backend`, and owns its temporary directory.
+pub(crate) struct Processes {
+    options: LaunchOptions,
+    state: Mutex<LaunchState>,
 }
 
 impl Processes {
@@ -53,15 +71,7 @@ impl Processes {
             return Err(ClusterError::ShutDown);
         }
 
-        let root = match &state.root {
-            Some(root) => root.clone(),
-            None => {
-                let (root, temporary) = self.options.create_root()?;
-                state.temporary = temporary;
-                state.root.insert(root).clone()
-            }
-        };
-
+        let root = state.ensure_root(&self.options)?;
         let options = self.options.cluster_options(&root)?;
         let on_exit = self.on_exit(control);
         let started = WatchedCluster::start(options, &|| control.check().is_err(), on_exit);
@@ -95,7 +105,7 @@ impl Processes {
         let state = lock(&self.state);
         match (&state.running, &state.ended) {
             (Some(running), _) => crashes(running),
-            (None, Some((_, crashes))) => crashes.clone(),
+            (None, Some(ended)) => ended.crashes.clone(),
             (None, None) => Vec::new(),
         }
     }
@@ -199,7 +209,7 @@ impl Backend for Processes {
     }
 
     fn servers(&self, control: &RunControl) -> Result<Vec<Server>> {
-        if let Some((servers, _)) = &lock(&self.state).ended {
+        if let Some(EndedCluster { servers, .. }) = &lock(&self.state).ended {
             return Ok(servers.clone());
         }
         Ok(servers(&*self.ensure_running(control)?))
@@ -247,7 +257,7 @@ impl Backend for Processes {
         let servers = servers(&running);
         let crashes = crashes(&running);
         let mut state = lock(&self.state);
-        state.ended = Some((servers, crashes));
+        state.ended = Some(EndedCluster { servers, crashes });
         state.running = None;
         Ok(())
     }

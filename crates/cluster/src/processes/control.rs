@@ -283,14 +283,6 @@ pub(super) fn is_running(topology: &Path) -> bool {
     control.is_some_and(|socket| UnixStream::connect(socket).is_ok())
 }
 
-/// A cluster with a thread that monitors the servers and handles control requests. Dropping it stops the servers.
-pub struct WatchedCluster {
-    shared: Arc<WatchedState>,
-    requests: Sender<PendingRequest>,
-    /// Ends when the cluster has been stopped by a request.
-    thread: Option<JoinHandle<()>>,
-}
-
 /// The state that a `WatchedCluster` shares with its thread.
 struct WatchedState {
     cluster: Mutex<ProcessCluster>,
@@ -318,6 +310,14 @@ impl WatchedState {
         cluster.check_processes().iter().for_each(&self.on_exit);
         cluster
     }
+}
+
+/// A cluster with a thread that monitors the servers and handles control requests. Dropping it stops the servers.
+pub struct WatchedCluster {
+    shared: Arc<WatchedState>,
+    requests: Sender<PendingRequest>,
+    /// Ends when the cluster has been stopped by a request.
+    thread: Option<JoinHandle<()>>,
 }
 
 impl WatchedCluster {
@@ -361,10 +361,12 @@ impl WatchedCluster {
 impl Drop for WatchedCluster {
     fn drop(&mut self) {
         // Nobody waits for the response: both channels are disconnected from the start.
+        let (response, _) = mpsc::channel();
+        let (_, written) = mpsc::channel();
         let down = PendingRequest {
             request: ControlRequest::Down,
-            response: mpsc::channel().0,
-            written: mpsc::channel().1,
+            response,
+            written,
         };
 
         // This fails if the cluster is down already.

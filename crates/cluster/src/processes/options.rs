@@ -131,17 +131,7 @@ impl ClusterOptions {
             },
         });
         if role == Role::Coordinator {
-            // A coordinator cannot know whether more DB-servers are about to start.
-            let factor = OsString::from(system_replication_factor(self.launch.dbservers).to_string());
-            defaults.extend(["--cluster.system-replication-factor".into(), factor.clone()]);
-
-            // This follows ArangoDB's test runner; emulated servers keep the value 1, as they do in-process.
-            if is_real {
-                defaults.extend(["--cluster.default-replication-factor".into(), factor]);
-            } else if self.launch.dbservers == 0 || self.contents.is_some() {
-                // The system collections may never be created, and then the coordinator would never be ready.
-                defaults.extend(["--server.early-connections".into(), "true".into()]);
-            }
+            self.add_coordinator_arguments(&mut defaults);
         }
 
         // Telemetry came with 3.11. Since its removal in 3.12.10, the option is accepted and has no effect.
@@ -150,6 +140,21 @@ impl ClusterOptions {
         }
 
         defaults
+    }
+
+    /// Appends the options of a coordinator that depend on the rest of the cluster.
+    fn add_coordinator_arguments(&self, arguments: &mut Vec<OsString>) {
+        // A coordinator cannot know whether more DB-servers are about to start.
+        let factor = OsString::from(system_replication_factor(self.launch.dbservers).to_string());
+        arguments.extend(["--cluster.system-replication-factor".into(), factor.clone()]);
+
+        // This follows ArangoDB's test runner; emulated servers keep the value 1, as they do in-process.
+        if self.launch.arangod.is_some() {
+            arguments.extend(["--cluster.default-replication-factor".into(), factor]);
+        } else if self.launch.dbservers == 0 || self.contents.is_some() {
+            // The system collections may never be created, and then the coordinator would never be ready.
+            arguments.extend(["--server.early-connections".into(), "true".into()]);
+        }
     }
 
     /// Command that starts a server, given by role and number.

@@ -209,16 +209,15 @@ impl ProcessCluster {
 
         let ready = self.wait_ready(index..index + 1, START_TIMEOUT, interrupted, |processes| {
             let process = &processes[0];
-            let problem = if !readiness.responds(process) {
-                "does not respond"
-            } else if let Some(before) = reboot_id
+            if !readiness.responds(process) {
+                return Some(format!("{} does not respond", process.name()));
+            }
+            if let Some(before) = reboot_id
                 && readiness.reboot_id(process).is_none_or(|current| current <= before)
             {
-                "is not registered again"
-            } else {
-                return None;
-            };
-            Some(format!("{} {problem}", process.name()))
+                return Some(format!("{} is not registered again", process.name()));
+            }
+            None
         });
 
         // An option that the server rejects must not prevent all later restarts.

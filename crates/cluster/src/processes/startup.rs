@@ -5,7 +5,7 @@
 //! so that other programs find it only when the cluster can be used.
 
 use std::ops::Range;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
 
@@ -63,16 +63,7 @@ impl ProcessCluster {
 
     /// Checks files and directories, and creates lock, control socket and certificates.
     fn prepare(mut options: ClusterOptions, requests: Sender<PendingRequest>) -> Result<Self> {
-        let folder = options
-            .topology
-            .parent()
-            .filter(|folder| !folder.as_os_str().is_empty());
-        if folder.is_some_and(|folder| !folder.is_dir()) {
-            return Err(ProcessClusterError::NoFolder { path: options.topology });
-        }
-        if control::is_running(&options.topology) {
-            return Err(ProcessClusterError::TopologyInUse { path: options.topology });
-        }
+        check_topology_path(&options.topology)?;
         if let Some(file) = &mut options.launch.jwt_secret_file {
             // An unusable secret is reported before any server starts.
             *file = JwtSecret::key_file(file)?;
@@ -285,18 +276,7 @@ impl ProcessCluster {
             .options
             .server_command(&self.installation, server, &endpoint, agents);
 
-        // `INSTANCEINFO` lists all agents, and the members up to this one
-        let mut servers: Vec<TopologyServer> = Vec::new();
-        for (endpoint, number) in agents.iter().zip(1..) {
-            servers.push(self.options.topology_server((Role::Agent, number), endpoint));
-        }
-        for member in self.processes.iter().filter(|process| !process.is_agent()) {
-            servers.push(member.command.server.clone());
-        }
-        if command.server.role != Role::Agent {
-            servers.push(command.server.clone());
-        }
-
+        let servers = self.servers_known_to(&command.server, agents);
         let supervision = self.options.launch.supervision;
         let info = topology::instance_info(&self.options.data, &servers, supervision);
         command
@@ -305,6 +285,21 @@ impl ProcessCluster {
 
         self.processes.push(ServerProcess::start(command, port)?);
         Ok(())
+    }
+
+    /// Lists the servers for the variable `INSTANCEINFO` of a new server: all agents, and the members up to this one.
+    fn servers_known_to(&self, new: &TopologyServer, agents: &[String]) -> Vec<TopologyServer> {
+        let mut servers: Vec<TopologyServer> = Vec::new();
+        for (endpoint, number) in agents.iter().zip(1..) {
+            servers.push(self.options.topology_server((Role::Agent, number), endpoint));
+        }
+        for member in self.processes.iter().filter(|process| !process.is_agent()) {
+            servers.push(member.command.server.clone());
+        }
+        if new.role != Role::Agent {
+            servers.push(new.clone());
+        }
+        servers
     }
 
     /// Waits until `find_problem` returns `None` for these processes. Fails if one of them ends, after the timeout, or
@@ -422,6 +417,21 @@ impl ProcessCluster {
         }
         Some(self.options.data.join(CA_FILE))
     }
+}
+
+/// Checks that the directory of the topology file exists, and that no running cluster uses the file.
+fn check_topology_path(path: &Path) -> Result<()> {
+    // The parent of a bare file name is empty, and stands for the working directory.
+    if let Some(folder) = path.parent()
+        && !folder.as_os_str().is_empty()
+        && !folder.is_dir()
+    {
+        return Err(ProcessClusterError::NoFolder { path: path.to_owned() });
+    }
+    if control::is_running(path) {
+        return Err(ProcessClusterError::TopologyInUse { path: path.to_owned() });
+    }
+    Ok(())
 }
 
 /// Explains why a server has ended during its start. A port in use has its own error, which allows a retry.
