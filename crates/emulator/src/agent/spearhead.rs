@@ -68,6 +68,17 @@ impl Spearhead {
         Some((self.store.clone(), self.last_index))
     }
 
+    /// Advances to `store`, which is the result of applying `entries`, and remembers their client ids.
+    fn accept(&mut self, store: Store, entries: &[LogEntry]) {
+        self.store = store;
+        for entry in entries {
+            self.last_index += 1;
+            if let Some(id) = &entry.client_id {
+                self.clients.insert(Arc::clone(id), self.last_index);
+            }
+        }
+    }
+
     /// The speculative tree of a leader, or the frozen one of another agent.
     pub(super) fn tree(&self) -> Value {
         self.store.root().clone()
@@ -126,14 +137,7 @@ impl Agent {
         let (entries, results) = run(&mut store, last_index + 1)?;
 
         if !entries.is_empty() {
-            spearhead.store = store;
-            spearhead.last_index += entries.len() as u64;
-            for (entry, index) in entries.iter().zip(last_index + 1..) {
-                if let Some(id) = &entry.client_id {
-                    spearhead.clients.insert(Arc::clone(id), index);
-                }
-            }
-
+            spearhead.accept(store, &entries);
             self.prune_client_ids(&mut spearhead);
 
             let entries = entries.into_iter().map(Arc::new).collect();
@@ -208,9 +212,12 @@ impl Agent {
                 .iter()
                 .zip(accepted)
                 .map(|(client_id, accepted)| {
-                    // The committed state may have dropped the client id since.
-                    let accepted = accepted.filter(|index| *index > state.commit_index());
-                    accepted.max(state.index_of_client(client_id)).unwrap_or(0)
+                    let committed = state.index_of_client(client_id).unwrap_or(0);
+                    match accepted {
+                        Some(index) if index > state.commit_index() => index.max(committed),
+                        // After the commit only the committed state counts, which may have dropped the client id.
+                        _ => committed,
+                    }
                 })
                 .collect()
         })

@@ -88,6 +88,13 @@ static ROUTES: LazyLock<Routes<Coordinator>> = LazyLock::new(|| {
         .fallback(async |_, request| Err(fallback_error(&request)))
 });
 
+/// One server's response to a request that was sent to several.
+struct ProbeResult {
+    id: String,
+    endpoint: String,
+    response: PeerResponse,
+}
+
 /// The coordinator-specific part of a cluster member.
 pub(crate) struct Coordinator {
     id: ServerId,
@@ -103,13 +110,6 @@ pub(crate) struct Coordinator {
     reserved_ids: ReservedIds,
     commit_index: CommitIndexReader,
     cursors: Cursors,
-}
-
-/// One server's response to a request that was sent to several.
-struct ProbeResult {
-    id: String,
-    endpoint: String,
-    response: PeerResponse,
 }
 
 impl Coordinator {

@@ -48,30 +48,19 @@ enum AccessLevel {
     Rw,
 }
 
+impl AccessLevel {
+    /// The form in a document of `_users`.
+    fn document(self) -> Json {
+        json!({ "permissions": { "read": self >= Self::Ro, "write": self == Self::Rw } })
+    }
+}
+
 /// The levels that were explicitly granted for a database and its collections. Absent ones are inherited.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 struct DatabaseAccess {
     level: Option<AccessLevel>,
     #[serde(default)]
     collections: BTreeMap<String, AccessLevel>,
-}
-
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-struct User {
-    user: String,
-    active: bool,
-    extra: Json,
-    salt: String,
-    /// SHA-256 of salt and password.
-    hash: String,
-    databases: BTreeMap<String, DatabaseAccess>,
-}
-
-impl AccessLevel {
-    /// The form in a document of `_users`.
-    fn document(self) -> Json {
-        json!({ "permissions": { "read": self >= Self::Ro, "write": self == Self::Rw } })
-    }
 }
 
 impl DatabaseAccess {
@@ -87,29 +76,15 @@ impl DatabaseAccess {
     }
 }
 
-/// Returns whether this is the collection in which ArangoDB stores its users.
-pub(super) fn is_users_collection(database: &str, collection: &str) -> bool {
-    database == SYSTEM_DATABASE && collection == USERS_COLLECTION
-}
-
-/// Merges objects recursively, and keeps null.
-fn merge(stored: &mut Json, patch: &Json) {
-    match (stored, patch) {
-        (Json::Object(stored), Json::Object(patch)) => {
-            for (name, value) in patch {
-                merge(stored.entry(name).or_insert(Json::Null), value);
-            }
-        }
-        (stored, _) => *stored = patch.clone(),
-    }
-}
-
-fn short_hash(text: &str) -> String {
-    hex::encode(&Sha256::digest(text)[..8])
-}
-
-fn password_hash(salt: &str, password: &str) -> String {
-    hex::encode(Sha256::digest(format!("{salt}{password}")))
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+struct User {
+    user: String,
+    active: bool,
+    extra: Json,
+    salt: String,
+    /// SHA-256 of salt and password.
+    hash: String,
+    databases: BTreeMap<String, DatabaseAccess>,
 }
 
 impl User {
@@ -257,6 +232,31 @@ impl User {
     }
 }
 
+/// Returns whether this is the collection in which ArangoDB stores its users.
+pub(super) fn is_users_collection(database: &str, collection: &str) -> bool {
+    database == SYSTEM_DATABASE && collection == USERS_COLLECTION
+}
+
+/// Merges objects recursively, and keeps null.
+fn merge(stored: &mut Json, patch: &Json) {
+    match (stored, patch) {
+        (Json::Object(stored), Json::Object(patch)) => {
+            for (name, value) in patch {
+                merge(stored.entry(name).or_insert(Json::Null), value);
+            }
+        }
+        (stored, _) => *stored = patch.clone(),
+    }
+}
+
+fn short_hash(text: &str) -> String {
+    hex::encode(&Sha256::digest(text)[..8])
+}
+
+fn password_hash(salt: &str, password: &str) -> String {
+    hex::encode(Sha256::digest(format!("{salt}{password}")))
+}
+
 /// All users. Before the first change there is only `root`.
 fn users(tree: &Tree) -> Vec<User> {
     if !tree.has(USERS) {
@@ -338,10 +338,19 @@ fn without_session() -> Response {
     response::ok(&json!({ "jwt": "invalid" }))
 }
 
-/// The database in the path, and the collection if there is one.
-fn access_target(request: &ApiRequest) -> (&str, Option<&str>) {
+/// What an access level applies to: a database, or a collection in it.
+struct AccessTarget<'a> {
+    database: &'a str,
+    collection: Option<&'a str>,
+}
+
+/// Reads the target from the path of a request.
+fn access_target(request: &ApiRequest) -> AccessTarget<'_> {
     let collection = Some(request.path_parameter("collection")).filter(|name| !name.is_empty());
-    (request.path_parameter("database"), collection)
+    AccessTarget {
+        database: request.path_parameter("database"),
+        collection,
+    }
 }
 
 impl Coordinator {
@@ -591,9 +600,10 @@ impl Coordinator {
 
     async fn show_level(self: Arc<Self>, request: ApiRequest) -> ApiResult {
         let user = self.named_user(&request)?;
-        http_json::result(match access_target(&request) {
-            (database, None) => json!(user.level(database)),
-            (database, Some(collection)) => json!(user.collection_level(database, collection)),
+        let AccessTarget { database, collection } = access_target(&request);
+        http_json::result(match collection {
+            None => json!(user.level(database)),
+            Some(collection) => json!(user.collection_level(database, collection)),
         })
     }
 
@@ -603,7 +613,7 @@ impl Coordinator {
         let level = serde_json::from_value(body.get("grant").cloned().unwrap_or_default());
         let level: AccessLevel = level.map_err(|_| bad_request("'grant' must be \"rw\", \"ro\" or \"none\""))?;
 
-        let (database, collection) = access_target(&request);
+        let AccessTarget { database, collection } = access_target(&request);
         if let Some(name) = collection.filter(|&name| name != WILDCARD) {
             self.check_database(database)?;
             find_collection(&self.view().tree(), database, name)?;
@@ -624,7 +634,7 @@ impl Coordinator {
 
     async fn revoke(self: Arc<Self>, request: ApiRequest) -> ApiResult {
         let mut user = self.named_user(&request)?;
-        let (database, collection) = access_target(&request);
+        let AccessTarget { database, collection } = access_target(&request);
         user.set_level(database, collection, None);
         user.check_keeps_access()?;
         self.change_user(&user).await?;

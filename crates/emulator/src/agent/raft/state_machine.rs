@@ -57,20 +57,6 @@ struct PoolUpdates {
     after: u64,
 }
 
-/// The place where snapshots are stored.
-#[derive(Debug)]
-pub(super) enum SnapshotTarget {
-    Files(SnapshotFiles),
-    Emulated(AgentDisk),
-}
-
-#[derive(Debug)]
-struct SnapshotStore {
-    target: SnapshotTarget,
-    /// The log, which is notified when a snapshot is durable.
-    log: RaftLog,
-}
-
 /// Position of a compaction in both logs.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct CompactionPosition {
@@ -80,17 +66,18 @@ pub struct CompactionPosition {
     pub agency: AgencyLogPosition,
 }
 
-/// The result of applying openraft's log up to `last_applied`.
+/// The index of an entry in openraft's log, and the agency's commit index once that entry is applied.
 #[derive(Debug)]
-struct AppliedState {
-    committed: CommittedState,
-    last_applied: Option<LogId>,
-    membership: StoredMembership,
-    /// openraft's log index and the agency's commit index of the last commands.
-    indices: VecDeque<(u64, u64)>,
-    snapshot: Option<(SnapshotMeta, Arc<CommittedState>)>,
-    /// The compactions whose entries are still in openraft's log, and the one before them.
-    checkpoints: VecDeque<CompactionPosition>,
+struct IndexPair {
+    raft: u64,
+    agency: u64,
+}
+
+/// The newest snapshot that this agent has taken or received.
+#[derive(Clone, Debug)]
+struct CurrentSnapshot {
+    meta: SnapshotMeta,
+    state: Arc<CommittedState>,
 }
 
 impl StateMachine {
@@ -241,145 +228,9 @@ impl StateMachine {
             return state.committed.commit_index();
         }
 
-        let after = state.indices.partition_point(|(index, _)| *index <= raft_index);
+        let after = state.indices.partition_point(|pair| pair.raft <= raft_index);
         let last = after.checked_sub(1).and_then(|position| state.indices.get(position));
-        last.map_or(0, |(_, agency)| *agency)
-    }
-}
-
-/// Returns whether operations write the agency's own configuration.
-fn sets_configuration(operations: &Value) -> bool {
-    operations
-        .as_object()
-        .is_some_and(|operations| operations.get(".agency").is_some())
-}
-
-impl AppliedState {
-    fn new(committed: CommittedState) -> Self {
-        Self {
-            committed,
-            last_applied: None,
-            membership: StoredMembership::default(),
-            indices: VecDeque::new(),
-            snapshot: None,
-            checkpoints: VecDeque::new(),
-        }
-    }
-
-    /// The state at a stored snapshot. A snapshot that this agent took itself is stored with only its last entry, so
-    /// the earlier ones are rebuilt from the commands in `log`.
-    fn restored(
-        description: SnapshotDescription,
-        snapshot: CommittedState,
-        rule: CompactionRule,
-        log: &RaftLog,
-    ) -> Self {
-        let SnapshotDescription { meta, checkpoints } = description;
-        let mut committed = snapshot.clone().restore_skipped_fields(rule);
-
-        // This is the first entry that the log still has, and its position in the agency's log.
-        let first = match log.last_purged_index() {
-            None => Some((0, AgencyLogPosition::default())),
-            Some(purged) => {
-                let checkpoint = checkpoints.iter().find(|checkpoint| checkpoint.raft.index >= purged);
-                checkpoint.map(|checkpoint| (checkpoint.raft.index + 1, checkpoint.agency))
-            }
-        };
-
-        if let (Some((first, position)), Some(last)) = (first, meta.last_log_id)
-            && first <= last.index
-        {
-            committed.restore_entries(position, &log.commands_in(first..=last.index));
-        }
-
-        let mut state = Self::new(committed);
-        state.reset_to_snapshot(&meta, Arc::new(snapshot));
-        state.checkpoints = checkpoints.into();
-        state
-    }
-
-    /// Sets everything but the committed state to the position of a snapshot.
-    fn reset_to_snapshot(&mut self, meta: &SnapshotMeta, snapshot: Arc<CommittedState>) {
-        self.last_applied = meta.last_log_id;
-        self.membership = meta.last_membership.clone();
-        self.indices.clear();
-        self.checkpoints.clear();
-        self.record_checkpoint();
-        self.snapshot = Some((meta.clone(), snapshot));
-    }
-
-    /// Remembers which agency index corresponds to the entry that has just been applied, for `to_agency_index`.
-    fn record_index_pair(&mut self, raft_index: u64) {
-        if self.indices.len() == MAX_INDEX_PAIRS {
-            self.indices.pop_front();
-        }
-        self.indices.push_back((raft_index, self.committed.commit_index()));
-    }
-
-    /// Records a checkpoint if the last command caused a compaction.
-    fn record_checkpoint(&mut self) {
-        let index = self.committed.last_compaction_at();
-        let has_just_compacted = index != 0 && index == self.committed.commit_index();
-        let is_recorded = self
-            .checkpoints
-            .back()
-            .is_some_and(|newest| newest.agency.index >= index);
-        if !has_just_compacted || is_recorded {
-            return;
-        }
-
-        if let Some(raft) = self.last_applied {
-            let agency = self.committed.position();
-            self.checkpoints.push_back(CompactionPosition { raft, agency });
-        }
-    }
-
-    /// The content of a new snapshot: the state at the newest compaction, or the current state if there
-    /// was no compaction since the last snapshot.
-    fn prepare_snapshot(&self) -> (SnapshotDescription, CommittedState) {
-        let last = self.snapshot.as_ref().and_then(|(meta, _)| meta.last_log_id);
-        let checkpoint = self.checkpoints.back().filter(|newest| Some(newest.raft) > last);
-        let (last_log_id, state) = if let Some(checkpoint) = checkpoint
-            && let Some(state) = self.committed.at_last_compaction()
-        {
-            (Some(checkpoint.raft), state)
-        } else {
-            (self.last_applied, self.committed.without_older_snapshots())
-        };
-
-        let meta = SnapshotMeta {
-            last_log_id,
-            // The set of agents never changes.
-            last_membership: self.membership.clone(),
-            snapshot_id: environment::uuid().to_string(),
-        };
-        let checkpoints = self.checkpoints.iter().copied().collect();
-        (SnapshotDescription { meta, checkpoints }, state)
-    }
-}
-
-impl SnapshotStore {
-    /// Writes a snapshot on a blocking thread and waits until it is durable.
-    async fn write(&self, description: SnapshotDescription, state: Arc<CommittedState>) -> StorageResult {
-        let files = match &self.target {
-            SnapshotTarget::Files(files) => files.clone(),
-            SnapshotTarget::Emulated(disk) => {
-                disk.store_snapshot(description, state);
-                return Ok(());
-            }
-        };
-
-        let signature = description.meta.signature();
-        let last = description.meta.last_log_id;
-        let task = run_blocking(move || files.write(&description, &state));
-        let result = match task.await {
-            Ok(result) => result.map_err(|error| AnyError::new(&error)),
-            Err(error) => Err(AnyError::new(&error)),
-        };
-        result.map_err(|error| StorageIOError::write_snapshot(Some(signature), error))?;
-
-        self.log.record_durable_snapshot(last.map_or(0, |last| last.index));
-        Ok(())
+        last.map_or(0, |pair| pair.agency)
     }
 }
 
@@ -458,7 +309,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
 
     async fn get_current_snapshot(&mut self) -> StorageResult<Option<Snapshot>> {
         let current = lock(&self.0.state).snapshot.clone();
-        Ok(current.map(|(meta, state)| Snapshot {
+        Ok(current.map(|CurrentSnapshot { meta, state }| Snapshot {
             meta,
             snapshot: Box::new(state),
         }))
@@ -480,14 +331,186 @@ impl RaftSnapshotBuilder<TypeConfig> for StateMachine {
 
         let mut state = lock(&self.0.state);
         // The leader may have sent a newer one meanwhile.
-        let current_last = state.snapshot.as_ref().and_then(|(current, _)| current.last_log_id);
+        let current_last = state.snapshot.as_ref().and_then(|current| current.meta.last_log_id);
         if current_last <= meta.last_log_id {
-            state.snapshot = Some((meta.clone(), snapshot.clone()));
+            state.snapshot = Some(CurrentSnapshot {
+                meta: meta.clone(),
+                state: snapshot.clone(),
+            });
         }
         Ok(Snapshot {
             meta,
             snapshot: Box::new(snapshot),
         })
+    }
+}
+
+/// Returns whether operations write the agency's own configuration.
+fn sets_configuration(operations: &Value) -> bool {
+    operations
+        .as_object()
+        .is_some_and(|operations| operations.get(".agency").is_some())
+}
+
+/// The result of applying openraft's log up to `last_applied`.
+#[derive(Debug)]
+struct AppliedState {
+    committed: CommittedState,
+    last_applied: Option<LogId>,
+    membership: StoredMembership,
+    /// The indices of the most recently applied entries, oldest first.
+    indices: VecDeque<IndexPair>,
+    snapshot: Option<CurrentSnapshot>,
+    /// The compactions whose entries are still in openraft's log, and the one before them.
+    checkpoints: VecDeque<CompactionPosition>,
+}
+
+impl AppliedState {
+    fn new(committed: CommittedState) -> Self {
+        Self {
+            committed,
+            last_applied: None,
+            membership: StoredMembership::default(),
+            indices: VecDeque::new(),
+            snapshot: None,
+            checkpoints: VecDeque::new(),
+        }
+    }
+
+    /// The state at a stored snapshot. A snapshot that this agent took itself is stored with only its last entry, so
+    /// the earlier ones are rebuilt from the commands in `log`.
+    fn restored(
+        description: SnapshotDescription,
+        snapshot: CommittedState,
+        rule: CompactionRule,
+        log: &RaftLog,
+    ) -> Self {
+        let SnapshotDescription { meta, checkpoints } = description;
+        let mut committed = snapshot.clone().restore_skipped_fields(rule);
+
+        // This is the first entry that the log still has, and its position in the agency's log.
+        let first = match log.last_purged_index() {
+            None => Some((0, AgencyLogPosition::default())),
+            Some(purged) => {
+                let checkpoint = checkpoints.iter().find(|checkpoint| checkpoint.raft.index >= purged);
+                checkpoint.map(|checkpoint| (checkpoint.raft.index + 1, checkpoint.agency))
+            }
+        };
+
+        if let (Some((first, position)), Some(last)) = (first, meta.last_log_id)
+            && first <= last.index
+        {
+            committed.restore_entries(position, &log.commands_in(first..=last.index));
+        }
+
+        let mut state = Self::new(committed);
+        state.reset_to_snapshot(&meta, Arc::new(snapshot));
+        state.checkpoints = checkpoints.into();
+        state
+    }
+
+    /// Sets everything but the committed state to the position of a snapshot.
+    fn reset_to_snapshot(&mut self, meta: &SnapshotMeta, snapshot: Arc<CommittedState>) {
+        self.last_applied = meta.last_log_id;
+        self.membership = meta.last_membership.clone();
+        self.indices.clear();
+        self.checkpoints.clear();
+        self.record_checkpoint();
+        self.snapshot = Some(CurrentSnapshot {
+            meta: meta.clone(),
+            state: snapshot,
+        });
+    }
+
+    /// Remembers which agency index corresponds to the entry that has just been applied, for `to_agency_index`.
+    fn record_index_pair(&mut self, raft_index: u64) {
+        if self.indices.len() == MAX_INDEX_PAIRS {
+            self.indices.pop_front();
+        }
+        self.indices.push_back(IndexPair {
+            raft: raft_index,
+            agency: self.committed.commit_index(),
+        });
+    }
+
+    /// Records a checkpoint if the last command caused a compaction.
+    fn record_checkpoint(&mut self) {
+        let index = self.committed.last_compaction_at();
+        let has_just_compacted = index != 0 && index == self.committed.commit_index();
+        let is_recorded = self
+            .checkpoints
+            .back()
+            .is_some_and(|newest| newest.agency.index >= index);
+        if !has_just_compacted || is_recorded {
+            return;
+        }
+
+        if let Some(raft) = self.last_applied {
+            let agency = self.committed.position();
+            self.checkpoints.push_back(CompactionPosition { raft, agency });
+        }
+    }
+
+    /// The content of a new snapshot: the state at the newest compaction, or the current state if there
+    /// was no compaction since the last snapshot.
+    fn prepare_snapshot(&self) -> (SnapshotDescription, CommittedState) {
+        let last = self.snapshot.as_ref().and_then(|current| current.meta.last_log_id);
+        let checkpoint = self.checkpoints.back().filter(|newest| Some(newest.raft) > last);
+        let (last_log_id, state) = if let Some(checkpoint) = checkpoint
+            && let Some(state) = self.committed.at_last_compaction()
+        {
+            (Some(checkpoint.raft), state)
+        } else {
+            (self.last_applied, self.committed.without_older_snapshots())
+        };
+
+        let meta = SnapshotMeta {
+            last_log_id,
+            // The set of agents never changes.
+            last_membership: self.membership.clone(),
+            snapshot_id: environment::uuid().to_string(),
+        };
+        let checkpoints = self.checkpoints.iter().copied().collect();
+        (SnapshotDescription { meta, checkpoints }, state)
+    }
+}
+
+/// The place where snapshots are stored.
+#[derive(Debug)]
+pub(super) enum SnapshotTarget {
+    Files(SnapshotFiles),
+    Emulated(AgentDisk),
+}
+
+#[derive(Debug)]
+struct SnapshotStore {
+    target: SnapshotTarget,
+    /// The log, which is notified when a snapshot is durable.
+    log: RaftLog,
+}
+
+impl SnapshotStore {
+    /// Writes a snapshot on a blocking thread and waits until it is durable.
+    async fn write(&self, description: SnapshotDescription, state: Arc<CommittedState>) -> StorageResult {
+        let files = match &self.target {
+            SnapshotTarget::Files(files) => files.clone(),
+            SnapshotTarget::Emulated(disk) => {
+                disk.store_snapshot(description, state);
+                return Ok(());
+            }
+        };
+
+        let signature = description.meta.signature();
+        let last = description.meta.last_log_id;
+        let task = run_blocking(move || files.write(&description, &state));
+        let result = match task.await {
+            Ok(result) => result.map_err(|error| AnyError::new(&error)),
+            Err(error) => Err(AnyError::new(&error)),
+        };
+        result.map_err(|error| StorageIOError::write_snapshot(Some(signature), error))?;
+
+        self.log.record_durable_snapshot(last.map_or(0, |last| last.index));
+        Ok(())
     }
 }
 

@@ -39,10 +39,10 @@ impl HostLogs {
     fn receiver(&self, level: LogLevel, is_agent_enabled: bool) -> Option<Arc<LogQueue>> {
         let logs = lock(&self.0);
         let mut newest_first = logs.iter().rev().filter_map(Weak::upgrade);
-        match newest_first.clone().find(|log| log.is_enabled(LogTopic::Agency, level)) {
-            None if is_agent_enabled => newest_first.next(),
-            enabled => enabled,
+        if let Some(log) = newest_first.clone().find(|log| log.is_enabled(LogTopic::Agency, level)) {
+            return Some(log);
         }
+        if is_agent_enabled { newest_first.next() } else { None }
     }
 }
 
@@ -188,7 +188,8 @@ impl RaftTrace {
             return "its own log is more up-to-date".to_owned();
         }
 
-        match own.voted_for.filter(|agent| *agent != NO_NODE) {
+        match own.voted_for {
+            None | Some(NO_NODE) => format!("it has stepped down into term {}", own.term),
             Some(agent) if agent == self.0.own_id && response.vote.committed => {
                 format!("it is the leader of term {}", own.term)
             }
@@ -199,7 +200,6 @@ impl RaftTrace {
                 format!("it has voted for itself in term {}", own.term)
             }
             Some(agent) => format!("it has voted for {} in term {}", self.name(agent), own.term),
-            None => format!("it has stepped down into term {}", own.term),
         }
     }
 

@@ -93,14 +93,11 @@ impl Coordinator {
     }
 
     async fn wait_for_plan_version(self: Arc<Self>, request: ApiRequest) -> ApiResult {
-        let version = request.path_parameter("version");
-        // arangosh sends `undefined` if a script names no version, and expects a success.
-        let version = if version == "undefined" {
-            Ok(0)
-        } else {
-            version.parse::<u64>()
+        let version: u64 = match request.path_parameter("version") {
+            // arangosh sends `undefined` if a script names no version, and expects a success.
+            "undefined" => 0,
+            text => text.parse().map_err(|_| bad_request("the version must be a number"))?,
         };
-        let version = version.map_err(|_| bad_request("the version must be a number"))?;
 
         let message = format!("timeout: the Plan has not reached version {version}");
         self.wait_until(message, |tree| {
@@ -188,8 +185,10 @@ fn current_shard(tree: &Tree, request: &ApiRequest) -> ApiResult {
 
 /// `POST get_responsible_servers`: the leader of each shard that the body lists.
 fn responsible_servers(tree: &Tree, body: &Json) -> ApiResult {
-    let names = body.as_array().filter(|names| !names.is_empty());
-    let names = names.ok_or_else(|| bad_request("the body must be an array of one or more shards"))?;
+    let names = match body.as_array() {
+        Some(names) if !names.is_empty() => names,
+        _ => return Err(bad_request("the body must be an array of one or more shards")),
+    };
 
     let mut leaders = Map::new();
     for name in names {

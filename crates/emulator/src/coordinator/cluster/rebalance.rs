@@ -220,6 +220,41 @@ struct LoadStatistics {
     imbalance: f64,
 }
 
+/// Rates possible moves against the loads of one distribution.
+struct MoveScorer<'a> {
+    leaders: Load<'a>,
+    replicas: Load<'a>,
+    /// The number of shards that a server leads, by server and collection.
+    leader_counts: BTreeMap<(&'a ServerId, &'a str), u64>,
+}
+
+impl<'a> MoveScorer<'a> {
+    /// How much moving a replica of `shard` improves the balance; 0 if it does not.
+    ///
+    /// A leader's move is judged by the load of leaders, a follower's by the load of all replicas. Replicas on
+    /// unavailable servers have no load to compare, and stay where they are.
+    fn gain(&self, shard: &'a BalancedShard, from: &'a ServerId, to: &'a ServerId, is_leader: bool) -> u64 {
+        let load = if is_leader { &self.leaders } else { &self.replicas };
+        let (Some(mut source), Some(mut destination)) = (load.weight(from), load.weight(to)) else {
+            return 0;
+        };
+
+        // The leaders of one collection should be spread out, even if the servers have equal loads.
+        if is_leader {
+            source += self.shards_led_by(from, &shard.collection);
+            // The destination is counted as after the move, when it also leads this shard.
+            destination += self.shards_led_by(to, &shard.collection) + 1;
+        }
+
+        // A move only helps if the destination ends up with less load than the source has.
+        source.saturating_sub(destination + shard.weight)
+    }
+
+    fn shards_led_by(&self, server: &'a ServerId, collection: &'a str) -> u64 {
+        self.leader_counts.get(&(server, collection)).copied().unwrap_or(0)
+    }
+}
+
 /// All shards, and the servers that may have them.
 #[derive(Clone, Debug)]
 struct Distribution {
@@ -334,35 +369,21 @@ impl Distribution {
 
     /// The allowed move that improves the balance most; the first of several equally good ones.
     ///
-    /// Tries every replica on every available server. A leader's move is judged by the load of leaders, a follower's
-    /// by the load of all replicas. Replicas on unavailable servers have no load to compare, and stay where they are.
+    /// Tries every replica on every available server.
     fn best_move(&self, options: &RebalanceOptions) -> Option<ScoredMove> {
-        let leaders = self.leader_load();
-        let replicas = self.replica_load();
-        let leader_counts = self.leader_counts();
+        let scorer = MoveScorer {
+            leaders: self.leader_load(),
+            replicas: self.replica_load(),
+            leader_counts: self.leader_counts(),
+        };
         let shards = self.shards.iter().enumerate();
 
         let mut best: Option<ScoredMove> = None;
         for (shard_index, shard) in shards.filter(|(_, shard)| shard.is_movable(options)) {
             for (index, from) in shard.servers.iter().enumerate() {
                 let is_leader = index == 0;
-                let load = if is_leader { &leaders } else { &replicas };
-
                 for to in self.servers.iter().filter(|to| shard.may_move(from, to, options)) {
-                    let (Some(mut source), Some(mut destination)) = (load.weight(from), load.weight(to)) else {
-                        continue;
-                    };
-
-                    // The leaders of one collection should be spread out, even if the servers have equal loads.
-                    if is_leader {
-                        let led_by = |server| leader_counts.get(&(server, &*shard.collection)).copied().unwrap_or(0);
-                        source += led_by(from);
-                        // The destination is counted as after the move, when it also leads this shard.
-                        destination += led_by(to) + 1;
-                    }
-
-                    // A move only helps if the destination ends up with less load than the source has.
-                    let gain = source.saturating_sub(destination + shard.weight);
+                    let gain = scorer.gain(shard, from, to, is_leader);
                     if gain <= best.as_ref().map_or(0, |best| best.gain) {
                         continue;
                     }

@@ -157,31 +157,14 @@ pub(super) struct CreateCollection {
 }
 
 impl CreateCollection {
-    /// Validates a definition, and records the options in it that are not emulated. A missing name is reported as an
-    /// illegal one, and any type other than that of edges means a document collection.
+    /// Validates a definition, and records the options in it that are not emulated.
     pub(super) fn parse(body: &JsonBody, defaults: DatabaseDefaults, policy: &CreationPolicy) -> ApiResult<Self> {
         note_unserved_members(body, &[]);
 
-        let name = body.get("name").and_then(Json::as_str).unwrap_or_default();
-        let collection_type = match body.get("type") {
-            Some(given) if given == "edge" || as_unsigned(given) == Some(EDGE_COLLECTION) => EDGE_COLLECTION,
-            _ => DOCUMENT_COLLECTION,
-        };
+        let name = collection_name(body)?;
+        let collection_type = collection_type(body);
 
-        let is_system = lenient_bool(body, "isSystem").unwrap_or(false);
-        if !is_valid_name(name, MAX_NAME_BYTES) || (is_system_name(name) && !is_system) {
-            let message = format!("illegal name: '{name}'");
-            return Err(ApiError::new(ErrorCode::ArangoIllegalName, message));
-        }
-
-        // Satellite collections have the factor 0 internally, but a client has to write "satellite".
-        if body.get("replicationFactor").and_then(as_unsigned) == Some(0) {
-            return Err(invalid_definition(
-                ErrorCode::OnlyEnterprise,
-                "'replicationFactor' must be at least 1",
-            ));
-        }
-        let factor = ReplicationFactor::requested(body)?.unwrap_or(defaults.replication_factor);
+        let factor = replication_factor(body)?.unwrap_or(defaults.replication_factor);
         let write_concern = write_concern(body)?.unwrap_or(defaults.write_concern_for(factor));
         factor.check_write_concern(write_concern)?;
 
@@ -327,6 +310,37 @@ pub(super) fn inherit(body: &mut JsonBody, prototype: &JsonBody, one_shard: bool
         }
     }
     Ok(())
+}
+
+/// Validates `name`. A missing name is reported as an illegal one.
+fn collection_name(body: &JsonBody) -> ApiResult<&str> {
+    let name = body.get("name").and_then(Json::as_str).unwrap_or_default();
+    let is_system = lenient_bool(body, "isSystem").unwrap_or(false);
+    if !is_valid_name(name, MAX_NAME_BYTES) || (is_system_name(name) && !is_system) {
+        let message = format!("illegal name: '{name}'");
+        return Err(ApiError::new(ErrorCode::ArangoIllegalName, message));
+    }
+    Ok(name)
+}
+
+/// Reads `type`. Any type other than that of edges means a document collection.
+fn collection_type(body: &JsonBody) -> u64 {
+    match body.get("type") {
+        Some(given) if given == "edge" || as_unsigned(given) == Some(EDGE_COLLECTION) => EDGE_COLLECTION,
+        _ => DOCUMENT_COLLECTION,
+    }
+}
+
+/// Validates the `replicationFactor` of a new collection, if one is given.
+fn replication_factor(body: &JsonBody) -> ApiResult<Option<ReplicationFactor>> {
+    // Satellite collections have the factor 0 internally, but a client has to write "satellite".
+    if body.get("replicationFactor").and_then(as_unsigned) == Some(0) {
+        return Err(invalid_definition(
+            ErrorCode::OnlyEnterprise,
+            "'replicationFactor' must be at least 1",
+        ));
+    }
+    ReplicationFactor::requested(body)
 }
 
 /// The shard keys without empty names, which ArangoDB skips.
@@ -521,13 +535,7 @@ fn properties(body: &JsonBody, collection_type: u64) -> ApiResult<Map<String, Js
     }
     properties.insert("shardKeys".to_owned(), json!(shard_keys(body)?));
 
-    match body.string("shardingStrategy")? {
-        None | Some("" | "hash") => {}
-        Some(known) if SHARDING_STRATEGIES.contains(&known) => {
-            unsupported::note(&format!("sharding strategy '{known}'"))
-        }
-        Some(other) => return Err(bad_request(format!("unknown 'shardingStrategy' '{other}'; use 'hash'"))),
-    }
+    check_sharding_strategy(body)?;
 
     for name in ["shardingStrategy", "smartGraphAttribute", "smartJoinAttribute"] {
         if let Some(value) = body.string(name)?.filter(|value| !value.is_empty()) {
@@ -536,6 +544,18 @@ fn properties(body: &JsonBody, collection_type: u64) -> ApiResult<Map<String, Js
     }
 
     Ok(properties)
+}
+
+/// Rejects an unknown `shardingStrategy`, and records the use of one that is not emulated.
+fn check_sharding_strategy(body: &JsonBody) -> ApiResult<()> {
+    match body.string("shardingStrategy")? {
+        None | Some("" | "hash") => {}
+        Some(known) if SHARDING_STRATEGIES.contains(&known) => {
+            unsupported::note(&format!("sharding strategy '{known}'"))
+        }
+        Some(other) => return Err(bad_request(format!("unknown 'shardingStrategy' '{other}'; use 'hash'"))),
+    }
+    Ok(())
 }
 
 #[cfg(test)]

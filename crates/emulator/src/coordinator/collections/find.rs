@@ -17,6 +17,29 @@ use crate::coordinator::http_json::{self, object, ok};
 use crate::coordinator::lookup::{child_at, combined_result};
 use crate::web::{ApiError, ApiRequest, ApiResult};
 
+/// `status` of a loaded collection.
+const STATUS_LOADED: u64 = 3;
+
+/// Properties that are copied from the Plan.
+const PLAN_PROPERTIES: [&str; 16] = [
+    "cacheEnabled",
+    "computedValues",
+    "isDisjoint",
+    "isSmart",
+    "isSmartChild",
+    "keyOptions",
+    "schema",
+    "shadowCollections",
+    "shardKeys",
+    "shardingStrategy",
+    "smartGraphAttribute",
+    "smartJoinAttribute",
+    "syncByRevision",
+    "internalValidatorType",
+    "usesRevisionsAsDocumentIds",
+    "groupId",
+];
+
 /// A collection of the Plan.
 #[derive(Clone, Debug)]
 pub(crate) struct PlannedCollection {
@@ -103,8 +126,8 @@ impl PlannedCollection {
             None => self.entry.get("distributeShardsLike")?.as_str()?,
         };
         // The leader of a group names itself, and a smart edge collection may name one of its hidden collections.
-        let is_own = like.is_empty() || like == self.id || self.shadow_collections().contains(&like);
-        if is_own { None } else { Some(like.to_owned()) }
+        let names_itself = like.is_empty() || like == self.id || self.shadow_collections().contains(&like);
+        if names_itself { None } else { Some(like.to_owned()) }
     }
 }
 
@@ -186,29 +209,6 @@ fn is_in_sync(tree: &Tree, shard: &Shard<'_>) -> bool {
         .all(|id| in_sync.contains(id) || tree.server(id).is_failed())
 }
 
-/// `status` of a loaded collection.
-const STATUS_LOADED: u64 = 3;
-
-/// Properties that are copied from the Plan.
-const PLAN_PROPERTIES: [&str; 16] = [
-    "cacheEnabled",
-    "computedValues",
-    "isDisjoint",
-    "isSmart",
-    "isSmartChild",
-    "keyOptions",
-    "schema",
-    "shadowCollections",
-    "shardKeys",
-    "shardingStrategy",
-    "smartGraphAttribute",
-    "smartJoinAttribute",
-    "syncByRevision",
-    "internalValidatorType",
-    "usesRevisionsAsDocumentIds",
-    "groupId",
-];
-
 impl Coordinator {
     /// `GET /_api/collection`.
     pub(super) async fn list_collections(self: Arc<Self>, request: ApiRequest) -> ApiResult {
@@ -263,6 +263,31 @@ fn summary(collection: &PlannedCollection) -> Json {
     })
 }
 
+/// The body of `GET /_api/collection/<name>/properties`.
+pub(crate) fn properties(tree: &Tree, collection: &PlannedCollection) -> Map<String, Json> {
+    let mut properties = object(summary(collection));
+    properties.insert("statusString".to_owned(), json!("loaded"));
+
+    for name in PLAN_PROPERTIES {
+        if let Some(value) = collection.entry.get(name) {
+            properties.insert(name.to_owned(), value.into());
+        }
+    }
+    add_shard_properties(&mut properties, tree, collection);
+
+    convert_to_api_form(&mut properties);
+
+    // The agency has the id of the other collection, but clients get its name if it can be found.
+    if let Some(like) = collection.distribute_shards_like(tree) {
+        let name = child_at(tree, paths::PLAN_COLLECTIONS, &collection.database)
+            .and_then(|planned| PlannedCollection::new(&collection.database, &like, planned.get(&like)?))
+            .map(|prototype| prototype.name);
+        properties.insert("distributeShardsLike".to_owned(), json!(name.unwrap_or(like)));
+    }
+
+    properties
+}
+
 /// Adds the properties that describe the shards. With replication version 2, they come from the collection group.
 fn add_shard_properties(properties: &mut Map<String, Json>, tree: &Tree, collection: &PlannedCollection) {
     let group = collection.group(tree);
@@ -282,18 +307,8 @@ fn add_shard_properties(properties: &mut Map<String, Json>, tree: &Tree, collect
     }
 }
 
-/// The body of `GET /_api/collection/<name>/properties`.
-pub(crate) fn properties(tree: &Tree, collection: &PlannedCollection) -> Map<String, Json> {
-    let mut properties = object(summary(collection));
-    properties.insert("statusString".to_owned(), json!("loaded"));
-
-    for name in PLAN_PROPERTIES {
-        if let Some(value) = collection.entry.get(name) {
-            properties.insert(name.to_owned(), value.into());
-        }
-    }
-    add_shard_properties(&mut properties, tree, collection);
-
+/// Rewrites the properties that clients see in another form than the agency stores.
+fn convert_to_api_form(properties: &mut Map<String, Json>) {
     properties.entry("schema").or_insert(Json::Null);
     if let Some(Json::Object(options)) = properties.get_mut("keyOptions")
         && options.get("type").is_some_and(|generator| generator == "traditional")
@@ -307,16 +322,6 @@ pub(crate) fn properties(tree: &Tree, collection: &PlannedCollection) -> Map<Str
     if let Some(write_concern) = properties.get("writeConcern").cloned() {
         properties.insert("minReplicationFactor".to_owned(), write_concern);
     }
-
-    // The agency has the id of the other collection, but clients get its name if it can be found.
-    if let Some(like) = collection.distribute_shards_like(tree) {
-        let name = child_at(tree, paths::PLAN_COLLECTIONS, &collection.database)
-            .and_then(|planned| PlannedCollection::new(&collection.database, &like, planned.get(&like)?))
-            .map(|prototype| prototype.name);
-        properties.insert("distributeShardsLike".to_owned(), json!(name.unwrap_or(like)));
-    }
-
-    properties
 }
 
 #[cfg(test)]

@@ -77,18 +77,34 @@ impl FieldLimits {
     };
 }
 
-/// Returns the entry for the Plan. As in ArangoDB, a flag that is not a boolean gets its default.
+/// Returns the entry for the Plan.
 pub(super) fn parse(body: &JsonBody, id: u64) -> ApiResult<Json> {
-    let flag = |name, default| body.get(name).and_then(Json::as_bool).unwrap_or(default);
     let kind = body.required_string("type")?;
 
-    // These members depend on the type, and override the common ones below.
+    let specific = type_specific_members(body, kind)?;
+
+    let mut index = object(json!({
+        "id": id.to_string(), "type": kind, "name": name(body, id)?, "unique": false, "sparse": true,
+        "inBackground": flag(body, "inBackground", false),
+    }));
+    index.extend(object(specific));
+    let can_store_values = !matches!(kind, "ttl" | "fulltext" | "geo");
+    if can_store_values && body.get("storedValues").is_some_and(Json::is_array) {
+        index.insert("storedValues".to_owned(), json!(stored_values(body)?));
+    }
+
+    unsupported::note_unserved("index option", body.names(), &SERVED);
+    Ok(index.into())
+}
+
+/// Validates the members that depend on the type of the index. They override those that all types have.
+fn type_specific_members(body: &JsonBody, kind: &str) -> ApiResult<Json> {
     let specific = match kind {
         "persistent" | "hash" | "skiplist" => json!({
             "fields": fields(body, FieldLimits::PERSISTENT)?,
-            "unique": flag("unique", false), "sparse": flag("sparse", false),
-            "deduplicate": flag("deduplicate", true), "estimates": flag("estimates", true),
-            "cacheEnabled": flag("cacheEnabled", false),
+            "unique": flag(body, "unique", false), "sparse": flag(body, "sparse", false),
+            "deduplicate": flag(body, "deduplicate", true), "estimates": flag(body, "estimates", true),
+            "cacheEnabled": flag(body, "cacheEnabled", false),
         }),
         "ttl" => json!({
             "fields": fields(body, FieldLimits::SINGLE)?, "expireAfter": expire_after(body)?, "estimates": false,
@@ -98,15 +114,15 @@ pub(super) fn parse(body: &JsonBody, id: u64) -> ApiResult<Json> {
         }),
         "geo" => {
             let fields = fields(body, FieldLimits::GEO)?;
-            let mut geo = json!({ "fields": fields, "legacyPolygons": flag("legacyPolygons", false) });
+            let mut geo = json!({ "fields": fields, "legacyPolygons": flag(body, "legacyPolygons", false) });
             if fields.len() == 1 {
-                geo["geoJson"] = json!(flag("geoJson", false));
+                geo["geoJson"] = json!(flag(body, "geoJson", false));
             }
             geo
         }
         "mdi" | "zkd" if body.string("fieldValueTypes")? == Some("double") => json!({
             "fields": fields(body, FieldLimits::MULTI_DIMENSIONAL)?,
-            "unique": flag("unique", false), "sparse": flag("sparse", false),
+            "unique": flag(body, "unique", false), "sparse": flag(body, "sparse", false),
             "fieldValueTypes": "double", "estimates": false,
         }),
         "mdi" | "zkd" => return Err(bad_request("'fieldValueTypes' must be \"double\"")),
@@ -119,18 +135,12 @@ pub(super) fn parse(body: &JsonBody, id: u64) -> ApiResult<Json> {
         }
         _ => return Err(bad_request(format!("invalid index type '{kind}'"))),
     };
+    Ok(specific)
+}
 
-    let mut index = object(json!({
-        "id": id.to_string(), "type": kind, "name": name(body, id)?, "unique": false, "sparse": true,
-        "inBackground": flag("inBackground", false),
-    }));
-    index.extend(object(specific));
-    if !matches!(kind, "ttl" | "fulltext" | "geo") && body.get("storedValues").is_some_and(Json::is_array) {
-        index.insert("storedValues".to_owned(), json!(stored_values(body)?));
-    }
-
-    unsupported::note_unserved("index option", body.names(), &SERVED);
-    Ok(index.into())
+/// Reads a boolean member. As in ArangoDB, a value of another type gets the default.
+fn flag(body: &JsonBody, name: &str, default: bool) -> bool {
+    body.get(name).and_then(Json::as_bool).unwrap_or(default)
 }
 
 fn name(body: &JsonBody, id: u64) -> ApiResult<String> {
@@ -197,7 +207,8 @@ fn fields(body: &JsonBody, limits: FieldLimits) -> ApiResult<Vec<&str>> {
     // `a[*].x` and `a[*].y` expand the same array, whereas `a[*]` and `b[*]` do not.
     let arrays: BTreeSet<_> = fields
         .iter()
-        .filter_map(|field| Some(field.split_once("[*]")?.0))
+        .filter_map(|field| field.split_once("[*]"))
+        .map(|(array, _rest)| array)
         .collect();
     if arrays.len() > 1 {
         return Err(not_emulated("indexes that expand several arrays"));

@@ -16,6 +16,26 @@ use crate::documents::{ShardOperation, UniqueIndex};
 use crate::web::routes::not_implemented;
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes, unsupported};
 
+/// The endpoints below `/_api/index`.
+pub(super) fn routes() -> Routes<Coordinator> {
+    Routes::<Coordinator>::new()
+        .get("/_api/index", Coordinator::list_indexes)
+        .post("/_api/index", Coordinator::create_index)
+        .post("/_api/index/sync-caches", not_implemented)
+        .get("/_api/index/selectivity", async |_, _| {
+            Err(not_emulated("selectivity estimates"))
+        })
+        .get("/_api/index/{collection}", async |_, _| Err(missing_id()))
+        .delete("/_api/index/{collection}", async |_, _| Err(missing_id()))
+        .delete("/_api/index", async |_, _| Err(missing_id()))
+        .get("/_api/index/{collection}/{id}", Coordinator::show_index)
+        .delete("/_api/index/{collection}/{id}", async |this, request| {
+            let collection = request.path_parameter("collection");
+            this.drop_index(&request, collection, request.path_parameter("id"))
+                .await
+        })
+}
+
 fn indexes(collection: &PlannedCollection) -> Vec<Json> {
     let indexes = agencysh_model::collection::indexes(&collection.entry);
     indexes.iter().map(Json::from).collect()
@@ -58,26 +78,6 @@ fn visible_indexes(collection: &PlannedCollection, with_hidden: bool) -> Vec<Jso
     indexes
 }
 
-/// The endpoints below `/_api/index`.
-pub(super) fn routes() -> Routes<Coordinator> {
-    Routes::<Coordinator>::new()
-        .get("/_api/index", Coordinator::list_indexes)
-        .post("/_api/index", Coordinator::create_index)
-        .post("/_api/index/sync-caches", not_implemented)
-        .get("/_api/index/selectivity", async |_, _| {
-            Err(not_emulated("selectivity estimates"))
-        })
-        .get("/_api/index/{collection}", async |_, _| Err(missing_id()))
-        .delete("/_api/index/{collection}", async |_, _| Err(missing_id()))
-        .delete("/_api/index", async |_, _| Err(missing_id()))
-        .get("/_api/index/{collection}/{id}", Coordinator::show_index)
-        .delete("/_api/index/{collection}/{id}", async |this, request| {
-            let collection = request.path_parameter("collection");
-            this.drop_index(&request, collection, request.path_parameter("id"))
-                .await
-        })
-}
-
 fn missing_id() -> ApiError {
     ApiError::new(
         ErrorCode::HttpBadParameter,
@@ -89,6 +89,26 @@ fn collection_parameter(request: &ApiRequest) -> ApiResult<String> {
     request
         .parameter("collection")
         .ok_or_else(|| ApiError::with_detail(ErrorCode::ArangoDataSourceNotFound, "'collection' is missing"))
+}
+
+/// An index that a request has added to a collection, found in it, or dropped from it.
+struct IndexChange {
+    collection: PlannedCollection,
+    index: Json,
+    /// False if the index was dropped.
+    should_exist: bool,
+}
+
+impl IndexChange {
+    /// Returns whether the change has taken effect in the Plan.
+    fn is_complete(&self, tree: &Tree) -> bool {
+        let Ok(planned) = find_collection(tree, &self.collection.database, &self.collection.id) else {
+            return false;
+        };
+        // A new index must be fully built. A dropped one must be gone even from the hidden indexes.
+        let with_hidden = !self.should_exist;
+        contains_index(&visible_indexes(&planned, with_hidden), &self.index) == self.should_exist
+    }
 }
 
 impl Coordinator {
@@ -139,7 +159,7 @@ impl Coordinator {
         }
 
         let ensure = |indexes: &mut Vec<Json>| index_definition::ensure(indexes, &new);
-        let (collection, index) = self.change_indexes(&request, name, ensure).await?;
+        let IndexChange { collection, index, .. } = self.change_indexes(&request, name, ensure).await?;
         let is_new = index["id"] == new["id"];
 
         // A duplicate may have been written before the index took effect.
@@ -165,7 +185,7 @@ impl Coordinator {
     }
 
     async fn drop_index(&self, request: &ApiRequest, name: &str, id: &str) -> ApiResult {
-        let (collection, _) = self
+        let IndexChange { collection, .. } = self
             .change_indexes(request, name, |indexes| {
                 let position = indexes.iter().position(|index| has_id_or_name(index, id));
                 let position = position.ok_or_else(|| ApiError::from(ErrorCode::ArangoIndexNotFound))?;
@@ -185,9 +205,9 @@ impl Coordinator {
         request: &ApiRequest,
         name: &str,
         change: impl Fn(&mut Vec<Json>) -> ApiResult<Json>,
-    ) -> ApiResult<(PlannedCollection, Json)> {
+    ) -> ApiResult<IndexChange> {
         let database = &*request.database;
-        let (collection, index, should_exist) = self
+        let written = self
             .read_and_write(|tree| {
                 let collection = find_collection(tree, database, name)?;
                 self.authorize_documents(request, &collection.name, CollectionAccess::Write)?;
@@ -197,21 +217,20 @@ impl Coordinator {
                 let should_exist = contains_index(&new, &index);
 
                 let transaction = replace_indexes(tree, &collection, old, &new);
-                Ok((transaction, (collection, index, should_exist)))
+                Ok((
+                    transaction,
+                    IndexChange {
+                        collection,
+                        index,
+                        should_exist,
+                    },
+                ))
             })
             .await?;
 
         let message = format!("timeout: the indexes of '{name}' have not changed");
-        self.wait_until(message, |tree| {
-            let planned = find_collection(tree, database, &collection.id);
-            planned.is_ok_and(|planned| {
-                // A new index must be fully built. A dropped one must be gone even from the hidden indexes.
-                let with_hidden = !should_exist;
-                contains_index(&visible_indexes(&planned, with_hidden), &index) == should_exist
-            })
-        })
-        .await?;
-        Ok((collection, index))
+        self.wait_until(message, |tree| written.is_complete(tree)).await?;
+        Ok(written)
     }
 }
 

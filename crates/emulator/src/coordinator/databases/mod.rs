@@ -29,6 +29,9 @@ const SERVED_OPTIONS: &[&str] = &[
     "writeConcern",
 ];
 
+/// Keys in Current with one entry per database.
+const CURRENT_KEYS: [&str; 4] = ["Databases", "Collections", "CollectionGroups", "ReplicatedLogs"];
+
 /// The endpoints below `/_api/database`.
 pub(super) fn routes() -> Routes<Coordinator> {
     Routes::<Coordinator>::new()
@@ -134,16 +137,7 @@ impl Coordinator {
 
         let mut building = entry.clone();
         building.extend(self.building_attributes());
-        let path = paths::plan_database(name);
-        let begin = Transaction::new()
-            .set(&*path, &building)
-            .increment(paths::PLAN_VERSION)
-            .when_missing(path)
-            .when_missing(paths::analyzers(name));
-        if !self.write(begin).await? {
-            let message = format!("duplicate name: database '{name}' exists");
-            return Err(ApiError::new(ErrorCode::ArangoDuplicateName, message));
-        }
+        self.begin_creation(name, &building).await?;
 
         if let Err(error) = self.complete_creation(name, &entry, &building).await {
             self.cancel_creation(name, building.into()).await;
@@ -165,6 +159,21 @@ impl Coordinator {
         if tree.children(paths::PLAN_DATABASES).count() as u64 >= limit {
             let detail = format!("--database.max-databases is {limit}");
             return Err(ApiError::with_detail(ErrorCode::ResourceLimit, &detail));
+        }
+        Ok(())
+    }
+
+    /// Writes the entry of an unfinished database to the Plan. Fails if the name is taken.
+    async fn begin_creation(&self, name: &str, building: &Map<String, Json>) -> ApiResult<()> {
+        let path = paths::plan_database(name);
+        let begin = Transaction::new()
+            .set(&*path, building)
+            .increment(paths::PLAN_VERSION)
+            .when_missing(path)
+            .when_missing(paths::analyzers(name));
+        if !self.write(begin).await? {
+            let message = format!("duplicate name: database '{name}' exists");
+            return Err(ApiError::new(ErrorCode::ArangoDuplicateName, message));
         }
         Ok(())
     }
@@ -276,6 +285,16 @@ fn replication(options: &JsonBody, policy: &CreationPolicy, db_servers: usize) -
     Ok((factor, write_concern))
 }
 
+fn replication_version(options: &JsonBody, policy: &CreationPolicy) -> ApiResult<&'static str> {
+    match options.0.get("replicationVersion") {
+        None if policy.default_to_replication2 => Ok("2"),
+        None => Ok("1"),
+        Some(given) if given == "1" => Ok("1"),
+        Some(given) if given == "2" => Ok("2"),
+        Some(_) => Err(bad_request("'replicationVersion' must be \"1\" or \"2\"")),
+    }
+}
+
 /// Checks that each of the optional `users` has a name, in `username` or else in `user`.
 fn check_users(body: &JsonBody) -> ApiResult<()> {
     let Some(users) = body.get("users") else {
@@ -310,12 +329,7 @@ fn plan_entry(body: &JsonBody, id: u64, policy: &CreationPolicy, db_servers: usi
     let sharding = if one_shard { "single" } else { "" };
     let (replication_factor, write_concern) = replication(&options, policy, db_servers)?;
 
-    let version = match options.0.get("replicationVersion").map(Json::as_str) {
-        None if policy.default_to_replication2 => "2",
-        None => "1",
-        Some(Some(version @ ("1" | "2"))) => version,
-        Some(_) => return Err(bad_request("'replicationVersion' must be \"1\" or \"2\"")),
-    };
+    let version = replication_version(&options, policy)?;
 
     Ok(object(json!({
         "id": id.to_string(),
@@ -327,9 +341,6 @@ fn plan_entry(body: &JsonBody, id: u64, policy: &CreationPolicy, db_servers: usi
         "replicationVersion": version,
     })))
 }
-
-/// Keys in Current with one entry per database.
-const CURRENT_KEYS: [&str; 4] = ["Databases", "Collections", "CollectionGroups", "ReplicatedLogs"];
 
 /// Returns whether no running DB-server has the database.
 fn is_gone(tree: &Tree, name: &str) -> bool {

@@ -204,7 +204,7 @@ impl Coordinator {
         let counts = counts.collect::<Result<Vec<_>, _>>()?;
 
         let count = if request.flag("details", false) {
-            // Only then do the counts depend on the hash function.
+            // The counts depend on the hash function only if there are documents and several shards.
             if counts.len() > 1 && counts.iter().any(|count| *count != 0) {
                 super::sharding::note_other_hash();
             }
@@ -262,12 +262,14 @@ fn missing_key(code: ErrorCode) -> ApiError {
 
 /// Fails the whole request if a replacement document lacks a shard key.
 fn check_shard_keys(collection: &PlannedCollection, kind: WriteKind, elements: &[Value]) -> ApiResult<()> {
-    if kind == WriteKind::Replace {
-        let sharding = Sharding::of(collection)?;
-        let mut documents = elements.iter().filter(|element| element.as_object().is_some());
-        if !documents.all(|document| sharding.has_all_keys(document)) {
-            return Err(ErrorCode::ClusterNotAllShardingAttributesGiven.into());
-        }
+    if kind != WriteKind::Replace {
+        return Ok(());
+    }
+
+    let sharding = Sharding::of(collection)?;
+    let mut documents = elements.iter().filter(|element| element.as_object().is_some());
+    if !documents.all(|document| sharding.has_all_keys(document)) {
+        return Err(ErrorCode::ClusterNotAllShardingAttributesGiven.into());
     }
     Ok(())
 }

@@ -164,19 +164,10 @@ impl Coordinator {
         let items = elements
             .iter()
             .zip(first_key..)
-            .map(|(element, key)| {
-                if kind != WriteKind::Remove {
-                    check_document(element)?;
-                }
-                match kind {
-                    WriteKind::Remove => selected_item(collection, element, options.check_revisions),
-                    WriteKind::Insert => inserted_item(collection, &sharding, element, key),
-                    WriteKind::Replace | WriteKind::Update => {
-                        let mut item = selected_item(collection, element, options.check_revisions)?;
-                        item.body = element.clone();
-                        Ok(item)
-                    }
-                }
+            .map(|(element, key)| match kind {
+                WriteKind::Insert => inserted_item(collection, &sharding, element, key),
+                WriteKind::Replace | WriteKind::Update => changed_item(collection, element, options.check_revisions),
+                WriteKind::Remove => selected_item(collection, element, options.check_revisions),
             })
             .collect();
 
@@ -224,24 +215,9 @@ impl Coordinator {
         let mut batches = vec![ShardBatch::default(); sharding.shards.len()];
 
         for (position, item) in items.into_iter().enumerate() {
-            let item = match item {
-                Ok(item) => item,
-                Err(error) => {
-                    outcomes[position] = Err(error);
-                    continue;
-                }
-            };
-
-            // If the collection is not sharded by `_key`, a key says nothing about the shard.
-            let shards = if shard_keys == ShardKeys::Complete || sharding.is_by_key() {
-                let shard = sharding.position(Some(&item.key), &item.body);
-                shard..shard + 1
-            } else {
-                0..batches.len()
-            };
-            for batch in &mut batches[shards] {
-                batch.positions.push(position);
-                batch.items.push(item.clone());
+            match item {
+                Ok(item) => add_to_batches(&mut batches, &sharding, shard_keys, &item, position),
+                Err(error) => outcomes[position] = Err(error),
             }
         }
 
@@ -274,6 +250,27 @@ impl Coordinator {
         let shards = Sharding::of(collection)?.shards.into_iter();
         self.ask_shards(shards.map(|shard| (shard, operation())).collect())
             .await
+    }
+}
+
+/// Adds the item at `position` of a request to the batch of each shard that may have its document.
+fn add_to_batches(
+    batches: &mut [ShardBatch],
+    sharding: &Sharding,
+    shard_keys: ShardKeys,
+    item: &DocumentItem,
+    position: usize,
+) {
+    // If the collection is not sharded by `_key`, a key says nothing about the shard.
+    let shards = if shard_keys == ShardKeys::Complete || sharding.is_by_key() {
+        let shard = sharding.position(Some(&item.key), &item.body);
+        shard..shard + 1
+    } else {
+        0..batches.len()
+    };
+    for batch in &mut batches[shards] {
+        batch.positions.push(position);
+        batch.items.push(item.clone());
     }
 }
 
@@ -358,6 +355,18 @@ fn selected_item(
     })
 }
 
+/// The item that replaces or updates a stored document with `document`.
+fn changed_item(
+    collection: &PlannedCollection,
+    document: &Value,
+    check_revision: bool,
+) -> Result<DocumentItem, DocumentError> {
+    check_document(document)?;
+    let mut item = selected_item(collection, document, check_revision)?;
+    item.body = document.clone();
+    Ok(item)
+}
+
 /// The item for a new document. If the document has no key, one is made from the unique number `generated`.
 fn inserted_item(
     collection: &PlannedCollection,
@@ -365,6 +374,8 @@ fn inserted_item(
     document: &Value,
     generated: u64,
 ) -> Result<DocumentItem, DocumentError> {
+    check_document(document)?;
+
     let allows_keys = key_option(collection, "allowUserKeys");
     let key = match document.get("_key") {
         // An empty key makes the shard's leader generate one.

@@ -21,6 +21,11 @@ use crate::web::{ApiError, ApiRequest, ApiResult};
 /// The Target version of a new log. The log is ready once the supervision reports this version in Current.
 const FIRST_VERSION: u64 = 1;
 
+/// The number of servers of a new log, if the cluster has that many.
+const DEFAULT_NUMBER_OF_SERVERS: u64 = 3;
+
+const DEFAULT_WRITE_CONCERN: u64 = 2;
+
 /// The members of a request to create a log.
 const LOG_MEMBERS: [&str; 7] = [
     "id",
@@ -67,16 +72,21 @@ impl Coordinator {
         }
 
         if wait_for_ready {
-            let message = format!("timeout: replicated log {id} is not ready");
-            let current = paths::current_log(&request.database, id);
-            self.wait_until(message, |tree| {
-                tree.target_version(&current)
-                    .is_some_and(|reached| reached >= FIRST_VERSION)
-            })
-            .await?;
+            self.wait_for_new_log(&request.database, id).await?;
         }
 
         http_json::result(json!({ "id": id, "servers": servers }))
+    }
+
+    /// Waits until the supervision reports that a new log is ready.
+    async fn wait_for_new_log(&self, database: &str, id: u64) -> ApiResult<()> {
+        let message = format!("timeout: replicated log {id} is not ready");
+        let current = paths::current_log(database, id);
+        self.wait_until(message, |tree| {
+            tree.target_version(&current)
+                .is_some_and(|reached| reached >= FIRST_VERSION)
+        })
+        .await
     }
 
     /// `DELETE /_api/log/<id>`.
@@ -158,16 +168,12 @@ fn replacement(target: &str, leader: Option<&Value>, old: &str, new: &str) -> Tr
         .increment(paths::TARGET_VERSION)
         .when_exists(format!("{target}/participants/{old}"))
         .when_missing(format!("{target}/participants/{new}"));
-    match leader.map(Value::as_str) {
+    match leader {
         None => transaction.when_missing(path),
-        Some(Some(leader)) if leader == old => transaction.set(&*path, new).when_equal(path, old),
+        Some(leader) if leader.as_str() == Some(old) => transaction.set(&*path, new).when_equal(path, old),
         Some(_) => transaction,
     }
 }
-
-/// The number of servers of a new log, if the cluster has that many.
-const DEFAULT_NUMBER_OF_SERVERS: u64 = 3;
-const DEFAULT_WRITE_CONCERN: u64 = 2;
 
 /// Reads the servers of a new log; those that the client leaves open are chosen at random. Returns
 /// the requested leader, too.
@@ -175,13 +181,7 @@ const DEFAULT_WRITE_CONCERN: u64 = 2;
 /// The listed `servers` and the `leader` always take part, even if they exceed `numberOfServers`. That number defaults
 /// to the length of the list, if there is one.
 fn choose_servers(body: &JsonBody, tree: &Tree) -> ApiResult<(Vec<ServerId>, Option<ServerId>)> {
-    let mut servers = Vec::new();
-    for name in body.strings("servers")?.unwrap_or_default() {
-        let id = server_key(tree, name)?;
-        if !servers.contains(&id) {
-            servers.push(id);
-        }
-    }
+    let mut servers = listed_servers(body, tree)?;
 
     let mut requested = body.number("numberOfServers")?;
     if requested.is_none() && !servers.is_empty() {
@@ -211,6 +211,18 @@ fn choose_servers(body: &JsonBody, tree: &Tree) -> ApiResult<(Vec<ServerId>, Opt
         return Err(bad_request("a replicated log needs at least one server"));
     }
     Ok((servers, leader))
+}
+
+/// Resolves the names in `servers` to ids, without duplicates.
+fn listed_servers(body: &JsonBody, tree: &Tree) -> ApiResult<Vec<ServerId>> {
+    let mut servers = Vec::new();
+    for name in body.strings("servers")?.unwrap_or_default() {
+        let id = server_key(tree, name)?;
+        if !servers.contains(&id) {
+            servers.push(id);
+        }
+    }
+    Ok(servers)
 }
 
 /// The Target entry of a new log.

@@ -38,17 +38,7 @@ impl Coordinator {
         let tree = self.view().tree();
         let defaults = DatabaseDefaults::from_plan(database(&tree, &request.database), &self.policy);
 
-        // In a one-shard database, all collections are on the servers of the system collections.
-        if defaults.one_shard
-            && ReplicationFactor::requested(&body)? != Some(ReplicationFactor::SATELLITE)
-            && let Ok(graphs) = find_collection(&tree, &request.database, GRAPHS_COLLECTION)
-        {
-            let like = graphs.distribute_shards_like(&tree).unwrap_or(graphs.id);
-            body.0.insert("distributeShardsLike".to_owned(), like.into());
-        }
-        if let Some(like) = prototype(&tree, &request.database, body.string("distributeShardsLike")?)? {
-            inherit(&mut body, &JsonBody(properties(&tree, &like)), defaults.one_shard)?;
-        }
+        apply_prototype(&mut body, &tree, &request.database, defaults)?;
 
         let mut create = CreateCollection::parse(&body, defaults, &self.policy)?;
         create.enforce_replication_factor = request.flag("enforceReplicationFactor", true);
@@ -158,22 +148,15 @@ impl Coordinator {
             check_names(tree, database, collections)?;
             let like = prototype(tree, database, create.distribute_shards_like.as_deref())?;
 
-            let shard_servers = match &like {
-                None => {
-                    let servers = candidate_servers(tree, create)?;
-                    replication1::distribute_shards(create.number_of_shards, create.replication_factor, &servers)
-                }
-                Some(like) => like.shards().into_iter().map(|shard| shard.servers).collect(),
-            };
-
+            let shard_servers = place_shards(tree, create, like.as_ref())?;
             if shard_servers.len() as u64 > reserved_per_collection {
                 return Err(ApiError::internal(
                     "the collection in distributeShardsLike was replaced",
                 ));
             }
 
-            let like = like.as_ref().map(|like| &*like.id);
-            let entries = replication1::plan_entries(create, collections, like, &shard_servers, first_shard);
+            let like_id = like.as_ref().map(|like| &*like.id);
+            let entries = replication1::plan_entries(create, collections, like_id, &shard_servers, first_shard);
             let version = tree.get(paths::PLAN_VERSION).ok_or(ApiError::LeadershipLost)?;
             let transaction = replication1::begin_creation(database, &entries, &building, version);
             Ok((transaction, entries))
@@ -194,6 +177,22 @@ impl Coordinator {
     }
 }
 
+/// Completes a definition with the properties of its prototype, if it names one or its database imposes one.
+fn apply_prototype(body: &mut JsonBody, tree: &Tree, database: &str, defaults: DatabaseDefaults) -> ApiResult<()> {
+    // In a one-shard database, all collections are on the servers of the system collections.
+    if defaults.one_shard
+        && ReplicationFactor::requested(body)? != Some(ReplicationFactor::SATELLITE)
+        && let Ok(graphs) = find_collection(tree, database, GRAPHS_COLLECTION)
+    {
+        let like = graphs.distribute_shards_like(tree).unwrap_or(graphs.id);
+        body.0.insert("distributeShardsLike".to_owned(), like.into());
+    }
+    if let Some(like) = prototype(tree, database, body.string("distributeShardsLike")?)? {
+        inherit(body, &JsonBody(properties(tree, &like)), defaults.one_shard)?;
+    }
+    Ok(())
+}
+
 fn check_names(tree: &Tree, database: &str, collections: &[NewCollection]) -> ApiResult<()> {
     for collection in collections {
         if is_name_taken(tree, database, &collection.name) {
@@ -202,6 +201,23 @@ fn check_names(tree: &Tree, database: &str, collections: &[NewCollection]) -> Ap
         }
     }
     Ok(())
+}
+
+/// Chooses the servers of each new shard. With a prototype, they are those of its shards.
+fn place_shards(
+    tree: &Tree,
+    create: &CreateCollection,
+    prototype: Option<&PlannedCollection>,
+) -> ApiResult<Vec<Vec<ServerId>>> {
+    if let Some(prototype) = prototype {
+        return Ok(prototype.shards().into_iter().map(|shard| shard.servers).collect());
+    }
+    let servers = candidate_servers(tree, create)?;
+    Ok(replication1::distribute_shards(
+        create.number_of_shards,
+        create.replication_factor,
+        &servers,
+    ))
 }
 
 /// Returns the available DB-servers in random order, except those in `avoidServers`. Fails if there are too few.
