@@ -64,14 +64,17 @@ enum RunningServer {
 }
 
 impl RunningServer {
-    /// Starts a server of the configured role, and waits for the registration of a member.
+    /// Starts a server of the configured role.
     async fn start(listener: Listener, config: ServerConfig) -> Result<Self, StartError> {
-        let member = match config {
-            ServerConfig::Agent(config) => {
-                return Ok(Self::Agent(agent::start(listener, *config).await?));
-            }
-            ServerConfig::Member(config) => member::start(listener, *config).await,
-        };
+        match config {
+            ServerConfig::Agent(config) => Ok(Self::Agent(agent::start(listener, *config).await?)),
+            ServerConfig::Member(config) => Self::start_member(listener, *config).await,
+        }
+    }
+
+    /// Starts a DB-server or coordinator, and waits for its registration.
+    async fn start_member(listener: Listener, config: MemberConfig) -> Result<Self, StartError> {
+        let member = member::start(listener, config).await;
         let member = member.map_err(|error| StartError::Member(Arc::new(error)))?;
 
         let serving = tokio::time::timeout(REGISTRATION_TIMEOUT, member.wait_serving()).await;
@@ -107,8 +110,15 @@ impl RunningServer {
     }
 }
 
-/// Kills a server if the future that starts it is dropped. Setting the node to `None` disarms this guard.
+/// Kills a server if the future that starts it is dropped.
 struct Starting(Option<Arc<ServerNode>>);
+
+impl Starting {
+    /// Lets the server outlive this guard.
+    fn disarm(mut self) {
+        self.0 = None;
+    }
+}
 
 impl Drop for Starting {
     fn drop(&mut self) {
@@ -140,9 +150,9 @@ impl InProcessServer {
         let node = ServerNode::new(environment.clone(), address.port());
         let storage = config.storage().clone();
 
-        let mut starting = Starting(Some(Arc::clone(&node)));
+        let starting = Starting(Some(Arc::clone(&node)));
         let started = node.spawn(RunningServer::start(listener, config)).await;
-        starting.0 = None;
+        starting.disarm();
         let handle = match started.unwrap_or(Err(StartError::Ended)) {
             Ok(handle) => handle,
             Err(error) => {

@@ -34,64 +34,6 @@ pub(crate) enum ShardOperation {
     Barrier,
 }
 
-/// One document of a request.
-#[derive(Clone, Debug, Deserialize, Serialize)]
-pub(crate) struct DocumentItem {
-    /// Empty for a new document that gets its key from [`DocumentWrite::key_sequence`].
-    pub(crate) key: Arc<str>,
-    /// The revision that the stored document must have.
-    pub(crate) revision: Option<Arc<str>>,
-    /// The new document or the patch; null for a read or a removal.
-    pub(crate) body: Value,
-}
-
-/// A write of some documents. Its result depends only on itself and on the stored documents.
-#[derive(Debug, Deserialize, Serialize)]
-pub(crate) struct DocumentWrite {
-    /// Unique in the cluster, and the same for each attempt. The new revisions are derived from it.
-    pub(crate) id: u64,
-    /// Name of the collection.
-    pub(crate) collection: Arc<str>,
-    pub(crate) has_edges: bool,
-    pub(crate) shard_keys: Vec<Arc<str>>,
-    pub(crate) unique_indexes: Vec<UniqueIndex>,
-    /// Only for an insert.
-    pub(crate) key_sequence: Option<KeySequence>,
-    pub(crate) kind: WriteKind,
-    pub(crate) options: DocumentWriteOptions,
-    pub(crate) items: Vec<DocumentItem>,
-}
-
-/// The options of the HTTP API, with its defaults.
-#[derive(Clone, Copy, Debug, Deserialize, Serialize)]
-pub(crate) struct DocumentWriteOptions {
-    pub(crate) overwrite_mode: OverwriteMode,
-    pub(crate) keep_null: bool,
-    pub(crate) merge_objects: bool,
-    /// True if the `_rev` of an element is a precondition.
-    pub(crate) check_revisions: bool,
-    pub(crate) return_new: bool,
-    pub(crate) return_old: bool,
-    pub(crate) wait_for_sync: bool,
-    /// True to compute the outcomes without changing anything.
-    pub(crate) dry_run: bool,
-}
-
-impl Default for DocumentWriteOptions {
-    fn default() -> Self {
-        Self {
-            overwrite_mode: OverwriteMode::Conflict,
-            keep_null: true,
-            merge_objects: true,
-            check_revisions: false,
-            return_new: false,
-            return_old: false,
-            wait_for_sync: false,
-            dry_run: false,
-        }
-    }
-}
-
 impl ShardOperation {
     /// Returns whether the operation is a read, which need not wait for writes in progress.
     pub(crate) fn is_read(&self) -> bool {
@@ -185,6 +127,17 @@ impl ShardOperation {
     }
 }
 
+/// One document of a request.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub(crate) struct DocumentItem {
+    /// Empty for a new document that gets its key from [`DocumentWrite::key_sequence`].
+    pub(crate) key: Arc<str>,
+    /// The revision that the stored document must have.
+    pub(crate) revision: Option<Arc<str>>,
+    /// The new document or the patch; null for a read or a removal.
+    pub(crate) body: Value,
+}
+
 impl DocumentItem {
     /// The stored document, if it has the expected revision.
     fn find<'a>(&self, documents: &'a Object) -> Result<&'a Value, DocumentError> {
@@ -194,6 +147,36 @@ impl DocumentItem {
                 Err(DocumentError::Conflict(meta(stored)))
             }
             _ => Ok(stored),
+        }
+    }
+}
+
+/// The options of the HTTP API, with its defaults.
+#[derive(Clone, Copy, Debug, Deserialize, Serialize)]
+pub(crate) struct DocumentWriteOptions {
+    pub(crate) overwrite_mode: OverwriteMode,
+    pub(crate) keep_null: bool,
+    pub(crate) merge_objects: bool,
+    /// True if the `_rev` of an element is a precondition.
+    pub(crate) check_revisions: bool,
+    pub(crate) return_new: bool,
+    pub(crate) return_old: bool,
+    pub(crate) wait_for_sync: bool,
+    /// True to compute the outcomes without changing anything.
+    pub(crate) dry_run: bool,
+}
+
+impl Default for DocumentWriteOptions {
+    fn default() -> Self {
+        Self {
+            overwrite_mode: OverwriteMode::Conflict,
+            keep_null: true,
+            merge_objects: true,
+            check_revisions: false,
+            return_new: false,
+            return_old: false,
+            wait_for_sync: false,
+            dry_run: false,
         }
     }
 }
@@ -213,6 +196,23 @@ struct Draft {
     keys: Vec<Arc<str>>,
     /// True once an item has been written.
     has_effect: bool,
+}
+
+/// A write of some documents. Its result depends only on itself and on the stored documents.
+#[derive(Debug, Deserialize, Serialize)]
+pub(crate) struct DocumentWrite {
+    /// Unique in the cluster, and the same for each attempt. The new revisions are derived from it.
+    pub(crate) id: u64,
+    /// Name of the collection.
+    pub(crate) collection: Arc<str>,
+    pub(crate) has_edges: bool,
+    pub(crate) shard_keys: Vec<Arc<str>>,
+    pub(crate) unique_indexes: Vec<UniqueIndex>,
+    /// Only for an insert.
+    pub(crate) key_sequence: Option<KeySequence>,
+    pub(crate) kind: WriteKind,
+    pub(crate) options: DocumentWriteOptions,
+    pub(crate) items: Vec<DocumentItem>,
 }
 
 impl DocumentWrite {
@@ -318,18 +318,23 @@ impl DocumentWrite {
             _ => item.body.clone(),
         };
 
-        let id = format!("{}/{}", self.collection, item.key);
-        let revision = format!("_{:x}-{position:x}", self.id);
-        let attributes = new.ensure_object();
-        attributes.insert("_id".into(), id.as_str().into());
-        attributes.insert("_key".into(), Value::String(item.key.clone()));
-        attributes.insert("_rev".into(), revision.as_str().into());
+        self.set_meta(&mut new, item, position);
 
         self.check(old, &new)?;
         Ok(Versions {
             old: old.cloned(),
             new: Some(new),
         })
+    }
+
+    /// Sets `_id`, `_key` and `_rev`. The revision depends only on the request, so a retry produces the same one.
+    fn set_meta(&self, new: &mut Value, item: &DocumentItem, position: usize) {
+        let id = format!("{}/{}", self.collection, item.key);
+        let revision = format!("_{:x}-{position:x}", self.id);
+        let attributes = new.ensure_object();
+        attributes.insert("_id".into(), id.as_str().into());
+        attributes.insert("_key".into(), Value::String(item.key.clone()));
+        attributes.insert("_rev".into(), revision.as_str().into());
     }
 
     /// Applies the patch of an update.

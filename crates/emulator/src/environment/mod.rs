@@ -105,17 +105,16 @@ pub(crate) fn dedicate_process() {
 
 /// Ends the current server at once, as by SIGKILL. Returns only if it has neither a node nor a process of its own.
 pub(crate) async fn crash() {
-    let is_killed = match ServerNode::current() {
-        Some(node) => {
-            node.kill_itself();
-            true
+    if let Some(node) = ServerNode::current() {
+        node.kill_itself();
+    } else {
+        if !IS_SERVER_PROCESS.load(Ordering::Relaxed) {
+            return;
         }
-        None => IS_SERVER_PROCESS.load(Ordering::Relaxed) && raise(Signal::SIGKILL).is_ok(),
-    };
-    if is_killed {
-        // The caller must not continue, so block until its task is dropped.
-        std::future::pending::<()>().await;
+        let Ok(()) = raise(Signal::SIGKILL) else { return };
     }
+    // The caller must not continue, so block until its task is dropped.
+    std::future::pending::<()>().await;
 }
 
 /// Starts a task of the current server.
@@ -165,20 +164,6 @@ pub struct Environment {
     elections: ElectionRecord,
     /// The clock, randomness and ports of a simulation; `None` in an embedded environment.
     world: Option<Arc<World>>,
-}
-
-/// An [`Environment`] with the threads that run it. They end when it is dropped.
-#[derive(Debug)]
-pub struct EnvironmentDriver {
-    environment: Environment,
-    threads: Threads,
-}
-
-#[derive(Debug)]
-enum Threads {
-    /// `None` only while it is dropped.
-    Own(Option<Runtime>),
-    Simulation(Arc<Simulation>),
 }
 
 impl Environment {
@@ -246,6 +231,20 @@ impl Environment {
     }
 }
 
+/// An [`Environment`] with the threads that run it. They end when it is dropped.
+#[derive(Debug)]
+pub struct EnvironmentDriver {
+    environment: Environment,
+    threads: Threads,
+}
+
+#[derive(Debug)]
+enum Threads {
+    /// `None` only while it is dropped.
+    Own(Option<Runtime>),
+    Simulation(Arc<Simulation>),
+}
+
 impl EnvironmentDriver {
     /// The environment.
     pub fn environment(&self) -> &Environment {
@@ -274,18 +273,6 @@ impl EnvironmentDriver {
     }
 }
 
-/// Waits for the result of another thread.
-fn receive<T>(result: &mpsc::Receiver<T>, control: &RunControl) -> Result<T, Stop> {
-    loop {
-        match result.recv_timeout(POLL_INTERVAL) {
-            Ok(result) => return Ok(result),
-            Err(RecvTimeoutError::Timeout) => control.check_run()?,
-            // The other thread has panicked, and has reported that.
-            Err(RecvTimeoutError::Disconnected) => return Err(Stop::Interrupted),
-        }
-    }
-}
-
 impl Drop for EnvironmentDriver {
     /// Does not block, so that the driver can be dropped within another runtime: another thread joins the runtime's
     /// threads. `shutdown_background` would detach them while they end, which can crash: see [`spawn_detached`].
@@ -299,6 +286,18 @@ impl Drop for EnvironmentDriver {
         // If that thread failed to start, the failed send returns the runtime.
         if let Err(SendError(Some(runtime))) = sender.send(runtime.take()) {
             runtime.shutdown_background();
+        }
+    }
+}
+
+/// Waits for the result of another thread.
+fn receive<T>(result: &mpsc::Receiver<T>, control: &RunControl) -> Result<T, Stop> {
+    loop {
+        match result.recv_timeout(POLL_INTERVAL) {
+            Ok(result) => return Ok(result),
+            Err(RecvTimeoutError::Timeout) => control.check_run()?,
+            // The other thread has panicked, and has reported that.
+            Err(RecvTimeoutError::Disconnected) => return Err(Stop::Interrupted),
         }
     }
 }

@@ -49,12 +49,19 @@ impl Address {
     }
 }
 
+/// One direction between two servers, given by their ports.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Link {
+    from: u16,
+    to: u16,
+}
+
 #[derive(Debug, Default)]
 struct NetworkFaults {
     /// The partition group of each port. Servers that are not listed form one more group.
     groups: BTreeMap<u16, usize>,
-    /// Sender and receiver of messages that are dropped.
-    cuts: BTreeSet<(u16, u16)>,
+    /// The links on which all messages are dropped.
+    cuts: BTreeSet<Link>,
     delays: BTreeMap<u16, Duration>,
     /// Probability that a response of a server is lost.
     losses: BTreeMap<u16, f64>,
@@ -63,7 +70,7 @@ struct NetworkFaults {
 impl NetworkFaults {
     /// Returns whether messages get through in this direction. Two unlisted servers are both in the group `None`.
     fn is_open(&self, from: u16, to: u16) -> bool {
-        self.groups.get(&from) == self.groups.get(&to) && !self.cuts.contains(&(from, to))
+        self.groups.get(&from) == self.groups.get(&to) && !self.cuts.contains(&Link { from, to })
     }
 }
 
@@ -88,7 +95,10 @@ impl Network {
     /// Drops the requests and responses of one server to another; the opposite direction stays as it is.
     pub fn cut(&self, from: &Address, to: &Address) {
         self.faults.send_modify(|faults| {
-            faults.cuts.insert((from.port, to.port));
+            faults.cuts.insert(Link {
+                from: from.port,
+                to: to.port,
+            });
         });
     }
 

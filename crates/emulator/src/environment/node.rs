@@ -167,6 +167,17 @@ impl ServerNode {
         held.into_values().for_each(Waker::wake);
     }
 
+    /// Holds a task back if the node is suspended or killed, and returns whether it did. `resume` wakes the held tasks;
+    /// those of a killed node wait for their abort.
+    fn hold_if_stopped(&self, number: u64, waker: &Waker) -> bool {
+        let mut tasks = lock(&self.tasks);
+        let is_stopped = tasks.is_suspended || tasks.is_killed;
+        if is_stopped {
+            tasks.held.insert(number, waker.clone());
+        }
+        is_stopped
+    }
+
     /// The message of the panic that has ended the server.
     pub(crate) fn panic(&self) -> Option<String> {
         lock(&self.tasks).panic.clone()
@@ -248,13 +259,8 @@ impl<T> Future for Task<T> {
         let Some(future) = future else { return Poll::Pending };
 
         let _running = node.running.read().unwrap_or_else(PoisonError::into_inner);
-        {
-            let mut tasks = lock(&node.tasks);
-            // `resume` wakes the tasks that are held here. Those of a killed node wait for their abort.
-            if tasks.is_suspended || tasks.is_killed {
-                tasks.held.insert(*number, context.waker().clone());
-                return Poll::Pending;
-            }
+        if node.hold_if_stopped(*number, context.waker()) {
+            return Poll::Pending;
         }
 
         let waker = match &node.environment.world {

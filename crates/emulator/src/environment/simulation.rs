@@ -150,6 +150,37 @@ impl Turn {
     }
 }
 
+/// What the thread of a simulation reports once it is ready for turns.
+struct StartedRuntime {
+    runtime: Handle,
+    start: tokio::time::Instant,
+}
+
+/// The thread of a simulation: builds the runtime, reports it to `sender`, and runs turns until `queue` is closed.
+fn run_turns(
+    queue: mpsc::Receiver<Turn>,
+    sender: &mpsc::Sender<io::Result<StartedRuntime>>,
+    elapsed: &Mutex<Duration>,
+) {
+    let runtime = match Builder::new_current_thread().enable_time().start_paused(true).build() {
+        Ok(runtime) => runtime,
+        Err(error) => {
+            let _ = sender.send(Err(error));
+            return;
+        }
+    };
+    let start = runtime.block_on(async { tokio::time::Instant::now() });
+    // Without a receiver the queue is closed, too, and the thread ends.
+    let _ = sender.send(Ok(StartedRuntime {
+        runtime: runtime.handle().clone(),
+        start,
+    }));
+
+    for turn in queue {
+        turn.run(&runtime, start, elapsed);
+    }
+}
+
 /// Virtual time, a network in memory and seeded randomness, for any number of clusters and one script. With the same
 /// seed, the same calls have the same effects.
 ///
@@ -181,24 +212,9 @@ impl Simulation {
         let thread = std::thread::Builder::new()
             .name("simulation".to_owned())
             .stack_size(STACK_BYTES);
-        spawn_detached_with(thread, move || {
-            let runtime = match Builder::new_current_thread().enable_time().start_paused(true).build() {
-                Ok(runtime) => runtime,
-                Err(error) => {
-                    let _ = sender.send(Err(error));
-                    return;
-                }
-            };
-            let start = runtime.block_on(async { tokio::time::Instant::now() });
-            // Without a receiver the queue is closed, too, and the thread ends.
-            let _ = sender.send(Ok((runtime.handle().clone(), start)));
+        spawn_detached_with(thread, move || run_turns(queue, &sender, &published))?;
 
-            for turn in queue {
-                turn.run(&runtime, start, &published);
-            }
-        })?;
-
-        let (runtime, start) = started.recv().map_err(io::Error::other)??;
+        let StartedRuntime { runtime, start } = started.recv().map_err(io::Error::other)??;
         let world = World {
             start,
             random: Mutex::new(StdRng::seed_from_u64(seed)),
@@ -302,13 +318,7 @@ impl SimulatedNetwork for Simulation {
         timeout: Duration,
         control: &RunControl,
     ) -> Result<http::Response<Vec<u8>>, HttpError> {
-        let authority = request.uri().authority().map_or("", |authority| authority.as_str());
-        let scheme = if request.uri().scheme_str() == Some("https") {
-            "ssl"
-        } else {
-            "tcp"
-        };
-        let endpoint = format!("{scheme}://{authority}");
+        let endpoint = endpoint_of(request.uri());
 
         let (sender, result) = mpsc::channel();
         // The request runs as a task of the simulation, which is driven until that task ends. The response comes back
@@ -335,6 +345,17 @@ impl SimulatedNetwork for Simulation {
             }),
         }
     }
+}
+
+/// The endpoint that a URL addresses, such as `tcp://host:8531`.
+fn endpoint_of(url: &http::Uri) -> String {
+    let authority = url.authority().map_or("", |authority| authority.as_str());
+    let scheme = if url.scheme_str() == Some("https") {
+        "ssl"
+    } else {
+        "tcp"
+    };
+    format!("{scheme}://{authority}")
 }
 
 /// Runs a test as a task of a new simulation.

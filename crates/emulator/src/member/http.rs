@@ -149,12 +149,7 @@ impl RunningMember {
             return Err(ApiError::with_detail(ErrorCode::HttpNotFound, &detail));
         };
 
-        // The query omits `serverId`, so that the request is not forwarded again.
-        let query = form_urlencoded::parse(request.query.as_deref().unwrap_or_default().as_bytes());
-        let query = query.filter(|(name, _)| name != "serverId");
-        let query = form_urlencoded::Serializer::new(String::new())
-            .extend_pairs(query)
-            .finish();
+        let query = forwarded_query(request);
         let forwarded = PeerRequest {
             method: request.method.clone(),
             endpoint,
@@ -305,6 +300,14 @@ impl MonitoredServer for RunningMember {
         }
         metrics
     }
+}
+
+/// The query of a request without `serverId`, so that the receiver does not forward it again.
+fn forwarded_query(request: &ApiRequest) -> String {
+    let pairs = form_urlencoded::parse(request.query.as_deref().unwrap_or_default().as_bytes());
+    form_urlencoded::Serializer::new(String::new())
+        .extend_pairs(pairs.filter(|(name, _)| name != "serverId"))
+        .finish()
 }
 
 /// Handles a request to `member`.

@@ -58,6 +58,38 @@ impl Registration {
     }
 }
 
+/// Properties of this machine, as part of the registration.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct HostInfo {
+    pub(super) host: String,
+    /// Bytes; 0 if unknown.
+    pub(super) physical_memory: u64,
+    /// Available processors.
+    pub(super) number_of_cores: usize,
+}
+
+impl HostInfo {
+    pub(super) fn read() -> Self {
+        // The same seed must give the same tree on every machine.
+        if environment::is_simulated() {
+            return Self {
+                host: "simulated".to_owned(),
+                physical_memory: 8 << 30,
+                number_of_cores: 4,
+            };
+        }
+
+        // The host is only informational, and stays empty on systems without `/proc`.
+        let name = fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
+        Self {
+            host: name.trim().to_owned(),
+            physical_memory: physical_memory().unwrap_or(0),
+            number_of_cores: std::thread::available_parallelism().map_or(1, usize::from),
+        }
+    }
+}
+
 fn current_path(role: MemberRole, id: &str) -> String {
     paths::current_server(role.agency_list_key(), id)
 }
@@ -136,38 +168,6 @@ pub(super) fn remove_permanently(role: MemberRole, id: &str) -> Transaction {
         .increment(PLAN_VERSION)
 }
 
-/// Properties of this machine, as part of the registration.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "camelCase")]
-pub(super) struct HostInfo {
-    pub(super) host: String,
-    /// Bytes; 0 if unknown.
-    pub(super) physical_memory: u64,
-    /// Available processors.
-    pub(super) number_of_cores: usize,
-}
-
-impl HostInfo {
-    pub(super) fn read() -> Self {
-        // The same seed must give the same tree on every machine.
-        if environment::is_simulated() {
-            return Self {
-                host: "simulated".to_owned(),
-                physical_memory: 8 << 30,
-                number_of_cores: 4,
-            };
-        }
-
-        // The host is only informational, and stays empty on systems without `/proc`.
-        let name = fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
-        Self {
-            host: name.trim().to_owned(),
-            physical_memory: physical_memory().unwrap_or(0),
-            number_of_cores: std::thread::available_parallelism().map_or(1, usize::from),
-        }
-    }
-}
-
 /// File in the data directory with the server id.
 const ID_FILE: &str = "UUID";
 
@@ -214,14 +214,12 @@ impl MemberIdentity {
         }
 
         let path = directory.join(ID_FILE);
-        let (id, is_new) = match read_id(&path)? {
-            Some(id) => (id, false),
-            None => {
-                let id = new_id(role);
-                atomic_file::write(&path, format!("{id}\n").as_bytes(), 0o600).map_err(failed("write", &path))?;
-                (id, true)
-            }
-        };
+        let stored_id = read_id(&path)?;
+        let is_new = stored_id.is_none();
+        let id = stored_id.unwrap_or_else(|| new_id(role));
+        if is_new {
+            atomic_file::write(&path, format!("{id}\n").as_bytes(), 0o600).map_err(failed("write", &path))?;
+        }
         if MemberRole::from_server_id(&id) != Some(role) {
             return Err(MemberError::RoleMismatch {
                 directory: directory.to_owned(),

@@ -12,6 +12,7 @@ use std::net::TcpListener as StdListener;
 use std::path::{Path, PathBuf};
 
 use agencysh_os::atomic_file;
+use tokio::net::TcpListener;
 use tokio::sync::watch;
 
 use super::{ServerProcessError, termination_signal, tokio_listener};
@@ -34,103 +35,6 @@ pub struct AgentProcess {
     pub recovery_id: Option<String>,
     /// Configuration. Id and pool are determined at the start.
     pub config: AgentConfig,
-}
-
-/// The file with the pool. With it, some agents can start while others are not available.
-fn pool_path(directory: &Path) -> PathBuf {
-    directory.join("pool.json")
-}
-
-/// Marker file of an unfinished task, which the agent resumes after a restart.
-#[derive(Clone, Copy)]
-enum ResumableTask {
-    /// Getting the lost data from the others.
-    Rejoin,
-    /// Announcing its new endpoint to the others.
-    Move,
-}
-
-impl ResumableTask {
-    fn path(self, directory: &Path) -> PathBuf {
-        directory.join(match self {
-            Self::Rejoin => "rejoining",
-            Self::Move => "moved",
-        })
-    }
-
-    fn exists(self, directory: Option<&Path>) -> bool {
-        directory.is_some_and(|directory| self.path(directory).exists())
-    }
-
-    fn create(self, directory: Option<&Path>) -> Result<(), ServerProcessError> {
-        let Some(path) = directory.map(|directory| self.path(directory)) else {
-            return Ok(());
-        };
-        atomic_file::write(&path, &[], 0o600).map_err(|source| ServerProcessError::Pool { path, source })
-    }
-
-    /// Deletes the file after the task.
-    async fn finish(self, directory: Option<PathBuf>, task: impl Future<Output = ()>) {
-        task.await;
-        let Some(path) = directory.map(|directory| self.path(&directory)) else {
-            return;
-        };
-
-        if path.exists()
-            && let Err(error) = std::fs::remove_file(&path)
-        {
-            tracing::warn!(
-                path = %path.display(), %error,
-                "cannot delete the marker file of a finished task; the next start repeats the task"
-            );
-        }
-    }
-}
-
-fn read_pool(directory: &Path) -> Result<Option<PoolMembers>, ServerProcessError> {
-    let path = pool_path(directory);
-    let read = match std::fs::read(&path) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-        Err(error) => Err(error),
-        Ok(text) => serde_json::from_slice(&text).map_err(io::Error::from),
-    };
-    read.map(Some)
-        .map_err(|source| ServerProcessError::Pool { path, source })
-}
-
-fn write_pool(directory: &Path, pool: &PoolMembers) -> Result<(), ServerProcessError> {
-    let path = pool_path(directory);
-    let text = serde_json::to_vec_pretty(pool).map_err(io::Error::from);
-    text.and_then(|text| atomic_file::write(&path, &text, 0o600))
-        .map_err(|source| ServerProcessError::Pool { path, source })
-}
-
-/// Saves a pool that gossip has found. If the agent rejoins, its marker file is written first.
-fn save_discovered(directory: Option<&Path>, pool: &PoolMembers, rejoins: bool) -> Result<(), ServerProcessError> {
-    // Write the marker first: a start that finds the pool does not gossip, so it would not learn of the data loss.
-    if rejoins {
-        ResumableTask::Rejoin.create(directory)?;
-    }
-    if let Some(directory) = directory {
-        write_pool(directory, pool)?;
-    }
-    Ok(())
-}
-
-/// Saves the pool now and after each change, until the agent ends.
-async fn keep_pool_saved(directory: Option<&Path>, mut changes: watch::Receiver<PoolState>) {
-    // The file may still have this agent's old endpoint, and others may have announced new ones already.
-    changes.mark_changed();
-    while changes.changed().await.is_ok() {
-        let pool = changes.borrow_and_update().members.clone();
-        // A failure is not fatal: the pool is in the log, too.
-        if let Some(directory) = directory
-            && let Err(error) = write_pool(directory, &pool)
-        {
-            let error: &dyn std::error::Error = &error;
-            tracing::error!(error, "cannot save the new pool");
-        }
-    }
 }
 
 impl AgentProcess {
@@ -208,53 +112,16 @@ impl AgentProcess {
         self.determine_id(directory.as_deref())?;
         let listener = tokio_listener(self.listener)?;
 
-        let config = &self.config;
-        let saved_pool = match &directory {
-            Some(directory) => read_pool(directory)?,
-            None => None,
-        };
+        let mut config = self.config;
+        determine_pool(&mut config, directory.as_deref(), &listener, &self.peers, self.size).await?;
+        let has_moved = update_own_endpoint(&mut config);
+
         // An agent that rejoins cannot tell under which endpoint the others know it, so it always announces its own.
-        let mut rejoins = ResumableTask::Rejoin.exists(directory.as_deref());
-        let mut must_announce = rejoins || ResumableTask::Move.exists(directory.as_deref());
-        let mut incarnations = BTreeMap::new();
-        let mut pool = match saved_pool {
-            Some(pool) => pool,
-            None => {
-                let discovered = discover(&listener, config, &self.peers, self.size).await?;
-                incarnations = discovered.incarnations;
-                if discovered.is_in_use {
-                    tracing::warn!(
-                        "agent {} rejoins its agency and gets the data from the others",
-                        config.id
-                    );
-                    rejoins = true;
-                    must_announce = true;
-                }
-
-                let pool = discovered.members.into_iter().collect();
-                save_discovered(directory.as_deref(), &pool, rejoins)?;
-                pool
-            }
-        };
-
-        if let Some((_, known)) = pool.iter_mut().find(|(id, _)| *id == config.id)
-            && *known != config.endpoint
-        {
-            tracing::info!("agent {} has moved from {known} to {}", config.id, config.endpoint);
-            must_announce = true;
-            known.clone_from(&config.endpoint);
-        }
-
+        let must_announce = has_moved || config.rejoins || ResumableTask::Move.exists(directory.as_deref());
         if must_announce {
             ResumableTask::Move.create(directory.as_deref())?;
         }
 
-        let config = AgentConfig {
-            pool,
-            rejoins,
-            incarnations,
-            ..self.config
-        };
         let announcement = if must_announce {
             Some(announce_endpoint(config.clone(), self.peers))
         } else {
@@ -264,4 +131,146 @@ impl AgentProcess {
         tracing::info!("agent {} serves at {}", agent.id(), agent.url());
         Ok((agent, announcement))
     }
+}
+
+/// Marker file of an unfinished task, which the agent resumes after a restart.
+#[derive(Clone, Copy)]
+enum ResumableTask {
+    /// Getting the lost data from the others.
+    Rejoin,
+    /// Announcing its new endpoint to the others.
+    Move,
+}
+
+impl ResumableTask {
+    fn path(self, directory: &Path) -> PathBuf {
+        directory.join(match self {
+            Self::Rejoin => "rejoining",
+            Self::Move => "moved",
+        })
+    }
+
+    fn exists(self, directory: Option<&Path>) -> bool {
+        directory.is_some_and(|directory| self.path(directory).exists())
+    }
+
+    fn create(self, directory: Option<&Path>) -> Result<(), ServerProcessError> {
+        let Some(path) = directory.map(|directory| self.path(directory)) else {
+            return Ok(());
+        };
+        atomic_file::write(&path, &[], 0o600).map_err(|source| ServerProcessError::Pool { path, source })
+    }
+
+    /// Deletes the file after the task.
+    async fn finish(self, directory: Option<PathBuf>, task: impl Future<Output = ()>) {
+        task.await;
+        let Some(path) = directory.map(|directory| self.path(&directory)) else {
+            return;
+        };
+
+        if path.exists()
+            && let Err(error) = std::fs::remove_file(&path)
+        {
+            tracing::warn!(
+                path = %path.display(), %error,
+                "cannot delete the marker file of a finished task; the next start repeats the task"
+            );
+        }
+    }
+}
+
+/// The file with the pool. With it, some agents can start while others are not available.
+fn pool_path(directory: &Path) -> PathBuf {
+    directory.join("pool.json")
+}
+
+fn read_pool(directory: &Path) -> Result<Option<PoolMembers>, ServerProcessError> {
+    let path = pool_path(directory);
+    let read = match std::fs::read(&path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
+        Err(error) => Err(error),
+        Ok(text) => serde_json::from_slice(&text).map_err(io::Error::from),
+    };
+    read.map(Some)
+        .map_err(|source| ServerProcessError::Pool { path, source })
+}
+
+fn write_pool(directory: &Path, pool: &PoolMembers) -> Result<(), ServerProcessError> {
+    let path = pool_path(directory);
+    let text = serde_json::to_vec_pretty(pool).map_err(io::Error::from);
+    text.and_then(|text| atomic_file::write(&path, &text, 0o600))
+        .map_err(|source| ServerProcessError::Pool { path, source })
+}
+
+/// Saves a pool that gossip has found. If the agent rejoins, its marker file is written first.
+fn save_discovered(directory: Option<&Path>, pool: &PoolMembers, rejoins: bool) -> Result<(), ServerProcessError> {
+    // Write the marker first: a start that finds the pool does not gossip, so it would not learn of the data loss.
+    if rejoins {
+        ResumableTask::Rejoin.create(directory)?;
+    }
+    if let Some(directory) = directory {
+        write_pool(directory, pool)?;
+    }
+    Ok(())
+}
+
+/// Saves the pool now and after each change, until the agent ends.
+async fn keep_pool_saved(directory: Option<&Path>, mut changes: watch::Receiver<PoolState>) {
+    // The file may still have this agent's old endpoint, and others may have announced new ones already.
+    changes.mark_changed();
+    while changes.changed().await.is_ok() {
+        let pool = changes.borrow_and_update().members.clone();
+        // A failure is not fatal: the pool is in the log, too.
+        if let Some(directory) = directory
+            && let Err(error) = write_pool(directory, &pool)
+        {
+            let error: &dyn std::error::Error = &error;
+            tracing::error!(error, "cannot save the new pool");
+        }
+    }
+}
+
+/// Sets `pool`, `rejoins` and `incarnations` of `config`. Without a saved pool, finds one by gossip and saves it.
+async fn determine_pool(
+    config: &mut AgentConfig,
+    directory: Option<&Path>,
+    listener: &TcpListener,
+    peers: &[String],
+    size: usize,
+) -> Result<(), ServerProcessError> {
+    let has_unfinished_rejoin = ResumableTask::Rejoin.exists(directory);
+    if let Some(directory) = directory
+        && let Some(saved) = read_pool(directory)?
+    {
+        config.pool = saved;
+        config.rejoins = has_unfinished_rejoin;
+        config.incarnations = BTreeMap::new();
+        return Ok(());
+    }
+
+    let discovered = discover(listener, config, peers, size).await?;
+    if discovered.is_in_use {
+        tracing::warn!(
+            "agent {} rejoins its agency and gets the data from the others",
+            config.id
+        );
+    }
+    config.pool = discovered.members.into_iter().collect();
+    config.rejoins = has_unfinished_rejoin || discovered.is_in_use;
+    config.incarnations = discovered.incarnations;
+    save_discovered(directory, &config.pool, config.rejoins)
+}
+
+/// Writes this agent's endpoint into its entry of the pool. Returns whether the entry had another one.
+fn update_own_endpoint(config: &mut AgentConfig) -> bool {
+    let Some((_, known)) = config.pool.iter_mut().find(|(id, _)| *id == config.id) else {
+        return false;
+    };
+    if *known == config.endpoint {
+        return false;
+    }
+
+    tracing::info!("agent {} has moved from {known} to {}", config.id, config.endpoint);
+    known.clone_from(&config.endpoint);
+    true
 }

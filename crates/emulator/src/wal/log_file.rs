@@ -155,13 +155,7 @@ pub(crate) fn replay(
     mut apply: impl FnMut(&[u8], bool) -> Result<(), RecordError>,
 ) -> Result<ReplayedFile> {
     let bytes = fs::read(path).map_err(io_error("read", path))?;
-    let size = FileSize::decode(format.check_header(path, &bytes, FILE_HEADER_BYTES)?);
-    if let FileSize::Fixed(size) = size
-        && size != bytes.len() as u64
-    {
-        let reason = format!("expected {size} bytes, found {}", bytes.len());
-        return Err(format.damaged(path, bytes.len(), reason));
-    }
+    let size = read_header(path, format, &bytes)?;
 
     let mut replayed = ReplayedFile {
         path: path.to_owned(),
@@ -194,6 +188,18 @@ pub(crate) fn replay(
         replayed.next_frame = Some(number + 1);
         replayed.end = align((replayed.end + frame::HEADER_BYTES + payload.len()) as u64) as usize;
     }
+}
+
+/// Validates the header of a file and returns the size that it declares. A file of a fixed size must have that length.
+fn read_header(path: &Path, format: FileFormat, bytes: &[u8]) -> Result<FileSize> {
+    let size = FileSize::decode(format.check_header(path, bytes, FILE_HEADER_BYTES)?);
+    if let FileSize::Fixed(size) = size
+        && size != bytes.len() as u64
+    {
+        let reason = format!("expected {size} bytes, found {}", bytes.len());
+        return Err(format.damaged(path, bytes.len(), reason));
+    }
+    Ok(size)
 }
 
 /// A log file that [`replay`] has read.

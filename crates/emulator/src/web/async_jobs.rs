@@ -53,20 +53,6 @@ impl ResponseGuard {
     }
 }
 
-/// Async jobs of one server and their stored results.
-#[derive(Debug)]
-pub(crate) struct AsyncJobs {
-    limits: ServerLimits,
-    /// `None` if every request is allowed.
-    authentication: Option<JwtSecrets>,
-    /// Set if the server has users.
-    users: OnceLock<Arc<dyn UserDirectory>>,
-    table: Mutex<JobTable>,
-    /// Each running job holds one permit, which enforces `max_jobs`.
-    permits: Arc<Semaphore>,
-    tasks: BackgroundTasks,
-}
-
 #[derive(Debug, Default)]
 struct JobTable {
     last_id: u64,
@@ -79,27 +65,18 @@ struct JobTable {
     result_bytes: usize,
 }
 
-#[derive(Debug)]
-enum AsyncJob {
-    /// Without a handle until the job has a task of its own.
-    Running(Option<AbortHandle>),
-    Done {
-        result: Box<http::Response<Bytes>>,
-        since: SystemTime,
-    },
-}
-
-impl AsyncJob {
-    fn is_done(&self) -> bool {
-        matches!(self, Self::Done { .. })
-    }
-}
-
 impl JobTable {
     fn insert(&mut self) -> u64 {
         self.last_id += 1;
         self.jobs.insert(self.last_id, AsyncJob::Running(None));
         self.last_id
+    }
+
+    /// Records the task that runs a job, unless the job has finished or been cancelled in the meantime.
+    fn attach_task(&mut self, id: u64, task: AbortHandle) {
+        if let Some(AsyncJob::Running(handle)) = self.jobs.get_mut(&id) {
+            *handle = Some(task);
+        }
     }
 
     /// Stores the result of a job, unless it was cancelled. Drops the oldest results beyond the limits,
@@ -153,10 +130,40 @@ impl JobTable {
     }
 }
 
+#[derive(Debug)]
+enum AsyncJob {
+    /// Without a handle until the job has a task of its own.
+    Running(Option<AbortHandle>),
+    Done {
+        result: Box<http::Response<Bytes>>,
+        since: SystemTime,
+    },
+}
+
+impl AsyncJob {
+    fn is_done(&self) -> bool {
+        matches!(self, Self::Done { .. })
+    }
+}
+
 pub(crate) struct JobCounts {
     pub(crate) pending: usize,
     /// Jobs whose result is stored.
     pub(crate) done: usize,
+}
+
+/// Async jobs of one server and their stored results.
+#[derive(Debug)]
+pub(crate) struct AsyncJobs {
+    limits: ServerLimits,
+    /// `None` if every request is allowed.
+    authentication: Option<JwtSecrets>,
+    /// Set if the server has users.
+    users: OnceLock<Arc<dyn UserDirectory>>,
+    table: Mutex<JobTable>,
+    /// Each running job holds one permit, which enforces `max_jobs`.
+    permits: Arc<Semaphore>,
+    tasks: BackgroundTasks,
 }
 
 impl AsyncJobs {
@@ -287,7 +294,7 @@ async fn respond_now(next: NextHandler, request: Request<Body>) -> Response {
     response
 }
 
-/// Starts an async job. The body is read first, because the connection continues with the next request.
+/// Starts an async job, and responds with status 202.
 async fn start_job(jobs: Arc<AsyncJobs>, request: Request<Body>, next: NextHandler, store_result: bool) -> ApiResult {
     let permit = jobs
         .permits
@@ -295,18 +302,12 @@ async fn start_job(jobs: Arc<AsyncJobs>, request: Request<Body>, next: NextHandl
         .try_acquire_owned()
         .map_err(|_| ApiError::QueueFull)?;
 
-    let (head, body) = request.into_parts();
-    let body = match body::receive(&head.headers, body, jobs.limits.max_body_bytes).await {
-        // The handler rejects the request, and the client gets that as the result.
-        Err(ApiError::UnsupportedEncoding { .. }) => Bytes::new(),
-        received => received?,
-    };
-    let request = Request::from_parts(head, Body::from(body));
+    let request = buffer_body(request, &jobs.limits).await?;
 
     let user = request
         .extensions()
         .get::<AuthenticatedUser>()
-        .map(|user| Arc::clone(&user.0));
+        .map(|AuthenticatedUser(name)| Arc::clone(name));
     let id = if store_result { Some(jobs.register(user)) } else { None };
 
     let owner = jobs.clone();
@@ -324,11 +325,8 @@ async fn start_job(jobs: Arc<AsyncJobs>, request: Request<Body>, next: NextHandl
     let mut response = response::empty(StatusCode::ACCEPTED);
     if let Some(job) = poll_once(job).await {
         let task = jobs.tasks.spawn(job);
-        // The job may have finished or been cancelled in the meantime.
-        if let Some(id) = id
-            && let Some(AsyncJob::Running(handle)) = lock(&jobs.table).jobs.get_mut(&id)
-        {
-            *handle = Some(task);
+        if let Some(id) = id {
+            lock(&jobs.table).attach_task(id, task);
         }
     }
 
@@ -336,6 +334,17 @@ async fn start_job(jobs: Arc<AsyncJobs>, request: Request<Body>, next: NextHandl
         response.headers_mut().insert(&ASYNC_ID_HEADER, HeaderValue::from(id));
     }
     Ok(response)
+}
+
+/// Reads the body of a job's request into memory, because the connection continues with the next request.
+async fn buffer_body(request: Request<Body>, limits: &ServerLimits) -> ApiResult<Request<Body>> {
+    let (head, body) = request.into_parts();
+    let body = match body::receive(&head.headers, body, limits.max_body_bytes).await {
+        // The handler rejects the request, and the client gets that as the result.
+        Err(ApiError::UnsupportedEncoding { .. }) => Bytes::new(),
+        received => received?,
+    };
+    Ok(Request::from_parts(head, Body::from(body)))
 }
 
 /// Runs a job until it has to wait; `None` if it is finished.

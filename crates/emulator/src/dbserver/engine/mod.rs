@@ -36,6 +36,9 @@ pub(crate) use running_log::{CommitReceiver, ReplicatedLogError};
 /// Maximum number of commands that are executed before their changes are stored.
 const MAX_COMMANDS: usize = 1000;
 
+/// Runs in the task of the engine.
+type EngineCommand = Box<dyn FnOnce(&mut LogEngine) + Send>;
+
 pub(super) struct LogEngine {
     member: Arc<Member>,
     store: LogStore,
@@ -114,11 +117,9 @@ impl LogEngine {
             }
 
             let now = Instant::now();
-            // A periodic refresh checks all logs and reports, whether or not a change was noticed.
             if now >= next_refresh {
                 next_refresh = now + self.timing.refresh_interval;
-                self.dirty.extend(self.logs.keys().cloned());
-                self.reports.refresh(&self.tree);
+                self.mark_all_for_refresh();
                 tree_changed = true;
             }
 
@@ -132,11 +133,7 @@ impl LogEngine {
                 command(&mut self);
             }
 
-            let due = self
-                .logs
-                .iter()
-                .filter(|(_, log)| log.next_check.is_some_and(|time| time <= now));
-            self.dirty.extend(due.map(|(name, _)| name.clone()));
+            self.mark_due_logs(now);
             self.store_and_publish(now).await?;
         }
     }
@@ -148,6 +145,21 @@ impl LogEngine {
         }
         let checks = self.logs.values().filter_map(|running| running.next_check);
         checks.fold(next_refresh, Instant::min)
+    }
+
+    /// Has all logs and reports checked in this round, whether or not a change was noticed.
+    fn mark_all_for_refresh(&mut self) {
+        self.dirty.extend(self.logs.keys().cloned());
+        self.reports.refresh(&self.tree);
+    }
+
+    /// Adds the logs whose next check is due to `dirty`.
+    fn mark_due_logs(&mut self, now: Instant) {
+        let due = self
+            .logs
+            .iter()
+            .filter(|(_, log)| log.next_check.is_some_and(|time| time <= now));
+        self.dirty.extend(due.map(|(name, _)| name.clone()));
     }
 
     /// Passes a leader's request to a log. If the log does not run here, or still has to report a new reboot id, the
@@ -231,9 +243,6 @@ impl LogEngine {
         running.next_check = running.participant.next_deadline(self.timing.commit_warning_delay, now);
     }
 }
-
-/// Runs in the task of the engine.
-type EngineCommand = Box<dyn FnOnce(&mut LogEngine) + Send>;
 
 /// Sends commands to a [`LogEngine`].
 #[derive(Clone, Debug)]

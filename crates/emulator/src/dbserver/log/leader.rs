@@ -34,6 +34,20 @@ pub(super) struct Configuration {
     pub(super) reboot_ids: BTreeMap<ServerId, u64>,
 }
 
+impl Configuration {
+    /// Adds the participants' reboot ids to the planned configuration. An unknown reboot id is recorded as 0.
+    fn new(me: &ServerInstance, plan: PlannedConfig<'_>) -> Self {
+        let ids = plan.config.participants.keys().map(|id| {
+            let known = plan.reboot_ids.get(id).copied().unwrap_or(0);
+            (id.clone(), if *id == me.server_id { me.reboot_id } else { known })
+        });
+        Self {
+            reboot_ids: ids.collect(),
+            config: plan.config.clone(),
+        }
+    }
+}
+
 /// A leader in a term.
 #[derive(Clone, Debug)]
 pub(super) struct LeaderState {
@@ -140,18 +154,12 @@ impl LeaderState {
     }
 }
 
-impl Configuration {
-    /// Adds the participants' reboot ids to the planned configuration. An unknown reboot id is recorded as 0.
-    fn new(me: &ServerInstance, plan: PlannedConfig<'_>) -> Self {
-        let ids = plan.config.participants.keys().map(|id| {
-            let known = plan.reboot_ids.get(id).copied().unwrap_or(0);
-            (id.clone(), if *id == me.server_id { me.reboot_id } else { known })
-        });
-        Self {
-            reboot_ids: ids.collect(),
-            config: plan.config.clone(),
-        }
-    }
+/// The part of the log that one request carries: either a snapshot, or the entries after `previous`.
+#[derive(Default)]
+struct AppendPayload {
+    snapshot: Option<LogSnapshot>,
+    previous: TermIndex,
+    entries: Vec<Arc<ReplicatedLogEntry>>,
 }
 
 impl Participant {
@@ -243,9 +251,12 @@ impl Participant {
         };
 
         let rule = leader.commit_rule(self.term, last);
-        let Some(index) = rule.committable_index().filter(|index| *index > self.commit_index) else {
+        let Some(index) = rule.committable_index() else {
             return;
         };
+        if index <= self.commit_index {
+            return;
+        }
 
         self.commit_index = index;
         leader.quorum = Quorum {
@@ -312,25 +323,11 @@ impl Participant {
         }
 
         let indices = self.published_indices();
-        let base = self.persisted.last_compacted();
-        let next = progress.next;
-
-        let mut snapshot = None;
-        let mut previous = TermIndex::default();
-        let mut entries = Vec::new();
-        if next <= base.index {
-            // The follower needs entries that have been compacted, so it gets a snapshot instead. The first
-            // request only announces it; the snapshot itself follows once the follower counts as having none.
-            snapshot = Some(LogSnapshot {
-                last: base,
-                complete: !progress.snapshot_available,
-            });
-        } else {
-            let index = next.saturating_sub(1);
-            let term = self.persisted.term_at(index)?;
-            previous = TermIndex { term, index };
-            entries = self.entries_for_message(next);
-        }
+        let AppendPayload {
+            snapshot,
+            previous,
+            entries,
+        } = self.payload_for(progress)?;
 
         let ParticipantRole::Leader(leader) = &mut self.role else {
             return None;
@@ -354,6 +351,31 @@ impl Participant {
             released: indices.released,
             sync: leader.active.config.config.wait_for_sync,
             snapshot,
+        })
+    }
+
+    /// Selects what a follower gets next; `None` if the log lacks the entry that would precede it.
+    fn payload_for(&self, progress: &FollowerProgress) -> Option<AppendPayload> {
+        let base = self.persisted.last_compacted();
+        if progress.next <= base.index {
+            // The follower needs entries that have been compacted, so it gets a snapshot instead. The first
+            // request only announces it; the snapshot itself follows once the follower counts as having none.
+            let snapshot = LogSnapshot {
+                last: base,
+                complete: !progress.snapshot_available,
+            };
+            return Some(AppendPayload {
+                snapshot: Some(snapshot),
+                ..AppendPayload::default()
+            });
+        }
+
+        let index = progress.next.saturating_sub(1);
+        let term = self.persisted.term_at(index)?;
+        Some(AppendPayload {
+            snapshot: None,
+            previous: TermIndex { term, index },
+            entries: self.entries_for_message(progress.next),
         })
     }
 

@@ -62,6 +62,27 @@ pub(super) struct ShardLeadership {
     reported_at: Option<u64>,
 }
 
+impl ShardLeadership {
+    fn new(since: u64, former_candidates: Vec<ServerId>) -> Self {
+        Self {
+            since,
+            began_at: Instant::now(),
+            followers: BTreeMap::new(),
+            dropped: Vec::new(),
+            writes: 0,
+            former_candidates,
+            reported_at: None,
+        }
+    }
+
+    /// Stops sending writes to a follower, and records it as the most recently dropped one.
+    fn drop_follower(&mut self, id: ServerId) {
+        self.followers.remove(&id);
+        self.dropped.retain(|earlier| *earlier != id);
+        self.dropped.push(id);
+    }
+}
+
 #[derive(Clone, Copy)]
 struct Follower {
     session: u64,
@@ -161,15 +182,7 @@ impl LocalShard {
             }
             _ => {
                 // This server was a follower, or Current shows that its earlier leadership was interrupted.
-                *role = ShardRole::Leader(ShardLeadership {
-                    since: index,
-                    began_at: Instant::now(),
-                    followers: BTreeMap::new(),
-                    dropped: Vec::new(),
-                    writes: 0,
-                    former_candidates: self.listed(&tree, "failoverCandidates"),
-                    reported_at: None,
-                });
+                *role = ShardRole::Leader(ShardLeadership::new(index, self.listed(&tree, "failoverCandidates")));
             }
         }
 
@@ -198,8 +211,8 @@ impl LocalShard {
         // Wait for the followers of a new leader to return, so that a move causes no error.
         let placement = self.placement(&tree);
         let returning = leadership.former_candidates.iter().filter(|id| {
-            let is_new = *id != self.me() && !leadership.followers.contains_key(*id);
-            is_new && placement.has(id) && !tree.server(id).is_failed()
+            let is_out_of_sync = *id != self.me() && !leadership.followers.contains_key(*id);
+            is_out_of_sync && placement.has(id) && !tree.server(id).is_failed()
         });
         let is_recovering =
             leadership.began_at.elapsed() < RETURN_TIMEOUT && in_sync + returning.count() as u64 >= required;
@@ -272,9 +285,7 @@ impl LocalShard {
             let (accepted, id) = confirmation.map_err(|_| ShardRefusal::NotLeader)?;
             if accepted.is_none() {
                 tracing::warn!(shard = %self.name.shard, "dropping the follower {id}: it has not confirmed a write");
-                leadership.followers.remove(&id);
-                leadership.dropped.retain(|earlier| *earlier != id);
-                leadership.dropped.push(id);
+                leadership.drop_follower(id);
                 self.context.dropped_followers.increment();
                 self.wake();
             }
@@ -342,9 +353,9 @@ impl LocalShard {
 
             let entry = self.entry(leadership, &placement, &tree);
             let path = self.name.current();
-            // The local tree can be trusted only if it includes this leader's last report.
-            let is_certain = leadership.reported_at.is_some_and(|reported| reported <= index);
-            if is_certain && tree.get(&path) == Some(&entry) {
+            // An older tree may show an entry that this leader has since overwritten.
+            let tree_has_last_report = leadership.reported_at.is_some_and(|reported| reported <= index);
+            if tree_has_last_report && tree.get(&path) == Some(&entry) {
                 return Some(());
             }
 

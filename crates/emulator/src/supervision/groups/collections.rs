@@ -22,8 +22,12 @@ const MUTABLE_PROPERTIES: [&str; 3] = ["cacheEnabled", "computedValues", "schema
 
 /// Adds a collection that is not in the Plan, or drops one that is no longer in the Target.
 pub(super) fn add_or_drop(group: &CollectionGroup, plan: &GroupPlan, ids: &mut IdPool) -> Option<GroupAction> {
-    let mut missing = group.collections.iter().filter(|(id, _)| !group.is_planned(id));
-    if let Some((id, target)) = missing.find_map(|(id, collection)| Some((id, collection.target.as_ref()?))) {
+    for (id, wanted) in &group.collections {
+        let Some(target) = &wanted.target else { continue };
+        if group.is_planned(id) {
+            continue;
+        }
+
         let placement: Vec<_> = group.logs.iter().map(servers_of_log).collect();
         let collection = plan_collection(target, &placement, ids)?;
         return Some(GroupAction::AddCollection {
@@ -50,16 +54,7 @@ pub(super) fn update_properties(group: &CollectionGroup) -> Option<GroupAction> 
     group.collections.iter().find_map(|(id, collection)| {
         let target = collection.target.as_ref()?;
         let plan = collection.plan.as_ref()?;
-        let mut changed = CollectionEntry {
-            indexes: next_indexes(target, plan, collection),
-            ..plan.clone()
-        };
-        for name in MUTABLE_PROPERTIES {
-            changed.rest.remove(name);
-            if let Some(value) = target.rest.get(name) {
-                changed.rest.insert(name.into(), value.clone());
-            }
-        }
+        let changed = next_entry(target, plan, collection);
         if changed == *plan {
             return None;
         }
@@ -67,6 +62,21 @@ pub(super) fn update_properties(group: &CollectionGroup) -> Option<GroupAction> 
         let changes = BTreeMap::from([(id.clone(), [plan.clone(), changed])]);
         Some(GroupAction::ChangeCollections(changes))
     })
+}
+
+/// Returns the planned entry of a collection with the mutable properties and the indexes of its Target.
+fn next_entry(target: &CollectionEntry, plan: &CollectionEntry, collection: &GroupCollection) -> CollectionEntry {
+    let mut changed = CollectionEntry {
+        indexes: next_indexes(target, plan, collection),
+        ..plan.clone()
+    };
+    for name in MUTABLE_PROPERTIES {
+        changed.rest.remove(name);
+        if let Some(value) = target.rest.get(name) {
+            changed.rest.insert(name.into(), value.clone());
+        }
+    }
+    changed
 }
 
 /// Returns the indexes to be planned. A new index has `isBuilding` until all shards have it.

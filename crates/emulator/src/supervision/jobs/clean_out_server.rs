@@ -103,14 +103,14 @@ fn start(context: &JobContext<'_>, server: String, goal: Goal, random: &mut StdR
 fn add_log_subjobs(start: &mut JobStart<'_>, tree: &Tree, server: &str, goal: Goal, random: &mut StdRng) {
     let is_cleanout = goal == Goal::CleanOut;
     for (database, log) in logs(tree) {
-        let is_leader = log.leader.as_deref() == Some(server)
+        let needs_new_leader = log.leader.as_deref() == Some(server)
             || (!is_cleanout && tree.planned_leader(database, log.id) == Some(server));
-        let moves = if is_cleanout {
+        let needs_subjob = if is_cleanout {
             log.participants.contains_key(server)
         } else {
-            is_leader
+            needs_new_leader
         };
-        if !moves {
+        if !needs_subjob {
             continue;
         }
         let Some(successor) = other_participant(tree, &log, server, random) else {
@@ -121,7 +121,7 @@ fn add_log_subjobs(start: &mut JobStart<'_>, tree: &Tree, server: &str, goal: Go
         if is_cleanout {
             operations.push(log_operation("remove-participant", server));
         }
-        if is_leader {
+        if needs_new_leader {
             operations.push(log_operation("set-leader", successor));
         }
 
@@ -307,7 +307,8 @@ fn server_to_remove(tree: &Tree) -> Option<&str> {
     }
 
     // A job that is bound to fail would be created again in each round.
-    available.last().copied().filter(|server| can_be_cleaned(tree, server))
+    let last = *available.last()?;
+    if can_be_cleaned(tree, last) { Some(last) } else { None }
 }
 
 /// Returns the largest replication factor of all collection groups.

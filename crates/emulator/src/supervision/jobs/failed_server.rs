@@ -141,13 +141,13 @@ pub(super) fn replace_leader(context: &JobContext<'_>, random: &mut StdRng) -> S
         .to_server
         .as_deref()
         .ok_or("unreadable: missing field `toServer`")?;
-    let is_leader = shard
+    let has_taken_over = shard
         .group()
         .shards()
         .iter()
         .all(|shard| shard.reported().first() == Some(&new_leader));
 
-    if is_leader {
+    if has_taken_over {
         Ok(vec![context.finish()])
     } else if context.tree.server(new_leader).is_failed() {
         // Failing the job releases the shard for the failover of the new leader.
@@ -167,16 +167,11 @@ fn start_replacement(
 ) -> StepResult {
     let JobContext { job, tree, now } = *context;
     let from = &*parameters.from_server;
-    let servers = &shard.servers;
-    if servers.first().is_none_or(|leader| server_id(leader) != from) {
-        return Err(EarlyExit::Finish("another server is the leader"));
-    }
-    if tree.server(from).is_good() {
-        return Err("the server is GOOD again".into());
-    }
+    check_leader_needs_replacement(context, shard, from)?;
 
     if let Lock::Exclusive(holder) = shard.lock()
-        && let Some(holder) = Job::find_open(tree, holder).filter(|job| job.kind() == Some(JobKind::MoveShard))
+        && let Some(holder) = Job::find_open(tree, holder)
+        && holder.kind() == Some(JobKind::MoveShard)
     {
         return Ok(context.abort_other(&holder, "the server has failed"));
     }
@@ -185,7 +180,7 @@ fn start_replacement(
     let group = shard.group();
     let new_leader = choose_random(group.successors().into_iter(), random).ok_or(EarlyExit::Wait)?;
     let mut planned = vec![new_leader];
-    planned.extend(servers.iter().skip(1).filter(|server| **server != new_leader));
+    planned.extend(shard.servers.iter().skip(1).filter(|server| **server != new_leader));
     // The failed leader stays planned, as the last follower.
     planned.push(from);
 
@@ -209,6 +204,17 @@ fn start_replacement(
         .when_reported_as_now(&group)
         .plan_servers(&group, &planned);
     Ok(vec![started])
+}
+
+/// Ends a `failedLeader` job if the server `from` no longer leads the shard, or has recovered.
+fn check_leader_needs_replacement(context: &JobContext<'_>, shard: &Shard<'_>, from: &str) -> Result<(), EarlyExit> {
+    if shard.servers.first().is_none_or(|leader| server_id(leader) != from) {
+        return Err(EarlyExit::Finish("another server is the leader"));
+    }
+    if context.tree.server(from).is_good() {
+        return Err("the server is GOOD again".into());
+    }
+    Ok(())
 }
 
 #[derive(Debug, Deserialize)]

@@ -91,12 +91,12 @@ pub(super) fn remove_follower(context: &JobContext<'_>) -> StepResult {
 /// The servers that keep their replicas of a satellite collection: all but the cleaned and the FAILED followers.
 fn remaining_for_satellite<'a>(tree: &Tree, shard: &Shard<'a>) -> Vec<&'a str> {
     // While the leader is down too, a failed follower may be the first to come back with the data.
-    let has_leader = shard.leader().is_some_and(|leader| tree.server(leader).is_good());
+    let is_leader_good = shard.leader().is_some_and(|leader| tree.server(leader).is_good());
 
     let mut servers = shard.servers.clone();
     servers.retain(|id| {
         let server = tree.server(id);
-        let is_lost = has_leader && server.is_failed() && !server.is_in_maintenance();
+        let is_lost = is_leader_good && server.is_failed() && !server.is_in_maintenance();
         *id == shard.servers[0] || !(server.is_cleaned() || is_lost)
     });
     servers
@@ -128,15 +128,25 @@ fn remaining<'a>(
     }
 
     while remaining.len() as u64 > replication_factor.max(1) {
-        let followers = || remaining.iter().enumerate().skip(1).rev();
-        let worst = followers()
-            .find(|(_, server)| !is_alive(server))
-            .or_else(|| followers().find(|(_, server)| !is_in_sync(server)))
-            .or_else(|| followers().next());
-        let Some((index, _)) = worst else { break };
+        let Some(index) = most_dispensable_follower(&remaining, &is_alive, &is_in_sync) else {
+            break;
+        };
         remaining.remove(index);
     }
     Some(remaining)
+}
+
+/// The position of the last failed follower, else of the last one that is not in sync, else of the last one.
+fn most_dispensable_follower(
+    servers: &[&str],
+    is_alive: impl Fn(&str) -> bool,
+    is_in_sync: impl Fn(&str) -> bool,
+) -> Option<usize> {
+    let followers = || (1..servers.len()).rev();
+    followers()
+        .find(|&index| !is_alive(servers[index]))
+        .or_else(|| followers().find(|&index| !is_in_sync(servers[index])))
+        .or_else(|| followers().next())
 }
 
 /// Plans other servers for a shard and the shards that are distributed like it, and finishes the job.

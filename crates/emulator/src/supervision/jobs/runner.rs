@@ -114,15 +114,7 @@ fn execute(
     matches: impl Fn(&str) -> bool,
 ) -> RoundResult<bool> {
     let tree = round.tree()?;
-    let mut ids: Vec<&str> = tree
-        .children(&state.path())
-        .filter(|(_, entry)| matches(child_str(entry, "type").unwrap_or_default()))
-        .map(|(id, _)| id)
-        .collect();
-    if ids.len() > MAX_JOBS {
-        // The jobs are chosen at random, so that those that wait do not keep the others from running.
-        ids = ids.into_iter().sample(round.random, MAX_JOBS);
-    }
+    let ids = select_jobs(&tree, state, matches, round.random);
 
     let mut has_written = false;
     for id in ids {
@@ -150,6 +142,25 @@ fn execute(
     }
 
     Ok(has_written)
+}
+
+/// The ids of at most `MAX_JOBS` jobs that are in this state and have a matching type.
+fn select_jobs<'a>(
+    tree: &'a Tree,
+    state: JobState,
+    matches: impl Fn(&str) -> bool,
+    random: &mut StdRng,
+) -> Vec<&'a str> {
+    let mut ids: Vec<&str> = tree
+        .children(&state.path())
+        .filter(|(_, entry)| matches(child_str(entry, "type").unwrap_or_default()))
+        .map(|(id, _)| id)
+        .collect();
+    if ids.len() > MAX_JOBS {
+        // The jobs are chosen at random, so that those that wait do not keep the others from running.
+        ids = ids.into_iter().sample(random, MAX_JOBS);
+    }
+    ids
 }
 
 /// Executes a step of a job; jobs of an unknown type wait forever.
@@ -278,14 +289,6 @@ impl From<DeserializeError> for EarlyExit {
     }
 }
 
-/// Inputs of a step.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct JobContext<'a> {
-    pub(super) job: &'a Job,
-    pub(super) tree: &'a Tree,
-    pub(super) now: SystemTime,
-}
-
 /// Parameters that identify a shard.
 #[derive(Debug, Deserialize)]
 pub(super) struct ShardParameters {
@@ -303,6 +306,14 @@ impl ShardParameters {
             .and_then(|collection| collection.shard(&self.shard));
         shard.ok_or(EarlyExit::Finish("the shard no longer exists"))
     }
+}
+
+/// Inputs of a step.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct JobContext<'a> {
+    pub(super) job: &'a Job,
+    pub(super) tree: &'a Tree,
+    pub(super) now: SystemTime,
 }
 
 impl JobContext<'_> {

@@ -117,14 +117,14 @@ impl LogAction {
             });
         }
 
-        let mut plan = plan?.clone();
+        self.change_existing_plan(plan?.clone())
+    }
+
+    /// Applies the action to a log that is already planned; `None` if the action does not concern the Plan.
+    fn change_existing_plan(&self, mut plan: LogPlan) -> Option<LogPlan> {
         // Terms start at 1, so a log without a term gets that one next.
         let term = plan.term().unwrap_or(0);
-        let ParticipantsConfig {
-            generation,
-            config,
-            participants,
-        } = &mut plan.participants_config;
+        let planned = &mut plan.participants_config;
 
         match self {
             // These two actions do not change the configuration.
@@ -142,28 +142,28 @@ impl LogAction {
                 ..
             } => {
                 plan.current_term = term_after(term, Some(elected_leader.clone()));
-                config.effective_write_concern = *effective_write_concern;
+                planned.config.effective_write_concern = *effective_write_concern;
             }
             Self::UpdateParticipantFlags { participant, flags } | Self::AddParticipantToPlan { participant, flags } => {
-                participants.insert(participant.clone(), *flags);
+                planned.participants.insert(participant.clone(), *flags);
             }
             Self::RemoveParticipantFromPlan { participant } => {
-                participants.remove(participant);
+                planned.participants.remove(participant);
             }
             Self::UpdateEffectiveAndAssumedWriteConcern {
                 new_effective_write_concern,
                 ..
             } => {
-                config.effective_write_concern = *new_effective_write_concern;
+                planned.config.effective_write_concern = *new_effective_write_concern;
             }
             Self::UpdateWaitForSync { new_wait_for_sync, .. } => {
-                config.wait_for_sync = *new_wait_for_sync;
+                planned.config.wait_for_sync = *new_wait_for_sync;
             }
             _ => return None,
         }
 
         // The leader reports which generation it has committed, so each change of the configuration needs a new one.
-        *generation = generation.saturating_add(1);
+        planned.generation = planned.generation.saturating_add(1);
         Some(plan)
     }
 

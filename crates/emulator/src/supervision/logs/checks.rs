@@ -264,33 +264,21 @@ fn remove_participant(log: &mut LogContext<'_>) -> Option<LogAction> {
         return None;
     }
 
-    let (staying, mut leaving): (Vec<_>, Vec<_>) = log.participants().partition(|(id, _)| target.contains_key(*id));
-    let needed = log.plan.participants_config.config.effective_write_concern;
-    let mut usable = staying.iter().filter(|(id, _)| log.is_usable(id)).count() as u64;
-    // Participants that the write concern still needs do not leave yet.
-    leaving.retain(|(id, flags)| {
-        let is_needed = usable < needed && log.is_usable(id) && flags.allowed_in_quorum;
-        if is_needed {
-            usable += 1;
-        }
-        !is_needed
-    });
-
-    if usable < needed {
+    let Some(leaving) = dispensable_participants(log) else {
         let readmitted = readmit_to_quorum(log);
         if readmitted.is_none() {
             log.reports.push(StatusReport::TargetNotEnoughParticipants);
         }
         return readmitted;
-    }
+    };
 
     // A participant that was about to leave but is wanted again was counted above. Readmit it to the quorum, or it
     // might be impossible to commit any configuration.
-    let returning = staying
-        .iter()
+    let returning = log
+        .participants()
         .find(|(id, flags)| !flags.allowed_in_quorum && target.get(*id).is_some_and(|wanted| wanted.allowed_in_quorum));
     if let Some((participant, flags)) = returning {
-        return Some(set_allowed_in_quorum(participant, *flags, true));
+        return Some(set_allowed_in_quorum(participant, flags, true));
     }
 
     if !log.is_committed() {
@@ -306,6 +294,25 @@ fn remove_participant(log: &mut LogContext<'_>) -> Option<LogAction> {
             participant: participant.clone(),
         }
     })
+}
+
+/// The planned participants that neither the Target nor the write concern needs. `None` if the write concern cannot be
+/// met even with those that are no longer in the Target.
+fn dispensable_participants<'a>(log: &LogContext<'a>) -> Option<Vec<(&'a ServerId, ParticipantFlags)>> {
+    let target = &log.target.participants;
+    let (staying, leaving): (Vec<_>, Vec<_>) = log.participants().partition(|(id, _)| target.contains_key(*id));
+    let needed = log.plan.participants_config.config.effective_write_concern;
+    let mut usable = staying.iter().filter(|(id, _)| log.is_usable(id)).count() as u64;
+
+    let mut dispensable = Vec::new();
+    for (id, flags) in leaving {
+        if usable < needed && log.is_usable(id) && flags.allowed_in_quorum {
+            usable += 1;
+        } else {
+            dispensable.push((id, flags));
+        }
+    }
+    if usable < needed { None } else { Some(dispensable) }
 }
 
 /// Allows a participant in the quorum again, unless the Target excludes it.

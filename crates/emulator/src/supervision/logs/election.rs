@@ -176,13 +176,7 @@ pub(super) fn replace_removed_leader(log: &mut LogContext<'_>) -> Option<LogActi
         _ => return log.wait(StatusReport::WaitingForConfigCommitted),
     };
 
-    let has_usable_request = log.target.leader.as_ref().is_some_and(|requested| {
-        log.health.is_ok(requested)
-            && log
-                .planned_flags(requested)
-                .is_some_and(|flags| flags.allowed_as_leader)
-    });
-    if has_usable_request {
+    if can_requested_leader_lead(log) {
         // The next check switches to the requested leader.
         return None;
     }
@@ -203,7 +197,22 @@ pub(super) fn replace_removed_leader(log: &mut LogContext<'_>) -> Option<LogActi
         candidates.push((id, *flags));
     }
 
-    // No candidate is forced yet. Force one, preferably a healthy one, so that a later round can switch to it.
+    force_one_of(log, &candidates)
+}
+
+/// Returns whether the Target requests a leader that is healthy and that the Plan allows to lead.
+fn can_requested_leader_lead(log: &LogContext<'_>) -> bool {
+    let Some(requested) = &log.target.leader else {
+        return false;
+    };
+    log.health.is_ok(requested)
+        && log
+            .planned_flags(requested)
+            .is_some_and(|flags| flags.allowed_as_leader)
+}
+
+/// Forces a random candidate, preferably a healthy one, so that a later round can make it the leader.
+fn force_one_of(log: &mut LogContext<'_>, candidates: &[(&ServerId, ParticipantFlags)]) -> Option<LogAction> {
     let healthy: Vec<_> = candidates.iter().filter(|(id, _)| log.health.is_ok(id)).collect();
     let chosen = healthy
         .choose(log.random)

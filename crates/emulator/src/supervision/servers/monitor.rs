@@ -21,26 +21,19 @@ use super::health_record::{
 use crate::member::MemberRole;
 use crate::supervision::{IdPool, Round, RoundResult};
 
-/// Health checks during one leadership.
-#[derive(Debug, Default)]
-pub(crate) struct HealthMonitor {
-    /// The last heartbeat of each server, and when it was noticed.
-    heartbeats: BTreeMap<ServerId, (Option<Value>, Option<Acknowledgement>)>,
-    /// Age of the leadership at the last search for expired servers.
-    last_expiry_check: Option<Duration>,
-    /// Set once every planned server has sent this leader a heartbeat, or the wait for heartbeats has timed out.
-    is_ready: bool,
-    waiting_logged: bool,
-    /// Servers whose missing short name or invalid id has been logged.
-    logged: BTreeSet<ServerId>,
-}
-
 /// Time at which a new heartbeat was noticed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Acknowledgement {
     /// Time since this agent became leader. Used to compute a heartbeat's age, because the system clock can jump.
     leadership_age: Duration,
     time: SystemTime,
+}
+
+/// The heartbeat that a server had at the last check. Both fields are `None` if it had no valid one.
+#[derive(Debug)]
+struct Observation {
+    heartbeat: Option<Value>,
+    acknowledged: Option<Acknowledgement>,
 }
 
 /// What the heartbeats say about a server in one round.
@@ -73,6 +66,20 @@ fn planned_role(tree: &Tree, id: &str) -> Option<MemberRole> {
     ROLES.into_iter().find(|role| tree.has(&role.plan_path(id)))
 }
 
+/// Health checks during one leadership.
+#[derive(Debug, Default)]
+pub(crate) struct HealthMonitor {
+    /// The last heartbeat of each server, and when it was noticed.
+    heartbeats: BTreeMap<ServerId, Observation>,
+    /// Age of the leadership at the last search for expired servers.
+    last_expiry_check: Option<Duration>,
+    /// Set once every planned server has sent this leader a heartbeat, or the wait for heartbeats has timed out.
+    is_ready: bool,
+    waiting_logged: bool,
+    /// Servers whose missing short name or invalid id has been logged.
+    logged: BTreeSet<ServerId>,
+}
+
 impl HealthMonitor {
     /// Updates the health records of all servers.
     pub(crate) fn check(&mut self, round: &mut Round<'_>, ids: &mut IdPool) -> RoundResult {
@@ -86,32 +93,26 @@ impl HealthMonitor {
         let mut persisted = Vec::new();
         for id in planned_servers(&tree) {
             let Some(name) = tree.string(&paths::short_name(id)) else {
-                if self.logged.insert(id.into()) {
-                    tracing::info!(server = id, "no short name, health is not checked");
-                }
+                self.log_missing_name_once(id);
                 continue;
             };
-
             let role = MemberRole::from_server_id(id);
-            if role.is_none() && self.logged.insert(id.into()) {
-                tracing::error!(server = id, "unknown prefix of the server id");
+            if role.is_none() {
+                self.log_unknown_prefix_once(id);
             }
 
             let heartbeat = heartbeat(&transient, id);
             let before = tree.server(id).status();
-            let Assessment {
-                status,
-                acknowledged,
-                is_first,
-            } = self.observe_and_assess(round, id, role, heartbeat, before);
-            let record = health_record(&tree, id, name, heartbeat, acknowledged, status, round.now);
+            let assessment = self.observe_and_assess(round, id, role, heartbeat, before);
+            let status = assessment.status;
+            let record = health_record(&tree, id, name, heartbeat, assessment.acknowledged, status, round.now);
             // A busy cluster has many rounds in a second, and the times in a record are whole seconds.
             let path = paths::health(id);
             if !is_stored(&record, transient.get(&path)) {
                 records = records.set(&*path, &record);
             }
 
-            if !is_first && !is_persisted(&record, tree.get(&path)) {
+            if !assessment.is_first && !is_persisted(&record, tree.get(&path)) {
                 tracing::debug!(server = id, ?status, "health has changed");
                 let effect = status_effect(&tree, id, role, before, status);
                 // Without transactions the record stays outdated, so the next round tries again.
@@ -126,6 +127,18 @@ impl HealthMonitor {
             round.agency.write_transient(&records);
         }
         round.apply_all(&persisted)
+    }
+
+    fn log_missing_name_once(&mut self, id: &str) {
+        if self.logged.insert(id.into()) {
+            tracing::info!(server = id, "no short name, health is not checked");
+        }
+    }
+
+    fn log_unknown_prefix_once(&mut self, id: &str) {
+        if self.logged.insert(id.into()) {
+            tracing::error!(server = id, "unknown prefix of the server id");
+        }
     }
 
     /// Notes the heartbeat of a server, and derives its new status. `before` is the persisted status.
@@ -195,7 +208,7 @@ impl HealthMonitor {
 
     /// Returns whether this leader has noticed no heartbeat of a server for `seconds`.
     fn is_silent(&self, id: &str, leadership_age: Duration, seconds: f64) -> bool {
-        let last = self.heartbeats.get(id).and_then(|(_, last)| *last);
+        let last = self.heartbeats.get(id).and_then(|seen| seen.acknowledged);
         last.is_none_or(|last| leadership_age.saturating_sub(last.leadership_age).as_secs_f64() >= seconds)
     }
 
@@ -210,11 +223,23 @@ impl HealthMonitor {
         let before = self.heartbeats.get(id);
         let acknowledged = match (heartbeat, before) {
             (None, _) => None,
-            (Some(new), Some((Some(old), acknowledged))) if new.ptr_eq(old) => *acknowledged,
+            (
+                Some(new),
+                Some(Observation {
+                    heartbeat: Some(old),
+                    acknowledged,
+                }),
+            ) if new.ptr_eq(old) => *acknowledged,
             (Some(_), _) => Some(now),
         };
         let is_first = before.is_none();
-        self.heartbeats.insert(id.into(), (heartbeat.cloned(), acknowledged));
+        self.heartbeats.insert(
+            id.into(),
+            Observation {
+                heartbeat: heartbeat.cloned(),
+                acknowledged,
+            },
+        );
         (is_first, acknowledged)
     }
 
