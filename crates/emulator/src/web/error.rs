@@ -90,22 +90,6 @@ pub(crate) enum ApiError {
 }
 
 impl ApiError {
-    /// Status 400 in the agency's short form.
-    pub(crate) fn agency_bad_request(message: impl Into<String>) -> Self {
-        Self::Message {
-            status: StatusCode::BAD_REQUEST,
-            message: message.into(),
-        }
-    }
-
-    /// Status 500 in the agency's short form.
-    pub(crate) fn agency_internal_error(message: impl Into<String>) -> Self {
-        Self::Message {
-            status: StatusCode::INTERNAL_SERVER_ERROR,
-            message: message.into(),
-        }
-    }
-
     /// An error object with an error code, and the status that belongs to it.
     pub(crate) fn new(code: ErrorCode, message: impl Into<String>) -> Self {
         Self::numbered(status_of(code), code.number(), message)
@@ -121,6 +105,22 @@ impl ApiError {
         Self::Numbered {
             status,
             number,
+            message: message.into(),
+        }
+    }
+
+    /// Status 400 in the agency's short form.
+    pub(crate) fn agency_bad_request(message: impl Into<String>) -> Self {
+        Self::Message {
+            status: StatusCode::BAD_REQUEST,
+            message: message.into(),
+        }
+    }
+
+    /// Status 500 in the agency's short form.
+    pub(crate) fn agency_internal_error(message: impl Into<String>) -> Self {
+        Self::Message {
+            status: StatusCode::INTERNAL_SERVER_ERROR,
             message: message.into(),
         }
     }

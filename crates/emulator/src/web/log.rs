@@ -187,6 +187,13 @@ struct LogMessage {
     text: String,
 }
 
+/// The part of the log that a request asks for.
+struct LogPage {
+    /// The number of matching messages on all pages.
+    total: usize,
+    messages: Vec<LogMessage>,
+}
+
 /// Keeps the last log messages. Clones share them.
 #[derive(Clone, Debug, Default)]
 pub struct LogMessages(Arc<Mutex<VecDeque<LogMessage>>>);
@@ -208,8 +215,8 @@ impl LogMessages {
         }
     }
 
-    /// The number of messages that match the parameters of a request, and the requested page of them.
-    fn select(&self, request: &ApiRequest) -> ApiResult<(usize, Vec<LogMessage>)> {
+    /// Filters, sorts and pages the messages by the parameters of a request.
+    fn select(&self, request: &ApiRequest) -> ApiResult<LogPage> {
         let only = level_parameter(request, "level")?;
         let max = level_parameter(request, "upto")?.unwrap_or(LogLevel::Info);
         let start = request.number("start")?.unwrap_or(0);
@@ -231,12 +238,13 @@ impl LogMessages {
 
         let total = selected.len();
         let page = selected.into_iter().skip(offset.unwrap_or(0) as usize);
-        Ok((total, page.take(size.unwrap_or(u64::MAX) as usize).collect()))
+        let messages = page.take(size.unwrap_or(u64::MAX) as usize).collect();
+        Ok(LogPage { total, messages })
     }
 
     /// Handles `/_admin/log/entries`.
     pub(super) fn entries(&self, request: &ApiRequest) -> ApiResult {
-        let (total, messages) = self.select(request)?;
+        let LogPage { total, messages } = self.select(request)?;
         let messages = messages.iter().map(|message| {
             json!({
                 "id": message.id,
@@ -252,7 +260,7 @@ impl LogMessages {
 
     /// Handles `/_admin/log`, the older form.
     pub(super) fn entries_as_columns(&self, request: &ApiRequest) -> ApiResult {
-        let (total, messages) = self.select(request)?;
+        let LogPage { total, messages } = self.select(request)?;
         let column = |value: fn(&LogMessage) -> Json| messages.iter().map(value).collect::<Vec<Json>>();
         Ok(response::ok(&json!({
             "totalAmount": total,

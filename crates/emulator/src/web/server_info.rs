@@ -57,6 +57,52 @@ pub(crate) struct ServerInfo<'a> {
     pub(crate) unsupported: &'a UnsupportedRecorder,
 }
 
+impl ServerInfo<'_> {
+    fn job(&self, request: &ApiRequest) -> ApiResult {
+        let path: Vec<&str> = request.path_parameter("rest").split_terminator('/').collect();
+        async_jobs::respond(self.jobs, request, &path)
+    }
+
+    /// Handles `/_api/version`.
+    pub(crate) fn version(&self, request: &ApiRequest) -> Response {
+        let mut body = json!({ "server": "arango", "license": "community", "version": self.version });
+        if request.flag("details", false) {
+            body["details"] = json!({
+                "role": self.role,
+                "mode": "server",
+                "host": self.id,
+                "replication2-enabled": "true",
+                "server-version": self.version,
+                "agencysh-version": env!("CARGO_PKG_VERSION"),
+            });
+        }
+
+        response::ok(&body)
+    }
+
+    /// The common part of `/_admin/status`.
+    pub(crate) fn status(&self, phase: &str, read_only: bool) -> Json {
+        json!({
+            "server": "arango",
+            "license": "community",
+            "version": self.version,
+            "pid": std::process::id(),
+            "mode": "server",
+            "operationMode": "server",
+            "foxxApi": false,
+            "host": self.id,
+            "serverInfo": {
+                "progress": { "phase": phase, "feature": "", "recoveryTick": 0 },
+                "role": self.role,
+                "persistedId": self.id,
+                "maintenance": false,
+                "readOnly": read_only,
+                "writeOpsEnabled": !read_only,
+            },
+        })
+    }
+}
+
 /// The endpoints that all servers have.
 pub(crate) fn routes<S: MonitoredServer>() -> Routes<S> {
     failure_points::routes::<S>()
@@ -128,52 +174,6 @@ fn engine() -> Json {
             "aliases": { "indexes": { "skiplist": "persistent", "hash": "persistent" } },
         },
     })
-}
-
-impl ServerInfo<'_> {
-    fn job(&self, request: &ApiRequest) -> ApiResult {
-        let path: Vec<&str> = request.path_parameter("rest").split_terminator('/').collect();
-        async_jobs::respond(self.jobs, request, &path)
-    }
-
-    /// Handles `/_api/version`.
-    pub(crate) fn version(&self, request: &ApiRequest) -> Response {
-        let mut body = json!({ "server": "arango", "license": "community", "version": self.version });
-        if request.flag("details", false) {
-            body["details"] = json!({
-                "role": self.role,
-                "mode": "server",
-                "host": self.id,
-                "replication2-enabled": "true",
-                "server-version": self.version,
-                "agencysh-version": env!("CARGO_PKG_VERSION"),
-            });
-        }
-
-        response::ok(&body)
-    }
-
-    /// The common part of `/_admin/status`.
-    pub(crate) fn status(&self, phase: &str, read_only: bool) -> Json {
-        json!({
-            "server": "arango",
-            "license": "community",
-            "version": self.version,
-            "pid": std::process::id(),
-            "mode": "server",
-            "operationMode": "server",
-            "foxxApi": false,
-            "host": self.id,
-            "serverInfo": {
-                "progress": { "phase": phase, "feature": "", "recoveryTick": 0 },
-                "role": self.role,
-                "persistedId": self.id,
-                "maintenance": false,
-                "readOnly": read_only,
-                "writeOpsEnabled": !read_only,
-            },
-        })
-    }
 }
 
 /// Converts `3.12.7` to 31207. Each part gets two digits; a missing or invalid one counts as 0.

@@ -131,6 +131,12 @@ impl Counter {
     }
 }
 
+#[derive(Clone, Debug, Default)]
+struct ResponseTimes {
+    sum: f64,
+    buckets: [u64; RESPONSE_TIME_BUCKETS.len() + 1],
+}
+
 /// Requests and connections of a running server.
 #[derive(Debug)]
 pub(crate) struct ServerStatistics {
@@ -142,12 +148,6 @@ pub(crate) struct ServerStatistics {
     response_times: Mutex<ResponseTimes>,
 }
 
-#[derive(Clone, Debug, Default)]
-struct ResponseTimes {
-    sum: f64,
-    buckets: [u64; RESPONSE_TIME_BUCKETS.len() + 1],
-}
-
 impl Default for ServerStatistics {
     fn default() -> Self {
         Self {
@@ -157,15 +157,6 @@ impl Default for ServerStatistics {
             requests: Default::default(),
             response_times: Mutex::default(),
         }
-    }
-}
-
-/// Counts a connection until it is dropped.
-pub(super) struct OpenConnection(Arc<ServerStatistics>);
-
-impl Drop for OpenConnection {
-    fn drop(&mut self) {
-        self.0.connections.fetch_sub(1, Ordering::Relaxed);
     }
 }
 
@@ -313,7 +304,12 @@ impl ServerStatistics {
             text += &sample(name, help, role, value);
         }
 
-        text += &metric_header(TOTAL_TIME, "Seconds until the response", "histogram");
+        text + &self.response_time_histogram(role)
+    }
+
+    /// The response times in the text format of Prometheus.
+    fn response_time_histogram(&self, role: &str) -> String {
+        let mut text = metric_header(TOTAL_TIME, "Seconds until the response", "histogram");
         let ResponseTimes { sum, buckets } = lock(&self.response_times).clone();
         let limits = RESPONSE_TIME_BUCKETS
             .iter()
@@ -328,6 +324,15 @@ impl ServerStatistics {
 
         text += &format!("{TOTAL_TIME}_sum{{role=\"{role}\"}} {sum}\n");
         text + &format!("{TOTAL_TIME}_count{{role=\"{role}\"}} {count}\n")
+    }
+}
+
+/// Counts a connection until it is dropped.
+pub(super) struct OpenConnection(Arc<ServerStatistics>);
+
+impl Drop for OpenConnection {
+    fn drop(&mut self) {
+        self.0.connections.fetch_sub(1, Ordering::Relaxed);
     }
 }
 

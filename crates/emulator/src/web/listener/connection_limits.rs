@@ -64,12 +64,14 @@ impl ConnectionState {
 }
 
 #[derive(Debug, Default)]
-struct ConnectionMap(BTreeMap<u64, ConnectionState>);
+struct ConnectionMap {
+    by_id: BTreeMap<u64, ConnectionState>,
+}
 
 impl ConnectionMap {
     /// The connections of a kind that are not being closed.
     fn open(&self, kind: ConnectionKind) -> impl Iterator<Item = &ConnectionState> {
-        self.0
+        self.by_id
             .values()
             .filter(move |state| state.kind == kind && !state.closing.is_cancelled())
     }
@@ -110,16 +112,9 @@ impl ConnectionLimiter {
     /// Registers a new connection; closes another one if necessary.
     pub(super) fn accept(self: &Arc<Self>) -> Arc<TrackedConnection> {
         let mut connections = lock(&self.connections);
-        let mut kind = ConnectionKind::Client;
-        if !self.make_room_for_client(&connections) {
-            kind = ConnectionKind::Pending;
-            if connections.count(kind) >= self.limits.max_pending.max(1) {
-                let any_state = |_: &ConnectionState| true;
-                connections.close_one(kind, any_state);
-            }
-        }
+        let kind = self.make_room_for_new(&connections);
 
-        let id = connections.0.last_key_value().map_or(0, |(last, _)| last + 1);
+        let id = connections.by_id.last_key_value().map_or(0, |(last, _)| last + 1);
         let closing = self.shutdown.child_token();
         let state = ConnectionState {
             kind,
@@ -132,12 +127,24 @@ impl ConnectionLimiter {
             closing: closing.clone(),
         };
 
-        connections.0.insert(id, state);
+        connections.by_id.insert(id, state);
         Arc::new(TrackedConnection {
             id,
             closing,
             limiter: self.clone(),
         })
+    }
+
+    /// Makes room for a new connection, among the clients if possible, and returns the kind that it starts with.
+    fn make_room_for_new(&self, connections: &ConnectionMap) -> ConnectionKind {
+        if self.make_room_for_client(connections) {
+            return ConnectionKind::Client;
+        }
+        if connections.count(ConnectionKind::Pending) >= self.limits.max_pending.max(1) {
+            let any_state = |_: &ConnectionState| true;
+            connections.close_one(ConnectionKind::Pending, any_state);
+        }
+        ConnectionKind::Pending
     }
 
     /// Returns the kind that a connection has from this request on, and closes another one if that makes room for it.
@@ -197,13 +204,13 @@ impl TrackedConnection {
         let limiter = &self.limiter;
         let mut connections = lock(&limiter.connections);
         let current = connections
-            .0
+            .by_id
             .get(&self.id)
             .map_or(ConnectionKind::Pending, |state| state.kind);
         let kind = limiter.promote(&connections, current, is_peer);
 
         let is_rejected = kind == ConnectionKind::Pending;
-        if let Some(state) = connections.0.get_mut(&self.id) {
+        if let Some(state) = connections.by_id.get_mut(&self.id) {
             state.kind = kind;
             state.requests += 1;
             state.active_requests += 1;
@@ -260,7 +267,7 @@ impl TrackedConnection {
     /// Reads or changes the state of this connection. The default is never used, because only `drop` removes the state.
     fn with_state<T: Default>(&self, access: impl FnOnce(&mut ConnectionState) -> T) -> T {
         lock(&self.limiter.connections)
-            .0
+            .by_id
             .get_mut(&self.id)
             .map(access)
             .unwrap_or_default()
@@ -269,7 +276,7 @@ impl TrackedConnection {
 
 impl Drop for TrackedConnection {
     fn drop(&mut self) {
-        lock(&self.limiter.connections).0.remove(&self.id);
+        lock(&self.limiter.connections).by_id.remove(&self.id);
     }
 }
 
@@ -417,6 +424,6 @@ mod tests {
             drop(connection.begin_request(|| false));
         }
         drop(accept(&limiter));
-        assert!(lock(&limiter.connections).0.is_empty());
+        assert!(lock(&limiter.connections).by_id.is_empty());
     }
 }

@@ -158,19 +158,20 @@ pub(crate) async fn accept(listener: &TcpListener, config: ListenerConfig, conne
     let config = Arc::new(config);
 
     loop {
-        let stream = tokio::select! {
+        let accepted = tokio::select! {
             biased;
             () = connections.shutdown.cancelled() => return,
-            accepted = listener.accept() => match accepted {
-                Ok((stream, _)) => stream,
-                Err(error) => {
-                    // The process is most likely out of file descriptors.
-                    tracing::warn!(%error, "connection not accepted");
-                    limiter.free_file_descriptor();
-                    tokio::time::sleep(ACCEPT_RETRY_DELAY).await;
-                    continue;
-                }
-            },
+            accepted = listener.accept() => accepted,
+        };
+        let (stream, _address) = match accepted {
+            Ok(accepted) => accepted,
+            Err(error) => {
+                // The process is most likely out of file descriptors.
+                tracing::warn!(%error, "connection not accepted");
+                limiter.free_file_descriptor();
+                tokio::time::sleep(ACCEPT_RETRY_DELAY).await;
+                continue;
+            }
         };
         if let Err(error) = stream.set_nodelay(true) {
             tracing::debug!(%error, "connection lost before its first request");
@@ -179,26 +180,31 @@ pub(crate) async fn accept(listener: &TcpListener, config: ListenerConfig, conne
 
         let connection = limiter.accept();
         let config = config.clone();
-        let Some(handshakes) = &mut handshakes else {
+        if let Some(handshakes) = &mut handshakes {
+            connections.spawn_graceful(serve_tls(handshakes.start(stream), connection, config));
+        } else {
             connections.spawn_graceful(serve(stream, connection, config));
-            continue;
-        };
+        }
+    }
+}
 
-        let handshake = handshakes.start(stream);
-        connections.spawn_graceful(async move {
-            let stream = tokio::select! {
-                biased;
-                stream = handshake => stream,
-                () = connection.closing.cancelled() => return,
-            };
-            match stream {
-                Ok(stream) => serve(stream, connection, config).await,
-                Err(error) => {
-                    let error: &dyn std::error::Error = &error;
-                    tracing::debug!(error, "connection ended before its first request");
-                }
-            }
-        });
+/// Waits for the TLS handshake and then serves the connection, unless it has to be closed first.
+async fn serve_tls<S: ClientStream, E: std::error::Error + 'static>(
+    handshake: impl Future<Output = Result<S, E>>,
+    connection: Arc<TrackedConnection>,
+    config: Arc<ListenerConfig>,
+) {
+    let outcome = tokio::select! {
+        biased;
+        outcome = handshake => outcome,
+        () = connection.closing.cancelled() => return,
+    };
+    match outcome {
+        Ok(stream) => serve(stream, connection, config).await,
+        Err(error) => {
+            let error: &dyn std::error::Error = &error;
+            tracing::debug!(error, "connection ended before its first request");
+        }
     }
 }
 

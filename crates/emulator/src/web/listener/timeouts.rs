@@ -190,26 +190,25 @@ impl ClientStream for TlsStream<TcpStream> {
     }
 }
 
+/// Runs while the headers of a request are incomplete.
+struct HeadTimer {
+    /// The request count of the connection when the timer started. A higher count means that the headers are complete.
+    requests_before: u64,
+    expiry: Pin<Box<Sleep>>,
+}
+
 /// Fails when the client sends request headers or receives a response too slowly. Between two requests there is no
 /// timeout. (hyper's own header timeout starts at the end of the previous request, and so would end idle connections.)
 pub(super) struct TimeoutStream<S: ClientStream> {
     stream: S,
     connection: Arc<TrackedConnection>,
     head_timeout: Duration,
-    /// Runs while request headers are incomplete. The number counts the requests before this one.
-    head_timer: Option<(u64, Pin<Box<Sleep>>)>,
+    head_timer: Option<HeadTimer>,
     /// First bytes received, at most as many as [`HTTP2_PREFACE`] has.
     preface: Vec<u8>,
     write_timeout: StallTimeout,
     /// Runs after the last response while the client still sends.
     linger_timer: Option<Pin<Box<Sleep>>>,
-}
-
-/// Ends the connection, even if a forked child has a copy of the socket.
-impl<S: ClientStream> Drop for TimeoutStream<S> {
-    fn drop(&mut self) {
-        let _ = shutdown(self.stream.tcp().as_raw_fd(), Shutdown::Write);
-    }
 }
 
 impl<S: ClientStream> TimeoutStream<S> {
@@ -235,11 +234,17 @@ impl<S: ClientStream> TimeoutStream<S> {
         let missing = HTTP2_PREFACE.len() - self.preface.len();
         self.preface.extend(bytes.iter().take(missing));
 
-        let has_timer = self.head_timer.as_ref().is_some_and(|(before, _)| *before == requests);
+        let has_timer = self
+            .head_timer
+            .as_ref()
+            .is_some_and(|timer| timer.requests_before == requests);
         // Later HTTP/2 frames may belong to no request.
-        let is_exempt = self.preface == HTTP2_PREFACE && requests > 0;
-        if !has_timer && !is_exempt {
-            self.head_timer = Some((requests, Box::pin(sleep(self.head_timeout))));
+        let is_established_http2 = self.preface == HTTP2_PREFACE && requests > 0;
+        if !has_timer && !is_established_http2 {
+            self.head_timer = Some(HeadTimer {
+                requests_before: requests,
+                expiry: Box::pin(sleep(self.head_timeout)),
+            });
         }
     }
 
@@ -247,7 +252,7 @@ impl<S: ClientStream> TimeoutStream<S> {
     fn poll_head_overdue(&mut self, context: &mut Context<'_>) -> bool {
         let requests = self.connection.request_count();
         match &mut self.head_timer {
-            Some((before, timer)) if *before == requests => timer.as_mut().poll(context).is_ready(),
+            Some(timer) if timer.requests_before == requests => timer.expiry.as_mut().poll(context).is_ready(),
             // A request has begun since, so its headers were complete.
             _ => {
                 self.head_timer = None;
@@ -293,6 +298,13 @@ impl<S: ClientStream> TimeoutStream<S> {
         }
 
         Poll::Ready(())
+    }
+}
+
+/// Ends the connection, even if a forked child has a copy of the socket.
+impl<S: ClientStream> Drop for TimeoutStream<S> {
+    fn drop(&mut self) {
+        let _ = shutdown(self.stream.tcp().as_raw_fd(), Shutdown::Write);
     }
 }
 
