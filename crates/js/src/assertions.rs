@@ -84,11 +84,19 @@ fn is_flatly_equal(ctx: &Call, a: &Dynamic, b: &Dynamic) -> Result<bool> {
 /// This fast path saves most assertions from building a [`FlatText`].
 fn has_same_primitives(a: &Dynamic, b: &Dynamic) -> bool {
     let is_same = |a: &Dynamic, b: &Dynamic| !a.is_variant() && is_strictly_equal(a, b);
-    let elements = |value| JsObject::of(value).filter(|array| !array.has_own_keys())?.elements();
-    match elements(a).zip(elements(b)) {
+    match plain_elements(a).zip(plain_elements(b)) {
         Some((a, b)) => a.len() == b.len() && a.iter().zip(&b).all(|(a, b)| is_same(a, b)),
         None => is_same(a, b),
     }
+}
+
+/// Returns the elements of an array that has no properties besides them.
+fn plain_elements(value: &Dynamic) -> Option<Vec<Dynamic>> {
+    let array = JsObject::of(value)?;
+    if array.has_own_keys() {
+        return None;
+    }
+    array.elements()
 }
 
 fn is_match(ctx: &Call, pattern: &Dynamic, text: &Dynamic) -> Result<bool> {

@@ -122,7 +122,9 @@ fn from_arguments(ctx: &Call, args: &[Dynamic]) -> Result<f64> {
     let components = args.iter().map(|argument| to_number(ctx, argument));
     let mut components = components.collect::<Result<Vec<f64>>>()?;
     // Two digits mean the 20th century.
-    if let Some(year) = components.first_mut().filter(|year| (0.0..100.0).contains(*year)) {
+    if let Some(year) = components.first_mut()
+        && (0.0..100.0).contains(&*year)
+    {
         *year += 1900.0;
     }
     Ok(from_components(&components))
@@ -241,17 +243,22 @@ pub(crate) fn call(ctx: &Call, date: &JsObject, name: &str, args: &[Dynamic]) ->
             }
             format(time, name).into()
         }
-        _ => {
-            let Some(index) = component_index(name) else {
-                return Ok(None);
-            };
-            if name.starts_with("get") {
-                from_number(components(time).map_or(f64::NAN, |components| components[index]))
-            } else {
-                set_time(date, with_components(ctx, time, index, args)?)
-            }
-        }
+        _ => return call_accessor(ctx, date, time, name, args),
     }))
+}
+
+/// Calls the getter or setter of a component, such as `setHours`, on a date whose current value is `time`.
+fn call_accessor(ctx: &Call, date: &JsObject, time: f64, name: &str, args: &[Dynamic]) -> MethodResult {
+    let Some(index) = component_index(name) else {
+        return Ok(None);
+    };
+    if name.starts_with("get") {
+        let component = components(time).map_or(f64::NAN, |components| components[index]);
+        return Ok(Some(from_number(component)));
+    }
+
+    let new_time = with_components(ctx, time, index, args)?;
+    Ok(Some(set_time(date, new_time)))
 }
 
 /// Replaces the components from `first` on. A setter also takes the smaller units of the date, or those of the time.

@@ -5,7 +5,7 @@ use std::collections::HashSet;
 use agencysh_macros::natives;
 use agencysh_runtime::to_json;
 use agencysh_store::vpack;
-use rhai::Dynamic;
+use rhai::{Dynamic, ImmutableString};
 use serde::de::IgnoredAny;
 use serde_json::Value;
 
@@ -88,7 +88,7 @@ struct JsonWriter<'a> {
     /// The arrays and objects that are being written, the outermost first.
     enclosing: Vec<JsObject>,
     /// Whether an integer above 2^53 keeps all of its digits.
-    is_exact: bool,
+    keeps_all_digits: bool,
     text: String,
 }
 
@@ -99,7 +99,7 @@ impl<'a> JsonWriter<'a> {
             indent: String::new(),
             replacer: Dynamic::UNIT,
             enclosing: Vec::new(),
-            is_exact: false,
+            keeps_all_digits: false,
             text: String::new(),
         }
     }
@@ -153,7 +153,7 @@ impl<'a> JsonWriter<'a> {
 
     fn write(&mut self, value: &Dynamic) -> Result<()> {
         let Some(object) = JsObject::of(value) else {
-            self.text.push_str(&primitive_to_json(value, self.is_exact));
+            self.text.push_str(&primitive_to_json(value, self.keeps_all_digits));
             return Ok(());
         };
         if self.enclosing.contains(&object) {
@@ -192,22 +192,8 @@ impl<'a> JsonWriter<'a> {
 
     /// Writes the properties of an object, and returns whether none was written.
     fn write_properties(&mut self, this: &Dynamic, object: &JsObject) -> Result<bool> {
-        let has_data = object.with(|content| {
-            !matches!(
-                content.kind,
-                ObjectKind::Set(_) | ObjectKind::Map(_) | ObjectKind::RegExp(_)
-            )
-        });
-        let mut keys = if has_data { object.own_keys() } else { Vec::new() };
-        if JsObject::of(&self.replacer).is_some_and(|names| names.is_array()) {
-            // A list of names selects the properties and their order. A repeated name counts once.
-            let mut known = HashSet::new();
-            keys = elements_of(&self.replacer).iter().map(primitive_to_string).collect();
-            keys.retain(|key| known.insert(key.clone()));
-        }
-
         let mut is_empty = true;
-        for key in keys {
+        for key in self.keys_to_write(object) {
             let value = get_property(self.ctx, object, &key)?;
             let replaced = self.replace(this, || key.clone().into(), &value)?;
             if is_function(&replaced) || replaced.is_unit() {
@@ -223,13 +209,35 @@ impl<'a> JsonWriter<'a> {
 
         Ok(is_empty)
     }
+
+    fn keys_to_write(&self, object: &JsObject) -> Vec<ImmutableString> {
+        // A list of names selects the properties and their order. A repeated name counts once.
+        if JsObject::of(&self.replacer).is_some_and(|names| names.is_array()) {
+            let mut keys: Vec<_> = elements_of(&self.replacer).iter().map(primitive_to_string).collect();
+            let mut seen = HashSet::new();
+            keys.retain(|key| seen.insert(key.clone()));
+            return keys;
+        }
+
+        let is_written_empty = object.with(|content| {
+            matches!(
+                content.kind,
+                ObjectKind::Set(_) | ObjectKind::Map(_) | ObjectKind::RegExp(_)
+            )
+        });
+        if is_written_empty {
+            Vec::new()
+        } else {
+            object.own_keys()
+        }
+    }
 }
 
-fn primitive_to_json(value: &Dynamic, is_exact: bool) -> String {
+fn primitive_to_json(value: &Dynamic, keeps_all_digits: bool) -> String {
     if value.is_string() {
         quote(&primitive_to_string(value))
     } else if let Some(number) = as_number(value)
-        && (value.is_float() || !is_exact)
+        && (value.is_float() || !keeps_all_digits)
     {
         if number.is_finite() {
             number_to_string(number)
@@ -330,7 +338,7 @@ pub mod natives {
     /// ```
     fn serialize(ctx: &Call, value: Dynamic) -> Result {
         JsonWriter {
-            is_exact: true,
+            keeps_all_digits: true,
             ..JsonWriter::new(ctx)
         }
         .finish(&value)

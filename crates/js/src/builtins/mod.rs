@@ -151,6 +151,14 @@ fn definitions() -> Vec<(String, Definition)> {
         add(path, Definition::Number(*number));
     }
 
+    define_functions(&mut add);
+    define_prototypes(&mut add);
+    define_error_codes(&mut add);
+    all
+}
+
+/// Defines the functions of the table, and underscore's names for lodash's functions.
+fn define_functions(add: &mut impl FnMut(&str, Definition)) {
     let entries = MANIFESTS.iter().flat_map(|manifest| manifest.functions());
     let entries: HashMap<&str, _> = entries.map(|entry| (entry.name(), entry)).collect();
     for (path, name) in table::FUNCTIONS {
@@ -167,7 +175,10 @@ fn definitions() -> Vec<(String, Definition)> {
             }
         }
     }
+}
 
+/// Defines paths such as `Array.prototype` and `Array.prototype.slice`.
+fn define_prototypes(add: &mut impl FnMut(&str, Definition)) {
     for class in table::PROTOTYPES {
         add(&format!("{class}.prototype"), Definition::Namespace);
         for method in BuiltinMethod::all(class) {
@@ -177,14 +188,16 @@ fn definitions() -> Vec<(String, Definition)> {
             );
         }
     }
+}
 
+/// Defines paths such as `errors.ERROR_ARANGO_CONFLICT`, each with its `code` and `message`.
+fn define_error_codes(add: &mut impl FnMut(&str, Definition)) {
     for &error in ErrorCode::ALL {
         let path = format!("errors.ERROR_{}", error.name());
         add(&path, Definition::Namespace);
         add(&format!("{path}.code"), Definition::Number(error.number().into()));
         add(&format!("{path}.message"), Definition::Text(error.message()));
     }
-    all
 }
 
 /// Creates the value of a path, with all its members.

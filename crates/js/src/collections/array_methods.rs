@@ -1,7 +1,7 @@
 //! The methods of arrays.
 //!
-//! `call` looks a method up in three places: its own cases, those of `call_with_callback`, and finally Rhai's methods
-//! in `rhai_collections`.
+//! `call` looks a method up in four places: `call_in_place`, `call_read_only`, `call_with_callback`, and finally
+//! Rhai's methods in `rhai_collections`.
 //!
 //! `with_elements` locks the array, so no script code may run inside it. Even converting an argument to a number can
 //! run such code and change the array. So the methods convert first, and do not rely on the length from before.
@@ -62,10 +62,16 @@ pub(crate) fn mark_iterator(method: &str, result: &Dynamic) {
 
 /// Calls a method of arrays; `None` if there is none of this name.
 pub(crate) fn call(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -> MethodResult {
+    match call_in_place(ctx, array, name, args)? {
+        Some(result) => Ok(Some(result)),
+        None => call_read_only(ctx, array, name, args),
+    }
+}
+
+/// The methods that change the array. Returns `None` for any other name.
+fn call_in_place(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -> MethodResult {
     let first = arg(args, 0);
-    let second = arg(args, 1);
-    let length = array.array_len().unwrap_or_default();
-    let this = || -> Dynamic { array.clone().into() };
+    let length = || array.array_len().unwrap_or_default();
     let new_elements = || args.iter().cloned().map(to_js).collect::<Vec<_>>();
 
     Ok(Some(match name {
@@ -81,34 +87,16 @@ pub(crate) fn call(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -
             elements.len()
         })),
         "pop" => array.with_elements(Vec::pop).unwrap_or_default(),
-        "shift" => array.with_elements(|elements| {
-            if elements.is_empty() {
-                Dynamic::UNIT
-            } else {
-                elements.remove(0)
-            }
-        }),
-        "next" if array.own_property(ITERATOR).is_some() => {
-            let step = JsObject::new(ObjectKind::Plain);
-            step.insert("value", call(ctx, array, "shift", &[])?.unwrap_or_default());
-            step.insert("done", (length == 0).into());
-            step.into()
-        }
+        "shift" => shift(array),
+        "next" if array.own_property(ITERATOR).is_some() => advance_iterator(array, length()),
         "splice" if first.is::<Range<INT>>() || first.is::<RangeInclusive<INT>>() => {
             return Err(rhai_collections::needs_plain(ctx, "splice with a range is not defined"));
         }
-        "splice" => splice(ctx, array, length, args)?,
-        "slice" => {
-            let start = relative_index(ctx, first, length, 0)?;
-            let end = relative_index(ctx, second, length, length)?;
-            let part = array.with_elements(|elements| elements.get(start..end).map(<[_]>::to_vec));
-            new_array(part.unwrap_or_default())
-        }
-        "concat" => concat([this()].into_iter().chain(args.iter().cloned())),
-        "join" => join(ctx, array, &to_string_or(ctx, first, ",")?)?.into(),
+        "splice" => splice(ctx, array, length(), args)?,
+        "fill" => fill(ctx, array, length(), args)?,
         "reverse" => {
             array.with_elements(|elements| elements.reverse());
-            this()
+            array.clone().into()
         }
         "sort" => {
             if !first.is_unit() {
@@ -116,8 +104,30 @@ pub(crate) fn call(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -
             }
             let sorted = sort(ctx, array.elements().unwrap_or_default(), first)?;
             array.with_elements(|elements| *elements = sorted);
-            this()
+            array.clone().into()
         }
+        _ => return Ok(None),
+    }))
+}
+
+/// The methods that leave the array unchanged. Other names are passed on to `call_with_callback`.
+fn call_read_only(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -> MethodResult {
+    let first = arg(args, 0);
+    let second = arg(args, 1);
+    let length = array.array_len().unwrap_or_default();
+
+    Ok(Some(match name {
+        "slice" => {
+            let start = relative_index(ctx, first, length, 0)?;
+            let end = relative_index(ctx, second, length, length)?;
+            let part = array.with_elements(|elements| elements.get(start..end).map(<[_]>::to_vec));
+            new_array(part.unwrap_or_default())
+        }
+        "concat" => {
+            let this: Dynamic = array.clone().into();
+            concat([this].into_iter().chain(args.iter().cloned()))
+        }
+        "join" => join(ctx, array, &to_string_or(ctx, first, ",")?)?.into(),
         "indexOf" => {
             let start = relative_index(ctx, second, length, 0)?;
             from_index(position(array, first, start, is_strictly_equal))
@@ -136,36 +146,58 @@ pub(crate) fn call(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -
         "toReversed" => call_on_copy(ctx, array, "reverse", args)?,
         "toSorted" => call_on_copy(ctx, array, "sort", args)?,
         "toSpliced" => call_on_copy(ctx, array, "splice", args)?,
-        "with" => {
-            let mut elements = array.elements().unwrap_or_default();
-            let index = element_index(ctx, first, length)?;
-            let Some(element) = index.and_then(|index| elements.get_mut(index)) else {
-                return Err(error::range_error(ctx, "invalid index"));
-            };
-
-            *element = to_js(second.clone());
-            new_array(elements)
-        }
+        "with" => copy_with_element(ctx, array, first, second)?,
         "at" => element_index(ctx, first, length)?
             .and_then(|index| array.element(index))
             .unwrap_or_default(),
-        "fill" => {
-            let start = relative_index(ctx, second, length, 0)?;
-            let end = relative_index(ctx, arg(args, 2), length, length)?;
-            let value = to_js(first.clone());
-            array.with_elements(|elements| {
-                for element in elements.iter_mut().take(end).skip(start) {
-                    *element = value.clone();
-                }
-            });
-            this()
-        }
         "flat" => {
             let depth = if first.is_unit() { 1.0 } else { to_number(ctx, first)? };
             new_array(flatten(ctx, array, depth)?)
         }
         _ => return call_with_callback(ctx, array, name, args),
     }))
+}
+
+/// Removes and returns the first element, or `()` if there is none.
+fn shift(array: &JsObject) -> Dynamic {
+    array.with_elements(|elements| {
+        if elements.is_empty() {
+            Dynamic::UNIT
+        } else {
+            elements.remove(0)
+        }
+    })
+}
+
+/// `iterator.next()`, for an array that holds the remaining values of an iterator.
+fn advance_iterator(array: &JsObject, length: usize) -> Dynamic {
+    let step = JsObject::new(ObjectKind::Plain);
+    step.insert("value", shift(array));
+    step.insert("done", (length == 0).into());
+    step.into()
+}
+
+/// `array.fill(value, start, end)`
+fn fill(ctx: &Call, array: &JsObject, length: usize, args: &[Dynamic]) -> Result {
+    let start = relative_index(ctx, arg(args, 1), length, 0)?;
+    let end = relative_index(ctx, arg(args, 2), length, length)?;
+    let value = to_js(arg(args, 0).clone());
+    array.with_elements(|elements| {
+        for element in elements.iter_mut().take(end).skip(start) {
+            *element = value.clone();
+        }
+    });
+    Ok(array.clone().into())
+}
+
+/// `array.with(position, value)`
+fn copy_with_element(ctx: &Call, array: &JsObject, position: &Dynamic, value: &Dynamic) -> Result {
+    let mut elements = array.elements().unwrap_or_default();
+    let Some(index) = element_index(ctx, position, elements.len())? else {
+        return Err(error::range_error(ctx, "invalid index"));
+    };
+    elements[index] = to_js(value.clone());
+    Ok(new_array(elements))
 }
 
 /// `array.splice(start, count, ...inserted)`. Returns the removed elements; without `count`, all from `start` on.

@@ -96,11 +96,15 @@ pub(crate) fn elements(value: &Dynamic) -> Elements {
         return Box::new(elements);
     }
 
+    Box::new(std::iter::once(Err(loop_error(value))))
+}
+
+/// The error for a `for` loop over a value that `elements` cannot iterate.
+fn loop_error(value: &Dynamic) -> Box<EvalAltResult> {
     // JavaScript would run this loop, so no `catch` may get the error.
     if JsObject::of(value).is_some_and(|object| is_lazy(&object)) {
         let message = "a loop over a generator or an iterator needs `for element in js::iterate(value)`";
-        let error = EvalAltResult::ErrorSystem(String::new(), message.into());
-        return Box::new(std::iter::once(Err(error.into())));
+        return EvalAltResult::ErrorSystem(String::new(), message.into()).into();
     }
 
     let message = if is_null(value) {
@@ -109,7 +113,7 @@ pub(crate) fn elements(value: &Dynamic) -> Elements {
         "an object is not iterable: loop over its keys() or values()"
     };
     let error = NativeError::without_number("argument.type", ErrorName::TypeError, message);
-    Box::new(std::iter::once(Err(error.into_engine_error(Position::NONE))))
+    error.into_engine_error(Position::NONE)
 }
 
 /// Keys and values of an array, object or string; keys of arrays and strings are integers.

@@ -268,17 +268,23 @@ pub(crate) fn register(module: &mut Module) {
     ];
     for (name, types) in with_second_collection {
         add_mutator(module, name, types, move |ctx, args| {
-            for argument in &mut args[1..] {
-                **argument = open(ctx, argument)?;
-                // With `null` or a date, the call below would come back here.
-                if argument.is::<DataHandle>() {
-                    let message = format!("{name} cannot take this value of js: convert it with js::plain(value)");
-                    return Err(error::type_error(ctx, &message));
-                }
-            }
-            ctx.call_native_fn_raw(name, true, args)
+            call_with_plain_arguments(ctx, name, args)
         });
     }
+}
+
+/// Calls Rhai's method of an array or map, after converting the lists and objects that follow the receiver in `args`.
+fn call_with_plain_arguments(ctx: &Call, name: &str, args: &mut [&mut Dynamic]) -> Result {
+    for argument in &mut args[1..] {
+        **argument = open(ctx, argument)?;
+        // With `null` or a date, the call below would come back here.
+        if argument.is::<DataHandle>() {
+            let message = format!("{name} cannot take this value of js: convert it with js::plain(value)");
+            return Err(error::type_error(ctx, &message));
+        }
+    }
+    let is_method_call = true;
+    ctx.call_native_fn_raw(name, is_method_call, args)
 }
 
 /// Adds a function that gets its first argument by reference, even if that is a constant.

@@ -267,7 +267,10 @@ pub(crate) fn summary(error: &JsObject) -> ImmutableString {
 
 /// Converts a thrown object to the error map that the host reports; `None` for other values.
 pub fn thrown_to_error_map(value: &Dynamic) -> Option<Map> {
-    let object = JsObject::of(value).filter(|object| !object.is_array())?;
+    let object = JsObject::of(value)?;
+    if object.is_array() {
+        return None;
+    }
     let mut properties = to_plain(value).try_cast::<Map>().unwrap_or_default();
     let Some(name) = name_of(&object) else {
         return Some(properties);
@@ -303,6 +306,24 @@ fn caught_engine_message(ctx: &Call, message: &str) -> Result<String> {
         .unwrap_or_default();
     let message = format!("JavaScript has no such error, so it cannot be caught: {innermost}{advice}");
     Err(unsupported(ctx, &message))
+}
+
+/// Returns a member of an error map as a JavaScript value, unless it is missing or `()`.
+fn defined_member(map: &Map, key: &str) -> Option<Dynamic> {
+    let value = map.get(key)?;
+    if value.is_unit() {
+        return None;
+    }
+    Some(from_data(value.clone()))
+}
+
+/// Copies the details from the error map of a built-in function to the object that a script catches.
+fn copy_details(map: &Map, error: &JsObject) {
+    for key in ["code", "kind", "context"] {
+        if let Some(value) = defined_member(map, key) {
+            error.insert(key, value);
+        }
+    }
 }
 
 #[natives("js")]
@@ -416,8 +437,7 @@ pub mod natives {
             set_stack(&converted, &stack_lines(ctx, &frames));
         }
 
-        let present = |key: &str| map.get(key).filter(|value| !value.is_unit()).cloned().map(from_data);
-        if let Some(number) = present("error_num") {
+        if let Some(number) = defined_member(&map, "error_num") {
             converted.insert("errorNum", number);
             converted.insert("errorMessage", message.into());
         }
@@ -426,11 +446,7 @@ pub mod natives {
             converted.insert_hidden(IS_ARANGO_ERROR, true.into());
         }
         if !is_engine_error {
-            for key in ["code", "kind", "context"] {
-                if let Some(value) = present(key) {
-                    converted.insert(key, value);
-                }
-            }
+            copy_details(&map, &converted);
         }
         Ok(ErrorId::attach(id, converted))
     }
