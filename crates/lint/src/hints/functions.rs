@@ -92,16 +92,8 @@ pub(crate) fn hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint
 /// Returns the hint for a method of a handle, for one that is called like a function of a module, and for a handle
 /// in place of a key.
 fn handle_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
-    let range = names.source.range_at(call.offset);
     if let Some((module, name)) = call.name.split_once("::") {
-        // `servers::remove` is `server.remove`
-        let handle = type_named(module.strip_suffix('s').unwrap_or(module))?;
-        let is_method_call = false;
-        let is_function = !names.arities(call.name, is_method_call)?.is_empty();
-        if is_function || !method_names(handle).contains(&name) {
-            return None;
-        }
-        return Some(handles::method_hint(handle, name, range));
+        return method_as_function_hint(call, module, name, names);
     }
 
     match call.types {
@@ -113,11 +105,24 @@ fn handle_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
             if means_script {
                 None
             } else {
+                let range = names.source.range_at(call.offset);
                 Some(handles::method_hint(handle, call.name, range))
             }
         }
         _ => None,
     }
+}
+
+/// Returns the hint for a call of `module::name` where `name` is a method of the module's handle.
+fn method_as_function_hint(call: &FailedCall<'_>, module: &str, name: &str, names: &KnownNames<'_>) -> Option<Hint> {
+    // `servers::remove` is `server.remove`
+    let handle = type_named(module.strip_suffix('s').unwrap_or(module))?;
+    let is_method_call = false;
+    let is_function = !names.arities(call.name, is_method_call)?.is_empty();
+    if is_function || !method_names(handle).contains(&name) {
+        return None;
+    }
+    Some(handles::method_hint(handle, name, names.source.range_at(call.offset)))
 }
 
 /// Returns the hint for a call on a `js` object. `null` has the same Rhai type as those objects.
@@ -281,6 +286,11 @@ fn built_in_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> 
         return signature_hint(vec![doc.signature.to_string()]);
     }
 
+    signature_hint(documented_signatures(name, receiver))
+}
+
+/// Returns the signatures of `name` for the type `receiver`, or all of them if that type has none.
+fn documented_signatures(name: &str, receiver: Option<&str>) -> Vec<String> {
     let docs = reference().iter().chain(language_reference());
     let docs = docs.filter(|doc| {
         if name.contains("::") {
@@ -296,7 +306,7 @@ fn built_in_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> 
     if signatures.iter().any(|signature| is_method_of(signature, receiver)) {
         signatures.retain(|signature| is_method_of(signature, receiver));
     }
-    signature_hint(signatures.iter().map(ToString::to_string).collect())
+    signatures.iter().map(ToString::to_string).collect()
 }
 
 /// Returns whether a signature such as `string.len()` belongs to the type `receiver`.
@@ -333,29 +343,40 @@ fn module_hint(call: &FailedCall<'_>, names: &KnownNames<'_>) -> Option<Hint> {
     let first_word = name.split('_').next()?;
     let has_first_word = |function: &&str| function.split('_').next() == Some(first_word);
     let related: Vec<&str> = functions.iter().copied().filter(has_first_word).collect();
-    let (common, candidates) = if related.is_empty() {
-        ("", Vec::from_iter(functions))
+    let functions = Vec::from_iter(functions);
+    let near = if related.is_empty() {
+        closest_after_prefix("", &name, &functions)
     } else {
-        (first_word, related.clone())
+        closest_after_prefix(first_word, &name, &related)
     };
+    if let Some(near) = near {
+        let range = names.source.range_at(call.offset);
+        return Some(Hint::did_you_mean(range, &format!("{prefix}{near}")));
+    }
 
+    if related.is_empty() {
+        return Some(function_list_hint(module, &functions, names));
+    }
+    let quoted: Vec<String> = related.iter().map(|name| format!("'{prefix}{name}'")).collect();
+    Some(Hint::new(format!("did you mean {}?", quoted.join(" or "))))
+}
+
+/// Returns the candidate that is closest to `name`, ignoring the `common` prefix with which all of them begin.
+fn closest_after_prefix(common: &str, name: &str, candidates: &[&str]) -> Option<String> {
     let rest = &name[common.len()..];
     let rests = candidates.iter().map(|function| &function[common.len()..]);
     let exact = rests.clone().find(|other| *other == rest);
-    if let Some(near) = exact.or_else(|| nearest(rest, rests)) {
-        let range = names.source.range_at(call.offset);
-        return Some(Hint::did_you_mean(range, &format!("{prefix}{common}{near}")));
-    }
+    let near = exact.or_else(|| nearest(rest, rests))?;
+    Some(format!("{common}{near}"))
+}
 
-    Some(Hint::new(if !related.is_empty() {
-        let quoted: Vec<String> = related.iter().map(|name| format!("'{prefix}{name}'")).collect();
-        format!("did you mean {}?", quoted.join(" or "))
-    } else if candidates.len() <= MAX_LISTED_FUNCTIONS {
-        format!("the functions of {module} are {}", candidates.join(", "))
-    } else {
-        let path = names.source.index.import_path(module).unwrap_or(module);
-        format!("`agencysh doc {path}` lists the functions of {module}")
-    }))
+/// Lists the functions of a module, or points to its documentation if there are too many.
+fn function_list_hint(module: &str, functions: &[&str], names: &KnownNames<'_>) -> Hint {
+    if functions.len() <= MAX_LISTED_FUNCTIONS {
+        return Hint::new(format!("the functions of {module} are {}", functions.join(", ")));
+    }
+    let path = names.source.index.import_path(module).unwrap_or(module);
+    Hint::new(format!("`agencysh doc {path}` lists the functions of {module}"))
 }
 
 /// Guesses which function an unknown name means: its counterpart in Rhai, or else the one with the closest spelling.

@@ -8,8 +8,8 @@ use std::collections::{HashMap, HashSet};
 
 use agencysh_runtime::rewrite::CLOSURE_PREFIX;
 use rhai::{
-    AST, ASTFlags, Expr, FlowControl, FnCallExpr, FnPtr, Ident, Position, ScriptFuncDef, ScriptFuncPayload, Shared,
-    Stmt, StmtBlock,
+    AST, ASTFlags, BinaryExpr, Expr, FlowControl, FnCallExpr, FnPtr, Ident, OpAssignment, Position, ScriptFuncDef,
+    ScriptFuncPayload, Shared, Stmt, StmtBlock,
 };
 
 use super::{AnalyzedScript, Name, NodeEntry, NodeId, NodeKind, RhaiType, VariableEntry, VariableId};
@@ -152,62 +152,80 @@ impl Lowering<'_, '_> {
     }
 
     fn statement(&mut self, statement: &Stmt) -> NodeId {
-        let (kind, children) = match statement {
-            Stmt::Expr(expression) => return self.expression(expression),
-            Stmt::FnCall(call, position) => return self.call(call, *position),
-            Stmt::Block(block) => return self.body(block),
+        let position = statement.position();
+        match statement {
+            Stmt::Expr(expression) => self.expression(expression),
+            Stmt::FnCall(call, position) => self.call(call, *position),
+            Stmt::Block(block) => self.body(block),
             Stmt::Var(parts, ..) => {
                 let (name, value, ..) = &**parts;
-                return self.declaration(name, value);
+                self.declaration(name, value)
             }
-            Stmt::For(parts, position) => return self.for_loop(parts, *position),
-            Stmt::TryCatch(parts, position) => return self.try_catch(parts, *position),
+            Stmt::For(parts, position) => self.for_loop(parts, *position),
+            Stmt::TryCatch(parts, position) => self.try_catch(parts, *position),
             Stmt::Assignment(parts) => {
                 let (assignment, operands) = &**parts;
-                let operator = assignment.get_op_assignment_info().map(|(.., operator)| operator);
-                let children = self.expressions([&operands.lhs, &operands.rhs]);
-                self.add_key(children[0]);
-                return self.add(NodeKind::Assignment { operator }, assignment.position(), children);
+                self.assignment(assignment, &operands.lhs, &operands.rhs)
             }
-            Stmt::If(parts, _) => {
-                let condition = self.expression(&parts.expr);
-                (
-                    NodeKind::If,
-                    vec![condition, self.body(&parts.body), self.body(&parts.branch)],
-                )
-            }
-            Stmt::While(parts, _) | Stmt::Do(parts, ..) => (
-                NodeKind::Loop,
-                vec![self.expression(&parts.expr), self.body(&parts.body)],
-            ),
+            Stmt::If(parts, _) => self.if_else(parts, position),
+            Stmt::While(parts, _) | Stmt::Do(parts, ..) => self.while_loop(parts, position),
             Stmt::Switch(parts, _) => {
                 let (subject, cases) = &**parts;
-                let mut children = vec![self.expression(subject)];
-                for case in &cases.expressions {
-                    let guard_and_value = self.expressions([&case.lhs, &case.rhs]);
-                    children.push(self.add(NodeKind::Case, case.rhs.position(), guard_and_value));
-                }
-                (NodeKind::Switch, children)
+                self.switch(subject, &cases.expressions, position)
             }
             // The flag distinguishes `throw` from `return`, and `break` from `continue`.
-            Stmt::Return(value, flags, _) => {
-                let kind = if flags.contains(ASTFlags::BREAK) {
-                    NodeKind::Throw
-                } else {
-                    NodeKind::Return
-                };
-                (kind, self.expressions(value.as_deref()))
+            Stmt::Return(value, flags, _) if flags.contains(ASTFlags::BREAK) => {
+                self.operation(NodeKind::Throw, position, value.as_deref())
             }
+            Stmt::Return(value, ..) => self.operation(NodeKind::Return, position, value.as_deref()),
             Stmt::BreakLoop(value, flags, _) if flags.contains(ASTFlags::BREAK) => {
-                (NodeKind::Break, self.expressions(value.as_deref()))
+                self.operation(NodeKind::Break, position, value.as_deref())
             }
             Stmt::Import(parts, _) => {
                 let (path, ..) = &**parts;
-                (NodeKind::Other, self.expressions([path]))
+                self.operation(NodeKind::Other, position, [path])
             }
-            _ => (NodeKind::Other, Vec::new()),
-        };
-        self.add(kind, statement.position(), children)
+            _ => self.add(NodeKind::Other, position, Vec::new()),
+        }
+    }
+
+    /// Adds a node whose children are all expressions.
+    fn operation<'e>(
+        &mut self,
+        kind: NodeKind,
+        position: Position,
+        operands: impl IntoIterator<Item = &'e Expr>,
+    ) -> NodeId {
+        let children = self.expressions(operands);
+        self.add(kind, position, children)
+    }
+
+    fn if_else(&mut self, parts: &FlowControl, position: Position) -> NodeId {
+        let condition = self.expression(&parts.expr);
+        let then_branch = self.body(&parts.body);
+        let else_branch = self.body(&parts.branch);
+        self.add(NodeKind::If, position, vec![condition, then_branch, else_branch])
+    }
+
+    fn while_loop(&mut self, parts: &FlowControl, position: Position) -> NodeId {
+        let condition = self.expression(&parts.expr);
+        let body = self.body(&parts.body);
+        self.add(NodeKind::Loop, position, vec![condition, body])
+    }
+
+    fn switch(&mut self, subject: &Expr, cases: &[BinaryExpr], position: Position) -> NodeId {
+        let mut children = vec![self.expression(subject)];
+        for BinaryExpr { lhs: guard, rhs: value } in cases {
+            children.push(self.operation(NodeKind::Case, value.position(), [guard, value]));
+        }
+        self.add(NodeKind::Switch, position, children)
+    }
+
+    fn assignment(&mut self, assignment: &OpAssignment, target: &Expr, value: &Expr) -> NodeId {
+        let operator = assignment.get_op_assignment_info().map(|(.., operator)| operator);
+        let children = self.expressions([target, value]);
+        self.add_key(children[0]);
+        self.add(NodeKind::Assignment { operator }, assignment.position(), children)
     }
 
     /// Notes the key that an assignment to `map.key` or `map["key"]` creates.
@@ -277,12 +295,12 @@ impl Lowering<'_, '_> {
             return self.closure(closure, captured, position);
         }
 
-        let (kind, children) = match expression {
-            Expr::Stmt(block) => return self.body(block),
-            Expr::FnCall(call, _) => return self.call(call, position),
+        match expression {
+            Expr::Stmt(block) => self.body(block),
+            Expr::FnCall(call, _) => self.call(call, position),
             Expr::Dot(pair, ..) | Expr::Index(pair, ..) => {
                 let root = self.expression(&pair.lhs);
-                return self.chain(root, expression);
+                self.chain(root, expression)
             }
             Expr::Variable(variable, ..) => {
                 let (_, name, namespace, _) = &**variable;
@@ -294,26 +312,27 @@ impl Lowering<'_, '_> {
                     module: namespace.to_string().into(),
                     name: name.clone(),
                 };
-                (kind, Vec::new())
+                self.add(kind, position, Vec::new())
             }
-            Expr::InterpolatedString(parts, _) => (NodeKind::Template, self.expressions(parts)),
-            Expr::Array(elements, _) => (NodeKind::Array, self.expressions(elements)),
+            Expr::InterpolatedString(parts, _) => self.operation(NodeKind::Template, position, parts),
+            Expr::Array(elements, _) => self.operation(NodeKind::Array, position, elements),
             Expr::Map(map, _) => {
                 let (entries, ..) = &**map;
-                let keys = entries.iter().map(|(key, _)| (key.name.clone(), key.pos));
-                self.script.keys.extend(keys.clone().map(|(name, _)| name));
-                let keys = keys.collect();
-                (
-                    NodeKind::Map(keys),
-                    self.expressions(entries.iter().map(|(_, value)| value)),
-                )
+                self.map_literal(entries, position)
             }
-            Expr::And(operands, _) => (NodeKind::Operator("&&".into()), self.expressions(operands.iter())),
-            Expr::Or(operands, _) => (NodeKind::Operator("||".into()), self.expressions(operands.iter())),
-            Expr::Coalesce(operands, _) => (NodeKind::Operator("??".into()), self.expressions(operands.iter())),
-            other => (leaf(other), Vec::new()),
-        };
-        self.add(kind, position, children)
+            Expr::And(operands, _) => self.operation(NodeKind::Operator("&&".into()), position, operands.iter()),
+            Expr::Or(operands, _) => self.operation(NodeKind::Operator("||".into()), position, operands.iter()),
+            Expr::Coalesce(operands, _) => self.operation(NodeKind::Operator("??".into()), position, operands.iter()),
+            other => self.add(leaf(other), position, Vec::new()),
+        }
+    }
+
+    fn map_literal(&mut self, entries: &[(Ident, Expr)], position: Position) -> NodeId {
+        self.script.keys.extend(entries.iter().map(|(key, _)| key.name.clone()));
+
+        let keys = entries.iter().map(|(key, _)| (key.name.clone(), key.pos)).collect();
+        let values = entries.iter().map(|(_, value)| value);
+        self.operation(NodeKind::Map(keys), position, values)
     }
 
     fn variable(&mut self, name: &Name, position: Position) -> NodeId {
