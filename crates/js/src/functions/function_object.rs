@@ -70,10 +70,27 @@ impl ClosureIdentity {
 /// The objects of a file's functions that have no [`ClosureIdentity`].
 #[derive(Default)]
 pub(crate) struct FunctionObjects {
-    /// By [`function_key`]. Each object keeps its pointer, and so that address, alive.
-    objects: Mutex<HashMap<(String, usize), JsObject>>,
+    /// Each object keeps its function pointer alive, so the address in its key is not reused.
+    objects: Mutex<HashMap<HolderKey, JsObject>>,
     /// The origins that a standalone script has given to its `fn`s, by their names.
     origins: Mutex<HashMap<String, Arc<FunctionOrigin>>>,
+}
+
+/// The owned form of `function_key`, which identifies a function pointer.
+#[derive(PartialEq, Eq, Hash)]
+struct HolderKey {
+    name: String,
+    address: usize,
+}
+
+impl HolderKey {
+    fn of(pointer: &FnPtr) -> Self {
+        let (name, address) = function_key(pointer);
+        Self {
+            name: name.to_owned(),
+            address,
+        }
+    }
 }
 
 /// Finds the script function behind a pointer, regardless of the number of arguments.
@@ -128,8 +145,7 @@ pub(crate) fn existing(ctx: &Call, function: &Dynamic) -> Option<JsObject> {
 
     let linked = first_overload(ctx, &pointer)?;
     let objects = lock(&linked.file().extension::<FileObjects>()?.function_objects.objects);
-    let (name, address) = function_key(&pointer);
-    objects.get(&(name.to_owned(), address)).cloned()
+    objects.get(&HolderKey::of(&pointer)).cloned()
 }
 
 /// Creates the holder of a function pointer, and stores it where `existing` finds it.
@@ -143,9 +159,8 @@ fn create_holder(ctx: &Call, function: &Dynamic) -> Option<JsObject> {
     }
 
     let linked = first_overload(ctx, &pointer)?;
-    let (name, address) = function_key(&pointer);
     let objects = &linked.file().extension::<FileObjects>()?.function_objects.objects;
-    lock(objects).insert((name.to_owned(), address), object.clone());
+    lock(objects).insert(HolderKey::of(&pointer), object.clone());
     Some(object)
 }
 

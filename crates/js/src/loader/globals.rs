@@ -155,20 +155,20 @@ pub(crate) fn new_function(ctx: &Call, args: &[Dynamic]) -> Result {
 /// Turns the abort at an unsupported construct, which the executed code itself cannot catch, into an ordinary error.
 fn as_catchable(ctx: &Call, problem: Box<EvalAltResult>) -> Result {
     let run = run_of(ctx)?;
-    let (message, place) = match run.extension::<ExitRequest>().recover(error::UNSUPPORTED) {
-        Some(stop) => {
-            let sources = run.extension::<Sources>();
-            (
-                stop.message,
-                stop.location.map(|place| sources.original_location(place)),
-            )
-        }
-        None if error::is_foreign(&problem) => (problem.unwrap_inner().to_string(), None),
+    let abort = run.extension::<ExitRequest>().recover(error::UNSUPPORTED);
+    let message = match abort {
+        Some(abort) => match abort.location {
+            Some(location) => {
+                let original = run.extension::<Sources>().original_location(location);
+                format!("{} ({}:{})", abort.message, original.source, original.line)
+            }
+            None => abort.message,
+        },
+        None if error::is_foreign(&problem) => problem.unwrap_inner().to_string(),
         None => return Err(problem),
     };
 
-    let place = place.map(|place| format!(" ({}:{})", place.source, place.line));
-    let converted = error::create(ctx, "Error", &format!("{message}{}", place.unwrap_or_default()));
+    let converted = error::create(ctx, "Error", &message);
     converted.insert("kind", error::UNSUPPORTED.into());
     Err(error::throw(ctx, converted))
 }

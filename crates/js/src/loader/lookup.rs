@@ -248,8 +248,13 @@ impl Lookup<'_> {
             return Some(found.clone());
         }
 
+        self.search_directories(name)
+    }
+
+    /// Searches each base directory for a required module, and resorts to a built-in fallback if none has it.
+    fn search_directories(&self, name: &str) -> Option<ResolvedModule> {
         let name = current_name(name);
-        for base in self.bases(inclusion, &name) {
+        for base in self.bases(Inclusion::Require, &name) {
             let path = normalized(&base.join(&name));
             if let Some(module) = self.shell_module_at(&path) {
                 return Some(ResolvedModule::Shell(module));
@@ -283,7 +288,7 @@ impl Lookup<'_> {
         }
     }
 
-    /// Finds ArangoDB's own file for a module that is ours.
+    /// Finds a module's file on the module path, even if agencysh has a built-in replacement for it.
     pub fn installed(&self, name: &str) -> Option<PathBuf> {
         if let Some(file) = lock(&self.found.installed).get(name) {
             return Some(file.clone());

@@ -50,11 +50,19 @@ pub(crate) struct FileObjects {
     pub(crate) outer_variables: OnceLock<JsObject>,
 }
 
-/// Our modules by their paths, and JSON files by path and text: a later run loads a changed file again.
+/// Caches the results of `require`.
 #[derive(Default)]
 struct LoadedValues {
+    /// The modules below `stdlib/arangosh`, by their paths.
     library: Mutex<HashMap<String, JsObject>>,
-    json: Mutex<HashMap<(String, String), Dynamic>>,
+    json: Mutex<HashMap<JsonSource, Dynamic>>,
+}
+
+/// Identifies a JSON module. It includes the text, so that a file that has changed is parsed again.
+#[derive(PartialEq, Eq, Hash)]
+struct JsonSource {
+    path: String,
+    text: String,
 }
 
 /// Marks the object of a module below `stdlib/arangosh`.
@@ -115,6 +123,10 @@ impl ArangoshModule {
             ));
         }
 
+        self.abort_at_missing_method(ctx, name)
+    }
+
+    fn abort_at_missing_method(&self, ctx: &Call, name: &str) -> MethodResult {
         // The real arangosh may have this method, so a `catch` must not mistake its absence for a script error.
         let advice = match installed_names(&self.path).next() {
             Some(module) => installation_advice(module, run_of(ctx)?.has_startup_directory).to_owned(),
@@ -269,10 +281,14 @@ fn property_of(file: &File, export: Export) -> Option<(ImmutableString, Dynamic)
 /// The declared exports come first, followed by the properties that scripts have added. Nothing is copied for a file
 /// that uses `module`, since its `module.exports` takes the place of the declarations.
 fn fill_exports(file: &File) {
-    let objects = file
-        .extension::<FileObjects>()
-        .filter(|objects| objects.module.get().is_none());
-    let Some(object) = objects.and_then(|objects| objects.exports.get()) else {
+    let Some(objects) = file.extension::<FileObjects>() else {
+        return;
+    };
+    let uses_module_exports = objects.module.get().is_some();
+    if uses_module_exports {
+        return;
+    }
+    let Some(object) = objects.exports.get() else {
         return;
     };
     let mut former = object.content().properties;
@@ -305,7 +321,7 @@ fn objects_of<'a>(ctx: &Call, file: Option<&'a File>) -> Result<&'a FileObjects>
 
 /// `require(path)` in the calling file.
 pub(crate) fn require(ctx: &Call, path: &str) -> Result {
-    // JavaScript that is run looks up our module for each call of one of its functions.
+    // Translated JavaScript requires a built-in module for each call of one of its functions, so this must be fast.
     let loaded = run_of(ctx)?.extension::<LoadedValues>();
     if let Some(exports) = lock(&loaded.library).get(path) {
         return Ok(exports.clone().into());
@@ -359,12 +375,12 @@ fn add_fallback_members(ctx: &Call, name: &str, exports: &Dynamic) -> Result<()>
 
 /// Returns the value of a JSON file. It is parsed once, so all files that require it share the same object.
 fn json_module(ctx: &Call, loaded: &LoadedValues, path: String, text: String) -> Result {
-    let key = (path, text);
+    let key = JsonSource { path, text };
     if let Some(value) = lock(&loaded.json).get(&key) {
         return Ok(value.clone());
     }
 
-    let (path, text) = &key;
+    let JsonSource { path, text } = &key;
     let value = parse_text(ctx, text, &format!("JSON in '{path}'"))?;
     lock(&loaded.json).insert(key, value.clone());
     Ok(value)
@@ -372,7 +388,10 @@ fn json_module(ctx: &Call, loaded: &LoadedValues, path: String, text: String) ->
 
 /// The absolute path of the calling file; `None` for `<eval>`, REPL input and embedded modules.
 fn script_path(ctx: &Call) -> Option<PathBuf> {
-    let name = ctx.call_source().filter(|name| !name.starts_with('<'))?;
+    let name = ctx.call_source()?;
+    if name.starts_with('<') {
+        return None;
+    }
     std::fs::canonicalize(name).or_else(|_| std::path::absolute(name)).ok()
 }
 

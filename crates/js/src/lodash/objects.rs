@@ -71,11 +71,7 @@ fn merge_into(ctx: &Call, target: &JsObject, source: &Dynamic, levels_left: usiz
 
         let key = Dynamic::from(key);
         let Some(kind) = mergeable_kind(&value) else {
-            // `undefined` does not replace an existing property
-            let is_change = !value.is_unit() && !same_value_zero(&value, &properties::get(ctx, target, &key)?);
-            if is_change || !path::has_key(ctx, &target.clone().into(), &key, PropertyLookup::Inherited)? {
-                properties::set(ctx, target, &key, value)?;
-            }
+            merge_leaf(ctx, target, &key, value)?;
             continue;
         };
 
@@ -89,6 +85,16 @@ fn merge_into(ctx: &Call, target: &JsObject, source: &Dynamic, levels_left: usiz
         properties::set(ctx, target, &key, inner.into())?;
     }
 
+    Ok(())
+}
+
+/// Assigns a value that `merge` does not descend into.
+fn merge_leaf(ctx: &Call, target: &JsObject, key: &Dynamic, value: Dynamic) -> Result<()> {
+    // `undefined` does not replace an existing property
+    let is_change = !value.is_unit() && !same_value_zero(&value, &properties::get(ctx, target, key)?);
+    if is_change || !path::has_key(ctx, &target.clone().into(), key, PropertyLookup::Inherited)? {
+        properties::set(ctx, target, key, value)?;
+    }
     Ok(())
 }
 

@@ -26,7 +26,7 @@ use crate::{Call, Optional, Rest, Result, arg, error};
 /// A class that the script defines.
 pub(crate) struct Class {
     pub(crate) name: ImmutableString,
-    /// Set for a `class` of JavaScript that is run.
+    /// Set for a class whose JavaScript definition `js::function` has recorded.
     pub(crate) origin: OnceLock<Arc<FunctionOrigin>>,
     pub(crate) constructor: Option<Dynamic>,
     /// True for a function that is used as a class: it can also be called without `new`.
@@ -339,6 +339,30 @@ fn run_constructor(ctx: &Call, class: &Arc<Class>, this: &Dynamic, args: Vec<Dyn
     Ok(result)
 }
 
+/// `super(...args)`: runs the constructor of `parent`, and then adds the fields of the class that makes the call.
+///
+/// `class` is the definition of `parent`, or `None` if that is a built-in class.
+fn call_super_constructor(
+    ctx: &Call,
+    parent: &Dynamic,
+    class: Option<Arc<Class>>,
+    this: &Dynamic,
+    args: Vec<Dynamic>,
+) -> Result<()> {
+    let subclass = subclass_of(this, class.as_ref());
+    match (class, JsObject::of(this)) {
+        (Some(class), _) => drop(run_constructor(ctx, &class, this, args)?),
+        (None, Some(instance)) => {
+            initialize_built_in(ctx, &to_string(ctx, parent)?, &instance, args)?;
+        }
+        (None, None) => {}
+    }
+    if let Some(subclass) = subclass {
+        initialize_fields(ctx, &subclass, this)?;
+    }
+    Ok(())
+}
+
 /// The class of an object that directly extends `parent`, where `None` represents a built-in class.
 ///
 /// A call of `super(…)` names only the parent. This finds the class that makes the call, whose fields come next.
@@ -462,24 +486,27 @@ pub(crate) fn is_instance(ctx: &Call, value: &Dynamic, class: &Dynamic) -> Resul
     }
 
     let Some(class) = class_of(class) else {
-        if let Some(Function::Bound { function, .. }) =
-            JsObject::of(class).and_then(|class| class.function()).as_deref()
-        {
-            let _level = Level::enter(ctx)?;
-            return is_instance(ctx, value, function);
-        }
-        if is_function(class) {
-            let name = members::of_any(ctx, class.clone(), &"name".into())?;
-            return Ok(inherits_from(value, &to_string(ctx, &name)?));
-        }
-        return Err(error::type_error(
-            ctx,
-            "the right-hand side of instanceof must be a class",
-        ));
+        return is_instance_of_function(ctx, value, class);
     };
 
     let prototype = class.prototype();
     Ok(prototypes_of(value).any(|ancestor| ancestor == prototype))
+}
+
+/// `value instanceof class` where `class` is not a class. Only bound and built-in functions are accepted.
+fn is_instance_of_function(ctx: &Call, value: &Dynamic, class: &Dynamic) -> Result<bool> {
+    if let Some(Function::Bound { function, .. }) = JsObject::of(class).and_then(|class| class.function()).as_deref() {
+        let _level = Level::enter(ctx)?;
+        return is_instance(ctx, value, function);
+    }
+    if is_function(class) {
+        let name = members::of_any(ctx, class.clone(), &"name".into())?;
+        return Ok(inherits_from(value, &to_string(ctx, &name)?));
+    }
+    Err(error::type_error(
+        ctx,
+        "the right-hand side of instanceof must be a class",
+    ))
 }
 
 #[natives("js")]
@@ -634,17 +661,7 @@ pub mod natives {
         let class = class_of(&parent);
 
         if name == "constructor" {
-            let subclass = subclass_of(&this, class.as_ref());
-            match (class, JsObject::of(&this)) {
-                (Some(class), _) => drop(run_constructor(ctx, &class, &this, args)?),
-                (None, Some(instance)) => {
-                    initialize_built_in(ctx, &to_string(ctx, &parent)?, &instance, args)?;
-                }
-                (None, None) => {}
-            }
-            if let Some(subclass) = subclass {
-                initialize_fields(ctx, &subclass, &this)?;
-            }
+            call_super_constructor(ctx, &parent, class, &this, args)?;
             return Ok(this);
         }
 

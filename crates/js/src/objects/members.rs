@@ -99,16 +99,8 @@ fn described_value(ctx: &Call, descriptor: &Dynamic, known: Option<Dynamic>) -> 
 
 /// `Object.defineProperty(object, name, descriptor)`
 fn define(ctx: &Call, object: &JsObject, name: ImmutableString, descriptor: &Dynamic) -> Result<()> {
-    properties::check_not_frozen(ctx, object)?;
-    if is_primitive(descriptor) {
-        return Err(error::type_error(ctx, "a property descriptor must be an object"));
-    }
-    if object.is_array() && (name == "length" || array_index(&name).is_some()) {
-        return Err(error::unsupported(
-            ctx,
-            "defining an element or the length of an array has no translation: assign it",
-        ));
-    }
+    check_definable(ctx, object, &name, descriptor)?;
+
     let field = |name: &str| descriptor_field(ctx, descriptor, name);
 
     // Attributes that the descriptor omits keep their current values. A new property starts out hidden and read-only.
@@ -130,6 +122,20 @@ fn define(ctx: &Call, object: &JsObject, name: ImmutableString, descriptor: &Dyn
     } else {
         object.with(|content| content.hidden.remove(&name));
         object.insert(name, value);
+    }
+    Ok(())
+}
+
+fn check_definable(ctx: &Call, object: &JsObject, name: &str, descriptor: &Dynamic) -> Result<()> {
+    properties::check_not_frozen(ctx, object)?;
+    if is_primitive(descriptor) {
+        return Err(error::type_error(ctx, "a property descriptor must be an object"));
+    }
+    if object.is_array() && (name == "length" || array_index(name).is_some()) {
+        return Err(error::unsupported(
+            ctx,
+            "defining an element or the length of an array has no translation: assign it",
+        ));
     }
     Ok(())
 }

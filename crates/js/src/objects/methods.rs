@@ -259,14 +259,7 @@ fn exists_in_javascript(receiver: &Dynamic, name: &str) -> bool {
 /// Calls a method of JavaScript's types; `None` if there is none of this name.
 pub(crate) fn call_built_in(ctx: &Call, receiver: &Dynamic, name: &str, args: &[Dynamic]) -> MethodResult {
     if name == ITERATOR_KEY {
-        return match JsObject::of(receiver) {
-            Some(object) if object.class_name() == "Generator" => Ok(Some(object.into())),
-            Some(object) if object.property(name).is_some() => Err(error::unsupported(
-                ctx,
-                "calling an overridden [Symbol.iterator] has no translation",
-            )),
-            _ => generator::over(ctx, receiver).map(Some),
-        };
+        return create_iterator(ctx, receiver);
     }
     if let Some(object) = JsObject::of(receiver) {
         return call_on_object(ctx, &object, name, args);
@@ -289,7 +282,23 @@ pub(crate) fn call_built_in(ctx: &Call, receiver: &Dynamic, name: &str, args: &[
         return Ok(Some(result));
     }
 
-    // All values have these methods.
+    call_on_any_value(ctx, receiver, name, args)
+}
+
+/// `receiver[Symbol.iterator]()`. A generator is its own iterator.
+fn create_iterator(ctx: &Call, receiver: &Dynamic) -> MethodResult {
+    match JsObject::of(receiver) {
+        Some(object) if object.class_name() == "Generator" => Ok(Some(object.into())),
+        Some(object) if object.property(ITERATOR_KEY).is_some() => Err(error::unsupported(
+            ctx,
+            "calling an overridden [Symbol.iterator] has no translation",
+        )),
+        _ => generator::over(ctx, receiver).map(Some),
+    }
+}
+
+/// The methods that primitives and function pointers inherit from `Object`.
+fn call_on_any_value(ctx: &Call, receiver: &Dynamic, name: &str, args: &[Dynamic]) -> MethodResult {
     match name {
         "hasOwnProperty" if let Some(object) = JsObject::of(&function_object::holder(ctx, receiver)) => {
             call_on_any_object(ctx, &object, name, args)

@@ -30,15 +30,6 @@ use crate::values::convert::is_function;
 /// The own properties of an object. Accessor properties have an [`Accessor`] as value.
 pub(crate) type Properties = OrderedMap<ImmutableString, Dynamic>;
 
-/// A reference to a JavaScript object: a plain one, an array, a function, a `Set`, …
-///
-/// Scripts see it as a [`DataHandle`]: convert it with `into`, since `Dynamic::from` would wrap this type itself.
-#[derive(Clone)]
-pub(crate) struct JsObject(Arc<Inner>);
-
-/// The allocation that all references to one object share.
-pub(crate) struct Inner(Mutex<ObjectContent>);
-
 /// The whole state of an object.
 #[derive(Clone, Default)]
 pub(crate) struct ObjectContent {
@@ -60,6 +51,21 @@ pub(crate) struct ObjectContent {
     pub(crate) is_frozen: bool,
     /// Without this, an object that has no `prototype` inherits from its built-in class.
     pub(crate) has_null_prototype: bool,
+}
+
+impl ObjectContent {
+    /// The keys of the enumerable properties, in insertion order.
+    fn keys(&self) -> impl Iterator<Item = &ImmutableString> {
+        let is_error = matches!(self.kind, ObjectKind::Error);
+        let enumerable = self.properties.iter().filter(move |(key, value)| {
+            let is_hidden_in_error = is_error && HIDDEN_ERROR_PROPERTIES.contains(&key.as_str());
+            let is_hidden = is_hidden_in_error || self.hidden.contains(*key) || *key == ITERATOR_KEY;
+            // A property that has only a setter would be undefined.
+            let accessor = value.read_lock::<Accessor>();
+            !is_hidden && accessor.is_none_or(|accessor| accessor.getter.is_some())
+        });
+        enumerable.map(|(key, _)| key)
+    }
 }
 
 /// Class of an object, with its internal state.
@@ -107,40 +113,11 @@ pub(crate) struct Accessor {
 /// Properties of errors that are not enumerable.
 const HIDDEN_ERROR_PROPERTIES: [&str; 3] = ["name", "message", "stack"];
 
-pub(crate) fn new_array(elements: Vec<Dynamic>) -> Dynamic {
-    JsObject::new(ObjectKind::Array(elements)).into()
-}
-
-pub(crate) fn new_object(properties: Properties) -> Dynamic {
-    JsObject::with_properties(ObjectKind::Plain, properties).into()
-}
-
-/// The prototype chain of a value. It is empty unless the value is an object.
-pub(crate) fn prototypes_of(value: &Dynamic) -> impl Iterator<Item = JsObject> + use<> {
-    let first = JsObject::of(value).and_then(|object| object.prototype());
-    std::iter::successors(first, JsObject::prototype)
-}
-
-/// Adds a property of an object literal or class body; functions called `get NAME` and `set NAME` are accessors.
-pub(crate) fn define(properties: &mut Properties, key: ImmutableString, value: Dynamic) {
-    // Both prefixes have the same length. A key that cannot be split there gets an empty `kind`, so it is no accessor.
-    let (kind, name) = key.split_at_checked("get ".len()).unwrap_or_default();
-    if !matches!(kind, "get " | "set ") || !is_function(&value) {
-        properties.insert(key, value);
-        return;
-    }
-
-    let known = properties
-        .get(name)
-        .and_then(|known| known.clone().try_cast::<Accessor>());
-    let mut accessor = known.unwrap_or_default();
-    if kind == "get " {
-        accessor.getter = Some(value);
-    } else {
-        accessor.setter = Some(value);
-    }
-    properties.insert(name.into(), Dynamic::from(accessor));
-}
+/// A reference to a JavaScript object: a plain one, an array, a function, a `Set`, …
+///
+/// Scripts see it as a [`DataHandle`]: convert it with `into`, since `Dynamic::from` would wrap this type itself.
+#[derive(Clone)]
+pub(crate) struct JsObject(Arc<Inner>);
 
 impl JsObject {
     pub(crate) fn new(kind: ObjectKind) -> Self {
@@ -325,20 +302,8 @@ impl From<Arc<Inner>> for JsObject {
     }
 }
 
-impl ObjectContent {
-    /// The keys of the enumerable properties, in insertion order.
-    fn keys(&self) -> impl Iterator<Item = &ImmutableString> {
-        let is_error = matches!(self.kind, ObjectKind::Error);
-        let enumerable = self.properties.iter().filter(move |(key, value)| {
-            let is_hidden_in_error = is_error && HIDDEN_ERROR_PROPERTIES.contains(&key.as_str());
-            let is_hidden = is_hidden_in_error || self.hidden.contains(*key) || *key == ITERATOR_KEY;
-            // A property that has only a setter would be undefined.
-            let accessor = value.read_lock::<Accessor>();
-            !is_hidden && accessor.is_none_or(|accessor| accessor.getter.is_some())
-        });
-        enumerable.map(|(key, _)| key)
-    }
-}
+/// The allocation that all references to one object share.
+pub(crate) struct Inner(Mutex<ObjectContent>);
 
 impl Inner {
     /// Removes all references to other objects.
@@ -356,6 +321,41 @@ impl Drop for Inner {
         // A plain drop would recurse once for each object in a long chain, and overflow the stack.
         release(std::mem::take(self.0.get_mut().unwrap_or_else(PoisonError::into_inner)));
     }
+}
+
+pub(crate) fn new_array(elements: Vec<Dynamic>) -> Dynamic {
+    JsObject::new(ObjectKind::Array(elements)).into()
+}
+
+pub(crate) fn new_object(properties: Properties) -> Dynamic {
+    JsObject::with_properties(ObjectKind::Plain, properties).into()
+}
+
+/// The prototype chain of a value. It is empty unless the value is an object.
+pub(crate) fn prototypes_of(value: &Dynamic) -> impl Iterator<Item = JsObject> + use<> {
+    let first = JsObject::of(value).and_then(|object| object.prototype());
+    std::iter::successors(first, JsObject::prototype)
+}
+
+/// Adds a property of an object literal or class body; functions called `get NAME` and `set NAME` are accessors.
+pub(crate) fn define(properties: &mut Properties, key: ImmutableString, value: Dynamic) {
+    // Both prefixes have the same length. A key that cannot be split there gets an empty `kind`, so it is no accessor.
+    let (kind, name) = key.split_at_checked("get ".len()).unwrap_or_default();
+    if !matches!(kind, "get " | "set ") || !is_function(&value) {
+        properties.insert(key, value);
+        return;
+    }
+
+    let known = properties
+        .get(name)
+        .and_then(|known| known.clone().try_cast::<Accessor>());
+    let mut accessor = known.unwrap_or_default();
+    if kind == "get " {
+        accessor.getter = Some(value);
+    } else {
+        accessor.setter = Some(value);
+    }
+    properties.insert(name.into(), Dynamic::from(accessor));
 }
 
 /// Parses an array index: an integer in its shortest form.

@@ -193,8 +193,9 @@ pub(crate) fn to_index(key: &Dynamic) -> Option<usize> {
     if let Some(text) = key.read_lock::<ImmutableString>() {
         return array_index(&text).and_then(|index| index.try_into().ok());
     }
-    let number = as_number(key).filter(|number| *number >= 0.0 && number.fract() == 0.0)?;
-    Some(number as usize)
+    let number = as_number(key)?;
+    let is_index = number >= 0.0 && number.fract() == 0.0;
+    if is_index { Some(number as usize) } else { None }
 }
 
 /// `object[key]`; `()` for missing properties.
@@ -259,11 +260,7 @@ fn set_named(ctx: &Call, object: &JsObject, name: ImmutableString, value: Dynami
         return inheritance::assign_prototype(ctx, object, &value);
     }
     // Rhai writes a property back after a call of one of its methods, so the same value is no error.
-    if object.with(|content| content.read_only.contains(&name))
-        && object
-            .own_property(&name)
-            .is_some_and(|known| !same_value_zero(&known, &value))
-    {
+    if changes_read_only_property(object, &name, &value) {
         let message = format!("assigning to the read-only property '{name}' has no translation: make it writable");
         return Err(error::unsupported(ctx, &message));
     }
@@ -284,6 +281,13 @@ fn set_named(ctx: &Call, object: &JsObject, name: ImmutableString, value: Dynami
 
     set_property(ctx, object, name, value)?;
     check_size(ctx, object)
+}
+
+fn changes_read_only_property(object: &JsObject, name: &str, value: &Dynamic) -> bool {
+    object.with(|content| content.read_only.contains(name))
+        && object
+            .own_property(name)
+            .is_some_and(|known| !same_value_zero(&known, value))
 }
 
 fn set_element(ctx: &Call, array: &JsObject, index: usize, value: Dynamic) -> Result<()> {

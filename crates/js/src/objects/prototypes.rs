@@ -271,10 +271,7 @@ impl BuiltinMethod {
             return Err(self.wrong_receiver(ctx, &this));
         }
 
-        let is_generic = self.class == "Object"
-            || self.class.ends_with("Error")
-            || matches!(self.name, "hasOwnProperty" | "isPrototypeOf");
-        if !is_generic && class_name(&this) != self.class {
+        if !self.accepts_any_class() && class_name(&this) != self.class {
             match (self.class, self.name) {
                 ("Boolean" | "Date" | "Number" | "String", "toString" | "valueOf") => {
                     return Err(self.wrong_receiver(ctx, &this));
@@ -288,6 +285,12 @@ impl BuiltinMethod {
         }
 
         call_built_in(ctx, &this, self.name, args)?.ok_or_else(|| self.wrong_receiver(ctx, &this))
+    }
+
+    fn accepts_any_class(self) -> bool {
+        self.class == "Object"
+            || self.class.ends_with("Error")
+            || matches!(self.name, "hasOwnProperty" | "isPrototypeOf")
     }
 
     fn wrong_receiver(self, ctx: &Call, this: &Dynamic) -> Box<EvalAltResult> {

@@ -27,7 +27,13 @@ const MAX_COMPILED_PATTERNS: usize = 256;
 
 /// The recent patterns of a run by source and flags, so that a literal in a loop is compiled only once.
 #[derive(Default)]
-struct RegExpCache(Mutex<HashMap<(String, String), Arc<RegExp>>>);
+struct RegExpCache(Mutex<HashMap<PatternKey, Arc<RegExp>>>);
+
+#[derive(PartialEq, Eq, Hash)]
+struct PatternKey {
+    source: String,
+    flags: String,
+}
 
 /// Upper bound of the paths that a backtracking search tries: `factor * (text length + 1) ^ exponent`.
 #[derive(Debug)]
@@ -107,19 +113,14 @@ pub(crate) struct RegExp {
     cost: SearchCost,
 }
 
-/// A match: positions in bytes.
-pub(crate) struct Match {
-    pub(crate) whole: Range<usize>,
-    /// Capture groups, from the first one on.
-    pub(crate) groups: Vec<Option<Range<usize>>>,
-    pub(crate) named_groups: Vec<(String, Option<Range<usize>>)>,
-}
-
 impl RegExp {
     /// Compiles a regular expression; a `SyntaxError` if it is invalid.
     pub(crate) fn compile(ctx: &Call, source: &str, flags: &str) -> Result<Arc<Self>> {
         let compiled = run_of(ctx)?.extension::<RegExpCache>();
-        let key = (source.to_owned(), flags.to_owned());
+        let key = PatternKey {
+            source: source.to_owned(),
+            flags: flags.to_owned(),
+        };
         if let Some(regex) = lock(&compiled.0).get(&key) {
             return Ok(Arc::clone(regex));
         }
@@ -161,22 +162,9 @@ impl RegExp {
     fn compile_new(ctx: &Call, source: &str, flags: &str) -> Result<Arc<Self>> {
         Self::check_flags(ctx, flags)?;
 
-        let compile = |source: &str| {
-            Regex::with_flags(source, Flags::from(flags)).map_err(|problem| {
-                let message = format!("invalid regular expression /{source}/: {problem}");
-                // `regress` has no error kinds, so only the message distinguishes its limits from bad syntax.
-                if ["limit exceeded", "too deeply"]
-                    .iter()
-                    .any(|limit| problem.text.contains(limit))
-                {
-                    return error::unsupported(ctx, &message);
-                }
-                error::thrown(ctx, "SyntaxError", &message)
-            })
-        };
-        let regex = compile(source)?;
+        let regex = compile_pattern(ctx, source, flags)?;
         let sticky = if flags.contains('y') {
-            Some(compile(&format!("{source}|()"))?)
+            Some(compile_pattern(ctx, &format!("{source}|()"), flags)?)
         } else {
             None
         };
@@ -252,11 +240,34 @@ impl RegExp {
     }
 }
 
+/// Compiles a pattern. Bad syntax is a `SyntaxError`, while a pattern beyond the limits of `regress` aborts the run.
+fn compile_pattern(ctx: &Call, source: &str, flags: &str) -> Result<Regex> {
+    Regex::with_flags(source, Flags::from(flags)).map_err(|problem| {
+        let message = format!("invalid regular expression /{source}/: {problem}");
+        // `regress` has no error kinds, so only the message distinguishes its limits from bad syntax.
+        if ["limit exceeded", "too deeply"]
+            .iter()
+            .any(|limit| problem.text.contains(limit))
+        {
+            return error::unsupported(ctx, &message);
+        }
+        error::thrown(ctx, "SyntaxError", &message)
+    })
+}
+
 fn search(regex: &Regex, text: &str, start: usize) -> Option<Match> {
     if start > text.len() {
         return None;
     }
     regex.find_from(text, start).next().map(Match::from)
+}
+
+/// A match: positions in bytes.
+pub(crate) struct Match {
+    pub(crate) whole: Range<usize>,
+    /// Capture groups, from the first one on.
+    pub(crate) groups: Vec<Option<Range<usize>>>,
+    pub(crate) named_groups: Vec<(String, Option<Range<usize>>)>,
 }
 
 impl From<regress::Match> for Match {

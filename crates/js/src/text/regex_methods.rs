@@ -50,19 +50,7 @@ fn execute(ctx: &Call, object: &JsObject, text: &Characters) -> Result<Option<Ma
         return regex.find(ctx, text, 0);
     }
 
-    // `lastIndex` is 0 until it is first stored. It counts characters, while the search takes a byte offset.
-    let last = object
-        .own_property("lastIndex")
-        .as_ref()
-        .and_then(as_number)
-        .unwrap_or_default();
-    let last = last as usize;
-    let start = if last > text.count() {
-        // Start past the end, where not even an empty pattern matches.
-        text.len() + 1
-    } else {
-        text.offset(last)
-    };
+    let start = search_start(object, text);
 
     let found = if is_sticky {
         regex.find_at(ctx, text, start)?
@@ -74,6 +62,23 @@ fn execute(ctx: &Call, object: &JsObject, text: &Characters) -> Result<Option<Ma
     let end = found.as_ref().map_or(0, |found| text.position(found.whole.end));
     object.insert_hidden("lastIndex", from_len(end));
     Ok(found)
+}
+
+/// The byte offset at which a regular expression with the flag `g` or `y` continues.
+fn search_start(object: &JsObject, text: &Characters) -> usize {
+    // `lastIndex` is 0 until it is first stored. It counts characters, while the search takes a byte offset.
+    let last = object
+        .own_property("lastIndex")
+        .as_ref()
+        .and_then(as_number)
+        .unwrap_or_default();
+    let last = last as usize;
+    if last > text.count() {
+        // Start past the end, where not even an empty pattern matches.
+        text.len() + 1
+    } else {
+        text.offset(last)
+    }
 }
 
 fn group_text(text: &str, group: Option<&Range<usize>>) -> Dynamic {

@@ -133,11 +133,12 @@ pub(crate) fn to_primitive(ctx: &Call, value: &Dynamic) -> Result {
 
     // JavaScript tries `valueOf` first and `toString` second. `invoke` only finds methods that the script has defined,
     // so `None` at the end leaves the conversion to the built-in `toString`.
-    let converted = match invoke(ctx, &object, "valueOf", &[])?.filter(is_primitive) {
-        None => invoke(ctx, &object, "toString", &[])?,
-        converted => converted,
-    };
-    match converted {
+    if let Some(converted) = invoke(ctx, &object, "valueOf", &[])?
+        && is_primitive(&converted)
+    {
+        return Ok(converted);
+    }
+    match invoke(ctx, &object, "toString", &[])? {
         Some(converted) if is_primitive(&converted) => Ok(converted),
         Some(_) => Err(error::type_error(ctx, NO_PRIMITIVE)),
         None => to_string(ctx, value).map(Into::into),
@@ -183,14 +184,12 @@ fn to_string_within(ctx: &Call, value: &Dynamic, enclosing: &mut Vec<JsObject>) 
     };
 
     if let Some(text) = invoke(ctx, &object, "toString", &[])? {
-        let text = if is_primitive(&text) {
-            Some(text)
-        } else {
-            invoke(ctx, &object, "valueOf", &[])?
-        };
-        return match text.filter(is_primitive) {
-            Some(text) => Ok(primitive_to_string(&text)),
-            None => Err(error::type_error(ctx, NO_PRIMITIVE)),
+        if is_primitive(&text) {
+            return Ok(primitive_to_string(&text));
+        }
+        return match invoke(ctx, &object, "valueOf", &[])? {
+            Some(converted) if is_primitive(&converted) => Ok(primitive_to_string(&converted)),
+            _ => Err(error::type_error(ctx, NO_PRIMITIVE)),
         };
     }
 

@@ -223,18 +223,23 @@ fn in_radix(number: f64, radix: u32) -> String {
         }
     }
 
+    let sign = if number < 0.0 { "-" } else { "" };
+    let integer_digits = integer_in_radix(integer, radix);
+    let point = if decimals.is_empty() { "" } else { "." };
+    let fraction_digits: String = decimals.into_iter().map(|value| to_digit(value, radix)).collect();
+    format!("{sign}{integer_digits}{point}{fraction_digits}")
+}
+
+/// Writes a whole number that is not negative.
+fn integer_in_radix(mut integer: f64, radix: u32) -> String {
+    let base = f64::from(radix);
     // Division gives the digits of the integer part from the lowest to the highest. Zero has one digit, too.
     let mut digits = Vec::new();
     while integer >= 1.0 || digits.is_empty() {
         digits.push(to_digit(integer % base, radix));
         integer = (integer / base).trunc();
     }
-
-    let sign = if number < 0.0 { "-" } else { "" };
-    let integer: String = digits.into_iter().rev().collect();
-    let point = if decimals.is_empty() { "" } else { "." };
-    let fraction: String = decimals.into_iter().map(|value| to_digit(value, radix)).collect();
-    format!("{sign}{integer}{point}{fraction}")
+    digits.into_iter().rev().collect()
 }
 
 fn to_digit(value: f64, radix: u32) -> char {
