@@ -20,12 +20,18 @@ use crate::reference::{NO_MODULE, REFERENCE, function_doc};
 use crate::types::{Inference, map_keys};
 use crate::workspace::{Document, Workspace};
 
+/// What the editor shows beside the name of a function.
+struct FunctionDetails {
+    signature: Signature,
+    documentation: String,
+}
+
 /// A name that can be inserted.
 struct CompletionCandidate {
     label: String,
     kind: CompletionItemKind,
-    /// Signature and documentation of a function.
-    function: Option<(Signature, String)>,
+    function: Option<FunctionDetails>,
+    /// The text by which the editor orders the candidate, if that is not its label.
     sort_text: Option<String>,
 }
 
@@ -40,7 +46,11 @@ impl CompletionCandidate {
             ..CompletionItem::default()
         };
 
-        if let Some((signature, documentation)) = self.function {
+        if let Some(FunctionDetails {
+            signature,
+            documentation,
+        }) = self.function
+        {
             if !has_parenthesis && has_snippets && !signature.parameters.is_empty() {
                 item.insert_text_format = Some(InsertTextFormat::Snippet);
                 new_text += "($0)";
@@ -123,7 +133,10 @@ fn plain_candidate(label: impl Into<String>, kind: CompletionItemKind) -> Comple
 
 fn native_candidate(doc: &NativeDoc, kind: CompletionItemKind) -> CompletionCandidate {
     CompletionCandidate {
-        function: Some((doc.signature.clone(), doc.to_markdown())),
+        function: Some(FunctionDetails {
+            signature: doc.signature.clone(),
+            documentation: doc.to_markdown(),
+        }),
         ..plain_candidate(&doc.name, kind)
     }
 }

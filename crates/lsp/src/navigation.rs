@@ -9,7 +9,7 @@ use agencysh_syntax::tokens::KEYWORDS;
 use lsp_types::{DocumentSymbol, FoldingRange, FoldingRangeKind, Location, SymbolKind, TextEdit, WorkspaceEdit};
 
 use crate::protocol::{Positions, workspace_edit};
-use crate::workspace::{Document, ScriptRanges, Workspace, location};
+use crate::workspace::{Document, ImportedModule, ScriptRanges, Workspace, location};
 
 /// Why a name cannot be renamed.
 #[derive(Debug, thiserror::Error)]
@@ -96,39 +96,36 @@ impl Workspace {
             return Vec::new();
         };
 
-        let mut uses = Vec::new();
-        let (module, item) = match &name.target {
-            NameTarget::ModuleItem { module, name: item } if let Some(imported) = self.imported(document, module) => {
-                let declared = imported.index.exports().find(|export| export.name == *item);
-                let declared = declared.and_then(|export| imported.index.name_at(export.range.start));
-                if let (Some(declared), Some(uri)) = (declared, self.module_uri(&imported)) {
-                    let own = imported.index.references(&declared.target).collect();
-                    uses.push(ScriptRanges {
-                        uri,
-                        index: Arc::clone(&imported.index),
-                        ranges: own,
-                    });
-                }
-                (imported.name, item.as_str())
-            }
-            target => {
-                let own = index.references(target).collect();
-                uses.push(ScriptRanges {
-                    uri: document.uri.clone(),
-                    index: Arc::clone(index),
-                    ranges: own,
-                });
+        if let NameTarget::ModuleItem { module, name: item } = &name.target
+            && let Some(imported) = self.imported(document, module)
+        {
+            let mut uses = Vec::from_iter(self.uses_within_module(&imported, item));
+            uses.extend(self.references_to(&imported.name, item));
+            return uses;
+        }
 
-                // Only an exported name can have uses in other scripts.
-                let Some(exported) = index.exports().find(|export| declares(index, export, target)) else {
-                    return uses;
-                };
-                (document.path.to_string_lossy().into_owned(), exported.name.as_str())
-            }
-        };
-
-        uses.extend(self.references_to(&module, item));
+        let mut uses = vec![ScriptRanges {
+            uri: document.uri.clone(),
+            index: Arc::clone(index),
+            ranges: index.references(&name.target).collect(),
+        }];
+        // Only an exported name can have uses in other scripts.
+        if let Some(exported) = index.exports().find(|export| declares(index, export, &name.target)) {
+            uses.extend(self.references_to(&document.path.to_string_lossy(), &exported.name));
+        }
         uses
+    }
+
+    /// Returns the places where a module declares and uses one of its own exports.
+    fn uses_within_module(&self, module: &ImportedModule, item: &str) -> Option<ScriptRanges> {
+        let uri = self.module_uri(module)?;
+        let export = module.index.exports().find(|export| export.name == item)?;
+        let declared = module.index.name_at(export.range.start)?;
+        Some(ScriptRanges {
+            uri,
+            index: Arc::clone(&module.index),
+            ranges: module.index.references(&declared.target).collect(),
+        })
     }
 
     /// Range of the name at an offset if it can be renamed.

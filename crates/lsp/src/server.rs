@@ -28,8 +28,19 @@ use crate::reference::REFERENCE;
 use crate::transport::next_message;
 use crate::workspace::{Document, Workspace, path_of};
 
-/// The result of a request, or the error with its message.
-type RequestResult<T = Value> = Result<T, (ErrorCode, String)>;
+type RequestResult<T = Value> = Result<T, RequestError>;
+
+/// The error with which the server answers a request.
+struct RequestError {
+    code: ErrorCode,
+    message: String,
+}
+
+impl RequestError {
+    fn new(code: ErrorCode, message: String) -> Self {
+        Self { code, message }
+    }
+}
 
 /// Serves an editor until it sends `exit` or closes the input.
 /// Returns whether the editor requested a shutdown first, as the protocol demands.
@@ -205,11 +216,11 @@ impl LanguageServer {
     /// Sends the response to a request, even if its handler panics.
     fn respond(&mut self, Request { id, method, params }: Request) {
         let result = catch_unwind(AssertUnwindSafe(|| self.handle_request(&method, &params)))
-            .unwrap_or_else(|_| Err((ErrorCode::InternalError, "internal error".to_owned())));
+            .unwrap_or_else(|_| Err(RequestError::new(ErrorCode::InternalError, "internal error".to_owned())));
 
         let response = match result {
             Ok(result) => Response::new_ok(id, result),
-            Err((code, message)) => Response::new_err(id, code as i32, message),
+            Err(RequestError { code, message }) => Response::new_err(id, code as i32, message),
         };
         self.output.send(response);
     }
@@ -219,11 +230,11 @@ impl LanguageServer {
             (SessionPhase::Started, "initialize") => self.initialize(params),
             (SessionPhase::Started, _) => {
                 let message = "the first request has to be 'initialize'".to_owned();
-                Err((ErrorCode::ServerNotInitialized, message))
+                Err(RequestError::new(ErrorCode::ServerNotInitialized, message))
             }
             (_, "initialize") | (SessionPhase::ShutDown, _) => {
                 let message = format!("'{method}' is not allowed after initialize or shutdown");
-                Err((ErrorCode::InvalidRequest, message))
+                Err(RequestError::new(ErrorCode::InvalidRequest, message))
             }
             (SessionPhase::Initialized, "shutdown") => {
                 self.phase = SessionPhase::ShutDown;
@@ -256,14 +267,7 @@ impl LanguageServer {
                 let (document, offset) = self.cursor(params)?;
                 json!(workspace.references(document, offset))
             }
-            "textDocument/documentHighlight" => {
-                let (Document { index, .. }, offset) = self.cursor(params)?;
-                let name = index.name_at(offset);
-                let ranges = name.into_iter().flat_map(|name| index.references(&name.target));
-                ranges
-                    .map(|range| json!(DocumentHighlight::new(index.lsp_range(&range), None)))
-                    .collect()
-            }
+            "textDocument/documentHighlight" => self.highlights(params)?,
             "textDocument/prepareRename" => {
                 let (document, offset) = self.cursor(params)?;
                 let range = workspace.prepare_rename(document, offset).map_err(failed)?;
@@ -276,27 +280,48 @@ impl LanguageServer {
             }
             "textDocument/documentSymbol" => json!(symbols(&self.document(params)?.index)),
             "textDocument/foldingRange" => json!(folding_ranges(&self.document(params)?.index)),
-            "textDocument/formatting" => {
-                let index = &self.document(params)?.index;
-                let new_text = format(&index.text).map_err(|error| failed(error.to_string()))?;
-                let range = index.lsp_range(&(0..index.text.len()));
-                if new_text == index.text {
-                    json!([])
-                } else {
-                    json!([TextEdit { range, new_text }])
-                }
+            "textDocument/formatting" => self.formatting_edits(params)?,
+            "textDocument/codeAction" => self.code_actions(params)?,
+            _ => {
+                return Err(RequestError::new(
+                    ErrorCode::MethodNotFound,
+                    format!("unknown method '{method}'"),
+                ));
             }
-            "textDocument/codeAction" => {
-                let document = self.document(params)?;
-                let range = parameter(params, "/range")?;
-                // Editors send this request at each movement of the cursor.
-                if parameter::<Vec<Value>>(params, "/context/diagnostics")?.is_empty() {
-                    return Ok(Value::Null);
-                }
-                json!(quick_fixes(&*workspace.host, document, range))
-            }
-            _ => return Err((ErrorCode::MethodNotFound, format!("unknown method '{method}'"))),
         })
+    }
+
+    /// Returns all uses, within its document, of the name under the cursor.
+    fn highlights(&self, params: &Value) -> RequestResult {
+        let (Document { index, .. }, offset) = self.cursor(params)?;
+        let name = index.name_at(offset);
+        let ranges = name.into_iter().flat_map(|name| index.references(&name.target));
+        Ok(ranges
+            .map(|range| json!(DocumentHighlight::new(index.lsp_range(&range), None)))
+            .collect())
+    }
+
+    /// Returns one edit that replaces the whole document, or none if it is formatted already.
+    fn formatting_edits(&self, params: &Value) -> RequestResult {
+        let index = &self.document(params)?.index;
+        let new_text = format(&index.text).map_err(|error| failed(error.to_string()))?;
+        let range = index.lsp_range(&(0..index.text.len()));
+        if new_text == index.text {
+            Ok(json!([]))
+        } else {
+            Ok(json!([TextEdit { range, new_text }]))
+        }
+    }
+
+    /// Returns the quick fixes for the diagnostics in a range.
+    fn code_actions(&self, params: &Value) -> RequestResult {
+        let document = self.document(params)?;
+        let range = parameter(params, "/range")?;
+        // Editors send this request at each movement of the cursor.
+        if parameter::<Vec<Value>>(params, "/context/diagnostics")?.is_empty() {
+            return Ok(Value::Null);
+        }
+        Ok(json!(quick_fixes(&*self.workspace.host, document, range)))
     }
 
     /// Keeps the workspace in step with the editor, and queues the checks that this calls for. Ignores unknown methods.
@@ -351,7 +376,7 @@ impl LanguageServer {
         let uri = document_uri(params)?;
         self.workspace
             .document(&uri)
-            .ok_or_else(|| (ErrorCode::InvalidParams, format!("the document '{uri}' is not open")))
+            .ok_or_else(|| RequestError::new(ErrorCode::InvalidParams, format!("the document '{uri}' is not open")))
     }
 
     /// The document of a request, and the offset of its position.
@@ -386,14 +411,14 @@ impl LanguageServer {
     }
 }
 
-fn failed(error: impl std::fmt::Display) -> (ErrorCode, String) {
-    (ErrorCode::RequestFailed, error.to_string())
+fn failed(error: impl std::fmt::Display) -> RequestError {
+    RequestError::new(ErrorCode::RequestFailed, error.to_string())
 }
 
 /// Reads the parameter at a JSON pointer. Unlike the structures of `lsp_types`, this accepts a message that lacks a
 /// required member for which the server has no use.
 fn parameter<T: DeserializeOwned>(params: &Value, pointer: &str) -> RequestResult<T> {
-    let invalid = |problem| (ErrorCode::InvalidParams, format!("parameter '{pointer}': {problem}"));
+    let invalid = |problem| RequestError::new(ErrorCode::InvalidParams, format!("parameter '{pointer}': {problem}"));
     let value = params.pointer(pointer).ok_or_else(|| invalid("missing".to_owned()))?;
     T::deserialize(value).map_err(|error| invalid(error.to_string()))
 }
