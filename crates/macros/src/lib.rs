@@ -42,47 +42,17 @@ pub fn natives(namespace: TokenStream, module: TokenStream) -> TokenStream {
         ..
     } = parse_macro_input!(module as ItemMod);
 
-    // `items` stay in the module for callers in Rust, `exports` go to the inner module for the engine, and
-    // `declarations` become the entries of `OPTIONS`.
-    let mut items = Vec::new();
-    let mut exports = Vec::new();
-    let mut declarations = Vec::new();
+    let mut parts = ModuleParts::default();
     for item in content.into_iter().flat_map(|(_, items)| items) {
-        match item {
-            Item::Fn(function) => {
-                let Some(export) = engine_wrapper(&function, &namespace) else {
-                    exports.push(Item::Fn(function));
-                    continue;
-                };
-
-                if function.sig.inputs.iter().any(is_options) {
-                    match options_signature(&function, &namespace, &attrs) {
-                        Ok(signature) => declarations.push(signature),
-                        Err(error) => return error.into_compile_error().into(),
-                    }
-                }
-                exports.push(Item::Fn(export));
-                items.push(Item::Fn(ItemFn {
-                    vis: parse_quote!(pub),
-                    ..function
-                }));
-            }
-            Item::Const(constant) => {
-                let name = &constant.ident;
-                let expr = parse_quote!(super::#name);
-                exports.push(Item::Const(syn::ItemConst {
-                    expr,
-                    ..constant.clone()
-                }));
-                items.push(Item::Const(constant));
-            }
-            item @ Item::Type(_) => {
-                exports.push(item.clone());
-                items.push(item);
-            }
-            item => items.push(item),
+        if let Err(error) = parts.add(item, &namespace, &attrs) {
+            return error.into_compile_error().into();
         }
     }
+    let ModuleParts {
+        items,
+        exports,
+        declarations,
+    } = parts;
 
     quote! {
         #(#attrs)*
@@ -103,6 +73,59 @@ pub fn natives(namespace: TokenStream, module: TokenStream) -> TokenStream {
         }
     }
     .into()
+}
+
+/// The contents of the generated module.
+#[derive(Default)]
+struct ModuleParts {
+    /// The items that stay in the module, for callers in Rust.
+    items: Vec<Item>,
+    /// The items of the inner module, which the engine sees.
+    exports: Vec<Item>,
+    /// The entries of `OPTIONS`.
+    declarations: Vec<Expr>,
+}
+
+impl ModuleParts {
+    /// Adds an item of the original module to each part that needs it. Fails if its options are declared wrongly.
+    fn add(&mut self, item: Item, namespace: &str, module_attributes: &[Attribute]) -> syn::Result<()> {
+        match item {
+            Item::Fn(function) if is_exported_unchanged(&function) => self.exports.push(Item::Fn(function)),
+            Item::Fn(function) => {
+                self.exports.push(Item::Fn(engine_wrapper(&function, namespace)));
+                if function.sig.inputs.iter().any(is_options) {
+                    self.declarations
+                        .push(options_signature(&function, namespace, module_attributes)?);
+                }
+                self.items.push(Item::Fn(ItemFn {
+                    vis: parse_quote!(pub),
+                    ..function
+                }));
+            }
+            Item::Const(constant) => {
+                let name = &constant.ident;
+                let expr = parse_quote!(super::#name);
+                self.exports.push(Item::Const(syn::ItemConst {
+                    expr,
+                    ..constant.clone()
+                }));
+                self.items.push(Item::Const(constant));
+            }
+            item @ Item::Type(_) => {
+                self.exports.push(item.clone());
+                self.items.push(item);
+            }
+            item => self.items.push(item),
+        }
+        Ok(())
+    }
+}
+
+fn is_exported_unchanged(function: &ItemFn) -> bool {
+    function
+        .attrs
+        .iter()
+        .any(|attribute| attribute.path().is_ident("rhai_fn"))
 }
 
 /// Returns the entry of `OPTIONS` for a function, from its doc comment or the module's.
@@ -169,19 +192,36 @@ impl ExportedParameters {
     }
 }
 
-/// Returns the function that the engine calls; `None` for one that is exported unchanged.
-///
-/// The wrapper depends on the return type. A plain value is passed on, an engine error gets the position of the call,
-/// and a function that returns a native error runs inside `agencysh_runtime::call`, which converts that error.
-fn engine_wrapper(function: &ItemFn, namespace: &str) -> Option<ItemFn> {
-    if function
-        .attrs
-        .iter()
-        .any(|attribute| attribute.path().is_ident("rhai_fn"))
-    {
-        return None;
-    }
+/// What a function returns, which decides how its wrapper treats errors.
+enum ReturnKind<'a> {
+    /// A value that is passed on as it is.
+    Plain,
+    /// A result with an engine error, which only needs the position of the call.
+    EngineResult,
+    /// A result with a native error, which `agencysh_runtime::call` converts. Holds the `<T>` of `Result<T>`.
+    NativeResult(&'a syn::PathArguments),
+}
 
+impl<'a> ReturnKind<'a> {
+    fn of(output: &'a ReturnType, namespace: &str) -> Self {
+        let ReturnType::Type(_, returned) = output else {
+            return Self::Plain;
+        };
+        let Some(segment) = last_segment(returned) else {
+            return Self::Plain;
+        };
+        match segment.ident.to_string().as_str() {
+            "EngineResult" => Self::EngineResult,
+            // In the `js` crate, `Result` is an alias for an engine result.
+            "Result" if namespace == "js" => Self::EngineResult,
+            "Result" | "NativeResult" => Self::NativeResult(&segment.arguments),
+            _ => Self::Plain,
+        }
+    }
+}
+
+/// Returns the function that the engine calls in place of `function`.
+fn engine_wrapper(function: &ItemFn, namespace: &str) -> ItemFn {
     let name = &function.sig.ident;
     let full_name = format!("{namespace}::{name}");
     let ExportedParameters {
@@ -200,42 +240,30 @@ fn engine_wrapper(function: &ItemFn, namespace: &str) -> Option<ItemFn> {
     }
 
     let declared_output = &function.sig.output;
-    let returned = match declared_output {
-        ReturnType::Type(_, returned) => last_segment(returned),
-        ReturnType::Default => None,
-    };
-    let returned_type = returned.map(|returned| returned.ident.to_string());
-
-    let mut output = quote!(#declared_output);
-    let mut body = quote!(super::#name(#(#arguments),*));
+    let return_kind = ReturnKind::of(declared_output, namespace);
     let mut context = None;
-    let is_fallible = matches!(
-        returned_type.as_deref(),
-        Some("NativeResult" | "EngineResult" | "Result")
-    );
-    if is_fallible {
+    if !matches!(return_kind, ReturnKind::Plain) {
         flags.push(quote!(return_raw));
         context = Some(quote!(call_context: ::rhai::NativeCallContext,));
     }
 
-    // Engine errors only get a position added. In the `js` crate, `Result` is an alias for an engine result.
-    let returns_native_error = match returned_type.as_deref() {
-        Some("NativeResult") => true,
-        Some("Result") => namespace != "js",
-        _ => false,
+    let output = match return_kind {
+        ReturnKind::Plain | ReturnKind::EngineResult => quote!(#declared_output),
+        ReturnKind::NativeResult(value) => quote!(-> ::agencysh_runtime::EngineResult #value),
     };
-    if returns_native_error {
-        let value = returned.map(|returned| &returned.arguments);
-        output = quote!(-> ::agencysh_runtime::EngineResult #value);
-        body = quote!(::agencysh_runtime::call(&call_context, #full_name, |run| #body));
-    } else if is_fallible {
-        body = quote!(#body.map_err(|error| ::agencysh_runtime::error::at_call(error, &call_context)));
-    }
+    let call = quote!(super::#name(#(#arguments),*));
+    let body = match return_kind {
+        ReturnKind::Plain => call,
+        ReturnKind::EngineResult => {
+            quote!(#call.map_err(|error| ::agencysh_runtime::error::at_call(error, &call_context)))
+        }
+        ReturnKind::NativeResult(_) => quote!(::agencysh_runtime::call(&call_context, #full_name, |run| #call)),
+    };
 
     let mut export: ItemFn = parse_quote!(pub fn #exported_name(#context #(#parameters),*) #output { #body });
     export.attrs.clone_from(&function.attrs);
     export.attrs.push(parse_quote!(#[rhai_fn(#(#flags),*)]));
-    Some(export)
+    export
 }
 
 /// Returns a doc comment up to its example, without the markers of its lines.
