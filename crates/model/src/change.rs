@@ -117,12 +117,12 @@ impl Step {
         }
     }
 
-    /// Such as `remove the lock of s17`.
+    /// Describes the step before it is made, such as `remove the lock of s17`.
     pub fn action(&self) -> String {
         format!("{} {}", self.verb, self.object)
     }
 
-    /// Such as `removed the lock of s17`.
+    /// Describes the completed step, such as `removed the lock of s17`.
     pub fn result(&self) -> String {
         format!("{}ed {}", self.verb.trim_end_matches('e'), self.object)
     }
@@ -207,8 +207,15 @@ impl Change {
         for (path, read) in reads.paths {
             self.reads.add(path, read);
         }
+        self.record_writes(&step.edits);
+        self.steps.push(step);
+        Ok(())
+    }
+
+    /// Notes the paths that a step writes, and the preconditions that these writes need.
+    fn record_writes(&mut self, edits: &Transaction) {
         // A value that is overwritten must not have changed meanwhile. An increment needs no such precondition.
-        for (path, operation) in step.edits.operations() {
+        for (path, operation) in edits.operations() {
             if operation["op"] == "increment" {
                 *self.counters.entry(path.clone()).or_default() += 1;
             } else {
@@ -217,8 +224,6 @@ impl Change {
             }
             self.require_parent(path);
         }
-        self.steps.push(step);
-        Ok(())
     }
 
     /// A write creates the missing parents of its path, which could restore what another client has just dropped.

@@ -153,7 +153,7 @@ impl Job {
         JobState::OPEN.into_iter().flat_map(|state| Self::all(tree, state))
     }
 
-    /// Its path.
+    /// Returns the path of the job's entry in the agency.
     pub fn path(&self) -> String {
         paths::job(self.state, &self.id)
     }

@@ -236,7 +236,7 @@ impl LogPlan {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct LogTerm {
-    /// Its number.
+    /// The number of the term.
     pub term: u64,
     /// Its leader; `None` until one is elected.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -249,7 +249,7 @@ pub struct LogTerm {
 pub struct ServerInstance {
     /// The server.
     pub server_id: ServerId,
-    /// Its reboot id.
+    /// The number that tells this run of the server from its earlier ones.
     pub reboot_id: u64,
 }
 
@@ -322,11 +322,11 @@ pub struct LogCurrent {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct LocalStatus {
-    /// Its term.
+    /// The term in which the report was made.
     pub term: u64,
-    /// Its last entry.
+    /// The position of the last entry in the participant's copy of the log.
     pub spearhead: TermIndex,
-    /// Its state.
+    /// How far the participant has got in taking up its role.
     pub state: ParticipantState,
     /// True if the participant has the snapshot that replaces the compacted entries.
     pub snapshot_available: bool,
@@ -340,7 +340,7 @@ pub struct LocalStatus {
 pub struct CurrentLeader {
     /// The leader.
     pub server_id: ServerId,
-    /// Its term.
+    /// The term in which the report was made.
     pub term: u64,
     /// True if an entry of this term is committed.
     pub leadership_established: bool,

@@ -52,13 +52,8 @@ pub fn set(snapshot: &Snapshot, database: &str, settings: &Settings) -> Decision
     // Read only to become a precondition: a database that is dropped and created again has another id.
     plan.at("id").value();
 
-    if let Some(name) = settings.sharding_strategy.as_deref()
-        && !SHARDING_STRATEGIES.contains(&name)
-    {
-        let known = SHARDING_STRATEGIES.join(", ");
-        return Err(Refusal::UnknownName(format!(
-            "unknown sharding strategy '{name}', expected one of {known}"
-        )));
+    if let Some(name) = &settings.sharding_strategy {
+        require_known_strategy(name)?;
     }
 
     let collections = selected(snapshot, database, &settings.collections)?;
@@ -87,6 +82,16 @@ pub fn set(snapshot: &Snapshot, database: &str, settings: &Settings) -> Decision
         step = set_missing_strategy(step, &collections, strategy)?;
     }
     Ok(step)
+}
+
+fn require_known_strategy(name: &str) -> Result<(), Refusal> {
+    if !SHARDING_STRATEGIES.contains(&name) {
+        let known = SHARDING_STRATEGIES.join(", ");
+        return Err(Refusal::UnknownName(format!(
+            "unknown sharding strategy '{name}', expected one of {known}"
+        )));
+    }
+    Ok(())
 }
 
 /// The hidden parts of a smart edge collection belong to the user, though their names begin with `_`.
@@ -228,19 +233,15 @@ fn set_write_concern(
         .iter()
         .partition(|collection| requested_replication_factor(collection).is_some_and(|factor| factor >= write_concern));
     let mut skipped: Vec<String> = others.iter().map(|collection| collection.full_name()).collect();
-    let fits = |database: &&Node<'_>| database.at("replicationFactor").number().unwrap_or(1) >= write_concern;
-    match default.filter(fits) {
-        Some(database) => {
-            let node = database.at("writeConcern");
-            if node.number() != Some(write_concern) {
-                step = step.warn("a coordinator uses the new default for new collections only after its restart");
-            }
-            step = step.set(&node, write_concern);
+
+    match default {
+        Some(database) if database.at("replicationFactor").number().unwrap_or(1) >= write_concern => {
+            step = set_default_write_concern(step, database, write_concern);
         }
-        None if fitting.is_empty() => {
+        _ if fitting.is_empty() => {
             refuse!("the write concern {write_concern} is higher than the replicationFactor")
         }
-        None if default.is_some() => skipped.push("the default for new collections".to_owned()),
+        Some(_) => skipped.push("the default for new collections".to_owned()),
         None => {}
     }
 
@@ -252,6 +253,15 @@ fn set_write_concern(
     }
 
     Ok(apply_write_concern(step, &fitting, write_concern))
+}
+
+/// Sets the write concern that a database gives to new collections.
+fn set_default_write_concern(mut step: Step, database: &Node<'_>, write_concern: u64) -> Step {
+    let node = database.at("writeConcern");
+    if node.number() != Some(write_concern) {
+        step = step.warn("a coordinator uses the new default for new collections only after its restart");
+    }
+    step.set(&node, write_concern)
 }
 
 /// Adds the edits for collections that can have this write concern, and warns of shards that it may make read-only.

@@ -275,13 +275,23 @@ pub fn removal(snapshot: &Snapshot, server: &Server<'_>) -> Decision {
         require_unused(tree, server)?;
     }
 
+    let step = Step::new("remove", format!("{name} from the cluster"));
+    let step = delete_entries(step, tree, server);
+    let Some(now) = snapshot.now else {
+        refuse!("the time of the cluster is unknown, and the record of a removal needs it; try again");
+    };
+    Ok(step.set(&server.entry("Target/RemovedServers"), timestamp(now)))
+}
+
+/// Adds the edits that delete a server's own entries, its reports on databases, and its place in the clean-out lists.
+fn delete_entries(mut step: Step, tree: &Tree, server: &Server<'_>) -> Step {
     let databases = tree.node("Current/Databases").unrecorded().children();
     let reports = databases.map(|(_, reports)| reports.child(server.id));
     let entries = SERVER_ENTRIES
         .into_iter()
         .map(|parent| server.entry(parent))
         .chain(reports);
-    let mut step = Step::new("remove", format!("{name} from the cluster"));
+
     for entry in entries {
         if entry.unrecorded().exists() {
             step = step.delete(&entry);
@@ -291,10 +301,7 @@ pub fn removal(snapshot: &Snapshot, server: &Server<'_>) -> Decision {
     for list in ["Target/CleanedServers", "Target/ToBeCleanedServers"] {
         step = step.erase(&tree.node(list), &Value::from(server.id));
     }
-    let Some(now) = snapshot.now else {
-        refuse!("the time of the cluster is unknown, and the record of a removal needs it; try again");
-    };
-    Ok(step.set(&server.entry("Target/RemovedServers"), timestamp(now)))
+    step
 }
 
 /// Requires that no shard or log may need the data of a `FAILED` DB-server.

@@ -154,11 +154,37 @@ pub fn move_replica(snapshot: &Snapshot, shard: &str, from: &str, to: &str) -> D
     let group = idle_group(&shard)?;
     require_working_leader(snapshot, &group)?;
     require_fit(snapshot, &to)?;
+    require_valid_move(snapshot, &shard, &group, &from, &to)?;
 
-    let planned = prototype.planned();
     let is_leader = prototype.leader() == Some(from.id);
+    let is_swap = prototype.planned().contains(&to.id);
+    let parameters = [
+        ("database", json!(prototype.collection.database)),
+        ("collection", json!(prototype.collection.id)),
+        ("shard", json!(prototype.name)),
+        ("fromServer", json!(from.id)),
+        ("toServer", json!(to.id)),
+        ("isLeader", json!(is_leader)),
+        ("remainsFollower", json!(is_swap)),
+        ("tryUndo", json!(false)),
+    ];
+    job::create(snapshot, step, JobKind::MoveShard, parameters)
+}
+
+/// Requires that `from` has a replica of the shard, and that `to` may receive this replica or its leadership.
+fn require_valid_move(
+    snapshot: &Snapshot,
+    shard: &Shard<'_>,
+    group: &ShardGroup<'_>,
+    from: &Server<'_>,
+    to: &Server<'_>,
+) -> Result<(), Refusal> {
+    let prototype = shard.prototype();
+    let planned = prototype.planned();
     // A server that has a replica already can only be given the leadership.
     let is_swap = planned.contains(&to.id);
+    let hands_over_leadership = prototype.leader() == Some(from.id) && from.id != to.id;
+
     if prototype.collection.distribute_shards_like().is_some() {
         refuse!(
             "the prototype of {} is missing or has a prototype itself; see `agencysh doctor`",
@@ -176,7 +202,7 @@ pub fn move_replica(snapshot: &Snapshot, shard: &str, from: &str, to: &str) -> D
             from.name()
         );
     }
-    if is_swap && (!is_leader || from.id == to.id) {
+    if is_swap && !hands_over_leadership {
         refuse!("{} already has a replica of {}", to.name(), shard.name);
     }
     if !to.is_available() {
@@ -193,18 +219,7 @@ pub fn move_replica(snapshot: &Snapshot, shard: &str, from: &str, to: &str) -> D
             to.name()
         );
     }
-
-    let parameters = [
-        ("database", json!(prototype.collection.database)),
-        ("collection", json!(prototype.collection.id)),
-        ("shard", json!(prototype.name)),
-        ("fromServer", json!(from.id)),
-        ("toServer", json!(to.id)),
-        ("isLeader", json!(is_leader)),
-        ("remainsFollower", json!(is_swap)),
-        ("tryUndo", json!(false)),
-    ];
-    job::create(snapshot, step, JobKind::MoveShard, parameters)
+    Ok(())
 }
 
 /// The followers that lack writes, provided that the shard has replication version 1 and no job is working on it.
@@ -402,20 +417,7 @@ pub fn failover(snapshot: &Snapshot, shard: &str, server: Option<&str>) -> Decis
     let Some(former) = shard.leader() else {
         refuse!("{} has no planned server", shard.name)
     };
-    if !needs_failover(&shard) {
-        refuse!(
-            "the leader of {} is {}; `agencysh shard move` changes it safely",
-            shard.name,
-            server_with_state(snapshot, former)
-        );
-    }
-    if let Some(other) = group.shards().iter().find(|other| other.leader() != Some(former)) {
-        refuse!(
-            "{} should have the same leader as {}, but does not; see `agencysh doctor`",
-            other.name,
-            shard.name
-        );
-    }
+    require_lost_leader(snapshot, &shard, &group, former)?;
 
     let mut followers = shard.planned();
     followers.retain(|id| *id != former && !tree.server(id).is_lost());
@@ -432,20 +434,8 @@ pub fn failover(snapshot: &Snapshot, shard: &str, server: Option<&str>) -> Decis
         );
     }
 
-    // Another follower is better only if it is incomplete for a strict subset of these shards. If each lacks different
-    // shards, the choice is the operator's.
     let losing = incomplete_on(&group, leader.id);
-    let better = followers.iter().find(|id| {
-        let theirs = incomplete_on(&group, id);
-        theirs.len() < losing.len() && theirs.iter().all(|name| losing.contains(name))
-    });
-    if let Some(better) = better {
-        let better = server_with_state(snapshot, better);
-        refuse!(
-            "{} lacks writes that {better} has; promote that one, when it is ready",
-            leader.name()
-        );
-    }
+    require_no_better_follower(snapshot, &group, &followers, &leader, &losing)?;
 
     let step = Step::new(
         "promote",
@@ -460,6 +450,55 @@ pub fn failover(snapshot: &Snapshot, shard: &str, server: Option<&str>) -> Decis
     }
 
     Ok(step.warn(data_loss_warning(snapshot, &group, former, &leader, losing)))
+}
+
+/// Requires that `former`, the leader of `shard`, is lost and is the leader of the whole group.
+fn require_lost_leader(
+    snapshot: &Snapshot,
+    shard: &Shard<'_>,
+    group: &ShardGroup<'_>,
+    former: &str,
+) -> Result<(), Refusal> {
+    if !needs_failover(shard) {
+        refuse!(
+            "the leader of {} is {}; `agencysh shard move` changes it safely",
+            shard.name,
+            server_with_state(snapshot, former)
+        );
+    }
+    if let Some(other) = group.shards().iter().find(|other| other.leader() != Some(former)) {
+        refuse!(
+            "{} should have the same leader as {}, but does not; see `agencysh doctor`",
+            other.name,
+            shard.name
+        );
+    }
+    Ok(())
+}
+
+/// Requires that no follower would lose less than the new `leader`, which may lack writes of the shards in `losing`.
+///
+/// A follower is better only if it is incomplete for a strict subset of these shards. If each lacks different shards,
+/// the choice is the operator's.
+fn require_no_better_follower(
+    snapshot: &Snapshot,
+    group: &ShardGroup<'_>,
+    followers: &[&str],
+    leader: &Server<'_>,
+    losing: &[&str],
+) -> Result<(), Refusal> {
+    let better = followers.iter().find(|id| {
+        let theirs = incomplete_on(group, id);
+        theirs.len() < losing.len() && theirs.iter().all(|name| losing.contains(name))
+    });
+    if let Some(better) = better {
+        let better = server_with_state(snapshot, better);
+        refuse!(
+            "{} lacks writes that {better} has; promote that one, when it is ready",
+            leader.name()
+        );
+    }
+    Ok(())
 }
 
 /// Says that the new `leader` may lack writes of the shards in `losing`, and which servers have these writes.
