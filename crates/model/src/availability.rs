@@ -241,7 +241,9 @@ impl<'a> Log<'a> {
 
         let (mut down, up): (Vec<&str>, Vec<&str>) = self.participants().into_iter().partition(|id| is_down(id));
         let usable = up.iter().filter(|id| self.flags(id).allowed_in_quorum).count() as u64;
-        if let Some(required) = self.effective_write_concern().filter(|required| usable < *required) {
+        if let Some(required) = self.effective_write_concern()
+            && usable < required
+        {
             return Some(Outage::WriteConcernUnmet(required));
         }
 
@@ -299,13 +301,13 @@ impl Snapshot {
     pub fn is_starting(&self) -> bool {
         let tree = &self.tree;
         let bootstrap = tree.string(paths::BOOTSTRAP);
-        let is_new = tree.is_whole()
+        let has_only_initial_data = tree.is_whole()
             && !tree.has(paths::UPGRADE_VERSION)
             && !bootstrap.is_some_and(|state| state.ends_with(BOOTSTRAP_DONE_SUFFIX))
             && tree.node("Plan/Databases").keys() == ["_system"]
             && tree.node("Plan/Singles").is_empty()
             && tree.collections().all(|collection| collection.is_system());
-        if !is_new {
+        if !has_only_initial_data {
             return false;
         }
 

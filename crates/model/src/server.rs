@@ -20,13 +20,13 @@ pub const BOOTSTRAP_DONE_SUFFIX: &str = ": done";
 #[derive(Clone, Copy, Debug, derive_more::Display, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum HealthStatus {
-    /// At most `okThreshold`.
+    /// The last heartbeat is no older than `okThreshold`.
     #[display("GOOD")]
     Good,
-    /// At most `gracePeriod`.
+    /// The last heartbeat is no older than `gracePeriod`.
     #[display("BAD")]
     Bad,
-    /// More than `gracePeriod`, or no heartbeat at all.
+    /// The last heartbeat is older than `gracePeriod`, or there has been none.
     #[display("FAILED")]
     Failed,
 }
@@ -58,20 +58,13 @@ impl Role {
 
     /// The role that the prefix of an id stands for.
     pub fn of_id(id: &str) -> Option<Self> {
-        match id.split_once('-')?.0 {
+        let (prefix, _uuid) = id.split_once('-')?;
+        match prefix {
             "PRMR" => Some(Self::DbServer),
             "CRDN" => Some(Self::Coordinator),
             _ => None,
         }
     }
-}
-
-/// A view of everything that the tree says about one server id, which may be nothing.
-#[derive(Clone, Copy, Debug)]
-pub struct Server<'a> {
-    tree: &'a Tree,
-    /// Such as `PRMR-` and a UUID.
-    pub id: &'a str,
 }
 
 impl Tree {
@@ -125,24 +118,32 @@ impl Tree {
     }
 }
 
+/// A view of everything that the tree says about one server id, which may be nothing.
+#[derive(Clone, Copy, Debug)]
+pub struct Server<'a> {
+    tree: &'a Tree,
+    /// The server's id, such as `PRMR-` and a UUID.
+    pub id: &'a str,
+}
+
 impl<'a> Server<'a> {
-    /// Its entry below a key such as `Current/ServersKnown`.
+    /// The server's entry below a key such as `Current/ServersKnown`.
     pub fn entry(&self, parent: &'static str) -> Node<'a> {
         self.tree.node(parent).child(self.id)
     }
 
-    /// Its health record.
+    /// The server's health record.
     pub fn health(&self) -> Node<'a> {
         self.entry(paths::HEALTH)
     }
 
-    /// Its short name, such as `DBServer0001`.
+    /// The server's short name, such as `DBServer0001`.
     pub fn short_name(&self) -> Option<&'a str> {
         let name = |entry: Node<'a>| entry.at("ShortName").unrecorded().string();
         name(self.entry(paths::SHORT_IDS)).or_else(|| name(self.health()))
     }
 
-    /// Its short name, or else its id.
+    /// The server's short name, or else its id.
     pub fn name(&self) -> &'a str {
         self.short_name().unwrap_or(self.id)
     }
@@ -170,7 +171,7 @@ impl<'a> Server<'a> {
         planned.or_else(|| Role::of_id(self.id))
     }
 
-    /// Its entry in `Plan/DBServers` or `Plan/Coordinators`.
+    /// The server's entry in `Plan/DBServers` or `Plan/Coordinators`.
     pub fn plan_entry(&self, role: Role) -> Node<'a> {
         self.tree.node("Plan").at(role.key()).child(self.id)
     }

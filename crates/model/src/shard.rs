@@ -46,38 +46,6 @@ fn has_resign_mark(servers: &[&str]) -> bool {
     servers.first().is_some_and(|id| id.starts_with('_'))
 }
 
-/// A collection in the Plan.
-#[derive(Clone, Debug)]
-pub struct Collection<'a> {
-    /// The name of its database.
-    pub database: &'a str,
-    /// Its key in the Plan.
-    pub id: &'a str,
-    /// Its entry in the Plan.
-    pub plan: Node<'a>,
-    /// Its entry in Current, which has a child for each shard.
-    pub current: Node<'a>,
-}
-
-/// A shard in the Plan.
-#[derive(Clone, Debug)]
-pub struct Shard<'a> {
-    /// Its collection.
-    pub collection: Collection<'a>,
-    /// Such as `s1234`.
-    pub name: &'a str,
-    /// The planned servers as the Plan has them: the leader first, with a `_` if it should resign.
-    pub servers: Vec<&'a str>,
-}
-
-/// A shard of a prototype, and the corresponding shard of each collection that has `distributeShardsLike` set to that
-/// prototype. They have the same servers, so they move and fail over together.
-#[derive(Clone, Debug)]
-pub struct ShardGroup<'a> {
-    /// The shard of the prototype first; never empty.
-    shards: Vec<Shard<'a>>,
-}
-
 impl Tree {
     /// Finds a collection.
     pub fn collection<'a>(&'a self, database: &'a str, id: &'a str) -> Option<Collection<'a>> {
@@ -153,13 +121,26 @@ impl Tree {
     }
 }
 
+/// A collection in the Plan.
+#[derive(Clone, Debug)]
+pub struct Collection<'a> {
+    /// The name of its database.
+    pub database: &'a str,
+    /// Its key in the Plan.
+    pub id: &'a str,
+    /// Its entry in the Plan.
+    pub plan: Node<'a>,
+    /// Its entry in Current, which has a child for each shard.
+    pub current: Node<'a>,
+}
+
 impl<'a> Collection<'a> {
-    /// The tree that it is in.
+    /// Returns the tree that this view reads from.
     pub fn tree(&self) -> &'a Tree {
         self.plan.tree()
     }
 
-    /// Its name.
+    /// Returns the collection's name, which a damaged Plan may lack.
     pub fn name(&self) -> Option<&'a str> {
         self.plan.at("name").string()
     }
@@ -325,8 +306,19 @@ impl<'a> Collection<'a> {
     }
 }
 
+/// A shard in the Plan.
+#[derive(Clone, Debug)]
+pub struct Shard<'a> {
+    /// The collection that the shard belongs to.
+    pub collection: Collection<'a>,
+    /// The shard's name, such as `s1234`.
+    pub name: &'a str,
+    /// The planned servers as the Plan has them: the leader first, with a `_` if it should resign.
+    pub servers: Vec<&'a str>,
+}
+
 impl<'a> Shard<'a> {
-    /// The tree that it is in.
+    /// Returns the tree that this view reads from.
     pub fn tree(&self) -> &'a Tree {
         self.collection.tree()
     }
@@ -468,13 +460,24 @@ impl<'a> Shard<'a> {
 
         let position = prototype.position();
         let mut shards = vec![prototype];
-        for clone in clones {
+        for clone_id in clones {
             // A damaged Plan may have a collection that is distributed like itself.
-            let clone = tree.collection(database, clone).filter(|clone| clone.id != id);
-            shards.extend(clone.and_then(|clone| clone.shard_at(position)));
+            if let Some(clone) = tree.collection(database, clone_id)
+                && clone.id != id
+            {
+                shards.extend(clone.shard_at(position));
+            }
         }
         ShardGroup { shards }
     }
+}
+
+/// A shard of a prototype, and the corresponding shard of each collection that has `distributeShardsLike` set to that
+/// prototype. They have the same servers, so they move and fail over together.
+#[derive(Clone, Debug)]
+pub struct ShardGroup<'a> {
+    /// The shard of the prototype first; never empty.
+    shards: Vec<Shard<'a>>,
 }
 
 impl<'a> ShardGroup<'a> {
@@ -495,11 +498,13 @@ impl<'a> ShardGroup<'a> {
 
     /// The planned servers of the prototype that hold every acknowledged write of all shards.
     pub fn complete_copies(&self) -> Vec<&'a str> {
-        let mut complete = self.prototype().planned();
+        let prototype = self.prototype();
         // The loop skips a prototype that is being created, but even then it is not enough to be planned.
-        if self.prototype().collection.is_building() {
-            complete = self.prototype().complete_copies();
-        }
+        let mut complete = if prototype.collection.is_building() {
+            prototype.complete_copies()
+        } else {
+            prototype.planned()
+        };
         for shard in self.visible_shards() {
             let own = shard.complete_copies();
             complete.retain(|id| own.contains(id));

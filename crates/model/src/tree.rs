@@ -37,58 +37,6 @@ pub struct Tree {
     liveness: Arc<LivenessReport>,
 }
 
-/// Look-ups that would otherwise take a search for each shard; each is built on first use.
-#[derive(Debug, Default)]
-struct TreeIndex {
-    /// The `distributeShardsLike` relations of each database, keyed by database name.
-    clones: OnceLock<Arc<HashMap<String, ClonesByPrototype>>>,
-    /// Nested objects, keyed by database name, then collection name, then collection id. Only the keys matter; the
-    /// innermost values are null.
-    collection_names: OnceLock<Object>,
-    /// Maps a shard name to the id of its job in `Target/Pending`.
-    running_jobs: OnceLock<HashMap<String, String>>,
-    /// Maps a shard name to the time until which Current may lag behind the shard's last job.
-    settling_ends: OnceLock<HashMap<String, SystemTime>>,
-    /// A SmartGraph edge collection consists of hidden collections. This maps the database and id of each hidden
-    /// collection to the id of the edge collection.
-    smart_edges: OnceLock<HashMap<(String, String), String>>,
-}
-
-/// Maps a collection id to the ids of the collections that are distributed like it.
-type ClonesByPrototype = HashMap<String, Vec<String>>;
-
-/// How much of a node a reader has looked at. The variants are ordered from less to more.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Read {
-    /// Only whether it exists.
-    Presence,
-    /// Its value, including the whole subtree.
-    Value,
-}
-
-/// The read set of a [recording](Tree::recording) tree.
-#[derive(Clone, Debug, Default)]
-pub struct Reads {
-    /// The result of reading each absolute path.
-    pub paths: BTreeMap<String, Read>,
-    /// True if a read touched a part that is not included in the tree, which makes its result meaningless.
-    pub is_uncertain: bool,
-}
-
-impl Reads {
-    /// Adds a read of an absolute path. If the path was read before, a read of its value outranks one of its presence.
-    pub fn add(&mut self, path: String, read: Read) {
-        let known = self.paths.entry(path).or_insert(read);
-        *known = read.max(*known);
-    }
-}
-
-impl PartialEq for Tree {
-    fn eq(&self, other: &Self) -> bool {
-        self.root == other.root
-    }
-}
-
 impl Tree {
     /// Creates a tree that holds the complete contents of the agency.
     pub fn new(root: Value) -> Self {
@@ -273,12 +221,12 @@ impl Tree {
             let mut owners = HashMap::new();
             for collection in self.without_recording().collections() {
                 for part in collection.parts() {
-                    owners.insert((part.database.to_owned(), part.id.to_owned()), collection.id.to_owned());
+                    owners.insert(HiddenPartKey::new(part.database, part.id), collection.id.to_owned());
                 }
             }
             owners
         });
-        owners.get(&(database.to_owned(), part.to_owned())).map(String::as_str)
+        owners.get(&HiddenPartKey::new(database, part)).map(String::as_str)
     }
 
     /// The time until which the servers of a shard may still be carrying out a job that has ended.
@@ -415,18 +363,86 @@ impl Tree {
     }
 }
 
-/// A value in the tree that does not match the type that it is read as.
-#[derive(Clone, Debug, PartialEq, thiserror::Error)]
-#[error("{path} is unreadable: {reason}")]
-pub struct UnreadableValue {
-    path: String,
-    reason: agencysh_store::DeserializeError,
+impl PartialEq for Tree {
+    fn eq(&self, other: &Self) -> bool {
+        self.root == other.root
+    }
 }
 
 impl From<serde_json::Value> for Tree {
     fn from(json: serde_json::Value) -> Self {
         Self::new(json.into())
     }
+}
+
+/// Look-ups that would otherwise take a search for each shard; each is built on first use.
+#[derive(Debug, Default)]
+struct TreeIndex {
+    /// The `distributeShardsLike` relations of each database, keyed by database name.
+    clones: OnceLock<Arc<HashMap<String, ClonesByPrototype>>>,
+    /// Nested objects, keyed by database name, then collection name, then collection id. Only the keys matter; the
+    /// innermost values are null.
+    collection_names: OnceLock<Object>,
+    /// Maps a shard name to the id of its job in `Target/Pending`.
+    running_jobs: OnceLock<HashMap<String, String>>,
+    /// Maps a shard name to the time until which Current may lag behind the shard's last job.
+    settling_ends: OnceLock<HashMap<String, SystemTime>>,
+    /// A SmartGraph edge collection consists of hidden collections. This maps the database and id of each hidden
+    /// collection to the id of the edge collection.
+    smart_edges: OnceLock<HashMap<HiddenPartKey, String>>,
+}
+
+/// Identifies a hidden part of a SmartGraph edge collection.
+#[derive(Debug, PartialEq, Eq, Hash)]
+struct HiddenPartKey {
+    database: String,
+    id: String,
+}
+
+impl HiddenPartKey {
+    fn new(database: &str, id: &str) -> Self {
+        Self {
+            database: database.to_owned(),
+            id: id.to_owned(),
+        }
+    }
+}
+
+/// Maps a collection id to the ids of the collections that are distributed like it.
+type ClonesByPrototype = HashMap<String, Vec<String>>;
+
+/// How much of a node a reader has looked at. The variants are ordered from less to more.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Read {
+    /// Only whether it exists.
+    Presence,
+    /// Its value, including the whole subtree.
+    Value,
+}
+
+/// The read set of a [recording](Tree::recording) tree.
+#[derive(Clone, Debug, Default)]
+pub struct Reads {
+    /// The result of reading each absolute path.
+    pub paths: BTreeMap<String, Read>,
+    /// True if a read touched a part that is not included in the tree, which makes its result meaningless.
+    pub is_uncertain: bool,
+}
+
+impl Reads {
+    /// Adds a read of an absolute path. If the path was read before, a read of its value outranks one of its presence.
+    pub fn add(&mut self, path: String, read: Read) {
+        let known = self.paths.entry(path).or_insert(read);
+        *known = read.max(*known);
+    }
+}
+
+/// A value in the tree that does not match the type that it is read as.
+#[derive(Clone, Debug, PartialEq, thiserror::Error)]
+#[error("{path} is unreadable: {reason}")]
+pub struct UnreadableValue {
+    path: String,
+    reason: agencysh_store::DeserializeError,
 }
 
 /// Returns whether a write to this path leaves the [`TreeIndex`] valid.
