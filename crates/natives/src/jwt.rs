@@ -10,26 +10,37 @@ use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey};
 use serde_json::Value;
 
 /// Algorithms by their name in the token header; `none` means unsigned.
-const ALGORITHMS: &[(&str, Option<Algorithm>)] = &[
-    ("HS256", Some(Algorithm::HS256)),
-    ("HS384", Some(Algorithm::HS384)),
-    ("HS512", Some(Algorithm::HS512)),
-    ("RS256", Some(Algorithm::RS256)),
-    ("ES256", Some(Algorithm::ES256)),
-    ("none", None),
+const ALGORITHMS: &[NamedAlgorithm] = &[
+    NamedAlgorithm::new("HS256", Some(Algorithm::HS256)),
+    NamedAlgorithm::new("HS384", Some(Algorithm::HS384)),
+    NamedAlgorithm::new("HS512", Some(Algorithm::HS512)),
+    NamedAlgorithm::new("RS256", Some(Algorithm::RS256)),
+    NamedAlgorithm::new("ES256", Some(Algorithm::ES256)),
+    NamedAlgorithm::new("none", None),
 ];
 
-/// An entry of `ALGORITHMS`.
-type NamedAlgorithm = (&'static str, Option<Algorithm>);
+/// An algorithm with its name in the header of a token.
+#[derive(Clone, Copy)]
+struct NamedAlgorithm {
+    name: &'static str,
+    /// This is `None` for an unsigned token.
+    algorithm: Option<Algorithm>,
+}
+
+impl NamedAlgorithm {
+    const fn new(name: &'static str, algorithm: Option<Algorithm>) -> Self {
+        Self { name, algorithm }
+    }
+}
 
 fn error(kind: &str, message: impl Into<String>) -> NativeError {
     NativeError::plain(format!("jwt.{kind}"), message)
 }
 
 fn algorithm(name: &str) -> Result<NamedAlgorithm> {
-    let entry = ALGORITHMS.iter().find(|(known, _)| known.eq_ignore_ascii_case(name));
+    let entry = ALGORITHMS.iter().find(|known| known.name.eq_ignore_ascii_case(name));
     entry.copied().ok_or_else(|| {
-        let names: Vec<&str> = ALGORITHMS.iter().map(|(known, _)| *known).collect();
+        let names: Vec<&str> = ALGORITHMS.iter().map(|known| known.name).collect();
         let message = format!("unknown algorithm '{name}', expected one of {}", names.join(", "));
         error("unknown_algorithm", message)
     })
@@ -68,7 +79,7 @@ impl ScriptKey {
     }
 
     /// Fails unless this key may be used with an algorithm. A key in PEM fits exactly one.
-    fn check_algorithm(&self, (name, algorithm): NamedAlgorithm) -> Result<()> {
+    fn check_algorithm(&self, NamedAlgorithm { name, algorithm }: NamedAlgorithm) -> Result<()> {
         let problem = match (self, algorithm) {
             (Self::Secret(_), Some(Algorithm::RS256 | Algorithm::ES256)) => {
                 format!("{name} needs a key in PEM, not a shared secret")
@@ -101,16 +112,16 @@ impl ScriptKey {
 
 /// Builds the token `header.claims.signature`. Without `algorithm_name`, the key determines the algorithm.
 fn encode(key: &[u8], claims: &Value, algorithm_name: Option<&str>) -> Result<String> {
-    let is_empty = key.is_empty();
+    let is_key_empty = key.is_empty();
     let key = ScriptKey::parse(key)?;
-    let (name, algorithm) = algorithm(algorithm_name.unwrap_or(key.default_algorithm()))?;
+    let NamedAlgorithm { name, algorithm } = algorithm(algorithm_name.unwrap_or(key.default_algorithm()))?;
 
     let header = format!(r#"{{"typ":"JWT","alg":"{name}"}}"#);
     let [header, claims] = [header, claims.to_string()].map(|text| URL_SAFE_NO_PAD.encode(text));
     let content = format!("{header}.{claims}");
 
     let signature = match algorithm {
-        None if is_empty => String::new(),
+        None if is_key_empty => String::new(),
         None => {
             return Err(error(
                 "key_unused",
@@ -118,7 +129,7 @@ fn encode(key: &[u8], claims: &Value, algorithm_name: Option<&str>) -> Result<St
             ));
         }
         Some(algorithm) => {
-            key.check_algorithm((name, Some(algorithm)))?;
+            key.check_algorithm(NamedAlgorithm::new(name, Some(algorithm)))?;
             create_signature(content.as_bytes(), &key.signing()?, algorithm)
                 .map_err(|_| error("not_signed", format!("the key cannot sign with {name}")))?
         }
@@ -216,19 +227,20 @@ pub(super) mod natives {
 
         // A missing `alg` is rejected like any unknown algorithm.
         let named = token.header["alg"].as_str().unwrap_or_default();
-        let (name, signed_with) = self::algorithm(named)?;
+        let signed_with = self::algorithm(named)?;
+        let name = signed_with.name;
         let allowed = match algorithm {
-            Some(expected) => self::algorithm(expected)?.0 == name,
+            Some(expected) => self::algorithm(expected)?.name == name,
             // Anybody can create an unsigned token, so `none` is accepted only on request.
-            None => signed_with.is_some(),
+            None => signed_with.algorithm.is_some(),
         };
         if !allowed {
             let message = format!("the token uses {name}, which is not accepted");
             return Err(error("wrong_algorithm", message));
         }
-        key.check_algorithm((name, signed_with))?;
+        key.check_algorithm(signed_with)?;
 
-        let genuine = match signed_with {
+        let genuine = match signed_with.algorithm {
             None => token.signature.is_empty(),
             Some(algorithm) => {
                 let keys = key.verifying()?;
@@ -298,6 +310,6 @@ pub(super) mod natives {
     /// assert::equal(jwt::algorithm_name("hs256"), "HS256");
     /// ```
     fn algorithm_name(name: &str) -> Result<String> {
-        Ok(algorithm(name)?.0.to_owned())
+        Ok(algorithm(name)?.name.to_owned())
     }
 }

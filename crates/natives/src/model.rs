@@ -9,7 +9,7 @@ use agencysh_cluster::Cluster;
 use agencysh_dump::Dump;
 use agencysh_dump::source::{Moment, Source, SourceError};
 use agencysh_model::repair::{self, Decision};
-use agencysh_model::{Agents, Change, LivenessReport, Refusal, Server, Snapshot, Tree, paths};
+use agencysh_model::{Agents, Change, LivenessReport, Refusal, Server, Shard, Snapshot, Tree, paths};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::to_tree;
 use agencysh_runtime::{NativeContext, argument, resolve};
@@ -196,27 +196,37 @@ fn server_row(tree: &Tree, server: &Server<'_>, shards: &CountsByServer<'_>, log
     })
 }
 
+/// What the rows of all shards with the same prototype have in common.
+struct GroupSummary<'a> {
+    successors: Vec<&'a str>,
+    is_locked: bool,
+}
+
+impl<'a> GroupSummary<'a> {
+    fn of(shard: &Shard<'a>) -> Self {
+        let group = shard.group();
+        let successors = match shard.log() {
+            Some(log) => log.voters().into_iter().filter(|id| log.leader() != Some(id)).collect(),
+            None => group.successors(),
+        };
+        let is_locked = group.shards().iter().any(|member| !member.lock().holders().is_empty());
+        Self { successors, is_locked }
+    }
+}
+
 /// Builds the result of `model.shards()`.
 ///
 /// Shards that `distributeShardsLike` ties to the same prototype form a group, and share their successors and their
 /// lock.
 fn shard_rows(run: &Run, tree: &Tree) -> Result<Array> {
     // A group may have thousands of shards, so its successors and its lock are computed once.
-    let mut groups: HashMap<&str, (Vec<&str>, bool)> = HashMap::new();
+    let mut groups: HashMap<&str, GroupSummary<'_>> = HashMap::new();
     let mut rows = Array::new();
     for shard in tree.shards() {
         run.control.check()?;
         let collection = &shard.collection;
         let prototype = shard.prototype().name;
-        let (successors, is_locked) = groups.entry(prototype).or_insert_with(|| {
-            let group = shard.group();
-            let successors = match shard.log() {
-                Some(log) => log.voters().into_iter().filter(|id| log.leader() != Some(id)).collect(),
-                None => group.successors(),
-            };
-            let is_locked = group.shards().iter().any(|member| !member.lock().holders().is_empty());
-            (successors, is_locked)
-        });
+        let group = groups.entry(prototype).or_insert_with(|| GroupSummary::of(&shard));
 
         rows.push(from_json(json!({
             "name": shard.name,
@@ -229,10 +239,10 @@ fn shard_rows(run: &Run, tree: &Tree) -> Result<Array> {
             "planned": shard.planned(),
             "in_sync": shard.in_sync(),
             "complete_copies": shard.complete_copies(),
-            "successors": successors,
+            "successors": group.successors,
             "write_concern": collection.write_concern(),
             "job": shard.running_job(),
-            "locked": is_locked,
+            "locked": group.is_locked,
             "building": collection.is_building(),
             "resigned": shard.is_resigned(),
             "lags_behind_log": shard.lags_behind_log(),

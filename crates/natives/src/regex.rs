@@ -145,31 +145,39 @@ fn to_template(replacement: &str, regex: &Regex) -> String {
     let mut rest = replacement;
     while let Some((before, after)) = rest.split_once('$') {
         template.push_str(before);
-
-        let digits = group_digits(after, groups);
-        rest = if has_names
-            && let Some(after) = after.strip_prefix('<')
-            && let Some((name, after)) = after.split_once('>')
-        {
-            template.push_str(&format!("${{{name}}}"));
-            after
-        } else if let Some(after) = after.strip_prefix('&') {
-            template.push_str("${0}");
-            after
-        } else if digits > 0 {
-            template.push_str(&format!("${{{}}}", &after[..digits]));
-            &after[digits..]
-        } else if let Some(after) = after.strip_prefix('$') {
-            template.push_str("$$");
-            after
-        } else {
-            // `${name}` is a group, too
-            template.push_str(if after.starts_with('{') { "$" } else { "$$" });
-            after
-        };
+        rest = push_reference(&mut template, after, groups, has_names);
     }
 
     template + rest
+}
+
+/// Converts the reference at the start of `text`, which follows a `$`. Returns the text after the reference.
+fn push_reference<'a>(template: &mut String, text: &'a str, groups: usize, has_names: bool) -> &'a str {
+    if has_names
+        && let Some(bracketed) = text.strip_prefix('<')
+        && let Some((name, rest)) = bracketed.split_once('>')
+    {
+        template.push_str(&format!("${{{name}}}"));
+        return rest;
+    }
+    if let Some(rest) = text.strip_prefix('&') {
+        template.push_str("${0}");
+        return rest;
+    }
+    if let Some(rest) = text.strip_prefix('$') {
+        template.push_str("$$");
+        return rest;
+    }
+
+    let (number, rest) = text.split_at(group_digits(text, groups));
+    if !number.is_empty() {
+        template.push_str(&format!("${{{number}}}"));
+        return rest;
+    }
+
+    // `${name}` is a reference in the crate's own notation. Any other `$` is literal.
+    template.push_str(if text.starts_with('{') { "$" } else { "$$" });
+    text
 }
 
 /// Calls `visit` with each match, its map, and the text since the previous match. Returns the end of the last match.

@@ -44,6 +44,24 @@ fn details(run: &Run) -> Result<ServerDetails> {
     details.map_err(|error| to_script_error(error, connection.configured_address(), None))
 }
 
+/// Determines the address, credentials, trust settings and database for `arango::reconnect`.
+fn connection_options(run: &Run, endpoint: &str, options: &CallOptions) -> Result<ConnectionOptions> {
+    let mut server = ConnectionOptions::parse(endpoint).map_err(|error| {
+        NativeError::arango(error.kind(), ErrorCode::BadParameter, error.to_string())
+            .with_context("endpoint", endpoint.to_owned())
+    })?;
+
+    let urls = [server.endpoint.url()];
+    server.access = TargetAccess::for_urls(run, &urls)?.access_to(&urls);
+    server.access.auth = auth(run, server.access.auth, options)?;
+    server.access.tls = tls_options(run, &server.endpoint, server.access.tls, options)?;
+
+    if let Some(name) = options.string("database")? {
+        server.database = check_database_name(&name)?.to_owned();
+    }
+    Ok(server)
+}
+
 /// The credentials for `arango::reconnect`, in the order of their priority.
 fn auth(run: &Run, default: ClientAuth, options: &CallOptions) -> Result<ClientAuth> {
     if options.is_set("keep_credentials")? && target(run).has_server() {
@@ -416,19 +434,8 @@ pub mod natives {
         run.control.check()?;
 
         let target = target(run);
-        let mut server = ConnectionOptions::parse(endpoint).map_err(|error| {
-            NativeError::arango(error.kind(), ErrorCode::BadParameter, error.to_string())
-                .with_context("endpoint", endpoint.to_owned())
-        })?;
-
-        let urls = [server.endpoint.url()];
-        server.access = TargetAccess::for_urls(run, &urls)?.access_to(&urls);
-        server.access.auth = auth(run, server.access.auth, &options)?;
-        server.access.tls = tls_options(run, &server.endpoint, server.access.tls, &options)?;
+        let mut server = connection_options(run, endpoint, &options)?;
         server.hosts = hosts;
-        if let Some(name) = options.string("database")? {
-            server.database = check_database_name(&name)?.to_owned();
-        }
 
         let endpoint = server.configured_address.clone();
         // Switching before the first request keeps the new server current even if that request fails.

@@ -228,7 +228,7 @@ pub(super) fn matches(run: &Run, actual: &Dynamic, pattern: &str) -> Result<Opti
 
 /// The error of a script function.
 pub(super) struct ActionError {
-    /// It has the form that `errors::normalize` returns.
+    /// The error in the form that `errors::normalize` returns.
     map: Map,
     id: Option<ErrorId>,
     /// True if it shows a mistake in the script or a failed assertion, rather than an operation that has failed.
@@ -323,8 +323,26 @@ pub(super) fn throws(
         return Ok(Err(rejected(action, "is not a function")));
     };
 
+    let is_expected = |error: &ActionError| match kind {
+        Some(kind) => error.map.get("kind").cloned().unwrap_or_default().to_string() == kind,
+        None => !error.is_mistake || !is_called_by_user(ctx, run),
+    };
+    let outcome = attempt(ctx, &function)?;
+    match outcome {
+        Err(error) if is_expected(&error) => {
+            // A recorded failure is withdrawn only if the caller has named its kind.
+            let expected_id = if kind.is_some() { error.id } else { None };
+            run.extension::<Failures>().withdraw(expected_id);
+            Ok(Ok(error.into_value()))
+        }
+        unexpected => Ok(Err(unexpected_outcome(unexpected, kind))),
+    }
+}
+
+/// Describes what an action has returned or thrown in place of the error that `throws` expects.
+fn unexpected_outcome(outcome: Result<Dynamic, ActionError>, kind: Option<&str>) -> FailedClaim {
     let instead = kind.map(|kind| format!(", not {kind}")).unwrap_or_default();
-    let failure = match attempt(ctx, &function)? {
+    let failure = match outcome {
         Ok(value) if value.is_unit() => FailedClaim::new(format!("nothing was thrown{instead}")),
         Ok(value) => FailedClaim::new(format!(
             "nothing was thrown{instead}\n  the function returned {}",
@@ -333,20 +351,14 @@ pub(super) fn throws(
         Err(error) => {
             let [thrown, message] = ["kind", "message"].map(|key| error.map.get(key).cloned().unwrap_or_default());
             let text = match kind {
-                Some(kind) if thrown.to_string() != kind => format!("{thrown} was thrown{instead}: {message}"),
-                None if error.is_mistake && is_called_by_user(ctx, run) => format!(
+                Some(_) => format!("{thrown} was thrown{instead}: {message}"),
+                None => format!(
                     "{thrown} was thrown, which shows a mistake in the test: {message}\n  \
                      if this error is expected, write assert::throws(action, \"{thrown}\")"
                 ),
-                _ => {
-                    // A recorded failure is withdrawn only if the caller has named its kind.
-                    let expected_id = if kind.is_some() { error.id } else { None };
-                    run.extension::<Failures>().withdraw(expected_id);
-                    return Ok(Ok(error.into_value()));
-                }
             };
             FailedClaim::new(text).with("actual", &thrown)
         }
     };
-    Ok(Err(failure.with("expected", &kind.map_or(Dynamic::UNIT, Into::into))))
+    failure.with("expected", &kind.map_or(Dynamic::UNIT, Into::into))
 }

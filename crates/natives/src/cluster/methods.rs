@@ -134,9 +134,13 @@ fn change_all(
     let mut failures = Map::new();
     for server in servers {
         match change(server) {
-            Ok(result) => previous.insert(server.name().into(), result),
-            Err(error) => failures.insert(server.name().into(), error.message().to_owned().into()),
-        };
+            Ok(result) => {
+                previous.insert(server.name().into(), result);
+            }
+            Err(error) => {
+                failures.insert(server.name().into(), error.message().to_owned().into());
+            }
+        }
         run.control.check()?;
     }
 
@@ -740,13 +744,11 @@ pub mod natives {
 
             let agents = running_servers(cluster, Some(Role::Agent))?;
             change_all(&agents, run, "the change of the configuration", |agent| {
-                let changes = if is_restore {
-                    changes.get(agent.name()).and_then(|own| own.clone().try_cast::<Map>())
-                } else {
-                    Some(changes.clone())
-                };
-                match changes {
-                    Some(changes) => configure_agent(run, agent, &changes),
+                if !is_restore {
+                    return configure_agent(run, agent, &changes);
+                }
+                match changes.get(agent.name()).and_then(|own| own.clone().try_cast::<Map>()) {
+                    Some(previous) => configure_agent(run, agent, &previous),
                     None => Ok(Dynamic::UNIT),
                 }
             })

@@ -24,9 +24,15 @@ const READ_TIMEOUT: Duration = Duration::from_secs(5);
 /// The result of a wait, or what is still missing.
 pub(super) type CheckResult<T = ()> = Result<T, String>;
 
-/// The first and the latest heartbeat of each server that a wait has seen, as timestamps that sort by time.
+/// The first and the latest heartbeat of a server that a wait has seen, as timestamps that sort by time.
+struct HeartbeatTimes {
+    first: String,
+    latest: String,
+}
+
+/// The heartbeats that a wait has seen, by server id.
 #[derive(Default)]
-struct SeenHeartbeats(HashMap<String, (String, String)>);
+struct SeenHeartbeats(HashMap<String, HeartbeatTimes>);
 
 impl SeenHeartbeats {
     /// Reads the current heartbeats from the leader's transient store, and keeps them as the latest ones.
@@ -40,15 +46,38 @@ impl SeenHeartbeats {
             let Some(time) = heartbeat["time"].as_str() else {
                 continue;
             };
-            let (_, latest) = self.0.entry(id.clone()).or_insert_with(|| (time.into(), time.into()));
-            time.clone_into(latest);
+            let seen = self.0.entry(id.clone()).or_insert_with(|| HeartbeatTimes {
+                first: time.into(),
+                latest: time.into(),
+            });
+            time.clone_into(&mut seen.latest);
         }
         Ok(())
     }
 
     /// Returns whether a server has sent a heartbeat during the wait. The first one seen may be older than the wait.
     fn has_new(&self, id: &str) -> bool {
-        self.0.get(id).is_some_and(|(first, latest)| latest > first)
+        self.0.get(id).is_some_and(|seen| seen.latest > seen.first)
+    }
+}
+
+/// How far the agency's leader has got. The tree cannot change while this stays the same.
+#[derive(PartialEq)]
+struct LeaderPosition {
+    term: u64,
+    commit_index: u64,
+}
+
+impl LeaderPosition {
+    /// Reads an agent's configuration. Returns `None` for a follower, which may lag behind.
+    fn from_config(config: &serde_json::Value) -> Option<Self> {
+        if config["leaderId"] != config["configuration"]["id"] {
+            return None;
+        }
+        Some(Self {
+            term: config["term"].as_u64()?,
+            commit_index: config["commitIndex"].as_u64()?,
+        })
     }
 }
 
@@ -57,21 +86,14 @@ impl SeenHeartbeats {
 struct CachedTree {
     tree: Tree,
     /// Term and commit index of the leader before the tree was read.
-    position: Option<(u64, u64)>,
+    position: Option<LeaderPosition>,
 }
 
 impl CachedTree {
     /// Reads the paths of `scope`, unless the leader has committed nothing since the last call.
     fn read(&mut self, agency: &AgencyClient, scope: impl Fn(&Tree) -> Vec<String>) -> Result<Tree, ClientError> {
         let config = agency.config(None)?;
-        // A follower may lag behind, so its position cannot show that the cached tree is still current.
-        let is_leader = config["leaderId"] == config["configuration"]["id"];
-        let position = if is_leader {
-            config["term"].as_u64().zip(config["commitIndex"].as_u64())
-        } else {
-            None
-        };
-
+        let position = LeaderPosition::from_config(&config);
         if position.is_none() || position != self.position {
             // An entry may refer to other entries, which then need another read.
             loop {

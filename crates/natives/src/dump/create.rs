@@ -104,17 +104,7 @@ fn dump_options(run: &Run, options: &CallOptions, source: &DumpSubject, reason: 
         Some(other) => bail!("the format must be zip, gzip or json, not '{other}'"),
     };
 
-    let launch_options = source.options();
-    let folder = launch_options
-        .get("output_directory")
-        .and_then(Value::as_str)
-        .unwrap_or("out");
-    let output = options.string("output")?;
-    let mut path: PathBuf = resolve(run, output.as_deref().unwrap_or(folder))?.into();
-    if output.is_none_or(|output| output.ends_with('/')) {
-        // Pushing an empty component appends the slash that marks a directory.
-        path.push("");
-    }
+    let path = output_path(run, options, source)?;
     let destination = DumpDestination::of_output(path, cluster_dump_stem(number));
 
     let mut dump = DumpOptions {
@@ -126,6 +116,22 @@ fn dump_options(run: &Run, options: &CallOptions, source: &DumpSubject, reason: 
     dump.reason = reason.unwrap_or(dump.reason);
     dump.test = options.string("test")?;
     Ok(dump)
+}
+
+/// Returns where a dump goes: to the option `output`, or else into the cluster's output directory.
+fn output_path(run: &Run, options: &CallOptions, source: &DumpSubject) -> Result<PathBuf> {
+    let launch_options = source.options();
+    let folder = launch_options
+        .get("output_directory")
+        .and_then(Value::as_str)
+        .unwrap_or("out");
+    let output = options.string("output")?;
+    let mut path: PathBuf = resolve(run, output.as_deref().unwrap_or(folder))?.into();
+    if output.is_none_or(|output| output.ends_with('/')) {
+        // Pushing an empty component appends the slash that marks a directory.
+        path.push("");
+    }
+    Ok(path)
 }
 
 /// The result of a dump, as `dump::agency` documents it.
@@ -227,12 +233,12 @@ impl DumpSubject {
 
 /// Returns whether `client` is connected to the agents of a running cluster.
 fn is_client_of(cluster: &Cluster, client: &AgencyClient) -> bool {
-    let endpoints = client.endpoints();
     // Asking an unused cluster for its agents would start them.
     if !cluster.backend().is_started() {
         return false;
     }
 
+    let endpoints = client.endpoints();
     let urls = cluster.agent_urls().unwrap_or_default();
     urls.iter().any(|url| endpoints.contains(url))
 }

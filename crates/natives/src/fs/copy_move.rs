@@ -14,6 +14,11 @@ use super::files::{open_non_blocking, run_until_deadline};
 use super::metadata::entry_names;
 use super::{CHUNK_BYTES, entry, fs_error, io_error, not_a_directory, not_a_file, paths, resolve, resolve_no_follow};
 
+/// A temporary directory with a shorter path, such as `/`, would let scripts remove too much.
+const MIN_TEMP_PATH_BYTES: usize = 6;
+
+const REMOVING_DIRECTORY: &str = "removing directory";
+
 /// The error for a target that a copy or move cannot use.
 fn target_exists(action: &str, path: &Path, message: &str) -> NativeError {
     fs_error("exists", ErrorCode::BadParameter, action, path, message)
@@ -120,11 +125,6 @@ fn move_by_copying(from: &PermittedPath, to: &PermittedPath, is_directory: bool,
         remove_file(from)
     }
 }
-
-/// A temporary directory with a shorter path, such as `/`, would let scripts remove too much.
-const MIN_TEMP_PATH_BYTES: usize = 6;
-
-const REMOVING_DIRECTORY: &str = "removing directory";
 
 fn remove_file(path: &PermittedPath) -> Result<()> {
     if fs::symlink_metadata(path).is_ok_and(|metadata| metadata.is_dir()) {

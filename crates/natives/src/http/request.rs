@@ -152,21 +152,7 @@ pub(super) fn prepare_request(
     let (url, user) = parse_url(run, url)?;
     let mut request = new_request(method, &url, options)?;
     run.check_send(&request.method, &url)?;
-    append_query(&mut request.url, options.map("query")?);
-
-    request.connect_timeout = options.duration("connect_timeout")?;
-    request.timeout = options.duration("timeout")?;
-    let max_redirects = u32::try_from(options.int("max_redirects")?.unwrap_or_default())
-        .map_err(|_| NativeError::bad_parameter("option 'max_redirects' must not be negative"))?;
-    let follow = options.is_set("follow_redirects")? && run.may_follow_redirects(&request.method);
-    request.max_redirects = if follow { max_redirects } else { 0 };
-
-    if let Some(agent) = options.string("user_agent")? {
-        request
-            .headers
-            .retain(|(name, _)| !name.eq_ignore_ascii_case("user-agent"));
-        request.headers.push(("user-agent".to_owned(), agent));
-    }
+    apply_request_options(run, &mut request, options)?;
 
     let credentials = read_credentials(run, options)?;
     let has_own_credentials = credentials.is_some() || user.is_some() || request.has_header("authorization");
@@ -195,6 +181,26 @@ pub(super) fn prepare_request(
         .map_err(|error| NativeError::arango(error.kind(), ErrorCode::BadParameter, with_causes(&error)))?;
     request.on_redirect = Some(Arc::new(move |url| settings.redirect(url)));
     Ok((request, client))
+}
+
+/// Applies the options for the query, the timeouts, redirects and the user agent.
+fn apply_request_options(run: &Run, request: &mut Request, options: &CallOptions) -> Result<()> {
+    append_query(&mut request.url, options.map("query")?);
+
+    request.connect_timeout = options.duration("connect_timeout")?;
+    request.timeout = options.duration("timeout")?;
+    let max_redirects = u32::try_from(options.int("max_redirects")?.unwrap_or_default())
+        .map_err(|_| NativeError::bad_parameter("option 'max_redirects' must not be negative"))?;
+    let follow = options.is_set("follow_redirects")? && run.may_follow_redirects(&request.method);
+    request.max_redirects = if follow { max_redirects } else { 0 };
+
+    if let Some(agent) = options.string("user_agent")? {
+        request
+            .headers
+            .retain(|(name, _)| !name.eq_ignore_ascii_case("user-agent"));
+        request.headers.push(("user-agent".to_owned(), agent));
+    }
+    Ok(())
 }
 
 /// Returns whether two URLs name the same host, whatever their ports. An invalid URL matches nothing.
@@ -303,7 +309,10 @@ fn append_query(url: &mut String, query: Option<Map>) {
 /// Sets the body from the argument, the option `body` or the option `json`. Only one of the three may have content.
 pub(crate) fn set_body(request: &mut Request, body: Option<&Dynamic>, options: &CallOptions) -> Result<()> {
     // JavaScript's libraries take the options in this place, or a value to send as JSON.
-    if let Some(body) = body.filter(|body| !body.is_string() && !body.is_blob()) {
+    if let Some(body) = body
+        && !body.is_string()
+        && !body.is_blob()
+    {
         let error = wrong_type("the body", "a string or a blob", body);
         let function = format!("http::{}", request.method.to_ascii_lowercase());
         return Err(NativeError::wrong_type(format!(

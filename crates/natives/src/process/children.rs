@@ -15,7 +15,7 @@ use agencysh_runtime::prelude::*;
 use nix::sys::signal::Signal;
 use nix::unistd::Pid;
 use rustix::io::Errno;
-use rustix::process::{WaitOptions, waitpid};
+use rustix::process::{WaitOptions, WaitStatus, waitpid};
 
 use super::pipes::{MAX_PIPE_CAPACITY, OutputPipe, read_available};
 use super::{child_status_map, send_signal};
@@ -43,6 +43,18 @@ pub(super) enum ChildState {
 }
 
 impl ChildState {
+    fn from_status(status: WaitStatus) -> Self {
+        if let Some(code) = status.exit_status() {
+            Self::Exited(code)
+        } else if let Some(signal) = status.terminating_signal() {
+            Self::Signaled(signal)
+        } else if status.stopped() {
+            Self::Stopped
+        } else {
+            Self::Running
+        }
+    }
+
     pub(super) fn has_ended(self) -> bool {
         !matches!(self, Self::Running | Self::Stopped)
     }
@@ -91,14 +103,7 @@ impl Child {
         while !self.state.has_ended() {
             match waitpid(rustix::process::Pid::from_raw(self.pid), options) {
                 Ok(None) => return,
-                Ok(Some((_, status))) => {
-                    self.state = match (status.exit_status(), status.terminating_signal()) {
-                        (Some(code), _) => ChildState::Exited(code),
-                        (_, Some(signal)) => ChildState::Signaled(signal),
-                        _ if status.stopped() => ChildState::Stopped,
-                        _ => ChildState::Running,
-                    };
-                }
+                Ok(Some((_, status))) => self.state = ChildState::from_status(status),
                 Err(Errno::INTR) => {}
                 Err(_) => self.state = ChildState::Unknown,
             }
@@ -236,9 +241,13 @@ impl Children {
     /// child.
     pub(super) fn set_monitor(&self, pid: INT, monitor: Option<RunControl>) -> bool {
         // Do not update the state first, because that could trigger the previous monitor.
-        let child = self.lock().children.get_mut(&pid).map(|child| child.monitor = monitor);
+        let mut is_known = false;
+        if let Some(child) = self.lock().children.get_mut(&pid) {
+            child.monitor = monitor;
+            is_known = true;
+        }
         self.shared.changed.notify_all();
-        child.is_some()
+        is_known
     }
 
     /// Adds a child that has just been started. It replaces one with the same pid, which must have ended.

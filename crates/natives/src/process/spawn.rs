@@ -29,8 +29,11 @@ const BUSY_RETRY_DELAY: std::time::Duration = std::time::Duration::from_millis(1
 /// The search path if `PATH` is not set.
 const DEFAULT_PATH: &str = "/usr/local/bin:/usr/bin:/bin";
 
-/// `argv` and `envp` of a program.
-type CStrings = (Vec<CString>, Vec<CString>);
+/// The arguments and the environment of a program, in the form that `posix_spawn` takes.
+struct CStrings {
+    argv: Vec<CString>,
+    envp: Vec<CString>,
+}
 
 /// A program to start.
 #[derive(Debug, Default)]
@@ -148,13 +151,16 @@ impl SpawnRequest {
             .environment
             .iter()
             .map(|(name, value)| environment_entry(name, value));
-        Ok((argv, envp.collect::<Result<_, _>>()?))
+        Ok(CStrings {
+            argv,
+            envp: envp.collect::<Result<_, _>>()?,
+        })
     }
 
     /// Starts the file at `path` in this thread's working directory, with the signal settings described for this
     /// module.
     #[expect(clippy::disallowed_methods, reason = "`spawn` has checked the permission")]
-    fn posix_spawn(&self, path: &Path, (argv, envp): &CStrings) -> io::Result<i32> {
+    fn posix_spawn(&self, path: &Path, CStrings { argv, envp }: &CStrings) -> io::Result<i32> {
         let mut attributes = PosixSpawnAttr::init()?;
         let mut flags = PosixSpawnFlags::POSIX_SPAWN_SETSIGDEF | PosixSpawnFlags::POSIX_SPAWN_SETSIGMASK;
         // Under `nohup`, the programs of a script have to outlast a hang-up, too.

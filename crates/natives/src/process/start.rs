@@ -19,6 +19,9 @@ use crate::fs::resolve;
 use crate::io_error;
 use crate::program_arguments::{argument_strings, scalar_to_string};
 
+/// The time that `arangod --version` may take.
+const VERSION_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(60);
+
 /// Stores our ends of a child's pipes, so that the script can use them and the child can keep writing.
 fn store_pipes(children: &Children, pid: INT, pipes: StdioPipes) {
     children.with_child(pid, |child| {
@@ -69,8 +72,6 @@ fn start_in_background(run: &Run, request: SpawnRequest, options: &CallOptions) 
     store_pipes(&run.extension::<Children>(), pid, pipes);
     Ok(status_map(pid, "RUNNING", None))
 }
-
-const VERSION_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(60);
 
 /// Starts a child, waits for its end, and returns its status with the output that was captured.
 fn run_to_end(
@@ -250,25 +251,34 @@ impl StdioPipes {
     /// If stdout and stderr are both piped, they share one pipe unless `separate` is set.
     fn open(run: &Run, [stdin, stdout, stderr]: &[StdioTarget; 3], separate: bool) -> Result<Self> {
         let mut pipes = Self::default();
-        pipes.child[0] = match stdin {
-            StdioTarget::Pipe => {
-                let (reader, writer) = io::pipe().map_err(pipe_error)?;
-                pipes.stdin = Some(set_non_blocking(writer)?);
-                Some(reader.into())
-            }
-            StdioTarget::File { append: true, .. } => bail!("nothing can be appended to 'stdin'"),
-            other => other.open(run, OpenOptions::new().read(true))?,
+        let child_stdin = open_input(run, stdin, &mut pipes.stdin)?;
+        let child_stdout = open_output(run, stdout, &mut pipes.stdout)?;
+
+        let are_both_piped = *stdout == StdioTarget::Pipe && *stderr == StdioTarget::Pipe;
+        let child_stderr = if separate {
+            open_output(run, stderr, &mut pipes.stderr)?
+        } else if are_both_piped && let Some(shared) = &child_stdout {
+            Some(shared.try_clone().map_err(pipe_error)?)
+        } else {
+            // If only stderr is piped, the script reads it in the place of stdout.
+            open_output(run, stderr, &mut pipes.stdout)?
         };
 
-        pipes.child[1] = open_output(run, stdout, &mut pipes.stdout)?;
-        let are_both_piped = *stdout == StdioTarget::Pipe && *stderr == StdioTarget::Pipe;
-        pipes.child[2] = match &pipes.child[1] {
-            Some(shared) if are_both_piped && !separate => Some(shared.try_clone().map_err(pipe_error)?),
-            _ if separate => open_output(run, stderr, &mut pipes.stderr)?,
-            // If only stderr is piped, the script reads it in the place of stdout.
-            _ => open_output(run, stderr, &mut pipes.stdout)?,
-        };
+        pipes.child = [child_stdin, child_stdout, child_stderr];
         Ok(pipes)
+    }
+}
+
+/// Opens the child's side of stdin; our end of a pipe is stored in `ours`.
+fn open_input(run: &Run, target: &StdioTarget, ours: &mut Option<PipeWriter>) -> Result<Option<OwnedFd>> {
+    match target {
+        StdioTarget::Pipe => {
+            let (reader, writer) = io::pipe().map_err(pipe_error)?;
+            *ours = Some(set_non_blocking(writer)?);
+            Ok(Some(reader.into()))
+        }
+        StdioTarget::File { append: true, .. } => bail!("nothing can be appended to 'stdin'"),
+        other => other.open(run, OpenOptions::new().read(true)),
     }
 }
 

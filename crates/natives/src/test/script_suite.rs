@@ -37,6 +37,13 @@ pub(super) struct PhaseFailure {
     report: Option<String>,
 }
 
+/// The outcome of one call of a test or hook. The default stands for a call that was not made.
+#[derive(Default)]
+struct PhaseOutcome {
+    failure: Option<PhaseFailure>,
+    seconds: FLOAT,
+}
+
 /// The durations of a test and its hooks, in seconds.
 #[derive(Default)]
 struct TestDurations {
@@ -123,21 +130,18 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
     /// Calls a test or hook, and returns what it has thrown and its duration in seconds.
     ///
     /// An error that has to end the script is not returned, but stored in `fatal`. All later calls then do nothing.
-    fn call(
-        &mut self,
-        phase: &'static str,
-        function: &FnPtr,
-        arguments: Vec<Dynamic>,
-    ) -> (Option<PhaseFailure>, FLOAT) {
+    fn call(&mut self, phase: &'static str, function: &FnPtr, arguments: Vec<Dynamic>) -> PhaseOutcome {
         if self.fatal.is_some() {
-            return (None, 0.0);
+            return PhaseOutcome::default();
         }
 
         let environment = self.run.control.environment();
         let begin = environment.now();
         let result = function.call_within_context::<Dynamic>(self.ctx, arguments);
         let seconds = environment.since(begin).as_secs_f64();
-        let Err(error) = result else { return (None, seconds) };
+        let Err(error) = result else {
+            return PhaseOutcome { failure: None, seconds };
+        };
 
         // The error is handled here, so it must not count a second time as a recorded failure.
         let failures = self.run.extension::<Failures>();
@@ -151,7 +155,7 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
         let is_recoverable = self.is_contained || error.unwrap_inner().is_catchable();
         if has_ended || !is_recoverable {
             self.fatal = Some(error);
-            return (None, seconds);
+            return PhaseOutcome { failure: None, seconds };
         }
 
         pause_at_failure(self.run, || {
@@ -162,7 +166,10 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
             EvalAltResult::ErrorRuntime(value, _) => value.clone(),
             other => other.to_string().into(),
         };
-        (Some(PhaseFailure { phase, error, report }), seconds)
+        PhaseOutcome {
+            failure: Some(PhaseFailure { phase, error, report }),
+            seconds,
+        }
     }
 
     /// Lets the host add location, stack trace and hint to an error. Returns `None` if it lacks that service.
@@ -193,14 +200,30 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
         explained.without_secrets().report()
     }
 
+    /// Turns a failure that was recorded during a test into a failure of that test.
+    fn recover_from_recorded(&self, recorded: RecordedFailure) -> PhaseFailure {
+        let report = if self.is_contained {
+            Some(self.recover_and_describe(&recorded.thrown()))
+        } else {
+            None
+        };
+        PhaseFailure {
+            phase: "test",
+            error: recorded.error,
+            report,
+        }
+    }
+
     /// Like `call`, for a hook, which gets the name of `test` if there is one. A missing hook passes in no time.
-    fn call_hook(&mut self, hook: &'static str, test: Option<&str>) -> (Option<PhaseFailure>, FLOAT) {
+    fn call_hook(&mut self, hook: &'static str, test: Option<&str>) -> PhaseOutcome {
         let function = self
             .suite
             .hooks
             .get(hook)
             .and_then(|hook| hook.clone().try_cast::<FnPtr>());
-        let Some(function) = function else { return (None, 0.0) };
+        let Some(function) = function else {
+            return PhaseOutcome::default();
+        };
 
         let arguments = match test {
             Some(name) => vec![name.to_owned().into()],
@@ -247,7 +270,7 @@ impl Suite for ScriptSuite<'_, '_> {
     type Failure = PhaseFailure;
 
     fn set_up_all(&mut self) -> Option<PhaseFailure> {
-        let (failure, seconds) = self.call_hook("set_up_all", None);
+        let PhaseOutcome { failure, seconds } = self.call_hook("set_up_all", None);
         self.set_up_all_seconds = seconds;
         failure
     }
@@ -269,7 +292,7 @@ impl Suite for ScriptSuite<'_, '_> {
         let mut durations = TestDurations::default();
         let record = self.run.extension::<Failures>();
         let mut run_step = |step| {
-            let (failure, seconds) = match step {
+            let PhaseOutcome { failure, seconds } = match step {
                 TestStep::SetUp => self.call_hook("set_up", Some(name)),
                 TestStep::Test => self.call("test", function, Vec::new()),
                 TestStep::TearDown => self.call_hook("tear_down", Some(name)),
@@ -287,16 +310,7 @@ impl Suite for ScriptSuite<'_, '_> {
 
         // Failures that were recorded without ending their step also fail the test.
         for recorded in recorded_failures {
-            let report = if self.is_contained {
-                Some(self.recover_and_describe(&recorded.thrown()))
-            } else {
-                None
-            };
-            failures.push(PhaseFailure {
-                phase: "test",
-                error: recorded.error,
-                report,
-            });
+            failures.push(self.recover_from_recorded(recorded));
         }
 
         self.report(name, failures, durations);
@@ -308,7 +322,7 @@ impl Suite for ScriptSuite<'_, '_> {
     }
 
     fn tear_down_all(&mut self) {
-        let (failure, seconds) = self.call_hook("tear_down_all", None);
+        let PhaseOutcome { failure, seconds } = self.call_hook("tear_down_all", None);
         self.tear_down_all_seconds = seconds;
         self.failures.extend(failure);
     }

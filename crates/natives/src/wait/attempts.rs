@@ -69,6 +69,18 @@ enum WaitObstacle {
 }
 
 impl WaitObstacle {
+    /// Returns whether to report this obstacle rather than `last`, that of the final attempt, which took `duration`.
+    fn explains_more_than(&self, last: &Self, duration: Duration) -> bool {
+        let Self::Error(error) = last else {
+            return false;
+        };
+        if duration < MIN_CONCLUSIVE_ATTEMPT_TIME {
+            return true;
+        }
+        // An attempt that the timeout has interrupted does not show that the key exists now.
+        matches!(self, Self::MissingKey(_)) && error.kind() == Stop::Timeout.kind()
+    }
+
     fn reason(&self) -> Dynamic {
         match self {
             Self::Seen(value) => value.clone(),
@@ -161,15 +173,10 @@ impl Wait {
             };
 
             let is_last = is_over(run) || number == self.max_attempts;
-            let is_cut_off =
-                matches!(latest, WaitObstacle::Error(_)) && clock.since(start) < MIN_CONCLUSIVE_ATTEMPT_TIME;
-            if is_last && is_cut_off && obstacle.is_some() {
-                break;
-            }
-
-            // An attempt that the timeout has interrupted does not show that the key exists now.
-            let is_interrupted = matches!(&latest, WaitObstacle::Error(error) if error.kind() == Stop::Timeout.kind());
-            if is_last && is_interrupted && matches!(obstacle, Some(WaitObstacle::MissingKey(_))) {
+            if is_last
+                && let Some(previous) = obstacle.as_ref()
+                && previous.explains_more_than(&latest, clock.since(start))
+            {
                 break;
             }
 
