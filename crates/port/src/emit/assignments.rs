@@ -100,12 +100,12 @@ impl<'a> Emitter<'a> {
 
         // Rhai would call the setter of every member along the target's path
         let has_accessor = target.link().is_some_and(|(object, _)| self.has_effects(object));
-        let is_direct =
+        let can_use_rhai_assignment =
             !has_accessor && !self.target_depends_on(target, value) && !self.assignment_races(target, value);
 
         // Assignment to a member converts Rhai's arrays and maps, so a plain operand is enough.
         let value = self.operand(value);
-        if is_direct {
+        if can_use_rhai_assignment {
             self.push_member_assignment(object, key, value)
         } else {
             self.push_effect(js("set_member", [object, key, value]))
@@ -119,9 +119,9 @@ impl<'a> Emitter<'a> {
             return None;
         };
 
-        let is_same = target.is_simple() && self.source.of(list.span) == self.source.of(target.span);
+        let concatenates_target = target.is_simple() && self.source.of(list.span) == self.source.of(target.span);
         let has_effects = self.has_effects(target) || args.iter().any(|arg| self.has_effects(arg));
-        if !is_same || has_effects || needs_list(args) {
+        if !concatenates_target || has_effects || needs_list(args) {
             return None;
         }
         Some(args)
@@ -240,17 +240,21 @@ impl<'a> Emitter<'a> {
         }
 
         // Rhai's `+=` reads the target after the value
-        let is_changed = self
+        let value_may_change_target = self
             .scopes
             .binding_of(target)
             .is_none_or(|id| self.is_changed_by(id, value.span));
-        let is_text = operator == BinaryOp::Add && target_type.is(Kinds::STRING);
-        let is_whole = arithmetic(operator, target_type, value_type).is(Kinds::INT);
+        let appends_to_string = operator == BinaryOp::Add && target_type.is(Kinds::STRING);
+        let yields_integer = arithmetic(operator, target_type, value_type).is(Kinds::INT);
         if let Some(operator) = rhai_compound(operator)
-            && !is_changed
-            && (is_text || is_whole)
+            && !value_may_change_target
+            && (appends_to_string || yields_integer)
         {
-            let value = if is_text { self.text(value) } else { self.operand(value) };
+            let value = if appends_to_string {
+                self.text(value)
+            } else {
+                self.operand(value)
+            };
             self.push(StmtKind::Assign {
                 target: place.clone(),
                 operator,

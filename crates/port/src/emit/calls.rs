@@ -41,28 +41,17 @@ impl<'a> Emitter<'a> {
             return self.intrinsic(*intrinsic, call, argument);
         }
 
-        // In these cases, the method has to be read as a property before the arguments are evaluated.
-        let is_read_first = self.evaluated(callee).is_some()
-            || self.is_accessor(callee)
-            || callee.is_private_member()
-            || (args.is_empty() && self.may_lack_iterator(callee))
-            || self.is_replaced_by_arguments(call, callee);
-        if is_read_first && let Some(receiver) = self.receiver_of(callee) {
+        if self.must_read_method_first(call, callee, args)
+            && let Some(receiver) = self.receiver_of(callee)
+        {
             return self.call_of_property(call, receiver, callee, args);
         }
         if let Some(path) = self.scopes.path(callee) {
             return self.path_call(&path, call, args);
         }
 
-        // A variable that starts out as a module's function may be called with arguments that the function lacks.
-        if let Some(Path::Member(module, name)) = self
-            .scopes
-            .binding_of(callee)
-            .and_then(|id| self.scopes.initial_path(id))
-            && let Some(ModuleMember::Function(function)) = module.member(&name)
-            && function.lacks_parameter(&module, &name, args.len())
-        {
-            return self.surplus_arguments(call.span, &module, &name, function);
+        if let Some(rejected) = self.reject_surplus_arguments(call, callee, args) {
+            return rejected;
         }
         if let Some(name) = self.scopes.session_function(callee)
             && !needs_list(args)
@@ -87,6 +76,29 @@ impl<'a> Emitter<'a> {
                 self.invoke(function, call, args)
             }
         }
+    }
+
+    /// Returns whether a method has to be read as a property before the arguments are evaluated.
+    fn must_read_method_first(&self, call: &'a Expr, callee: &'a Expr, args: &[Expr]) -> bool {
+        self.evaluated(callee).is_some()
+            || self.is_accessor(callee)
+            || callee.is_private_member()
+            || (args.is_empty() && self.may_lack_iterator(callee))
+            || self.is_replaced_by_arguments(call, callee)
+    }
+
+    /// Reports a call with more arguments than a module's function takes, through a variable that starts out as it.
+    fn reject_surplus_arguments(&mut self, call: &'a Expr, callee: &'a Expr, args: &[Expr]) -> Option<rhai::Expr> {
+        if let Some(Path::Member(module, name)) = self
+            .scopes
+            .binding_of(callee)
+            .and_then(|id| self.scopes.initial_path(id))
+            && let Some(ModuleMember::Function(function)) = module.member(&name)
+            && function.lacks_parameter(&module, &name, args.len())
+        {
+            return Some(self.surplus_arguments(call.span, &module, &name, function));
+        }
+        None
     }
 
     /// Returns whether a callee such as `a.values` may be that of a plain object, which has this method only in Rhai.
@@ -118,7 +130,7 @@ impl<'a> Emitter<'a> {
         method: &'a Expr,
         args: &'a [Expr],
     ) -> rhai::Expr {
-        let outer = self.at.evaluated.len();
+        let outer_evaluated_count = self.at.evaluated.len();
         let value = self.block_value(|this| {
             let receiver = this.evaluate(receiver);
             let method = this
@@ -128,7 +140,7 @@ impl<'a> Emitter<'a> {
             js("apply", [method, receiver, this.argument_list(call, args)])
         });
 
-        self.at.evaluated.truncate(outer);
+        self.at.evaluated.truncate(outer_evaluated_count);
         value
     }
 
@@ -145,15 +157,7 @@ impl<'a> Emitter<'a> {
     /// A `fn` is called by name and a closure with `.call(…)`. A function of another module still goes through
     /// `js::invoke`, with a note that the arguments fit.
     fn direct_call(&mut self, call: &'a Expr, id: BindingId, args: &'a [Expr]) -> Option<rhai::Expr> {
-        // Rhai's `a.call(f)` would call `f` if `a` turned out to be an object.
-        if self
-            .declared_counts(id)
-            .is_some_and(|counts| counts.contains(&args.len()))
-            && !needs_list(args)
-            && args
-                .first()
-                .is_none_or(|first| !self.types.expr(first).may_be(Kinds::FUNCTION))
-        {
+        if self.fits_required_function(id, args) {
             let args = self.arguments(call, args).after([self.variable(id)]);
             return Some(js("invoke", args).with_fact(Fact::FitsParameters));
         }
@@ -176,6 +180,17 @@ impl<'a> Emitter<'a> {
         }
         let closure = self.variable(id);
         Some(closure.method("call", self.arguments(call, args).padded(params)))
+    }
+
+    /// Returns whether the variable `id` is a function of another module that can take these arguments as they are.
+    fn fits_required_function(&self, id: BindingId, args: &'a [Expr]) -> bool {
+        // Rhai's `a.call(f)` would call `f` if `a` turned out to be an object.
+        self.declared_counts(id)
+            .is_some_and(|counts| counts.contains(&args.len()))
+            && !needs_list(args)
+            && args
+                .first()
+                .is_none_or(|first| !self.types.expr(first).may_be(Kinds::FUNCTION))
     }
 
     /// Returns the parameter counts of a constant such as `const { wait } = require("./helper")`, where the module is

@@ -189,7 +189,10 @@ impl<'a> Emitter<'a> {
             }
             ExprKind::Binary(BinaryOp::And | BinaryOp::Or | BinaryOp::Coalesce, ..) => return None,
             ExprKind::Binary(_, first, _) => (&**first, user.span.end),
-            ExprKind::Member { object, .. } => (&**object, self.scopes.call_of(user)?.0.span.end),
+            ExprKind::Member { object, .. } => {
+                let (call, ..) = self.scopes.call_of(user)?;
+                (&**object, call.span.end)
+            }
             _ => return None,
         };
 
@@ -282,14 +285,14 @@ impl<'a> Emitter<'a> {
 
     /// Returns whether a function is passed to a built-in function that calls it immediately and does not keep it.
     fn is_called_at_once(&self, function: FunctionId) -> bool {
-        self.scopes
-            .call_with(function)
-            .is_some_and(|(callee, _)| match self.scopes.path(callee) {
-                Some(path) => path
-                    .builtin()
-                    .is_some_and(|path| path.starts_with("lodash.") || path == "Array.from"),
-                None => self.is_built_in_method(callee, CALLBACK_METHODS),
-            })
+        let Some((callee, _)) = self.scopes.call_with(function) else {
+            return false;
+        };
+        let Some(path) = self.scopes.path(callee) else {
+            return self.is_built_in_method(callee, CALLBACK_METHODS);
+        };
+        path.builtin()
+            .is_some_and(|name| name.starts_with("lodash.") || name == "Array.from")
     }
 
     /// Returns whether a call may run a function defined in this file or in another file.
