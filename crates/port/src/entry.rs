@@ -66,11 +66,7 @@ pub(crate) fn in_session(source: &JsSource, session: &SessionNames) -> Result<Js
 pub(crate) fn with_value(source: JsSource, outer: &[String]) -> Result<JsSource, TranslateError> {
     let mut edits = Vec::new();
     if !outer.is_empty() {
-        let scopes = Scopes::of(&source.program.body);
-        // The text of an `eval` may use any of them. A `var` is hoisted, so it can be declared at the end.
-        let may_use = |name: &&String| scopes.globals.contains_key(*name) || scopes.globals.contains_key("eval");
-        let declarations = outer.iter().filter(may_use).map(|name| format!("\n;var {name};"));
-        edits.push(insertion(source.text.len(), declarations.collect()));
+        edits.push(outer_declarations(&source, outer));
     }
 
     let last = source.program.body.iter().rfind(|stmt| !stmt.is_empty());
@@ -86,6 +82,15 @@ pub(crate) fn with_value(source: JsSource, outer: &[String]) -> Result<JsSource,
         return Ok(source);
     }
     source.edited(edits)
+}
+
+/// Returns the edit that declares those of the `outer` variables that a script may use.
+fn outer_declarations(source: &JsSource, outer: &[String]) -> SourceEdit {
+    let scopes = Scopes::of(&source.program.body);
+    // The text of an `eval` may use any of them. A `var` is hoisted, so it can be declared at the end.
+    let may_use = |name: &&String| scopes.globals.contains_key(*name) || scopes.globals.contains_key("eval");
+    let declarations = outer.iter().filter(may_use).map(|name| format!("\n;var {name};"));
+    insertion(source.text.len(), declarations.collect())
 }
 
 /// Puts `return` before each expression whose value may be that of `body`.
@@ -209,16 +214,25 @@ pub fn join_entries(entries: &[String]) -> Option<String> {
     }
 
     let program = parser::parse(&text).ok()?;
+    if redeclares_function(&program) {
+        None
+    } else {
+        Some(text)
+    }
+}
+
+/// Returns whether two top-level function declarations have the same name.
+fn redeclares_function(program: &Program) -> bool {
     let mut names = std::collections::HashSet::new();
     for stmt in &program.body {
         if let StmtKind::Function(function) = &stmt.kind
             && let Some(name) = &function.name
             && !names.insert(&name.text)
         {
-            return None;
+            return true;
         }
     }
-    Some(text)
+    false
 }
 
 fn declares_function(stmt: &Stmt) -> bool {

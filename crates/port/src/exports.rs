@@ -15,10 +15,19 @@ use crate::scopes::{BindingId, FILE, Scopes};
 use crate::source::{JsSource, SourceEdit};
 use crate::syntax::{Expr, ExprKind, Pattern, Span, Stmt, StmtKind};
 
+/// A top-level declaration that is exported.
+#[derive(Debug, Clone)]
+pub(crate) struct ExportedName {
+    /// The name that other files use.
+    name: String,
+    /// The name of the declaration.
+    pub(crate) local: String,
+}
+
 #[derive(Debug, Clone)]
 pub(crate) enum Exports {
-    /// Pairs of export name and declared name, in the order of the assignments.
-    Declared(Vec<(String, String)>),
+    /// The exports have become declarations. They are listed in the order of the assignments.
+    Declared(Vec<ExportedName>),
     /// The file uses `module.exports` as an object.
     Object,
 }
@@ -32,8 +41,8 @@ impl Exports {
         };
         declared
             .iter()
-            .filter(move |(_, declared)| declared == local)
-            .map(|(name, _)| name.as_str())
+            .filter(move |export| export.local == local)
+            .map(|export| export.name.as_str())
     }
 
     /// Returns whether the file exports anything.
@@ -111,8 +120,7 @@ fn object_declaration(source: &JsSource, scopes: &Scopes<'_>, cycle: Cycle, valu
 /// Collects the edits that turn assignments to `exports` into declarations.
 struct Rewriter<'a> {
     scopes: &'a Scopes<'a>,
-    /// Pairs of export name and declared name.
-    names: Vec<(String, String)>,
+    names: Vec<ExportedName>,
     edits: Vec<SourceEdit>,
     /// Offsets of the uses of `exports` and `module` that have been rewritten.
     seen: HashSet<usize>,
@@ -164,20 +172,31 @@ impl<'a> Rewriter<'a> {
                 .iter()
                 .filter(|(_, value)| self.scopes.function_in(value).is_some());
             functions.extend(declared_functions.map(|(name, _)| *name));
-            let earlier_edits = self.edits.len();
-            self.declare(stmt, &members)?;
-            if self.keeps_object && self.edits.len() == earlier_edits + 1 {
-                // All values have their declarations already. A file without edits need not be parsed again.
-                self.edits.pop();
-            } else if self.keeps_object {
-                self.repeat_assignment(&members, self.is_exports_object(target))?;
-            }
+            self.rewrite_assignment(stmt, target, &members)?;
         }
 
         self.rename_reads(&functions)?;
         if self.scopes.functions[FILE].uses_this {
             return None;
         }
+        Some(())
+    }
+
+    /// Declares the `members` that `stmt` assigns to `target`. The assignment stays if the object is still needed.
+    fn rewrite_assignment(&mut self, stmt: &Stmt, target: &Expr, members: &[(&str, &'a Expr)]) -> Option<()> {
+        let earlier_edits = self.edits.len();
+        self.declare(stmt, members)?;
+        if !self.keeps_object {
+            return Some(());
+        }
+
+        // `declare` makes one edit for each new declaration, and one for the end of the statement.
+        let has_new_declarations = self.edits.len() > earlier_edits + 1;
+        if has_new_declarations {
+            return self.repeat_assignment(members, self.is_exports_object(target));
+        }
+        // The statement can stay as it is. A file without edits need not be parsed again.
+        self.edits.pop();
         Some(())
     }
 
@@ -197,16 +216,16 @@ impl<'a> Rewriter<'a> {
                 return None;
             }
 
-            let constant = self
+            let is_declared = self
                 .scopes
                 .binding_of(value)
-                .filter(|id| self.is_constant_named(*id, name));
-            let local = if constant.is_some() {
+                .is_some_and(|id| self.is_constant_named(id, name));
+            let local = if is_declared {
                 (*name).to_owned()
             } else {
                 self.unused_name(name)
             };
-            if constant.is_none() {
+            if !is_declared {
                 // The parser drops parentheses, so parentheses around the value are part of the replaced text.
                 let before = Span {
                     start: end,
@@ -216,7 +235,10 @@ impl<'a> Rewriter<'a> {
                 end = value.span.end;
                 separator = "); ";
             }
-            self.names.push(((*name).to_owned(), local));
+            self.names.push(ExportedName {
+                name: (*name).to_owned(),
+                local,
+            });
         }
 
         let rest = Span {
@@ -233,7 +255,8 @@ impl<'a> Rewriter<'a> {
         for (name, _) in members {
             statements += &format!(" module.exports.{name} = {};", self.local_of(name)?);
         }
-        self.edits.last_mut()?.1 += &statements;
+        let (_, replacement) = self.edits.last_mut()?;
+        *replacement += &statements;
         Some(())
     }
 
@@ -280,8 +303,8 @@ impl<'a> Rewriter<'a> {
     fn local_of(&self, export: &str) -> Option<&str> {
         self.names
             .iter()
-            .find(|(name, _)| name == export)
-            .map(|(_, local)| local.as_str())
+            .find(|known| known.name == export)
+            .map(|known| known.local.as_str())
     }
 
     fn is_constant_named(&self, id: BindingId, name: &str) -> bool {
@@ -298,7 +321,7 @@ impl<'a> Rewriter<'a> {
                 .scopes
                 .bindings_named(&name)
                 .any(|binding| binding.function == FILE)
-            || self.names.iter().any(|(_, local)| *local == name)
+            || self.names.iter().any(|export| export.local == name)
         {
             name.push('_');
         }

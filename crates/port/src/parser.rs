@@ -515,57 +515,63 @@ impl AstBuilder<'_> {
     /// Converts a method, an accessor, a field or a static block of a class.
     fn member(&self, node: FlatNode<'_>) -> Option<Member> {
         match node.kind() {
-            "method_definition" => {
-                let (kind, is_static) = method_kind(node);
-                let key = self.key(node.child_by_field_name("name")?);
-                let function = Expr {
-                    kind: ExprKind::Function(Box::new(self.function(node))),
-                    span: span(node),
-                };
-                Some(Member {
-                    key,
-                    kind,
-                    is_static,
-                    value: Some(function),
-                    span: span(node),
-                })
-            }
-            "field_definition" => {
-                let (_, is_static) = method_kind(node);
-                let key = self.key(node.child_by_field_name("property")?);
-                let value = node.child_by_field_name("value").map(|value| self.expr(value));
-                let value = value.map(|value| {
-                    if is_static || value.is_literal() {
-                        value
-                    } else {
-                        field_initializer(value)
-                    }
-                });
+            "method_definition" => self.class_method(node),
+            "field_definition" => self.class_field(node),
+            _ => Some(Self::static_block(node)),
+        }
+    }
 
-                Some(Member {
-                    key,
-                    kind: MemberKind::Field,
-                    is_static,
-                    value,
-                    span: span(node),
-                })
+    fn class_method(&self, node: FlatNode<'_>) -> Option<Member> {
+        let (kind, is_static) = method_kind(node);
+        let key = self.key(node.child_by_field_name("name")?);
+        let function = Expr {
+            kind: ExprKind::Function(Box::new(self.function(node))),
+            span: span(node),
+        };
+        Some(Member {
+            key,
+            kind,
+            is_static,
+            value: Some(function),
+            span: span(node),
+        })
+    }
+
+    fn class_field(&self, node: FlatNode<'_>) -> Option<Member> {
+        let (_, is_static) = method_kind(node);
+        let key = self.key(node.child_by_field_name("property")?);
+        let value = node.child_by_field_name("value").map(|value| self.expr(value));
+        let value = value.map(|value| {
+            if is_static || value.is_literal() {
+                value
+            } else {
+                field_initializer(value)
             }
-            _ => {
-                // A static block has no translation. It becomes a static field with a made-up name, so that the emitter
-                // reports it when it reaches the value.
-                let value = Some(Expr {
-                    kind: ExprKind::Unsupported("a static block"),
-                    span: span(node),
-                });
-                let key = Key::Name("block".to_owned());
-                Some(Member {
-                    key,
-                    kind: MemberKind::Field,
-                    is_static: true,
-                    value,
-                    span: span(node),
-                })
-            }
+        });
+
+        Some(Member {
+            key,
+            kind: MemberKind::Field,
+            is_static,
+            value,
+            span: span(node),
+        })
+    }
+
+    /// A static block has no translation. It becomes a static field with a made-up name, so that the emitter reports it
+    /// when it reaches the value.
+    fn static_block(node: FlatNode<'_>) -> Member {
+        let value = Some(Expr {
+            kind: ExprKind::Unsupported("a static block"),
+            span: span(node),
+        });
+        let key = Key::Name("block".to_owned());
+        Member {
+            key,
+            kind: MemberKind::Field,
+            is_static: true,
+            value,
+            span: span(node),
         }
     }
 }

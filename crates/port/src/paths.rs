@@ -70,10 +70,17 @@ impl Path {
         if let Some(module) = globals::initial_module(name) {
             return Self::library_module(module);
         }
-        Self::constant(name).or_else(|| {
-            let module = Module::library(globals::MODULE).filter(|module| module.member(name).is_some())?;
+        if let Some(constant) = Self::constant(name) {
+            return Some(constant);
+        }
+
+        let module = Module::library(globals::MODULE)?;
+        let is_predefined = module.member(name).is_some();
+        if is_predefined {
             Self::Module(module).member(name)
-        })
+        } else {
+            None
+        }
     }
 
     fn of_shell(module: ShellModule) -> Option<Self> {
@@ -133,7 +140,7 @@ impl Path {
     }
 }
 
-/// Returns whether arangosh's module may have a member that ours lacks.
+/// Returns whether arangosh's module may have the member `name`, while our version of that module lacks it.
 fn is_missing(module: &Module, name: &str) -> bool {
     module.interface.is_library && module.interface.other_members.is_none() && module.member(name).is_none()
 }

@@ -59,19 +59,7 @@ impl Plan {
             }
         }
 
-        for id in 0..scopes.bindings.len() {
-            if plan.functions.contains_key(&id) || scopes.alias(id).is_some() {
-                continue;
-            }
-
-            let binding = &scopes.bindings[id];
-            let is_constant = scopes.is_top_level(id) && binding.is_constant();
-            if is_constant && (binding.is_captured() || scopes.is_exported(id) || is_literal_constant(scopes, id)) {
-                plan.constants.insert(id);
-            } else if scopes.shared.contains(&id) || plan.is_used_by_fn(scopes, id) {
-                plan.state.insert(id);
-            }
-        }
+        plan.choose_globals(scopes);
 
         // In a session, a `fn` would replace a function of the same name from an earlier entry.
         if scopes.session.is_none() {
@@ -80,6 +68,23 @@ impl Plan {
         plan.choose_names(scopes, suite);
         plan.group_recursive_closures(scopes);
         plan
+    }
+
+    /// Decides which variables become constants of the file, and which become members of its state object.
+    fn choose_globals(&mut self, scopes: &Scopes<'_>) {
+        for id in 0..scopes.bindings.len() {
+            if self.functions.contains_key(&id) || scopes.alias(id).is_some() {
+                continue;
+            }
+
+            let binding = &scopes.bindings[id];
+            let is_constant = scopes.is_top_level(id) && binding.is_constant();
+            if is_constant && (binding.is_captured() || scopes.is_exported(id) || is_literal_constant(scopes, id)) {
+                self.constants.insert(id);
+            } else if scopes.shared.contains(&id) || self.is_used_by_fn(scopes, id) {
+                self.state.insert(id);
+            }
+        }
     }
 
     /// Names the group of each recursive function that stays a closure. The first member of a group is visited first,
@@ -153,11 +158,7 @@ impl Plan {
             };
 
             let written = if is_function && needs_number(scopes, id) {
-                // Reserve the first free one of `name1`, `name2`, … The sequence is endless, so there always is one.
-                let mut numbered = (1..).map(|number| format!("{}{number}", rhai_name(name)));
-                numbered
-                    .find(|name| self.taken.insert(name.clone()))
-                    .unwrap_or_default()
+                self.reserve_numbered_name(&rhai_name(name))
             } else if rhai_name(name) == name && !is_misread {
                 name.to_owned()
             } else if let Some(known) = renamed.get(&(name, is_function)) {
@@ -178,6 +179,15 @@ impl Plan {
         self.state_name = self.reserve_name("state");
         self.shared_name = self.reserve_name("globals");
         self.this_name = self.reserve_name("self");
+    }
+
+    /// Returns the first free one of `stem1`, `stem2`, …, and marks it as taken.
+    fn reserve_numbered_name(&mut self, stem: &str) -> String {
+        let mut number = 1;
+        while !self.taken.insert(format!("{stem}{number}")) {
+            number += 1;
+        }
+        format!("{stem}{number}")
     }
 
     /// Appends `_` to `wanted` until the name is free, and marks it as taken.
@@ -209,7 +219,7 @@ impl Plan {
         let Exports::Declared(names) = exports else { return None };
         let is_in_declaration_order = names
             .iter()
-            .map(|(_, local)| top_level_offset(scopes, local))
+            .map(|export| top_level_offset(scopes, &export.local))
             .is_sorted();
         // A file without exports is treated as a script, all of whose functions are public.
         let has_implicit_exports = names.is_empty() && !self.functions.is_empty();

@@ -110,6 +110,12 @@ impl Finder<'_> {
     }
 }
 
+/// Records that the file `user`, while it is still loading, uses the exports of `module`.
+struct EarlyUse {
+    user: FileId,
+    module: FileId,
+}
+
 /// The dependencies between the files.
 #[derive(Default)]
 struct Graph {
@@ -119,8 +125,7 @@ struct Graph {
     needs: Vec<Vec<FileId>>,
     /// Files that `internal.load` runs.
     loaded: HashSet<FileId>,
-    /// Pairs of a file and a module whose exports that file uses while it is still loading.
-    early_uses: Vec<(FileId, FileId)>,
+    early_uses: Vec<EarlyUse>,
 }
 
 impl Graph {
@@ -142,33 +147,40 @@ impl Graph {
             let text = finder.files.read(&path).map_err(TranslateError::Read);
             let source = text.and_then(|text| JsSource::parse(&text));
 
-            let mut needs = Vec::new();
-            if let Ok(source) = &source {
-                let scopes = Scopes::of(&source.program.body);
-                for request in finder.requests(self, sources.len(), &scopes) {
-                    let is_early = request.is_used_at_once(&scopes);
-                    let files = match request.target {
-                        RequireTarget::File { file, .. } => vec![file],
-                        RequireTarget::AtRunTime(files) => files,
-                        _ => continue,
-                    };
-                    for file in files {
-                        let id = self.add(file);
-                        if request.is_load {
-                            self.loaded.insert(id);
-                        }
-                        if is_early {
-                            self.early_uses.push((sources.len(), id));
-                        }
-                        needs.push(id);
-                    }
-                }
-            }
+            let needs = match &source {
+                Ok(source) => self.add_dependencies(finder, sources.len(), source),
+                Err(_) => Vec::new(),
+            };
             self.needs.push(needs);
             sources.push(source);
         }
 
         sources
+    }
+
+    /// Adds the files that `user` requires or loads, records how it uses them, and returns their ids.
+    fn add_dependencies(&mut self, finder: &Finder<'_>, user: FileId, source: &JsSource) -> Vec<FileId> {
+        let mut needs = Vec::new();
+        let scopes = Scopes::of(&source.program.body);
+        for request in finder.requests(self, user, &scopes) {
+            let is_early = request.is_used_at_once(&scopes);
+            let files = match request.target {
+                RequireTarget::File { file, .. } => vec![file],
+                RequireTarget::AtRunTime(files) => files,
+                _ => continue,
+            };
+            for file in files {
+                let id = self.add(file);
+                if request.is_load {
+                    self.loaded.insert(id);
+                }
+                if is_early {
+                    self.early_uses.push(EarlyUse { user, module: id });
+                }
+                needs.push(id);
+            }
+        }
+        needs
     }
 
     /// Returns how a file is run, judging by how the other files refer to it.
@@ -187,7 +199,7 @@ impl Graph {
         let is_used_early = self
             .early_uses
             .iter()
-            .any(|(user, used)| *used == id && self.reaches(id, *user));
+            .any(|early| early.module == id && self.reaches(id, early.user));
         if is_used_early {
             Cycle::UsedWhileLoading
         } else if self.reaches(id, id) {

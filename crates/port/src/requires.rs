@@ -32,13 +32,6 @@ pub(crate) enum Required {
     Missing(String),
 }
 
-/// A call of `require` or `internal.load`.
-pub(crate) struct RequireCall<'a> {
-    pub(crate) call: &'a Expr,
-    pub(crate) is_load: bool,
-    pub(crate) target: RequireTarget,
-}
-
 /// The module or file that a request names.
 pub(crate) enum RequireTarget {
     /// A JavaScript file. `import_path` is the path under which its translation is imported.
@@ -56,6 +49,88 @@ pub(crate) enum RequireTarget {
     /// A module that is found at run time. The name may mean any of these files.
     AtRunTime(Vec<PathBuf>),
     Missing(String),
+}
+
+/// A call of `require` or `internal.load`.
+pub(crate) struct RequireCall<'a> {
+    pub(crate) call: &'a Expr,
+    pub(crate) is_load: bool,
+    pub(crate) target: RequireTarget,
+}
+
+impl<'a> RequireCall<'a> {
+    /// Returns whether the request runs code other than a module of the standard library.
+    pub(crate) fn runs_file(&self) -> bool {
+        !matches!(self.target, RequireTarget::Library(_))
+    }
+
+    /// The call itself, or the uses of the variable that it initializes.
+    fn uses(&self, scopes: &Scopes<'a>) -> Vec<&'a Expr> {
+        match scopes.initialized_by(self.call) {
+            Some(id) => scopes.bindings[id].uses().collect(),
+            None => vec![self.call],
+        }
+    }
+
+    /// Returns our version of the test support that is required, if it has every member that the file uses.
+    pub(crate) fn sufficient_fallback(&self, scopes: &Scopes<'a>) -> Option<Module> {
+        let (_, args) = self.call.call()?;
+        let ExprKind::Str(name) = &args.first()?.kind else {
+            return None;
+        };
+        let module = Module::library(&ShellModule::fallback(name)?)?;
+
+        for usage in self.uses(scopes) {
+            let members = used_members(usage, scopes);
+            if members.iter().any(|name| module.member(name).is_none()) {
+                return None;
+            }
+        }
+        Some(module)
+    }
+
+    /// Returns whether the result is used outside of functions, and so while the file is being loaded.
+    pub(crate) fn is_used_at_once(&self, scopes: &Scopes<'a>) -> bool {
+        // A function that is called immediately, such as a wrapper, counts as top-level code.
+        let kept = scopes
+            .functions
+            .iter()
+            .filter(|info| info.expr.is_none_or(|expr| scopes.call_of(expr).is_none()));
+        let functions: Vec<_> = kept.filter_map(|info| info.function).collect();
+
+        self.uses(scopes).iter().any(|usage| {
+            !functions
+                .iter()
+                .any(|function| function.span.contains(usage.span.start))
+        })
+    }
+
+    /// Returns whether the file lists the members of the result, and so sees their order.
+    pub(crate) fn is_enumerated(&self, scopes: &Scopes<'a>) -> bool {
+        self.uses(scopes).iter().any(|usage| match scopes.parent(usage) {
+            Parent::Stmt(stmt) => stmt.is_loop(),
+            // Any built-in function counts, since many enumerate their argument as `Object.keys` does.
+            Parent::Expr(user) if let Some((callee, _)) = user.call() => scopes.builtin(callee).is_some(),
+            Parent::Expr(user) => user.is_spread(),
+            Parent::Declarator(declarator) => {
+                matches!(declarator.pattern, Pattern::Object { rest: Some(_), .. })
+            }
+            _ => false,
+        })
+    }
+
+    /// Returns whether the call runs once, as a top-level statement or as the value in a top-level declaration.
+    pub(crate) fn is_top_level(&self, scopes: &Scopes<'a>) -> bool {
+        let mut expr = self.call;
+        while let Some(member) = scopes.member_of(expr) {
+            expr = member;
+        }
+        match scopes.parent(expr) {
+            Parent::Declarator(declarator) => scopes.is_top_level_code(declarator.span),
+            Parent::Stmt(stmt) => std::ptr::eq(expr, self.call) && scopes.is_top_level_code(stmt.span),
+            _ => false,
+        }
+    }
 }
 
 /// The beginning of a computed string, as far as constants determine it.
@@ -153,93 +228,19 @@ fn named_target(name: &str, lookup: &Lookup<'_>, is_load: bool) -> RequireTarget
 
     // A module that was found on the module path is imported by its name below the innermost matching directory.
     let is_by_name = !is_load && !is_file_path(name);
-    let folders = lookup
-        .search
-        .module_path
-        .iter()
-        .filter(|folder| is_by_name && file.starts_with(folder));
-    let module_folder = folders.max_by_key(|folder| folder.as_os_str().len());
+    let module_folder = if is_by_name {
+        let folders = lookup.search.module_path.iter();
+        let enclosing = folders.filter(|folder| file.starts_with(folder));
+        enclosing.max_by_key(|folder| folder.as_os_str().len())
+    } else {
+        None
+    };
     if has_extension(&file, "rhai") {
         let import_path = import_path(&file.with_extension(""), lookup.folder, module_folder);
         RequireTarget::Script { file, import_path }
     } else {
         let import_path = import_path(&file, lookup.folder, module_folder);
         RequireTarget::File { file, import_path }
-    }
-}
-
-impl<'a> RequireCall<'a> {
-    /// Returns whether the request runs code other than that of our modules.
-    pub(crate) fn runs_file(&self) -> bool {
-        !matches!(self.target, RequireTarget::Library(_))
-    }
-
-    /// The call itself, or the uses of the variable that it initializes.
-    fn uses(&self, scopes: &Scopes<'a>) -> Vec<&'a Expr> {
-        match scopes.initialized_by(self.call) {
-            Some(id) => scopes.bindings[id].uses().collect(),
-            None => vec![self.call],
-        }
-    }
-
-    /// Returns our version of the test support that is required, if it has every member that the file uses.
-    pub(crate) fn sufficient_fallback(&self, scopes: &Scopes<'a>) -> Option<Module> {
-        let (_, args) = self.call.call()?;
-        let ExprKind::Str(name) = &args.first()?.kind else {
-            return None;
-        };
-        let module = Module::library(&ShellModule::fallback(name)?)?;
-
-        for usage in self.uses(scopes) {
-            let members = used_members(usage, scopes);
-            if members.iter().any(|name| module.member(name).is_none()) {
-                return None;
-            }
-        }
-        Some(module)
-    }
-
-    /// Returns whether the result is used outside of functions, and so while the file is being loaded.
-    pub(crate) fn is_used_at_once(&self, scopes: &Scopes<'a>) -> bool {
-        // A function that is called immediately, such as a wrapper, counts as top-level code.
-        let kept = scopes
-            .functions
-            .iter()
-            .filter(|info| info.expr.is_none_or(|expr| scopes.call_of(expr).is_none()));
-        let functions: Vec<_> = kept.filter_map(|info| info.function).collect();
-
-        self.uses(scopes).iter().any(|usage| {
-            !functions
-                .iter()
-                .any(|function| function.span.contains(usage.span.start))
-        })
-    }
-
-    /// Returns whether the file lists the members of the result, and so sees their order.
-    pub(crate) fn is_enumerated(&self, scopes: &Scopes<'a>) -> bool {
-        self.uses(scopes).iter().any(|usage| match scopes.parent(usage) {
-            Parent::Stmt(stmt) => stmt.is_loop(),
-            // Any built-in function counts, since many enumerate their argument as `Object.keys` does.
-            Parent::Expr(user) if let Some((callee, _)) = user.call() => scopes.builtin(callee).is_some(),
-            Parent::Expr(user) => user.is_spread(),
-            Parent::Declarator(declarator) => {
-                matches!(declarator.pattern, Pattern::Object { rest: Some(_), .. })
-            }
-            _ => false,
-        })
-    }
-
-    /// Returns whether the call runs once, as a top-level statement or as the value in a top-level declaration.
-    pub(crate) fn is_top_level(&self, scopes: &Scopes<'a>) -> bool {
-        let mut expr = self.call;
-        while let Some(member) = scopes.member_of(expr) {
-            expr = member;
-        }
-        match scopes.parent(expr) {
-            Parent::Declarator(declarator) => scopes.is_top_level_code(declarator.span),
-            Parent::Stmt(stmt) => std::ptr::eq(expr, self.call) && scopes.is_top_level_code(stmt.span),
-            _ => false,
-        }
     }
 }
 
@@ -267,7 +268,9 @@ fn import_path(file: &FilePath, folder: &FilePath, module_folder: Option<&PathBu
         .and_then(|base| file.strip_prefix(base).ok())
         .map(|name| name.to_string_lossy());
     // If the standard library has a module of this name, the import would load that module instead of this file.
-    if let Some(name) = name.filter(|name| stdlib::module_source(name).is_none()) {
+    if let Some(name) = name
+        && stdlib::module_source(&name).is_none()
+    {
         return name.into_owned();
     }
 

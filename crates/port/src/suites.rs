@@ -62,34 +62,26 @@ pub(crate) fn flatten(program: &mut Program) -> Option<FlattenedSuite> {
     // The statements of the suite now run where it is declared, and not where it is called.
     let is_movable = suite_at <= run_at
         && (body.iter().take(run_at).skip(suite_at + 1).all(Stmt::is_inert) || moved.iter().all(Stmt::is_inert));
-
-    let declared = top_level_names(&moved);
-    let mut functions = BTreeMap::new();
-    for member in members {
-        let MemberFunction { name, title, stmt } = member_function(member.clone())?;
-        if functions.insert(name, title).is_some() {
-            return None;
-        }
-        moved.push(stmt);
+    if !is_movable {
+        return None;
     }
 
+    let declared = top_level_names(&moved);
+    let functions = declare_members(members, &mut moved)?;
+
     // The suite's local names move to the top level, so the rest of the file must not use the same names.
-    let others = body
-        .iter()
-        .enumerate()
-        .filter(|(at, _)| ![suite_at, run_at].contains(at));
-    let outer = Identifiers::of(&others.map(|(_, stmt)| stmt.clone()).collect::<Vec<_>>()).names;
+    let outer = identifiers_outside(&body, [suite_at, run_at]).names;
     let has_collision = declared
         .iter()
         .any(|name| outer.contains(name) || functions.contains_key(name));
 
     // The name of the suite disappears and those of its functions are new, so no code may mention any of them.
     let inner = Identifiers::of(std::slice::from_ref(&body[suite_at])).uses;
-    let is_name_known = name
+    let mentions_changed_name = name
         .iter()
         .chain(functions.keys())
         .any(|name| outer.contains(name) || inner.contains(name));
-    if !is_movable || is_name_known || has_collision {
+    if mentions_changed_name || has_collision {
         return None;
     }
 
@@ -104,11 +96,31 @@ pub(crate) fn flatten(program: &mut Program) -> Option<FlattenedSuite> {
     Some(FlattenedSuite { functions })
 }
 
+/// Converts all members of a suite, and appends their declarations to `statements`. Returns the title of each function
+/// by its name, or `None` if a member cannot be converted or two would get the same name.
+fn declare_members(members: &[Property], statements: &mut Vec<Stmt>) -> Option<BTreeMap<String, Option<String>>> {
+    let mut titles = BTreeMap::new();
+    for member in members {
+        let MemberFunction { name, title, stmt } = member_function(member.clone())?;
+        if titles.insert(name, title).is_some() {
+            return None;
+        }
+        statements.push(stmt);
+    }
+    Some(titles)
+}
+
+/// Returns the identifiers in all statements except those at the `skipped` indexes.
+fn identifiers_outside(body: &[Stmt], skipped: [usize; 2]) -> Identifiers {
+    let others = body.iter().enumerate().filter(|(at, _)| !skipped.contains(at));
+    Identifiers::of(&others.map(|(_, stmt)| stmt.clone()).collect::<Vec<_>>())
+}
+
 /// Returns the index of the statement `jsunity.run(suite);`, provided that the file has no other use of `jsunity.run`.
 fn only_run_position(body: &[Stmt]) -> Option<usize> {
     let mut runs = RunCallCounter::default();
     walk::all(body, &mut runs);
-    if runs.0 != 1 {
+    if runs.count != 1 {
         return None;
     }
     body.iter().position(|stmt| run_argument(stmt).is_some())
@@ -236,12 +248,7 @@ fn member_function(member: Property) -> Option<MemberFunction> {
         return None;
     }
 
-    let max_params = if takes_test_name(&key) { 1 } else { 0 };
-    let has_plain_params = function.params.len() <= max_params
-        && function.rest.is_none()
-        && function.params.iter().all(|param| matches!(param, Pattern::Name(_)));
-    let has_other_name = function.name.as_ref().is_some_and(|own| own.text != key);
-    if !has_plain_params || has_other_name || function.unsupported.is_some() {
+    if !can_become_fn(&function, &key) {
         return None;
     }
 
@@ -264,6 +271,16 @@ fn member_function(member: Property) -> Option<MemberFunction> {
         span,
     };
     Some(MemberFunction { name, title, stmt })
+}
+
+/// Returns whether the member `key` can become a `fn` that takes just the arguments that the test runner passes.
+fn can_become_fn(function: &Function, key: &str) -> bool {
+    let max_params = if takes_test_name(key) { 1 } else { 0 };
+    let has_plain_params = function.params.len() <= max_params
+        && function.rest.is_none()
+        && function.params.iter().all(|param| matches!(param, Pattern::Name(_)));
+    let has_other_name = function.name.as_ref().is_some_and(|own| own.text != key);
+    has_plain_params && !has_other_name && function.unsupported.is_none()
 }
 
 /// Builds a function that calls `callee`. For `setUp` and `tearDown`, it passes on the name of the test.
@@ -344,12 +361,14 @@ fn camel_case(function: &str) -> String {
 
 /// Number of uses of `jsunity.run`.
 #[derive(Default)]
-struct RunCallCounter(usize);
+struct RunCallCounter {
+    count: usize,
+}
 
 impl Visitor for RunCallCounter {
     fn expr(&mut self, expr: &Expr) {
         if is_run(expr) {
-            self.0 += 1;
+            self.count += 1;
         }
     }
 }

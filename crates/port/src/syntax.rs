@@ -47,6 +47,39 @@ pub(crate) struct Stmt {
     pub(crate) span: Span,
 }
 
+impl Stmt {
+    pub(crate) fn is_empty(&self) -> bool {
+        matches!(self.kind, StmtKind::Empty)
+    }
+
+    /// The statements of a block, or else the statement itself.
+    pub(crate) fn statements(&self) -> &[Self] {
+        match &self.kind {
+            StmtKind::Block(body) => body,
+            _ => std::slice::from_ref(self),
+        }
+    }
+
+    /// Returns whether the statement has the same effect no matter when it runs.
+    pub(crate) fn is_inert(&self) -> bool {
+        match &self.kind {
+            StmtKind::Function(_) | StmtKind::Empty => true,
+            StmtKind::Expr(expr) => expr.is_literal(),
+            StmtKind::Declare(_, declarators) => declarators.iter().all(|declarator| {
+                matches!(declarator.pattern, Pattern::Name(_)) && declarator.init.as_ref().is_none_or(Expr::is_inert)
+            }),
+            _ => false,
+        }
+    }
+
+    pub(crate) fn is_loop(&self) -> bool {
+        matches!(
+            self.kind,
+            StmtKind::For { .. } | StmtKind::ForEach { .. } | StmtKind::While { .. } | StmtKind::DoWhile { .. }
+        )
+    }
+}
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum DeclKind {
     Var,
@@ -146,6 +179,29 @@ pub(crate) enum Pattern {
     Target(Box<Expr>),
 }
 
+impl Pattern {
+    /// The names that it declares or assigns to.
+    pub(crate) fn names(&self) -> Vec<&Name> {
+        match self {
+            Self::Name(name) => vec![name],
+            Self::Object { entries, rest } => entries
+                .iter()
+                .map(|entry| &entry.value)
+                .chain(rest.as_deref())
+                .flat_map(Self::names)
+                .collect(),
+            Self::Array { items, rest } => items
+                .iter()
+                .flatten()
+                .chain(rest.as_deref())
+                .flat_map(Self::names)
+                .collect(),
+            Self::Default(inner, _) => inner.names(),
+            Self::Target(_) => Vec::new(),
+        }
+    }
+}
+
 /// Whether the names of a pattern are declared or assigned to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Mode {
@@ -175,6 +231,17 @@ pub(crate) struct Function {
     /// The name of the construct, if the function has no translation.
     pub(crate) unsupported: Option<&'static str>,
     pub(crate) span: Span,
+}
+
+impl Function {
+    /// Returns the function that has the statements of a generator.
+    pub(crate) fn generator_body(&self) -> Option<&Self> {
+        let Body::Expr(body) = &self.body else { return None };
+        match body.call()? {
+            (callee, [body]) if matches!(callee.kind, ExprKind::Intrinsic(Intrinsic::Generator)) => body.function(),
+            _ => None,
+        }
+    }
 }
 
 #[derive(Debug, Clone)]
@@ -212,167 +279,6 @@ pub(crate) struct Member {
 pub(crate) struct Expr {
     pub(crate) kind: ExprKind,
     pub(crate) span: Span,
-}
-
-#[derive(Debug, Clone)]
-pub(crate) enum Property {
-    /// `a: 1`, `a`, `a () {}`, `get a () {}`.
-    Value {
-        key: Key,
-        kind: MemberKind,
-        value: Expr,
-        span: Span,
-    },
-    Spread(Expr),
-}
-
-#[derive(Debug, Clone)]
-pub(crate) enum Part {
-    Str(String),
-    Value(Expr),
-}
-
-#[derive(Debug, Clone)]
-pub(crate) enum ExprKind {
-    Name(String),
-    This,
-    Super,
-    Undefined,
-    Null,
-    Bool(bool),
-    /// The source of the literal.
-    Number(String),
-    Str(String),
-    Template(Vec<Part>),
-    Regex {
-        pattern: String,
-        flags: String,
-    },
-    /// An array literal. `None` is a hole, as in `[1, , 2]`.
-    Array(Vec<Option<Expr>>),
-    Object(Vec<Property>),
-    Function(Box<Function>),
-    Class(Box<Class>),
-    Unary(UnaryOp, Box<Expr>),
-    Binary(BinaryOp, Box<Expr>, Box<Expr>),
-    Conditional(Box<Expr>, Box<Expr>, Box<Expr>),
-    /// `++` and `--`. `by`: 1 or -1.
-    Update {
-        by: i8,
-        prefix: bool,
-        target: Box<Expr>,
-    },
-    Assign {
-        target: Box<Pattern>,
-        value: Box<Expr>,
-    },
-    /// Compound assignments such as `+=`; the operator is without `=`.
-    Compound {
-        operator: BinaryOp,
-        target: Box<Expr>,
-        value: Box<Expr>,
-    },
-    Member {
-        object: Box<Expr>,
-        name: String,
-        optional: bool,
-    },
-    Index {
-        object: Box<Expr>,
-        index: Box<Expr>,
-        optional: bool,
-    },
-    Call {
-        callee: Box<Expr>,
-        args: Vec<Expr>,
-        optional: bool,
-    },
-    New {
-        callee: Box<Expr>,
-        args: Vec<Expr>,
-    },
-    Spread(Box<Expr>),
-    Sequence(Vec<Expr>),
-    /// The callee of a call that stands for other syntax.
-    Intrinsic(Intrinsic),
-    Unsupported(&'static str),
-}
-
-/// Syntax that is written as a call with one argument, so that each analysis assumes that it runs unknown code.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Intrinsic {
-    /// The whole body of a `function*`. The argument is an arrow function with the statements as they are written.
-    Generator,
-    Yield,
-    /// `yield*`
-    Delegate,
-}
-
-impl Function {
-    /// Returns the function that has the statements of a generator.
-    pub(crate) fn generator_body(&self) -> Option<&Self> {
-        let Body::Expr(body) = &self.body else { return None };
-        match body.call()? {
-            (callee, [body]) if matches!(callee.kind, ExprKind::Intrinsic(Intrinsic::Generator)) => body.function(),
-            _ => None,
-        }
-    }
-}
-
-impl Pattern {
-    /// The names that it declares or assigns to.
-    pub(crate) fn names(&self) -> Vec<&Name> {
-        match self {
-            Self::Name(name) => vec![name],
-            Self::Object { entries, rest } => entries
-                .iter()
-                .map(|entry| &entry.value)
-                .chain(rest.as_deref())
-                .flat_map(Self::names)
-                .collect(),
-            Self::Array { items, rest } => items
-                .iter()
-                .flatten()
-                .chain(rest.as_deref())
-                .flat_map(Self::names)
-                .collect(),
-            Self::Default(inner, _) => inner.names(),
-            Self::Target(_) => Vec::new(),
-        }
-    }
-}
-
-impl Stmt {
-    pub(crate) fn is_empty(&self) -> bool {
-        matches!(self.kind, StmtKind::Empty)
-    }
-
-    /// The statements of a block, or else the statement itself.
-    pub(crate) fn statements(&self) -> &[Self] {
-        match &self.kind {
-            StmtKind::Block(body) => body,
-            _ => std::slice::from_ref(self),
-        }
-    }
-
-    /// Returns whether the statement has the same effect no matter when it runs.
-    pub(crate) fn is_inert(&self) -> bool {
-        match &self.kind {
-            StmtKind::Function(_) | StmtKind::Empty => true,
-            StmtKind::Expr(expr) => expr.is_literal(),
-            StmtKind::Declare(_, declarators) => declarators.iter().all(|declarator| {
-                matches!(declarator.pattern, Pattern::Name(_)) && declarator.init.as_ref().is_none_or(Expr::is_inert)
-            }),
-            _ => false,
-        }
-    }
-
-    pub(crate) fn is_loop(&self) -> bool {
-        matches!(
-            self.kind,
-            StmtKind::For { .. } | StmtKind::ForEach { .. } | StmtKind::While { .. } | StmtKind::DoWhile { .. }
-        )
-    }
 }
 
 impl Expr {
@@ -508,6 +414,100 @@ impl Expr {
             _ => None,
         }
     }
+}
+
+#[derive(Debug, Clone)]
+pub(crate) enum Property {
+    /// `a: 1`, `a`, `a () {}`, `get a () {}`.
+    Value {
+        key: Key,
+        kind: MemberKind,
+        value: Expr,
+        span: Span,
+    },
+    Spread(Expr),
+}
+
+#[derive(Debug, Clone)]
+pub(crate) enum Part {
+    Str(String),
+    Value(Expr),
+}
+
+#[derive(Debug, Clone)]
+pub(crate) enum ExprKind {
+    Name(String),
+    This,
+    Super,
+    Undefined,
+    Null,
+    Bool(bool),
+    /// The source of the literal.
+    Number(String),
+    Str(String),
+    Template(Vec<Part>),
+    Regex {
+        pattern: String,
+        flags: String,
+    },
+    /// An array literal. `None` is a hole, as in `[1, , 2]`.
+    Array(Vec<Option<Expr>>),
+    Object(Vec<Property>),
+    Function(Box<Function>),
+    Class(Box<Class>),
+    Unary(UnaryOp, Box<Expr>),
+    Binary(BinaryOp, Box<Expr>, Box<Expr>),
+    Conditional(Box<Expr>, Box<Expr>, Box<Expr>),
+    /// `++` and `--`. `by`: 1 or -1.
+    Update {
+        by: i8,
+        prefix: bool,
+        target: Box<Expr>,
+    },
+    Assign {
+        target: Box<Pattern>,
+        value: Box<Expr>,
+    },
+    /// Compound assignments such as `+=`; the operator is without `=`.
+    Compound {
+        operator: BinaryOp,
+        target: Box<Expr>,
+        value: Box<Expr>,
+    },
+    Member {
+        object: Box<Expr>,
+        name: String,
+        optional: bool,
+    },
+    Index {
+        object: Box<Expr>,
+        index: Box<Expr>,
+        optional: bool,
+    },
+    Call {
+        callee: Box<Expr>,
+        args: Vec<Expr>,
+        optional: bool,
+    },
+    New {
+        callee: Box<Expr>,
+        args: Vec<Expr>,
+    },
+    Spread(Box<Expr>),
+    Sequence(Vec<Expr>),
+    /// The callee of a call that stands for other syntax.
+    Intrinsic(Intrinsic),
+    Unsupported(&'static str),
+}
+
+/// Syntax that is written as a call with one argument, so that each analysis assumes that it runs unknown code.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Intrinsic {
+    /// The whole body of a `function*`. The argument is an arrow function with the statements as they are written.
+    Generator,
+    Yield,
+    /// `yield*`
+    Delegate,
 }
 
 /// Calls `visit` with each statement directly inside of another one.

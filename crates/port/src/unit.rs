@@ -16,13 +16,16 @@ use crate::emit::{self, Audience};
 use crate::exports::{self, Cycle, Exports};
 use crate::paths::Path;
 use crate::requires::{self, RequireCall, RequireTarget, Required};
-use crate::scopes::{BindingKind, FILE, Scopes, ValueSource};
+use crate::scopes::{BindingId, BindingKind, FILE, Scopes, ValueSource};
 use crate::source::JsSource;
 use crate::suites::{self, FlattenedSuite};
 use crate::{Text, TranslateError, Translation, entry, eval, specs};
 
 /// The members of arangosh's objects that run JavaScript.
 const RUNNING_MEMBERS: [&str; 4] = ["eval", "executeScript", "load", "runTest"];
+
+/// The variables that each file has for itself.
+const NAMES_OF_FILE: [&str; 5] = ["require", "module", "exports", "__dirname", "__filename"];
 
 /// Translates a script for running. It finds modules, their members and global variables when it reaches them.
 pub(crate) fn translate(text: Text<'_>, lookup: &Lookup<'_>) -> Result<Translation, TranslateError> {
@@ -199,30 +202,9 @@ impl Unit {
     /// Moves variables to the object in which other code finds them. A global variable stays an ordinary one, which is
     /// faster and reads better, unless other code may run or the file uses the global object.
     fn share_variables(&self, scopes: &mut Scopes<'_>) {
-        let (members, uses_any_member) = members_of_global(scopes);
+        let global_uses = GlobalObjectUses::of(scopes);
         let outermost = (0..scopes.bindings.len()).filter(|id| self.source.is_outermost(scopes, *id));
-
-        let shared = outermost.filter(|id| {
-            let binding = &scopes.bindings[*id];
-            // Only `var` and `function` create properties of the global object.
-            let is_property = matches!(binding.kind, BindingKind::Var | BindingKind::Function);
-            // `const db = require("internal").db` only repeats a global, and a missing module must stay unused.
-            let is_constant =
-                Path::constant(&binding.name).is_some() || scopes.alias(*id).is_some_and(|path| path.is_missing());
-
-            if let Form::LocalEval(variables) = &self.form {
-                return is_property && variables.contains(&binding.name);
-            }
-            if is_constant || NAMES_OF_FILE.contains(&binding.name.as_str()) || !self.is_global() {
-                return false;
-            }
-            if self.form == Form::GlobalEval {
-                // The `let` and `const` of an `eval` end with it.
-                return is_property;
-            }
-            let is_used_as_member = is_property && (uses_any_member || members.contains(&binding.name));
-            scopes.may_run_unseen_code || is_used_as_member
-        });
+        let shared = outermost.filter(|id| self.is_shared(scopes, *id, &global_uses));
 
         // A name for one of arangosh's modules stays an alias, so that its members are still checked. So does a
         // constant for an import, since no other code can change it.
@@ -237,27 +219,60 @@ impl Unit {
             scopes.bindings[*id].sources.push(ValueSource::Unknown);
         }
     }
+
+    /// Returns whether other code may reach the outermost variable `id` by its name.
+    fn is_shared(&self, scopes: &Scopes<'_>, id: BindingId, global_uses: &GlobalObjectUses) -> bool {
+        let binding = &scopes.bindings[id];
+        // Only `var` and `function` create properties of the global object.
+        let is_property = matches!(binding.kind, BindingKind::Var | BindingKind::Function);
+        // `const db = require("internal").db` only repeats a global, and a missing module must stay unused.
+        let is_constant =
+            Path::constant(&binding.name).is_some() || scopes.alias(id).is_some_and(|path| path.is_missing());
+
+        if let Form::LocalEval(variables) = &self.form {
+            return is_property && variables.contains(&binding.name);
+        }
+        if is_constant || NAMES_OF_FILE.contains(&binding.name.as_str()) || !self.is_global() {
+            return false;
+        }
+        if self.form == Form::GlobalEval {
+            // The `let` and `const` of an `eval` end with it.
+            return is_property;
+        }
+        let is_used_as_member =
+            is_property && (global_uses.uses_any_member || global_uses.members.contains(&binding.name));
+        scopes.may_run_unseen_code || is_used_as_member
+    }
 }
 
-/// Returns the names in `global.NAME`, and whether the file also uses the global object in another way.
-fn members_of_global(scopes: &Scopes<'_>) -> (HashSet<String>, bool) {
-    let mut members = HashSet::default();
-    let mut uses_any_member = scopes.functions[FILE].uses_this;
+/// How a file uses the global object.
+struct GlobalObjectUses {
+    /// The names in `global.NAME`.
+    members: HashSet<String>,
+    /// Whether the object is also used in a way that may reach any member, as in `global[name]`.
+    uses_any_member: bool,
+}
 
-    let uses = globals::OWN_NAMES
-        .iter()
-        .filter_map(|name| scopes.globals.get(*name))
-        .flatten();
-    for usage in uses {
-        match usage.expr.and_then(|name| scopes.member_of(name)?.member()) {
-            Some((_, name)) if name != "hasOwnProperty" => {
-                members.insert(name.to_owned());
+impl GlobalObjectUses {
+    fn of(scopes: &Scopes<'_>) -> Self {
+        let mut members = HashSet::default();
+        let mut uses_any_member = scopes.functions[FILE].uses_this;
+
+        let uses = globals::OWN_NAMES
+            .iter()
+            .filter_map(|name| scopes.globals.get(*name))
+            .flatten();
+        for usage in uses {
+            match usage.expr.and_then(|name| scopes.member_of(name)?.member()) {
+                Some((_, name)) if name != "hasOwnProperty" => {
+                    members.insert(name.to_owned());
+                }
+                _ => uses_any_member = true,
             }
-            _ => uses_any_member = true,
+        }
+        Self {
+            members,
+            uses_any_member,
         }
     }
-    (members, uses_any_member)
 }
-
-/// The variables that each file has for itself.
-const NAMES_OF_FILE: [&str; 5] = ["require", "module", "exports", "__dirname", "__filename"];

@@ -169,17 +169,7 @@ pub(crate) fn expr(node: &Expr, visitor: &mut impl Visitor) {
             }
         }
         ExprKind::Array(items) => items.iter().flatten().for_each(|item| expr(item, visitor)),
-        ExprKind::Object(properties) => {
-            for property in properties {
-                match property {
-                    Property::Spread(value) => expr(value, visitor),
-                    Property::Value { key: name, value, .. } => {
-                        key(name, visitor);
-                        expr(value, visitor);
-                    }
-                }
-            }
-        }
+        ExprKind::Object(properties) => properties.iter().for_each(|member| property(member, visitor)),
         ExprKind::Function(node) => function(node, visitor),
         ExprKind::Class(node) => class(node, visitor),
         ExprKind::Unary(_, value) | ExprKind::Spread(value) => expr(value, visitor),
@@ -218,6 +208,16 @@ pub(crate) fn expr(node: &Expr, visitor: &mut impl Visitor) {
     }
 
     visitor.expr(node);
+}
+
+fn property(node: &Property, visitor: &mut impl Visitor) {
+    match node {
+        Property::Spread(value) => expr(value, visitor),
+        Property::Value { key: name, value, .. } => {
+            key(name, visitor);
+            expr(value, visitor);
+        }
+    }
 }
 
 /// The identifiers of a piece of code.

@@ -17,12 +17,18 @@ use crate::rhai::{self, Item, Items, js};
 use crate::scopes::{BindingId, BindingKind, FILE, ValueSource};
 use crate::syntax::{Class, DeclKind, Declarator, Function, Mode, Name, Pattern, Span, Stmt, StmtKind};
 
+/// A variable that is declared without a value, ahead of its declaration in the source.
+pub(super) struct EarlyVariable {
+    pub(super) id: BindingId,
+    /// The index of the statement that it must precede.
+    pub(super) before: usize,
+}
+
 /// The declarations of a block that have to move up, because Rhai does not hoist them.
 pub(super) struct Hoisting {
     /// For each statement, the index of the statement that it must precede. Only functions move.
     pub(super) positions: Vec<usize>,
-    /// Variables to declare early without a value, each with the index of the statement that it must precede.
-    pub(super) variables: Vec<(usize, BindingId)>,
+    pub(super) variables: Vec<EarlyVariable>,
     /// For each statement, whether it becomes a `fn` and so is not executed as part of the block.
     is_fn: Vec<bool>,
 }
@@ -58,7 +64,7 @@ impl<'a> Emitter<'a> {
         };
         for id in self.scopes.declared_in(self.at.function, span_of(body)) {
             if let Some(before) = self.early_position(body, &hoisting.positions, id) {
-                hoisting.variables.push((before, id));
+                hoisting.variables.push(EarlyVariable { id, before });
             }
         }
         hoisting
@@ -82,10 +88,11 @@ impl<'a> Emitter<'a> {
         match &stmt.kind {
             StmtKind::Function(function) => self.scopes.binding_at(function.name.as_ref()?.span.start),
             StmtKind::Declare(_, declarators) => match declarators.as_slice() {
-                [only] => self
-                    .scopes
-                    .variable_of(&only.pattern)
-                    .filter(|id| self.plan.functions.contains_key(id)),
+                [only] => {
+                    let id = self.scopes.variable_of(&only.pattern)?;
+                    let becomes_fn = self.plan.functions.contains_key(&id);
+                    if becomes_fn { Some(id) } else { None }
+                }
                 _ => None,
             },
             _ => None,
@@ -116,7 +123,9 @@ impl<'a> Emitter<'a> {
                 let references = id.iter().flat_map(|id| &self.scopes.bindings[*id].references);
                 let users = references.filter_map(|reference| statement_at(body, reference.at));
                 let earliest = users.map(|user| first[user]).min();
-                if let Some(earliest) = earliest.filter(|earliest| *earliest < first[at]) {
+                if let Some(earliest) = earliest
+                    && earliest < first[at]
+                {
                     first[at] = earliest;
                     has_changed = true;
                 }
@@ -332,6 +341,11 @@ impl<'a> Emitter<'a> {
             return self.push_assign(rhai::Expr::Name(name), value);
         }
 
+        self.push_declaration(id, name, value);
+    }
+
+    /// Adds the `let` or `const` of a new variable, and an `export` for each other name under which it is exported.
+    fn push_declaration(&mut self, id: BindingId, name: String, value: rhai::Expr) {
         let mut exports = Vec::new();
         if self.scopes.is_exported(id) {
             let names = self.exports.names_of(&self.scopes.bindings[id].name);
@@ -362,13 +376,16 @@ impl<'a> Emitter<'a> {
     /// That holds for a top-level `let` without a value, or with a literal one and no assignment above it.
     fn starts_in_state(&self, id: BindingId) -> bool {
         let binding = &self.scopes.bindings[id];
-        let is_once =
+        let is_unshared_top_level_let =
             self.scopes.is_top_level(id) && binding.kind == BindingKind::Let && !self.scopes.shared.contains(&id);
+        if !is_unshared_top_level_let {
+            return false;
+        }
+
         match binding.sources[0] {
-            ValueSource::Value(value) => {
-                is_once && value.is_literal() && self.writes(id).all(|write| write.at > binding.at)
-            }
-            source => is_once && matches!(source, ValueSource::Uninitialized),
+            ValueSource::Value(value) => value.is_literal() && self.writes(id).all(|write| write.at > binding.at),
+            ValueSource::Uninitialized => true,
+            _ => false,
         }
     }
 

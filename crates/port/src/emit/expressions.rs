@@ -162,19 +162,24 @@ impl<'a> Emitter<'a> {
             ExprKind::Member { .. } | ExprKind::Index { .. } | ExprKind::Call { .. } => self.chain(expr),
             ExprKind::New { callee, args } => self.construct(expr, callee, args),
             ExprKind::Spread(value) => self.operand(value),
-            ExprKind::Sequence(items) => self.block_value(|this| {
-                let Some((last, first)) = items.split_last() else {
-                    return rhai::Expr::Unit;
-                };
-                for item in first {
-                    this.effect(item);
-                }
-                this.value(last)
-            }),
+            ExprKind::Sequence(items) => self.sequence_value(items),
             ExprKind::Unsupported(construct) => {
                 self.unsupported(expr.span, construct, "rewrite it with plain functions")
             }
         }
+    }
+
+    /// Translates `a, b, c` to a block that runs `a` and `b`, and has the value of `c`.
+    fn sequence_value(&mut self, items: &'a [Expr]) -> rhai::Expr {
+        self.block_value(|this| {
+            let Some((last, first)) = items.split_last() else {
+                return rhai::Expr::Unit;
+            };
+            for item in first {
+                this.effect(item);
+            }
+            this.value(last)
+        })
     }
 
     /// A part of the source, for a report.
@@ -298,16 +303,20 @@ impl<'a> Emitter<'a> {
             return self.unsupported(expr.span, &format!("the name {name}"), advice);
         }
 
-        let is_in_try = self.at.is_in_try && !may_be_predefined(name);
-        if !is_known && !is_in_try && !self.scopes.may_run_unseen_code {
-            self.out.undeclared_names.push(name.to_owned());
-            self.report(
-                expr.span,
-                &format!("the name {name}"),
-                "nothing declares it; declare or require it",
-            );
+        let may_be_probe = self.at.is_in_try && !may_be_predefined(name);
+        if !is_known && !may_be_probe && !self.scopes.may_run_unseen_code {
+            self.report_undeclared(expr.span, name);
         }
         js("global_variable", [rhai::Expr::string(name)])
+    }
+
+    fn report_undeclared(&mut self, span: Span, name: &str) {
+        self.out.undeclared_names.push(name.to_owned());
+        self.report(
+            span,
+            &format!("the name {name}"),
+            "nothing declares it; declare or require it",
+        );
     }
 
     /// Translates a member access, index or call, which an earlier `?.` in the chain may skip.
@@ -315,7 +324,8 @@ impl<'a> Emitter<'a> {
     /// If all links from the first `?.` on are optional reads, the result is Rhai's `?.` or one call of `js::optional`.
     /// Any other chain needs an explicit test.
     fn chain(&mut self, expr: &'a Expr) -> rhai::Expr {
-        let mut links: Vec<&'a Expr> = std::iter::successors(Some(expr), |link| Some(link.link()?.0)).collect();
+        let mut links: Vec<&'a Expr> =
+            std::iter::successors(Some(expr), |link| link.link().map(|(object, _)| object)).collect();
         links.reverse();
         let Some(first_test) = links.iter().position(|link| self.needs_nullish_test(link)) else {
             return self.link(expr);
@@ -425,13 +435,14 @@ impl<'a> Emitter<'a> {
 
     /// Translates the last link of a chain, after any `?.` has been dealt with.
     fn link(&mut self, expr: &'a Expr) -> rhai::Expr {
-        let (object, key_needs_library, optional) = match &expr.kind {
-            ExprKind::Call { callee, args, .. } => return self.call(expr, callee, args),
+        match &expr.kind {
+            ExprKind::Call { callee, args, .. } => self.call(expr, callee, args),
             ExprKind::Member { object, name, optional } => {
                 if let Some(special) = self.special_member(expr, object, name) {
                     return special;
                 }
-                (object, expr.is_private_member(), *optional)
+                let key_needs_library = expr.is_private_member();
+                self.read_member(expr, object, key_needs_library, *optional)
             }
             ExprKind::Index {
                 object,
@@ -441,11 +452,15 @@ impl<'a> Emitter<'a> {
                 // JavaScript converts a key of these types to a string.
                 let converted = Kinds::ARRAY | Kinds::BOOL | Kinds::FUNCTION | Kinds::NULLISH | Kinds::OBJECT;
                 let is_converted = self.types.expr(index).is(converted);
-                (object, is_converted || self.order_matters(object, index), *optional)
+                let key_needs_library = is_converted || self.order_matters(object, index);
+                self.read_member(expr, object, key_needs_library, *optional)
             }
-            _ => return rhai::Expr::Unit,
-        };
+            _ => rhai::Expr::Unit,
+        }
+    }
 
+    /// Translates `expr`, a member of `object`: with Rhai's own access where that is safe, or else with `js::property`.
+    fn read_member(&mut self, expr: &'a Expr, object: &'a Expr, key_needs_library: bool, optional: bool) -> rhai::Expr {
         // In Rhai, a missing member of a string or number is an error. A `?.` suggests that any type may occur.
         let is_length = matches!(expr.member(), Some((_, "length")))
             && self

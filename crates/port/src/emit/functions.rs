@@ -237,22 +237,23 @@ impl<'a> Emitter<'a> {
             body,
         });
 
-        // The highest count is that of the function above. Each other overload calls it, with `()` for what is missing.
+        // The highest count is that of the function above.
         for count in self.plan.functions[&id].iter().copied().rev().skip(1) {
-            let given: rhai::Items = params[..count].iter().map(rhai::Expr::name).collect();
-            let args = given.padded(params.len());
-            let body = vec![rhai::Stmt::new(
-                StmtKind::Value(rhai::Expr::call(&name, args)),
-                ADDED_LINE,
-            )];
-            self.push(StmtKind::Function {
-                is_private,
-                title: None,
-                name: name.clone(),
-                params: params[..count].to_vec(),
-                body,
-            });
+            self.push_overload(&name, &params, count, is_private);
         }
+    }
+
+    /// Adds an overload that takes the first `count` of `params`, and calls the full function with `()` for the others.
+    fn push_overload(&mut self, name: &str, params: &[String], count: usize, is_private: bool) {
+        let given: rhai::Items = params[..count].iter().map(rhai::Expr::name).collect();
+        let call = rhai::Expr::call(name, given.padded(params.len()));
+        self.push(StmtKind::Function {
+            is_private,
+            title: None,
+            name: name.to_owned(),
+            params: params[..count].to_vec(),
+            body: vec![rhai::Stmt::new(StmtKind::Value(call), ADDED_LINE)],
+        });
     }
 
     /// Translates parameters and body. A variadic function gets a last parameter for the remaining arguments.
@@ -313,16 +314,7 @@ impl<'a> Emitter<'a> {
     fn params(&mut self, function: &'a Function) -> Vec<String> {
         // Such a function gets all arguments as one list, from which its parameters are read.
         if self.scopes.info(function).uses_arguments {
-            let arguments = rhai::Expr::name("arguments");
-            for (at, param) in function.params.iter().enumerate() {
-                self.destructure(param, arguments.clone().index(rhai::Expr::position(at)), Mode::Declare);
-            }
-            if let Some(rest) = &function.rest {
-                let first = rhai::Expr::position(function.params.len());
-                let starts_line = false;
-                let others = self.method(arguments, "slice", [first].into(), starts_line);
-                self.destructure(rest, others, Mode::Declare);
-            }
+            self.bind_params_to_arguments(function);
             return vec!["arguments".to_owned()];
         }
 
@@ -337,6 +329,20 @@ impl<'a> Emitter<'a> {
             }
         }
         names
+    }
+
+    /// Declares each parameter as a variable that takes its value from the list `arguments`.
+    fn bind_params_to_arguments(&mut self, function: &'a Function) {
+        let arguments = rhai::Expr::name("arguments");
+        for (at, param) in function.params.iter().enumerate() {
+            self.destructure(param, arguments.clone().index(rhai::Expr::position(at)), Mode::Declare);
+        }
+        if let Some(rest) = &function.rest {
+            let first = rhai::Expr::position(function.params.len());
+            let starts_line = false;
+            let others = self.method(arguments, "slice", [first].into(), starts_line);
+            self.destructure(rest, others, Mode::Declare);
+        }
     }
 
     /// Chooses the name of a parameter in Rhai. A destructuring pattern has none, so an unused one is made up.

@@ -86,6 +86,13 @@ impl<'a> Emitter<'a> {
     }
 }
 
+/// A block that has been cut: its statements up to the first step, that step, and the closures for the rest.
+struct Cut {
+    start: Block,
+    step: rhai::Expr,
+    rest: Vec<rhai::Expr>,
+}
+
 /// Cuts the body of one generator into closures.
 struct Cutter {
     /// The name of the parameter for the value of a `yield`.
@@ -94,13 +101,6 @@ struct Cutter {
     line: crate::Line,
     /// The numbers of the placeholders that have become steps. A `switch` may repeat one in several cases.
     yields: HashSet<String>,
-}
-
-/// A block that has been cut: its statements up to the first step, that step, and the closures for the rest.
-struct Cut {
-    start: Block,
-    step: rhai::Expr,
-    rest: Vec<rhai::Expr>,
 }
 
 impl Cutter {
@@ -115,14 +115,12 @@ impl Cutter {
     }
 
     /// Turns a cut into a block whose value is a single step, which also runs the rest.
-    fn join(
-        &self,
-        Cut {
+    fn join(&self, cut: Cut) -> Block {
+        let Cut {
             mut start,
             step: first,
             rest,
-        }: Cut,
-    ) -> Block {
+        } = cut;
         let value = if rest.is_empty() {
             first
         } else {
@@ -279,7 +277,7 @@ fn suspends(stmt: &mut Stmt) -> bool {
 ///
 /// `leaves_loop` says whether a `break` or `continue` here belongs to a loop that has been cut. Inside of a loop that
 /// stays whole, they remain Rhai's own.
-fn return_jumps(stmt: &mut Stmt, mut leaves_loop: bool) {
+fn return_jumps(stmt: &mut Stmt, leaves_loop: bool) {
     let jump = match &mut stmt.kind {
         StmtKind::Return(value) => Some(step("return", value.take())),
         StmtKind::Break if leaves_loop => Some(step("break", [])),
@@ -290,11 +288,11 @@ fn return_jumps(stmt: &mut Stmt, mut leaves_loop: bool) {
         stmt.kind = StmtKind::Return(jump);
     }
 
-    leaves_loop &= !matches!(
+    let is_whole_loop = matches!(
         stmt.kind,
         StmtKind::Loop { .. } | StmtKind::DoWhile { .. } | StmtKind::For { .. }
     );
-    inner_statements(stmt).for_each(|inner| return_jumps(inner, leaves_loop));
+    inner_statements(stmt).for_each(|inner| return_jumps(inner, leaves_loop && !is_whole_loop));
 }
 
 fn inner_statements(stmt: &mut Stmt) -> impl Iterator<Item = &mut Stmt> {

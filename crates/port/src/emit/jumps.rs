@@ -30,6 +30,32 @@ pub(super) struct ControlFrame<'a> {
     note: Option<String>,
 }
 
+impl ControlFrame<'_> {
+    /// Returns whether the frame is a function in the JavaScript source.
+    fn is_function(&self) -> bool {
+        matches!(self.kind, FrameKind::Function { .. } | FrameKind::Callback)
+    }
+
+    /// Returns whether the frame is a function or closure in the Rhai output.
+    fn is_closure(&self) -> bool {
+        matches!(self.kind, FrameKind::Function { .. } | FrameKind::Protected)
+    }
+
+    /// Returns whether a `break` or `continue` needs a note to get past this frame.
+    fn passes_jumps(&self) -> bool {
+        !matches!(
+            self.kind,
+            FrameKind::Function { .. } | FrameKind::Switch { is_loop: false }
+        )
+    }
+
+    fn record_passing(&mut self, jump: Jump) {
+        if !self.passing.contains(&jump) {
+            self.passing.push(jump);
+        }
+    }
+}
+
 pub(super) enum FrameKind<'a> {
     /// A function. `uses_self` is set if closures inside it use its `this`.
     Function {
@@ -221,7 +247,9 @@ impl<'a> Emitter<'a> {
         let innermost = frames
             .iter()
             .rposition(|frame| !matches!(frame.kind, FrameKind::Switch { is_loop: false }));
-        if let Some(position) = innermost.filter(|position| *position > target) {
+        if let Some(position) = innermost
+            && position > target
+        {
             return self.pass_through(position, jump);
         }
 
@@ -275,31 +303,5 @@ impl<'a> Emitter<'a> {
             (None, FrameKind::Callback) => "return".to_owned(),
             (None, _) => word.to_owned(),
         })
-    }
-}
-
-impl ControlFrame<'_> {
-    /// Returns whether the frame is a function in the JavaScript source.
-    fn is_function(&self) -> bool {
-        matches!(self.kind, FrameKind::Function { .. } | FrameKind::Callback)
-    }
-
-    /// Returns whether the frame is a function or closure in the Rhai output.
-    fn is_closure(&self) -> bool {
-        matches!(self.kind, FrameKind::Function { .. } | FrameKind::Protected)
-    }
-
-    /// Returns whether a `break` or `continue` needs a note to get past this frame.
-    fn passes_jumps(&self) -> bool {
-        !matches!(
-            self.kind,
-            FrameKind::Function { .. } | FrameKind::Switch { is_loop: false }
-        )
-    }
-
-    fn record_passing(&mut self, jump: Jump) {
-        if !self.passing.contains(&jump) {
-            self.passing.push(jump);
-        }
     }
 }

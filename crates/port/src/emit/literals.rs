@@ -25,6 +25,13 @@ use crate::syntax::{Expr, ExprKind, Key, MemberKind, Property, Span};
 /// A larger object is written as a list of entries, because Rhai parses a map in quadratic time.
 const MAX_MAP_MEMBERS: usize = 1000;
 
+/// A field, method or accessor in an object literal.
+struct LiteralMember<'a> {
+    key: &'a Key,
+    kind: MemberKind,
+    value: &'a Expr,
+}
+
 impl<'a> Emitter<'a> {
     /// Translates an array or object literal. With `is_plain`, it becomes a Rhai array or map if possible.
     pub(super) fn literal(&mut self, expr: &'a Expr, is_plain: bool) -> rhai::Expr {
@@ -165,14 +172,14 @@ impl<'a> Emitter<'a> {
 
     /// Translates an object that is spread. It is copied at once if one of the later `properties` may change it.
     fn spread_members(&mut self, value: &'a Expr, properties: &[Property]) -> rhai::Expr {
-        let is_changed = properties
+        let may_change_later = properties
             .iter()
             .rev()
             .take_while(|later| !matches!(later, Property::Spread(spread) if spread.span == value.span))
             .any(|later| self.property_has_effects(later));
 
         let object = self.operand(value);
-        if is_changed {
+        if may_change_later {
             js("assign", [rhai::Expr::Map(Items::default()), object])
         } else {
             object
@@ -197,10 +204,10 @@ impl<'a> Emitter<'a> {
             // The parts so far are joined by an inner call if no further argument fits, or if the list that has just
             // been spread must be copied before a later element can change it.
             let end = group[group.len() - 1].span.end;
-            let is_changed = items
+            let may_change_later = items
                 .iter()
                 .any(|later| later.span.start > end && self.has_effects(later));
-            if parts.len() == MAX_ARGUMENTS || (first.is_spread() && is_changed) {
+            if parts.len() == MAX_ARGUMENTS || (first.is_spread() && may_change_later) {
                 parts = vec![js("chain", parts.into_iter().collect::<Items>())];
             }
         }
@@ -215,13 +222,6 @@ fn is_spread(property: &Property) -> bool {
 
 fn has_accessor(properties: &[Property]) -> bool {
     explicit_members(properties).any(|(_, member)| matches!(member.kind, MemberKind::Getter | MemberKind::Setter))
-}
-
-/// A field, method or accessor in an object literal.
-struct LiteralMember<'a> {
-    key: &'a Key,
-    kind: MemberKind,
-    value: &'a Expr,
 }
 
 /// The members of an object literal that are not spread, each with its span.

@@ -25,6 +25,18 @@ pub(super) struct Head {
     pub(super) start: rhai::Block,
 }
 
+/// The parts of a loop of the form `for (let i = from; i < to; i++) body`.
+struct CountingLoop<'a> {
+    /// The counter `i`.
+    id: BindingId,
+    from: &'a Expr,
+    to: &'a Expr,
+    /// Whether the test is `<=` rather than `<`.
+    is_inclusive: bool,
+    update: &'a Expr,
+    body: &'a Stmt,
+}
+
 impl<'a> Emitter<'a> {
     pub(super) fn loop_statement(&mut self, stmt: &'a Stmt, labels: Vec<&'a str>) {
         match &stmt.kind {
@@ -328,8 +340,8 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// `for (let i = from; i < to; i++)` becomes a range, if nothing else changes `i` and `to`.
-    fn range_head(&mut self, stmt: &'a Stmt) -> Option<Head> {
+    /// Takes a loop apart if it declares a counter, compares it with a bound, and increments it.
+    fn counting_loop(&self, stmt: &'a Stmt) -> Option<CountingLoop<'a>> {
         let StmtKind::For {
             init: Some(init),
             test: Some(test),
@@ -353,14 +365,34 @@ impl<'a> Emitter<'a> {
         let ExprKind::Update { by: 1, target, .. } = &update.kind else {
             return None;
         };
+        if self.scopes.binding_of(counter) != Some(id) || self.scopes.binding_of(target) != Some(id) {
+            return None;
+        }
+        Some(CountingLoop {
+            id,
+            from,
+            to,
+            is_inclusive: *operator == BinaryOp::Le,
+            update,
+            body,
+        })
+    }
+
+    /// `for (let i = from; i < to; i++)` becomes a range, if nothing else changes `i` and `to`.
+    fn range_head(&mut self, stmt: &'a Stmt) -> Option<Head> {
+        let CountingLoop {
+            id,
+            from,
+            to,
+            is_inclusive,
+            update,
+            body,
+        } = self.counting_loop(stmt)?;
 
         let binding = &self.scopes.bindings[id];
-        let is_whole = self.types.expr(to).is(Kinds::INT);
-        // The counter's only two sources must be its declaration and the `++`.
-        let is_plain_counter = self.scopes.binding_of(counter) == Some(id)
-            && self.scopes.binding_of(target) == Some(id)
-            && binding.sources.len() == 2;
-        if !is_plain_counter || self.may_yield(body.span) || !self.is_fresh(id) {
+        // The two sources are the declaration and the `++`.
+        let is_only_incremented = binding.sources.len() == 2;
+        if !is_only_incremented || self.may_yield(body.span) || !self.is_fresh(id) {
             return None;
         }
         // Closures see the final value of a `var`, which is beyond the range.
@@ -369,7 +401,8 @@ impl<'a> Emitter<'a> {
         }
 
         // A range needs integers. `js::range_end` converts other bounds, but only for `<`.
-        let has_usable_bounds = self.types.expr(from).is(Kinds::INT) && (is_whole || *operator == BinaryOp::Lt);
+        let is_whole = self.types.expr(to).is(Kinds::INT);
+        let has_usable_bounds = self.types.expr(from).is(Kinds::INT) && (is_whole || !is_inclusive);
         if !has_usable_bounds || !self.is_stable(to, body.span) || !self.is_stable(to, update.span) {
             return None;
         }
@@ -386,7 +419,7 @@ impl<'a> Emitter<'a> {
         Some(Head {
             element,
             index: None,
-            list: from.binary(if *operator == BinaryOp::Lt { ".." } else { "..=" }, to),
+            list: from.binary(if is_inclusive { "..=" } else { ".." }, to),
             start,
         })
     }

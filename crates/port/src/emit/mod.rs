@@ -77,7 +77,6 @@ pub(crate) fn script(unit: &Unit, scopes: &Scopes<'_>, mut findings: Vec<Finding
     let form = &unit.form;
     let types = &Types::of(scopes);
     let plan = &Plan::of(scopes, &unit.exports, unit.suite.as_ref());
-    let has_value = !matches!(form, Form::Main | Form::Module);
     let mut emitter = Emitter {
         source,
         scopes,
@@ -91,30 +90,7 @@ pub(crate) fn script(unit: &Unit, scopes: &Scopes<'_>, mut findings: Vec<Finding
         at: EmitContext::default(),
     };
 
-    let of_session = (0..scopes.bindings.len()).filter(|id| scopes.is_from_session(*id));
-    emitter.out.declared.extend(of_session);
-
-    // The imports are only known at the end. They are then inserted after this many header comments and blank lines.
-    let mut heading = 0;
-    let mut script = emitter.block(|this| {
-        this.heading();
-        heading = this.out.block.len();
-        this.convert_session_variables();
-        this.declare_inherited();
-        if *form == Form::Module && scopes.binds_late {
-            // From here on, `require` returns `module.exports` and not the functions of the file.
-            this.push_effect(js("current_module", []));
-        }
-        this.statements(
-            &source.program.body,
-            if has_value { Tail::Function } else { Tail::File },
-        );
-        this.comments_before(source.text.len());
-    });
-    if has_value {
-        emitter.end_with_unit(&mut script);
-    }
-    emitter.insert_imports(&mut script, heading);
+    let script = emitter.whole_file();
     let (text, source_lines) = render(script, source, audience);
 
     findings.extend(emitter.out.findings);
@@ -144,21 +120,6 @@ fn render(mut script: rhai::Block, source: &JsSource, audience: Audience) -> (St
         text = agencysh_syntax::format(&text).unwrap_or(text);
     }
     (text, source_lines)
-}
-
-/// Translates the code of one file. Each module of this directory adds the methods for its constructs.
-struct Emitter<'a> {
-    source: &'a JsSource,
-    scopes: &'a Scopes<'a>,
-    types: &'a Types<'a>,
-    plan: &'a Plan,
-    exports: &'a Exports,
-    suite: Option<&'a FlattenedSuite>,
-    form: &'a Form,
-    /// Caches for each variable whether a closure captures it.
-    captured: Vec<Cell<Option<bool>>>,
-    out: EmittedScript,
-    at: EmitContext<'a>,
 }
 
 /// The translation so far.
@@ -208,7 +169,53 @@ struct EmitContext<'a> {
     yields: Option<usize>,
 }
 
+/// Translates the code of one file. Each module of this directory adds the methods for its constructs.
+struct Emitter<'a> {
+    source: &'a JsSource,
+    scopes: &'a Scopes<'a>,
+    types: &'a Types<'a>,
+    plan: &'a Plan,
+    exports: &'a Exports,
+    suite: Option<&'a FlattenedSuite>,
+    form: &'a Form,
+    /// Caches for each variable whether a closure captures it.
+    captured: Vec<Cell<Option<bool>>>,
+    out: EmittedScript,
+    at: EmitContext<'a>,
+}
+
 impl Emitter<'_> {
+    /// Translates the statements of the file, and adds the imports and declarations that they need.
+    fn whole_file(&mut self) -> rhai::Block {
+        let source = self.source;
+        let scopes = self.scopes;
+        let of_session = (0..scopes.bindings.len()).filter(|id| scopes.is_from_session(*id));
+        self.out.declared.extend(of_session);
+
+        let returns_value = !matches!(self.form, Form::Main | Form::Module);
+        let tail = if returns_value { Tail::Function } else { Tail::File };
+
+        // The imports are only known at the end. They then go after this many header comments and blank lines.
+        let mut heading = 0;
+        let mut script = self.block(|this| {
+            this.heading();
+            heading = this.out.block.len();
+            this.convert_session_variables();
+            this.declare_inherited();
+            if *this.form == Form::Module && scopes.binds_late {
+                // From here on, `require` returns `module.exports` and not the functions of the file.
+                this.push_effect(js("current_module", []));
+            }
+            this.statements(&source.program.body, tail);
+            this.comments_before(source.text.len());
+        });
+        if returns_value {
+            self.end_with_unit(&mut script);
+        }
+        self.insert_imports(&mut script, heading);
+        script
+    }
+
     fn push(&mut self, kind: rhai::StmtKind) {
         // Code that is added before the first statement counts as line 1.
         self.out.block.push(rhai::Stmt::new(kind, self.at.line.max(1)));

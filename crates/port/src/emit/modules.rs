@@ -124,33 +124,7 @@ impl<'a> Emitter<'a> {
             Path::Global => js("globals", []),
             Path::Require => require_function(),
             Path::Module(module) => object_of(module),
-            Path::Member(module, name)
-                if self.is_found_when_run(module, name) && module.interface.other_members.is_none() =>
-            {
-                object_of(module).member(name)
-            }
-            Path::Member(module, name) if self.scopes.is_bound_late(module) => {
-                let value = object_of(module).member(name);
-                if !path.is_missing() {
-                    return value;
-                }
-
-                let stop = self.missing_member(span, module, name);
-                if self.may_add_members(module) {
-                    value.binary("??", stop)
-                } else {
-                    stop
-                }
-            }
-            Path::Member(module, name) => match (module.member(name), &module.interface.other_members) {
-                (Some(ModuleMember::Value(variable)), _) => {
-                    rhai::Expr::name(format!("{}::{variable}", self.register_alias(module)))
-                }
-                (Some(ModuleMember::Getter(getter)), _) => self.module_call(module, getter, Items::default()),
-                (None, Some(function)) => self.module_call(module, function, [rhai::Expr::string(name)].into()),
-                (None, None) if module.interface.is_library => self.missing_member(span, module, name),
-                _ => object_of(module).member(name),
-            },
+            Path::Member(module, name) => self.module_member_value(path, module, name, span),
             Path::Missing(Missing::Module(name)) if name.starts_with("@arangodb") || comes_with_arangosh(name) => {
                 self.not_installed(span, name, &format!("the module {name}"))
             }
@@ -162,6 +136,35 @@ impl<'a> Emitter<'a> {
             Path::Missing(Missing::Builtin(name)) => {
                 self.unsupported(span, name, "rewrite it with the functions that `agencysh doc js` lists")
             }
+        }
+    }
+
+    /// Translates a read of `path`, which is the member `name` of `module`.
+    fn module_member_value(&mut self, path: &Path, module: &Module, name: &str, span: Span) -> rhai::Expr {
+        if self.is_found_when_run(module, name) && module.interface.other_members.is_none() {
+            return object_of(module).member(name);
+        }
+        if self.scopes.is_bound_late(module) {
+            let value = object_of(module).member(name);
+            if !path.is_missing() {
+                return value;
+            }
+            let stop = self.missing_member(span, module, name);
+            return if self.may_add_members(module) {
+                value.binary("??", stop)
+            } else {
+                stop
+            };
+        }
+
+        match (module.member(name), &module.interface.other_members) {
+            (Some(ModuleMember::Value(variable)), _) => {
+                rhai::Expr::name(format!("{}::{variable}", self.register_alias(module)))
+            }
+            (Some(ModuleMember::Getter(getter)), _) => self.module_call(module, getter, Items::default()),
+            (None, Some(function)) => self.module_call(module, function, [rhai::Expr::string(name)].into()),
+            (None, None) if module.interface.is_library => self.missing_member(span, module, name),
+            _ => object_of(module).member(name),
         }
     }
 
@@ -215,38 +218,38 @@ impl<'a> Emitter<'a> {
 
     /// Translates a call whose callee is a path. A known function of a module is left to `function_call`.
     pub(super) fn path_call(&mut self, path: &Path, call: &'a Expr, args: &'a [Expr]) -> rhai::Expr {
-        let (module, name, function) = match path {
-            Path::Builtin(name) if name == LOAD => return self.file_call("load", call, args),
-            Path::Builtin(name) => return self.builtin_call(name, call, args),
-            Path::Require => return self.file_call("require", call, args),
+        match path {
+            Path::Builtin(name) if name == LOAD => self.file_call("load", call, args),
+            Path::Builtin(name) => self.builtin_call(name, call, args),
+            Path::Require => self.file_call("require", call, args),
             Path::Module(module) => match &module.interface.call {
-                Some(function) => (module, &function.name, function),
-                None => return self.invoke(object_of(module), call, args),
+                Some(function) => self.function_call(module, &function.name, function, call, args),
+                None => self.invoke(object_of(module), call, args),
             },
             Path::Member(module, name) => match module.member(name) {
-                Some(ModuleMember::Function(function)) => (module, name, function),
-                None if self.is_found_when_run(module, name) => {
-                    let arguments = self.argument_list(call, args);
-                    return js("apply", [object_of(module).member(name), object_of(module), arguments]);
-                }
-                None if module.interface.is_library => {
-                    let stop = self.missing_member(call.span, module, name);
-                    if !self.may_add_members(module) {
-                        return stop;
-                    }
-                    let added = object_of(module).member(name).binary("??", stop);
-                    return js("apply", [added, object_of(module), self.argument_list(call, args)]);
-                }
+                Some(ModuleMember::Function(function)) => self.function_call(module, name, function, call, args),
+                None if module.interface.is_library => self.missing_member_call(module, name, call, args),
                 _ => {
                     let function = self.path_value(path, call.span);
-                    return self.invoke(function, call, args);
+                    self.invoke(function, call, args)
                 }
             },
-            Path::Missing(_) => return self.path_value(path, call.span),
-            Path::Global => return self.invoke(js("globals", []), call, args),
-        };
+            Path::Missing(_) => self.path_value(path, call.span),
+            Path::Global => self.invoke(js("globals", []), call, args),
+        }
+    }
 
-        self.function_call(module, name, function, call, args)
+    /// Calls a member that a library module lacks. Where it may turn up at run time, it is looked up then.
+    fn missing_member_call(&mut self, module: &Module, name: &str, call: &'a Expr, args: &'a [Expr]) -> rhai::Expr {
+        let mut function = object_of(module).member(name);
+        if !self.is_found_when_run(module, name) {
+            let stop = self.missing_member(call.span, module, name);
+            if !self.may_add_members(module) {
+                return stop;
+            }
+            function = function.binary("??", stop);
+        }
+        js("apply", [function, object_of(module), self.argument_list(call, args)])
     }
 
     /// Calls a module's function as `alias::name(…)` if Rhai can resolve that, and otherwise as a method of the

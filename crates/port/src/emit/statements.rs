@@ -8,7 +8,7 @@
 //! be left out.
 
 use super::Emitter;
-use super::declarations::Hoisting;
+use super::declarations::{EarlyVariable, Hoisting};
 use super::jumps::Tail;
 use crate::names::BREAKPOINT;
 use crate::operator::{BinaryOp, UnaryOp};
@@ -29,7 +29,9 @@ impl<'a> Emitter<'a> {
     pub(super) fn statements(&mut self, body: &'a [Stmt], tail: Tail) {
         self.declare_groups(body);
         let hoisting = self.hoisting(body);
-        self.out.declared.extend(hoisting.variables.iter().map(|(_, id)| id));
+        self.out
+            .declared
+            .extend(hoisting.variables.iter().map(|variable| variable.id));
 
         // Functions after a `return` are moved before it, if they are needed.
         let last_code = body
@@ -56,7 +58,7 @@ impl<'a> Emitter<'a> {
     /// Adds `parts`, the translation of each statement of a block, along with the declarations that `hoisting` needs.
     fn push_in_hoisted_order(&mut self, parts: Vec<Block>, hoisting: Hoisting) {
         let mut ordered: Vec<((usize, Rank), Block)> = Vec::with_capacity(parts.len());
-        for (before, id) in &hoisting.variables {
+        for EarlyVariable { id, before } in &hoisting.variables {
             let declaration = self.block(|this| this.push_let(this.plan.name(*id), rhai::Expr::Unit));
             ordered.push(((*before, Rank::Variable), declaration));
         }
@@ -150,18 +152,7 @@ impl<'a> Emitter<'a> {
                 let value = self.value(value);
                 self.push(rhai::StmtKind::Throw(value));
             }
-            StmtKind::If { test, then, otherwise } => {
-                // Without an `else`, keep the explicit `return`: a bare value would be easy to overlook.
-                let tail = if tail == Tail::Function && otherwise.is_none() {
-                    Tail::Nothing
-                } else {
-                    tail
-                };
-                let test = self.condition(test);
-                let then = self.block(|this| this.body(then, tail));
-                let otherwise = self.block(|this| otherwise.iter().for_each(|stmt| this.body(stmt, tail)));
-                self.push(rhai::StmtKind::If { test, then, otherwise });
-            }
+            StmtKind::If { test, then, otherwise } => self.if_statement(test, then, otherwise.as_deref(), tail),
             StmtKind::For { .. } | StmtKind::ForEach { .. } | StmtKind::While { .. } | StmtKind::DoWhile { .. } => {
                 self.loop_statement(stmt, Vec::new());
             }
@@ -188,6 +179,19 @@ impl<'a> Emitter<'a> {
                 );
             }
         }
+    }
+
+    fn if_statement(&mut self, test: &'a Expr, then: &'a Stmt, otherwise: Option<&'a Stmt>, tail: Tail) {
+        // Without an `else`, keep the explicit `return`: a bare value would be easy to overlook.
+        let tail = if tail == Tail::Function && otherwise.is_none() {
+            Tail::Nothing
+        } else {
+            tail
+        };
+        let test = self.condition(test);
+        let then = self.block(|this| this.body(then, tail));
+        let otherwise = self.block(|this| otherwise.into_iter().for_each(|stmt| this.body(stmt, tail)));
+        self.push(rhai::StmtKind::If { test, then, otherwise });
     }
 
     /// Adds an expression whose value is not used.
@@ -222,22 +226,25 @@ impl<'a> Emitter<'a> {
             ExprKind::Unary(UnaryOp::Void | UnaryOp::Not, value) => self.effect(value),
             // A literal has no effect. This also drops "use strict".
             _ if expr.is_literal() => {}
-            _ => {
-                // `require(…)` may become an import, and `list.forEach(…)` a loop.
-                let is_emitted = self.import(expr) || self.callback_loop(expr);
-                if is_emitted {
-                    return;
-                }
-
-                // The translation of a function whose result no caller uses may return any value.
-                let is_own = expr
-                    .callee()
-                    .is_some_and(|callee| self.scopes.function_in(callee).is_some());
-                let is_unit = !is_own && self.types.expr(expr).is(Kinds::UNDEFINED);
-                let expr = self.operand(expr);
-                self.push(rhai::StmtKind::Effect { expr, is_unit });
-            }
+            _ => self.discard_value(expr),
         }
+    }
+
+    /// Adds a statement that evaluates an expression, typically a call, and ignores its value.
+    fn discard_value(&mut self, expr: &'a Expr) {
+        // `require(…)` may become an import, and `list.forEach(…)` a loop.
+        let is_emitted = self.import(expr) || self.callback_loop(expr);
+        if is_emitted {
+            return;
+        }
+
+        // The translation of a function whose result no caller uses may return any value.
+        let calls_translated_function = expr
+            .callee()
+            .is_some_and(|callee| self.scopes.function_in(callee).is_some());
+        let is_unit = !calls_translated_function && self.types.expr(expr).is(Kinds::UNDEFINED);
+        let expr = self.operand(expr);
+        self.push(rhai::StmtKind::Effect { expr, is_unit });
     }
 }
 

@@ -147,29 +147,8 @@ impl AstBuilder<'_> {
                     .unwrap_or_default(),
                 optional,
             },
-            "subscript_expression" => match (operand("object"), operand("index")) {
-                (object, index) if is_iterator_symbol(&index) => ExprKind::Member {
-                    object,
-                    name: ITERATOR_KEY.to_owned(),
-                    optional,
-                },
-                (object, index) => ExprKind::Index {
-                    object,
-                    index,
-                    optional,
-                },
-            },
-            "call_expression" => {
-                let args = node.child_by_field_name("arguments");
-                if let Some(template) = args.filter(|args| args.kind() == "template_string") {
-                    return self.tagged_template(operand("function"), template);
-                }
-                ExprKind::Call {
-                    callee: operand("function"),
-                    args: self.args(args),
-                    optional,
-                }
-            }
+            "subscript_expression" => Self::subscript(operand("object"), operand("index"), optional),
+            "call_expression" => self.call(node, operand("function"), optional),
             "new_expression" => ExprKind::New {
                 callee: operand("constructor"),
                 args: self.args(node.child_by_field_name("arguments")),
@@ -179,17 +158,45 @@ impl AstBuilder<'_> {
                 ExprKind::Sequence(named_children(node).into_iter().map(|child| self.expr(child)).collect())
             }
             "await_expression" => ExprKind::Unsupported("await"),
-            "yield_expression" => {
-                let delegates = node.children().nth(1).is_some_and(|star| star.kind() == "*");
-                let kind = if delegates {
-                    Intrinsic::Delegate
-                } else {
-                    Intrinsic::Yield
-                };
-                intrinsic(kind, span(node), self.expr_or_undefined(first_named(node)))
-            }
+            "yield_expression" => self.yield_expression(node),
             _ => ExprKind::Unsupported("this expression"),
         }
+    }
+
+    /// Builds `object[index]`. `object[Symbol.iterator]` becomes a member with a reserved name.
+    fn subscript(object: Box<Expr>, index: Box<Expr>, optional: bool) -> ExprKind {
+        if is_iterator_symbol(&index) {
+            let name = ITERATOR_KEY.to_owned();
+            return ExprKind::Member { object, name, optional };
+        }
+        ExprKind::Index {
+            object,
+            index,
+            optional,
+        }
+    }
+
+    /// Converts a call. In the grammar, a tagged template is a call with a template in place of the arguments.
+    fn call(&self, node: FlatNode<'_>, callee: Box<Expr>, optional: bool) -> ExprKind {
+        match node.child_by_field_name("arguments") {
+            Some(template) if template.kind() == "template_string" => self.tagged_template(callee, template),
+            args => ExprKind::Call {
+                callee,
+                args: self.args(args),
+                optional,
+            },
+        }
+    }
+
+    /// Converts `yield` or `yield*` to a call of an intrinsic.
+    fn yield_expression(&self, node: FlatNode<'_>) -> ExprKind {
+        let delegates = node.children().nth(1).is_some_and(|star| star.kind() == "*");
+        let kind = if delegates {
+            Intrinsic::Delegate
+        } else {
+            Intrinsic::Yield
+        };
+        intrinsic(kind, span(node), self.expr_or_undefined(first_named(node)))
     }
 
     pub(super) fn args(&self, node: Option<FlatNode<'_>>) -> Vec<Expr> {

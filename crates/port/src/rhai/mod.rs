@@ -25,6 +25,20 @@ pub(crate) struct Stmt {
     pub(crate) comment: Option<String>,
 }
 
+impl Stmt {
+    pub(crate) fn new(kind: StmtKind, line: Line) -> Self {
+        Self {
+            kind,
+            line,
+            comment: None,
+        }
+    }
+
+    pub(crate) fn is_code(&self) -> bool {
+        !matches!(self.kind, StmtKind::Blank | StmtKind::Comment(_))
+    }
+}
+
 pub(crate) type Block = Vec<Stmt>;
 
 #[derive(Debug, Clone, PartialEq)]
@@ -151,105 +165,6 @@ pub(crate) enum Expr {
     },
 }
 
-/// A property of an expression that follows from the source.
-#[derive(Debug, Clone, PartialEq)]
-pub(crate) enum Fact {
-    /// For `js::function` with a closure or a class.
-    Function(FunctionNeeds),
-    /// For the pointer to the `fn` of this name, which in a session is inside of `js::function`.
-    Pointer(Box<str>, FunctionNeeds),
-    /// For `js::property`: nothing suggests a string or a number, and Rhai's own access would fail for one.
-    ExpectsObject,
-    /// For `js::truthy`: the value comes from a method such as `startsWith`, and the file defines none of that name.
-    BuiltInPredicate,
-    /// For `js::iterate`: the file has no iterators of its own, and the value is not known to be a string.
-    NoIterator,
-    /// For `js::invoke`: the module that declares the function has an overload for these arguments.
-    FitsParameters,
-}
-
-/// A step that follows an object in a chain.
-#[derive(Debug, Clone, PartialEq)]
-pub(crate) enum Link {
-    Member(String),
-    Index(Box<Expr>),
-    Method {
-        name: String,
-        args: Items,
-        starts_line: bool,
-    },
-}
-
-/// Arguments, elements or members, with the layout of the original.
-#[derive(Debug, Clone, PartialEq, Default)]
-pub(crate) struct Items {
-    pub(crate) items: Vec<Item>,
-    /// Comments between the last item and the bracket.
-    pub(crate) last_comments: Vec<String>,
-}
-
-#[derive(Debug, Clone, PartialEq)]
-pub(crate) struct Item {
-    pub(crate) key: Option<String>,
-    pub(crate) value: Expr,
-    /// The JavaScript line number, if the item is the first on its line.
-    pub(crate) starts_line: Option<Line>,
-    pub(crate) follows_blank: bool,
-    pub(crate) comments_before: Vec<String>,
-    pub(crate) comment_after: Option<String>,
-}
-
-impl From<Expr> for Item {
-    fn from(value: Expr) -> Self {
-        Self {
-            key: None,
-            value,
-            starts_line: None,
-            follows_blank: false,
-            comments_before: Vec::new(),
-            comment_after: None,
-        }
-    }
-}
-
-impl FromIterator<Expr> for Items {
-    fn from_iter<I: IntoIterator<Item = Expr>>(values: I) -> Self {
-        Self {
-            items: values.into_iter().map(Item::from).collect(),
-            last_comments: Vec::new(),
-        }
-    }
-}
-
-impl<const N: usize> From<[Expr; N]> for Items {
-    fn from(values: [Expr; N]) -> Self {
-        values.into_iter().collect()
-    }
-}
-
-impl Items {
-    pub(crate) fn len(&self) -> usize {
-        self.items.len()
-    }
-
-    /// Pads the arguments with `()` until there are `count` of them.
-    pub(crate) fn padded(mut self, count: usize) -> Self {
-        self.items.resize(count.max(self.len()), Expr::Unit.into());
-        self
-    }
-
-    /// Prepends `first` to the items.
-    pub(crate) fn after<const N: usize>(mut self, first: [Expr; N]) -> Self {
-        self.items.splice(0..0, first.map(Item::from));
-        self
-    }
-}
-
-/// A call of a function of the library `js`.
-pub(crate) fn js(function: &str, args: impl Into<Items>) -> Expr {
-    Expr::call(format!("js::{function}"), args)
-}
-
 impl Expr {
     pub(crate) fn name(name: impl Into<String>) -> Self {
         Self::Name(name.into())
@@ -367,6 +282,35 @@ impl Expr {
     }
 }
 
+/// A property of an expression that follows from the source.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) enum Fact {
+    /// For `js::function` with a closure or a class.
+    Function(FunctionNeeds),
+    /// For the pointer to the `fn` of this name, which in a session is inside of `js::function`.
+    Pointer(Box<str>, FunctionNeeds),
+    /// For `js::property`: nothing suggests a string or a number, and Rhai's own access would fail for one.
+    ExpectsObject,
+    /// For `js::truthy`: the value comes from a method such as `startsWith`, and the file defines none of that name.
+    BuiltInPredicate,
+    /// For `js::iterate`: the file has no iterators of its own, and the value is not known to be a string.
+    NoIterator,
+    /// For `js::invoke`: the module that declares the function has an overload for these arguments.
+    FitsParameters,
+}
+
+/// A step that follows an object in a chain.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) enum Link {
+    Member(String),
+    Index(Box<Expr>),
+    Method {
+        name: String,
+        args: Items,
+        starts_line: bool,
+    },
+}
+
 impl Link {
     /// `.name`, or `[key]` for computed keys and reserved words.
     pub(crate) fn to(key: Expr) -> Self {
@@ -377,18 +321,74 @@ impl Link {
     }
 }
 
-impl Stmt {
-    pub(crate) fn new(kind: StmtKind, line: Line) -> Self {
+/// Arguments, elements or members, with the layout of the original.
+#[derive(Debug, Clone, PartialEq, Default)]
+pub(crate) struct Items {
+    pub(crate) items: Vec<Item>,
+    /// Comments between the last item and the bracket.
+    pub(crate) last_comments: Vec<String>,
+}
+
+impl FromIterator<Expr> for Items {
+    fn from_iter<I: IntoIterator<Item = Expr>>(values: I) -> Self {
         Self {
-            kind,
-            line,
-            comment: None,
+            items: values.into_iter().map(Item::from).collect(),
+            last_comments: Vec::new(),
         }
     }
+}
 
-    pub(crate) fn is_code(&self) -> bool {
-        !matches!(self.kind, StmtKind::Blank | StmtKind::Comment(_))
+impl<const N: usize> From<[Expr; N]> for Items {
+    fn from(values: [Expr; N]) -> Self {
+        values.into_iter().collect()
     }
+}
+
+impl Items {
+    pub(crate) fn len(&self) -> usize {
+        self.items.len()
+    }
+
+    /// Pads the arguments with `()` until there are `count` of them.
+    pub(crate) fn padded(mut self, count: usize) -> Self {
+        self.items.resize(count.max(self.len()), Expr::Unit.into());
+        self
+    }
+
+    /// Prepends `first` to the items.
+    pub(crate) fn after<const N: usize>(mut self, first: [Expr; N]) -> Self {
+        self.items.splice(0..0, first.map(Item::from));
+        self
+    }
+}
+
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct Item {
+    pub(crate) key: Option<String>,
+    pub(crate) value: Expr,
+    /// The JavaScript line number, if the item is the first on its line.
+    pub(crate) starts_line: Option<Line>,
+    pub(crate) follows_blank: bool,
+    pub(crate) comments_before: Vec<String>,
+    pub(crate) comment_after: Option<String>,
+}
+
+impl From<Expr> for Item {
+    fn from(value: Expr) -> Self {
+        Self {
+            key: None,
+            value,
+            starts_line: None,
+            follows_blank: false,
+            comments_before: Vec::new(),
+            comment_after: None,
+        }
+    }
+}
+
+/// A call of a function of the library `js`.
+pub(crate) fn js(function: &str, args: impl Into<Items>) -> Expr {
+    Expr::call(format!("js::{function}"), args)
 }
 
 /// Returns whether a function that ends with this block may implicitly return something other than `()`.

@@ -359,30 +359,20 @@ impl ScriptPrinter {
                 right,
                 starts_line,
             } => {
-                // `(a && b) || c` reads better with its parentheses.
-                let is_and = |operand: &Expr| matches!(operand, Expr::Binary { operator: "&&", .. });
-                let minimum = |operand, plain| {
-                    if *operator == "||" && is_and(operand) {
-                        ATOM
-                    } else {
-                        plain
-                    }
-                };
-                self.expr(left, minimum(left, precedence(expr)))?;
+                self.expr(left, operand_minimum(operator, left, precedence(expr)))?;
                 // Operators group to the left, so a right operand of the same precedence needs parentheses.
-                self.right_operand(operator, right, minimum(right, precedence(expr) + 1), *starts_line)
+                let right_minimum = operand_minimum(operator, right, precedence(expr) + 1);
+                self.right_operand(operator, right, right_minimum, *starts_line)
             }
             Expr::If { .. } => self.choice(expr, self.fits(|probe| probe.choice(expr, true))),
-            Expr::Block { body, is_inline } => {
-                let is_inline =
-                    *is_inline && body.iter().all(is_one_liner) && self.fits(|probe| probe.inline_block(body));
-                if is_inline {
-                    self.inline_block(body)
-                } else {
-                    self.block("", body)
-                }
-            }
+            Expr::Block { body, is_inline: true } if self.fits_inline(body) => self.inline_block(body),
+            Expr::Block { body, .. } => self.block("", body),
         }
+    }
+
+    /// Returns whether a block has only simple statements, which fit on the current line.
+    fn fits_inline(&self, body: &[Stmt]) -> bool {
+        body.iter().all(is_one_liner) && self.fits(|probe| probe.inline_block(body))
     }
 
     fn parenthesized(&mut self, expr: &Expr) -> PrintResult {
@@ -602,13 +592,8 @@ impl ScriptPrinter {
             for (at, item) in items.items.iter().enumerate() {
                 let needs_line = is_line_full || !shares_lines || item.starts_line.is_some();
                 if needs_line || !this.fits(|probe| probe.item_after_space(item)) {
-                    this.line = item.starts_line.unwrap_or(this.line);
-                    this.end_line()?;
-                    if item.follows_blank && at > 0 {
-                        this.end_line()?;
-                    }
-                    this.comment_lines(&item.comments_before)?;
-                    this.item(item)?;
+                    let keeps_blank = item.follows_blank && at > 0;
+                    this.item_on_new_line(item, keeps_blank)?;
                 } else {
                     this.item_after_space(item)?;
                 }
@@ -625,6 +610,17 @@ impl ScriptPrinter {
         })?;
         self.line = line;
         self.write(close)
+    }
+
+    /// Ends the line, and prints an item below its comments. With `keeps_blank`, a blank line comes first.
+    fn item_on_new_line(&mut self, item: &Item, keeps_blank: bool) -> PrintResult {
+        self.line = item.starts_line.unwrap_or(self.line);
+        self.end_line()?;
+        if keeps_blank {
+            self.end_line()?;
+        }
+        self.comment_lines(&item.comments_before)?;
+        self.item(item)
     }
 
     fn comment_lines(&mut self, lines: &[String]) -> PrintResult {
@@ -668,6 +664,13 @@ fn precedence(expr: &Expr) -> u8 {
         },
         _ => ATOM,
     }
+}
+
+/// Returns the precedence below which an operand gets parentheses. That is the one `required` by the grammar, except
+/// in `(a && b) || c`, which reads better with its parentheses.
+fn operand_minimum(operator: &str, operand: &Expr, required: u8) -> u8 {
+    let is_and_within_or = operator == "||" && matches!(operand, Expr::Binary { operator: "&&", .. });
+    if is_and_within_or { ATOM } else { required }
 }
 
 /// Returns whether a blank line is needed. Functions and groups of imports are set off from other code.

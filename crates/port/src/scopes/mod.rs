@@ -79,6 +79,14 @@ pub(crate) enum ValueSource<'a> {
     Unknown,
 }
 
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct NameUse<'a> {
+    pub(crate) at: usize,
+    pub(crate) function: FunctionId,
+    /// The expression that uses the name, or `None` if the name is assigned to in a pattern.
+    pub(crate) expr: Option<&'a Expr>,
+}
+
 #[derive(Debug)]
 pub(crate) struct Binding<'a> {
     pub(crate) name: String,
@@ -92,14 +100,6 @@ pub(crate) struct Binding<'a> {
     pub(crate) references: Vec<NameUse<'a>>,
     /// An assignment is certain to have run before each read, as in `var i; for (i = 0; i < n; i++) { … }`.
     pub(crate) is_assigned_before_use: bool,
-}
-
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct NameUse<'a> {
-    pub(crate) at: usize,
-    pub(crate) function: FunctionId,
-    /// The expression that uses the name, or `None` if the name is assigned to in a pattern.
-    pub(crate) expr: Option<&'a Expr>,
 }
 
 impl<'a> Binding<'a> {
@@ -236,7 +236,7 @@ impl<'a> Scopes<'a> {
     pub(crate) fn with_exports(self, exports: &Exports) -> Self {
         let Exports::Declared(names) = exports else { return self };
         Self {
-            exported: names.iter().map(|(_, local)| local.clone()).collect(),
+            exported: names.iter().map(|export| export.local.clone()).collect(),
             ..self
         }
     }
@@ -566,7 +566,7 @@ impl<'a> Scopes<'a> {
         binding
             .references
             .iter()
-            .map(|reference| Some(self.call_of(reference.expr?)?.0))
+            .map(|reference| self.call_of(reference.expr?).map(|(call, _)| call))
             .collect()
     }
 }

@@ -20,13 +20,6 @@ use crate::syntax::{Body, Expr, ExprKind, Function, Pattern, Stmt, StmtKind, for
 pub(crate) use kinds::{Kinds, Type};
 use results::builtin_type;
 
-/// The types of all names.
-pub(crate) struct Types<'a> {
-    scopes: &'a Scopes<'a>,
-    bindings: Vec<Type>,
-    results: Vec<Type>,
-}
-
 /// If types still change after this many iterations, none of them is certain.
 const MAX_ITERATIONS: usize = 50;
 
@@ -46,6 +39,13 @@ const ELEMENT_METHODS: &[&str] = &[
 
 /// Other members of arrays that neither change the array nor return it.
 const READING_MEMBERS: &[&str] = &["concat", "includes", "indexOf", "join", "length", "reduce", "slice"];
+
+/// The inferred type of each variable, and of the result of each function.
+pub(crate) struct Types<'a> {
+    scopes: &'a Scopes<'a>,
+    bindings: Vec<Type>,
+    results: Vec<Type>,
+}
 
 impl<'a> Types<'a> {
     pub(crate) fn of(scopes: &'a Scopes<'a>) -> Self {
@@ -131,10 +131,9 @@ impl<'a> Types<'a> {
     /// Returns `list` for the callback in `list.map(callback)`.
     pub(crate) fn receiver_of(&self, callback: FunctionId) -> Option<&'a Expr> {
         let (callee, _) = self.scopes.call_with(callback)?;
-        callee
-            .member()
-            .filter(|(_, name)| ELEMENT_METHODS.contains(name))
-            .map(|(list, _)| list)
+        let (list, method) = callee.member()?;
+        let passes_elements = ELEMENT_METHODS.contains(&method);
+        if passes_elements { Some(list) } else { None }
     }
 
     /// Returns whether an array in a variable keeps its elements: no code changes it, and nothing else refers to it.
@@ -273,13 +272,7 @@ impl<'a> Types<'a> {
                 target,
                 value,
             } => arithmetic(*operator, self.expr(target), self.expr(value)),
-            ExprKind::Member { object, name, .. } if name == "length" => {
-                // `length` is an integer for strings and arrays.
-                let object_type = self.expr(object);
-                let is_length =
-                    object_type.kinds.is_empty() || object_type.is(Kinds::STRING | Kinds::ARRAY | Kinds::NULLISH);
-                if is_length { Type::of(Kinds::INT) } else { Type::any() }
-            }
+            ExprKind::Member { object, name, .. } if name == "length" => self.length_type(object),
             ExprKind::Index { object, index, .. } if self.expr(index).is(Kinds::INT) => {
                 self.expr(object).element().or(Type::of(Kinds::UNDEFINED))
             }
@@ -291,6 +284,17 @@ impl<'a> Types<'a> {
             },
             ExprKind::Sequence(items) => items.last().map_or(Type::any(), |last| self.expr(last)),
             _ => Type::any(),
+        }
+    }
+
+    /// The type of `object.length`, which is an integer for strings and arrays.
+    fn length_type(&self, object: &Expr) -> Type {
+        let object_type = self.expr(object);
+        let is_not_inferred_yet = object_type.kinds.is_empty();
+        if is_not_inferred_yet || object_type.is(Kinds::STRING | Kinds::ARRAY | Kinds::NULLISH) {
+            Type::of(Kinds::INT)
+        } else {
+            Type::any()
         }
     }
 

@@ -14,8 +14,8 @@ use super::{
 };
 use crate::operator::BinaryOp;
 use crate::syntax::{
-    Body, Class, DeclKind, Expr, ExprKind, Function, Handler, Key, MemberKind, Mode, Part, Pattern, Property, Span,
-    Stmt, StmtKind,
+    Body, Case, Class, DeclKind, Declarator, Expr, ExprKind, Function, Handler, Key, MemberKind, Mode, Name, Part,
+    Pattern, Property, Span, Stmt, StmtKind,
 };
 
 pub(super) fn build(body: &[Stmt]) -> Scopes<'_> {
@@ -153,25 +153,7 @@ impl<'a> Walker<'a> {
     /// Binds part of a pattern. `keys` is its path within the destructured value, or `None` if that is unknown.
     fn bind_part(&mut self, pattern: &'a Pattern, source: ValueSource<'a>, keys: Option<&[String]>, mode: Mode) {
         match pattern {
-            Pattern::Name(name) => {
-                let id = if mode == Mode::Declare {
-                    self.scopes.binding_at(name.span.start)
-                } else {
-                    self.record_reference(&name.text, name.span.start, None)
-                };
-                let Some(id) = id else { return };
-                if mode == Mode::Declare {
-                    self.initialized.insert(id);
-                }
-                match keys {
-                    Some([]) => self.add_source(id, source),
-                    Some(keys) if mode == Mode::Declare => {
-                        self.scopes.part_keys.insert(id, keys.to_vec());
-                        self.add_source(id, part_of(source));
-                    }
-                    _ => self.add_source(id, ValueSource::Unknown),
-                }
-            }
+            Pattern::Name(name) => self.bind_name(name, source, keys, mode),
             Pattern::Default(inner, default) => {
                 self.expr(default, Parent::Other);
                 // Type inference handles default values only for whole parameters.
@@ -208,6 +190,27 @@ impl<'a> Walker<'a> {
                 }
             }
             Pattern::Target(target) => self.expr(target, Parent::Target),
+        }
+    }
+
+    /// Records that the variable `name` gets the part of `source` that `keys` lead to. A global has no sources.
+    fn bind_name(&mut self, name: &Name, source: ValueSource<'a>, keys: Option<&[String]>, mode: Mode) {
+        let id = if mode == Mode::Declare {
+            self.scopes.binding_at(name.span.start)
+        } else {
+            self.record_reference(&name.text, name.span.start, None)
+        };
+        let Some(id) = id else { return };
+        if mode == Mode::Declare {
+            self.initialized.insert(id);
+        }
+        match keys {
+            Some([]) => self.add_source(id, source),
+            Some(keys) if mode == Mode::Declare => {
+                self.scopes.part_keys.insert(id, keys.to_vec());
+                self.add_source(id, part_of(source));
+            }
+            _ => self.add_source(id, ValueSource::Unknown),
         }
     }
 
@@ -251,17 +254,7 @@ impl<'a> Walker<'a> {
             }
             StmtKind::Declare(_, declarators) => {
                 for declarator in declarators {
-                    let source = match &declarator.init {
-                        Some(init) => {
-                            self.expr(init, Parent::Declarator(declarator));
-                            ValueSource::Value(init)
-                        }
-                        None => ValueSource::Uninitialized,
-                    };
-                    self.bind(&declarator.pattern, source, Mode::Declare);
-                    if declarator.init.is_some() {
-                        self.mark_assigned(&declarator.pattern);
-                    }
+                    self.declarator(declarator);
                 }
             }
             StmtKind::Function(function) => {
@@ -308,21 +301,12 @@ impl<'a> Walker<'a> {
             } => {
                 self.expr(right, here);
                 self.open_scope(stmt.span);
-                for name in left.names() {
-                    match kind {
-                        Some(DeclKind::Const) => self.declare(name, BindingKind::Const),
-                        Some(DeclKind::Let) => self.declare(name, BindingKind::Let),
-                        _ => continue,
-                    };
-                }
                 let source = if *of {
                     ValueSource::Element(right)
                 } else {
                     ValueSource::Key
                 };
-                let mode = if kind.is_some() { Mode::Declare } else { Mode::Assign };
-                self.bind(left, source, mode);
-                self.mark_assigned(left);
+                self.bind_loop_variables(left, *kind, source);
                 self.stmt(body);
                 self.close_scope();
             }
@@ -332,17 +316,7 @@ impl<'a> Walker<'a> {
             }
             StmtKind::Switch { value, cases } => {
                 self.expr(value, here);
-                self.open_scope(stmt.span);
-                for case in cases {
-                    self.hoist_block(&case.body);
-                }
-                for case in cases {
-                    if let Some(test) = &case.test {
-                        self.expr(test, Parent::Other);
-                    }
-                    self.branch(&case.body);
-                }
-                self.close_scope();
+                self.switch_cases(cases, stmt.span);
             }
             StmtKind::Try {
                 body,
@@ -367,6 +341,44 @@ impl<'a> Walker<'a> {
             | StmtKind::Debugger
             | StmtKind::Unsupported(_) => {}
         }
+    }
+
+    /// Binds the pattern of `for … in` or `for … of`. `kind` is the keyword before the pattern, if there is one.
+    fn bind_loop_variables(&mut self, left: &'a Pattern, kind: Option<DeclKind>, source: ValueSource<'a>) {
+        for name in left.names() {
+            match kind {
+                Some(DeclKind::Const) => self.declare(name, BindingKind::Const),
+                Some(DeclKind::Let) => self.declare(name, BindingKind::Let),
+                _ => continue,
+            };
+        }
+        let mode = if kind.is_some() { Mode::Declare } else { Mode::Assign };
+        self.bind(left, source, mode);
+        self.mark_assigned(left);
+    }
+
+    /// Walks the cases of a `switch`, which share one scope.
+    fn switch_cases(&mut self, cases: &'a [Case], span: Span) {
+        self.open_scope(span);
+        for case in cases {
+            self.hoist_block(&case.body);
+        }
+        for case in cases {
+            if let Some(test) = &case.test {
+                self.expr(test, Parent::Other);
+            }
+            self.branch(&case.body);
+        }
+        self.close_scope();
+    }
+
+    fn declarator(&mut self, declarator: &'a Declarator) {
+        let Some(init) = &declarator.init else {
+            return self.bind(&declarator.pattern, ValueSource::Uninitialized, Mode::Declare);
+        };
+        self.expr(init, Parent::Declarator(declarator));
+        self.bind(&declarator.pattern, ValueSource::Value(init), Mode::Declare);
+        self.mark_assigned(&declarator.pattern);
     }
 
     /// Walks a `catch`. Its parameter and its statements share one scope.
@@ -396,39 +408,11 @@ impl<'a> Walker<'a> {
         self.function = id;
 
         self.open_scope(function.span);
-        // The name of a declaration has been hoisted already. That of a function expression is visible only inside.
-        let is_declaration = function
-            .name
-            .as_ref()
-            .is_some_and(|name| self.scopes.binding_at(name.span.start).is_some());
-        if !is_declaration && let Some(name) = &function.name {
-            match (variable, self.blocks.last_mut()) {
-                // In `const f = function g () { … g() … }`, both names mean the same. Any other variable may get a
-                // new value, even from another file.
-                (Some(variable), Some(block)) if self.scopes.bindings[variable].kind == BindingKind::Const => {
-                    block.names.insert(name.text.clone(), variable);
-                }
-                _ => {
-                    let own = self.declare(name, BindingKind::Function);
-                    self.add_source(own, ValueSource::Function(function));
-                }
-            }
-        }
+        self.declare_own_name(function, variable);
 
         // Parameters and variables may hide that name.
         self.open_scope(function.span);
-        let patterns = function.params.iter().chain(function.rest.as_deref());
-        for pattern in patterns {
-            for name in pattern.names() {
-                self.declare(name, BindingKind::Param);
-            }
-        }
-        for (at, param) in function.params.iter().enumerate() {
-            self.bind(param, ValueSource::Argument(id, at), Mode::Declare);
-        }
-        if let Some(rest) = &function.rest {
-            self.bind(rest, ValueSource::Rest, Mode::Declare);
-        }
+        self.bind_parameters(function, id);
 
         match &function.body {
             Body::Expr(expr) => {
@@ -446,6 +430,43 @@ impl<'a> Walker<'a> {
         self.close_scope();
         self.close_scope();
         self.function = parent;
+    }
+
+    /// Declares the name of a function expression, which is visible only inside of the function.
+    fn declare_own_name(&mut self, function: &'a Function, variable: Option<BindingId>) {
+        let Some(name) = &function.name else { return };
+        let is_hoisted_declaration = self.scopes.binding_at(name.span.start).is_some();
+        if is_hoisted_declaration {
+            return;
+        }
+
+        match (variable, self.blocks.last_mut()) {
+            // In `const f = function g () { … g() … }`, both names mean the same. Any other variable may get a
+            // new value, even from another file.
+            (Some(variable), Some(block)) if self.scopes.bindings[variable].kind == BindingKind::Const => {
+                block.names.insert(name.text.clone(), variable);
+            }
+            _ => {
+                let own = self.declare(name, BindingKind::Function);
+                self.add_source(own, ValueSource::Function(function));
+            }
+        }
+    }
+
+    /// Declares all parameters before it binds any, because a default value may name another parameter.
+    fn bind_parameters(&mut self, function: &'a Function, id: FunctionId) {
+        let patterns = function.params.iter().chain(function.rest.as_deref());
+        for pattern in patterns {
+            for name in pattern.names() {
+                self.declare(name, BindingKind::Param);
+            }
+        }
+        for (at, param) in function.params.iter().enumerate() {
+            self.bind(param, ValueSource::Argument(id, at), Mode::Declare);
+        }
+        if let Some(rest) = &function.rest {
+            self.bind(rest, ValueSource::Rest, Mode::Declare);
+        }
     }
 
     fn class(&mut self, class: &'a Class) {
@@ -508,12 +529,7 @@ impl<'a> Walker<'a> {
     fn expr(&mut self, expr: &'a Expr, parent: Parent<'a>) {
         crate::cancel::check();
         self.scopes.parents.insert(address(expr), parent);
-        self.scopes.member_names.extend(expr.member().map(|(_, name)| name));
-        if expr.link().is_some() && self.scopes.is_written(expr) {
-            self.scopes.written_members.push(expr);
-            self.scopes.written_names.extend(expr.member().map(|(_, name)| name));
-        }
-
+        self.record_member_access(expr);
         self.constructors.extend(Constructors::operand_of(expr));
 
         let here = Parent::Expr(expr);
@@ -537,24 +553,7 @@ impl<'a> Walker<'a> {
                 }
             }
             ExprKind::Array(items) => items.iter().flatten().for_each(|item| self.expr(item, here)),
-            ExprKind::Object(properties) => {
-                for property in properties {
-                    match property {
-                        Property::Spread(value) => self.expr(value, here),
-                        Property::Value { key, kind, value, .. } => {
-                            if let Key::Computed(key) = key {
-                                self.expr(key, Parent::Other);
-                            }
-                            self.expr(value, here);
-                            if let Key::Name(name) = key
-                                && self.is_method(name, value)
-                            {
-                                self.record_method(name, *kind);
-                            }
-                        }
-                    }
-                }
-            }
+            ExprKind::Object(properties) => properties.iter().for_each(|property| self.property(property, here)),
             ExprKind::Function(function) => {
                 let id = self.scopes.functions.len();
                 let variable = self.scopes.initialized_by(expr);
@@ -590,20 +589,7 @@ impl<'a> Walker<'a> {
                     self.add_source(id, ValueSource::Compound(*operator, Some(value)));
                 }
             }
-            ExprKind::Assign { target, value } => {
-                let Pattern::Target(member) = &**target else {
-                    self.bind(target, ValueSource::Value(value), Mode::Assign);
-                    return self.expr(value, here);
-                };
-
-                self.expr(member, here);
-                self.expr(value, here);
-                if let Some((_, name)) = member.member()
-                    && self.is_method(name, value)
-                {
-                    self.record_method(name, MemberKind::Method);
-                }
-            }
+            ExprKind::Assign { target, value } => self.assignment(target, value, here),
             ExprKind::Member { object, .. } => self.expr(object, here),
             ExprKind::Index { object, index, .. } => {
                 self.expr(object, here);
@@ -616,6 +602,49 @@ impl<'a> Walker<'a> {
             }
             ExprKind::Sequence(items) => items.iter().for_each(|item| self.expr(item, here)),
             _ => {}
+        }
+    }
+
+    /// Records which member `expr` names, and whether it is written. The parent of `expr` must have been recorded.
+    fn record_member_access(&mut self, expr: &'a Expr) {
+        self.scopes.member_names.extend(expr.member().map(|(_, name)| name));
+        if expr.link().is_some() && self.scopes.is_written(expr) {
+            self.scopes.written_members.push(expr);
+            self.scopes.written_names.extend(expr.member().map(|(_, name)| name));
+        }
+    }
+
+    /// Walks a member of the object literal `here`.
+    fn property(&mut self, property: &'a Property, here: Parent<'a>) {
+        match property {
+            Property::Spread(value) => self.expr(value, here),
+            Property::Value { key, kind, value, .. } => {
+                if let Key::Computed(key) = key {
+                    self.expr(key, Parent::Other);
+                }
+                self.expr(value, here);
+                if let Key::Name(name) = key
+                    && self.is_method(name, value)
+                {
+                    self.record_method(name, *kind);
+                }
+            }
+        }
+    }
+
+    /// Walks the assignment `here`. Assigning a function to a member defines a method.
+    fn assignment(&mut self, target: &'a Pattern, value: &'a Expr, here: Parent<'a>) {
+        let Pattern::Target(member) = target else {
+            self.bind(target, ValueSource::Value(value), Mode::Assign);
+            return self.expr(value, here);
+        };
+
+        self.expr(member, here);
+        self.expr(value, here);
+        if let Some((_, name)) = member.member()
+            && self.is_method(name, value)
+        {
+            self.record_method(name, MemberKind::Method);
         }
     }
 }
