@@ -150,8 +150,8 @@ impl DifferenceFinder<'_> {
     fn compare(&mut self, actual: &Dynamic, expected: &Dynamic) {
         // An object equals itself. A pair that encloses itself is already being compared further up.
         let handles = DataHandle::of(actual).zip(DataHandle::of(expected));
-        if let Some(pair) = &handles
-            && (pair.0 == pair.1 || self.enclosing.contains(pair))
+        if let Some(pair @ (actual_handle, expected_handle)) = &handles
+            && (actual_handle == expected_handle || self.enclosing.contains(pair))
         {
             return;
         }
@@ -195,10 +195,7 @@ impl DifferenceFinder<'_> {
         let mut common_end = 0;
         if actual.len() != expected.len() {
             self.add(|| format!("length {}, expected {}", actual.len(), expected.len()));
-            let from_end = actual.iter().rev().zip(expected.iter().rev());
-            common_end = from_end
-                .take_while(|(actual, expected)| self.are_equal(actual, expected))
-                .count();
+            common_end = self.common_suffix_length(actual, expected);
         }
 
         let actual = &actual[..actual.len() - common_end];
@@ -212,6 +209,13 @@ impl DifferenceFinder<'_> {
                 is_secret,
             );
         }
+    }
+
+    fn common_suffix_length(&mut self, actual: &[Dynamic], expected: &[Dynamic]) -> usize {
+        let from_end = actual.iter().rev().zip(expected.iter().rev());
+        from_end
+            .take_while(|(actual, expected)| self.are_equal(actual, expected))
+            .count()
     }
 
     /// Compares the element or member at `segment`, which is `None` on a side that lacks it. A secret counts as a
@@ -351,11 +355,12 @@ fn describe_strings(actual: &str, expected: &str) -> String {
         .collect();
     let index = common.chars().count();
 
-    let mut place = format!("index {index}");
-    if actual.contains('\n') || expected.contains('\n') {
+    let place = if actual.contains('\n') || expected.contains('\n') {
         let column = common.chars().rev().take_while(|letter| *letter != '\n').count() + 1;
-        place = format!("line {}, column {column}", common.matches('\n').count() + 1);
-    }
+        format!("line {}, column {column}", common.matches('\n').count() + 1)
+    } else {
+        format!("index {index}")
+    };
 
     let skipped = index.saturating_sub(CONTEXT_CHARS);
     // The common part is measured with its escape sequences, and without its closing quote.

@@ -286,7 +286,7 @@ pub fn at_call(mut error: Box<EvalAltResult>, call: &Call) -> Box<EvalAltResult>
     error
 }
 
-/// Adds position, function name and number to an error. It is a separate, cold function to keep successful calls fast.
+/// Adds position, function name and id to an error. It is a separate, cold function to keep successful calls fast.
 #[cold]
 fn raise_from_call(mut error: NativeError, call: &Call, func: &str) -> Box<EvalAltResult> {
     if let Ok(run) = NativeContext::of(call) {
@@ -337,8 +337,10 @@ pub fn is_error_map(map: &Map) -> bool {
 pub fn format_error(error: &Map) -> String {
     // Rhai formats `()` as an empty string, so that stands for both a missing member and one without a value.
     let part = |key: &str| error.get(key).map(Dynamic::to_string).unwrap_or_default();
-    match part("error_num") {
-        number if number.is_empty() => format!("{}: {}", part("name"), part("message")),
-        number => format!("{} {number}: {}", part("name"), part("message")),
+    let number = part("error_num");
+    if number.is_empty() {
+        format!("{}: {}", part("name"), part("message"))
+    } else {
+        format!("{} {number}: {}", part("name"), part("message"))
     }
 }

@@ -96,15 +96,7 @@ impl CurrentLine {
         if !is_block {
             lock(&self.stack).sites.push(site.clone());
         }
-        let mut result = if self.failed_locals.is_enabled() {
-            // The variables of a body have to stay until they are copied. The end of the call removes them.
-            let rewind_scope = kind != Tracked::FunctionBody;
-            #[allow(deprecated, reason = "rhai marks unstable functions as deprecated")]
-            let evaluate = |context: &mut EvalContext| context.eval_expression_tree_raw(input, rewind_scope);
-            self.failed_locals.observe(context, kind == Tracked::TryBlock, evaluate)
-        } else {
-            context.eval_expression_tree(input)
-        };
+        let mut result = self.evaluate_keeping_locals(context, input, kind);
         if !is_block {
             lock(&self.stack).sites.pop();
         }
@@ -117,9 +109,27 @@ impl CurrentLine {
         }
         result
     }
+
+    /// Evaluates tracked code. If `failed_locals` is enabled, it gets the variables of code that fails.
+    fn evaluate_keeping_locals(
+        &self,
+        context: &mut EvalContext,
+        input: &Expression,
+        kind: Tracked,
+    ) -> EngineResult<Dynamic> {
+        if self.failed_locals.is_enabled() {
+            // The variables of a body have to stay until they are copied. The end of the call removes them.
+            let rewind_scope = kind != Tracked::FunctionBody;
+            #[allow(deprecated, reason = "rhai marks unstable functions as deprecated")]
+            let evaluate = |context: &mut EvalContext| context.eval_expression_tree_raw(input, rewind_scope);
+            self.failed_locals.observe(context, kind == Tracked::TryBlock, evaluate)
+        } else {
+            context.eval_expression_tree(input)
+        }
+    }
 }
 
-/// Returns the number of an error that leaves tracked code. That is where a `throw` of the script gets its number.
+/// Returns the id of an error that leaves tracked code. An error from a script's `throw` is given its id here.
 pub(super) fn identify(context: &EvalContext, error: &mut EvalAltResult) -> Option<ErrorId> {
     let run = crate::NativeContext::in_tag(context.tag())?;
     Some(run.extension::<Failures>().identify(&run, error))
@@ -211,15 +221,21 @@ impl Tracker {
             if let Stmt::TryCatch(flow, _) = statement {
                 self.track_try_block(&mut flow.body);
             }
-            // In a translation, an assignment to a member may call a setter.
-            if self.code.translation.is_some()
-                && let Stmt::Assignment(parts) = statement
-                && let [_, .., member] = &visit::chain(&mut parts.1.lhs)[..]
-            {
-                let start = member.start_position();
-                let block = Expr::Stmt(Box::new(StmtBlock::new([statement.take()], start, start)));
-                *statement = Stmt::Expr(Box::new(self.node(block, start, Tracked::Line)));
+            if self.code.translation.is_some() {
+                self.track_member_assignment(statement);
             }
+        }
+    }
+
+    /// Makes a statement set the line if it assigns to a member, which in a translation may call a setter.
+    fn track_member_assignment(&self, statement: &mut Stmt) {
+        if let Stmt::Assignment(assignment) = statement
+            && let (_, operands) = &mut **assignment
+            && let [_, .., member] = &visit::chain(&mut operands.lhs)[..]
+        {
+            let start = member.start_position();
+            let block = Expr::Stmt(Box::new(StmtBlock::new([statement.take()], start, start)));
+            *statement = Stmt::Expr(Box::new(self.node(block, start, Tracked::Line)));
         }
     }
 

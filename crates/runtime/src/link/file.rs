@@ -51,43 +51,6 @@ pub struct Export {
     pub(super) position: Position,
 }
 
-/// A linked script or module.
-pub struct File {
-    pub(super) number: usize,
-    pub(super) name: ImmutableString,
-    pub(super) translation: Option<Arc<dyn Translation>>,
-    /// The names that its code uses.
-    pub names: Arc<Names>,
-    /// For a text of [`super::Linker::run_text`], the depth of calls at which it begins.
-    pub(super) text_level: Option<usize>,
-    /// The file's functions and, for each function name, a variable that holds a pointer to its gateway.
-    pub(super) library: Shared<Module>,
-    /// The library in which calls are resolved, with the additions of [`hidden_methods`]. Those must not be in
-    /// `library`, where Rhai also finds functions by their name alone.
-    pub(super) searched_library: Shared<Module>,
-    /// Gateways to all its functions, under names that no other file has.
-    pub(super) gateways: Module,
-    /// The file's functions, indexed by number.
-    functions: Vec<FileFunction>,
-    /// The body of each function as an expression, made on the first call through its gateway.
-    bodies: Vec<OnceLock<Expr>>,
-    /// Maps the name in a function pointer to the numbers of its overloads, sorted by parameter count.
-    pub(super) overloads: HashMap<ImmutableString, Vec<usize>>,
-    environment: Mutex<FileEnvironment>,
-    /// The number of imports in [`FileEnvironment::state`], cached because every call that leaves the file needs it.
-    top_level_imports: AtomicUsize,
-    /// Set once a module has been run.
-    exports: OnceLock<Shared<Module>>,
-    /// The exports as they were last imported, and how many levels of sub-modules they include.
-    view: Mutex<Option<(usize, Shared<Module>)>>,
-    /// The variables that it has exported so far.
-    variables: Mutex<Vec<Export>>,
-    /// Called after each change of `variables`.
-    observer: OnceLock<fn(&Self)>,
-    /// See [`Self::extension`]; the inputs of a session share it.
-    pub(super) extension: Arc<OnceLock<Box<dyn Any + Send + Sync>>>,
-}
-
 struct FileFunction {
     definition: Shared<ScriptFuncDef>,
     /// Has the same name and parameters, and runs the definition in the state of its file.
@@ -110,6 +73,50 @@ struct FileEnvironment {
 pub(super) struct CallFrame {
     global: GlobalRuntimeState,
     caches: Caches,
+}
+
+/// The exports of a module, pruned and indexed for an import.
+struct ExportsView {
+    /// How many levels of sub-modules are included.
+    levels: usize,
+    module: Shared<Module>,
+}
+
+/// A linked script or module.
+pub struct File {
+    pub(super) number: usize,
+    pub(super) name: ImmutableString,
+    pub(super) translation: Option<Arc<dyn Translation>>,
+    /// The names that its code uses.
+    pub names: Arc<Names>,
+    /// For code that is evaluated from a string, the call depth at which it begins; otherwise `None`.
+    pub(super) text_level: Option<usize>,
+    /// The file's functions and, for each function name, a variable that holds a pointer to its gateway.
+    pub(super) library: Shared<Module>,
+    /// The library in which calls are resolved, with the additions of [`hidden_methods`]. Those must not be in
+    /// `library`, where Rhai also finds functions by their name alone.
+    pub(super) searched_library: Shared<Module>,
+    /// Gateways to all its functions, under names that no other file has.
+    pub(super) gateways: Module,
+    /// The file's functions, indexed by number.
+    functions: Vec<FileFunction>,
+    /// The body of each function as an expression, made on the first call through its gateway.
+    bodies: Vec<OnceLock<Expr>>,
+    /// Maps the name in a function pointer to the numbers of its overloads, sorted by parameter count.
+    pub(super) overloads: HashMap<ImmutableString, Vec<usize>>,
+    environment: Mutex<FileEnvironment>,
+    /// The number of imports in [`FileEnvironment::state`], cached because every call that leaves the file needs it.
+    top_level_imports: AtomicUsize,
+    /// Set once a module has been run.
+    exports: OnceLock<Shared<Module>>,
+    /// The exports as they were last imported.
+    view: Mutex<Option<ExportsView>>,
+    /// The variables that it has exported so far.
+    variables: Mutex<Vec<Export>>,
+    /// Called after each change of `variables`.
+    observer: OnceLock<fn(&Self)>,
+    /// See [`Self::extension`]; the inputs of a session share it.
+    pub(super) extension: Arc<OnceLock<Box<dyn Any + Send + Sync>>>,
 }
 
 impl File {
@@ -173,7 +180,7 @@ impl File {
         })
     }
 
-    /// Its name in error locations.
+    /// Returns the name by which error locations refer to this file.
     pub fn name(&self) -> &str {
         &self.name
     }
@@ -425,6 +432,26 @@ impl File {
         scope: Scope<'_>,
         exports_of: impl Fn(&Module) -> Option<Shared<Module>>,
     ) -> Shared<Module> {
+        let mut exports = self.own_exports(scope);
+
+        // A variable may have been assigned since its `export` statement recorded it.
+        for variable in lock(&self.variables).iter_mut() {
+            variable.value = exports.get_var(&variable.name).unwrap_or_default().flatten();
+        }
+        self.notify_observer();
+
+        let environment = lock(&self.environment);
+        for (alias, import) in environment.state.iter().flat_map(|state| state.scan_imports_raw()) {
+            if let Some(inner) = exports_of(import) {
+                exports.set_sub_module(alias.as_str(), inner);
+            }
+        }
+
+        Shared::clone(self.exports.get_or_init(|| exports.into()))
+    }
+
+    /// Builds a module from the gateways of the public functions, and from the exported variables in `scope`.
+    fn own_exports(&self, scope: Scope<'_>) -> Module {
         let mut exports = Module::new();
         exports.set_id(self.name.clone());
 
@@ -442,21 +469,7 @@ impl File {
                 exports.set_var(alias.as_str(), value.clone());
             }
         }
-
-        // A variable may have been assigned since its `export` statement recorded it.
-        for variable in lock(&self.variables).iter_mut() {
-            variable.value = exports.get_var(&variable.name).unwrap_or_default().flatten();
-        }
-        self.notify_observer();
-
-        let environment = lock(&self.environment);
-        for (alias, import) in environment.state.iter().flat_map(|state| state.scan_imports_raw()) {
-            if let Some(inner) = exports_of(import) {
-                exports.set_sub_module(alias.as_str(), inner);
-            }
-        }
-
-        Shared::clone(self.exports.get_or_init(|| exports.into()))
+        exports
     }
 
     /// Returns whether it is code that was evaluated from a string. The name of such code need not be unique.
@@ -476,12 +489,15 @@ impl File {
     /// Returns the indexed exports with some levels of sub-modules.
     pub(super) fn view(&self, levels: usize) -> Option<Shared<Module>> {
         let mut view = lock(&self.view);
-        if view.as_ref().is_none_or(|(known, _)| *known != levels) {
+        if view.as_ref().is_none_or(|cached| cached.levels != levels) {
             let mut module = pruned(self.exports.get()?, levels);
             module.build_index();
-            *view = Some((levels, module.into()));
+            *view = Some(ExportsView {
+                levels,
+                module: module.into(),
+            });
         }
-        view.as_ref().map(|(_, module)| Shared::clone(module))
+        view.as_ref().map(|cached| Shared::clone(&cached.module))
     }
 }
 

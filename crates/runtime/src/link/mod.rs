@@ -66,21 +66,11 @@ const NOT_RUN: &str = "the file of this function has not been run";
 /// Imported modules with their aliases.
 pub type Imports = Vec<(ImmutableString, Shared<Module>)>;
 
-/// The linked files of an engine.
-#[derive(Default)]
-pub struct Linker {
-    files: Mutex<LinkedFiles>,
-    /// The address of [`LinkedFiles::gateways`], used to check without locking whether a run has the latest gateways.
-    gateways_address: AtomicUsize,
-    /// The deepest level of sub-modules that any file refers to, such as 1 for `a::b::f()`.
-    nesting: AtomicUsize,
-    /// Set while the script is paused. Other scripts and inputs are then linked as texts, and do not replace it.
-    is_paused: AtomicBool,
-    /// Set in the hosts of the test runner.
-    runs_tests: AtomicBool,
-    language: OnceLock<Box<dyn Language>>,
-    current_line: Arc<CurrentLine>,
-    sources: Arc<Sources>,
+/// An outdated version of the gateways of all files. It is brought up to date and reused once no code holds it.
+struct FormerGateways {
+    gateways: Shared<Module>,
+    /// How many of the linked modules it covers.
+    module_count: usize,
 }
 
 #[derive(Default)]
@@ -89,8 +79,8 @@ struct LinkedFiles {
     /// The module with the number `n` is at index `n - 1`.
     modules: Vec<Arc<File>>,
     gateways: Shared<Module>,
-    /// Former versions of `gateways`, oldest first, each with the number of the first module that it lacks.
-    former_gateways: Vec<(Shared<Module>, usize)>,
+    /// Former versions of `gateways`, oldest first.
+    former_gateways: Vec<FormerGateways>,
     /// The number of the file for each name in `gateways`.
     owners: HashMap<ImmutableString, usize>,
 }
@@ -115,14 +105,21 @@ impl LinkedFiles {
         if is_unused(&self.gateways) {
             return;
         }
-        self.former_gateways
-            .push((Shared::clone(&self.gateways), self.modules.len() + 1));
+        self.former_gateways.push(FormerGateways {
+            gateways: Shared::clone(&self.gateways),
+            module_count: self.modules.len(),
+        });
 
-        let Some(index) = self.former_gateways.iter().rposition(|(former, _)| is_unused(former)) else {
-            return;
-        };
-        let (mut gateways, first_missing) = self.former_gateways.remove(index);
-        for file in self.modules.iter().skip(first_missing - 1) {
+        let reusable = self
+            .former_gateways
+            .iter()
+            .rposition(|former| is_unused(&former.gateways));
+        let Some(index) = reusable else { return };
+        let FormerGateways {
+            mut gateways,
+            module_count,
+        } = self.former_gateways.remove(index);
+        for file in self.modules.iter().skip(module_count) {
             Arc::make_mut(&mut gateways).merge(&file.gateways);
         }
         self.gateways = gateways;
@@ -190,7 +187,7 @@ pub(crate) struct Prepared {
     pub(crate) ast: AST,
     /// See [`Linker::require_nesting`].
     pub(crate) nesting: usize,
-    /// A script that does not need it runs as it is.
+    /// Whether the code has to be linked. If not, a script runs `ast` directly.
     pub(crate) needs_linking: bool,
     pub(crate) names: Arc<Names>,
 }
@@ -205,6 +202,23 @@ enum FileEvent {
         alias: ImmutableString,
         position: Position,
     },
+}
+
+/// The linked files of an engine.
+#[derive(Default)]
+pub struct Linker {
+    files: Mutex<LinkedFiles>,
+    /// The address of [`LinkedFiles::gateways`], used to check without locking whether a run has the latest gateways.
+    gateways_address: AtomicUsize,
+    /// The deepest level of sub-modules that any file refers to, such as 1 for `a::b::f()`.
+    nesting: AtomicUsize,
+    /// Set while the script is paused. Other scripts and inputs are then linked as texts, and do not replace it.
+    is_paused: AtomicBool,
+    /// Set in the hosts of the test runner.
+    runs_tests: AtomicBool,
+    language: OnceLock<Box<dyn Language>>,
+    current_line: Arc<CurrentLine>,
+    sources: Arc<Sources>,
 }
 
 impl Linker {
@@ -591,10 +605,15 @@ fn record_statement(file: &Arc<File>, event: FileEvent) -> Stmt {
 fn event_of(statement: &Stmt) -> Option<FileEvent> {
     let (variable, alias) = match statement {
         Stmt::Import(..) => return Some(FileEvent::Import),
-        Stmt::Var(variable, flags, _) if flags.intersects(ASTFlags::EXPORTED) => (&variable.0, &variable.0),
-        // In `export x;` without `as`, Rhai leaves the alias empty.
-        Stmt::Export(names, _) if names.1.name.is_empty() => (&names.0, &names.0),
-        Stmt::Export(names, _) => (&names.0, &names.1),
+        Stmt::Var(declaration, flags, _) if flags.intersects(ASTFlags::EXPORTED) => {
+            let (variable, ..) = &**declaration;
+            (variable, variable)
+        }
+        Stmt::Export(names, _) => {
+            let (variable, alias) = &**names;
+            // In `export x;` without `as`, Rhai leaves the alias empty.
+            (variable, if alias.name.is_empty() { variable } else { alias })
+        }
         _ => return None,
     };
 
