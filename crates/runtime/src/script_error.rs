@@ -51,14 +51,16 @@ impl Location {
     fn mask_secrets(&mut self) {
         let Some(text) = &mut self.text else { return };
         let masked = mask_source(text);
-        if masked != *text {
-            // Masking changes lengths, so the new column is the one after the masked text that precedes the token.
-            let before = |column: usize| text.chars().take(column.saturating_sub(1)).collect::<String>();
-            self.column = self
-                .column
-                .map(|column| mask_source(&before(column)).chars().count() + 1);
-            *text = masked;
+        if masked == *text {
+            return;
         }
+
+        // Masking changes lengths, so the new column is the one after the masked text that precedes the token.
+        if let Some(column) = self.column {
+            let before: String = text.chars().take(column.saturating_sub(1)).collect();
+            self.column = Some(mask_source(&before).chars().count() + 1);
+        }
+        *text = masked;
     }
 }
 

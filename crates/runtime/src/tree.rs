@@ -79,6 +79,9 @@ const WRITERS: &[&str] = &[
     "truncate",
 ];
 
+/// Maximum number of arguments of [`WRITERS`].
+const MAX_WRITER_ARGUMENTS: usize = 3;
+
 /// Functions that only read their receiver, but are not forwarded to the top level of a tree.
 const OTHER_READERS: &[&str] = &[
     "for_each",
@@ -113,16 +116,37 @@ pub(crate) fn is_writer(method: &str) -> bool {
     !matches!(method, "for_each" | "split") && WRITERS.contains(&method)
 }
 
-/// Maximum number of arguments of [`WRITERS`].
-const MAX_WRITER_ARGUMENTS: usize = 3;
-
 /// A JSON object as a tree. `type_of` calls it "map", so that code which reads maps also reads trees.
 #[derive(Clone)]
 pub struct MapTree(Object);
 
+impl MapTree {
+    /// Returns a member, or `()` if there is none.
+    fn member(&self, key: &str) -> Dynamic {
+        self.0.get(key).map(to_tree).unwrap_or_default()
+    }
+
+    fn keys(&self) -> Array {
+        self.0.keys().map(|key| (&**key).into()).collect()
+    }
+}
+
 /// A JSON array as a tree; "array" for `type_of`.
 #[derive(Clone)]
 pub struct ArrayTree(Arc<Vec<Value>>);
+
+impl ArrayTree {
+    /// Returns an element. A negative index counts from the end.
+    fn element(&self, index: INT) -> Option<Dynamic> {
+        let distance = usize::try_from(index.unsigned_abs()).ok()?;
+        let index = if index < 0 {
+            self.0.len().checked_sub(distance)?
+        } else {
+            distance
+        };
+        self.0.get(index).map(to_tree)
+    }
+}
 
 /// Returns a tree for an array or an object, and the script value for anything else.
 pub fn to_tree(value: &Value) -> Dynamic {
@@ -229,30 +253,6 @@ pub fn script_value(run: &Run, value: &Value) -> Result<Dynamic> {
         }
         Ok(())
     })
-}
-
-impl MapTree {
-    /// Returns a member, or `()` if there is none.
-    fn member(&self, key: &str) -> Dynamic {
-        self.0.get(key).map(to_tree).unwrap_or_default()
-    }
-
-    fn keys(&self) -> Array {
-        self.0.keys().map(|key| (&**key).into()).collect()
-    }
-}
-
-impl ArrayTree {
-    /// Returns an element. A negative index counts from the end.
-    fn element(&self, index: INT) -> Option<Dynamic> {
-        let distance = usize::try_from(index.unsigned_abs()).ok()?;
-        let index = if index < 0 {
-            self.0.len().checked_sub(distance)?
-        } else {
-            distance
-        };
-        self.0.get(index).map(to_tree)
-    }
 }
 
 fn length(count: usize) -> INT {

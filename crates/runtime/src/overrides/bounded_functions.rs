@@ -203,18 +203,19 @@ pub(super) fn replace(ctx: &Call, text: &mut Text, old: &str, new: &str) -> Engi
 
     call(ctx, "replace", |run| {
         let mut replaced = String::new();
-        let mut end = 0;
+        let mut copied_until = 0;
         for (number, (start, found)) in text.match_indices(old).enumerate() {
             if number.is_multiple_of(CHUNK_LENGTH) {
                 run.control.check()?;
             }
-            check_string(run, replaced.len() + (start - end) + new.len())?;
-            replaced.push_str(&text[end..start]);
+            let unchanged = &text[copied_until..start];
+            check_string(run, replaced.len() + unchanged.len() + new.len())?;
+            replaced.push_str(unchanged);
             replaced.push_str(new);
-            end = start + found.len();
+            copied_until = start + found.len();
         }
 
-        replaced.push_str(&text[end..]);
+        replaced.push_str(&text[copied_until..]);
         *text = replaced.into();
         Ok(())
     })
@@ -283,7 +284,8 @@ fn sort(run: &Run, array: &mut Array, order: SortOrder) -> Result<()> {
     };
 
     let has_one_type = array.iter().all(|item| item.type_id() == first.type_id());
-    if !has_one_type && !array.iter().all(|item| item.is_int() || item.is_float()) {
+    let are_comparable = has_one_type || array.iter().all(|item| item.is_int() || item.is_float());
+    if !are_comparable {
         return Err(not_sortable("elements of different types"));
     }
 

@@ -360,24 +360,30 @@ fn member(index: usize, pair: Dynamic) -> Result<(ImmutableString, Dynamic)> {
             "element {index} must be a pair, as in [[key, value], …].to_map(), not {found}"
         ))
     };
-    let pair = open_list(&pair).unwrap_or_else(|| open_tree(pair.flatten()));
-    let pair = pair.try_cast_result::<Array>();
-    let pair = pair.map_err(|other| not_a_pair(type_with_article(&other)))?;
-    let [key, value] =
-        <[Dynamic; 2]>::try_from(pair).map_err(|array| not_a_pair(&format!("an array of length {}", array.len())))?;
+    let opened = open_list(&pair).unwrap_or_else(|| open_tree(pair.flatten()));
+    let elements = opened
+        .try_cast_result::<Array>()
+        .map_err(|other| not_a_pair(type_with_article(&other)))?;
+    let [key, value] = <[Dynamic; 2]>::try_from(elements)
+        .map_err(|array| not_a_pair(&format!("an array of length {}", array.len())))?;
 
-    let key = key.flatten().try_cast_result::<ImmutableString>().map_err(|key| {
-        let advice = match HandleType::of(&key).and_then(|handle| handle.key_property) {
-            Some(property) => format!(": use its {property}"),
-            None if key.is_int() || key.is_char() => ": write `${key}`".to_owned(),
-            None => String::new(),
-        };
-        let found = type_with_article(&key);
-        NativeError::wrong_type(format!(
-            "the key of element {index} must be a string, not {found}{advice}"
-        ))
-    })?;
-    Ok((key, value))
+    match key.flatten().try_cast_result::<ImmutableString>() {
+        Ok(key) => Ok((key, value)),
+        Err(other) => Err(wrong_key_type(index, &other)),
+    }
+}
+
+/// Returns the error for a pair whose key is not a string, with advice on how to convert the key.
+fn wrong_key_type(index: usize, key: &Dynamic) -> NativeError {
+    let advice = match HandleType::of(key).and_then(|handle| handle.key_property) {
+        Some(property) => format!(": use its {property}"),
+        None if key.is_int() || key.is_char() => ": write `${key}`".to_owned(),
+        None => String::new(),
+    };
+    let found = type_with_article(key);
+    NativeError::wrong_type(format!(
+        "the key of element {index} must be a string, not {found}{advice}"
+    ))
 }
 
 /// Replaces the lists in an array by their elements, down to `levels` levels. Trees and handles can be lists, too.

@@ -84,20 +84,6 @@ impl NativeError {
     }
 }
 
-/// The things that scripts may do besides computing and sending requests to their target.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Permissions {
-    granted: BTreeSet<Permission>,
-    /// These fields restrict a granted permission. `None` means no restriction.
-    files: Option<Arc<Vec<PathBuf>>>,
-    network: Option<Arc<AllowedHosts>>,
-    /// Variable names, or prefixes followed by `*`.
-    environment: Option<Arc<Vec<String>>>,
-    /// Allows the requests that control a server even without [`Permission::Processes`].
-    keeps_server_control: bool,
-    pinned: PinnedPaths,
-}
-
 /// An invalid permission.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
@@ -118,6 +104,20 @@ pub fn check_variable(name: &str) -> Result<(), PermissionError> {
         return Err(PermissionError::Variable { name: name.to_owned() });
     }
     Ok(())
+}
+
+/// The things that scripts may do besides computing and sending requests to their target.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Permissions {
+    granted: BTreeSet<Permission>,
+    /// These fields restrict a granted permission. `None` means no restriction.
+    files: Option<Arc<Vec<PathBuf>>>,
+    network: Option<Arc<AllowedHosts>>,
+    /// Variable names, or prefixes followed by `*`.
+    environment: Option<Arc<Vec<String>>>,
+    /// Allows the requests that control a server even without [`Permission::Processes`].
+    keeps_server_control: bool,
+    pinned: PinnedPaths,
 }
 
 impl Permissions {

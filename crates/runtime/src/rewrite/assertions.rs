@@ -58,22 +58,7 @@ impl Operands {
     }
 }
 
-/// The place of an expression in the condition of an assertion.
-#[derive(Clone, Copy)]
-struct Claim {
-    /// The position of the assertion.
-    assertion: Position,
-    /// The result that the assertion expects: `false` below a `!`.
-    expected: bool,
-}
-
-struct AssertionRule<'a> {
-    analysis: &'a Analysis,
-    is_in_test: bool,
-    /// The closures whose result is a part of a condition, and that have yet to be visited.
-    closures: Vec<(ImmutableString, Claim)>,
-}
-
+/// Rewrites the condition of each call of the built-in `assert`.
 pub(super) fn apply(code: &mut Code, analysis: &Analysis, is_in_test: bool) {
     let mut rule = AssertionRule {
         analysis,
@@ -105,6 +90,13 @@ pub(super) fn apply(code: &mut Code, analysis: &Analysis, is_in_test: bool) {
             rule.rewrite_condition(result, claim);
         }
     }
+}
+
+struct AssertionRule<'a> {
+    analysis: &'a Analysis,
+    is_in_test: bool,
+    /// The closures whose result is a part of a condition, and that have yet to be visited.
+    closures: Vec<(ImmutableString, Claim)>,
 }
 
 impl AssertionRule<'_> {
@@ -145,6 +137,15 @@ impl AssertionRule<'_> {
                 .extend(visit::closure(argument).map(|(name, _)| (name, claim)));
         }
     }
+}
+
+/// What an assertion expects of one part of its condition. `assert(a && !b)` claims that `a` is true and `b` is false.
+#[derive(Clone, Copy)]
+struct Claim {
+    /// The position of the assertion.
+    assertion: Position,
+    /// The result that the assertion expects: `false` below a `!`.
+    expected: bool,
 }
 
 impl Claim {
@@ -200,12 +201,11 @@ impl Claim {
             // The container is only borrowed during the search, so the observer has to copy it if the claim fails.
             let failed = std::cell::Cell::new(None);
             let observe = |item: &Dynamic, container: &Dynamic, result: &Dynamic| {
-                failed.set(
-                    result
-                        .as_bool()
-                        .ok()
-                        .and_then(|is_found| self.failed_search(item, container, is_found)),
-                );
+                let failure = match result.as_bool() {
+                    Ok(is_found) => self.failed_search(item, container, is_found),
+                    Err(_) => None,
+                };
+                failed.set(failure);
             };
             let value = test.test(context, Some(&observe))?;
             let Some(mut comparison) = failed.take() else {

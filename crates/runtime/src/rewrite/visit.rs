@@ -94,7 +94,8 @@ pub fn closure(expression: &Expr) -> Option<(ImmutableString, Vec<ImmutableStrin
         && let Expr::FnCall(curry, _) = &**curried
     {
         let captured = variables.iter().map(|(variable, _)| variable.name.clone());
-        return Some((closure(curry.args.first()?)?.0, captured.collect()));
+        let (name, _) = closure(curry.args.first()?)?;
+        return Some((name, captured.collect()));
     }
     None
 }
@@ -154,7 +155,8 @@ impl ChainStep<'_> {
 /// Returns whether an expression consists only of literals, variables and operators.
 fn is_repeatable(expression: &Expr) -> bool {
     if let Expr::Map(map, _) = expression {
-        map.0.iter().all(|(_, value)| is_repeatable(value))
+        let (members, _template) = &**map;
+        members.iter().all(|(_, value)| is_repeatable(value))
     } else if let Expr::FnCall(call, _) = expression {
         call.is_operator_call() && call.args.iter().all(is_repeatable)
     } else if let Expr::Array(parts, _) | Expr::InterpolatedString(parts, _) = expression {
@@ -199,24 +201,35 @@ pub fn steps(expression: &Expr) -> Vec<ChainStep<'_>> {
 fn children_of_statement(statement: &mut Stmt, visit: &mut dyn FnMut(Part<'_>)) {
     match statement {
         Stmt::If(flow, _) | Stmt::While(flow, _) | Stmt::Do(flow, ..) => flow_control(flow, visit),
-        Stmt::For(parts, _) => flow_control(&mut parts.2, visit),
+        Stmt::For(parts, _) => {
+            let (_variable, _counter, flow) = &mut **parts;
+            flow_control(flow, visit);
+        }
         Stmt::TryCatch(flow, _) => {
             statements(&mut flow.body, visit);
             statements(&mut flow.branch, visit);
         }
         Stmt::Switch(parts, _) => {
-            visit(Part::Expression(&mut parts.0));
-            for case in &mut parts.1.expressions {
+            let (subject, cases) = &mut **parts;
+            visit(Part::Expression(subject));
+            for case in &mut cases.expressions {
                 expressions([&mut case.lhs, &mut case.rhs], visit);
             }
         }
         Stmt::Block(block) => statements(block, visit),
         Stmt::Assignment(parts) => {
-            visit(Part::Target(&mut parts.1.lhs));
-            visit(Part::Expression(&mut parts.1.rhs));
+            let (_operator, sides) = &mut **parts;
+            visit(Part::Target(&mut sides.lhs));
+            visit(Part::Expression(&mut sides.rhs));
         }
-        Stmt::Var(parts, ..) => visit(Part::Expression(&mut parts.1)),
-        Stmt::Import(parts, _) => visit(Part::Expression(&mut parts.0)),
+        Stmt::Var(parts, ..) => {
+            let (_name, value, ..) = &mut **parts;
+            visit(Part::Expression(value));
+        }
+        Stmt::Import(parts, _) => {
+            let (path, _alias) = &mut **parts;
+            visit(Part::Expression(path));
+        }
         Stmt::Expr(expression) => visit(Part::Expression(expression)),
         Stmt::BreakLoop(value, ..) | Stmt::Return(value, ..) => expressions(value.as_deref_mut(), visit),
         Stmt::FnCall(call, position) => {
@@ -235,7 +248,10 @@ fn children_of_expression(expression: &mut Expr, visit: &mut dyn FnMut(Part<'_>)
         Expr::FnCall(call, _) | Expr::MethodCall(call, _) => expressions(&mut call.args, visit),
         Expr::Array(parts, _) | Expr::InterpolatedString(parts, _) => expressions(parts, visit),
         Expr::And(parts, _) | Expr::Or(parts, _) | Expr::Coalesce(parts, _) => expressions(parts.iter_mut(), visit),
-        Expr::Map(map, _) => expressions(map.0.iter_mut().map(|(_, value)| value), visit),
+        Expr::Map(map, _) => {
+            let (members, _template) = &mut **map;
+            expressions(members.iter_mut().map(|(_, value)| value), visit);
+        }
         Expr::Custom(custom, _) => expressions(&mut custom.inputs, visit),
         Expr::Stmt(block) => statements(block, visit),
         Expr::BoolConstant(..)

@@ -35,7 +35,7 @@ pub type ImportHook = Arc<dyn Fn(&Path, &Path) + Send + Sync>;
 pub struct ModuleSearch {
     /// Source texts by module name.
     pub host_modules: HashMap<String, Arc<str>>,
-    /// Searched last.
+    /// The module directories, which are searched after all other places.
     pub folders: Vec<PathBuf>,
     /// Namespaces of built-in functions, which need no import.
     pub namespaces: Vec<&'static str>,
@@ -49,34 +49,21 @@ pub struct ModuleSearch {
 #[derive(Default)]
 pub struct BuiltInModules(pub OnceLock<&'static [(&'static str, Shared<Module>)]>);
 
-/// The modules of a host, loaded on their first import.
-///
-/// A run loads a module at most once. A later run reloads it if the content of its file has changed.
-pub struct Resolver {
-    /// Keeps the names of the script and of each module apart.
-    pub linker: Arc<Linker>,
-    /// Parses the script and its modules.
-    pub parser: Parser,
-    /// The texts that have been compiled.
-    pub sources: Arc<Sources>,
-    /// The places where modules are found.
-    pub search: ModuleSearch,
-    /// The context of the host's runs.
-    pub context: Arc<NativeContext>,
-    /// The modules that have run to their end, by `ModuleSource::id`.
-    loaded: Mutex<HashMap<String, LoadedModule>>,
-    /// Scripts being loaded, outermost first.
-    loading: Mutex<Vec<ModuleSource>>,
-    run: Mutex<RunCache>,
-}
-
 /// The lookups of the current run. Failures are not kept, because a script may create a file that was missing.
 #[derive(Default)]
 struct RunCache {
     number: u64,
     canonical_paths: HashMap<PathBuf, PathBuf>,
-    /// By the name of the importer and the imported path.
-    imports: HashMap<(String, String), ModuleSource>,
+    imports: HashMap<ImportKey, ModuleSource>,
+}
+
+/// Identifies an import. The same path may mean different modules in different scripts.
+#[derive(PartialEq, Eq, Hash)]
+struct ImportKey {
+    /// The name of the script or module that contains the import.
+    importer: String,
+    /// The path as it is written there.
+    path: String,
 }
 
 struct LoadedModule {
@@ -120,6 +107,27 @@ impl ModuleSource {
         hasher.write(&script_text::read_bytes(&self.path).ok()?);
         Some(hasher.finish())
     }
+}
+
+/// The modules of a host, loaded on their first import.
+///
+/// A run loads a module at most once. A later run reloads it if the content of its file has changed.
+pub struct Resolver {
+    /// Keeps the names of the script and of each module apart.
+    pub linker: Arc<Linker>,
+    /// Parses the script and its modules.
+    pub parser: Parser,
+    /// The texts that have been compiled.
+    pub sources: Arc<Sources>,
+    /// The places where modules are found.
+    pub search: ModuleSearch,
+    /// The context of the host's runs.
+    pub context: Arc<NativeContext>,
+    /// The modules that have run to their end, by `ModuleSource::id`.
+    loaded: Mutex<HashMap<String, LoadedModule>>,
+    /// Scripts being loaded, outermost first.
+    loading: Mutex<Vec<ModuleSource>>,
+    run: Mutex<RunCache>,
 }
 
 impl Resolver {
@@ -291,7 +299,10 @@ impl Resolver {
     /// # Errors
     /// The module is not found or is ambiguous, or the run must not read it.
     pub fn locate(&self, importer: &str, path: &str) -> Result<ModuleSource, NativeError> {
-        let key = (importer.to_owned(), path.to_owned());
+        let key = ImportKey {
+            importer: importer.to_owned(),
+            path: path.to_owned(),
+        };
         let known = lock(&self.run).imports.get(&key).cloned();
         if let Some(module) = known {
             // The caller may read the file, which a script may have replaced with a link meanwhile.
@@ -416,30 +427,29 @@ impl Resolver {
         let Some(text) = stdlib::module_source(name) else {
             return Ok(None);
         };
-        let module = ModuleSource::text(format!("{}{name}.rhai", stdlib::SOURCE_PREFIX), text);
-        if stdlib::is_internal(name) && !path.starts_with(stdlib::SOURCE_PREFIX) {
+        let has_library_prefix = path.starts_with(stdlib::SOURCE_PREFIX);
+        if stdlib::is_internal(name) && !has_library_prefix {
             return Ok(None);
         }
-        if path.starts_with(stdlib::SOURCE_PREFIX) || importer.starts_with(stdlib::SOURCE_PREFIX) {
-            return Ok(Some(module));
-        }
 
-        // A file of the same name makes the import ambiguous, unless it is the importer or a copy of the module.
-        if let Some(file) = self.find_file(importer, path)
-            && let Ok(hidden) = self.permitted_source(&file)
-            && hidden.id != self.file_source(importer.into()).id
-            && read_file(&hidden).ok().as_deref() != Some(text)
-        {
-            let message = format!(
-                "'{path}' is both a module of the standard library and the file '{}'; \
-                 write \"{}{name}\" for the module, or a path that begins with ./ for the file",
-                hidden.name,
-                stdlib::SOURCE_PREFIX
-            );
-            let error = NativeError::plain("import.ambiguous", message);
-            return Err(error.with_context("module", path.to_owned()));
+        let may_mean_file = !has_library_prefix && !importer.starts_with(stdlib::SOURCE_PREFIX);
+        if may_mean_file && let Some(hidden) = self.hidden_file(importer, path, text) {
+            return Err(ambiguous_import(path, name, &hidden));
         }
-        Ok(Some(module))
+        let full_name = format!("{}{name}.rhai", stdlib::SOURCE_PREFIX);
+        Ok(Some(ModuleSource::text(full_name, text)))
+    }
+
+    /// Returns the file that an import would find if the standard library had no module of that name. Neither the
+    /// importer itself nor an exact copy of the library's module counts.
+    fn hidden_file(&self, importer: &str, path: &str, library_text: &str) -> Option<ModuleSource> {
+        let file = self.find_file(importer, path)?;
+        let source = self.permitted_source(&file).ok()?;
+        let is_importer = source.id == self.file_source(importer.into()).id;
+        if is_importer || read_file(&source).is_ok_and(|text| text == library_text) {
+            return None;
+        }
+        Some(source)
     }
 
     /// Decides whether `import`, `require` or `load` may read a file. They may wherever the run has file access. Beside
@@ -486,7 +496,7 @@ impl Resolver {
         let text = self
             .read(module)
             .map_err(|error| error.into_engine_error(Position::NONE))?;
-        // Scripts choose the names of their files, so the name alone does not prove that this is our module.
+        // A file can be named like a module of the standard library, but only the real module has an embedded text.
         let is_library = module.name.starts_with(stdlib::SOURCE_PREFIX) && module.text.is_some();
         let role = if is_library {
             SourceRole::Library
@@ -594,6 +604,17 @@ fn read_file(module: &ModuleSource) -> Result<String, NativeError> {
     script_text::read(&module.path).map_err(|error| {
         NativeError::plain(error.kind(), with_causes(&error)).with_context("path", module.name.clone())
     })
+}
+
+/// The error for an import that may mean either the standard library's module `name` or a file.
+fn ambiguous_import(path: &str, name: &str, file: &ModuleSource) -> NativeError {
+    let message = format!(
+        "'{path}' is both a module of the standard library and the file '{}'; \
+         write \"{}{name}\" for the module, or a path that begins with ./ for the file",
+        file.name,
+        stdlib::SOURCE_PREFIX
+    );
+    NativeError::plain("import.ambiguous", message).with_context("module", path.to_owned())
 }
 
 /// The error for a module that is in none of the files that were tried.

@@ -5,7 +5,7 @@
 //!
 //! The checks are staged by cost. Every operation tests a few flags, and every few operations read a coarse clock. Only
 //! when that has advanced by some milliseconds, which is called a *tick*, are deadlines and memory checked. If that
-//! calls for a catchable error, `is_due` is set, and `on_variable` raises it.
+//! calls for a catchable error, `is_check_pending` is set, and `on_variable` raises it.
 
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
@@ -50,6 +50,13 @@ const STRING_MEMORY_DIVISOR: u64 = 8;
 /// After a tick, this many operations each read the clock, since each may be slow or double the size of a value.
 const WATCHED_OPERATIONS: u32 = 64;
 
+/// The state that decides when computation next advances the clock of a simulation.
+#[derive(Default)]
+pub(super) struct ComputeProgress {
+    operations: u32,
+    virtual_time: Option<Instant>,
+}
+
 /// The checks of one engine. Only one thread of a run computes at a time, so the counters need no atomic increments.
 pub(crate) struct RuntimeChecks {
     control: RunControl,
@@ -67,16 +74,9 @@ pub(crate) struct RuntimeChecks {
     /// Time of the last tick, in milliseconds.
     tick: AtomicU64,
     /// Set when the next use of a variable has to check deadline and memory.
-    is_due: AtomicBool,
+    is_check_pending: AtomicBool,
     /// Processor time of the thread at the start of the grace period, in milliseconds, or `GRACE_NOT_STARTED`.
     grace_start: AtomicU64,
-}
-
-/// The state that decides when computation next advances the clock of a simulation.
-#[derive(Default)]
-pub(super) struct ComputeProgress {
-    operations: u32,
-    virtual_time: Option<Instant>,
 }
 
 impl RuntimeChecks {
@@ -93,7 +93,7 @@ impl RuntimeChecks {
             total_operations: AtomicU32::new(0),
             virtual_time: Mutex::new(None),
             tick: AtomicU64::new(0),
-            is_due: AtomicBool::new(false),
+            is_check_pending: AtomicBool::new(false),
             grace_start: AtomicU64::new(GRACE_NOT_STARTED),
         }
     }
@@ -144,7 +144,7 @@ impl RuntimeChecks {
     #[cold]
     fn terminate(&self, stop: Stop) -> Option<Dynamic> {
         if self.timeout_trace.allows_operation(&stop) {
-            self.is_due.store(true, Ordering::Relaxed);
+            self.is_check_pending.store(true, Ordering::Relaxed);
             return None;
         }
         Some(Dynamic::from(stop))
@@ -176,13 +176,13 @@ impl RuntimeChecks {
         }
     }
 
-    /// For `Engine::on_var`.
+    /// Raises the errors that a script can catch. `Engine::on_var` calls this at each use of a variable.
     #[inline]
     pub(crate) fn on_variable(&self, context: &EvalContext) -> Result<(), Box<EvalAltResult>> {
         if context.call_level() > self.call_depth {
             return Err(self.stack_overflow());
         }
-        if self.is_due.load(Ordering::Relaxed) {
+        if self.is_check_pending.load(Ordering::Relaxed) {
             self.check_variables(context)
         } else {
             Ok(())
@@ -226,13 +226,13 @@ impl RuntimeChecks {
     /// Checks the script's own deadline. Fails if the script has ignored it without using a variable.
     fn check_deadline(&self) -> Result<(), Stop> {
         let Some(used) = self.used_grace() else { return Ok(()) };
-        if used > MAX_OVERRUN && self.is_due.load(Ordering::Relaxed) {
+        if used > MAX_OVERRUN && self.is_check_pending.load(Ordering::Relaxed) {
             return Err(Stop::ScriptDeadline {
                 reason: self.control.reason(),
             });
         }
         if used >= GRACE_PERIOD {
-            self.is_due.store(true, Ordering::Relaxed);
+            self.is_check_pending.store(true, Ordering::Relaxed);
         }
         Ok(())
     }
@@ -260,14 +260,14 @@ impl RuntimeChecks {
     /// Asks for a check of the variables once the script holds a considerable part of its limit.
     fn check_memory(&self) {
         if self.control.memory_in_use() > self.memory_limit / STRING_MEMORY_DIVISOR * 2 {
-            self.is_due.store(true, Ordering::Relaxed);
+            self.is_check_pending.store(true, Ordering::Relaxed);
         }
     }
 
     /// The checks that were put off until the use of a variable, where an error can be caught.
     #[cold]
     fn check_variables(&self, context: &EvalContext) -> Result<(), Box<EvalAltResult>> {
-        self.is_due.store(false, Ordering::Relaxed);
+        self.is_check_pending.store(false, Ordering::Relaxed);
 
         if self.control.is_stopped()
             && self
@@ -300,14 +300,17 @@ impl RuntimeChecks {
     /// Fails if a variable holds a string that takes too large a share of the memory limit, so that a string that keeps
     /// doubling stops at the limit rather than beyond it.
     fn check_string_sizes(&self, context: &EvalContext) -> Result<(), Box<EvalAltResult>> {
-        let largest = self.memory_limit / STRING_MEMORY_DIVISOR;
-        if self.memory_limit > 0
-            && let Some((name, ..)) = context
-                .scope()
-                .iter_raw()
-                .find(|(.., value)| is_long_string(value, largest))
-        {
-            return Err(out_of_memory(format!("'{name}' takes {} MiB or more", largest >> 20)));
+        let is_unlimited = self.memory_limit == 0;
+        if is_unlimited {
+            return Ok(());
+        }
+
+        let string_limit = self.memory_limit / STRING_MEMORY_DIVISOR;
+        for (name, _, value) in context.scope().iter_raw() {
+            if is_long_string(value, string_limit) {
+                let mebibytes = string_limit >> 20;
+                return Err(out_of_memory(format!("'{name}' takes {mebibytes} MiB or more")));
+            }
         }
         Ok(())
     }
