@@ -82,7 +82,9 @@ impl Object {
             }
             ObjectStorage::Tree(children) => {
                 // Check first, so that a missing key does not cause a copy of the object.
-                children.get(key)?;
+                if !children.contains_key(key) {
+                    return None;
+                }
                 Arc::make_mut(children).get_mut(key)
             }
         }
@@ -130,7 +132,9 @@ impl Object {
             }
             ObjectStorage::Tree(children) => {
                 // Check first, so that a missing key does not cause a copy of the object.
-                children.get(key)?;
+                if !children.contains_key(key) {
+                    return None;
+                }
                 Arc::make_mut(children).remove(key)
             }
         }
@@ -167,8 +171,12 @@ impl Object {
     /// Builds an object; the error is a duplicate key.
     pub(crate) fn from_unique(mut children: Vec<(Arc<str>, Value)>) -> Result<Self, Arc<str>> {
         children.sort_unstable_by(|(a, _), (b, _)| a.cmp(b));
-        if let Some(pair) = children.windows(2).find(|pair| pair[0].0 == pair[1].0) {
-            return Err(pair[0].0.clone());
+        for neighbors in children.windows(2) {
+            if let [(key, _), (next_key, _)] = neighbors
+                && key == next_key
+            {
+                return Err(Arc::clone(key));
+            }
         }
         Ok(Self::from_sorted(children))
     }
@@ -190,7 +198,10 @@ type Difference<'a> = (&'a Arc<str>, Option<&'a Value>, Option<&'a Value>);
 fn tree_difference<'a>(item: DiffItem<'a, 'a, Arc<str>, Value>) -> Difference<'a> {
     match item {
         DiffItem::Add(key, new) => (key, None, Some(new)),
-        DiffItem::Update { old, new } => (old.0, Some(old.1), Some(new.1)),
+        DiffItem::Update {
+            old: (key, old),
+            new: (_, new),
+        } => (key, Some(old), Some(new)),
         DiffItem::Remove(key, old) => (key, Some(old), None),
     }
 }

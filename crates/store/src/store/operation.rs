@@ -23,6 +23,27 @@ pub(super) enum ProtocolVersion {
     Legacy,
 }
 
+/// An operator with its arguments and the path of the node to which it applies.
+struct OperatorCall<'a> {
+    op: &'a str,
+    path: &'a str,
+    arguments: &'a Object,
+}
+
+impl OperatorCall<'_> {
+    /// Returns a required argument.
+    fn argument(&self, name: &str) -> Result<Value, OperationError> {
+        self.arguments.get(name).cloned().ok_or_else(|| self.failure())
+    }
+
+    fn failure(&self) -> OperationError {
+        OperationError::Failed {
+            path: self.path.to_owned(),
+            op: self.op.to_owned(),
+        }
+    }
+}
+
 impl Store {
     /// Applies an operation; changes nothing if it fails.
     pub(super) fn apply_one(
@@ -39,78 +60,96 @@ impl Store {
             return Err(structural("the operator's name is not a string"));
         };
 
-        let failed = || OperationError::Failed {
-            path: path.to_owned(),
-            op: op.to_string(),
-        };
-        let argument = |name: &str| arguments.get(name).cloned().ok_or_else(failed);
-        // The most frequent operator does not need the old value.
-        let node = if &**op == "set" { None } else { self.get(path) };
+        self.apply_operator(&OperatorCall { op, path, arguments }, protocol)
+    }
 
-        match (&**op, node) {
-            ("set", _) => self.put(path, storable(&argument("new")?, protocol)?),
+    fn apply_operator(&mut self, call: &OperatorCall<'_>, protocol: ProtocolVersion) -> Result<(), OperationError> {
+        let OperatorCall { op, path, arguments } = *call;
+        match op {
+            "set" => self.put(path, storable(&call.argument("new")?, protocol)?),
             // These succeed on a missing node, whatever their arguments.
-            ("delete" | "erase" | "replace", None) => {}
-            ("delete", Some(_)) => self.delete_path(path),
-            ("increment", _) => self.put(path, sum(node, step(arguments)?)),
-            ("decrement", _) => self.put(path, sum(node, step(arguments)?.wrapping_neg())),
-            ("push", _) => {
-                let new = argument("new")?;
+            "delete" | "erase" | "replace" if self.get(path).is_none() => {}
+            "delete" => self.delete_path(path),
+            "erase" => self.erase_elements(call)?,
+            "replace" => self.replace_elements(call)?,
+            "increment" => self.put(path, sum(self.get(path), step(arguments)?)),
+            "decrement" => self.put(path, sum(self.get(path), step(arguments)?.wrapping_neg())),
+            "push" => {
+                let new = call.argument("new")?;
                 self.array_mut(path).push(new);
             }
-            ("prepend", _) => {
-                let new = argument("new")?;
+            "prepend" => {
+                let new = call.argument("new")?;
                 self.array_mut(path).insert(0, new);
             }
-            ("pop", _) => {
+            "pop" => {
                 self.array_mut(path).pop();
             }
-            ("shift", _) => {
-                let elements = self.array_mut(path);
-                if !elements.is_empty() {
-                    elements.remove(0);
-                }
-            }
-            ("push-queue", _) => {
-                let new = argument("new")?;
-                let len = arguments.get("len").and_then(element_count).ok_or_else(failed)?;
-                let elements = self.array_mut(path);
-                elements.push(new);
-                elements.drain(..elements.len().saturating_sub(len));
-            }
-            ("erase", Some(_)) => match (arguments.get("val"), arguments.get("pos")) {
-                (Some(value), None) => self.array_mut(path).retain(|element| !same_element(element, value)),
-                (None, Some(position)) => {
-                    let position = index(position).ok_or_else(failed)?;
-                    let elements = self.array_mut(path);
-                    if position < elements.len() {
-                        elements.remove(position);
-                    }
-                }
-                _ => return Err(failed()),
-            },
-            ("replace", Some(_)) => {
-                let value = argument("val")?;
-                let new = argument("new")?;
-                for element in self.array_mut(path) {
-                    if same_element(element, &value) {
-                        *element = new.clone();
-                    }
-                }
-            }
-            ("read-lock" | "read-unlock" | "write-lock" | "write-unlock", _) => {
-                let by = argument("by")?;
-                let holder = by.as_str().ok_or_else(failed)?;
-                if &**op == "read-unlock" && holds_malformed_read_lock(node, holder) {
-                    return Err(structural("Expecting type String"));
-                }
-                self.apply_lock(op, holder, path).ok_or_else(failed)?;
-            }
-            ("observe" | "unobserve", _) if protocol == ProtocolVersion::Legacy => {}
-            _ => return Err(failed()),
+            "shift" => self.remove_element(path, 0),
+            "push-queue" => self.push_to_queue(call)?,
+            "read-lock" | "read-unlock" | "write-lock" | "write-unlock" => self.lock_or_unlock(call)?,
+            "observe" | "unobserve" if protocol == ProtocolVersion::Legacy => {}
+            _ => return Err(call.failure()),
         }
-
         Ok(())
+    }
+
+    /// Removes either all elements that equal the argument `val`, or the one at the index `pos`.
+    fn erase_elements(&mut self, call: &OperatorCall<'_>) -> Result<(), OperationError> {
+        match (call.arguments.get("val"), call.arguments.get("pos")) {
+            (Some(value), None) => self
+                .array_mut(call.path)
+                .retain(|element| !same_element(element, value)),
+            (None, Some(position)) => {
+                let position = index(position).ok_or_else(|| call.failure())?;
+                self.remove_element(call.path, position);
+            }
+            _ => return Err(call.failure()),
+        }
+        Ok(())
+    }
+
+    /// Removes an element from the array at a path. A position beyond its end is not an error.
+    fn remove_element(&mut self, path: &str, position: usize) {
+        let elements = self.array_mut(path);
+        if position < elements.len() {
+            elements.remove(position);
+        }
+    }
+
+    /// Replaces all elements that equal the argument `val` by the argument `new`.
+    fn replace_elements(&mut self, call: &OperatorCall<'_>) -> Result<(), OperationError> {
+        let old = call.argument("val")?;
+        let new = call.argument("new")?;
+        for element in self.array_mut(call.path) {
+            if same_element(element, &old) {
+                *element = new.clone();
+            }
+        }
+        Ok(())
+    }
+
+    /// Appends the argument `new`, and keeps only the last `len` elements.
+    fn push_to_queue(&mut self, call: &OperatorCall<'_>) -> Result<(), OperationError> {
+        let new = call.argument("new")?;
+        let Some(len) = call.arguments.get("len").and_then(element_count) else {
+            return Err(call.failure());
+        };
+        let elements = self.array_mut(call.path);
+        elements.push(new);
+        elements.drain(..elements.len().saturating_sub(len));
+        Ok(())
+    }
+
+    /// Takes or releases a lock for the holder that the argument `by` names.
+    fn lock_or_unlock(&mut self, call: &OperatorCall<'_>) -> Result<(), OperationError> {
+        let by = call.argument("by")?;
+        let holder = by.as_str().ok_or_else(|| call.failure())?;
+        if call.op == "read-unlock" && holds_malformed_read_lock(self.get(call.path), holder) {
+            return Err(structural("Expecting type String"));
+        }
+        self.apply_lock(call.op, holder, call.path)
+            .ok_or_else(|| call.failure())
     }
 
     /// Applies a lock operator; `None` if it fails. Readers are an array, a writer is a string.

@@ -71,20 +71,6 @@ impl Decoded for serde_json::Value {
     }
 }
 
-struct VpackReader<'a> {
-    /// The input up to the end of the members of the current array or object.
-    bytes: &'a [u8],
-    /// Position of the next byte.
-    at: usize,
-    /// Number of open arrays and objects.
-    depth: usize,
-    max_depth: usize,
-    /// True if an attribute without a value is left out, instead of being an error.
-    skips_none: bool,
-    /// The number of further values allowed.
-    values_left: usize,
-}
-
 /// Position and first byte of a value.
 #[derive(Clone, Copy)]
 struct ValueHead {
@@ -110,6 +96,20 @@ struct ContainerLayout {
     entry: usize,
     /// End of the value.
     end: usize,
+}
+
+struct VpackReader<'a> {
+    /// The input up to the end of the members of the current array or object.
+    bytes: &'a [u8],
+    /// Position of the next byte.
+    at: usize,
+    /// Number of open arrays and objects.
+    depth: usize,
+    max_depth: usize,
+    /// True if an attribute without a value is left out, instead of being an error.
+    skips_none: bool,
+    /// The number of further values allowed.
+    values_left: usize,
 }
 
 impl<'a> VpackReader<'a> {
@@ -139,28 +139,36 @@ impl<'a> VpackReader<'a> {
         let header = self.read_head()?;
 
         match header.head {
-            head::EMPTY_ARRAY..=head::LAST_ARRAY | head::COMPACT_ARRAY => {
-                let mut elements = Vec::<T>::new();
-                self.members(header, |reader| reader.value().map(|value| elements.push(value)))?;
-                Ok(elements.into())
-            }
-            head::EMPTY_OBJECT..=head::LAST_OBJECT | head::COMPACT_OBJECT => {
-                let mut children = Vec::new();
-                self.members(header, |reader| {
-                    let name = reader.name()?;
-                    if reader.skips_none && reader.bytes.get(reader.at) == Some(&head::NONE) {
-                        reader.at += 1;
-                        return Ok(());
-                    }
-                    reader.value().map(|value| children.push((name, value)))
-                })?;
-                T::object(children).map_err(|name| VpackError::DuplicateName {
-                    offset: header.offset,
-                    name,
-                })
-            }
+            head::EMPTY_ARRAY..=head::LAST_ARRAY | head::COMPACT_ARRAY => self.array(header),
+            head::EMPTY_OBJECT..=head::LAST_OBJECT | head::COMPACT_OBJECT => self.object(header),
             _ => self.scalar(header).map(T::from),
         }
+    }
+
+    fn array<T: Decoded>(&mut self, header: ValueHead) -> Result<T> {
+        let mut elements = Vec::<T>::new();
+        self.members(header, |reader| {
+            elements.push(reader.value()?);
+            Ok(())
+        })?;
+        Ok(elements.into())
+    }
+
+    fn object<T: Decoded>(&mut self, header: ValueHead) -> Result<T> {
+        let mut attributes = Vec::new();
+        self.members(header, |reader| {
+            let name = reader.name()?;
+            if reader.skips_none && reader.bytes.get(reader.at) == Some(&head::NONE) {
+                reader.at += 1;
+            } else {
+                attributes.push((name, reader.value::<T>()?));
+            }
+            Ok(())
+        })?;
+        T::object(attributes).map_err(|name| VpackError::DuplicateName {
+            offset: header.offset,
+            name,
+        })
     }
 
     /// Decodes a value that is neither an array nor an object.
@@ -297,14 +305,7 @@ impl<'a> VpackReader<'a> {
         let count = match entry {
             // An array without an index table does not store the number of its members.
             0 => None,
-            // The number of members is at the end.
-            8 => {
-                let parts = self.bytes.split_last_chunk::<8>();
-                let parts = parts.filter(|(members, _)| members.len() >= self.at);
-                let (members, count) = parts.ok_or_else(|| header.error(VpackProblem::WrongLength))?;
-                self.bytes = members;
-                Some(u64::from_le_bytes(*count))
-            }
+            8 => Some(self.take_trailing_count(header)?),
             _ => Some(self.uint(header, width)?),
         };
 
@@ -318,6 +319,18 @@ impl<'a> VpackReader<'a> {
             entry: entry.into(),
             end,
         })
+    }
+
+    /// Cuts the number of members off the end of the input, where containers with 8-byte index entries store it.
+    fn take_trailing_count(&mut self, header: ValueHead) -> Result<u64> {
+        match self.bytes.split_last_chunk::<8>() {
+            // The number must not overlap the bytes that have already been read.
+            Some((members, count)) if members.len() >= self.at => {
+                self.bytes = members;
+                Ok(u64::from_le_bytes(*count))
+            }
+            _ => Err(header.error(VpackProblem::WrongLength)),
+        }
     }
 
     /// A compact array or object consists of length, members, and the number of members in reverse byte order.
