@@ -65,6 +65,14 @@ pub fn format(text: &str) -> Result<String, FormatError> {
     Ok(formatter.output)
 }
 
+fn brackets_match(open: &str, close: &str) -> bool {
+    // Use the last character, because `#{` and `?[` are opening brackets too.
+    matches!(
+        (open.as_bytes().last(), close),
+        (Some(b'('), ")") | (Some(b'['), "]") | (Some(b'{'), "}")
+    )
+}
+
 fn unmatched(text: &str, token: Token) -> FormatError {
     let bracket = token.text(text).to_owned();
     FormatError::UnmatchedBracket {
@@ -141,15 +149,10 @@ impl Formatter<'_> {
     /// Removes the innermost open bracket, which must match this closing one.
     fn close_bracket(&mut self, close: Token) -> Result<Bracket, FormatError> {
         self.statements.pop();
-        let open = self.brackets.pop().filter(|open| {
-            // Use the last character, because `#{` and `?[` are opening brackets too.
-            let last = open.token.text(self.text).as_bytes().last();
-            matches!(
-                (last, close.text(self.text)),
-                (Some(b'('), ")") | (Some(b'['), "]") | (Some(b'{'), "}")
-            )
-        });
-        open.ok_or_else(|| unmatched(self.text, close))
+        match self.brackets.pop() {
+            Some(open) if brackets_match(open.token.text(self.text), close.text(self.text)) => Ok(open),
+            _ => Err(unmatched(self.text, close)),
+        }
     }
 
     /// Writes the line break and indentation, or the space, before a token. `closed` is the bracket that it closes.
@@ -201,11 +204,12 @@ impl Formatter<'_> {
             .previous_code
             .is_some_and(|previous| previous.text(self.text) == "}");
 
+        let delimits_parameters = text == "|" && (self.in_parameters || is_prefix);
+        if delimits_parameters {
+            self.in_parameters = !self.in_parameters;
+        }
         self.after_prefix = match text {
-            "|" if self.in_parameters || is_prefix => {
-                self.in_parameters = !self.in_parameters;
-                if self.in_parameters { Some(Space::None) } else { None }
-            }
+            "|" if self.in_parameters => Some(Space::None),
             "!" => Some(Space::None),
             "-" | "+" if is_after_block => Some(Space::Unchanged),
             "-" | "+" if is_prefix => Some(Space::None),
@@ -311,17 +315,22 @@ impl Formatter<'_> {
         let base = self.brackets.last().map_or(0, |open| open.indent + 1);
         // Comments belong to the code after them.
         let first = match token.kind {
-            TokenKind::Comment => {
-                let known = self.next_code.filter(|next| next.start > token.start);
-                self.next_code = known.or_else(|| rest.iter().find(|next| !next.is_trivia()).copied());
-                self.next_code
-            }
+            TokenKind::Comment => self.find_code_after(token, rest),
             _ => Some(token),
         };
         match first {
             Some(first) if self.continues(first) => base + 1,
             _ => base,
         }
+    }
+
+    /// Returns the first token of code after a comment, and caches it for the other comments before that token.
+    fn find_code_after(&mut self, comment: Token, rest: &[Token]) -> Option<Token> {
+        let is_cached = self.next_code.is_some_and(|next| next.start > comment.start);
+        if !is_cached {
+            self.next_code = rest.iter().find(|next| !next.is_trivia()).copied();
+        }
+        self.next_code
     }
 
     /// Returns whether a line that begins with this token continues a statement or an element.
