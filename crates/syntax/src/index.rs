@@ -283,17 +283,18 @@ impl ScriptIndex {
             .find_map(|declaration| match &declaration.kind {
                 DeclarationKind::Import { path } if declaration.name == alias => Some(path.as_str()),
                 _ => None,
-            });
-        path.filter(|path| *path != "assert" || alias != "assert")
+            })?;
+        let is_built_in = path == "assert" && alias == "assert";
+        if is_built_in { None } else { Some(path) }
     }
 
     /// Returns the number of arguments in the call whose function name is at `name`, or `None` if it is not a call.
     pub fn argument_count(&self, name: &Range<usize>) -> Option<usize> {
         let open = self.code.partition_point(|token| token.end <= name.end);
-        let (_, close) = self.brackets.iter().find(|(start, _)| *start == open)?;
         if self.token(open) != "(" {
             return None;
         }
+        let (_, close) = self.brackets.iter().find(|(start, _)| *start == open)?;
 
         let commas = self.commas_before(open, *close);
         let is_empty = open + 1 == *close;
@@ -325,7 +326,11 @@ impl ScriptIndex {
                 (TokenKind::Open, "{") => return None,
                 (TokenKind::Open, "(") if at > 0 && self.code[at - 1].kind == TokenKind::Word => {
                     let callee = self.code[at - 1];
-                    let name = self.name_at(callee.start).filter(|name| name.range.end == callee.end)?;
+                    let name = self.name_at(callee.start)?;
+                    // A keyword, as in `if (`, is not a name, so the search may have found an earlier one.
+                    if name.range.end != callee.end {
+                        return None;
+                    }
                     return Some((name, self.commas_before(at, end)));
                 }
                 _ => {}

@@ -88,12 +88,7 @@ pub fn tokenize(text: &str) -> Vec<Token> {
         let rest = &text[start..];
         let is_template_rest = rest.starts_with('}') && interpolations.last() == Some(&0);
         let is_shebang = rest.starts_with("#!") && text[..start].trim_start_matches(BYTE_ORDER_MARK).is_empty();
-        let Lexeme {
-            kind,
-            length,
-            is_closed,
-        } = if is_template_rest {
-            interpolations.pop();
+        let lexeme = if is_template_rest {
             template(rest)
         } else if is_shebang {
             Lexeme::complete(TokenKind::Comment, line_length(rest))
@@ -102,16 +97,19 @@ pub fn tokenize(text: &str) -> Vec<Token> {
         };
 
         let token = Token {
-            kind,
+            kind: lexeme.kind,
             start,
-            end: start + length,
-            is_closed,
+            end: start + lexeme.length,
+            is_closed: lexeme.is_closed,
         };
 
-        match (kind, interpolations.last_mut()) {
+        if is_template_rest {
+            interpolations.pop();
+        }
+        match (token.kind, interpolations.last_mut()) {
             (TokenKind::String, _) if token.opens_interpolation(text) => interpolations.push(0),
-            (TokenKind::Open, Some(open)) if rest[..length].ends_with('{') => *open += 1,
-            (TokenKind::Close, Some(open)) if rest.starts_with('}') => *open -= 1,
+            (TokenKind::Open, Some(braces)) if token.text(text).ends_with('{') => *braces += 1,
+            (TokenKind::Close, Some(braces)) if token.text(text) == "}" => *braces -= 1,
             _ => {}
         }
 
@@ -236,9 +234,12 @@ fn quoted(rest: &str, quote: char) -> Lexeme {
                 }
             }
             '\n' => return Lexeme::unclosed_string(at),
-            // A doubled quote stands for one.
-            _ if letter == quote && letters.next_if(|(_, next)| *next == quote).is_none() => {
-                return Lexeme::complete(TokenKind::String, at + 1);
+            _ if letter == quote => {
+                // A doubled quote stands for one.
+                let second_quote = letters.next_if(|(_, next)| *next == quote);
+                if second_quote.is_none() {
+                    return Lexeme::complete(TokenKind::String, at + 1);
+                }
             }
             _ => {}
         }

@@ -46,6 +46,14 @@ struct OpenScope {
     outer_function: Option<usize>,
 }
 
+/// A variable that becomes visible when its statement ends.
+#[derive(Debug)]
+struct PendingVariable {
+    /// The number of open brackets around the statement.
+    depth: usize,
+    declaration: usize,
+}
+
 /// Names that the next block declares.
 #[derive(Debug)]
 struct PendingBlock {
@@ -66,8 +74,7 @@ struct Scanner {
     /// Open brackets: indices in `code`.
     open: Vec<usize>,
     scopes: Vec<OpenScope>,
-    /// Variables that become visible when their statement ends, each with the bracket depth of that statement.
-    pending: Vec<(usize, usize)>,
+    pending_variables: Vec<PendingVariable>,
     pending_blocks: Vec<PendingBlock>,
     /// The function whose body is being scanned, if any.
     function: Option<usize>,
@@ -247,7 +254,8 @@ impl Scanner {
         let offset = self.range(at).start;
         self.end_expressions(depth, offset);
         self.pending_blocks.retain(|block| block.depth < depth);
-        while let Some((_, declaration)) = self.pending.pop_if(|(own_depth, _)| *own_depth >= depth) {
+        while let Some(variable) = self.pending_variables.pop_if(|variable| variable.depth >= depth) {
+            let declaration = variable.declaration;
             self.index.declarations[declaration].value.end = at;
             self.index.declarations[declaration].full_range.end = self.range(at - 1).end;
             self.make_visible(declaration, offset);
@@ -262,7 +270,7 @@ impl Scanner {
         }
 
         // The last statements may be unfinished.
-        for (_, declaration) in std::mem::take(&mut self.pending) {
+        for PendingVariable { declaration, .. } in std::mem::take(&mut self.pending_variables) {
             let declared = &mut self.index.declarations[declaration];
             declared.full_range.end = self.index.text.trim_end().len();
         }
@@ -431,25 +439,21 @@ impl Scanner {
                     return at + 1;
                 };
                 let first = self.function_name(at) + 2;
-                return self.block_parameters(first, Some(function));
+                self.block_parameters(first, Some(function))
             }
-            "let" if self.is_name(at + 1) => return self.scan_variable(at, DeclarationKind::Variable),
-            "const" if self.is_name(at + 1) => return self.scan_variable(at, DeclarationKind::Constant),
+            "let" if self.is_name(at + 1) => self.scan_variable(at, DeclarationKind::Variable),
+            "const" if self.is_name(at + 1) => self.scan_variable(at, DeclarationKind::Constant),
             "for" => {
                 let first = self.skip(at + 1, "(");
-                return self.block_parameters(first, None);
+                self.block_parameters(first, None)
             }
-            "catch" if self.text(at + 1) == "(" && self.is_name(at + 2) => {
-                return self.block_parameters(at + 2, None);
-            }
-            "import" => return self.scan_import(at),
+            "catch" if self.text(at + 1) == "(" && self.is_name(at + 2) => self.block_parameters(at + 2, None),
+            "import" => self.scan_import(at),
             // The alias of an export or of a computed import does not refer to a declaration.
-            "as" => return at + 2,
-            word if KEYWORDS.contains(&word) => return at + 1,
-            _ => {}
+            "as" => at + 2,
+            word if KEYWORDS.contains(&word) => at + 1,
+            _ => self.scan_name(at, is_member),
         }
-
-        self.scan_name(at, is_member)
     }
 
     /// Handles `let name` or `const name`, and returns the index of the next token.
@@ -460,7 +464,8 @@ impl Scanner {
         declared.full_range.start = start;
         // The value begins after the name and `=`; its end is filled in when the statement ends.
         declared.value = at + 3..at + 3;
-        self.pending.push((self.open.len(), declaration));
+        let depth = self.open.len();
+        self.pending_variables.push(PendingVariable { depth, declaration });
         at + 2
     }
 
