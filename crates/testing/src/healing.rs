@@ -123,38 +123,48 @@ fn restore_maintenance(host: &TestHost, before: &ActiveFaults, actions: &mut Vec
         return Ok(());
     }
 
-    // The probe can only read. This client has the permissions of the test, but not its deadline.
-    let remains = |reason: &str| HealingError::Remaining(vec![reason.to_owned()]);
+    let agency = writing_client(host, &probe)?;
+    let snapshot = agency.snapshot_of_tree()?;
+    if snapshot.tree.hot_backup_lock(snapshot.now).is_active() {
+        return Err(remaining_fault("a hot backup holds it"));
+    }
+
+    let keys: BTreeSet<&String> = now.keys().chain(before.maintenance.keys()).collect();
+    for path in keys {
+        let former = before.maintenance.get(path);
+        if former == now.get(path) {
+            continue;
+        }
+
+        let transaction = Transaction::new().when_unchanged(path, now.get(path));
+        let (transaction, verb) = match former {
+            Some(former) => (transaction.set(path, former), "restored"),
+            None => (transaction.delete(path), "ended"),
+        };
+        if !matches!(agency.write(&[transaction])?.outcome(0), Outcome::Applied { .. }) {
+            return Err(remaining_fault("another client has just changed it"));
+        }
+        actions.push(format!("{verb} the maintenance in {}", paths::short(path)));
+    }
+    Ok(())
+}
+
+/// Returns a client for the same agents as the read-only `probe`. It has the test's permissions, but not its deadline.
+fn writing_client(host: &TestHost, probe: &AgencyClient) -> Result<AgencyClient, HealingError> {
     let agents = probe
         .endpoints()
         .iter()
         .filter_map(|url| Endpoint::parse(url).ok())
         .collect();
-    let agency = current_client(host.context()).map_err(|error| remains(error.message()))?;
-    let agency = agency
+    let client = current_client(host.context()).map_err(|error| remaining_fault(error.message()))?;
+    Ok(client
         .with_agents(agents)?
         .with_control(probe.control().clone())
-        .with_timeout(AGENCY_TIMEOUT);
+        .with_timeout(AGENCY_TIMEOUT))
+}
 
-    let snapshot = agency.snapshot_of_tree()?;
-    if snapshot.tree.hot_backup_lock(snapshot.now).is_active() {
-        return Err(remains("a hot backup holds it"));
-    }
-
-    let keys: BTreeSet<&String> = now.keys().chain(before.maintenance.keys()).collect();
-    for path in keys {
-        let transaction = Transaction::new().when_unchanged(path, now.get(path));
-        let (transaction, verb) = match before.maintenance.get(path) {
-            former if former == now.get(path) => continue,
-            Some(former) => (transaction.set(path, former), "restored"),
-            None => (transaction.delete(path), "ended"),
-        };
-        if !matches!(agency.write(&[transaction])?.outcome(0), Outcome::Applied { .. }) {
-            return Err(remains("another client has just changed it"));
-        }
-        actions.push(format!("{verb} the maintenance in {}", paths::short(path)));
-    }
-    Ok(())
+fn remaining_fault(reason: &str) -> HealingError {
+    HealingError::Remaining(vec![reason.to_owned()])
 }
 
 /// Heals the network, brings servers back and clears their failure points. Returns those that should be running.

@@ -154,15 +154,7 @@ impl FileOptions {
     /// Files one option under `launch` or `arguments`. An array repeats the option for each of its elements.
     fn add(&mut self, name: &str, value: Value) -> HostResult<()> {
         match (name, value) {
-            ("opts", Value::Object(counts)) => {
-                for (name, count) in counts {
-                    let Some((_, option)) = SERVER_COUNTS.iter().find(|(known, _)| *known == name) else {
-                        let known = SERVER_COUNTS.map(|(known, _)| known).join(", ");
-                        return Err(invalid_options(&format!("'opts' can have {known}, but not '{name}'")));
-                    };
-                    self.launch.insert((*option).to_owned(), count);
-                }
-            }
+            ("opts", Value::Object(counts)) => self.add_server_counts(counts)?,
             // The runner needs the secret for its own requests.
             ("server.jwt-secret", secret) => {
                 self.launch.insert("jwt_secret".to_owned(), secret);
@@ -178,6 +170,18 @@ impl FileOptions {
             }
             (_, Value::String(text)) => self.arguments.push((name.to_owned(), text)),
             (_, value) => self.arguments.push((name.to_owned(), value.to_string())),
+        }
+        Ok(())
+    }
+
+    /// Translates the members of the option `opts`, such as `dbServers`, to options of `cluster::launch`.
+    fn add_server_counts(&mut self, counts: Map<String, Value>) -> HostResult<()> {
+        for (name, count) in counts {
+            let Some((_, option)) = SERVER_COUNTS.iter().find(|(known, _)| *known == name) else {
+                let known = SERVER_COUNTS.map(|(known, _)| known).join(", ");
+                return Err(invalid_options(&format!("'opts' can have {known}, but not '{name}'")));
+            };
+            self.launch.insert((*option).to_owned(), count);
         }
         Ok(())
     }

@@ -25,19 +25,6 @@ use crate::{
     file_tags,
 };
 
-/// One run of test files.
-pub struct Runner<'a> {
-    pub(crate) hosts: &'a dyn HostFactory,
-    pub(crate) settings: &'a TestSettings,
-    /// The first seed.
-    seed: u64,
-    has_failed: AtomicBool,
-    /// Reason if the shared cluster can no longer be used.
-    broken_cluster: Mutex<Option<String>>,
-    /// The features of the deployment. They are determined when the first file has a tag that depends on them.
-    features: OnceLock<Option<Features>>,
-}
-
 /// A selected file, with the names of its selected test functions. One that does not compile is kept, so that it fails.
 pub(crate) struct TestFile {
     pub(crate) path: PathBuf,
@@ -60,6 +47,19 @@ impl TestFile {
         let selects_whole_file = self.selection.only.as_ref().is_none_or(|only| only.contains(&*name));
         !self.selection.filters.is_empty() || !selects_whole_file
     }
+}
+
+/// One run of test files.
+pub struct Runner<'a> {
+    pub(crate) hosts: &'a dyn HostFactory,
+    pub(crate) settings: &'a TestSettings,
+    /// The first seed.
+    seed: u64,
+    has_failed: AtomicBool,
+    /// Reason if the shared cluster can no longer be used.
+    broken_cluster: Mutex<Option<String>>,
+    /// The features of the deployment. They are determined when the first file has a tag that depends on them.
+    features: OnceLock<Option<Features>>,
 }
 
 impl<'a> Runner<'a> {
@@ -112,10 +112,10 @@ impl<'a> Runner<'a> {
         let results = self.run_files(&files, observer);
 
         // If only the last test failed, the run did not end early.
-        let has_left_out = (self.settings.fail_fast && results.len() < planned)
+        let has_failed_fast = (self.settings.fail_fast && results.len() < planned)
             || results.iter().any(|file| file.has_skips_for(StopReason::FailFast));
         let stopped = match self.interruption() {
-            None if has_left_out => Some(StopReason::FailFast),
+            None if has_failed_fast => Some(StopReason::FailFast),
             interruption => interruption,
         };
         TestRun {
@@ -151,13 +151,17 @@ impl<'a> Runner<'a> {
         let work = || {
             loop {
                 let index = next.fetch_add(1, Ordering::Relaxed);
+                if index >= planned {
+                    return;
+                }
+                let round = index / files.len();
                 // After an early end, the files are reported as skipped for the first seed only.
-                if index >= planned || (index >= files.len() && !self.may_try_more_seeds()) {
+                if round > 0 && !self.may_try_more_seeds() {
                     return;
                 }
 
                 let file = &files[index % files.len()];
-                if let Some(seed) = self.seed_of(file, index / files.len()) {
+                if let Some(seed) = self.seed_of(file, round) {
                     let result = self.run_file(file, seed, observer);
                     lock(&results).insert(index, result);
                 }

@@ -28,25 +28,7 @@ impl FileHost<'_> {
         let mut result = TestResult::new(name, Verdict::Passed);
         loop {
             let begin = TestStart::now(&self.host);
-            let mut unsupported = inherited.clone();
-            // A failure point of an earlier test counts even if this one clears it.
-            unsupported.extend(Clusters::take_unsupported(self.host.context()));
-            let began_supported = unsupported.is_empty();
-            // A test draws the same numbers in every attempt, and also when it runs alone.
-            let passed = with_named_stream(self.host.context(), name, || self.attempt(name, &begin, &mut result));
-            unsupported.extend(Clusters::take_unsupported(self.host.context()));
-
-            // A failure that came before the first unsupported feature cannot be blamed on the emulator.
-            let is_genuine_failure =
-                !passed && began_supported && result.failures.iter().any(|failure| failure.precedes_unsupported);
-            if is_genuine_failure {
-                result.notes.extend(unsupported_after_failure(unsupported));
-            } else if result.skip_reason.is_none() || unsupported != *inherited {
-                // A skip is kept unless the test itself has hit a limitation of the emulator.
-                result.unsupported = unsupported.into_iter().collect();
-            }
-            result.output += &self.host.take_output();
-            count_attempt(&mut result, passed);
+            let passed = self.attempt_and_judge(name, inherited, &begin, &mut result);
 
             // A crash or an error of a sanitizer fails the test, without a retry.
             let incidents = self.new_incidents();
@@ -73,6 +55,37 @@ impl FileHost<'_> {
                 return result;
             }
         }
+    }
+
+    /// Makes one attempt, and updates the verdict in view of the unsupported features that it has used. Returns whether
+    /// the attempt had no failure.
+    fn attempt_and_judge(
+        &self,
+        name: &str,
+        inherited: &BTreeSet<String>,
+        begin: &TestStart,
+        result: &mut TestResult,
+    ) -> bool {
+        let mut unsupported = inherited.clone();
+        // A failure point of an earlier test counts even if this one clears it.
+        unsupported.extend(Clusters::take_unsupported(self.host.context()));
+        let began_supported = unsupported.is_empty();
+        // A test draws the same numbers in every attempt, and also when it runs alone.
+        let passed = with_named_stream(self.host.context(), name, || self.attempt(name, begin, result));
+        unsupported.extend(Clusters::take_unsupported(self.host.context()));
+
+        // A failure that came before the first unsupported feature cannot be blamed on the emulator.
+        let is_genuine_failure =
+            !passed && began_supported && result.failures.iter().any(|failure| failure.precedes_unsupported);
+        if is_genuine_failure {
+            result.notes.extend(unsupported_after_failure(unsupported));
+        } else if result.skip_reason.is_none() || unsupported != *inherited {
+            // A skip is kept unless the test itself has hit a limitation of the emulator.
+            result.unsupported = unsupported.into_iter().collect();
+        }
+        result.output += &self.host.take_output();
+        count_attempt(result, passed);
+        passed
     }
 
     /// Undoes the last attempt's faults, and adds a note to `result`. Returns whether the cluster is healthy again.
@@ -161,9 +174,9 @@ impl FileHost<'_> {
         }
 
         // The attempt that is running has not been counted yet.
-        let is_last =
+        let is_last_attempt =
             result.attempts >= self.settings.retries || failures.iter().any(|failure| failure.error.stop.is_some());
-        if has_failed && is_last && self.settings.keep {
+        if has_failed && is_last_attempt && self.settings.keep {
             if self.has_hook("tear_down") {
                 result
                     .notes

@@ -53,7 +53,7 @@ impl TestHost {
         mut run_suite: impl FnMut(TestSuite) -> Option<SuiteCounts>,
     ) -> HostResult<(Dynamic, Vec<TestSuite>)> {
         let registry = self.test_registry();
-        let mut is_ended = false;
+        let mut is_ended_by_runner = false;
         let mut panic = None;
         let mut on_pause = || {
             registry.serve_awaited_suite(|suite| {
@@ -62,7 +62,7 @@ impl TestHost {
                     panic = Some(payload);
                     None
                 });
-                is_ended = counts.is_none();
+                is_ended_by_runner = counts.is_none();
                 counts
             });
 
@@ -80,7 +80,7 @@ impl TestHost {
         if let Some(panic) = panic {
             resume_unwind(panic);
         }
-        let value = if is_ended { Dynamic::UNIT } else { result? };
+        let value = if is_ended_by_runner { Dynamic::UNIT } else { result? };
         Ok((value, suites))
     }
 
@@ -137,8 +137,9 @@ impl TestHost {
         }
 
         // After a `try` around the call, the error's location is where the script continued.
-        let location = call.and_then(|call| call.location);
-        if let Some(location) = location.filter(|location| !location.source.starts_with(SOURCE_PREFIX)) {
+        if let Some(location) = call.and_then(|call| call.location)
+            && !location.source.starts_with(SOURCE_PREFIX)
+        {
             error.location = Some(location);
         }
 

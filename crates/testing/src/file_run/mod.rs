@@ -45,6 +45,14 @@ const NO_SUITE: &str = "the file runs no suite here";
 /// Skip reason of tests whose `jsunity.run` is not reached.
 const SUITE_NOT_RUN: &str = "the file ends without running their suite";
 
+/// How the top-level statements of a file have ended.
+struct LoadOutcome {
+    loaded: Result<(), Box<Failure>>,
+    /// The number of suites that the file has awaited, and that have therefore run already.
+    awaited: usize,
+}
+
+/// The run of one file with one seed, which may take several hosts.
 pub(crate) struct FileRun<'a> {
     runner: &'a Runner<'a>,
     file: &'a TestFile,
@@ -182,26 +190,7 @@ impl<'a> FileRun<'a> {
             }
         };
 
-        // Load the file, and run each suite that it awaits. Their time does not count as start-up time.
-        let mut suites_duration = Duration::ZERO;
-        let mut awaited = 0;
-        let loaded = host.load(|host| {
-            let begin = Instant::now();
-            if known_suites.is_some_and(|known| awaited >= known) {
-                tests.extend(self.added_tests(script, &host.suites[awaited..]));
-            }
-            let counts = self.run_awaited_suite(host, awaited, &mut tests);
-            awaited += 1;
-            suites_duration += begin.elapsed();
-
-            // The rest of the file would change a kept cluster.
-            if self.is_kept || self.runner.interruption().is_some() {
-                return None;
-            }
-            Some(counts)
-        });
-        self.result.start += begin.elapsed().saturating_sub(suites_duration);
-        self.note_unsupported(&host.host, loaded.as_ref().err().map(Box::as_ref));
+        let LoadOutcome { loaded, awaited } = self.load_file(&mut host, &mut tests, known_suites, begin);
 
         // The failed test may be the cause, for example if it has left the host logged in as a removed user.
         if let Err(failure) = &loaded
@@ -235,15 +224,53 @@ impl<'a> FileRun<'a> {
             }
         }
 
-        let remaining = self.run_suites(&mut host, &tests);
+        self.run_and_finish(&mut host, &tests)
+    }
+
+    /// Loads the file, and runs each suite that it awaits. The tests of suites beyond `known_suites` join `tests`.
+    ///
+    /// The time since `begin` counts as start-up time, except for that spent in the suites.
+    fn load_file(
+        &mut self,
+        host: &mut FileHost<'a>,
+        tests: &mut Vec<String>,
+        known_suites: Option<usize>,
+        begin: Instant,
+    ) -> LoadOutcome {
+        let script = host.script;
+        let mut suites_duration = Duration::ZERO;
+        let mut awaited = 0;
+        let loaded = host.load(|host| {
+            let begin = Instant::now();
+            if known_suites.is_some_and(|known| awaited >= known) {
+                tests.extend(self.added_tests(script, &host.suites[awaited..]));
+            }
+            let counts = self.run_awaited_suite(host, awaited, tests);
+            awaited += 1;
+            suites_duration += begin.elapsed();
+
+            // The rest of the file would change a kept cluster.
+            if self.is_kept || self.runner.interruption().is_some() {
+                return None;
+            }
+            Some(counts)
+        });
+        self.result.start += begin.elapsed().saturating_sub(suites_duration);
+        self.note_unsupported(&host.host, loaded.as_ref().err().map(Box::as_ref));
+        LoadOutcome { loaded, awaited }
+    }
+
+    /// Runs the tests that are left after the load, and finishes the host. Returns those that need another host.
+    fn run_and_finish(&mut self, host: &mut FileHost<'a>, tests: &[String]) -> Vec<String> {
+        let remaining = self.run_suites(host, tests);
         // The tests may have loaded further modules.
-        self.report_outdated_translations(&host);
+        self.report_outdated_translations(host);
         // A file may have been loaded only to find out that it has none of the selected tests.
         let is_filtered_out = self.file.is_filtered() && self.result.tests.is_empty();
         if remaining.is_empty() && !is_filtered_out {
             self.report_remaining_unsupported(Phase::Load, &BTreeSet::new());
         }
-        self.finish_host(&mut host);
+        self.finish_host(host);
         remaining.to_vec()
     }
 

@@ -122,9 +122,15 @@ fn file_tree(file: &FileResult, render: RenderError) -> Value {
     let isolation = file
         .failures_outside_tests()
         .find(|failure| failure.phase == Phase::Isolation);
-    let Some(failure) = isolation else { return tree };
+    match isolation {
+        Some(failure) => isolation_tree(failure, &tree, failed, render),
+        None => tree,
+    }
+}
 
-    // In arangosh's framework, such a failure replaces all of the file's results.
+/// The node of a file that has left something behind. As in arangosh's framework, this failure replaces the file's
+/// usual `tree`, which is only quoted in the message.
+fn isolation_tree(failure: &Failure, tree: &Value, failed: usize, render: RenderError) -> Value {
     let check = failure
         .error
         .context

@@ -9,7 +9,7 @@ use std::time::{Duration, SystemTime};
 
 use agencysh_client::http::{LostResponse, RequestOutcome, RequestRecord};
 use agencysh_model::Revision;
-use agencysh_natives::cluster::activity::{Activity, NotableRequest, RecordedStep, Recording};
+use agencysh_natives::cluster::activity::{Activity, NotableRequest, RecordedStep};
 use agencysh_runtime::link::ScriptLine;
 use agencysh_runtime::script::Location;
 use agencysh_runtime::source::Sources;
@@ -24,17 +24,17 @@ use crate::test_host::TestHost;
 pub(crate) struct TestStart(LogCheckpoint);
 
 impl TestStart {
-    /// The time since this moment, on the clock of the host.
-    pub(crate) fn elapsed(&self, host: &TestHost) -> Duration {
-        let now = host.context().control.environment().system_now();
-        now.duration_since(self.0.time).unwrap_or_default()
-    }
-
     /// Starts a timeline, and discards the steps that the host has recorded so far.
     pub(crate) fn now(host: &TestHost) -> Self {
         let position = LogCheckpoint::now(host);
         host.context().extension::<Activity>().restart();
         Self(position)
+    }
+
+    /// The time since this moment, on the clock of the host.
+    pub(crate) fn elapsed(&self, host: &TestHost) -> Duration {
+        let now = host.context().control.environment().system_now();
+        now.duration_since(self.0.time).unwrap_or_default()
     }
 
     /// The timeline of a test that has just failed, with its notes. `failure` is the failure's location, if known.
@@ -47,14 +47,8 @@ impl TestStart {
         let lost = clusters.iter().flat_map(|cluster| cluster.backend().lost_responses());
         let mut lost: Vec<_> = lost.filter(|(_, response)| response.time > start).collect();
 
-        let Recording {
-            changes,
-            writes,
-            requests,
-            dropped,
-            ..
-        } = recording;
-        let mut requests: Vec<_> = requests.into_iter().chain(writes).collect();
+        let changes = recording.changes;
+        let mut requests: Vec<_> = recording.requests.into_iter().chain(recording.writes).collect();
         requests.sort_by_key(|step| step.number);
 
         // Only the explanation of transactions needs every revision of the log.
@@ -67,68 +61,117 @@ impl TestStart {
         };
 
         let sources = host.context().extension::<Sources>();
-        let entry = |time: Option<SystemTime>, line: Option<ScriptLine>, kind| TimelineEntry {
-            after: time.map(|time| time.duration_since(start).unwrap_or_default()),
-            line: line.and_then(|line| original_line(&sources, &line)),
-            kind,
-        };
-
         let transactions = own_transactions(&requests, &sources, &names);
         let mut explainer = TransactionExplainer::new(&transactions, &log.revisions, &names);
-        let mut steps = Vec::new();
-        for step in requests {
-            let sent = start_of(&step);
-            let mut request = test_request(step.what, step.time, &names, &mut lost);
-            (request.keys, request.effect) = explainer.explain(step.number);
-
-            // A change is listed before the events that it causes, and a failure after those that have caused it.
-            let time = if request.is_change() { sent } else { step.time };
-            steps.push((step.number, entry(Some(time), step.line, EntryKind::Request(request))));
-        }
+        let mut builder = EntryBuilder {
+            start,
+            sources: &sources,
+            steps: Vec::new(),
+            entries: Vec::new(),
+        };
+        builder.add_requests(requests, &names, &mut explainer, &mut lost);
         for step in changes {
             let change = EntryKind::Change(names.in_change(step.what));
-            steps.push((step.number, entry(Some(step.time), step.line, change)));
+            builder.add_step(step.number, step.time, step.line, change);
         }
-        steps.sort_by_key(|(number, _)| *number);
-
-        let elections = failed_elections(host, &log.revisions, start..=end);
-
-        // The final sort is stable. Cluster events are added first, because at equal times they happen before the
-        // response that reports them.
-        let mut entries = Vec::new();
-        for (time, election) in elections {
-            entries.push(entry(time, None, EntryKind::FailedElection(election)));
+        for (time, election) in failed_elections(host, &log.revisions, start..=end) {
+            builder.add_event(time, EntryKind::FailedElection(election));
         }
         for (time, write) in explainer.rival_writes() {
-            entries.push(entry(time, None, write));
+            builder.add_event(time, write);
         }
         for event in log.events {
-            entries.push(entry(event.time, None, EntryKind::Event(names.in_event(event))));
+            builder.add_event(event.time, EntryKind::Event(names.in_event(event)));
         }
-        entries.extend(steps.into_iter().map(|(_, step)| step));
-        // `test_request` has taken out the responses to the test's own requests.
-        for (server, response) in lost {
-            let time = Some(response.time);
-            entries.push(entry(time, None, EntryKind::LostResponse(server, response)));
-        }
-
-        // A failure alone needs no timeline.
-        if !entries.is_empty() {
-            entries.push(TimelineEntry {
-                line: failure.map(SourceLine::from),
-                ..entry(Some(end), None, EntryKind::Failure)
-            });
-        }
-        entries.sort_by_key(|entry| entry.after);
 
         let timeline = Timeline {
-            entries,
-            dropped,
+            entries: builder.finish(lost, end, failure),
+            dropped: recording.dropped,
             file: None,
         };
         let mut notes = Vec::from_iter(log.note);
         notes.extend(names.note());
         (timeline, notes)
+    }
+}
+
+/// The entry for a step of the script, with the number that gives its place among the steps.
+struct NumberedEntry {
+    number: usize,
+    entry: TimelineEntry,
+}
+
+/// Collects the entries of a timeline, and puts them in order.
+struct EntryBuilder<'a> {
+    /// The time to which the times of the entries are relative.
+    start: SystemTime,
+    sources: &'a Sources,
+    steps: Vec<NumberedEntry>,
+    /// The events of the cluster. `finish` adds the steps to them.
+    entries: Vec<TimelineEntry>,
+}
+
+impl EntryBuilder<'_> {
+    /// Adds the test's requests, and takes the responses to them out of `lost`.
+    fn add_requests(
+        &mut self,
+        requests: Vec<RecordedStep<NotableRequest>>,
+        names: &ServerNames,
+        explainer: &mut TransactionExplainer<'_>,
+        lost: &mut Vec<(String, LostResponse)>,
+    ) {
+        for step in requests {
+            let sent = start_of(&step);
+            let mut request = test_request(step.what, step.time, names, lost);
+            (request.keys, request.effect) = explainer.explain(step.number);
+
+            // A change is listed before the events that it causes, and a failure after those that have caused it.
+            let time = if request.is_change() { sent } else { step.time };
+            self.add_step(step.number, time, step.line, EntryKind::Request(request));
+        }
+    }
+
+    fn add_step(&mut self, number: usize, time: SystemTime, line: Option<ScriptLine>, kind: EntryKind) {
+        let mut entry = self.entry(Some(time), kind);
+        entry.line = line.and_then(|line| original_line(self.sources, &line));
+        self.steps.push(NumberedEntry { number, entry });
+    }
+
+    fn add_event(&mut self, time: Option<SystemTime>, kind: EntryKind) {
+        self.entries.push(self.entry(time, kind));
+    }
+
+    /// Adds the remaining `lost` responses and the failure at `end`, and returns all entries sorted by time.
+    fn finish(
+        mut self,
+        lost: Vec<(String, LostResponse)>,
+        end: SystemTime,
+        failure: Option<&Location>,
+    ) -> Vec<TimelineEntry> {
+        // The final sort is stable. Steps are added after the cluster's events, because at equal times an event happens
+        // before the response that reports it.
+        self.steps.sort_by_key(|step| step.number);
+        self.entries.extend(self.steps.drain(..).map(|step| step.entry));
+        for (server, response) in lost {
+            self.add_event(Some(response.time), EntryKind::LostResponse(server, response));
+        }
+
+        // A failure alone needs no timeline.
+        if !self.entries.is_empty() {
+            let mut entry = self.entry(Some(end), EntryKind::Failure);
+            entry.line = failure.map(SourceLine::from);
+            self.entries.push(entry);
+        }
+        self.entries.sort_by_key(|entry| entry.after);
+        self.entries
+    }
+
+    fn entry(&self, time: Option<SystemTime>, kind: EntryKind) -> TimelineEntry {
+        TimelineEntry {
+            after: time.map(|time| time.duration_since(self.start).unwrap_or_default()),
+            line: None,
+            kind,
+        }
     }
 }
 
@@ -226,7 +269,11 @@ fn test_request(
             && age <= duration
             && (sender, &response.method, &response.path) == (&server, &method, &path)
     };
-    let lost_status = lost.iter().rposition(is_own).map(|index| lost.remove(index).1.status);
+    let mut lost_status = None;
+    if let Some(index) = lost.iter().rposition(is_own) {
+        let (_sender, response) = lost.remove(index);
+        lost_status = Some(response.status);
+    }
 
     // Services other than ArangoDB may have a token in their paths, as webhooks do.
     let path = if path.starts_with("/_") {

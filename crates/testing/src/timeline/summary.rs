@@ -145,14 +145,20 @@ enum Similarity<'a> {
     /// Successful writes with this method, to these keys if they went to the agency.
     Writes(&'a str, &'a [String]),
     Requests {
-        /// The server, the method and the path.
-        request: [&'a str; 3],
+        server: &'a str,
+        method: &'a str,
+        path: &'a str,
         keys: &'a [String],
         outcome: RequestOutcome,
         lost_status: Option<u16>,
         is_repeat: bool,
     },
-    LostResponses([&'a str; 3], u16),
+    LostResponses {
+        server: &'a str,
+        method: &'a str,
+        path: &'a str,
+        status: u16,
+    },
     /// Failed elections with these candidates.
     Elections(BTreeSet<&'a str>),
     RivalWrites(&'a str),
@@ -168,15 +174,20 @@ impl<'a> Similarity<'a> {
                 Self::Writes(&request.method, &request.keys)
             }
             EntryKind::Request(request) => Self::Requests {
-                request: [&request.server, &request.method, &request.path],
+                server: &request.server,
+                method: &request.method,
+                path: &request.path,
                 keys: &request.keys,
                 outcome: request.outcome,
                 lost_status: request.lost_status,
                 is_repeat: request.is_repeat,
             },
-            EntryKind::LostResponse(server, response) => {
-                Self::LostResponses([server, &response.method, &response.path], response.status)
-            }
+            EntryKind::LostResponse(server, response) => Self::LostResponses {
+                server,
+                method: &response.method,
+                path: &response.path,
+                status: response.status,
+            },
             EntryKind::FailedElection(election) => Self::Elections(election.candidates().into_iter().collect()),
             EntryKind::RivalWrite { key, .. } => Self::RivalWrites(key),
             EntryKind::Change(_) | EntryKind::Event(_) | EntryKind::Failure => Self::Unique(position),

@@ -34,6 +34,14 @@ pub(super) struct OwnTransaction {
     pub(super) content: DecidedTransaction,
 }
 
+impl OwnTransaction {
+    /// Returns the log index of the transaction, if it was applied by the agency whose log the timeline is based on.
+    fn logged_index(&self) -> Option<u64> {
+        let has_log = self.period.is_some();
+        if has_log { self.content.index } else { None }
+    }
+}
+
 /// A transaction with the agency's response to it.
 pub(super) struct DecidedTransaction {
     paths: Vec<String>,
@@ -59,14 +67,6 @@ impl DecidedTransaction {
             })
         });
         Some(writes.collect())
-    }
-}
-
-impl OwnTransaction {
-    /// Its index in the log that we have.
-    fn logged_index(&self) -> Option<u64> {
-        let has_log = self.period.is_some();
-        if has_log { self.content.index } else { None }
     }
 }
 
@@ -228,9 +228,11 @@ impl<'a> TransactionExplainer<'a> {
         }
 
         let found = node(&self.revisions[position], &path);
-        let [expected, found] = match condition.filter(|condition| required_value(condition).is_none()) {
-            Some(operators) => [operators_text(&path, operators), value_text(&path, found)],
-            None => contrasted(&path, [expected.as_ref(), found], self.names),
+        let [expected, found] = match condition {
+            Some(operators) if required_value(operators).is_none() => {
+                [operators_text(&path, operators), value_text(&path, found)]
+            }
+            _ => contrasted(&path, [expected.as_ref(), found], self.names),
         };
         if path == TERM_PATH {
             return format!("it required term {expected}, but the agency was in term {found}");
@@ -274,10 +276,10 @@ fn required_value(condition: &Value) -> Option<&Value> {
 
 /// The argument of `operator`, if a condition has no other operator.
 fn sole_argument<'a>(condition: &'a Value, operator: &str) -> Option<&'a Value> {
-    condition
-        .as_object()
-        .filter(|operators| operators.len() == 1)?
-        .get(operator)
+    match condition {
+        Value::Object(operators) if operators.len() == 1 => operators.get(operator),
+        _ => None,
+    }
 }
 
 /// Says what a condition expects, if that is not one particular value.
