@@ -22,15 +22,6 @@ const MAX_NAMES: usize = 12;
 /// Number of open jobs in a summary.
 const MAX_OPEN_JOBS: usize = 3;
 
-/// The diagnosis of a cluster at one moment.
-#[derive(Debug)]
-pub(crate) struct Report {
-    pub(crate) snapshot: Snapshot,
-    overview: Overview,
-    /// False for a moment that was taken from the log.
-    is_latest: bool,
-}
-
 /// The data of the first screen. Its size does not grow with the number of collections.
 #[derive(Serialize)]
 pub(crate) struct ReportSummary<'a> {
@@ -106,6 +97,15 @@ struct CollectionRow<'a> {
     health: &'a CollectionHealth,
     /// The collection that it is distributed like.
     like: Option<String>,
+}
+
+/// The diagnosis of a cluster at one moment.
+#[derive(Debug)]
+pub(crate) struct Report {
+    pub(crate) snapshot: Snapshot,
+    overview: Overview,
+    /// False for a moment that was taken from the log.
+    is_latest: bool,
 }
 
 impl Report {
