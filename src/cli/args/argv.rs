@@ -494,6 +494,30 @@ impl RewrittenArgs {
         Ok(())
     }
 
+    /// Passes a token to the scripts. The token `--` passes all of the `rest` instead.
+    fn add_script_argument(&mut self, token: ArgToken, rest: &mut VecDeque<ArgToken>) {
+        let arguments = if token.is("--") {
+            words(&std::mem::take(rest))
+        } else {
+            token.words
+        };
+        self.script_args
+            .extend(arguments.iter().map(|word| word.to_string_lossy().into_owned()));
+    }
+
+    /// Adds the options of the configuration files. Their scripts count only if the command line has nothing to run.
+    fn add_configured(&mut self, from_files: Self, has_command: bool, typed: &[ArgToken]) -> CommandResult<()> {
+        if !has_command && self.steps.is_empty() {
+            self.steps = from_files.steps;
+        }
+        self.check_steps(typed)?;
+
+        self.configured.clone_from(&from_files.args);
+        self.settings.extend(from_files.settings);
+        self.prepend_options(from_files.args);
+        Ok(())
+    }
+
     /// Inserts options directly after the program's name.
     fn prepend_options(&mut self, options: Vec<ArgToken>) {
         self.args.splice(1..1, options);
@@ -533,14 +557,7 @@ pub(crate) fn rewrite(tokens: &[ArgToken], command: &clap::Command) -> CommandRe
     let program = rest.pop_front().unwrap_or_else(|| ArgToken::new("agencysh"));
     let profile = Profile::of(&program.words);
 
-    let mut config = ConfigFiles::default();
-    config.reads_local = profile.is_arangosh();
-    if !rest.iter().any(|token| CONFIG_OPTIONS.contains(&token.option.as_str()))
-        && let Some(file) = profile.default_config_file(program.words[0].as_ref())
-    {
-        config.add(file);
-    }
-
+    let mut config = initial_config(profile, &program, &rest);
     let mut result = RewrittenArgs {
         profile,
         args: vec![program.clone()],
@@ -554,22 +571,12 @@ pub(crate) fn rewrite(tokens: &[ArgToken], command: &clap::Command) -> CommandRe
         let is_eval = token.is("-e") && result.steps.is_empty();
         if token.is_option() && !is_eval {
             result.add_option(token, &mut config)?;
-            continue;
-        }
-
-        if !result.is_script_argument(&token, &rest, command, &config)? {
+        } else if result.is_script_argument(&token, &rest, command, &config)? {
+            result.add_script_argument(token, &mut rest);
+        } else {
             rest.push_front(token);
             break;
         }
-
-        let arguments = if token.is("--") {
-            words(&std::mem::take(&mut rest))
-        } else {
-            token.words
-        };
-        result
-            .script_args
-            .extend(arguments.iter().map(|word| word.to_string_lossy().into_owned()));
     }
 
     // What remains is the command. If it is named, the defaults of an installed arangosh do not apply.
@@ -587,21 +594,24 @@ pub(crate) fn rewrite(tokens: &[ArgToken], command: &clap::Command) -> CommandRe
     result.expand_aliases(command, &config);
 
     let from_files = configured_options(&config, defaults, &result, command)?;
-    if !has_command && result.steps.is_empty() {
-        result.steps = from_files.steps;
-    }
-
-    result.check_steps(tokens)?;
-
-    result.configured.clone_from(&from_files.args);
-    result.settings.extend(from_files.settings);
-
-    result.prepend_options(from_files.args);
+    result.add_configured(from_files, has_command, tokens)?;
     if profile.is_arangosh() {
         result.keep_last_endpoint();
     }
     result.replace_zero_timeouts();
     Ok(result)
+}
+
+/// Starts with the profile's default configuration file, unless the `rest` of the command line names a file.
+fn initial_config(profile: Profile, program: &ArgToken, rest: &VecDeque<ArgToken>) -> ConfigFiles {
+    let mut config = ConfigFiles::default();
+    config.reads_local = profile.is_arangosh();
+    if !rest.iter().any(|token| CONFIG_OPTIONS.contains(&token.option.as_str()))
+        && let Some(file) = profile.default_config_file(program.words[0].as_ref())
+    {
+        config.add(file);
+    }
+    config
 }
 
 /// Looks up a name, with or without its dashes, in [`ARANGOSH_OPTIONS`].

@@ -156,22 +156,6 @@ pub(crate) struct ConnectionArgs {
     announced: Once,
 }
 
-/// Description of the target for the prompt and `:target`.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct TargetSummary {
-    /// `None` when only endpoints were given.
-    pub(crate) name: Option<String>,
-    /// Names of the agents, in the order of the client's endpoint list.
-    pub(crate) agents: Vec<String>,
-    /// The first endpoint.
-    pub(crate) endpoint: Option<String>,
-    pub(crate) user: Option<String>,
-    /// The initial database of `arango` and `db`, unless it is `_system`.
-    pub(crate) database: Option<String>,
-    /// Set if the servers are already running, so that connecting starts nothing.
-    pub(crate) exists: bool,
-}
-
 impl ConnectionArgs {
     /// Drops the values of environment variables that contradict an option on the command line, and records a
     /// routing option for `reject_routing`.
@@ -593,25 +577,8 @@ impl ConnectionArgs {
 
     /// The servers that `option` names, with the credentials and timeouts of the command line.
     fn running_target(&self, option: &str, servers: HostSettings) -> CommandResult<Target> {
-        HostSettings::at_most_one([
-            ("--jwt-secret-file", self.jwt_secret_file.is_some()),
-            ("--jwt-token", self.jwt_token.is_some()),
-            ("--username", self.username.is_some()),
-        ])
-        .map_err(UsageError::of)?;
-
-        if self.password.is_some() && self.password_file.is_some() {
-            return Err(UsageError::Conflict("--server.password", "--password-file"));
-        }
-
-        // Like arangosh, assume the user root if there is a password but no user name.
-        let has_token = self.jwt_secret_file.is_some() || self.jwt_token.is_some();
-        let may_ask = self.asks_for_root && servers.topology.is_none() && std::io::stdin().is_terminal();
-        let assumes_root = !has_token && (self.password.is_some() || may_ask);
-        let username = match &self.username {
-            None if assumes_root => Some("root".to_owned()),
-            given => given.clone(),
-        };
+        self.reject_conflicting_credentials()?;
+        let username = self.username_for(&servers);
         let password = self.obtain_password(username.as_deref())?;
 
         let settings = HostSettings {
@@ -631,15 +598,32 @@ impl ConnectionArgs {
             ..servers
         };
 
-        settings.target().map_err(|error| match &error {
-            SettingsError::Endpoint { source, .. } => UsageError::option(option, source),
-            SettingsError::Topology { .. } => UsageError::option(option, with_causes(&error)),
-            SettingsError::JwtSecret(_) => UsageError::option("--jwt-secret-file", with_causes(&error)),
-            SettingsError::Proxy(source) => UsageError::option("--proxy", source),
-            SettingsError::ConnectTo(source) => UsageError::option("--connect-to", source),
-            SettingsError::ClientCert(source) => UsageError::option("--client-cert", with_causes(source)),
-            _ => UsageError::option("--ca-file", with_causes(&error)),
-        })
+        settings.target().map_err(|error| blame_option(error, option))
+    }
+
+    fn reject_conflicting_credentials(&self) -> CommandResult<()> {
+        HostSettings::at_most_one([
+            ("--jwt-secret-file", self.jwt_secret_file.is_some()),
+            ("--jwt-token", self.jwt_token.is_some()),
+            ("--username", self.username.is_some()),
+        ])
+        .map_err(UsageError::of)?;
+
+        if self.password.is_some() && self.password_file.is_some() {
+            return Err(UsageError::Conflict("--server.password", "--password-file"));
+        }
+        Ok(())
+    }
+
+    /// Returns the user to log in as. Like arangosh, this assumes root if there is a password but no user name.
+    fn username_for(&self, servers: &HostSettings) -> Option<String> {
+        let has_token = self.jwt_secret_file.is_some() || self.jwt_token.is_some();
+        let may_ask = self.asks_for_root && servers.topology.is_none() && std::io::stdin().is_terminal();
+        let assumes_root = !has_token && (self.password.is_some() || may_ask);
+        match &self.username {
+            None if assumes_root => Some("root".to_owned()),
+            given => given.clone(),
+        }
     }
 
     /// Takes the password from --password-file or --server.password, or else asks the terminal for it. The answer is
@@ -658,6 +642,35 @@ impl ConnectionArgs {
             _ => Ok(self.password.clone()),
         }
     }
+}
+
+/// Attributes an error to the option that has caused it. `option` is the one that has selected the servers.
+fn blame_option(error: SettingsError, option: &str) -> UsageError {
+    match &error {
+        SettingsError::Endpoint { source, .. } => UsageError::option(option, source),
+        SettingsError::Topology { .. } => UsageError::option(option, with_causes(&error)),
+        SettingsError::JwtSecret(_) => UsageError::option("--jwt-secret-file", with_causes(&error)),
+        SettingsError::Proxy(source) => UsageError::option("--proxy", source),
+        SettingsError::ConnectTo(source) => UsageError::option("--connect-to", source),
+        SettingsError::ClientCert(source) => UsageError::option("--client-cert", with_causes(source)),
+        _ => UsageError::option("--ca-file", with_causes(&error)),
+    }
+}
+
+/// Description of the target for the prompt and `:target`.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct TargetSummary {
+    /// `None` when only endpoints were given.
+    pub(crate) name: Option<String>,
+    /// Names of the agents, in the order of the client's endpoint list.
+    pub(crate) agents: Vec<String>,
+    /// The first endpoint.
+    pub(crate) endpoint: Option<String>,
+    pub(crate) user: Option<String>,
+    /// The initial database of `arango` and `db`, unless it is `_system`.
+    pub(crate) database: Option<String>,
+    /// Set if the servers are already running, so that connecting starts nothing.
+    pub(crate) exists: bool,
 }
 
 /// The target that `process::start_script` has passed to this process.

@@ -79,9 +79,12 @@ pub(crate) struct GlobalOptions {
     /// The scripts that an option of arangosh declares to be JavaScript
     #[arg(skip)]
     javascript_files: Vec<PathBuf>,
-    /// The result of [`RewrittenArgs::compression`].
+    /// Whether servers are asked to compress their responses
     #[arg(skip)]
-    compression: (bool, usize),
+    compresses_responses: bool,
+    /// The size in bytes from which requests are compressed, or 0 for no compression
+    #[arg(skip)]
+    compression_threshold: usize,
     /// The option that selects servers, if it was typed rather than configured
     #[arg(skip)]
     pub(crate) target_option: Option<&'static str>,
@@ -111,7 +114,7 @@ impl GlobalOptions {
         }
         self.module_path.extend(rewritten.module_folders());
         self.arangosh_settings = rewritten.settings_json();
-        self.compression = rewritten.compression();
+        (self.compresses_responses, self.compression_threshold) = rewritten.compression();
         self.javascript_files = rewritten.javascript_files();
 
         self.connection.has_arangosh_options = rewritten.has_arangosh_options;
@@ -261,13 +264,12 @@ impl GlobalOptions {
 
     /// A builder with all options except target, deadline and output.
     pub(crate) fn builder(&self) -> CommandResult<HostBuilder> {
-        let (compresses_responses, request_threshold) = self.compression;
         let mut builder = Host::builder()
             .permissions(self.permissions()?.into())
             .limits(self.restrictions.limits())
             .options(self.to_json())
             .force_json(self.connection.force_json)
-            .compression(compresses_responses, request_threshold)
+            .compression(self.compresses_responses, self.compression_threshold)
             .tls(self.connection.tls_options())
             .operation_timeout(self.connection.timeout);
         builder.javascript_files.clone_from(&self.javascript_files);
@@ -284,16 +286,7 @@ impl GlobalOptions {
             builder = builder.database(name);
         }
 
-        for folder in &self.module_path {
-            if !folder.is_dir() {
-                return Err(UsageError::option(
-                    "--module-path",
-                    format!("there is no directory '{}'", folder.display()),
-                ));
-            }
-            builder = builder.module_folder(folder);
-        }
-
+        builder = self.add_module_folders(builder)?;
         for spec in &self.log_level {
             builder = builder
                 .log_level(spec)
@@ -303,6 +296,20 @@ impl GlobalOptions {
         if !self.no_warnings {
             let reporter = self.reporter();
             builder = builder.warnings(move |warning| reporter.script_error(&warning.error));
+        }
+        Ok(builder)
+    }
+
+    /// Adds the directories of `--module-path`, all of which must exist.
+    fn add_module_folders(&self, mut builder: HostBuilder) -> CommandResult<HostBuilder> {
+        for folder in &self.module_path {
+            if !folder.is_dir() {
+                return Err(UsageError::option(
+                    "--module-path",
+                    format!("there is no directory '{}'", folder.display()),
+                ));
+            }
+            builder = builder.module_folder(folder);
         }
         Ok(builder)
     }

@@ -48,33 +48,6 @@ pub(crate) struct ProjectSettings {
     pub(crate) allow_unsupported: bool,
 }
 
-/// The settings that decide which modules a script gets.
-#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct ModuleSettings {
-    module_path: Vec<PathBuf>,
-    working_dir: Option<PathBuf>,
-}
-
-/// The contents of one file. Values keep their spans so that an error can name the line.
-#[derive(Deserialize)]
-#[serde(rename_all = "kebab-case", deny_unknown_fields)]
-struct ProjectKeys {
-    module_path: Option<Vec<Spanned<PathBuf>>>,
-    working_dir: Option<Spanned<PathBuf>>,
-    allow_unsupported: Option<bool>,
-    cluster: Option<Spanned<BTreeMap<String, Spanned<Value>>>>,
-}
-
-/// One file that has been read but not yet parsed.
-struct ProjectFile<'a> {
-    /// Its canonical directory.
-    folder: &'a Path,
-    /// Its path as messages show it.
-    name: PathBuf,
-    text: String,
-    restrictions: &'a NativeContext,
-}
-
 impl ProjectSettings {
     /// Reads the settings for a script, which need not exist. A nearer file overrides the files above it key by key.
     ///
@@ -102,6 +75,13 @@ impl ProjectSettings {
         };
         folder.ancestors().map(|folder| folder.join(FILE_NAME)).collect()
     }
+}
+
+/// The settings that decide which modules a script gets.
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct ModuleSettings {
+    module_path: Vec<PathBuf>,
+    working_dir: Option<PathBuf>,
 }
 
 impl ModuleSettings {
@@ -145,6 +125,26 @@ fn warn_ignored(path: &Path, reason: &io::Error) {
         let name = shortest_path(path);
         output::eprintln(&format!("warning: '{}' is ignored: {reason}", name.display()));
     }
+}
+
+/// The contents of one file. Values keep their spans so that an error can name the line.
+#[derive(Deserialize)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+struct ProjectKeys {
+    module_path: Option<Vec<Spanned<PathBuf>>>,
+    working_dir: Option<Spanned<PathBuf>>,
+    allow_unsupported: Option<bool>,
+    cluster: Option<Spanned<BTreeMap<String, Spanned<Value>>>>,
+}
+
+/// One file that has been read but not yet parsed.
+struct ProjectFile<'a> {
+    /// Its canonical directory.
+    folder: &'a Path,
+    /// Its path as messages show it.
+    name: PathBuf,
+    text: String,
+    restrictions: &'a NativeContext,
 }
 
 impl<'a> ProjectFile<'a> {

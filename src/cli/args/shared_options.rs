@@ -92,6 +92,47 @@ pub(crate) struct SharedOptions {
     pub(crate) unenforceable: OptionSet,
 }
 
+impl SharedOptions {
+    const fn new(usual: &'static [OptionSet], rare: &'static [&'static [OptionSet]]) -> Self {
+        Self {
+            usual,
+            rare,
+            unenforceable: &[],
+        }
+    }
+
+    /// Declares the restrictions that the command would break, as `fmt` does `--fs-root` by writing files.
+    const fn breaking(self, unenforceable: OptionSet) -> Self {
+        Self { unenforceable, ..self }
+    }
+
+    /// Returns the declaration of a command whose parent has this one.
+    pub(crate) fn of_subcommand(self, command: &Command) -> Self {
+        command.get::<Self>().copied().unwrap_or(self)
+    }
+
+    /// Returns the shared options that the help of a command shows, in its order.
+    pub(crate) fn usual<'a>(self, command: &'a Command, options: &'a [Arg]) -> impl Iterator<Item = Arg> + 'a {
+        let names = self.usual.iter().copied().flatten();
+        let usual = names.filter_map(|name| options.iter().find(|option| option.get_long() == Some(name)));
+        usual
+            .filter(|option| !option.is_hide_set())
+            .map(|option| for_command(option, command))
+    }
+
+    pub(crate) fn takes(self, option: &Arg) -> bool {
+        let mut sets = self.rare.iter().copied().flatten().chain(self.usual).chain([&ALWAYS]);
+        sets.any(|set| option.get_long().is_some_and(|name| set.contains(&name)))
+    }
+
+    /// Adds the shared options that a command takes.
+    fn add_to(self, command: Command, options: &[Arg]) -> Command {
+        let taken = options.iter().filter(|option| self.takes(option));
+        let taken: Vec<Arg> = taken.map(|option| for_command(option, &command)).collect();
+        command.args(taken)
+    }
+}
+
 impl CommandExt for SharedOptions {}
 
 // The declarations. In each, the first list has the options that the help shows, and the second the rare ones.
@@ -154,47 +195,6 @@ pub(crate) const CLUSTER_STATUS: SharedOptions =
 pub(crate) const SIGNALS_SERVERS: SharedOptions =
     SharedOptions::new(&[&["topology"]], &[&[&["timeout"]]]).breaking(&["no-exec"]);
 
-impl SharedOptions {
-    const fn new(usual: &'static [OptionSet], rare: &'static [&'static [OptionSet]]) -> Self {
-        Self {
-            usual,
-            rare,
-            unenforceable: &[],
-        }
-    }
-
-    /// Declares the restrictions that the command would break, as `fmt` does `--fs-root` by writing files.
-    const fn breaking(self, unenforceable: OptionSet) -> Self {
-        Self { unenforceable, ..self }
-    }
-
-    /// Returns the declaration of a command whose parent has this one.
-    pub(crate) fn of_subcommand(self, command: &Command) -> Self {
-        command.get::<Self>().copied().unwrap_or(self)
-    }
-
-    /// Returns the shared options that the help of a command shows, in its order.
-    pub(crate) fn usual<'a>(self, command: &'a Command, options: &'a [Arg]) -> impl Iterator<Item = Arg> + 'a {
-        let names = self.usual.iter().copied().flatten();
-        let usual = names.filter_map(|name| options.iter().find(|option| option.get_long() == Some(name)));
-        usual
-            .filter(|option| !option.is_hide_set())
-            .map(|option| for_command(option, command))
-    }
-
-    pub(crate) fn takes(self, option: &Arg) -> bool {
-        let mut sets = self.rare.iter().copied().flatten().chain(self.usual).chain([&ALWAYS]);
-        sets.any(|set| option.get_long().is_some_and(|name| set.contains(&name)))
-    }
-
-    /// Adds the shared options that a command takes.
-    fn add_to(self, command: Command, options: &[Arg]) -> Command {
-        let taken = options.iter().filter(|option| self.takes(option));
-        let taken: Vec<Arg> = taken.map(|option| for_command(option, &command)).collect();
-        command.args(taken)
-    }
-}
-
 /// Copies a shared option, without its short name if the command has that already, as `dump` has `-o`.
 fn for_command(option: &Arg, command: &Command) -> Arg {
     if command.get_arguments().any(|own| own.get_short() == option.get_short()) {
@@ -233,23 +233,23 @@ struct LeadingOption<'a> {
     depth: usize,
 }
 
-/// The command that a command line selects.
-pub(crate) struct SelectedCommand {
-    /// Its words, such as `shard` and `move`. There are none for the REPL, or for scripts in arangosh's options.
-    pub(crate) path: Vec<String>,
-    pub(crate) shared: SharedOptions,
-    /// Whether it only leads to subcommands, as `shard` does.
-    pub(crate) is_incomplete: bool,
-    /// The command line, with the shared options behind the command.
-    pub(crate) args: Vec<ArgToken>,
+/// A command line, divided at its innermost command.
+struct SplitCommandLine<'a> {
+    /// The program's name, and the unknown options before the command.
+    args: Vec<ArgToken>,
+    options: Vec<LeadingOption<'a>>,
+    /// The words that lead to `command`, such as `shard` and `move`.
+    path: Vec<String>,
+    command: &'a Command,
+    shared: SharedOptions,
+    /// The tokens after the command.
+    rest: VecDeque<ArgToken>,
 }
 
-impl SelectedCommand {
-    /// Finds the command in a command line.
-    ///
-    /// # Errors
-    /// A repeatable option appears on both sides of the command.
-    pub(crate) fn find(program: &Command, rewritten: &RewrittenArgs) -> Result<Self, String> {
+impl<'a> SplitCommandLine<'a> {
+    /// Descends to the innermost command, and sets aside the shared options on the way. Unknown options and those
+    /// without their value stay where they are, for clap to handle.
+    fn new(program: &'a Command, rewritten: &RewrittenArgs) -> Self {
         let mut rest = VecDeque::from(rewritten.args.clone());
         let mut args = Vec::from_iter(rest.pop_front());
         let mut command = program;
@@ -257,8 +257,6 @@ impl SelectedCommand {
         let mut path = Vec::new();
         let mut options = Vec::new();
 
-        // Descend to the innermost command, and set aside the shared options on the way. Unknown options and those
-        // without their value stay where they are, for clap to handle.
         while command.has_subcommands()
             && let Some(mut token) = rest.front().cloned()
         {
@@ -290,50 +288,97 @@ impl SelectedCommand {
             rest.pop_front();
         }
 
-        // A word such as `-path` may be a value, and must not switch off the checks below.
+        Self {
+            args,
+            options,
+            path,
+            command,
+            shared,
+            rest,
+        }
+    }
+
+    fn asks_for_help(&self) -> bool {
+        let Self { command, rest, .. } = self;
+        // A word such as `-path` may be a value, so the `h` in it does not count.
         let has_help_option = rest.iter().any(|token| token.is("--help") || token.is("-h"));
         let has_help_command = command.has_subcommands() && rest.front().is_some_and(|token| token.is("help"));
-        let is_help = has_help_option || has_help_command;
-        let is_incomplete = command.is_subcommand_required_set();
+        has_help_option || has_help_command
+    }
+
+    /// Returns whether an option that follows `depth` command words is given again after a further one.
+    fn is_repeated(&self, option: &Arg, depth: usize) -> bool {
+        let recurs_after_command = depth < self.path.len() && self.rest.iter().any(|other| other.names(option));
+        let recurs_within_command = self
+            .options
+            .iter()
+            .any(|other| other.option == option && other.depth > depth);
+        recurs_after_command || recurs_within_command
+    }
+
+    /// Decides whether an option stays before the command, where the program accepts all shared options. Otherwise it
+    /// moves behind the command, and is checked against that command's declaration.
+    ///
+    /// # Errors
+    /// A repeatable option appears on both sides of the command.
+    fn stays_in_front(&self, leading: &LeadingOption<'_>, rewritten: &RewrittenArgs) -> Result<bool, String> {
+        let option = leading.option;
+        let is_repeated = self.is_repeated(option, leading.depth);
+        let is_list = matches!(option.get_action(), clap::ArgAction::Append);
+        if is_repeated && is_list && !rewritten.is_configured(option) {
+            let name = option.get_long().unwrap_or_default();
+            return Err(format!(
+                "--{name} appears both before and after the command; give all its values in one place"
+            ));
+        }
+
+        if self.shared.takes(option) {
+            // An option before the command is a default for the same one behind it.
+            Ok(is_repeated)
+        } else {
+            // A typed option moves so that clap refuses it, but a configuration file serves other commands too.
+            Ok(rewritten.is_configured(option))
+        }
+    }
+}
+
+/// The command that a command line selects.
+pub(crate) struct SelectedCommand {
+    /// Its words, such as `shard` and `move`. There are none for the REPL, or for scripts in arangosh's options.
+    pub(crate) path: Vec<String>,
+    pub(crate) shared: SharedOptions,
+    /// Whether it only leads to subcommands, as `shard` does.
+    pub(crate) is_incomplete: bool,
+    /// The command line, with the shared options behind the command.
+    pub(crate) args: Vec<ArgToken>,
+}
+
+impl SelectedCommand {
+    /// Finds the command in a command line.
+    ///
+    /// # Errors
+    /// A repeatable option appears on both sides of the command.
+    pub(crate) fn find(program: &Command, rewritten: &RewrittenArgs) -> Result<Self, String> {
+        let line = SplitCommandLine::new(program, rewritten);
+        let is_incomplete = line.command.is_subcommand_required_set();
         // `arangod` refuses all options before its name with a message of its own.
-        let checks_options = !is_incomplete && !is_help && path != ["arangod"];
+        let checks_options = !is_incomplete && !line.asks_for_help() && line.path != ["arangod"];
 
-        // An option that moves behind the command is checked against the command's declaration. One that stays before
-        // it is parsed by the program, which accepts all shared options.
+        let mut args = line.args.clone();
         let mut moved = Vec::new();
-        for LeadingOption { option, token, depth } in &options {
-            let recurs_after_command = *depth < path.len() && rest.iter().any(|other| other.names(option));
-            let recurs_within_command = options
-                .iter()
-                .any(|other| other.option == *option && other.depth > *depth);
-            let is_repeated = recurs_after_command || recurs_within_command;
-            let is_list = matches!(option.get_action(), clap::ArgAction::Append);
-            if is_repeated && is_list && checks_options && !rewritten.is_configured(option) {
-                let name = option.get_long().unwrap_or_default();
-                return Err(format!(
-                    "--{name} appears both before and after the command; give all its values in one place"
-                ));
-            }
-
-            let stays = if shared.takes(option) {
-                // An option before the command is a default for the same one behind it.
-                is_repeated
+        for option in &line.options {
+            if checks_options && !line.stays_in_front(option, rewritten)? {
+                moved.push(option.token.clone());
             } else {
-                // A typed option moves so that clap refuses it, but a configuration file serves other commands too.
-                rewritten.is_configured(option)
-            };
-            if checks_options && !stays {
-                moved.push(token.clone());
-            } else {
-                args.push(token.clone());
+                args.push(option.token.clone());
             }
         }
 
-        args.extend(path.iter().map(ArgToken::new).chain(moved).chain(rest));
+        args.extend(line.path.iter().map(ArgToken::new).chain(moved).chain(line.rest));
         args.extend_from_slice(&rewritten.tail);
         Ok(Self {
-            path,
-            shared,
+            path: line.path,
+            shared: line.shared,
             is_incomplete,
             args,
         })
