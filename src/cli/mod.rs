@@ -379,14 +379,7 @@ fn run_steps(options: &GlobalOptions, rewritten: &RewrittenArgs) -> ExitCode {
     let steps = &rewritten.steps;
     let arguments = &rewritten.script_args;
 
-    // Pin the scripts, so that one cannot replace a later one with a link. The first step reports invalid permissions.
-    for step in steps {
-        if let Some(file) = step.file()
-            && let Ok(permissions) = options.permissions()
-        {
-            permissions.pin_script(file);
-        }
-    }
+    pin_scripts(options, steps);
 
     let is_javascript = |step: &ScriptAction| match step {
         ScriptAction::RunFile(file) => options.is_javascript(file),
@@ -422,6 +415,18 @@ fn run_steps(options: &GlobalOptions, rewritten: &RewrittenArgs) -> ExitCode {
     )
 }
 
+/// Pins the scripts, so that one cannot replace a later one with a link. Invalid permissions are ignored here, because
+/// the first step reports them.
+fn pin_scripts(options: &GlobalOptions, steps: &[ScriptAction]) {
+    for step in steps {
+        if let Some(file) = step.file()
+            && let Ok(permissions) = options.permissions()
+        {
+            permissions.pin_script(file);
+        }
+    }
+}
+
 /// Runs a command. Without one, starts the REPL on a terminal, and otherwise runs stdin as a script: as JavaScript if
 /// an option is spelled as in arangosh.
 fn dispatch(cli: Cli, name: &str, command: Option<Command>) -> ExitCode {
@@ -432,59 +437,66 @@ fn dispatch(cli: Cli, name: &str, command: Option<Command>) -> ExitCode {
     };
 
     let result = match command {
-        Some(Command::Run {
-            watch: true,
-            file,
-            arguments,
-            ..
-        }) => run::watch_file(&options, &file, &arguments),
-        Some(Command::Run { file, arguments, .. }) => run::run_file(&options, &file, &arguments),
-        Some(Command::Eval {
-            exit_code,
-            source,
-            code,
-            arguments,
-        }) => {
-            let of_outcome = if exit_code {
-                ExitCode::of_integer
-            } else {
-                ExitCode::of_value
-            };
-            run::eval(&options, &source, &code, &arguments, of_outcome)
-        }
-        Some(Command::Test(test)) => test::run(&options, &test),
-        Some(Command::Check { paths }) => check::run(&options, &paths),
-        Some(Command::Fmt(fmt)) => Ok(fmt::run(&options, &fmt)),
-        Some(Command::Init(init)) => Ok(init::run(&options, &init)),
-        Some(Command::Lsp) => lsp::run(&options),
-        Some(Command::Port(port)) => port::run(&options, &port),
-        Some(Command::Dump(dump)) => dump::run(&options, &dump),
-        Some(Command::Replay(replay)) => Ok(replay::run(&options, &replay)),
-        Some(Command::Ui(ui)) => ui::run(&options, &ui),
-        Some(Command::Agency(command)) => command_context::run(&options, name, &command),
-        Some(Command::Cluster(command)) => Ok(cluster::run(&options, &command)),
-        Some(Command::Arangod) => {
-            let message = "`arangod` must come first on the command line, before all options";
-            Ok(options.fail(message, ExitCode::USAGE))
-        }
-        Some(Command::Doc {
-            markdown: Some(folder), ..
-        }) => Ok(reference_pages::write(&options, &folder)),
-        Some(Command::Doc {
-            name: Some(name),
-            source: true,
-            ..
-        }) => Ok(doc::print_source(&name)),
-        Some(Command::Doc { name, .. }) => Ok(doc::print(name.as_deref(), "agencysh doc")),
-        Some(Command::Definitions { dir }) => Ok(completions::write_definitions(&options, &dir)),
-        Some(Command::Completions { shell }) => Ok(completions::print(Some(shell))),
-        Some(Command::Man) => Ok(completions::print(None)),
+        Some(command) => run_command(&options, name, command),
         None if output::is_interactive() => repl::run(&options, &repl),
         None if options.profile.is_arangosh() => repl::run_piped(&options, &repl),
         None if options.connection.has_arangosh_options => run::run_javascript_from_stdin(&options),
         None => run::run_stdin(&options, &[]),
     };
     code_or_report(&options, result)
+}
+
+/// Calls the implementation of a command. `name` is its name on the command line.
+fn run_command(options: &GlobalOptions, name: &str, command: Command) -> CommandResult {
+    match command {
+        Command::Run {
+            watch: true,
+            file,
+            arguments,
+            ..
+        } => run::watch_file(options, &file, &arguments),
+        Command::Run { file, arguments, .. } => run::run_file(options, &file, &arguments),
+        Command::Eval {
+            exit_code,
+            source,
+            code,
+            arguments,
+        } => {
+            let of_outcome = if exit_code {
+                ExitCode::of_integer
+            } else {
+                ExitCode::of_value
+            };
+            run::eval(options, &source, &code, &arguments, of_outcome)
+        }
+        Command::Test(test) => test::run(options, &test),
+        Command::Check { paths } => check::run(options, &paths),
+        Command::Fmt(fmt) => Ok(fmt::run(options, &fmt)),
+        Command::Init(init) => Ok(init::run(options, &init)),
+        Command::Lsp => lsp::run(options),
+        Command::Port(port) => port::run(options, &port),
+        Command::Dump(dump) => dump::run(options, &dump),
+        Command::Replay(replay) => Ok(replay::run(options, &replay)),
+        Command::Ui(ui) => ui::run(options, &ui),
+        Command::Agency(command) => command_context::run(options, name, &command),
+        Command::Cluster(command) => Ok(cluster::run(options, &command)),
+        Command::Arangod => {
+            let message = "`arangod` must come first on the command line, before all options";
+            Ok(options.fail(message, ExitCode::USAGE))
+        }
+        Command::Doc {
+            markdown: Some(folder), ..
+        } => Ok(reference_pages::write(options, &folder)),
+        Command::Doc {
+            name: Some(name),
+            source: true,
+            ..
+        } => Ok(doc::print_source(&name)),
+        Command::Doc { name, .. } => Ok(doc::print(name.as_deref(), "agencysh doc")),
+        Command::Definitions { dir } => Ok(completions::write_definitions(options, &dir)),
+        Command::Completions { shell } => Ok(completions::print(Some(shell))),
+        Command::Man => Ok(completions::print(None)),
+    }
 }
 
 /// The failures at which a command opens the REPL; `None` if it does not even do so at a breakpoint.

@@ -98,20 +98,25 @@ pub(crate) fn write_bytes(bytes: &[u8]) {
     }
     erase_status();
 
-    let code = match stream::write_all(io::stdout().lock(), bytes) {
-        Ok(()) => return,
+    let Err(error) = stream::write_all(io::stdout().lock(), bytes) else {
+        return;
+    };
+    match error.kind() {
         // The run is already ending.
-        Err(error) if error.kind() == io::ErrorKind::TimedOut => {
+        io::ErrorKind::TimedOut => {
             FAILURE.get_or_init(|| interrupt::pending_exit().unwrap_or(ExitCode::FAILED));
-            return;
         }
-        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => BROKEN_PIPE,
-        Err(error) => {
+        io::ErrorKind::BrokenPipe => give_up_stdout(BROKEN_PIPE),
+        _ => {
             // The disk may be full, for example. Truncated output must not look complete.
             eprintln(&format!("error: the output cannot be written: {error}"));
-            ExitCode::FAILED
+            give_up_stdout(ExitCode::FAILED);
         }
-    };
+    }
+}
+
+/// Marks stdout as lost and stops the run, so that the process ends with `code`.
+fn give_up_stdout(code: ExitCode) {
     FAILURE.get_or_init(|| code);
     interrupt::raise();
 }
@@ -153,17 +158,6 @@ pub(crate) enum LogDestination {
     File(String),
 }
 
-/// A destination of log lines that cannot be used.
-#[derive(Debug, thiserror::Error)]
-pub(crate) enum LogDestinationError {
-    #[error("'{0}' is not -, + or file://PATH")]
-    Malformed(String),
-    #[error(transparent)]
-    Topic(#[from] LogLevelError),
-    #[error("cannot write the log file '{path}': {error}")]
-    Unwritable { path: String, error: io::Error },
-}
-
 impl LogDestination {
     /// Parses `-`, `+` or `file://PATH`.
     pub(crate) fn parse(text: &str) -> Result<Self, LogDestinationError> {
@@ -176,6 +170,17 @@ impl LogDestination {
             },
         }
     }
+}
+
+/// A destination of log lines that cannot be used.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum LogDestinationError {
+    #[error("'{0}' is not -, + or file://PATH")]
+    Malformed(String),
+    #[error(transparent)]
+    Topic(#[from] LogLevelError),
+    #[error("cannot write the log file '{path}': {error}")]
+    Unwritable { path: String, error: io::Error },
 }
 
 /// Opens a log file to append to it.
@@ -279,7 +284,9 @@ pub(crate) fn log(record: &LogRecord, json: bool, outputs: &[LogOutput]) {
 
 /// Writes a line to stderr. If text for stdout is being held, the line is held too, so that it does not overtake it.
 pub(crate) fn eprintln(line: &str) {
-    if let Some(held) = lock(&HELD).as_mut().filter(|held| !held.text.is_empty()) {
+    if let Some(held) = lock(&HELD).as_mut()
+        && !held.text.is_empty()
+    {
         return held.notes.push(line.to_owned());
     }
     erase_status();

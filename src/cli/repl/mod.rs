@@ -49,7 +49,7 @@ use rustyline::{ColorMode, CompletionType, Config, Editor, EventHandler};
 
 use super::{CommandResult, ExitCode, GlobalOptions, interrupt, output};
 use crate::cli::args::connection::TargetSummary;
-use crate::host::ReplSession;
+use crate::host::{ReplSession, TargetProbe};
 
 #[derive(Debug, Args)]
 #[command(next_help_heading = "REPL")]
@@ -162,27 +162,23 @@ fn read_entries(options: &GlobalOptions, args: &ReplArgs, session: ReplSession, 
     };
     let session = Rc::new(RefCell::new(session));
 
-    let reporter = options.reporter();
     let color = options.colors_stdout();
-    let Ok(mut editor) = Editor::<LineHelper, FileHistory>::with_config(config(color)) else {
-        reporter.message("this terminal is not supported", Some("run a script: agencysh FILE"));
+    let Ok(mut editor) = new_editor(&session, &probe, color) else {
+        options
+            .reporter()
+            .message("this terminal is not supported", Some("run a script: agencysh FILE"));
         return ReplEnding::Exit(ExitCode::FAILED);
     };
 
-    let indentation = Indentation::default();
-    for key in Indentation::keys() {
-        editor.bind_sequence(key, EventHandler::Conditional(Box::new(indentation.clone())));
-    }
-    editor.set_helper(Some(LineHelper::new(Rc::clone(&session), probe.clone(), indentation)));
     let history_file = if args.no_history {
         None
     } else {
         in_home(".agencysh_history")
     };
-    let mut history = ReplHistory::open(&mut editor, history_file);
+    let history = ReplHistory::open(&mut editor, history_file);
 
     let new_prompt = |target| Prompt::new(args.prompt.clone(), target, probe.clone(), color);
-    let mut prompt = new_prompt(target.clone());
+    let prompt = new_prompt(target.clone());
     prompt.request_status();
 
     let mut runner = EntryRunner::new(options, Rc::clone(&session), entry_probe, target);
@@ -190,48 +186,91 @@ fn read_entries(options: &GlobalOptions, args: &ReplArgs, session: ReplSession, 
         return ReplEnding::Exit(runner.code);
     }
 
-    while output::failure().is_none() {
-        prompt.request_status();
+    let terminal = Terminal {
+        editor,
+        history,
+        prompt,
+    };
+    terminal.run(options, runner, &session, new_prompt)
+}
+
+/// The parts of the REPL that only an interactive session has.
+struct Terminal {
+    editor: Editor<LineHelper, FileHistory>,
+    history: ReplHistory,
+    prompt: Prompt,
+}
+
+impl Terminal {
+    /// Passes each entry to `runner` until the user leaves. `new_prompt` is called when the target has changed.
+    fn run(
+        mut self,
+        options: &GlobalOptions,
+        mut runner: EntryRunner<'_>,
+        session: &RefCell<ReplSession>,
+        new_prompt: impl Fn(TargetSummary) -> Prompt,
+    ) -> ReplEnding {
+        let reporter = options.reporter();
+        while output::failure().is_none() {
+            match self.read_entry(&runner, session) {
+                Ok(entry) => {
+                    let entry = without_prompts(&entry);
+                    self.history.add(&mut self.editor, &entry);
+                    let endpoint = runner.target.endpoint.clone();
+                    if runner.run(&entry).is_break() {
+                        break;
+                    }
+                    if runner.target.endpoint != endpoint {
+                        self.prompt = new_prompt(runner.target.clone());
+                    }
+                }
+                Err(ReadlineError::Interrupted) => {}
+                Err(ReadlineError::Eof) => break,
+                Err(ReadlineError::Io(error)) if error.kind() == ErrorKind::InvalidData => {
+                    reporter.message("the input is not UTF-8 and is ignored", None);
+                }
+                Err(error) => {
+                    reporter.message(&format!("cannot read from the terminal: {error}"), None);
+                    return ReplEnding::Exit(ExitCode::FAILED);
+                }
+            }
+        }
+
+        if runner.has_continued {
+            ReplEnding::Continue
+        } else {
+            ReplEnding::Exit(runner.code)
+        }
+    }
+
+    /// Shows the prompt, and waits for the user to submit an entry.
+    fn read_entry(&mut self, runner: &EntryRunner<'_>, session: &RefCell<ReplSession>) -> rustyline::Result<String> {
+        self.prompt.request_status();
         // On a dumb terminal, the output would follow the prompt directly.
         let text = if output::is_dumb_terminal() && has_typed_ahead() {
             Default::default()
         } else {
-            prompt.text(
-                runner.code != ExitCode::OK,
-                runner.last_duration,
-                session.borrow().uses_javascript,
-            )
+            let has_failed = runner.code != ExitCode::OK;
+            self.prompt
+                .text(has_failed, runner.last_duration, session.borrow().uses_javascript)
         };
-
-        match editor.readline(&text) {
-            Ok(entry) => {
-                let entry = without_prompts(&entry);
-                history.add(&mut editor, &entry);
-                let endpoint = runner.target.endpoint.clone();
-                if runner.run(&entry).is_break() {
-                    break;
-                }
-                if runner.target.endpoint != endpoint {
-                    prompt = new_prompt(runner.target.clone());
-                }
-            }
-            Err(ReadlineError::Interrupted) => {}
-            Err(ReadlineError::Eof) => break,
-            Err(ReadlineError::Io(error)) if error.kind() == ErrorKind::InvalidData => {
-                reporter.message("the input is not UTF-8 and is ignored", None);
-            }
-            Err(error) => {
-                reporter.message(&format!("cannot read from the terminal: {error}"), None);
-                return ReplEnding::Exit(ExitCode::FAILED);
-            }
-        }
+        self.editor.readline(&text)
     }
+}
 
-    if runner.has_continued {
-        ReplEnding::Continue
-    } else {
-        ReplEnding::Exit(runner.code)
+/// Creates the line editor, with completion and automatic indentation.
+fn new_editor(
+    session: &Rc<RefCell<ReplSession>>,
+    probe: &TargetProbe,
+    color: bool,
+) -> rustyline::Result<Editor<LineHelper, FileHistory>> {
+    let mut editor = Editor::<LineHelper, FileHistory>::with_config(config(color))?;
+    let indentation = Indentation::default();
+    for key in Indentation::keys() {
+        editor.bind_sequence(key, EventHandler::Conditional(Box::new(indentation.clone())));
     }
+    editor.set_helper(Some(LineHelper::new(Rc::clone(session), probe.clone(), indentation)));
+    Ok(editor)
 }
 
 /// Returns whether the next line has been typed or pasted already.

@@ -122,28 +122,36 @@ impl<'o> EntryRunner<'o> {
         interrupt::reset();
         interrupt::set_deadline(self.options.deadline);
 
+        if text.trim().is_empty() {
+            return ControlFlow::Continue(());
+        }
+
         let begin = Instant::now();
-        let help = completion::topic_of_help_call(&self.session.borrow(), text).map(|topic| format!("help {topic}"));
-        let next = match ReplCommand::parse(help.as_deref().unwrap_or(text)) {
-            _ if self.is_meant_to_continue(text) => {
-                self.fail(
-                    &format!("unknown REPL command '{}'", text.trim()),
-                    Some("did you mean `:continue`?"),
-                );
-                ControlFlow::Continue(())
-            }
-            Some(command) => self.run_command(command),
-            None if text.trim().is_empty() => return ControlFlow::Continue(()),
-            None if let Some(code) = command::equivalent_code(text) => {
-                let message = format!("unknown REPL command '{}'", text.trim());
-                self.fail(&message, Some(&format!("did you mean `{code}`?")));
-                ControlFlow::Continue(())
-            }
-            None => self.run_code(text, Self::show),
-        };
+        let next = self.dispatch(text);
         self.last_duration = begin.elapsed();
         run::note_unsupported(self.options, self.session.borrow().host());
         next
+    }
+
+    /// Runs an entry as a command or as code. A command of another debugger or shell only gets a suggestion.
+    fn dispatch(&mut self, text: &str) -> ControlFlow<()> {
+        if self.is_meant_to_continue(text) {
+            return self.reject_with_suggestion(text, ":continue");
+        }
+        let help = completion::topic_of_help_call(&self.session.borrow(), text).map(|topic| format!("help {topic}"));
+        if let Some(command) = ReplCommand::parse(help.as_deref().unwrap_or(text)) {
+            return self.run_command(command);
+        }
+        if let Some(code) = command::equivalent_code(text) {
+            return self.reject_with_suggestion(text, &code);
+        }
+        self.run_code(text, Self::show)
+    }
+
+    fn reject_with_suggestion(&mut self, text: &str, suggestion: &str) -> ControlFlow<()> {
+        let message = format!("unknown REPL command '{}'", text.trim());
+        self.fail(&message, Some(&format!("did you mean `{suggestion}`?")));
+        ControlFlow::Continue(())
     }
 
     /// Returns whether an entry at a pause is what other debuggers have for `:continue`.
@@ -163,18 +171,8 @@ impl<'o> EntryRunner<'o> {
             return ControlFlow::Continue(());
         }
 
-        let is_paused = self.session.borrow().host().is_paused();
         match (command.action, command.argument) {
-            (ReplAction::Continue, "") if is_paused => {
-                self.has_continued = true;
-                return ControlFlow::Break(());
-            }
-            (ReplAction::Continue, "") => {
-                self.fail(
-                    "no script is paused",
-                    Some("`run` and `test` pause at breakpoint(), and with --debug"),
-                );
-            }
+            (ReplAction::Continue, "") => return self.resume_script(),
             (ReplAction::Exit, _) => return ControlFlow::Break(()),
             (ReplAction::Language, name @ ("rhai" | "javascript")) => self.switch_language(name == "javascript"),
             (ReplAction::Language, name) => {
@@ -183,48 +181,17 @@ impl<'o> EntryRunner<'o> {
             (ReplAction::Load, file) => return self.load(&expand_path(file)),
             (ReplAction::Page, "") => self.show_paged(),
             (ReplAction::Page, code) => return self.run_code(code, |runner, _| runner.show_paged()),
-            (ReplAction::Time, code) => {
-                let begin = Instant::now();
-                return self.run_code(code, |runner, value| {
-                    let took = begin.elapsed();
-                    runner.show(value);
-                    output::eprintln(&format!("took {}", format_duration(took)));
-                });
-            }
-            (ReplAction::Type, code) => {
-                return self.run_code(code, |runner, value| {
-                    let session = runner.session.borrow();
-                    output::write(&format!("{}\n", session.type_name(value)));
-                });
-            }
+            (ReplAction::Time, code) => return self.run_timed(code),
+            (ReplAction::Type, code) => return self.run_code(code, |runner, value| runner.show_type(value)),
             (ReplAction::Clear, _) => output::write(output::CLEAR_SCREEN),
             (ReplAction::Doc, name) => self.show_reference(Some(name), ":doc"),
             (ReplAction::ListCommands, "") => output::write(&command::help_text()),
             (ReplAction::Help, "") => output::write(HELP),
             (ReplAction::Help | ReplAction::ListCommands, "functions") => self.show_reference(None, ""),
             (ReplAction::Help | ReplAction::ListCommands, name) => self.show_help(name),
-            (ReplAction::Save, file) => {
-                let path = self.session.borrow().permitted_path(&expand_path(file));
-                let path =
-                    path.map_err(|error| std::io::Error::other(option_hints::append(error.kind(), error.message())));
-                if let Err(error) = path.and_then(|path| self.save(&path)) {
-                    self.fail(&format!("cannot write '{file}': {error}"), None);
-                }
-            }
+            (ReplAction::Save, file) => self.save(file),
             (ReplAction::Target, "") => self.show_target(),
-            (ReplAction::Target, _) if is_paused => {
-                self.fail(
-                    "the target of a paused script cannot be changed",
-                    Some("use agency::connect"),
-                );
-            }
-            (ReplAction::Target, url) => match self.connect(url) {
-                Ok(()) => {
-                    self.transcript.add_command(&format!(":target {}", mask_endpoint(url)));
-                    self.show_target();
-                }
-                Err(error) => self.fail(&error.to_string(), None),
-            },
+            (ReplAction::Target, url) => self.switch_target(url),
             (ReplAction::Vars, "") => output::write(&self.variables()),
             (ReplAction::Vars | ReplAction::Continue, _) => {
                 self.fail(&format!("{} takes no argument", command.name), None)
@@ -258,8 +225,63 @@ impl<'o> EntryRunner<'o> {
         }
     }
 
-    /// Runs `:save`; fails if the file exists.
-    fn save(&self, path: &Path) -> std::io::Result<()> {
+    /// Runs `:continue`, which leaves the REPL of a paused script.
+    fn resume_script(&mut self) -> ControlFlow<()> {
+        if !self.session.borrow().host().is_paused() {
+            self.fail(
+                "no script is paused",
+                Some("`run` and `test` pause at breakpoint(), and with --debug"),
+            );
+            return ControlFlow::Continue(());
+        }
+        self.has_continued = true;
+        ControlFlow::Break(())
+    }
+
+    /// Runs `:time`.
+    fn run_timed(&mut self, code: &str) -> ControlFlow<()> {
+        let begin = Instant::now();
+        self.run_code(code, |runner, value| {
+            let took = begin.elapsed();
+            runner.show(value);
+            output::eprintln(&format!("took {}", format_duration(took)));
+        })
+    }
+
+    fn show_type(&self, value: &Dynamic) {
+        let session = self.session.borrow();
+        output::write(&format!("{}\n", session.type_name(value)));
+    }
+
+    /// Runs `:target URL`.
+    fn switch_target(&mut self, url: &str) {
+        if self.session.borrow().host().is_paused() {
+            self.fail(
+                "the target of a paused script cannot be changed",
+                Some("use agency::connect"),
+            );
+            return;
+        }
+        match self.connect(url) {
+            Ok(()) => {
+                self.transcript.add_command(&format!(":target {}", mask_endpoint(url)));
+                self.show_target();
+            }
+            Err(error) => self.fail(&error.to_string(), None),
+        }
+    }
+
+    /// Runs `:save`.
+    fn save(&mut self, file: &str) {
+        let path = self.session.borrow().permitted_path(&expand_path(file));
+        let path = path.map_err(|error| std::io::Error::other(option_hints::append(error.kind(), error.message())));
+        if let Err(error) = path.and_then(|path| self.write_transcript(&path)) {
+            self.fail(&format!("cannot write '{file}': {error}"), None);
+        }
+    }
+
+    /// Writes the entries so far as a script, and notes what it lacks. Fails if the file exists.
+    fn write_transcript(&self, path: &Path) -> std::io::Result<()> {
         let javascript = self.transcript.javascript();
         let translated = if is_javascript(path) {
             let problem = "the entries do not form one program in JavaScript; save them under a name with .rhai";
@@ -466,16 +488,8 @@ impl<'o> EntryRunner<'o> {
         {
             output::write(&format!("{text}\n"));
         }
-        // An unknown name at the very start may be a command without its colon.
-        if let Err(HostError { error, .. }) = &mut result
-            && ["script.unknown_variable", "script.unknown_function"].contains(&error.kind.as_str())
-            && error
-                .location
-                .as_ref()
-                .is_some_and(|at| (at.line, at.column) == (1, Some(1)))
-            && let Some(command) = command::with_colon(code)
-        {
-            error.hint = Some(format!("did you mean the command `{command}`?"));
+        if let Err(error) = &mut result {
+            suggest_missing_colon(error, code);
         }
         self.finish(result, show)
     }
@@ -683,6 +697,22 @@ impl<'o> EntryRunner<'o> {
             Some(client) => agency_lines(&client, target),
         };
         output::write(&format!("target:    {name}\n{details}"));
+    }
+}
+
+/// Adds a hint if `code` starts with an unknown name that would be a command with a colon, such as `status`.
+fn suggest_missing_colon(failure: &mut HostError, code: &str) {
+    let error = &mut failure.error;
+    let is_unknown_name = ["script.unknown_variable", "script.unknown_function"].contains(&error.kind.as_str());
+    let is_at_start = error
+        .location
+        .as_ref()
+        .is_some_and(|at| at.line == 1 && at.column == Some(1));
+    if is_unknown_name
+        && is_at_start
+        && let Some(command) = command::with_colon(code)
+    {
+        error.hint = Some(format!("did you mean the command `{command}`?"));
     }
 }
 

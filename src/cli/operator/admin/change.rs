@@ -103,20 +103,7 @@ impl CommandContext<'_> {
             return Ok(client);
         }
 
-        if let Ok((members, _)) = impatient.probe_agents() {
-            let size = members.agents.len();
-            let missing = members.agents.iter().filter(|agent| agent.error.is_some()).count();
-            let lacks_majority = missing > 0 && 2 * missing >= size;
-            if lacks_majority {
-                let message =
-                    format!("the agency has no quorum and no leader: {missing} of {size} agents do not respond");
-                return Err(NativeError::arango(
-                    "agency.no_leader",
-                    agencysh_store::ErrorCode::HttpServiceUnavailable,
-                    message,
-                ));
-            }
-        }
+        check_quorum(&impatient)?;
         self.note("no leader responds, so the agency may have no quorum; waiting");
         Ok(client)
     }
@@ -134,16 +121,7 @@ impl CommandContext<'_> {
         let job = change.steps().iter().find_map(|step| step.job.as_deref());
 
         let outcome = match job {
-            // The job exists already, for example from an interrupted command. Follow it as if it were new.
-            Some(job) if change.transaction().is_none() => {
-                self.say(&format!("job {job} is already doing this"));
-                self.emit(json!({ "applied": false, "actions": [], "jobs": [job], "changes": [] }))?;
-                if options.dry_run {
-                    ChangeOutcome::Shown
-                } else {
-                    ChangeOutcome::Applied
-                }
-            }
+            Some(job) if change.transaction().is_none() => self.report_existing_job(job, options)?,
             _ => self.apply(&client, &change, options)?,
         };
         if outcome != ChangeOutcome::Applied {
@@ -168,6 +146,18 @@ impl CommandContext<'_> {
         Ok(ExitCode::OK)
     }
 
+    /// Reports a job that is already making the change, for example after an interrupted command. Except in a dry run,
+    /// the change counts as applied, so that the job is followed as if it were new.
+    fn report_existing_job(&self, job: &str, options: &ChangeOptions) -> NativeResult<ChangeOutcome> {
+        self.say(&format!("job {job} is already doing this"));
+        self.emit(json!({ "applied": false, "actions": [], "jobs": [job], "changes": [] }))?;
+        if options.dry_run {
+            Ok(ChangeOutcome::Shown)
+        } else {
+            Ok(ChangeOutcome::Applied)
+        }
+    }
+
     /// Shows a change, asks, and sends it.
     pub(crate) fn apply(
         &self,
@@ -187,20 +177,24 @@ impl CommandContext<'_> {
         }
 
         let undo = change.undo();
-        let undo_file = if undo.is_ok() {
+        let undo_path = if undo.is_ok() {
             Some(self.new_undo_path(options)?)
         } else {
             None
+        };
+        let undo_file = match (&undo, &undo_path) {
+            (Ok(transaction), Some(path)) => Some(UndoFile { transaction, path }),
+            _ => None,
         };
 
         self.preview(change, options, undo.as_ref().err().copied());
         let outcome = match self.ask(options)? {
             Some(outcome) => outcome,
-            None => self.send_with_undo(client, &transaction, undo.as_ref().ok().zip(undo_file.as_deref()))?,
+            None => self.send_with_undo(client, &transaction, undo_file)?,
         };
 
         let is_applied = outcome == ChangeOutcome::Applied;
-        let undo_file = if is_applied { undo_file } else { None };
+        let kept_undo_path = if is_applied { undo_path } else { None };
         self.emit(json!({
             "applied": is_applied,
             "actions": change.steps().iter().map(Step::action).collect::<Vec<_>>(),
@@ -209,7 +203,7 @@ impl CommandContext<'_> {
             "changes": change.edits(),
             "transaction": [transaction.to_value()],
             "irreversible": undo.as_ref().err(),
-            "undo_file": undo_file,
+            "undo_file": kept_undo_path,
         }))?;
         Ok(outcome)
     }
@@ -302,18 +296,11 @@ impl CommandContext<'_> {
         &self,
         client: &AgencyClient,
         transaction: &Transaction,
-        undo: Option<(&Transaction, &Path)>,
+        undo: Option<UndoFile<'_>>,
     ) -> NativeResult<ChangeOutcome> {
         // The file is written first, so that it exists whatever happens to this process.
-        if let Some((undo, path)) = undo {
-            let text = format!("{:#}\n", json!([undo.to_value()]));
-            atomic_file::create(path, text, atomic_file::OWNER_ONLY).map_err(|error| {
-                let problem = format!("cannot write '{}': {error}", path.display());
-                usage_error(
-                    "undo",
-                    format!("nothing is changed: {problem}; choose another --undo file"),
-                )
-            })?;
+        if let Some(undo) = &undo {
+            undo.create()?;
         }
 
         let result = send(client, transaction);
@@ -322,11 +309,13 @@ impl CommandContext<'_> {
             result,
             Ok(true) | Err(ClientError::UnknownOutcome { .. } | ClientError::Stopped(_))
         );
-        match undo {
-            Some((_, path)) if may_be_applied => self.note(&format!("to undo: agencysh txn {}", path.display())),
-            // If the file cannot be removed, it does no harm, because its preconditions do not hold.
-            Some((_, path)) => drop(std::fs::remove_file(path)),
-            None => {}
+        if let Some(UndoFile { path, .. }) = undo {
+            if may_be_applied {
+                self.note(&format!("to undo: agencysh txn {}", path.display()));
+            } else {
+                // If the file cannot be removed, it does no harm, because its preconditions do not hold.
+                let _ = std::fs::remove_file(path);
+            }
         }
 
         let is_applied = result.map_err(NativeError::from)?;
@@ -334,15 +323,59 @@ impl CommandContext<'_> {
             return Ok(ChangeOutcome::Applied);
         }
 
+        self.report_failed_precondition(client, transaction);
+        Ok(ChangeOutcome::Outdated)
+    }
+
+    /// Tells the user which path has changed since the rejected transaction was prepared.
+    fn report_failed_precondition(&self, client: &AgencyClient, transaction: &Transaction) {
         // The path only improves the message, so an error is ignored.
-        let changed = client
+        let failed_paths = client
             .preview(std::slice::from_ref(transaction))
             .map(|preview| preview.failed)
             .unwrap_or_default();
-        let changed = changed.first().map_or("the cluster", |path| paths::short(path));
+        let changed = failed_paths.first().map_or("the cluster", |path| paths::short(path));
         self.note(&format!("precondition failed: {changed} has changed since it was read"));
         self.note("nothing is changed; run the command again");
-        Ok(ChangeOutcome::Outdated)
+    }
+}
+
+/// Fails if too few agents respond to elect a leader. Succeeds if the members of the agency cannot be determined.
+fn check_quorum(client: &AgencyClient) -> NativeResult<()> {
+    let Ok((members, _)) = client.probe_agents() else {
+        return Ok(());
+    };
+    let size = members.agents.len();
+    let missing = members.agents.iter().filter(|agent| agent.error.is_some()).count();
+    let lacks_majority = missing > 0 && 2 * missing >= size;
+    if !lacks_majority {
+        return Ok(());
+    }
+
+    let message = format!("the agency has no quorum and no leader: {missing} of {size} agents do not respond");
+    Err(NativeError::arango(
+        "agency.no_leader",
+        agencysh_store::ErrorCode::HttpServiceUnavailable,
+        message,
+    ))
+}
+
+/// The transaction that reverts a change, and where to save it for `agencysh txn`.
+struct UndoFile<'a> {
+    transaction: &'a Transaction,
+    path: &'a Path,
+}
+
+impl UndoFile<'_> {
+    fn create(&self) -> NativeResult<()> {
+        let text = format!("{:#}\n", json!([self.transaction.to_value()]));
+        atomic_file::create(self.path, text, atomic_file::OWNER_ONLY).map_err(|error| {
+            let problem = format!("cannot write '{}': {error}", self.path.display());
+            usage_error(
+                "undo",
+                format!("nothing is changed: {problem}; choose another --undo file"),
+            )
+        })
     }
 }
 

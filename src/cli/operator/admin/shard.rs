@@ -127,7 +127,7 @@ pub(super) fn run(context: &CommandContext<'_>, command: &ShardCommand) -> Nativ
             context.change(
                 change,
                 |snapshot| shard::move_replica(snapshot, shard, from, to),
-                |_| Ok(true),
+                nothing_to_confirm,
             )
         }
         ShardCommand::Rebalance(args) => run_rebalance(context, args),
@@ -144,10 +144,15 @@ pub(super) fn run(context: &CommandContext<'_>, command: &ShardCommand) -> Nativ
         } => context.change(
             change,
             |snapshot| shard::failover(snapshot, shard, server.as_deref()),
-            |_| Ok(true),
+            nothing_to_confirm,
         ),
         ShardCommand::Failover { .. } => list(context, "no shard has lost its leader", describe_lost_leader),
     }
+}
+
+/// The last step of a change that is done as soon as it has been applied and its job, if any, has finished.
+fn nothing_to_confirm(_: &AgencyClient) -> NativeResult<bool> {
+    Ok(true)
 }
 
 /// Replaces a follower of the shard `name`.
@@ -291,9 +296,7 @@ fn run_rebalance(context: &CommandContext<'_>, args: &RebalanceArgs) -> NativeRe
 
     let plan = rebalance::plan(&snapshot, args.max.get());
     show_plan(context, &snapshot, &plan, &args.change)?;
-    let Rebalancing { running, moves, .. } = plan;
-
-    if moves.is_empty() {
+    if plan.moves.is_empty() {
         context.say("no move that is possible now improves the balance");
     } else if args.dump.is_none() {
         context.say("this cannot be undone: the supervision starts each job at once");
@@ -301,11 +304,22 @@ fn run_rebalance(context: &CommandContext<'_>, args: &RebalanceArgs) -> NativeRe
             return Ok(outcome.exit_code());
         }
     }
-    let has_work = !moves.is_empty() || !running.is_empty();
+    let has_work = !plan.moves.is_empty() || !plan.running.is_empty();
     if args.dump.is_some() || args.change.dry_run || !has_work {
         return Ok(ExitCode::OK);
     }
 
+    carry_out_plan(context, &snapshot, plan, args.parallel)
+}
+
+/// Runs the moves that the user has agreed to, and says whether another rebalancing would help.
+fn carry_out_plan(
+    context: &CommandContext<'_>,
+    snapshot: &Snapshot,
+    plan: Rebalancing,
+    parallel: NonZeroUsize,
+) -> NativeResult<ExitCode> {
+    let Rebalancing { running, moves, .. } = plan;
     let client = context.client_with_quorum()?;
     let cluster_id = snapshot.tree.string(paths::CLUSTER_ID).map(str::to_owned);
     let mut queue = MoveQueue {
@@ -317,7 +331,7 @@ fn run_rebalance(context: &CommandContext<'_>, args: &RebalanceArgs) -> NativeRe
         moved: 0,
         failed: 0,
     };
-    let code = note_if_stopped(context, queue.carry_out(args.parallel.get()))?;
+    let code = note_if_stopped(context, queue.carry_out(parallel.get()))?;
 
     // A new replica can take over a leadership only once its move has ended.
     if code == ExitCode::OK && !rebalance::plan(&client.snapshot_of_tree()?, 1).moves.is_empty() {

@@ -17,6 +17,9 @@ use crate::cli::args::shared_options::READS_DUMP;
 use crate::cli::help::examples;
 use crate::cli::{CommandResult, ExitCode, GlobalOptions, OutputFormat, output};
 
+/// Longest value in a list, in characters.
+const MAX_VALUE_CHARS: usize = 200;
+
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true)]
 pub(crate) struct DumpArgs {
@@ -112,9 +115,6 @@ fn report_error(options: &GlobalOptions, error: &DumpError) -> ExitCode {
     };
     options.fail(&escape_control_characters(&with_causes(error)), code)
 }
-
-/// Longest value in a list, in characters.
-const MAX_VALUE_CHARS: usize = 200;
 
 fn show(options: &GlobalOptions, command: &ReadCommand) -> Result<ExitCode, DumpError> {
     match command {

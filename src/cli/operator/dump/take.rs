@@ -28,17 +28,23 @@ pub(super) fn is_for_stdout(args: &DumpArgs) -> bool {
     args.output.as_ref().is_some_and(|path| path.as_os_str() == "-")
 }
 
+/// Fails unless the dump is a single file, and stdout can take binary data.
+fn check_stdout(format: ArchiveFormat) -> CommandResult<()> {
+    if format == ArchiveFormat::Folder {
+        return Err(UsageError::Conflict("--output -", "--pack folder"));
+    }
+    if std::io::stdout().is_terminal() {
+        return Err(UsageError::option(
+            "--output",
+            "stdout is a terminal: redirect it to a file or a pipe",
+        ));
+    }
+    Ok(())
+}
+
 pub(super) fn run(options: &GlobalOptions, args: &DumpArgs) -> CommandResult {
     if is_for_stdout(args) {
-        if matches!(args.pack, ArchiveFormat::Folder) {
-            return Err(UsageError::Conflict("--output -", "--pack folder"));
-        }
-        if std::io::stdout().is_terminal() {
-            return Err(UsageError::option(
-                "--output",
-                "stdout is a terminal: redirect it to a file or a pipe",
-            ));
-        }
+        check_stdout(args.pack)?;
     }
 
     let Target::Running { agency, topology, .. } = options.connection.target()? else {
@@ -56,7 +62,7 @@ pub(super) fn run(options: &GlobalOptions, args: &DumpArgs) -> CommandResult {
     interrupt::on_first_ctrl_c(move || handle.interrupt());
 
     Ok(match take(args, *agency, known, &dump_options, &control) {
-        Ok((dump, lacks_leader)) => match report(options, &dump) {
+        Ok(TakenDump { dump, lacks_leader }) => match report(options, &dump) {
             ExitCode::OK if lacks_leader => ExitCode::UNREACHABLE,
             code => code,
         },
@@ -64,15 +70,20 @@ pub(super) fn run(options: &GlobalOptions, args: &DumpArgs) -> CommandResult {
     })
 }
 
-/// Returns the dump, and whether the leader is missing from it because it was unreachable. `known` has the agents of
-/// the topology; if it is empty, they are discovered.
+struct TakenDump {
+    dump: CompletedDump,
+    /// Whether the leader is missing from the dump because it was unreachable.
+    lacks_leader: bool,
+}
+
+/// Selects the agents and dumps them. `known` has the agents of the topology; if it is empty, they are discovered.
 fn take(
     args: &DumpArgs,
     client: ClientOptions,
     known: Vec<DumpTarget>,
     dump_options: &DumpOptions,
     control: &RunControl,
-) -> Result<(CompletedDump, bool), DumpError> {
+) -> Result<TakenDump, DumpError> {
     let client = AgencyClient::new(client, control.clone())?;
     let is_discovered = known.is_empty();
     let mut agents = if is_discovered {
@@ -92,18 +103,29 @@ fn take(
     }
     select_agents(&mut agents, &args.agent)?;
 
+    Ok(TakenDump {
+        dump: download(&client, &agents, dump_options, control)?,
+        lacks_leader: missing.iter().any(|agent| agent.is_leader),
+    })
+}
+
+/// Dumps the agents while showing the progress on stderr.
+fn download(
+    client: &AgencyClient,
+    agents: &[DumpTarget],
+    dump_options: &DumpOptions,
+    control: &RunControl,
+) -> Result<CompletedDump, DumpError> {
     let mut progress = DownloadProgress::new();
     let check = || control.check();
-    let dump = dump_agency(&client, &agents, dump_options, &check, &mut |state| {
-        progress.show(state)
-    });
+    let dump = dump_agency(client, agents, dump_options, &check, &mut |state| progress.show(state));
     progress.clear();
     // The agents were read by other threads, whose log lines are still queued.
     if let Some(log) = control.log() {
         log.flush();
     }
 
-    Ok((dump?, missing.iter().any(|agent| agent.is_leader)))
+    dump
 }
 
 fn note_out_of_reach(agent: &Agent) {
@@ -190,14 +212,14 @@ fn report(options: &GlobalOptions, dump: &CompletedDump) -> ExitCode {
     }
 
     // Only a dump for stdout has its content in memory.
-    let archive = if dump.content.is_empty() {
-        output::write(&format!("{}\n", dump.archive.display()));
-        dump.archive.display().to_string()
+    if dump.content.is_empty() {
+        let path = dump.archive.display().to_string();
+        output::write(&format!("{path}\n"));
+        report_failure(options, dump, &path)
     } else {
         output::write_bytes(&dump.content);
-        "the manifest of the dump".to_owned()
-    };
-    report_failure(options, dump, &archive)
+        report_failure(options, dump, "the manifest of the dump")
+    }
 }
 
 /// Prints an error if the dump was cut short or has no data at all, and returns the exit code. The error refers the

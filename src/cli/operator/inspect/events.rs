@@ -117,7 +117,7 @@ pub(super) fn run(context: &CommandContext<'_>, args: &EventsArgs) -> NativeResu
     let mut printer = EventPrinter { context, date: None };
     if context.is_text() {
         context.say(&history.extent());
-        printer.date = history.first_time.map(|time| date_and_clock(time).0);
+        printer.date = history.first_time.map(date_and_clock).map(|(date, _)| date);
     } else {
         context.note(&history.extent());
     }
@@ -154,15 +154,8 @@ fn follow(
     let environment = printer.context.run.control.environment();
     let mut last_index = last.as_ref().map(|last| last.index);
     let mut changed_at = environment.system_now();
-    let cluster_time = match source {
-        Source::Live(client) => client.cluster_time()?,
-        Source::Dump(_) => None,
-    };
-    // The last entry has a time on the cluster's clock, which may differ from ours. If its age is unknown, it counts
-    // as new.
-    let age = last
-        .as_ref()
-        .and_then(|last| cluster_time?.duration_since(last.time?).ok());
+    // If the age of the last entry is unknown, it counts as new.
+    let age = age_of_revision(source, last.as_ref())?;
     printer.stream(&recorder.take_settled(filter, age.unwrap_or_default()))?;
 
     // An event is final after a period without changes. Repeated revisions let us notice that time has passed.
@@ -192,6 +185,18 @@ fn follow(
     printer.stream(&recorder.take_settled(filter, Duration::MAX))?;
     followed.map_err(source_error)?;
     printed.map(|()| ExitCode::OK)
+}
+
+/// Returns how long ago a revision was written, by the cluster's clock, which may differ from the local one.
+fn age_of_revision(source: &Source, revision: Option<&Revision>) -> NativeResult<Option<Duration>> {
+    let Source::Live(client) = source else {
+        return Ok(None);
+    };
+    let Some(now) = client.cluster_time()? else {
+        return Ok(None);
+    };
+    let written = revision.and_then(|revision| revision.time);
+    Ok(written.and_then(|time| now.duration_since(time).ok()))
 }
 
 /// Turns the options into a filter. A server or collection that the log never mentions is an error.
@@ -232,25 +237,29 @@ fn limit_range(filter: &mut EventFilter, args: &EventsArgs, source: &Source, his
         ));
     }
 
+    let (first_index, last_index) = &mut filter.indexes;
+    let (first_time, last_time) = &mut filter.times;
     match since {
-        Some(LogPosition::Index(index)) => filter.indexes.0 = Bound::Included(index),
-        Some(LogPosition::Time(time)) => filter.times.0 = Bound::Included(time),
+        Some(LogPosition::Index(index)) => *first_index = Bound::Included(index),
+        Some(LogPosition::Time(time)) => *first_time = Bound::Included(time),
         None => {}
     }
     match until {
-        Some(LogPosition::Index(index)) => filter.indexes.1 = Bound::Included(index),
-        Some(position @ LogPosition::Time(time)) => {
-            // A time without a fraction covers its whole second.
-            let end = time + Duration::from_millis(999);
-            let any_index = 0;
-            let is_whole_second = position
-                .compare_entry(any_index, Some(end))
-                .is_some_and(|order| order.is_eq());
-            filter.times.1 = Bound::Included(if is_whole_second { end } else { time });
-        }
+        Some(LogPosition::Index(index)) => *last_index = Bound::Included(index),
+        Some(LogPosition::Time(time)) => *last_time = Bound::Included(last_covered_time(time)),
         None => {}
     }
     Ok(())
+}
+
+/// A time without a fraction covers its whole second: `--until 15:09:23` includes an event at 15:09:23.999.
+fn last_covered_time(time: SystemTime) -> SystemTime {
+    let end = time + Duration::from_millis(999);
+    let any_index = 0;
+    let is_whole_second = LogPosition::Time(time)
+        .compare_entry(any_index, Some(end))
+        .is_some_and(|order| order.is_eq());
+    if is_whole_second { end } else { time }
 }
 
 /// Resolves a moment such as `10m`, which counts back from the present or from the end of a dump.
@@ -337,17 +346,19 @@ struct EventPrinter<'a> {
 
 impl EventPrinter<'_> {
     fn print_line(&mut self, event: &Event) {
-        let when = match event.time.map(date_and_clock) {
-            Some((date, time)) => {
-                if self.date.as_ref() != Some(&date) {
-                    self.context.say(&date);
-                    self.date = Some(date);
-                }
-                time
-            }
-            None => format!("#{}", event.index),
+        let Some((date, time)) = event.time.map(date_and_clock) else {
+            self.print_row(&format!("#{}", event.index), event);
+            return;
         };
+        if self.date.as_ref() != Some(&date) {
+            self.context.say(&date);
+            self.date = Some(date);
+        }
+        self.print_row(&time, event);
+    }
 
+    /// Prints an event after `when`, which is its time of day or its log index.
+    fn print_row(&self, when: &str, event: &Event) {
         let severity = if event.severity == Severity::Notice {
             ""
         } else {

@@ -56,6 +56,23 @@ pub(crate) struct ShardsArgs {
     limit: Option<usize>,
 }
 
+impl ShardsArgs {
+    fn grouping(&self) -> Grouping {
+        let is_filtered = self.collection.is_some() || self.server.is_some();
+        match self.by {
+            Some(grouping) => grouping,
+            None if is_filtered || self.checksums => Grouping::Shard,
+            None => Grouping::Collection,
+        }
+    }
+
+    /// The text leaves out healthy system collections, unless they are asked for or count towards a server's totals.
+    fn hides_healthy_system_collections(&self) -> bool {
+        let names_collection = self.collection.as_ref().is_some_and(|name| !name.ends_with('/'));
+        !self.system && !names_collection && self.grouping() != Grouping::Server
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Grouping {
     Collection,
@@ -86,39 +103,6 @@ fn verdict(comparison: &Comparison) -> ChecksumVerdict {
     }
 }
 
-/// The selected replicas on a DB-server.
-#[derive(Default, Serialize)]
-struct ServerReplicas<'a> {
-    server: &'a str,
-    status: &'a str,
-    leaders: usize,
-    followers: usize,
-    not_in_sync: usize,
-    unavailable: usize,
-    degraded: usize,
-}
-
-impl<'a> ServerReplicas<'a> {
-    fn new(server: &'a str, status: &'a str) -> Self {
-        Self {
-            server,
-            status,
-            ..Self::default()
-        }
-    }
-}
-
-/// Prints the selected collections of an overview.
-struct Listing<'a> {
-    context: &'a CommandContext<'a>,
-    overview: &'a Overview,
-    /// The results of `--checksums`, by the name of the shard.
-    comparisons: &'a BTreeMap<String, Comparison>,
-    /// The state to show for a collection or shard that has no finding.
-    unharmed: &'static str,
-    limit: usize,
-}
-
 pub(super) fn run(context: &CommandContext<'_>, args: &ShardsArgs) -> NativeResult<ExitCode> {
     if args.checksums && args.source.dump().is_some() {
         let message = "--checksums needs a running cluster, because a dump has no documents; use --endpoint";
@@ -136,20 +120,35 @@ pub(super) fn run(context: &CommandContext<'_>, args: &ShardsArgs) -> NativeResu
         comparisons = context.client()?.compare_replicas(&names)?;
     }
 
-    let is_filtered = args.collection.is_some() || args.server.is_some();
-    let grouping = match args.by {
-        Some(grouping) => grouping,
-        None if is_filtered || args.checksums => Grouping::Shard,
-        None => Grouping::Collection,
-    };
+    let is_healthy =
+        snapshot.tree.is_whole() && overview.collections.iter().all(|collection| collection.harm.is_none());
+    show(context, args, &snapshot, overview, &comparisons)?;
+    context.note_stale_health(&snapshot);
+    if !snapshot.tree.is_whole() {
+        context.note("only a part of the tree was read; `agencysh doctor --only tree-incomplete` says which");
+    }
 
-    // The text leaves out healthy system collections, unless they are asked for or count towards a server's totals.
-    let is_named = args.collection.as_ref().is_some_and(|name| !name.ends_with('/'));
+    let code = if is_healthy {
+        code_of_comparisons(&comparisons)
+    } else {
+        ExitCode::FINDINGS
+    };
+    Ok(context.report_gaps(&snapshot.gaps, code))
+}
+
+/// Prints the selected collections, followed by the results of `--checksums`.
+fn show(
+    context: &CommandContext<'_>,
+    args: &ShardsArgs,
+    snapshot: &Snapshot,
+    mut overview: Overview,
+    comparisons: &BTreeMap<String, Comparison>,
+) -> NativeResult<()> {
     let selected = overview.collections.len();
-    if context.is_text() && !args.system && !is_named && grouping != Grouping::Server {
+    if context.is_text() && args.hides_healthy_system_collections() {
         overview
             .collections
-            .retain(|collection| !collection.is_system || needs_attention(collection, &comparisons));
+            .retain(|collection| !collection.is_system || needs_attention(collection, comparisons));
     }
 
     let is_whole = snapshot.tree.is_whole();
@@ -160,7 +159,7 @@ pub(super) fn run(context: &CommandContext<'_>, args: &ShardsArgs) -> NativeResu
     let listing = Listing {
         context,
         overview: &overview,
-        comparisons: &comparisons,
+        comparisons,
         unharmed,
         limit,
     };
@@ -168,7 +167,7 @@ pub(super) fn run(context: &CommandContext<'_>, args: &ShardsArgs) -> NativeResu
     if selected == 0 && context.is_text() {
         context.say("no shards");
     } else {
-        match grouping {
+        match args.grouping() {
             Grouping::Collection => listing.show_by_collection()?,
             Grouping::Shard => listing.show_by_shard()?,
             Grouping::Server => listing.show_by_server()?,
@@ -180,18 +179,7 @@ pub(super) fn run(context: &CommandContext<'_>, args: &ShardsArgs) -> NativeResu
     }
 
     listing.explain_comparisons();
-    context.note_stale_health(&snapshot);
-    if !is_whole {
-        context.note("only a part of the tree was read; `agencysh doctor --only tree-incomplete` says which");
-    }
-
-    let is_healthy = is_whole && overview.collections.iter().all(|collection| collection.harm.is_none());
-    let code = if is_healthy {
-        code_of_comparisons(&comparisons)
-    } else {
-        ExitCode::FINDINGS
-    };
-    Ok(context.report_gaps(&snapshot.gaps, code))
+    Ok(())
 }
 
 /// Returns whether a collection is harmed, or has replicas that differ or could not be compared.
@@ -238,6 +226,13 @@ fn select(
 
     let Some(name) = &args.server else { return Ok(()) };
     let server = context.named_server(snapshot, name, Some(Role::DbServer))?.name();
+    keep_shards_on_server(overview, server);
+    Ok(())
+}
+
+/// Keeps the shards with a replica on `server`, and rates each collection by the shards that remain.
+fn keep_shards_on_server(overview: &mut Overview, server: &str) {
+    let collections = &mut overview.collections;
     for collection in collections.iter_mut() {
         let is_problem_of_shard = collection
             .shards
@@ -256,7 +251,17 @@ fn select(
 
     // Restore the order: the worst harm first, and the unharmed collections last.
     collections.sort_by_key(|collection| (collection.harm.is_none(), collection.harm));
-    Ok(())
+}
+
+/// Prints the selected collections of an overview.
+struct Listing<'a> {
+    context: &'a CommandContext<'a>,
+    overview: &'a Overview,
+    /// The results of `--checksums`, by the name of the shard.
+    comparisons: &'a BTreeMap<String, Comparison>,
+    /// The state to show for a collection or shard that has no finding.
+    unharmed: &'static str,
+    limit: usize,
 }
 
 impl Listing<'_> {
@@ -466,6 +471,28 @@ impl Listing<'_> {
                 .say_wrapped(&format!("{label}{}", finding.cause), label.len());
         }
         Ok(())
+    }
+}
+
+/// The selected replicas on a DB-server.
+#[derive(Default, Serialize)]
+struct ServerReplicas<'a> {
+    server: &'a str,
+    status: &'a str,
+    leaders: usize,
+    followers: usize,
+    not_in_sync: usize,
+    unavailable: usize,
+    degraded: usize,
+}
+
+impl<'a> ServerReplicas<'a> {
+    fn new(server: &'a str, status: &'a str) -> Self {
+        Self {
+            server,
+            status,
+            ..Self::default()
+        }
     }
 }
 

@@ -208,7 +208,7 @@ fn show(context: &CommandContext<'_>, snapshot: &Snapshot, overview: &Overview) 
     }
 
     context.say("");
-    for (label, text) in summary(snapshot, overview) {
+    for SummaryLine { label, text } in summary(snapshot, overview) {
         context.say_wrapped(&format!("{label:SUMMARY_INDENT$}{text}"), SUMMARY_INDENT + 2);
     }
     Ok(())
@@ -235,34 +235,63 @@ fn show_problem(context: &CommandContext<'_>, snapshot: &Snapshot, problem: &Dat
     context.say_wrapped(&format!("    next:  {}", finding.next_step), DETAIL_INDENT);
 }
 
-/// The lines about the agency, the servers, the collections and the jobs, each with its label.
-fn summary(snapshot: &Snapshot, overview: &Overview) -> Vec<(&'static str, String)> {
+/// A line of the summary below the problems, such as `agents  3 of 3 respond`.
+struct SummaryLine {
+    label: &'static str,
+    text: String,
+}
+
+impl SummaryLine {
+    fn new(label: &'static str, text: String) -> Self {
+        Self { label, text }
+    }
+}
+
+/// The lines about the agency, the servers, the collections and the jobs.
+fn summary(snapshot: &Snapshot, overview: &Overview) -> Vec<SummaryLine> {
     let mut lines = Vec::new();
     if let Some(time) = overview.time {
-        lines.push(("as of", format!("{} UTC", date_and_time(time))));
+        lines.push(SummaryLine::new("as of", format!("{} UTC", date_and_time(time))));
     }
 
     // A dump of the tree alone has no agents.
     if !snapshot.agents.agents.is_empty() {
-        lines.push(("leader", leader_line(snapshot)));
-        lines.push(("agents", agents_line(snapshot)));
+        lines.push(SummaryLine::new("leader", leader_line(snapshot)));
+        lines.push(SummaryLine::new("agents", agents_line(snapshot)));
     }
-    lines.extend(overview.supervision.clone().map(|state| ("supervision", state)));
-    lines.extend(servers_line(overview, Role::DbServer).map(|line| ("DB-servers", line)));
-    lines.extend(servers_line(overview, Role::Coordinator).map(|line| ("coordinators", line)));
-    lines.extend(servers_line(overview, Role::Single).map(|line| ("servers", line)));
-    lines.extend(collections_line(overview).map(|line| ("collections", line)));
+    if let Some(state) = &overview.supervision {
+        lines.push(SummaryLine::new("supervision", state.clone()));
+    }
+    for (label, role) in [
+        ("DB-servers", Role::DbServer),
+        ("coordinators", Role::Coordinator),
+        ("servers", Role::Single),
+    ] {
+        if let Some(text) = servers_line(overview, role) {
+            lines.push(SummaryLine::new(label, text));
+        }
+    }
+    if let Some(text) = collections_line(overview) {
+        lines.push(SummaryLine::new("collections", text));
+    }
 
+    lines.extend(job_lines(overview));
+    lines
+}
+
+/// A line for each of the first open jobs, and one with the total if there are more.
+fn job_lines(overview: &Overview) -> Vec<SummaryLine> {
+    let mut lines = Vec::new();
     // Skip sub-jobs, because the line of their parent says what they wait for.
     let open: HashSet<&String> = open_jobs(overview).map(|job| &job.id).collect();
     let mut jobs = open_jobs(overview).filter(|job| !job.parent.as_ref().is_some_and(|id| open.contains(id)));
     for job in jobs.by_ref().take(MAX_JOBS) {
         let reason = job.waiting.as_deref().unwrap_or_default();
         let title = format!("{} {} {}", job.id, job.kind, job.subject);
-        lines.push(("job", format!("{}: {reason}", title.trim_end())));
+        lines.push(SummaryLine::new("job", format!("{}: {reason}", title.trim_end())));
     }
     if jobs.next().is_some() {
-        lines.push((
+        lines.push(SummaryLine::new(
             "jobs",
             format!("{} are open: agencysh jobs", open_jobs(overview).count()),
         ));

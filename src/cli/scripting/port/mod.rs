@@ -53,23 +53,6 @@ pub(crate) struct PortOptions {
     strict: bool,
 }
 
-/// A file that is about to be translated.
-struct SourceFile {
-    path: PathBuf,
-    /// It is taken before the translator reads the file, so that a change in between makes the script outdated.
-    hash: String,
-    script: PathBuf,
-}
-
-/// The result of porting one file.
-struct PortedFile {
-    source: PathBuf,
-    lines: usize,
-    /// The script, or why there is none.
-    script: Result<PortedScript, PortError>,
-    findings: Vec<Finding>,
-}
-
 struct PortedScript {
     /// `None` with --stdout.
     path: Option<PathBuf>,
@@ -185,6 +168,14 @@ fn port_together(
         ported.push(PortedFile::new(&source.path, file.lines, outcome));
     }
     ported
+}
+
+/// A file that is about to be translated.
+struct SourceFile {
+    path: PathBuf,
+    /// It is taken before the translator reads the file, so that a change in between makes the script outdated.
+    hash: String,
+    script: PathBuf,
 }
 
 impl SourceFile {
@@ -314,6 +305,15 @@ impl SourceFile {
             advice: "complete it, or translate the file again with --force".to_owned(),
         }]
     }
+}
+
+/// The result of porting one file.
+struct PortedFile {
+    source: PathBuf,
+    lines: usize,
+    /// The script, or why there is none.
+    script: Result<PortedScript, PortError>,
+    findings: Vec<Finding>,
 }
 
 impl PortedFile {

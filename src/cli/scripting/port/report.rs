@@ -24,22 +24,6 @@ const MAX_PLACES: usize = 3;
 /// Number of failed files, and of edited scripts, in the text.
 const MAX_FILES: usize = 20;
 
-#[derive(Serialize)]
-struct PortSummary {
-    files: usize,
-    lines: usize,
-    complete: usize,
-    failed: usize,
-    /// Scripts that were up to date.
-    unchanged: usize,
-    /// Scripts that were left as they are, because they have been edited.
-    kept: usize,
-    findings: usize,
-}
-
-/// Files and lines.
-type Places<'a> = Vec<(&'a Path, usize)>;
-
 /// Prints the report. It goes to stderr if the scripts are printed to stdout.
 pub(super) fn print(format: OutputFormat, has_scripts_on_stdout: bool, files: &[PortedFile]) {
     let summary = PortSummary::of(files);
@@ -72,6 +56,19 @@ pub(super) fn print(format: OutputFormat, has_scripts_on_stdout: bool, files: &[
             output::write_line(line);
         }
     }
+}
+
+#[derive(Serialize)]
+struct PortSummary {
+    files: usize,
+    lines: usize,
+    complete: usize,
+    failed: usize,
+    /// Scripts that were up to date.
+    unchanged: usize,
+    /// Scripts that were left as they are, because they have been edited.
+    kept: usize,
+    findings: usize,
 }
 
 impl PortSummary {
@@ -146,38 +143,68 @@ fn file_json(file: &PortedFile) -> Value {
     })
 }
 
+/// A line of a JavaScript source.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Place<'a> {
+    file: &'a Path,
+    line: usize,
+}
+
+/// All places that have the same finding.
+struct FindingGroup<'a> {
+    construct: &'a str,
+    advice: &'a str,
+    places: Vec<Place<'a>>,
+}
+
 /// Groups the locations by construct and advice, most frequent first. One fix often applies to a whole group.
-fn grouped_findings(files: &[PortedFile]) -> Vec<((&str, &str), Places<'_>)> {
-    let mut groups: BTreeMap<(&str, &str), Places<'_>> = BTreeMap::new();
+fn grouped_findings(files: &[PortedFile]) -> Vec<FindingGroup<'_>> {
+    let mut by_text = BTreeMap::new();
     for file in files {
-        for finding in &file.findings {
-            let places = groups.entry((&finding.construct, &finding.advice)).or_default();
-            places.push((&file.source, finding.line));
+        for Finding {
+            line,
+            construct,
+            advice,
+        } in &file.findings
+        {
+            let group = by_text.entry((construct, advice)).or_insert_with(|| FindingGroup {
+                construct,
+                advice,
+                places: Vec::new(),
+            });
+            group.places.push(Place {
+                file: &file.source,
+                line: *line,
+            });
         }
     }
 
-    let mut groups: Vec<_> = groups.into_iter().collect();
-    for (_, places) in &mut groups {
-        places.sort_unstable();
+    let mut groups: Vec<FindingGroup<'_>> = by_text.into_values().collect();
+    for group in &mut groups {
+        group.places.sort_unstable();
     }
-    groups.sort_by_key(|(_, places)| (Reverse(places.len()), places.first().copied()));
+    groups.sort_by_key(|group| (Reverse(group.places.len()), group.places.first().copied()));
     groups
 }
 
 /// Each finding once, with its places.
 fn finding_lines(files: &[PortedFile], is_shortened: bool) -> Vec<String> {
     let groups = grouped_findings(files);
-    let (max_groups, max_places) = if is_shortened {
-        (MAX_GROUPS, MAX_PLACES)
-    } else {
-        (usize::MAX, usize::MAX)
-    };
+    let max_groups = if is_shortened { MAX_GROUPS } else { usize::MAX };
+    let max_places = if is_shortened { MAX_PLACES } else { usize::MAX };
     let (listed, omitted) = groups.split_at(max_groups.min(groups.len()));
 
     let mut lines = Vec::new();
-    for ((construct, advice), places) in listed {
+    for FindingGroup {
+        construct,
+        advice,
+        places,
+    } in listed
+    {
         let (shown, others) = places.split_at(max_places.min(places.len()));
-        let mut shown = shown.iter().map(|(file, line)| format!("{}:{line}", file.display()));
+        let mut shown = shown
+            .iter()
+            .map(|Place { file, line }| format!("{}:{line}", file.display()));
 
         if let Some(first) = shown.next() {
             lines.push(format!("{first}: {construct} has no translation: {advice}"));
@@ -189,7 +216,7 @@ fn finding_lines(files: &[PortedFile], is_shortened: bool) -> Vec<String> {
     }
 
     if !omitted.is_empty() {
-        let places: Places<'_> = omitted.iter().flat_map(|(_, places)| places).copied().collect();
+        let places: Vec<Place<'_>> = omitted.iter().flat_map(|group| &group.places).copied().collect();
         lines.push(format!(
             "{}: {}",
             count(omitted.len(), "rarer finding"),
@@ -202,8 +229,8 @@ fn finding_lines(files: &[PortedFile], is_shortened: bool) -> Vec<String> {
     lines
 }
 
-fn count_of(places: &[(&Path, usize)]) -> String {
-    let files: BTreeSet<&Path> = places.iter().map(|(file, _)| *file).collect();
+fn count_of(places: &[Place<'_>]) -> String {
+    let files: BTreeSet<&Path> = places.iter().map(|place| place.file).collect();
     format!(
         "{} in {}",
         count(places.len(), "more place"),
