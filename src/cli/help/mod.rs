@@ -239,26 +239,43 @@ pub(crate) fn similar_command(word: &str) -> Option<String> {
     let program = full_command();
     let names: Vec<&str> = program.get_subcommands().map(Command::get_name).collect();
 
-    // Pair each word with the command that it suggests. If a word occurs twice, the first one wins.
-    let commands = names.iter().map(|name| (*name, (*name).to_owned()));
-    let related = RELATED_WORDS
-        .iter()
-        .flat_map(|(name, words)| words.iter().map(|word| (*word, (*name).to_owned())));
-    let subcommands = program.get_subcommands().flat_map(|parent| {
-        let children = parent.get_subcommands().map(Command::get_name);
-        children.map(|name| (name, format!("{} {name}", parent.get_name())))
-    });
-    let known: Vec<(&str, String)> = commands.chain(related).chain(subcommands).collect();
+    let suggestions = suggestions(&program);
 
     // An exact match wins, then a command with a typo, then any other word with a typo.
-    let words = known.iter().map(|(known, _)| *known);
+    let words = suggestions.iter().map(|suggestion| suggestion.word);
     let best = words
         .clone()
         .find(|known| *known == word)
         .or_else(|| nearest(&word, names.iter().copied()))
         .or_else(|| nearest(&word, words))?;
-    known
-        .iter()
-        .find(|(known, _)| *known == best)
-        .map(|(_, command)| command.clone())
+    let suggestion = suggestions.iter().find(|suggestion| suggestion.word == best)?;
+    Some(suggestion.command.clone())
+}
+
+/// A word that a user may type, and the command to suggest for it.
+struct Suggestion<'a> {
+    word: &'a str,
+    command: String,
+}
+
+/// Lists commands, related words and subcommands, in the order of precedence for a word that occurs twice.
+fn suggestions(program: &Command) -> Vec<Suggestion<'_>> {
+    let mut all = Vec::new();
+    for word in program.get_subcommands().map(Command::get_name) {
+        let command = word.to_owned();
+        all.push(Suggestion { word, command });
+    }
+    for (name, words) in RELATED_WORDS.iter() {
+        for word in words.iter() {
+            let command = (*name).to_owned();
+            all.push(Suggestion { word, command });
+        }
+    }
+    for parent in program.get_subcommands() {
+        for word in parent.get_subcommands().map(Command::get_name) {
+            let command = format!("{} {word}", parent.get_name());
+            all.push(Suggestion { word, command });
+        }
+    }
+    all
 }

@@ -234,11 +234,10 @@ fn run_on_changes(options: &GlobalOptions, file: &Path, arguments: &[String]) ->
         report_result(options, &result, |_| ExitCode::OK);
 
         // This handle keeps reusable servers running. All others that the run has started end with the host.
-        cluster = host
-            .cluster()
-            .ok()
-            .map(Cluster::from)
-            .filter(|cluster| starts_servers && cluster.prepare_reuse());
+        cluster = match host.cluster().map(Cluster::from) {
+            Ok(used) if starts_servers && used.prepare_reuse() => Some(used),
+            _ => None,
+        };
         drop(host);
         if watch.wait(|| scripts.to_vec()).is_none() {
             return Ok(ExitCode::INTERRUPTED);

@@ -144,7 +144,7 @@ fn process_failure(error: ProcessClusterError) -> CommandFailure {
 pub(crate) fn run(options: &GlobalOptions, command: &ClusterCommand) -> ExitCode {
     let result = match command {
         ClusterCommand::Up(up) => start(options, up),
-        ClusterCommand::Down => attach(options).and_then(|(cluster, _)| succeed(cluster.shutdown())),
+        ClusterCommand::Down => shut_down(options),
         ClusterCommand::Status => status(options),
         ClusterCommand::Kill(servers) => act(options, servers, &Action::KILL),
         ClusterCommand::Stop(servers) => act(options, servers, &Action::Stop),
@@ -186,23 +186,30 @@ fn launch_options(options: &GlobalOptions, up: &UpArgs) -> Result<LaunchOptions,
     Ok(launch)
 }
 
-/// Starts a cluster and watches it until it is stopped.
-fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, CommandFailure> {
-    let launch = launch_options(options, up)?;
-
+/// Returns the value of `--port-base`. Fails unless it leaves a port for each server.
+fn port_base(up: &UpArgs) -> Result<Option<u16>, CommandFailure> {
+    let Some(base) = up.port_base.map(NonZeroU16::get) else {
+        return Ok(None);
+    };
     let servers = if up.single {
         1
     } else {
         up.agents + up.dbservers + up.coordinators
     };
-    let port_base = up.port_base.map(NonZeroU16::get);
-    if let Some(base) = port_base
-        && usize::from(u16::MAX - base) + 1 < servers
-    {
+    let available_ports = usize::from(u16::MAX - base) + 1;
+    if available_ports < servers {
         return Err(usage(format!(
             "--port-base {base} leaves no ports for {servers} servers"
         )));
     }
+    Ok(Some(base))
+}
+
+/// Starts a cluster and watches it until it is stopped.
+fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, CommandFailure> {
+    let launch = launch_options(options, up)?;
+
+    let port_base = port_base(up)?;
 
     let contents = up.from.as_deref().map(read_tree).transpose();
     let contents = contents.map_err(|error| usage(with_causes(&error)))?;
@@ -281,8 +288,10 @@ fn cluster_failure(error: ClusterError) -> CommandFailure {
     }
 }
 
-fn succeed(result: Result<(), ClusterError>) -> Result<ExitCode, CommandFailure> {
-    result.map(|()| ExitCode::OK).map_err(cluster_failure)
+fn shut_down(options: &GlobalOptions) -> Result<ExitCode, CommandFailure> {
+    let (cluster, _) = attach(options)?;
+    cluster.shutdown().map_err(cluster_failure)?;
+    Ok(ExitCode::OK)
 }
 
 /// The cluster of a `cluster up`, and its topology file.

@@ -74,6 +74,13 @@ enum ScriptStatus {
     Overwritten,
 }
 
+/// Files that were translated with the same module settings, and still have to be checked.
+struct Batch {
+    /// Configures a host that finds the modules of their scripts.
+    builder: HostBuilder,
+    files: Vec<PortedFile>,
+}
+
 /// Translates the files of the command line.
 pub(crate) fn run(options: &GlobalOptions, args: &PortOptions) -> CommandResult {
     let builder = options.offline_builder()?;
@@ -85,13 +92,16 @@ pub(crate) fn run(options: &GlobalOptions, args: &PortOptions) -> CommandResult 
         let search = options::build(builder.clone())?.javascript_search();
         let files = port_together(sources, &search, &mut layout, options, args);
         let folders = layout.output_module_path(&search.module_path);
-        batches.push((builder.prepend_module_folders(folders), files));
+        batches.push(Batch {
+            builder: builder.prepend_module_folders(folders),
+            files,
+        });
     }
 
     let mut files = Vec::new();
-    for (builder, batch) in batches {
-        let host = options::build(builder)?;
-        for mut file in batch {
+    for batch in batches {
+        let host = options::build(batch.builder)?;
+        for mut file in batch.files {
             file.check(&host);
             files.push(file);
         }

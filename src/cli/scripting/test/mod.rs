@@ -115,15 +115,7 @@ fn run_files(
 
     if args.list {
         let listed = runner.list(files, selection);
-        if interrupt::is_pressed() {
-            return Ok(ExitCode::INTERRUPTED);
-        }
-        let missing = missing_tests(args, paths, files, &listed);
-        print_errors(options, &missing);
-        return Ok(match list::print(options, &listed) {
-            ExitCode::OK if !missing.is_empty() => ExitCode::NO_TESTS,
-            code => code,
-        });
+        return Ok(print_list(options, args, paths, files, &listed));
     }
 
     // A checkout could contain a link `out` that leads anywhere.
@@ -137,25 +129,39 @@ fn run_files(
     let reports = begin_reports(options, args, paths, restrictions)?;
     let run = reports.text.with_progress(|| runner.run(files, selection, &reports));
 
-    // A run that was stopped early may not have reached a named test, so its absence proves nothing.
     let missing = match run.stopped {
         None => missing_tests(args, paths, files, &run.files),
+        // A run that was stopped early may not have reached a named test, so its absence proves nothing.
         Some(_) => Vec::new(),
     };
-    let code = match exit_code(&run) {
-        ExitCode::FAILED => connection_exit_code(options, &run).unwrap_or(ExitCode::FAILED),
-        ExitCode::OK if !missing.is_empty() => ExitCode::NO_TESTS,
-        code => code,
-    };
-
+    let code = exit_code(options, &run, &missing);
     let has_all_reports = finish_reports(args, reports, &run, code == ExitCode::OK, restrictions);
     print_errors(options, &missing);
 
     keep::wait(&run, ends_at);
-    Ok(match code {
-        ExitCode::OK if !has_all_reports => interrupt::pending_exit().unwrap_or(ExitCode::FAILED),
+    if code == ExitCode::OK && !has_all_reports {
+        return Ok(interrupt::pending_exit().unwrap_or(ExitCode::FAILED));
+    }
+    Ok(code)
+}
+
+/// Prints the result of `--list`, and an error for each named test that does not exist.
+fn print_list(
+    options: &GlobalOptions,
+    args: &TestArgs,
+    paths: &TestPaths,
+    files: &[PathBuf],
+    listed: &[FileResult],
+) -> ExitCode {
+    if interrupt::is_pressed() {
+        return ExitCode::INTERRUPTED;
+    }
+    let missing = missing_tests(args, paths, files, listed);
+    print_errors(options, &missing);
+    match list::print(options, listed) {
+        ExitCode::OK if !missing.is_empty() => ExitCode::NO_TESTS,
         code => code,
-    })
+    }
 }
 
 /// Makes the first Ctrl-C cancel the tests, and the second one abort their cleanups.
@@ -307,7 +313,16 @@ fn connection_exit_code(options: &GlobalOptions, run: &TestRun) -> Option<ExitCo
     codes.first().copied()
 }
 
-fn exit_code(run: &TestRun) -> ExitCode {
+/// The exit code for a finished run. `missing` has a message for each named test that does not exist.
+fn exit_code(options: &GlobalOptions, run: &TestRun, missing: &[String]) -> ExitCode {
+    match code_of_results(run) {
+        ExitCode::FAILED => connection_exit_code(options, run).unwrap_or(ExitCode::FAILED),
+        ExitCode::OK if !missing.is_empty() => ExitCode::NO_TESTS,
+        code => code,
+    }
+}
+
+fn code_of_results(run: &TestRun) -> ExitCode {
     match run.stopped {
         Some(StopReason::Interrupted) => ExitCode::INTERRUPTED,
         Some(StopReason::Deadline) => ExitCode::DEADLINE,

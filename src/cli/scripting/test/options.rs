@@ -112,38 +112,6 @@ pub(crate) struct TestArgs {
     pub(super) legacy_reports: Option<PathBuf>,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
-pub(super) enum BackendChoice {
-    /// In this process, in virtual time
-    Simulated,
-    /// In this process
-    Embedded,
-    /// As child processes
-    Processes,
-}
-
-fn parse_check(name: &str) -> Result<String, CheckNameError> {
-    validate_isolation_check(name).map(|()| name.to_owned())
-}
-
-/// The intersection of two sets of `FILE::TEST`, in which `FILE` stands for all its tests.
-fn common_tests(left: &BTreeSet<String>, right: &BTreeSet<String>) -> BTreeSet<String> {
-    left.union(right)
-        .filter(|name| contains_test(left, name) && contains_test(right, name))
-        .cloned()
-        .collect()
-}
-
-/// Returns whether a set contains a test or its whole file. The path itself may contain the separator.
-fn contains_test(set: &BTreeSet<String>, name: &str) -> bool {
-    set.contains(name) || name.match_indices("::").any(|(at, _)| set.contains(&name[..at]))
-}
-
-/// Strips leading dashes, so that tags can be written as in file names, such as `-slow`.
-fn without_dashes(tags: &[String]) -> Vec<String> {
-    tags.iter().map(|tag| tag.trim_start_matches('-').to_owned()).collect()
-}
-
 impl TestArgs {
     /// The servers for the tests: existing ones, or new ones for each file.
     pub(super) fn servers(&self, options: &GlobalOptions) -> CommandResult<TestTarget> {
@@ -183,8 +151,24 @@ impl TestArgs {
 
     /// The command-line settings for the servers that are started for each file.
     fn launch_overrides(&self, options: &GlobalOptions) -> CommandResult<LaunchOverrides> {
+        let idle_clusters = if self.watch {
+            Some(IdleClusters::default())
+        } else {
+            None
+        };
+        Ok(LaunchOverrides {
+            backend: self.selected_backend(options)?,
+            arangod: options.connection.arangod.clone(),
+            single: self.single,
+            server_options: self.server_option.clone(),
+            idle_clusters,
+            program: None,
+        })
+    }
+
+    /// The backend that the options name or imply, if any. Fails if they contradict each other.
+    fn selected_backend(&self, options: &GlobalOptions) -> CommandResult<Option<BackendKind>> {
         let connection = &options.connection;
-        let arangod = connection.arangod.clone();
         let backend = match self.backend {
             Some(BackendChoice::Simulated) => Some(BackendKind::Simulated),
             Some(BackendChoice::Embedded) => Some(BackendKind::Embedded),
@@ -199,39 +183,20 @@ impl TestArgs {
         }
 
         // These options only apply to server processes. They imply that backend, and conflict with the others.
-        let process_option = if arangod.is_some() {
-            Some("--arangod")
+        let process_option = if connection.arangod.is_some() {
+            "--arangod"
         } else if !self.server_option.is_empty() {
-            Some("--server-option")
+            "--server-option"
         } else {
-            None
+            return Ok(backend);
         };
-        if let Some(option) = process_option
-            && backend.is_some_and(BackendKind::is_in_process)
-        {
+        if backend.is_some_and(BackendKind::is_in_process) {
             return Err(match self.backend {
-                Some(_) => UsageError::Needs(option, "--backend processes"),
-                None => UsageError::Conflict(option, "--simulated or --embedded"),
+                Some(_) => UsageError::Needs(process_option, "--backend processes"),
+                None => UsageError::Conflict(process_option, "--simulated or --embedded"),
             });
         }
-
-        let backend = match backend {
-            None if process_option.is_some() => Some(BackendKind::Processes),
-            chosen => chosen,
-        };
-        let idle_clusters = if self.watch {
-            Some(IdleClusters::default())
-        } else {
-            None
-        };
-        Ok(LaunchOverrides {
-            backend,
-            arangod,
-            single: self.single,
-            server_options: self.server_option.clone(),
-            idle_clusters,
-            program: None,
-        })
+        Ok(backend.or(Some(BackendKind::Processes)))
     }
 
     /// The tests and files for `--failed`; `None` without that option.
@@ -311,4 +276,36 @@ impl TestArgs {
             keep: self.keep,
         }
     }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+pub(super) enum BackendChoice {
+    /// In this process, in virtual time
+    Simulated,
+    /// In this process
+    Embedded,
+    /// As child processes
+    Processes,
+}
+
+fn parse_check(name: &str) -> Result<String, CheckNameError> {
+    validate_isolation_check(name).map(|()| name.to_owned())
+}
+
+/// The intersection of two sets of `FILE::TEST`, in which `FILE` stands for all its tests.
+fn common_tests(left: &BTreeSet<String>, right: &BTreeSet<String>) -> BTreeSet<String> {
+    left.union(right)
+        .filter(|name| contains_test(left, name) && contains_test(right, name))
+        .cloned()
+        .collect()
+}
+
+/// Returns whether a set contains a test or its whole file. The path itself may contain the separator.
+fn contains_test(set: &BTreeSet<String>, name: &str) -> bool {
+    set.contains(name) || name.match_indices("::").any(|(at, _)| set.contains(&name[..at]))
+}
+
+/// Strips leading dashes, so that tags can be written as in file names, such as `-slow`.
+fn without_dashes(tags: &[String]) -> Vec<String> {
+    tags.iter().map(|tag| tag.trim_start_matches('-').to_owned()).collect()
 }

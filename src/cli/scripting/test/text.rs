@@ -259,18 +259,28 @@ fn seed_totals(run: &TestRun, planned: usize) -> String {
 
 /// The last line of the summary, such as `5 tests: 4 passed, 1 failed in 0.31 s`.
 fn totals(run: &TestRun) -> String {
-    let verdicts = [
-        Verdict::Passed,
-        Verdict::Flaky,
-        Verdict::Failed,
-        Verdict::Unsupported,
-        Verdict::Skipped,
-    ];
-    let mut parts: Vec<String> = verdicts
-        .into_iter()
-        .filter(|verdict| *verdict == Verdict::Passed || run.count(*verdict) > 0)
-        .map(|verdict| format!("{} {}", run.count(verdict), verdict.name()))
-        .collect();
+    let stopped = match run.stopped {
+        Some(StopReason::Interrupted) => ", interrupted",
+        Some(StopReason::Deadline) => ", stopped by the deadline",
+        Some(StopReason::FailFast) => ", stopped at the first failure",
+        None => "",
+    };
+    format!(
+        "{} in {:.2} s{stopped}",
+        verdict_counts(run),
+        run.duration.as_secs_f64()
+    )
+}
+
+/// The number of results with each verdict, such as `5 tests: 4 passed, 1 failed`.
+fn verdict_counts(run: &TestRun) -> String {
+    let count_text = |verdict: Verdict| format!("{} {}", run.count(verdict), verdict.name());
+    let mut parts = Vec::new();
+    for verdict in [Verdict::Flaky, Verdict::Failed, Verdict::Unsupported, Verdict::Skipped] {
+        if run.count(verdict) > 0 {
+            parts.push(count_text(verdict));
+        }
+    }
     let outside_tests = run.failures() - run.count(Verdict::Failed);
     if outside_tests > 0 {
         parts.push(format!("{outside_tests} failed outside of tests"));
@@ -289,21 +299,15 @@ fn totals(run: &TestRun) -> String {
         parts.push(format!("{} skipped", words::count(skipped_files, "file")));
     }
 
-    let counts = if run.tests() + outside_tests + unsupported_phases + skipped_files == 0 {
-        "no tests found".to_owned()
-    } else if run.is_clean() && !run.succeeded() && run.unsupported() == 0 {
-        // The first part is "0 passed".
-        format!("no test has run: {}", parts[1..].join(", "))
-    } else {
-        format!("{}: {}", words::count(run.tests(), "test"), parts.join(", "))
-    };
-    let stopped = match run.stopped {
-        Some(StopReason::Interrupted) => ", interrupted",
-        Some(StopReason::Deadline) => ", stopped by the deadline",
-        Some(StopReason::FailFast) => ", stopped at the first failure",
-        None => "",
-    };
-    format!("{counts} in {:.2} s{stopped}", run.duration.as_secs_f64())
+    if run.tests() + outside_tests + unsupported_phases + skipped_files == 0 {
+        return "no tests found".to_owned();
+    }
+    let is_all_skipped = run.is_clean() && !run.succeeded() && run.unsupported() == 0;
+    if is_all_skipped {
+        return format!("no test has run: {}", parts.join(", "));
+    }
+    parts.insert(0, count_text(Verdict::Passed));
+    format!("{}: {}", words::count(run.tests(), "test"), parts.join(", "))
 }
 
 /// Names of the failed tests and files.

@@ -54,6 +54,11 @@ pub(super) fn init(specs: &[String], outputs: &[String], file: Option<&Path>) ->
         outputs.push(FilteredOutput::unfiltered(LogDestination::Stderr));
     }
 
+    install_subscriber(outputs, levels)
+}
+
+/// Opens the outputs and sends the log of the process to them. The result changes their levels at runtime.
+fn install_subscriber(outputs: Vec<FilteredOutput>, levels: TopicLevels) -> Result<LogControl, LogOptionError> {
     // Each output has its own filter, as a global one could not select topics.
     let mut handles = Vec::new();
     let mut layers: Vec<BoxedLayer> = Vec::new();

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use std::error::Error;
 use std::ffi::OsString;
 use std::fmt::Display;
-use std::net::TcpListener;
+use std::net::{SocketAddr, TcpListener};
 use std::time::Duration;
 
 use agencysh_client::{JwtSecret, JwtSecretError};
@@ -187,16 +187,7 @@ fn serve(options: &ArangodOptions, ignored: &[String]) -> StartupResult<()> {
     }
 
     let setup = setup(options, &role)?;
-    if options.daemon {
-        // This has to happen before the first thread starts.
-        move_to_background()?;
-    }
-
-    privileges::switch_user(options.uid.as_deref(), options.gid.as_deref())?;
-    if let Some(path) = &options.pid_file {
-        let written = atomic_file::write_output(path, format!("{}\n", std::process::id()));
-        written.map_err(context(format!("cannot write --pid-file '{}'", path.display())))?;
-    }
+    prepare_process(options)?;
     if !ignored.is_empty() {
         tracing::info!("the emulator ignores these options: {}", ignored.join(", "));
     }
@@ -220,6 +211,19 @@ fn serve(options: &ArangodOptions, ignored: &[String]) -> StartupResult<()> {
     Ok(())
 }
 
+/// Applies `--daemon`, `--uid`, `--gid` and `--pid-file`. It may fork, so it has to run before the first thread starts.
+fn prepare_process(options: &ArangodOptions) -> StartupResult<()> {
+    if options.daemon {
+        move_to_background()?;
+    }
+    privileges::switch_user(options.uid.as_deref(), options.gid.as_deref())?;
+    if let Some(path) = &options.pid_file {
+        let written = atomic_file::write_output(path, format!("{}\n", std::process::id()));
+        written.map_err(context(format!("cannot write --pid-file '{}'", path.display())))?;
+    }
+    Ok(())
+}
+
 /// Starts recording unsupported features, beginning with the ignored options. A cluster that runs this server as a
 /// process reads the record from the directory that it has assigned to the server.
 fn unsupported_recorder(options: &ArangodOptions) -> UnsupportedRecorder {
@@ -235,16 +239,7 @@ fn unsupported_recorder(options: &ArangodOptions) -> UnsupportedRecorder {
 
 /// Does everything that must happen before privileges are dropped: starts the log, reads the secrets, binds the port.
 fn setup(options: &ArangodOptions, role: &ArangodRole) -> StartupResult<ServerSetup> {
-    let for_clients = [
-        ("--ssl.cafile", options.ssl_cafile.is_some()),
-        ("--ssl.require-peer-certificate", options.ssl_require_peer_certificate),
-    ];
-    if let Some((option, _)) = for_clients.into_iter().find(|(_, is_given)| *is_given) {
-        return usage_error(format!(
-            "{option} is not supported: the emulator does not verify client certificates"
-        ));
-    }
-
+    reject_client_certificates(options)?;
     raise_open_files_limit();
     let log = log::init(&options.log_level, &options.log_output, options.log_file.as_deref())?;
     let authentication = authentication(options).map_err(context("the secret cannot be used"))?;
@@ -273,18 +268,7 @@ fn setup(options: &ArangodOptions, role: &ArangodRole) -> StartupResult<ServerSe
         tracing::info!("--ssl.keyfile is ignored: {given} is not an ssl:// endpoint");
     }
 
-    let advertised = role.address(options);
-    if let Some(address) = advertised
-        && parse_endpoint(address).is_some_and(|(_, advertised_tls)| advertised_tls != tls)
-    {
-        tracing::warn!(
-            "the advertised endpoint {address} and {given} differ in TLS: other servers cannot connect without a proxy"
-        );
-    }
-
-    let scheme = if tls { "ssl" } else { "tcp" };
-
-    let endpoint = advertised.cloned().unwrap_or_else(|| format!("{scheme}://{bound}"));
+    let endpoint = endpoint_for_peers(role.address(options), given, bound, tls);
     Ok(ServerSetup {
         listener,
         endpoint,
@@ -292,6 +276,35 @@ fn setup(options: &ArangodOptions, role: &ArangodRole) -> StartupResult<ServerSe
         certificate,
         log,
     })
+}
+
+/// Fails if an option asks for the verification of client certificates.
+fn reject_client_certificates(options: &ArangodOptions) -> StartupResult<()> {
+    let option = if options.ssl_cafile.is_some() {
+        "--ssl.cafile"
+    } else if options.ssl_require_peer_certificate {
+        "--ssl.require-peer-certificate"
+    } else {
+        return Ok(());
+    };
+    usage_error(format!(
+        "{option} is not supported: the emulator does not verify client certificates"
+    ))
+}
+
+/// Returns the `configured` endpoint for other servers, or else the address that the server has `bound`. Warns if the
+/// configured endpoint differs in TLS from the `given` one, on which the server listens.
+fn endpoint_for_peers(configured: Option<&String>, given: &str, bound: SocketAddr, tls: bool) -> String {
+    let Some(address) = configured else {
+        let scheme = if tls { "ssl" } else { "tcp" };
+        return format!("{scheme}://{bound}");
+    };
+    if parse_endpoint(address).is_some_and(|(_, advertised_tls)| advertised_tls != tls) {
+        tracing::warn!(
+            "the advertised endpoint {address} and {given} differ in TLS: other servers cannot connect without a proxy"
+        );
+    }
+    address.clone()
 }
 
 /// Reads `--ssl.keyfile`, which is required because `endpoint` uses TLS.
