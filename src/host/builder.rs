@@ -1,6 +1,7 @@
 //! Configuration of a host.
 
 use std::collections::HashMap;
+use std::mem;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -61,7 +62,7 @@ pub struct HostBuilder {
     pub(super) module_sources: HashMap<String, Arc<str>>,
     pub(super) while_waiting: Option<Arc<dyn Fn() + Send + Sync>>,
     pub(super) cancel: TestRunCancelHandle,
-    /// The credentials of the host for which the new one works, as for its tests.
+    /// The secrets to mask. A host shares them with the hosts that it creates, such as those for its tests.
     pub(super) credentials: Option<agencysh_logging::credentials::Credentials>,
     /// Whether the variables of scripts are leaked instead of freed, because the process is about to exit.
     pub(super) leaks_data: bool,
@@ -354,7 +355,7 @@ impl HostBuilder {
     /// # Errors
     /// The target has an even number of agents, or no endpoint (`usage.agency_size`, `agency.no_endpoints`). The name
     /// of an added module is already in use (`host.name_taken`).
-    pub fn build(self) -> Result<Host, HostError> {
+    pub fn build(mut self) -> Result<Host, HostError> {
         self.target.check()?;
         self.check_names()?;
 
@@ -367,6 +368,53 @@ impl HostBuilder {
         let _secrets = control.credentials().enter();
         self.target.register_secrets();
 
+        // The remaining steps use up the configuration in `self`.
+        let timeout = self.timeout;
+        let cancel = self.cancel.clone();
+        let search = self.take_module_search();
+        let modules = mem::take(&mut self.modules);
+        let context = self.into_context(control, &permissions, &exit)?;
+
+        let interpreter = new_interpreter(&context, search, modules).into_shared();
+        #[cfg(feature = "testing")]
+        super::testing::services::register(&builder, &interpreter);
+
+        let interrupt_handle = InterruptHandle::new(context.control.clone());
+        Ok(Host {
+            builder,
+            stack: Arc::default(),
+            interpreter,
+            context,
+            timeout,
+            exit,
+            run_lock: RunLock::default(),
+            variables: Default::default(),
+            functions: Default::default(),
+            last_script: Mutex::default(),
+            interrupt_handle: cancel.register(interrupt_handle),
+            cancel,
+            owner: OwnerProcess::default(),
+        })
+    }
+
+    /// Moves out the settings for `import`. The directories stay, because child shells need them too.
+    fn take_module_search(&mut self) -> ModuleSearch {
+        ModuleSearch {
+            host_modules: mem::take(&mut self.module_sources),
+            folders: self.module_folders.clone(),
+            namespaces: NAMESPACES.iter().map(|(name, _)| *name).collect(),
+            on_import: self.on_import.take(),
+            working_dir: self.javascript_working_dir.take(),
+        }
+    }
+
+    /// Creates the state that built-in functions share, such as the log, the permissions and the target.
+    fn into_context(
+        self,
+        control: RunControl,
+        permissions: &Permissions,
+        exit: &Arc<ExitRequest>,
+    ) -> Result<Arc<NativeContext>, HostError> {
         control.set_backoff(self.backoff);
         control.obey_cancellation(agencysh_control::OnCancel::EndRun);
         if let Some(hook) = self.while_waiting {
@@ -383,9 +431,9 @@ impl HostBuilder {
                 Arc::new(HostOptions(self.options)),
                 Arc::new(ChildShell {
                     program: self.target_settings.server_program.clone(),
-                    module_folders: self.module_folders.clone(),
+                    module_folders: self.module_folders,
                 }),
-                Arc::<ExitRequest>::clone(&exit),
+                Arc::<ExitRequest>::clone(exit),
             ],
             ..self.context
         };
@@ -403,41 +451,7 @@ impl HostBuilder {
         #[cfg(feature = "javascript")]
         agencysh_natives::js::loader::set_translator(&context, super::javascript::translate);
 
-        let search = ModuleSearch {
-            host_modules: self.module_sources,
-            folders: self.module_folders,
-            namespaces: NAMESPACES.iter().map(|(name, _)| *name).collect(),
-            on_import: self.on_import,
-            working_dir: self.javascript_working_dir,
-        };
-
-        let mut interpreter = Interpreter::new(Arc::clone(&context), search);
-        agencysh_natives::register(&mut interpreter.engine, Arc::clone(&context));
-        for (name, module) in self.modules {
-            interpreter.resolver.parser.declare_module(&name);
-            interpreter.engine.register_static_module(name, module);
-        }
-
-        let interpreter = interpreter.into_shared();
-        #[cfg(feature = "testing")]
-        super::testing::services::register(&builder, &interpreter);
-
-        let interrupt_handle = InterruptHandle::new(context.control.clone());
-        Ok(Host {
-            builder,
-            stack: Arc::default(),
-            interpreter,
-            context,
-            timeout: self.timeout,
-            exit,
-            run_lock: RunLock::default(),
-            variables: Default::default(),
-            functions: Default::default(),
-            last_script: std::sync::Mutex::default(),
-            interrupt_handle: self.cancel.register(interrupt_handle),
-            cancel: self.cancel,
-            owner: OwnerProcess::default(),
-        })
+        Ok(context)
     }
 
     /// Interrupts the runs of the host when the test run is cancelled.
@@ -466,4 +480,19 @@ impl HostBuilder {
             None => Ok(()),
         }
     }
+}
+
+/// Creates an interpreter with the built-in functions, and with the added `modules` under their names.
+fn new_interpreter(
+    context: &Arc<NativeContext>,
+    search: ModuleSearch,
+    modules: Vec<(String, Shared<Module>)>,
+) -> Interpreter {
+    let mut interpreter = Interpreter::new(Arc::clone(context), search);
+    agencysh_natives::register(&mut interpreter.engine, Arc::clone(context));
+    for (name, module) in modules {
+        interpreter.resolver.parser.declare_module(&name);
+        interpreter.engine.register_static_module(name, module);
+    }
+    interpreter
 }

@@ -81,14 +81,17 @@ impl ClusterLauncher for SharedTargetSettings {
 
     fn inherit(&self, run: &NativeContext) -> Option<Cluster> {
         // Scripts cannot change the environment of the process, so these servers may get the target's credentials.
-        let text = std::env::var(INSTANCE_INFO_VARIABLE)
-            .ok()
-            .filter(|text| !text.is_empty() && run.can_read_variable(INSTANCE_INFO_VARIABLE))?;
-        let cluster = adopt_inherited(run, &text).unwrap_or_else(|error| {
-            let message = format!("{INSTANCE_INFO_VARIABLE} is ignored: {}", with_causes(&error));
+        let text = std::env::var(INSTANCE_INFO_VARIABLE).ok()?;
+        if text.is_empty() || !run.can_read_variable(INSTANCE_INFO_VARIABLE) {
+            return None;
+        }
+
+        let adopted = adopt_inherited(run, &text);
+        if let Err(error) = &adopted {
+            let message = format!("{INSTANCE_INFO_VARIABLE} is ignored: {}", with_causes(error));
             drop(log(run, LogLevel::Warning, "general", &message.into()));
-            None
-        })?;
+        }
+        let cluster = adopted.ok().flatten()?;
         Some(
             cluster
                 .restrict_hosts(self.hosts.clone())
@@ -114,7 +117,7 @@ fn adopt_inherited(run: &NativeContext, text: &str) -> NativeResult<Option<Clust
     }
 }
 
-/// The servers get the credentials of the target if all of `urls` belong to it.
+/// Adopts the servers that a harness describes. They get the credentials of the target if all of `urls` belong to it.
 fn adopt_snapshot(run: &NativeContext, mut snapshot: ClusterSnapshot, urls: &[String]) -> NativeResult<Cluster> {
     check_servers(run, &snapshot.urls())?;
 

@@ -38,6 +38,24 @@ pub struct ScriptOutcome {
     pub(crate) has_exited: bool,
 }
 
+impl ScriptOutcome {
+    /// The value as JSON. `()` becomes null, and a blob becomes an array of its bytes.
+    ///
+    /// # Errors
+    /// Functions and custom types have no JSON form.
+    pub fn to_json(&self) -> Result<Value, HostError> {
+        crate::to_json(&self.value)
+    }
+
+    /// The value, converted to a Rust type.
+    ///
+    /// # Errors
+    /// The value has another type, or no JSON form.
+    pub fn deserialize<T: DeserializeOwned>(&self) -> Result<T, HostError> {
+        from_result(self.to_json()?)
+    }
+}
+
 /// A script that has run, and whose functions can still be called.
 #[derive(Clone)]
 pub(super) struct CallableScript {
@@ -58,24 +76,6 @@ pub(super) fn without_objects(value: Dynamic) -> Dynamic {
 
 /// Result of a run, or the error that ended it.
 pub(crate) type RunResult = Result<ScriptOutcome, HostError>;
-
-impl ScriptOutcome {
-    /// The value as JSON. `()` becomes null, and a blob becomes an array of its bytes.
-    ///
-    /// # Errors
-    /// Functions and custom types have no JSON form.
-    pub fn to_json(&self) -> Result<Value, HostError> {
-        crate::to_json(&self.value)
-    }
-
-    /// The value, converted to a Rust type.
-    ///
-    /// # Errors
-    /// The value has another type, or no JSON form.
-    pub fn deserialize<T: DeserializeOwned>(&self) -> Result<T, HostError> {
-        from_result(self.to_json()?)
-    }
-}
 
 pub(super) fn from_result<T: DeserializeOwned>(result: Value) -> Result<T, HostError> {
     serde_json::from_value(result)
@@ -544,17 +544,30 @@ impl Host {
         }
     }
 
-    /// Converts the result of a script, including `exit`.
-    fn outcome_of_script(&self, name: &str, result: Result<Dynamic, Box<EvalAltResult>>) -> RunResult {
-        // The last statement may have exceeded the output limit (even just before `exit`), or an added function may
-        // have run past the deadline.
+    /// Returns the limit or interrupt that fails a script although the engine has not reported it.
+    ///
+    /// The last statement may have exceeded the output limit, or an added function may have run past the deadline.
+    /// After `exit`, only the output limit counts.
+    fn unnoticed_stop(&self, result: &Result<Dynamic, Box<EvalAltResult>>) -> Option<Stop> {
         let control = &self.context.control;
         let is_over = control.is_stopped() || control.run_remaining() == Some(Duration::ZERO);
-        if is_over
-            && (result.is_ok() || self.exit.exit_code().is_some())
-            && let Err(stop) = control.check_run()
-            && (result.is_ok() || matches!(stop, Stop::TooMuchOutput { .. }))
+        if !is_over {
+            return None;
+        }
+        if result.is_ok() {
+            return control.check_run().err();
+        }
+        if self.exit.exit_code().is_some()
+            && let Err(stop @ Stop::TooMuchOutput { .. }) = control.check_run()
         {
+            return Some(stop);
+        }
+        None
+    }
+
+    /// Converts the result of a script, including `exit`.
+    fn outcome_of_script(&self, name: &str, result: Result<Dynamic, Box<EvalAltResult>>) -> RunResult {
+        if let Some(stop) = self.unnoticed_stop(&result) {
             return Err(HostError::from(stop_error(stop)));
         }
 
@@ -613,46 +626,62 @@ pub fn call_function(
 pub fn eval_with(
     host: &Host,
     expression: &str,
-    mut variables: Scope<'static>,
+    variables: Scope<'static>,
     deadline: Option<Instant>,
 ) -> Result<ScriptOutcome, HostError> {
-    let expression = expression.to_owned();
-    let control = &host.context.control;
-    let evaluate = |name: &'static str| {
-        control.check_run().map_err(stop_error)?;
-        host.run_on_script_stack(move |interpreter| {
-            let ast = interpreter.compile(&variables, name, &expression)?;
-            interpreter
-                .engine
-                .eval_ast_with_scope(&mut variables, &ast)
-                .map(without_objects)
-        })
-    };
-
     host.owner.check()?;
-    let remaining = || deadline.map(|deadline| deadline.saturating_duration_since(control.environment().now()));
-    // A callback of a running script must neither take the lock again nor reset the limits of that run.
     if host.run_lock.is_held_by_this_thread() {
-        let outcome = control.with_script_timeout(remaining().unwrap_or(Duration::MAX), || -> RunResult {
-            // A sleep ends at this kind of deadline without an error.
-            let check = || match remaining() {
-                Some(Duration::ZERO) => control.check(),
-                _ => Ok(()),
-            };
-            check().map_err(stop_error)?;
-            let outcome = host.outcome_of_script("<callback>", evaluate("<callback>")?)?;
-            check().map_err(stop_error)?;
-            host.check_exit_code(outcome)
-        });
-        return outcome.map_err(without_location);
+        return eval_in_callback(host, expression, variables, deadline).map_err(without_location);
     }
 
     let _running = host.lock_run()?;
-    let shortest_timeout = [remaining(), host.timeout].into_iter().flatten().min();
+    let shortest_timeout = [time_until(host, deadline), host.timeout].into_iter().flatten().min();
     host.start_run(None, shortest_timeout);
-    let outcome = evaluate("<call>").and_then(|result| host.to_outcome("<call>", result));
+    let outcome = evaluate(host, "<call>", expression, variables).and_then(|result| host.to_outcome("<call>", result));
 
     // Handles share the control of the host, and may be passed to another host after the deadline.
     host.reset_limits(None);
     outcome.map_err(without_location)
+}
+
+/// Evaluates an expression within the run that has called back. It neither takes the lock again nor resets the limits.
+fn eval_in_callback(host: &Host, expression: &str, variables: Scope<'static>, deadline: Option<Instant>) -> RunResult {
+    let control = &host.context.control;
+    // A sleep ends at a script timeout without an error, so the deadline needs a check of its own.
+    let check_deadline = || match time_until(host, deadline) {
+        Some(Duration::ZERO) => control.check(),
+        _ => Ok(()),
+    };
+
+    let timeout = time_until(host, deadline).unwrap_or(Duration::MAX);
+    control.with_script_timeout(timeout, || -> RunResult {
+        check_deadline().map_err(stop_error)?;
+        let result = evaluate(host, "<callback>", expression, variables)?;
+        let outcome = host.outcome_of_script("<callback>", result)?;
+        check_deadline().map_err(stop_error)?;
+        host.check_exit_code(outcome)
+    })
+}
+
+/// Compiles and evaluates an expression that errors call `name`. The outer error means that it could not be started.
+fn evaluate(
+    host: &Host,
+    name: &'static str,
+    expression: &str,
+    mut variables: Scope<'static>,
+) -> Result<Result<Dynamic, Box<EvalAltResult>>, HostError> {
+    host.context.control.check_run().map_err(stop_error)?;
+    let expression = expression.to_owned();
+    host.run_on_script_stack(move |interpreter| {
+        let ast = interpreter.compile(&variables, name, &expression)?;
+        interpreter
+            .engine
+            .eval_ast_with_scope(&mut variables, &ast)
+            .map(without_objects)
+    })
+}
+
+/// The time that is left until `deadline`, by the clock of the host.
+fn time_until(host: &Host, deadline: Option<Instant>) -> Option<Duration> {
+    deadline.map(|deadline| deadline.saturating_duration_since(host.context.control.environment().now()))
 }

@@ -29,7 +29,6 @@ use super::{Host, HostError, RunResult, ScriptOutcome, TargetProbe};
 /// A variable that inputs can use without a declaration. It is declared on first use, which may start servers.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct PredefinedVariable {
-    /// Its name.
     pub(crate) name: &'static str,
     /// The namespace or module that documents its methods.
     pub(crate) namespace: &'static str,
@@ -55,20 +54,6 @@ const PREDEFINED_VARIABLES: [(&str, &str); 5] = [
     ("db", "arangosh/db"),
 ];
 
-/// A REPL session.
-pub(crate) struct ReplSession {
-    /// Whether the REPL reads entries as JavaScript.
-    pub(crate) uses_javascript: bool,
-    host: Host,
-    scope: Arc<Mutex<Scope<'static>>>,
-    functions: AST,
-    /// For each alias, the input that imported the module, and the module's path.
-    modules: BTreeMap<String, (String, String)>,
-    /// The imports of the script that has paused for this session.
-    script_imports: Imports,
-    input_count: usize,
-}
-
 /// Signature of a function that was defined or imported in the session.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct FunctionSignature {
@@ -78,6 +63,42 @@ pub(crate) struct FunctionSignature {
     pub(crate) name: String,
     /// Parameter names.
     pub(crate) parameters: Vec<String>,
+}
+
+/// A statement `import "path" as alias`.
+struct ImportStatement {
+    path: String,
+    alias: String,
+}
+
+/// Identifies a module that the session has loaded.
+#[derive(Clone)]
+struct ImportedModule {
+    /// The name of the input that has imported it, such as `<input 3>`.
+    importer: String,
+    path: String,
+}
+
+/// The result of parsing an input without running it.
+struct ParsedInput {
+    /// The predefined variables that the input uses and that are not declared yet.
+    needed_variables: Vec<&'static str>,
+    /// The first error that remains once they are declared.
+    error: Option<ParseError>,
+}
+
+/// A REPL session.
+pub(crate) struct ReplSession {
+    /// Whether the REPL reads entries as JavaScript.
+    pub(crate) uses_javascript: bool,
+    host: Host,
+    scope: Arc<Mutex<Scope<'static>>>,
+    functions: AST,
+    /// The modules that inputs have imported, by their aliases.
+    modules: BTreeMap<String, ImportedModule>,
+    /// The imports of the script that has paused for this session.
+    script_imports: Imports,
+    input_count: usize,
 }
 
 impl ReplSession {
@@ -146,7 +167,7 @@ impl ReplSession {
 
     /// Returns the first syntax error or undeclared name of an input.
     pub(crate) fn parse_error(&self, text: &str) -> Option<ParseError> {
-        self.parse(text).ok()?.1.err()
+        self.parse(text).ok()?.error
     }
 
     /// Returns whether the input is incomplete, such as an open block or string.
@@ -169,8 +190,10 @@ impl ReplSession {
     /// Returns the inputs that must run before `text`: a declaration for each undeclared predefined variable that it
     /// uses.
     pub(crate) fn missing_declarations(&self, text: &str) -> Vec<String> {
-        let (globals, _) = self.parse(text).unwrap_or((Vec::new(), Ok(())));
-        let used = Self::predefined_variables().filter(|variable| globals.contains(&variable.name));
+        let Ok(parsed) = self.parse(text) else {
+            return Vec::new();
+        };
+        let used = Self::predefined_variables().filter(|variable| parsed.needed_variables.contains(&variable.name));
         used.map(|variable| format!("let {} = {};", variable.name, variable.value()))
             .collect()
     }
@@ -193,7 +216,7 @@ impl ReplSession {
     }
 
     /// Parses an input as if the predefined variables were declared, and returns those that it needs.
-    fn parse(&self, text: &str) -> Result<(Vec<&'static str>, Result<(), ParseError>), HostError> {
+    fn parse(&self, text: &str) -> Result<ParsedInput, HostError> {
         self.host.start_run(None, self.host.timeout);
         let scope = Arc::clone(&self.scope);
         let input = text.to_owned();
@@ -202,19 +225,26 @@ impl ReplSession {
         self.host.run_on_script_stack(move |interpreter| {
             let scope = &mut *lock(&scope);
             let declared = scope.len();
-            let mut globals = Vec::new();
+            let mut needed_variables = Vec::new();
             loop {
                 let parsed = interpreter
                     .repl_input
                     .while_compiling(&input, || interpreter.parse_input(scope, &input));
-                let global = parsed.as_ref().err().and_then(undeclared_global);
-                // Functions do not see the variables around them.
-                let Some(name) = global.filter(|name| !scope.contains(name)) else {
-                    scope.rewind(declared);
-                    return (globals, parsed);
-                };
-                scope.push(name, ());
-                globals.push(name);
+                let error = parsed.err();
+                match error.as_ref().and_then(undeclared_global) {
+                    // Within a function, even a declared variable is undefined. Declaring it again would not help.
+                    Some(name) if !scope.contains(name) => {
+                        scope.push(name, ());
+                        needed_variables.push(name);
+                    }
+                    _ => {
+                        scope.rewind(declared);
+                        return ParsedInput {
+                            needed_variables,
+                            error,
+                        };
+                    }
+                }
             }
         })
     }
@@ -298,9 +328,9 @@ impl ReplSession {
             whole.set_source(source_name);
 
             let Interpreter { engine, resolver, .. } = interpreter;
-            let inherited = modules
-                .iter()
-                .filter_map(|(alias, (importer, path))| Some((alias.into(), resolver.loaded_module(importer, path)?)));
+            let inherited = modules.iter().filter_map(|(alias, ImportedModule { importer, path })| {
+                Some((alias.into(), resolver.loaded_module(importer, path)?))
+            });
             let inherited = script_imports.into_iter().chain(inherited);
             let linked = resolver.linker.link_input(&whole, inherited.collect());
             let result = linked.and_then(|linked| engine.eval_ast_with_scope::<Dynamic>(scope, &linked));
@@ -316,12 +346,13 @@ impl ReplSession {
     }
 
     /// Makes imported modules available to later inputs.
-    fn keep_modules(&mut self, importer: &str, imports: Vec<(String, String)>) {
+    fn keep_modules(&mut self, importer: &str, imports: Vec<ImportStatement>) {
         let resolver = &self.host.interpreter.resolver;
-        for (path, alias) in imports {
+        for ImportStatement { path, alias } in imports {
             if resolver.loaded_module(importer, &path).is_some() {
                 resolver.parser.declare_module(&alias);
-                self.modules.insert(alias, (importer.to_owned(), path));
+                let importer = importer.to_owned();
+                self.modules.insert(alias, ImportedModule { importer, path });
             }
         }
     }
@@ -360,7 +391,7 @@ impl ReplSession {
         });
         let mut all: Vec<FunctionSignature> = entered.collect();
 
-        for (alias, (importer, path)) in &self.modules {
+        for (alias, ImportedModule { importer, path }) in &self.modules {
             let Some(module) = self.host.interpreter.resolver.loaded_module(importer, path) else {
                 continue;
             };
@@ -381,7 +412,7 @@ impl ReplSession {
     pub(crate) fn modules(&self) -> impl Iterator<Item = (&str, &str)> {
         self.modules
             .iter()
-            .map(|(alias, (_, path))| (alias.as_str(), path.as_str()))
+            .map(|(alias, module)| (alias.as_str(), module.path.as_str()))
     }
 
     /// The names that are visible to JavaScript that continues this session.
@@ -398,7 +429,7 @@ impl ReplSession {
         let imported = self
             .modules
             .iter()
-            .filter(|(_, (_, path))| !path.starts_with("arangosh/"));
+            .filter(|(_, module)| !module.path.starts_with("arangosh/"));
         let namespaces = agencysh_natives::NAMESPACES.iter().map(|(name, _)| *name);
         let modules = imported
             .map(|(alias, _)| alias.as_str())
@@ -452,15 +483,16 @@ fn is_error_at_end(text: &str, error: &ParseError) -> bool {
     line > line_count || (line == line_count && position.position().unwrap_or_default() > last_line_length)
 }
 
-/// Imports at the top level: path and alias.
-fn imports(ast: &AST) -> Vec<(String, String)> {
+/// Returns the imports at the top level that have a literal path and an alias.
+fn imports(ast: &AST) -> Vec<ImportStatement> {
     let imports = ast.statements().iter().filter_map(|statement| match statement {
-        Stmt::Import(import, _) if let (Expr::StringConstant(path, _), alias) = &**import => {
-            Some((path.to_string(), alias.name.to_string()))
-        }
+        Stmt::Import(import, _) if let (Expr::StringConstant(path, _), alias) = &**import => Some(ImportStatement {
+            path: path.to_string(),
+            alias: alias.name.to_string(),
+        }),
         _ => None,
     });
-    imports.filter(|(_, alias)| !alias.is_empty()).collect()
+    imports.filter(|import| !import.alias.is_empty()).collect()
 }
 
 #[cfg(test)]

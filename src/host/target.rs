@@ -42,17 +42,6 @@ pub enum Target {
     Shared(Cluster),
 }
 
-/// The first server of `arango` among running servers.
-#[derive(Debug, Clone)]
-pub enum Frontend {
-    /// The first endpoint of the agency client.
-    FirstEndpoint,
-    /// A coordinator of the agents' cluster.
-    Coordinator(Endpoint),
-    /// The current connection of the script that has started this process.
-    Inherited(Box<ConnectionOptions>),
-}
-
 #[cfg(feature = "emulator")]
 impl From<LaunchOptions> for Target {
     fn from(options: LaunchOptions) -> Self {
@@ -61,6 +50,20 @@ impl From<LaunchOptions> for Target {
 }
 
 impl Target {
+    /// Running agents with these endpoints.
+    pub fn agency(endpoints: Vec<Endpoint>, auth: ClientAuth) -> Self {
+        let agency = Box::new(ClientOptions {
+            endpoints,
+            access: auth.into(),
+            ..ClientOptions::default()
+        });
+        Self::Running {
+            agency,
+            frontend: Frontend::FirstEndpoint,
+            topology: None,
+        }
+    }
+
     /// Rejects a target that cannot work, without starting or contacting a server.
     pub(super) fn check(&self) -> Result<(), HostError> {
         match self {
@@ -127,39 +130,16 @@ impl Target {
         context: NativeContextBuilder,
         settings: SharedTargetSettings,
     ) -> Result<NativeContextBuilder, HostError> {
-        let given = if let Self::Running {
-            agency,
-            frontend,
-            topology,
-        } = &mut self
-        {
+        if let Self::Running { agency, frontend, .. } = &mut self {
             // Hosts that are built from the same settings may find different clusters there.
             agency.access.known = agency.access.known.fork();
             if let Frontend::Coordinator(endpoint) = frontend {
                 agency.access.record_given(std::slice::from_ref(endpoint));
             }
-            TargetSettings::new((**agency).clone(), topology.clone())
-        } else {
-            let mut options = ClientOptions::default();
-            options.access.tls = settings.tls.clone();
-            TargetSettings::new(options, None)
-        };
-        let context = context.extension(Arc::new(given));
-
+        }
+        let context = context.extension(Arc::new(self.client_settings(&settings)));
         #[cfg(feature = "emulator")]
-        let context = match &self {
-            Self::Running {
-                topology: Some(topology),
-                agency,
-                ..
-            } => {
-                let clusters = clusters::attached_clusters(topology, agency, &settings, &context.control);
-                context.extension(Arc::new(clusters))
-            }
-            Self::None | Self::Running { .. } => context.extension(Arc::new(settings.clusters_of_run(None))),
-            // `register_cluster` adds the clusters of the other targets below.
-            _ => context,
-        };
+        let context = self.register_attached_clusters(context, &settings);
 
         Ok(match self {
             Self::None => {
@@ -185,19 +165,45 @@ impl Target {
         })
     }
 
-    /// Running agents with these endpoints.
-    pub fn agency(endpoints: Vec<Endpoint>, auth: ClientAuth) -> Self {
-        let agency = Box::new(ClientOptions {
-            endpoints,
-            access: auth.into(),
-            ..ClientOptions::default()
-        });
-        Self::Running {
-            agency,
-            frontend: Frontend::FirstEndpoint,
-            topology: None,
+    /// The client options of running servers. Other targets have the defaults, with the TLS options of the host.
+    fn client_settings(&self, settings: &SharedTargetSettings) -> TargetSettings {
+        if let Self::Running { agency, topology, .. } = self {
+            return TargetSettings::new((**agency).clone(), topology.clone());
         }
+        let mut options = ClientOptions::default();
+        options.access.tls = settings.tls.clone();
+        TargetSettings::new(options, None)
     }
+
+    /// Adds `Clusters` for a target that is not a cluster itself. For the others, `register_cluster` does that.
+    #[cfg(feature = "emulator")]
+    fn register_attached_clusters(
+        &self,
+        context: NativeContextBuilder,
+        settings: &SharedTargetSettings,
+    ) -> NativeContextBuilder {
+        let clusters = match self {
+            Self::Running {
+                topology: Some(topology),
+                agency,
+                ..
+            } => clusters::attached_clusters(topology, agency, settings, &context.control),
+            Self::None | Self::Running { .. } => settings.clusters_of_run(None),
+            Self::Launched(_) | Self::Shared(_) => return context,
+        };
+        context.extension(Arc::new(clusters))
+    }
+}
+
+/// The first server of `arango` among running servers.
+#[derive(Debug, Clone)]
+pub enum Frontend {
+    /// The first endpoint of the agency client.
+    FirstEndpoint,
+    /// A coordinator of the agents' cluster.
+    Coordinator(Endpoint),
+    /// The current connection of the script that has started this process.
+    Inherited(Box<ConnectionOptions>),
 }
 
 /// Returns the first connection of `arango` to running servers.

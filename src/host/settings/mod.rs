@@ -194,23 +194,31 @@ impl HostSettings {
         }
 
         if let Some(endpoints) = &self.endpoints {
-            let endpoints: Result<Vec<_>, _> = endpoints.iter().map(|text| endpoint("endpoints", text)).collect();
-            let agency = Box::new(self.client(endpoints?, None, None)?);
-            let coordinator = self.coordinator.as_deref();
-            let coordinator = coordinator.map(|text| endpoint("coordinator", text)).transpose()?;
-            return Ok(Target::Running {
-                agency,
-                frontend: coordinator.map_or(Frontend::FirstEndpoint, Frontend::Coordinator),
-                topology: None,
-            });
+            return self.target_of_endpoints(endpoints);
         }
+        match &self.topology {
+            Some(file) => self.target_of_topology(file),
+            None => Ok(Target::None),
+        }
+    }
 
-        let Some(file) = &self.topology else {
-            return Ok(Target::None);
-        };
+    /// The running agents at these endpoints, with the `coordinator` for `arango` if one is set.
+    fn target_of_endpoints(&self, endpoints: &[String]) -> Result<Target, SettingsError> {
+        let endpoints: Result<Vec<_>, _> = endpoints.iter().map(|text| endpoint("endpoints", text)).collect();
+        let agency = Box::new(self.client(endpoints?, None, None)?);
+        let coordinator = self.coordinator.as_deref();
+        let coordinator = coordinator.map(|text| endpoint("coordinator", text)).transpose()?;
+        Ok(Target::Running {
+            agency,
+            frontend: coordinator.map_or(Frontend::FirstEndpoint, Frontend::Coordinator),
+            topology: None,
+        })
+    }
 
+    /// The running servers of a topology file, with its first coordinator for `arango` if it has one.
+    fn target_of_topology(&self, file: &Path) -> Result<Target, SettingsError> {
         let topology = read_topology(file).map_err(|source| SettingsError::Topology {
-            path: file.clone(),
+            path: file.to_owned(),
             source,
         })?;
         let servers = topology.agents.into_iter().chain(topology.single);
@@ -221,7 +229,7 @@ impl HostSettings {
                 Some(first) => Frontend::Coordinator(first.endpoint.clone()),
                 None => Frontend::FirstEndpoint,
             },
-            topology: Some(file.clone()),
+            topology: Some(file.to_owned()),
         })
     }
 

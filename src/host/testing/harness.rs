@@ -120,15 +120,15 @@ impl Harness {
     ) -> Result<bool, Box<dyn Error>> {
         let options = HarnessOptions::parse(arguments)?;
         let mut all = self.find()?;
-        all.retain(|(file, test)| self.options.selection.selects(&file.to_string_lossy(), test));
+        all.retain(|FoundTest { file, test }| self.options.selection.selects(&file.to_string_lossy(), test));
         let total = all.len();
         let selected: Vec<_> = all
             .into_iter()
-            .filter(|(file, test)| options.selects(&self.name(file, test)))
+            .filter(|FoundTest { file, test }| options.selects(&self.name(file, test)))
             .collect();
 
         if options.list {
-            for (file, test) in &selected {
+            for FoundTest { file, test } in &selected {
                 writeln!(output, "{}: test", self.name(file, test))?;
             }
             if !options.terse {
@@ -140,16 +140,28 @@ impl Harness {
         writeln!(output, "\nrunning {} tests", selected.len())?;
         let filtered_out = total - selected.len();
 
+        self.run_selected(selected, filtered_out, &options, output)
+    }
+
+    /// Runs tests, writes their results and the totals, and returns whether the run has succeeded. `filtered_out` is
+    /// the number of tests that the arguments have excluded.
+    fn run_selected(
+        &self,
+        selected: Vec<FoundTest>,
+        filtered_out: usize,
+        options: &HarnessOptions,
+        output: &mut (dyn Write + Send),
+    ) -> Result<bool, Box<dyn Error>> {
         let mut settings = self.options.settings.clone();
         settings.jobs = options.threads.unwrap_or(settings.jobs);
         let names = selected
             .iter()
-            .map(|(file, test)| format!("{}::{test}", file.to_string_lossy()));
+            .map(|FoundTest { file, test }| format!("{}::{test}", file.to_string_lossy()));
         let selection = Selection {
             only: Some(names.collect()),
             ..Selection::default()
         };
-        let mut files: Vec<PathBuf> = selected.into_iter().map(|(file, _)| file).collect();
+        let mut files: Vec<PathBuf> = selected.into_iter().map(|found| found.file).collect();
         files.dedup();
 
         let reporter = HarnessReporter {
@@ -214,7 +226,7 @@ impl Harness {
     }
 
     /// All tests with their files. A file that cannot be read is listed with an empty test name.
-    fn find(&self) -> Result<Vec<(PathBuf, String)>, HostError> {
+    fn find(&self) -> Result<Vec<FoundTest>, HostError> {
         let hosts = TestRunner::new(
             self.builder.clone(),
             TestTarget::from_target(&Target::None),
@@ -227,8 +239,14 @@ impl Harness {
         let mut all = Vec::new();
         for file in files {
             match hosts.runner().test_names(&file) {
-                Ok(tests) => all.extend(tests.into_iter().map(|test| (file.clone(), test))),
-                Err(_) => all.push((file, String::new())),
+                Ok(tests) => all.extend(tests.into_iter().map(|test| FoundTest {
+                    file: file.clone(),
+                    test,
+                })),
+                Err(_) => all.push(FoundTest {
+                    file,
+                    test: String::new(),
+                }),
             }
         }
         Ok(all)
@@ -247,6 +265,13 @@ impl Harness {
             format!("{file}::{test}")
         }
     }
+}
+
+/// An entry in the list of tests that Cargo sees.
+struct FoundTest {
+    file: PathBuf,
+    /// The name of the test, or empty if the entry stands for a file whose tests cannot be listed.
+    test: String,
 }
 
 /// Writes a line for each test, and the errors of failed ones.

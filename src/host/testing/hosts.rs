@@ -34,17 +34,15 @@ use crate::host::{Host, HostBuilder, HostError, Script, ScriptError, ScriptKind,
 pub fn list_tests(path: &Path) -> Result<Vec<(String, usize)>, Box<ScriptError>> {
     let recording = RecordingHost::build(Host::builder())?;
 
-    // The host that will run the tests may have more modules. If it lacks one, that run fails.
     let text = recording.host.source_text(path).map_err(to_script_error)?;
-    // So every name before a `::` is declared as a module.
+
+    // The host that will run the tests may have more modules, so every name before a `::` is declared as one.
+    let parser = &recording.host.interpreter.resolver.parser;
     for pair in agencysh_syntax::tokens::tokenize(&text).windows(2) {
-        if pair[1].text(&text) == "::" {
-            recording
-                .host
-                .interpreter
-                .resolver
-                .parser
-                .declare_module(pair[0].text(&text));
+        if let [name, next] = pair
+            && next.text(&text) == "::"
+        {
+            parser.declare_module(name.text(&text));
         }
     }
     agencysh_testing::tests_of(&recording, path)
@@ -62,7 +60,10 @@ impl HostFactory for TestRunner {
             .target(target.map_err(rejected_cluster)?)
             .cancel(&self.cancel);
 
-        let origin = servers.map(|request| (self.target.clone(), request.requirements.clone()));
+        let origin = servers.map(|request| ClusterOrigin {
+            target: self.target.clone(),
+            requirements: request.requirements.clone(),
+        });
         let recording = RecordingHost {
             origin,
             ..RecordingHost::build(builder)?
@@ -115,19 +116,25 @@ impl HostFactory for TestRunner {
     }
 }
 
+/// How the cluster of a file was obtained, so that it can be handed back for reuse.
+struct ClusterOrigin {
+    target: TestTarget,
+    requirements: ClusterRequirements,
+}
+
 /// A host whose output and log messages are recorded.
 struct RecordingHost {
     host: Host,
     output: Arc<Mutex<String>>,
-    /// Where its cluster comes from, and for which requirements.
-    origin: Option<(TestTarget, ClusterRequirements)>,
-    /// The runner also renders failures and takes dumps between the runs of the host.
+    /// `None` for a host without servers.
+    origin: Option<ClusterOrigin>,
+    /// Keeps the secrets of the host masked between its runs, when the runner renders failures and takes dumps.
     _secrets: agencysh_logging::credentials::EnteredCredentials,
 }
 
 impl RecordingHost {
     fn build(mut builder: HostBuilder) -> HostResult<Self> {
-        // The results have the warnings.
+        // Warnings are reported with the test results, so the host must not report them too.
         builder.warnings = None;
         let output = Arc::new(Mutex::new(String::new()));
         let printed = Arc::clone(&output);
@@ -251,7 +258,7 @@ impl ScriptHost for RecordingHost {
     }
 
     fn offer_cluster(&self) {
-        if let Some((target, requirements)) = &self.origin {
+        if let Some(ClusterOrigin { target, requirements }) = &self.origin {
             target.keep_cluster(requirements, &self.host);
         }
     }
