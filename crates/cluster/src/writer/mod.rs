@@ -141,6 +141,13 @@ fn error_message(response: &Response) -> String {
     format!("HTTP {}: {message}", response.status)
 }
 
+/// The write that a worker is about to make.
+struct NextWrite {
+    operation: RequestKind,
+    /// The document to update or remove. An insert has none, because its key is made from the number of its request.
+    existing_key: Option<String>,
+}
+
 /// The state that a writer shares with its workers.
 #[derive(Debug)]
 struct WriterState {
@@ -160,6 +167,19 @@ struct WriterState {
 }
 
 impl WriterState {
+    fn new(started: Instant, seed: u64) -> Self {
+        Self {
+            events: Vec::new(),
+            requests: 0,
+            writes_in_flight: 0,
+            is_stopped: false,
+            next_start: started,
+            prefix: None,
+            generator: StdRng::seed_from_u64(seed),
+            idle_keys: Vec::new(),
+        }
+    }
+
     /// Claims the next start, and returns the time until then. Starts that have been missed are not made up for.
     fn claim_start(&mut self, now: Instant, interval: Duration) -> Duration {
         let start = self.next_start.max(now);
@@ -168,7 +188,7 @@ impl WriterState {
     }
 
     /// Chooses a write, and takes the key of an existing document out of the pool. Returns `None` after the stop.
-    fn begin_write(&mut self, operations: &[RequestKind]) -> Option<(RequestKind, Option<String>)> {
+    fn begin_write(&mut self, operations: &[RequestKind]) -> Option<NextWrite> {
         if self.is_stopped {
             return None;
         }
@@ -178,10 +198,16 @@ impl WriterState {
         let operation = operations[self.generator.random_range(0..operations.len())];
         let choice = self.generator.random::<u32>() as usize;
         if operation == RequestKind::Insert || self.idle_keys.is_empty() {
-            return Some((RequestKind::Insert, None));
+            return Some(NextWrite {
+                operation: RequestKind::Insert,
+                existing_key: None,
+            });
         }
         let key = self.idle_keys.swap_remove(choice % self.idle_keys.len());
-        Some((operation, Some(key)))
+        Some(NextWrite {
+            operation,
+            existing_key: Some(key),
+        })
     }
 
     fn begin_request(&mut self) -> u64 {
@@ -199,6 +225,16 @@ struct Documents {
 }
 
 impl Documents {
+    fn new(connection: &Connection, options: &WriterOptions<'_>) -> Self {
+        let collection = utf8_percent_encode(options.collection, PATH_SEGMENT);
+        let path = with_database(options.database, &format!("/_api/document/{collection}"));
+        let servers = std::iter::once(connection.endpoint().url()).chain(options.other_servers.iter().cloned());
+        Self {
+            urls: servers.map(|server| format!("{server}{path}")).collect(),
+            auth: connection.auth().clone(),
+        }
+    }
+
     /// Builds a request for the server whose `turn` it is.
     fn request(&self, turn: u64, method: &'static str, suffix: &str, body: Option<Value>) -> Result<Request, String> {
         let auth = self.auth.header().map_err(|error| error.to_string())?;
@@ -234,28 +270,13 @@ impl Writer {
     /// # Errors
     /// A thread or task cannot be started.
     pub fn start(connection: &Connection, options: WriterOptions<'_>, control: &RunControl) -> io::Result<Self> {
-        let collection = utf8_percent_encode(options.collection, PATH_SEGMENT);
-        let path = with_database(options.database, &format!("/_api/document/{collection}"));
-        let servers = std::iter::once(connection.endpoint().url()).chain(options.other_servers.iter().cloned());
         let started = control.environment().now();
         let writer = Self {
             name: format!("{}/{}", options.database, options.collection),
-            documents: Documents {
-                urls: servers.map(|server| format!("{server}{path}")).collect(),
-                auth: connection.auth().clone(),
-            },
+            documents: Documents::new(connection, &options),
             http: connection.http.clone(),
             started,
-            progress: Arc::new(Mutex::new(WriterState {
-                events: Vec::new(),
-                requests: 0,
-                writes_in_flight: 0,
-                is_stopped: false,
-                next_start: started,
-                prefix: None,
-                generator: StdRng::seed_from_u64(options.seed),
-                idle_keys: Vec::new(),
-            })),
+            progress: Arc::new(Mutex::new(WriterState::new(started, options.seed))),
             background: RunControl::default(),
         };
 
@@ -376,11 +397,6 @@ impl Writer {
     }
 }
 
-/// Rounds to milliseconds.
-fn seconds_between(start: Instant, end: Instant) -> f64 {
-    (end.saturating_duration_since(start).as_secs_f64() * 1000.0).round() / 1000.0
-}
-
 impl Drop for Writer {
     fn drop(&mut self) {
         lock(&self.progress).is_stopped = true;
@@ -412,13 +428,13 @@ impl Workload {
         loop {
             let pause = lock(&self.progress).claim_start(transport.now(), self.interval);
             transport.sleep(pause).await;
-            let Some((operation, key)) = lock(&self.progress).begin_write(&self.operations) else {
+            let Some(next) = lock(&self.progress).begin_write(&self.operations) else {
                 return;
             };
 
             let number = lock(&self.progress).begin_request();
-            let key = key.unwrap_or_else(|| format!("{prefix:08x}-{number}"));
-            let must_exist = self.write(transport, number, operation, &key).await;
+            let key = next.existing_key.unwrap_or_else(|| format!("{prefix:08x}-{number}"));
+            let must_exist = self.write(transport, number, next.operation, &key).await;
 
             let mut progress = lock(&self.progress);
             if must_exist {
@@ -429,22 +445,30 @@ impl Workload {
     }
 
     /// Makes one write, and returns whether the document must exist afterwards.
-    async fn write(&self, transport: &dyn AsyncTransport, mut number: u64, operation: RequestKind, key: &str) -> bool {
-        // A removal with an unknown outcome would hide an earlier loss, so the document is read first.
-        if operation == RequestKind::Remove {
-            let read = self.perform(transport, number, RequestKind::Read, key).await;
-            match read.found {
-                Some(DocumentState::Updates(_)) => number = lock(&self.progress).begin_request(),
-                Some(DocumentState::Missing) => return false,
-                // The read has shown nothing, so the removal is skipped and the document stays.
-                None => return true,
-            }
-        }
-
-        let event = self.perform(transport, number, operation, key).await;
+    async fn write(&self, transport: &dyn AsyncTransport, number: u64, operation: RequestKind, key: &str) -> bool {
         match operation {
-            RequestKind::Insert => event.outcome == RequestOutcome::Acknowledged,
-            _ => !event.may_have_removed() && event.found != Some(DocumentState::Missing),
+            RequestKind::Insert => {
+                let insert = self.perform(transport, number, operation, key).await;
+                insert.outcome == RequestOutcome::Acknowledged
+            }
+            RequestKind::Remove => self.read_and_remove(transport, number, key).await,
+            _ => must_still_exist(&self.perform(transport, number, operation, key).await),
+        }
+    }
+
+    /// Removes a document, and returns whether it must still exist. A removal with an unknown outcome would hide an
+    /// earlier loss, so the document is read first.
+    async fn read_and_remove(&self, transport: &dyn AsyncTransport, read_number: u64, key: &str) -> bool {
+        let read = self.perform(transport, read_number, RequestKind::Read, key).await;
+        match read.found {
+            Some(DocumentState::Updates(_)) => {
+                let removal_number = lock(&self.progress).begin_request();
+                let removal = self.perform(transport, removal_number, RequestKind::Remove, key).await;
+                must_still_exist(&removal)
+            }
+            Some(DocumentState::Missing) => false,
+            // The read has shown nothing, so the removal is skipped and the document stays.
+            None => true,
         }
     }
 
@@ -489,6 +513,16 @@ impl Workload {
         lock(&self.progress).events.push((key.to_owned(), event.clone()));
         event
     }
+}
+
+/// Returns whether a document that existed before `request` is certain to exist after it.
+fn must_still_exist(request: &RecordedRequest) -> bool {
+    !request.may_have_removed() && request.found != Some(DocumentState::Missing)
+}
+
+/// The time from `start` to `end` in seconds, rounded to milliseconds.
+fn seconds_between(start: Instant, end: Instant) -> f64 {
+    (end.saturating_duration_since(start).as_secs_f64() * 1000.0).round() / 1000.0
 }
 
 /// The clock and network of the system. Its futures block, and so never yield.
