@@ -17,7 +17,7 @@ use std::any::Any;
 use std::cell::Cell;
 use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Condvar, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
 use agencysh_logging::credentials::Credentials;
@@ -149,6 +149,13 @@ impl Postponement {
     }
 }
 
+/// The script's deadline while a shorter one takes its place.
+struct SavedScriptDeadline {
+    end: Option<Instant>,
+    /// Why the deadline was expired early, if it was.
+    reason: Option<String>,
+}
+
 /// The deadlines of the current run, and its reason to stop.
 #[derive(Debug, Default, Clone)]
 struct RunState {
@@ -205,10 +212,13 @@ impl RunState {
     /// period.
     fn due_stop(&mut self, now: Instant) -> Option<&Stop> {
         let stop = self.stopped.as_ref()?;
-        // Only a cleanup gets a grace period, and only after a deadline or an interrupt.
-        let (Some(start), Stop::Deadline | Stop::Interrupted) = (self.cleanup_start, stop) else {
+        let Some(start) = self.cleanup_start else {
             return Some(stop);
         };
+        let allows_grace_period = matches!(stop, Stop::Deadline | Stop::Interrupted);
+        if !allows_grace_period {
+            return Some(stop);
+        }
 
         if let Grace::NotBegun = self.grace {
             // A cleanup may have slept through the deadline. So the period counts from the deadline or from the start
@@ -521,8 +531,11 @@ impl RunControl {
     /// Runs `work` under a script deadline at most `timeout` away, then restores the previous one. An earlier
     /// deadline is never extended.
     pub fn with_script_timeout<T>(&self, timeout: Duration, work: impl FnOnce() -> T) -> T {
-        let (end, reason) = self.update(|state| {
-            let outer = (state.script_end, state.reason.clone());
+        let outer = self.update(|state| {
+            let outer = SavedScriptDeadline {
+                end: state.script_end,
+                reason: state.reason.clone(),
+            };
             state.script_end = earlier(state.script_end, self.deadline_after(Some(timeout)));
             outer
         });
@@ -530,10 +543,10 @@ impl RunControl {
         let result = work();
 
         self.update(|state| {
-            // If the deadline was expired early during `work`, it stays expired.
-            if state.reason.is_none() || state.reason == reason {
-                state.script_end = end;
-                state.reason = reason;
+            let was_expired_during_work = state.reason.is_some() && state.reason != outer.reason;
+            if !was_expired_during_work {
+                state.script_end = outer.end;
+                state.reason = outer.reason;
             }
         });
         result
@@ -589,11 +602,13 @@ impl RunControl {
             state.script_postponement = script_postponement;
             state.operation_postponement = operation_postponement;
             state.operation_end = outer.operation_end;
-            // The script's deadline is put back only if nothing has touched it. If it was expired in the meantime, that
-            // takes effect when the outermost cleanup ends. If it was replaced, the new one stays.
-            if state.script_end == script_end && state.reason == outer.reason {
+            // If the script's deadline was expired in the meantime, that takes effect when the outermost cleanup ends.
+            // If it was replaced, the new one stays.
+            let is_script_deadline_untouched = state.script_end == script_end && state.reason == outer.reason;
+            let is_outermost_cleanup = outer.cleanup_start.is_none();
+            if is_script_deadline_untouched {
                 state.script_end = outer.script_end;
-            } else if state.reason.is_some() && state.cleanup_start.is_none() {
+            } else if state.reason.is_some() && is_outermost_cleanup {
                 state.script_end = Some(self.now());
             }
         });
@@ -718,13 +733,6 @@ impl RunControl {
     pub fn sleep(&self, duration: Duration) -> Result<(), Stop> {
         self.check()?;
         let wake = self.now().checked_add(duration);
-        let has_hook = self.inner.wait_hook.get().is_some();
-        // Neither a hook nor a cancel token can wake this thread, so they have to be polled.
-        let max_wait = if has_hook || is_work_cancellable() {
-            WAIT_HOOK_INTERVAL
-        } else {
-            MAX_WAIT
-        };
 
         let mut state = lock(&self.inner.state);
         loop {
@@ -740,24 +748,34 @@ impl RunControl {
             }
 
             let wait = state.remaining(now).map_or(left, |remaining| remaining.min(left));
-            if let Some(simulation) = self.environment().simulation() {
-                // The simulation checks this control, which takes the lock.
-                drop(state);
-                simulation.sleep(wait.min(MAX_WAIT), self);
-                self.run_wait_hook();
-                state = lock(&self.inner.state);
-                continue;
-            }
-
-            let woken = self.inner.changed.wait_timeout(state, wait.min(max_wait));
-            state = woken.unwrap_or_else(PoisonError::into_inner).0;
-            if has_hook {
-                // The hook may interrupt, which takes the lock.
-                drop(state);
-                self.run_wait_hook();
-                state = lock(&self.inner.state);
-            }
+            state = self.wait_unlocked(state, wait);
         }
+    }
+
+    /// Releases the lock, waits for at most `wait`, runs the wait hook, and takes the lock again.
+    fn wait_unlocked<'a>(&'a self, state: MutexGuard<'a, RunState>, wait: Duration) -> MutexGuard<'a, RunState> {
+        if let Some(simulation) = self.environment().simulation() {
+            // The simulation checks this control, which takes the lock.
+            drop(state);
+            simulation.sleep(wait.min(MAX_WAIT), self);
+            self.run_wait_hook();
+            return lock(&self.inner.state);
+        }
+
+        // Neither a hook nor a cancel token can wake this thread, so they have to be polled.
+        let has_hook = self.inner.wait_hook.get().is_some();
+        let must_poll = has_hook || is_work_cancellable();
+        let max_wait = if must_poll { WAIT_HOOK_INTERVAL } else { MAX_WAIT };
+        let woken = self.inner.changed.wait_timeout(state, wait.min(max_wait));
+        let (state, _timed_out) = woken.unwrap_or_else(PoisonError::into_inner);
+        if !has_hook {
+            return state;
+        }
+
+        // The hook may interrupt, which takes the lock.
+        drop(state);
+        self.run_wait_hook();
+        lock(&self.inner.state)
     }
 
     /// Runs `work` on its own thread; meant for work that does not check this control. After the deadline or an
