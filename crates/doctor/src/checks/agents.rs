@@ -130,10 +130,10 @@ fn agent_astray(snapshot: &Snapshot, agent: &AgentState) -> Option<Problem> {
 /// The problem of an agent that runs at the endpoint of a member, but under an id that the leader does not know.
 fn agent_without_data(snapshot: &Snapshot, agent: &AgentState) -> Option<Problem> {
     let members = pool(snapshot.agents.leader()?);
-    let new_id = settings(agent)
-        .at("id")
-        .string()
-        .filter(|id| !members.contains_key(id))?;
+    let new_id = settings(agent).at("id").string()?;
+    if members.contains_key(new_id) {
+        return None;
+    }
     let own_endpoint = settings(agent).at("endpoint").string();
     let (former_id, endpoint) = members
         .into_iter()
@@ -239,22 +239,41 @@ fn differing_settings(agent: &AgentState, leader: &AgentState) -> Vec<String> {
     differing
 }
 
-/// Reports agents that disagree about who is in the agency. A first pass collects the actual endpoints and finds
-/// duplicate ids. A second one compares the pool of each agent with these endpoints and with the agency's size.
+/// Reports agents that disagree about who is in the agency. The standard is the pool of the leader, or of the first
+/// agent if none leads.
 fn agent_pool_mismatch(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
     let Some(leader) = reference(snapshot) else {
         return Vec::new();
     };
-    let mut problems = Vec::new();
+    let endpoints = actual_endpoints(snapshot, leader);
+    let mut problems = duplicate_ids(snapshot, tree);
 
-    // Each agent knows its own endpoint best.
+    for agent in configured(snapshot) {
+        let consequence = format!("{} may not reach all agents, for elections or as the leader", agent.id);
+        let differences = pool_differences(agent, &endpoints).into_iter();
+        problems.extend(differences.map(|cause| Note.at(&location(tree, agent), &consequence, cause)));
+
+        problems.extend(pool_size_mismatch(tree, agent));
+    }
+    problems
+}
+
+/// The leader's pool, corrected by the endpoint that each agent reports for itself.
+fn actual_endpoints<'a>(snapshot: &'a Snapshot, leader: &'a AgentState) -> BTreeMap<&'a str, &'a str> {
     let mut endpoints = pool(leader);
-    let mut ids = Vec::new();
     for agent in configured(snapshot) {
         if let Some(endpoint) = settings(agent).at("endpoint").string() {
             endpoints.insert(&agent.id, endpoint);
         }
+    }
+    endpoints
+}
 
+/// Reports each agent that runs under the same id as an earlier one.
+fn duplicate_ids(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    let mut ids = Vec::new();
+    for agent in configured(snapshot) {
         let Some(id) = settings(agent).at("id").string() else {
             continue;
         };
@@ -263,14 +282,6 @@ fn agent_pool_mismatch(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
             problems.push(Note.at(&location(tree, agent), "the agency may lose writes", cause));
         }
         ids.push(id);
-    }
-
-    for agent in configured(snapshot) {
-        let consequence = format!("{} may not reach all agents, for elections or as the leader", agent.id);
-        let differences = pool_differences(agent, &endpoints).into_iter();
-        problems.extend(differences.map(|cause| Note.at(&location(tree, agent), &consequence, cause)));
-
-        problems.extend(pool_size_mismatch(tree, agent));
     }
     problems
 }

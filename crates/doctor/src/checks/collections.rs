@@ -100,7 +100,7 @@ fn missing_member(collection: &Collection<'_>, key: &str) -> Problem {
 }
 
 /// The ids of the hidden collections that have the shards of a smart edge collection.
-fn parts<'a>(collection: &Collection<'a>) -> &'a [Value] {
+fn smart_edge_parts<'a>(collection: &Collection<'a>) -> &'a [Value] {
     let is_virtual = collection.plan.at("isSmart").is_true() && collection.plan.at("shards").is_empty();
     if is_virtual {
         collection.plan.at("shadowCollections").elements()
@@ -135,7 +135,7 @@ fn reported_shards<'a>(tree: &Tree, collection: &Collection<'a>) -> BTreeMap<&'a
 /// there, with leaders that are not lost.
 fn without_shards(snapshot: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
     let node = collection.plan.at("shards");
-    if !node.is_empty() || !parts(collection).is_empty() {
+    if !node.is_empty() || !smart_edge_parts(collection).is_empty() {
         return None;
     }
 
@@ -153,7 +153,7 @@ fn without_shards(snapshot: &Snapshot, collection: &Collection<'_>) -> Option<Pr
 }
 
 fn part_missing(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
-    let ids = parts(collection).iter().map(|id| plain(Some(id)));
+    let ids = smart_edge_parts(collection).iter().map(|id| plain(Some(id)));
     let missing = ids.filter(|id| snapshot.tree.collection(collection.database, id).is_none());
 
     let mut problems = Vec::new();
@@ -323,7 +323,7 @@ fn unlike_prototype(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Pro
         return Vec::new();
     };
     // With replication version 2, the collection group decides on the servers.
-    if !parts(collection).is_empty() || collection.has_logs() {
+    if !smart_edge_parts(collection).is_empty() || collection.has_logs() {
         return Vec::new();
     }
 
@@ -377,13 +377,13 @@ fn differing_attributes(collection: &Collection<'_>, prototype: &Collection<'_>)
             continue;
         }
 
-        let differs = match key {
+        let difference_matters = match key {
             // The keys may have other names, but there must be equally many.
             "shardKeys" => own.elements().len() != theirs.elements().len(),
             "shardingStrategy" => is_simple(&own) && is_simple(&theirs) && collection.shard_names().len() > 1,
             _ => true,
         };
-        if !differs {
+        if !difference_matters {
             continue;
         }
 
@@ -403,29 +403,40 @@ fn differing_shards<'a>(collection: &Collection<'a>, prototype: &Collection<'a>)
     let pairs = collection.shard_names().into_iter().zip(prototype.shard_names());
     let pairs = pairs.filter_map(|(own, theirs)| collection.shard(own).zip(prototype.shard(theirs)));
     pairs
-        .filter(|(own, theirs)| placement(own) != placement(theirs))
+        .filter(|(own, theirs)| Placement::of(own) != Placement::of(theirs))
         .map(|(own, _)| own)
         .collect()
 }
 
-/// The leader and the sorted servers of a shard, as the order of the followers does not matter.
-fn placement<'a>(shard: &Shard<'a>) -> (Option<&'a str>, Vec<&'a str>) {
-    let mut servers = shard.planned();
-    servers.sort_unstable();
-    (shard.leader(), servers)
+/// Where a shard is planned, regardless of the order of its followers.
+#[derive(PartialEq, Eq)]
+struct Placement<'a> {
+    leader: Option<&'a str>,
+    sorted_servers: Vec<&'a str>,
+}
+
+impl<'a> Placement<'a> {
+    fn of(shard: &Shard<'a>) -> Self {
+        let mut sorted_servers = shard.planned();
+        sorted_servers.sort_unstable();
+        Self {
+            leader: shard.leader(),
+            sorted_servers,
+        }
+    }
 }
 
 /// Reports shards that are in Current but not in the Plan. If none is planned, `without_shards` applies instead.
 fn shard_leftover(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
     let planned = collection.plan.at("shards");
-    let mut reported = collection.current.unrecorded().keys();
-    reported.retain(|name| !planned.child(*name).exists());
-    if reported.is_empty() || planned.is_empty() {
+    let reported = collection.current.unrecorded().keys().into_iter();
+    let unplanned: Vec<_> = reported.filter(|name| !planned.child(*name).exists()).collect();
+    if unplanned.is_empty() || planned.is_empty() {
         return Vec::new();
     }
 
     let mut problems = Vec::new();
-    for name in reported {
+    for name in unplanned {
         let node = collection.current.child(name);
         let cause = format!("the shard {name} is reported, but not planned");
         problems.push(Leftover.at(&node, "may use more disk space than needed", cause));

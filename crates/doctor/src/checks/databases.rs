@@ -221,33 +221,51 @@ fn error(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Vec<Problem> {
 
 fn id_mismatch(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Vec<Problem> {
     let tree = &snapshot.tree;
-    let name = entry.key;
-    let id = entry.node.at("id").non_null();
-    let mut problems = Vec::new();
+    let planned_id = entry.node.at("id").non_null();
+    let expected_id = planned_id.or_else(|| reported_id(tree, entry.key));
 
     // The Plan entry must repeat its key as the name, and must have an id if the DB-servers agree on one.
-    let own_name = Value::from(name);
-    for (key, expected) in [
-        ("name", Some(&own_name)),
-        ("id", id.or_else(|| reported_id(tree, name))),
-    ] {
-        let node = entry.node.at(key);
-        if expected.is_some() && node.value() != expected {
-            let cause = format!("its {key} is {}, expected {}", plain(node.value()), plain(expected));
-            problems.push(Note.at(&node, UNUSABLE, cause));
-        }
+    let mut problems = Vec::new();
+    problems.extend(wrong_attribute(entry, "name", &Value::from(entry.key)));
+    if let Some(id) = expected_id {
+        problems.extend(wrong_attribute(entry, "id", id));
     }
-
-    // Each DB-server must report the planned id. Those with an error are covered by another check.
-    for (server, report) in reports(tree, name).filter(|(_, report)| !report.at("error").is_true()) {
-        let reported = report.at("id");
-        if id.is_some() && reported.exists() && reported.value() != id {
-            let [reported_id, id] = [reported.value(), id].map(plain);
-            let cause = format!("the server still has an older one with id {reported_id}, planned is {id}");
-            problems.push(unusable_on(Note, &server, &reported, &cause));
-        }
+    for (server, report) in reports(tree, entry.key) {
+        problems.extend(outdated_id(&server, &report, planned_id));
     }
     problems
+}
+
+/// Reports an attribute of a database's Plan entry that does not have the `expected` value.
+fn wrong_attribute(entry: &TreeEntry<'_>, key: &'static str, expected: &Value) -> Option<Problem> {
+    let node = entry.node.at(key);
+    if node.value() == Some(expected) {
+        return None;
+    }
+
+    let cause = format!(
+        "its {key} is {}, expected {}",
+        plain(node.value()),
+        plain(Some(expected))
+    );
+    Some(Note.at(&node, UNUSABLE, cause))
+}
+
+/// Reports a DB-server that has the database under another id than the planned one.
+fn outdated_id(server: &Server<'_>, report: &Node<'_>, planned_id: Option<&Value>) -> Option<Problem> {
+    // A failed creation is reported by `error`.
+    if report.at("error").is_true() {
+        return None;
+    }
+    let node = report.at("id");
+    if planned_id.is_none() || !node.exists() || node.value() == planned_id {
+        return None;
+    }
+
+    let reported = plain(node.value());
+    let planned = plain(planned_id);
+    let cause = format!("the server still has an older one with id {reported}, planned is {planned}");
+    Some(unusable_on(Note, server, &node, &cause))
 }
 
 fn id_not_unique(_: &Snapshot, tree: &Tree) -> Vec<Problem> {

@@ -87,8 +87,8 @@ fn log_missing(snapshot: &Snapshot, group: &TreeEntry<'_>) -> Vec<Problem> {
             let Some(shard) = shard_names.get(index).and_then(|name| member.shard(name)) else {
                 continue;
             };
-            let problem = Unavailable.at(&node, NO_ACCESS, &cause).of_shard(&shard);
             if lacks_log(&shard) {
+                let problem = Unavailable.at(&node, NO_ACCESS, &cause).of_shard(&shard);
                 problems.push(problem.in_progress_if(shard.is_in_transition(snapshot)));
             }
         }
@@ -123,9 +123,9 @@ fn member_missing(snapshot: &Snapshot, group: &TreeEntry<'_>) -> Vec<Problem> {
     }
 
     let leader = group.node.at("leader");
-    if let Some(id) = leader
-        .string()
-        .filter(|id| !id.is_empty() && !members.child(*id).exists())
+    if let Some(id) = leader.string()
+        && !id.is_empty()
+        && !members.child(id).exists()
     {
         problems.push(Note.at(
             &leader,
@@ -172,7 +172,9 @@ fn logs_mismatch(snapshot: &Snapshot, group: &TreeEntry<'_>) -> Vec<Problem> {
     let mut causes = Vec::new();
 
     let shards = group.node.at("attributes/immutable/numberOfShards").number();
-    if let Some(shards) = shards.filter(|shards| *shards != ids.len() as u64) {
+    if let Some(shards) = shards
+        && shards != ids.len() as u64
+    {
         causes.push(format!(
             "numberOfShards is {shards}, with {}",
             count(ids.len(), "replicated log")
@@ -201,14 +203,14 @@ fn logs_mismatch(snapshot: &Snapshot, group: &TreeEntry<'_>) -> Vec<Problem> {
 
 /// Reports the first way in which a planned group differs from what Target requests.
 fn target_mismatch(snapshot: &Snapshot, group: &TreeEntry<'_>) -> Option<Problem> {
+    if !snapshot.tree.node("Target/CollectionGroups").exists() {
+        return None;
+    }
+
     let target = counterpart("Target/CollectionGroups", group);
     let version = counterpart("Current/CollectionGroups", group).at("supervision/targetVersion");
     let mut differing = vec!["attributes", "collections", "leader"];
     differing.retain(|key| target.at(key).value() != group.node.at(key).value());
-
-    if !snapshot.tree.node("Target/CollectionGroups").exists() {
-        return None;
-    }
 
     let cause = if !target.exists() {
         "it is planned, but not in Target, so the supervision does not maintain it".to_owned()
@@ -261,15 +263,8 @@ fn collection_mismatch(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<
 
     let order = collection.plan.at("shardsR2");
     let logs = log_ids(&group);
-    let mut ordered = order.strings();
-    let planned = collection.plan.at("shards").keys();
-    ordered.sort_unstable();
-    if ordered != planned || ordered.len() != logs.len() {
-        let ordered = count(ordered.len(), "shard");
-        let planned = planned.len();
-        let logs = count(logs.len(), "replicated log");
-        let cause = format!("shardsR2 ({ordered}), shards ({planned}) and the group ({logs}) do not agree");
-        problems.push(group_mismatch(collection, &order, cause));
+    if let Some(problem) = unpaired_shards(collection, &order, logs.len()) {
+        problems.push(problem);
         return problems;
     }
 
@@ -283,6 +278,24 @@ fn collection_mismatch(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<
     problems
 }
 
+/// Reports a collection whose `order` (its `shardsR2`) does not list exactly the planned shards, one for each log.
+fn unpaired_shards(collection: &Collection<'_>, order: &Node<'_>, log_count: usize) -> Option<Problem> {
+    let mut listed_shards = order.strings();
+    listed_shards.sort_unstable();
+    let planned_shards = collection.plan.at("shards").keys();
+    if listed_shards == planned_shards && listed_shards.len() == log_count {
+        return None;
+    }
+
+    let cause = format!(
+        "shardsR2 ({}), shards ({}) and the group ({}) do not agree",
+        count(listed_shards.len(), "shard"),
+        planned_shards.len(),
+        count(log_count, "replicated log")
+    );
+    Some(group_mismatch(collection, order, cause))
+}
+
 /// Compares the servers of a shard in Plan and Current with those of its log.
 fn outdated_lists(snapshot: &Snapshot, shard: &Shard<'_>, log: &Log<'_>) -> Option<Problem> {
     let leader = log.leader()?;
@@ -292,21 +305,26 @@ fn outdated_lists(snapshot: &Snapshot, shard: &Shard<'_>, log: &Log<'_>) -> Opti
         sorted != log.participants() || servers.first() != Some(&leader)
     };
 
-    let (node, role, servers) = if differs(&shard.planned()) {
-        (shard.plan(), "planned servers", shard.planned())
-    } else if differs(&shard.in_sync()) && log.down_participants().is_empty() {
-        (shard.current(), "servers that Current has as in sync", shard.in_sync())
-    } else {
-        return None;
+    let outdated = |node: &Node<'_>, label: &str, ids: Vec<&str>| {
+        let cause = format!(
+            "the {label} are {}, but log {} has leader {} and participants {}",
+            names(snapshot, ids),
+            log.id,
+            names(snapshot, [leader]),
+            names(snapshot, log.participants())
+        );
+        let problem = Note.at(node, "may have an outdated list of servers", cause);
+        problem.of_shard(shard).servers(log.participants())
     };
 
-    let servers = names(snapshot, servers);
-    let leader = names(snapshot, [leader]);
-    let participants = names(snapshot, log.participants());
-    let id = &log.id;
-    let cause = format!("the {role} are {servers}, but log {id} has leader {leader} and participants {participants}");
-    let problem = Note.at(&node, "may have an outdated list of servers", cause);
-    Some(problem.of_shard(shard).servers(log.participants()))
+    if differs(&shard.planned()) {
+        return Some(outdated(&shard.plan(), "planned servers", shard.planned()));
+    }
+    if differs(&shard.in_sync()) && log.down_participants().is_empty() {
+        let label = "servers that Current has as in sync";
+        return Some(outdated(&shard.current(), label, shard.in_sync()));
+    }
+    None
 }
 
 fn not_planned(_: &Snapshot, group: &TreeEntry<'_>) -> Option<Problem> {
@@ -326,22 +344,17 @@ fn collection_not_planned(_: &Snapshot, target: &TreeEntry<'_>) -> Option<Proble
     let differing = compared.filter(|(key, wanted)| wanted.non_null() != plan.child(*key).non_null());
     let differing: Vec<&str> = differing.map(|(key, _)| key).collect();
 
-    let (consequence, cause) = if !plan.exists() {
-        ("cannot be used yet", "it is in Target, but not in Plan".to_owned())
+    let problem = if !plan.exists() {
+        Note.at(&target.node, "cannot be used yet", "it is in Target, but not in Plan")
     } else if !differing.is_empty() {
-        (
-            NOT_AS_REQUESTED,
-            format!("the Plan differs from Target in {}", listed(differing)),
-        )
+        let cause = format!("the Plan differs from Target in {}", listed(differing));
+        Note.at(&target.node, NOT_AS_REQUESTED, cause)
     } else {
         return None;
     };
 
     let name = target.node.at("name").string().unwrap_or(target.key);
-    Some(
-        Note.at(&target.node, consequence, cause)
-            .about(format!("{}/{name}", target.database)),
-    )
+    Some(problem.about(format!("{}/{name}", target.database)))
 }
 
 fn name_not_reserved(snapshot: &Snapshot, target: &TreeEntry<'_>) -> Option<Problem> {

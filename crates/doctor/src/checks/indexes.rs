@@ -28,8 +28,20 @@ checks! {
 /// `type` of document collections.
 const DOCUMENT_COLLECTION: u64 = 2;
 
-/// The id and the field of the two indexes of an edge collection. arangod gives both the name `edge`.
-const EDGE_INDEXES: [(&str, &str); 2] = [("1", "_from"), ("2", "_to")];
+/// An index that every edge collection has.
+struct EdgeIndex {
+    id: &'static str,
+    field: &'static str,
+}
+
+/// arangod gives both of these the name `edge`.
+const EDGE_INDEXES: [EdgeIndex; 2] = [
+    EdgeIndex {
+        id: "1",
+        field: "_from",
+    },
+    EdgeIndex { id: "2", field: "_to" },
+];
 
 fn planned_indexes<'a>(collection: &Collection<'a>) -> &'a [Value] {
     collection.plan.at("indexes").elements()
@@ -75,28 +87,28 @@ fn edge_index_broken(_: &Snapshot, collection: &Collection<'_>) -> Option<Proble
     if collection.plan.at("type").number() != Some(EDGE_COLLECTION) || collection.plan.at("isSmartChild").is_true() {
         return None;
     }
-    let (_, field) = EDGE_INDEXES
-        .into_iter()
-        .find(|(_, field)| find_index(collection, "edge", field).is_none())?;
+    let mut fields = EDGE_INDEXES.into_iter().map(|index| index.field);
+    let field = fields.find(|field| find_index(collection, "edge", field).is_none())?;
     if !has_shards(collection) {
         return None;
     }
 
-    let repaired = with_new_edge_indexes(planned_indexes(collection));
     let node = collection.plan.at("indexes");
-    let fix = Step::new("restore", format!("the edge index of {}", collection.full_name())).set(&node, repaired);
     let cause = format!("there is no edge index on {field}");
     let problem = Degraded.at(&node, "may fail in graph queries", cause);
     // The fix writes only the Plan. With replication version 2, the supervision derives that entry from Target.
     if collection.has_logs() {
         return Some(problem);
     }
+
+    let repaired = with_new_edge_indexes(planned_indexes(collection));
+    let fix = Step::new("restore", format!("the edge index of {}", collection.full_name())).set(&node, repaired);
     Some(problem.fix(fix))
 }
 
 /// Returns the planned indexes with the two regular edge indexes in place of any others of that type.
 fn with_new_edge_indexes(planned: &[Value]) -> Vec<Value> {
-    let edge_indexes = EDGE_INDEXES.into_iter().map(|(id, field)| {
+    let edge_indexes = EDGE_INDEXES.into_iter().map(|EdgeIndex { id, field }| {
         json!({ "id": id, "type": "edge", "name": "edge", "fields": [field], "unique": false, "sparse": false }).into()
     });
     let others = planned.iter().filter(|index| kind(index) != Some("edge"));
@@ -268,7 +280,7 @@ fn creation_failed(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
         if is_true(planned, "isBuilding") {
             return None;
         }
-        let has_failed = is_true(reported, "error") && training_state(reported).is_none();
+        let has_failed = is_true(reported, "error") && unready_training_state(reported).is_none();
         if !has_failed {
             return None;
         }
@@ -283,7 +295,7 @@ fn creation_failed(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
 }
 
 /// The state of a vector index that is not ready.
-fn training_state(reported: &Value) -> Option<&str> {
+fn unready_training_state(reported: &Value) -> Option<&str> {
     child_str(reported, "trainingState").filter(|state| *state != "ready")
 }
 
@@ -297,7 +309,7 @@ fn missing(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
 
         let cause = match pair.reported {
             None => "the index is planned, but the leader has not reported it".to_owned(),
-            Some(reported) => match training_state(reported)? {
+            Some(reported) => match unready_training_state(reported)? {
                 "unusable" => {
                     let reason = child_str(reported, "errorMessage").unwrap_or("its trainingState is unusable");
                     format!("the vector index waits for documents that it can be trained on: {reason}")

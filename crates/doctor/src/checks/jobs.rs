@@ -112,33 +112,39 @@ fn malformed(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
         return Some(unreadable_job(tree, job));
     }
 
-    let required = job.kind().map(required_attributes);
-    let missing: Vec<_> = required
-        .unwrap_or_default()
-        .iter()
-        .filter(|key| job.get(key).is_none())
-        .collect();
-
-    let cause = if job.string("jobId") != Some(&job.id) {
-        format!("its jobId is {}", plain(job.get("jobId")))
-    } else if required.is_none() {
-        // A newer version may know the type.
-        let cause = format!("its type {} is unknown", job.type_name());
-        let fix = if job.state == JobState::ToDo {
-            Some(removal(tree, job))
-        } else {
-            None
-        };
-        return Some(problem(tree, Note, job, "may never start", cause).fix(fix));
-    } else if !missing.is_empty() {
-        format!("a {} job needs {}", job.type_name(), listed(missing))
-    } else if job.kind() == Some(JobKind::ReconfigureReplicatedLog) && !matches!(job.get("logId"), Some(Value::Int(_)))
-    {
-        "its logId is not a number".to_owned()
-    } else {
-        return None;
+    if job.string("jobId") != Some(&job.id) {
+        let cause = format!("its jobId is {}", plain(job.get("jobId")));
+        return Some(problem(tree, Note, job, CANNOT_SUCCEED, cause));
+    }
+    let Some(kind) = job.kind() else {
+        return Some(job_of_unknown_type(tree, job));
     };
+
+    let cause = attribute_defect(job, kind)?;
     Some(problem(tree, Note, job, CANNOT_SUCCEED, cause))
+}
+
+/// The cause to report if an attribute that this kind of job needs is missing or has the wrong type.
+fn attribute_defect(job: &Job, kind: JobKind) -> Option<String> {
+    let required = required_attributes(kind);
+    let missing: Vec<_> = required.iter().filter(|key| job.get(key).is_none()).collect();
+    if !missing.is_empty() {
+        return Some(format!("a {} job needs {}", job.type_name(), listed(missing)));
+    }
+    if kind == JobKind::ReconfigureReplicatedLog && !matches!(job.get("logId"), Some(Value::Int(_))) {
+        return Some("its logId is not a number".to_owned());
+    }
+    None
+}
+
+/// The problem of a job of an unknown type. A newer version may know the type, so a running job is not removed.
+fn job_of_unknown_type(tree: &Tree, job: &Job) -> Problem {
+    let cause = format!("its type {} is unknown", job.type_name());
+    let unknown = problem(tree, Note, job, "may never start", cause);
+    if job.state != JobState::ToDo {
+        return unknown;
+    }
+    unknown.fix(removal(tree, job))
 }
 
 /// The problem of a job without a usable `type` or `jobId`, which holds up the other jobs as well.
@@ -224,10 +230,11 @@ fn return_subject_missing(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<
     };
 
     let missing = if subject.child(entry.key).exists() {
-        shard_move
-            .at("toServer")
-            .string()
-            .filter(|id| !tree.server(id).is_planned())?
+        let destination = shard_move.at("toServer").string()?;
+        if tree.server(destination).is_planned() {
+            return None;
+        }
+        destination
     } else {
         entry.key
     };
@@ -257,7 +264,10 @@ fn in_several_states(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
 
 fn without_parent(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
     let tree = &snapshot.tree;
-    let parent = job.parent().filter(|parent| Job::find_open(tree, parent).is_none())?;
+    let parent = job.parent()?;
+    if Job::find_open(tree, parent).is_some() {
+        return None;
+    }
     let cause = format!("its parent, job {parent}, is neither in ToDo nor in Pending");
     Some(problem(tree, Note, job, "may do what is no longer wanted", cause))
 }
@@ -278,15 +288,16 @@ fn without_lock(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
         _ => return None,
     };
 
+    let is_held_by_job = Lock::read(&lock).holders().contains(&&*job.id);
+    if is_held_by_job {
+        return None;
+    }
+
     let cause = format!(
         "this {} is running, but does not hold the lock {}",
         job.type_name(),
         lock.short_path()
     );
-    let is_held = Lock::read(&lock).holders().contains(&&*job.id);
-    if is_held {
-        return None;
-    }
     Some(problem(tree, Note, job, "may collide with another job", cause))
 }
 
@@ -360,16 +371,7 @@ fn slow(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
 /// Reports a server whose latest clean-out has recently failed, so that it may still have shards.
 fn cleanout_failed(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
     let tree = &snapshot.tree;
-    let jobs = JobState::ALL.into_iter().flat_map(|state| Job::all(tree, state));
-    let attempts =
-        jobs.filter(|job| job.kind() == Some(JobKind::CleanOutServer) && job.string("server") == Some(server.id));
-    // Of two jobs in the same second, the one that has not failed counts as the later one.
-    let job = attempts.max_by_key(|job| {
-        (
-            job.string("timeCreated").map(str::to_owned),
-            job.state != JobState::Failed,
-        )
-    })?;
+    let job = latest_cleanout(tree, server)?;
     if job.state != JobState::Failed {
         return None;
     }
@@ -397,6 +399,18 @@ fn cleanout_failed(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> 
             .servers([server.id])
             .next(next_step),
     )
+}
+
+/// The most recently created job to clean out a server, in whatever state.
+fn latest_cleanout(tree: &Tree, server: &Server<'_>) -> Option<Job> {
+    let jobs = JobState::ALL.into_iter().flat_map(|state| Job::all(tree, state));
+    let attempts =
+        jobs.filter(|job| job.kind() == Some(JobKind::CleanOutServer) && job.string("server") == Some(server.id));
+    // Of two jobs in the same second, the one that has not failed counts as the later one.
+    attempts.max_by_key(|job| {
+        let created = job.string("timeCreated").map(str::to_owned);
+        (created, job.state != JobState::Failed)
+    })
 }
 
 /// Reports the records of failed jobs, by type. Those with a running parent are left to `part_failed`.

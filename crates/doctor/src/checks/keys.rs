@@ -121,8 +121,14 @@ fn key_missing(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
     problems
 }
 
+/// An id, and the entry that has it.
+struct UsedId<'a> {
+    id: u64,
+    node: Node<'a>,
+}
+
 /// The highest id of a database, collection, shard, index, view, log, group or job, with its entry.
-fn highest_id(tree: &Tree) -> Option<(u64, Node<'_>)> {
+fn highest_id(tree: &Tree) -> Option<UsedId<'_>> {
     let mut highest = HighestId::default();
 
     // New ids come from Sync/LatestID. That key is a precondition, so the entries need not be.
@@ -163,7 +169,7 @@ fn highest_id(tree: &Tree) -> Option<(u64, Node<'_>)> {
 /// The highest id seen so far, with the first entry that has it.
 #[derive(Default)]
 struct HighestId<'a> {
-    found: Option<(u64, Node<'a>)>,
+    found: Option<UsedId<'a>>,
 }
 
 impl<'a> HighestId<'a> {
@@ -171,9 +177,9 @@ impl<'a> HighestId<'a> {
     fn consider(&mut self, id: Option<&str>, node: Node<'a>) {
         if let Some(id) = id
             && let Ok(id) = id.parse::<u64>()
-            && self.found.as_ref().is_none_or(|(known, _)| id > *known)
+            && self.found.as_ref().is_none_or(|known| id > known.id)
         {
-            self.found = Some((id, node));
+            self.found = Some(UsedId { id, node });
         }
     }
 }
@@ -183,7 +189,10 @@ impl<'a> HighestId<'a> {
 fn id_above_latest(_: &Snapshot, tree: &Tree) -> Option<Problem> {
     let counter = tree.node("Sync/LatestID");
     let latest = counter.number()?;
-    let (id, node) = highest_id(tree).filter(|(id, _)| *id > latest)?;
+    let UsedId { id, node } = highest_id(tree)?;
+    if id <= latest {
+        return None;
+    }
 
     let raised = id
         .checked_add(ID_BLOCK_SIZE)
@@ -194,11 +203,7 @@ fn id_above_latest(_: &Snapshot, tree: &Tree) -> Option<Problem> {
     });
 
     // Clients may choose some ids, such as those of jobs and logs. Only shard ids always come from the counter.
-    let unrecorded = tree.without_recording();
-    let mut shard_ids = unrecorded
-        .shards()
-        .filter_map(|shard| shard.name.strip_prefix('s')?.parse::<u64>().ok());
-    let impact = if shard_ids.any(|id| id > latest) {
+    let impact = if has_shard_id_above(tree, latest) {
         Degraded
     } else {
         Note
@@ -210,6 +215,14 @@ fn id_above_latest(_: &Snapshot, tree: &Tree) -> Option<Problem> {
             .at(&node, "new collections may get the id of an existing one", cause)
             .fix(fix),
     )
+}
+
+fn has_shard_id_above(tree: &Tree, limit: u64) -> bool {
+    let unrecorded = tree.without_recording();
+    let mut shard_ids = unrecorded
+        .shards()
+        .filter_map(|shard| shard.name.strip_prefix('s')?.parse::<u64>().ok());
+    shard_ids.any(|id| id > limit)
 }
 
 fn short_id_above_latest(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
