@@ -32,18 +32,6 @@ pub enum Impact {
     Leftover,
 }
 
-/// How urgent a finding is; the worst comes first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Severity {
-    /// Something does not work.
-    Error,
-    /// Something will not work, or is not safe.
-    Warning,
-    /// Nothing needs to be done.
-    Notice,
-}
-
 impl Impact {
     /// The severity of findings with this impact.
     pub fn severity(self) -> Severity {
@@ -79,6 +67,18 @@ impl Impact {
             fix: None,
         }
     }
+}
+
+/// How urgent a finding is; the worst comes first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Severity {
+    /// Something does not work.
+    Error,
+    /// Something will not work, or is not safe.
+    Warning,
+    /// Nothing needs to be done.
+    Notice,
 }
 
 impl Severity {
@@ -132,6 +132,49 @@ pub struct Finding {
     pub(crate) servers: Vec<String>,
 }
 
+impl Finding {
+    /// Merges problems with the same consequence and cause; there must be at least one.
+    pub(crate) fn new(snapshot: &Snapshot, check: &Check, problems: &[&Problem], transaction: Option<Json>) -> Self {
+        let id = check.id;
+        let first = problems[0];
+        let subjects: Vec<&Subject> = problems.iter().flat_map(|problem| &problem.subjects).collect();
+        let consequence = match &subjects[..] {
+            [] => first.consequence.clone(),
+            _ => format!("{} {}", subject_phrase(&subjects), first.consequence),
+        };
+        let next_step = match (&transaction, &first.next_step) {
+            (Some(_), _) => format!("agencysh doctor --fix {id}"),
+            (None, Some(next_step)) => next_step.clone(),
+            (None, None) => format!("agencysh doc {id}"),
+        };
+
+        let ids = id_legend(snapshot, &first.servers, &subjects);
+
+        Self {
+            id,
+            severity: first.impact.severity(),
+            impact: first.impact,
+            explanation: format!("{consequence}: {}{ids}", first.cause),
+            consequence,
+            cause: first.cause.clone(),
+            next_step,
+            path: first.path.clone(),
+            paths: problems.iter().map(|problem| problem.path.clone()).collect(),
+            transaction,
+            tags: check.tags,
+            predicate: first.consequence.clone(),
+            subjects: subjects.into_iter().cloned().collect(),
+            affected: problems.iter().flat_map(|problem| problem.affected.clone()).collect(),
+            servers: first.servers.clone(),
+        }
+    }
+
+    /// Returns whether it is about system collections, and nothing else.
+    pub(crate) fn is_of_system_collections(&self) -> bool {
+        !self.subjects.is_empty() && self.subjects.iter().all(|subject| subject.is_system_collection)
+    }
+}
+
 /// Identifies the data that a problem affects.
 #[derive(Clone, Debug)]
 pub(crate) enum AffectedData {
@@ -160,35 +203,6 @@ pub(crate) struct Problem {
     /// Ids of the servers that the texts name.
     servers: Vec<String>,
     pub(crate) fix: Option<Step>,
-}
-
-/// The collection, log or other thing that a problem affects.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Subject {
-    pub(crate) name: String,
-    pub(crate) is_system_collection: bool,
-    /// The affected shard, and the number of shards of its collection.
-    pub(crate) shard: Option<(String, usize)>,
-}
-
-impl Subject {
-    /// A collection or one of its shards, under the name that users know.
-    pub(crate) fn of(collection: &Collection<'_>, shard: Option<&str>) -> Self {
-        let collection = collection.user_facing();
-        // The shards of a smart edge collection are in its hidden parts, so these count towards the total.
-        let parts = collection.parts();
-        let lists = parts
-            .iter()
-            .chain([&collection])
-            .filter_map(|part| part.plan.at("shards").unrecorded().value());
-        let total = lists.filter_map(|shards| Some(shards.as_object()?.len())).sum();
-
-        Self {
-            name: collection.full_name(),
-            is_system_collection: collection.is_system(),
-            shard: shard.map(|name| (name.to_owned(), total)),
-        }
-    }
 }
 
 impl Problem {
@@ -286,45 +300,41 @@ impl Problem {
     }
 }
 
-impl Finding {
-    /// Returns whether it is about system collections, and nothing else.
-    pub(crate) fn is_of_system_collections(&self) -> bool {
-        !self.subjects.is_empty() && self.subjects.iter().all(|subject| subject.is_system_collection)
-    }
+/// The one shard of a collection that a problem affects.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct SubjectShard {
+    name: String,
+    shards_in_collection: usize,
+}
 
-    /// Merges problems with the same consequence and cause; there must be at least one.
-    pub(crate) fn new(snapshot: &Snapshot, check: &Check, problems: &[&Problem], transaction: Option<Json>) -> Self {
-        let id = check.id;
-        let first = problems[0];
-        let subjects: Vec<&Subject> = problems.iter().flat_map(|problem| &problem.subjects).collect();
-        let consequence = match &subjects[..] {
-            [] => first.consequence.clone(),
-            _ => format!("{} {}", subject_phrase(&subjects), first.consequence),
-        };
-        let next_step = match (&transaction, &first.next_step) {
-            (Some(_), _) => format!("agencysh doctor --fix {id}"),
-            (None, Some(next_step)) => next_step.clone(),
-            (None, None) => format!("agencysh doc {id}"),
-        };
+/// The collection, log or other thing that a problem affects.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Subject {
+    pub(crate) name: String,
+    pub(crate) is_system_collection: bool,
+    /// `None` if the subject is affected as a whole.
+    pub(crate) shard: Option<SubjectShard>,
+}
 
-        let ids = id_legend(snapshot, &first.servers, &subjects);
+impl Subject {
+    /// A collection or one of its shards, under the name that users know.
+    pub(crate) fn of(collection: &Collection<'_>, shard: Option<&str>) -> Self {
+        let collection = collection.user_facing();
+        // The shards of a smart edge collection are in its hidden parts, so these count towards the total.
+        let parts = collection.parts();
+        let lists = parts
+            .iter()
+            .chain([&collection])
+            .filter_map(|part| part.plan.at("shards").unrecorded().value());
+        let total = lists.filter_map(|shards| Some(shards.as_object()?.len())).sum();
 
         Self {
-            id,
-            severity: first.impact.severity(),
-            impact: first.impact,
-            explanation: format!("{consequence}: {}{ids}", first.cause),
-            consequence,
-            cause: first.cause.clone(),
-            next_step,
-            path: first.path.clone(),
-            paths: problems.iter().map(|problem| problem.path.clone()).collect(),
-            transaction,
-            tags: check.tags,
-            predicate: first.consequence.clone(),
-            subjects: subjects.into_iter().cloned().collect(),
-            affected: problems.iter().flat_map(|problem| problem.affected.clone()).collect(),
-            servers: first.servers.clone(),
+            name: collection.full_name(),
+            is_system_collection: collection.is_system(),
+            shard: shard.map(|name| SubjectShard {
+                name: name.to_owned(),
+                shards_in_collection: total,
+            }),
         }
     }
 }
@@ -338,7 +348,8 @@ fn id_legend(snapshot: &Snapshot, server_ids: &[String], subjects: &[&Subject]) 
 
     let shards: Vec<&str> = subjects
         .iter()
-        .filter_map(|subject| Some(&*subject.shard.as_ref()?.0))
+        .filter_map(|subject| subject.shard.as_ref())
+        .map(|shard| shard.name.as_str())
         .collect();
     if !shards.is_empty() {
         parts.push(format!("{}: {}", count(shards.len(), "shard"), listed(shards)));
@@ -351,19 +362,23 @@ fn id_legend(snapshot: &Snapshot, server_ids: &[String], subjects: &[&Subject]) 
     }
 }
 
-/// A name, with its affected shards unless all are affected. Each shard comes with its collection's shard count.
-fn name_with_shards(name: &str, shards: &[&(String, usize)]) -> String {
-    match shards {
-        [(shard, total)] if *total > 1 => format!("{name} (shard {shard})"),
-        [(_, total), ..] if shards.len() < *total => format!("{name} ({} of {total} shards)", shards.len()),
-        _ => name.to_owned(),
+/// A name, with its affected shards unless all are affected.
+fn name_with_shards(name: &str, shards: &[&SubjectShard]) -> String {
+    let Some(first) = shards.first() else {
+        return name.to_owned();
+    };
+    let total = first.shards_in_collection;
+    match shards.len() {
+        affected if affected >= total => name.to_owned(),
+        1 => format!("{name} (shard {})", first.name),
+        affected => format!("{name} ({affected} of {total} shards)"),
     }
 }
 
 /// Such as `shop/orders (2 of 9 shards), shop/users and 8 system collections`.
 pub(crate) fn subject_phrase(subjects: &[&Subject]) -> String {
     // User collections come first.
-    let mut by_name: BTreeMap<(bool, &str), Vec<&(String, usize)>> = BTreeMap::new();
+    let mut by_name: BTreeMap<(bool, &str), Vec<&SubjectShard>> = BTreeMap::new();
     for subject in subjects {
         by_name
             .entry((subject.is_system_collection, &subject.name))

@@ -39,14 +39,6 @@ pub struct RestartObstacle {
     pub explanation: String,
 }
 
-/// The cluster while the servers are down.
-struct Downtime<'a> {
-    snapshot: &'a Snapshot,
-    restarting: &'a [&'a str],
-    /// The ids of jobs that the supervision may start at any moment, by the shard or server that they concern.
-    queued_jobs: HashMap<&'a str, &'a str>,
-}
-
 /// Decides whether servers can be down at the same time.
 ///
 /// `restarting` has ids of DB-servers, coordinators and agents.
@@ -55,14 +47,7 @@ pub fn can_restart(snapshot: &Snapshot, restarting: &[&str]) -> RestartVerdict {
     let queued: Vec<Job> = Job::all(tree, JobState::ToDo)
         .filter(|job| job.kind().is_some_and(|kind| JOBS_THAT_TAKE_REPLICAS.contains(&kind)))
         .collect();
-    let subjects = queued
-        .iter()
-        .filter_map(|job| Some((job.string("shard").or_else(|| job.string("server"))?, &*job.id)));
-    let downtime = Downtime {
-        snapshot,
-        restarting,
-        queued_jobs: subjects.collect(),
-    };
+    let downtime = Downtime::new(snapshot, restarting, &queued);
 
     let agents = &snapshot.agents.agents;
     // The members are the DB-servers and coordinators among the restarting servers.
@@ -135,7 +120,29 @@ fn lack_of_data(snapshot: &Snapshot, members: &[&str]) -> Option<String> {
     }
 }
 
-impl Downtime<'_> {
+/// The cluster while the servers are down.
+struct Downtime<'a> {
+    snapshot: &'a Snapshot,
+    restarting: &'a [&'a str],
+    /// The ids of jobs that the supervision may start at any moment, by the shard or server that they concern.
+    queued_jobs: HashMap<&'a str, &'a str>,
+}
+
+impl<'a> Downtime<'a> {
+    fn new(snapshot: &'a Snapshot, restarting: &'a [&'a str], queued: &'a [Job]) -> Self {
+        let mut queued_jobs = HashMap::new();
+        for job in queued {
+            if let Some(subject) = job.string("shard").or_else(|| job.string("server")) {
+                queued_jobs.insert(subject, &*job.id);
+            }
+        }
+        Self {
+            snapshot,
+            restarting,
+            queued_jobs,
+        }
+    }
+
     fn affects(&self, servers: &[&str]) -> bool {
         servers.iter().any(|id| self.restarting.contains(id))
     }
@@ -297,19 +304,8 @@ impl Downtime<'_> {
             ));
         }
 
-        for shard in group.visible_shards() {
-            if shard.complete_copies().is_empty() {
-                return Some(format!("Current does not say who has the data of {}", shard.name));
-            }
-            if let Some(job) = self.queued_jobs.get(shard.name) {
-                return Some(format!(
-                    "job {job} is about to change {}, so a failover is not guaranteed",
-                    shard.name
-                ));
-            }
-            if lacks_leader(shard.outage_if(&mut no_server_is_down)) {
-                return Some(format!("{} has no working leader at present", shard.name));
-            }
+        if let Some(reason) = group.visible_shards().find_map(|shard| self.existing_obstacle(shard)) {
+            return Some(reason);
         }
 
         let leader = group.prototype().leader()?;
@@ -329,6 +325,23 @@ impl Downtime<'_> {
         group
             .visible_shards()
             .find_map(|shard| self.write_obstacle(shard, self.is_up(leader)))
+    }
+
+    /// The reason why a shard cannot be relied on even before any server goes down.
+    fn existing_obstacle(&self, shard: &Shard<'_>) -> Option<String> {
+        let name = shard.name;
+        if shard.complete_copies().is_empty() {
+            return Some(format!("Current does not say who has the data of {name}"));
+        }
+        if let Some(job) = self.queued_jobs.get(name) {
+            return Some(format!(
+                "job {job} is about to change {name}, so a failover is not guaranteed"
+            ));
+        }
+        if lacks_leader(shard.outage_if(&mut no_server_is_down)) {
+            return Some(format!("{name} has no working leader at present"));
+        }
+        None
     }
 
     /// The reason why no follower would take over a group from its `leader`.
@@ -415,10 +428,18 @@ impl Downtime<'_> {
             ));
         }
 
+        if keeps_leader {
+            return None;
+        }
+        self.election_obstacle(log)
+    }
+
+    /// The reason why the participants that stay up could not elect a new leader of a log.
+    fn election_obstacle(&self, log: &Log<'_>) -> Option<String> {
         let votes = log.voters().iter().filter(|id| self.is_up(id)).count() as u64;
         let needed = log.required_votes();
         let can_elect = needed > 0 && votes >= needed;
-        if keeps_leader || can_elect {
+        if can_elect {
             return None;
         }
 

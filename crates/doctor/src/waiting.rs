@@ -133,7 +133,7 @@ fn failover_ahead(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
     Some(WaitReason::new(reason).next(format!("agencysh jobs {}", word(&failover.id))))
 }
 
-/// The first unmet precondition of a job's next step, which depends on its kind and on whether it has started.
+/// The obstacle in the job itself: it is malformed, is being aborted, or has an unmet precondition.
 fn own_obstacle(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
     if let Err(error) = job.check() {
         return Some(WaitReason::new(error).next("agencysh doctor --only job-malformed"));
@@ -149,6 +149,11 @@ fn own_obstacle(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
         )));
     };
 
+    obstacle_of_kind(snapshot, job, kind)
+}
+
+/// The first unmet precondition of a job's next step, which depends on its kind and on whether it has started.
+fn obstacle_of_kind(snapshot: &Snapshot, job: &Job, kind: JobKind) -> Option<WaitReason> {
     let is_queued = job.state == JobState::ToDo;
     match kind {
         JobKind::CleanOutServer | JobKind::ResignLeadership | JobKind::FailedServer if !is_queued => {
@@ -268,14 +273,14 @@ fn running_move(snapshot: &Snapshot, job: &Job) -> Option<WaitReason> {
 
     let leader = shard.leader()?;
     let group = shard.group();
-    // The shard has a leader, so `servers` is not empty. Both sides keep the `_` of a resignation.
+    // Unlike `leader`, this entry and those in Current keep the `_` that marks a resignation.
+    let planned_entry = *shard.servers.first()?;
     let is_leader_confirmed = group
         .shards()
         .iter()
-        .all(|member| member.reported().first() == Some(&shard.servers[0]));
+        .all(|member| member.reported().first() == Some(&planned_entry));
     if !is_leader_confirmed {
-        // The Plan has a `_` before the id of a leader that is asked to resign.
-        let is_resigning = shard.servers[0] != leader;
+        let is_resigning = planned_entry != leader;
         if !is_resigning {
             return wait_for_takeover(snapshot, leader);
         }

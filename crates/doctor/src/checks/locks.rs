@@ -169,21 +169,18 @@ fn server_maintenance(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Prob
     let cause = format!("it is in maintenance until {}", end.string().unwrap_or("that is ended"));
     let problem = Degraded.at(&entry.node, format!("the shards of {name} do not fail over"), cause);
     // While the server is down, only its operator knows whether it is about to return.
+    if !server.is_good() {
+        return Some(problem.next(next_step));
+    }
     let fix = Step::new("end", format!("the maintenance of {name}")).delete(&entry.node);
-    let fix = if server.is_good() { Some(fix) } else { None };
     Some(problem.fix(fix).next(next_step))
 }
 
-/// Reports the lock of a server or shard if a holder is not an open job, or has no reason to hold it. A lock is one job
-/// id or an array of them, and the fix keeps the valid holders.
+/// Reports the lock of a server or shard if a holder is not an open job, or has no reason to hold it. The fix keeps the
+/// valid holders.
 fn stale(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
     let tree = &snapshot.tree;
-    let value = entry.node.value()?;
-    let holders = match value {
-        Value::Array(holders) => holders.as_slice(),
-        Value::Object(object) if object.is_empty() => &[],
-        holder => std::slice::from_ref(holder),
-    };
+    let holders = lock_holders(entry.node.value()?);
     let job = |holder: &Value| Job::find_open(tree, holder.as_str()?);
     let (valid, stale): (Vec<&Value>, Vec<&Value>) = holders
         .iter()
@@ -216,6 +213,15 @@ fn stale(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {
 
     let cause = format!("it is locked by job {jobs}, which {reason}");
     Some(Blocked.at(&entry.node, consequence, cause).about(name).fix(fix))
+}
+
+/// The job ids in a lock, which is a single id, an array of them, or an empty object.
+fn lock_holders(lock: &Value) -> &[Value] {
+    match lock {
+        Value::Array(holders) => holders.as_slice(),
+        Value::Object(object) if object.is_empty() => &[],
+        holder => std::slice::from_ref(holder),
+    }
 }
 
 /// Returns whether a job has a reason to lock a server or shard. If in doubt, it returns true.
@@ -261,8 +267,8 @@ fn section_lock(tree: &Tree, section: &'static str) -> Option<Problem> {
 fn hot_backup_lock(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
     // A running backup keeps the supervision in maintenance.
     let may_be_running = || tree.maintenance(snapshot.now).is_active();
-    let (cause, is_stale) = match tree.hot_backup_lock(snapshot.now) {
-        Lease::Absent => return None,
+    match tree.hot_backup_lock(snapshot.now) {
+        Lease::Absent => None,
         Lease::Expired { since } => {
             let ago = snapshot.since(since)?;
             if ago <= CLEANUP_DELAY {
@@ -272,30 +278,39 @@ fn hot_backup_lock(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
                 "the lock of a hot backup expired {} ago, but still exists",
                 duration(ago)
             );
-            (cause, true)
+            Some(stale_backup_lock(tree, &cause))
         }
-        Lease::Active { until: None } if may_be_running() => return None,
-        Lease::Active { until: None } => (
-            "the lock of a hot backup never expires, and no backup is running".to_owned(),
-            true,
-        ),
+        Lease::Active { until: None } if may_be_running() => None,
+        Lease::Active { until: None } => {
+            let cause = "the lock of a hot backup never expires, and no backup is running";
+            Some(stale_backup_lock(tree, cause))
+        }
         Lease::Active { until } => {
             let left = snapshot.until(until)?;
             if left <= MAX_BACKUP_DURATION {
                 return None;
             }
             let cause = format!("the lock of a hot backup lasts for {} more", duration(left));
-            (cause, !may_be_running())
+            if may_be_running() {
+                Some(suspicious_backup_lock(tree, &cause))
+            } else {
+                Some(stale_backup_lock(tree, &cause))
+            }
         }
-    };
+    }
+}
 
+/// The problem of a lock that a backup may still need. The decision is left to the operator.
+fn suspicious_backup_lock(tree: &Tree, cause: &str) -> Problem {
     let node = tree.node(paths::HOT_BACKUP_LOCK);
     let problem = Degraded.at(&node, "no hot backup can be created", cause);
-    let problem = problem.next("if no backup is running: agencysh maintenance off --force");
-    if !is_stale {
-        return Some(problem);
-    }
-    Some(problem.fix(Step::removal("the lock of the hot backup", &node)))
+    problem.next("if no backup is running: agencysh maintenance off --force")
+}
+
+/// The problem of a lock that no backup needs, with its removal as the fix.
+fn stale_backup_lock(tree: &Tree, cause: &str) -> Problem {
+    let fix = Step::removal("the lock of the hot backup", &tree.node(paths::HOT_BACKUP_LOCK));
+    suspicious_backup_lock(tree, cause).fix(fix)
 }
 
 /// One server's part of an upload or download.

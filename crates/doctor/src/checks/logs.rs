@@ -160,45 +160,52 @@ fn reported_commit_failure(snapshot: &Snapshot, log: &Log<'_>, status: &Node<'_>
 /// requests, and the one that the supervision assumes for elections.
 fn write_concern_unmet(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
     let participants = log.participants();
-    let total = participants.len() as u64;
     let mut problems = Vec::new();
-
-    if let Some(Outage::WriteConcernUnmet(required)) = log.outage() {
-        let down = log.down_participants();
-        let usable = participants
-            .iter()
-            .filter(|id| !down.contains(id) && log.flags(id).allowed_in_quorum)
-            .count();
-        let cause =
-            format!("the write concern is {required}, and the quorum has {usable} of {total} participants left");
-        problems.push(unavailable(
-            snapshot,
-            log,
-            &log.plan.at("participantsConfig"),
-            NO_WRITES,
-            cause,
-        ));
-    }
-
-    let requested = log.target.at("config/writeConcern");
-    let wanted = log.target.at("participants").keys().len() as u64;
-    if let Some(required) = requested.number().filter(|required| *required > wanted) {
-        let cause = format!(
-            "writeConcern is {required}, but Target has {}",
-            count(wanted, "participant")
-        );
-        problems.push(Note.at(&requested, "may stop accepting writes", cause));
-    }
-
-    let assumed = log.current.at("supervision/assumedWriteConcern");
-    if let Some(required) = assumed.number().filter(|required| *required > total) {
-        let cause = format!(
-            "assumedWriteConcern is {required}, but the Plan has {}",
-            count(total, "participant")
-        );
-        problems.push(Note.at(&assumed, NO_ELECTION, cause));
-    }
+    problems.extend(quorum_too_small(snapshot, log, &participants));
+    problems.extend(requested_write_concern_too_high(log));
+    problems.extend(assumed_write_concern_too_high(log, participants.len() as u64));
     problems
+}
+
+fn quorum_too_small(snapshot: &Snapshot, log: &Log<'_>, participants: &[&str]) -> Option<Problem> {
+    let Outage::WriteConcernUnmet(required) = log.outage()? else {
+        return None;
+    };
+
+    let down = log.down_participants();
+    let usable = participants
+        .iter()
+        .filter(|id| !down.contains(id) && log.flags(id).allowed_in_quorum)
+        .count();
+    let total = participants.len();
+    let cause = format!("the write concern is {required}, and the quorum has {usable} of {total} participants left");
+    let node = log.plan.at("participantsConfig");
+    Some(unavailable(snapshot, log, &node, NO_WRITES, cause))
+}
+
+fn requested_write_concern_too_high(log: &Log<'_>) -> Option<Problem> {
+    let node = log.target.at("config/writeConcern");
+    let participant_count = log.target.at("participants").keys().len() as u64;
+    let required = node.number()?;
+    if required <= participant_count {
+        return None;
+    }
+
+    let participants = count(participant_count, "participant");
+    let cause = format!("writeConcern is {required}, but Target has {participants}");
+    Some(Note.at(&node, "may stop accepting writes", cause))
+}
+
+fn assumed_write_concern_too_high(log: &Log<'_>, participant_count: u64) -> Option<Problem> {
+    let node = log.current.at("supervision/assumedWriteConcern");
+    let required = node.number()?;
+    if required <= participant_count {
+        return None;
+    }
+
+    let participants = count(participant_count, "participant");
+    let cause = format!("assumedWriteConcern is {required}, but the Plan has {participants}");
+    Some(Note.at(&node, NO_ELECTION, cause))
 }
 
 /// Changes the Target of a log, and raises the versions so that the supervision notices.
@@ -297,7 +304,7 @@ fn unknown_participant(snapshot: &Snapshot, log: &Log<'_>, id: &str) -> Problem 
     let wanted = log.target.at("participants").keys();
 
     // Without this condition, an election would need fewer votes and could miss committed entries.
-    let is_safe = requested.exists()
+    let can_spare_participant = requested.exists()
         && snapshot.tree.server(id).is_lost()
         && log.is_established()
         && log
@@ -305,7 +312,7 @@ fn unknown_participant(snapshot: &Snapshot, log: &Log<'_>, id: &str) -> Problem 
             .is_some_and(|leader| leader != id && snapshot.tree.server(leader).is_good())
         && log.target.at("leader").string() != Some(id)
         && wanted.len() as u64 > log.write_concern();
-    let fix = if is_safe {
+    let fix = if can_spare_participant {
         let object = format!(
             "{id} from the requested participants of log {}/{}",
             log.database, log.id
@@ -442,44 +449,59 @@ fn both_exist_and_differ(wanted: &Node<'_>, planned: &Node<'_>) -> bool {
 /// A missing or invalid leader and differing participants are left to their own checks.
 fn not_converged(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     let settings = unapplied_settings(log);
+    if !settings.is_empty() {
+        let cause = format!("the Plan differs from Target in {}", listed(settings));
+        return Some(Note.at(&log.plan.at("participantsConfig"), NOT_AS_REQUESTED, cause));
+    }
+    if log.leader().is_none() || invalid_requested_leader(log).is_some() {
+        return None;
+    }
+
+    supervision_objection(log)
+        .or_else(|| uncommitted_configuration(log))
+        .or_else(|| unconfirmed_version(snapshot, log))
+}
+
+fn supervision_objection(log: &Log<'_>) -> Option<Problem> {
     let mut reasons = status_report(log);
     // Objections to the requested leader are obsolete if Target no longer requests one.
     reasons.retain(|reason| log.target.at("leader").exists() || !reason.starts_with("TargetLeader"));
-    let committed = log.current.at("leader/committedParticipantsConfig/generation");
-    let generation = log.plan.at("participantsConfig/generation");
-    let version = log.current.at("supervision/targetVersion");
-    let wanted = log.target.at("version");
+    if reasons.is_empty() {
+        return None;
+    }
 
-    let (node, cause) = if !settings.is_empty() {
-        (
-            log.plan.at("participantsConfig"),
-            format!("the Plan differs from Target in {}", listed(settings)),
-        )
-    } else if log.leader().is_none() || invalid_requested_leader(log).is_some() {
+    let cause = format!("the supervision reports {}", listed(reasons));
+    Some(Note.at(&log.current.at("supervision/StatusReport"), NOT_AS_REQUESTED, cause))
+}
+
+fn uncommitted_configuration(log: &Log<'_>) -> Option<Problem> {
+    let committed = log.current.at("leader/committedParticipantsConfig/generation");
+    let planned = log.plan.at("participantsConfig/generation");
+    if !committed.exists() || !log.is_established() || committed.value() == planned.value() {
         return None;
-    } else if !reasons.is_empty() {
-        (
-            log.current.at("supervision/StatusReport"),
-            format!("the supervision reports {}", listed(reasons)),
-        )
-    } else if committed.exists() && log.is_established() && committed.value() != generation.value() {
-        let committed_text = plain(committed.value());
-        let planned = plain(generation.value());
-        (
-            committed,
-            format!("generation {committed_text} of the configuration is committed, planned is {planned}"),
-        )
-    } else if wanted.exists() && wanted.value() != version.value() && participants_mismatch(snapshot, log).is_none() {
-        let version = plain(version.value());
-        let wanted = plain(wanted.value());
-        (
-            log.plan.clone(),
-            format!("the established version is {version}, requested is {wanted}"),
-        )
-    } else {
+    }
+
+    let cause = format!(
+        "generation {} of the configuration is committed, planned is {}",
+        plain(committed.value()),
+        plain(planned.value())
+    );
+    Some(Note.at(&committed, NOT_AS_REQUESTED, cause))
+}
+
+fn unconfirmed_version(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
+    let established = log.current.at("supervision/targetVersion");
+    let wanted = log.target.at("version");
+    if !wanted.exists() || wanted.value() == established.value() || participants_mismatch(snapshot, log).is_some() {
         return None;
-    };
-    Some(Note.at(&node, NOT_AS_REQUESTED, cause))
+    }
+
+    let cause = format!(
+        "the established version is {}, requested is {}",
+        plain(established.value()),
+        plain(wanted.value())
+    );
+    Some(Note.at(&log.plan, NOT_AS_REQUESTED, cause))
 }
 
 fn not_planned(_: &Snapshot, entry: &TreeEntry<'_>) -> Option<Problem> {

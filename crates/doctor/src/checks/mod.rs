@@ -142,6 +142,69 @@ pub(crate) enum CheckScope {
     OpenJobs,
 }
 
+impl CheckScope {
+    /// The keys of all entries that may be in this scope.
+    pub(crate) fn keys(self, snapshot: &Snapshot) -> Vec<EntryKeys> {
+        let tree = &snapshot.tree;
+        let agents = &snapshot.agents.agents;
+        match self {
+            Self::Cluster => vec![EntryKeys::default()],
+            Self::Agents => (0..agents.len()).map(|at| keys(&at.to_string(), "", "")).collect(),
+            Self::Entries(parents) => child_keys(tree, parents),
+            Self::DatabaseEntries(parents) => database_entry_keys(tree, parents),
+            Self::Servers => child_keys(tree, &["Plan/DBServers", "Plan/Coordinators"]),
+            Self::Databases => child_keys(tree, &["Plan/Databases"]),
+            Self::Collections => database_entry_keys(tree, &["Plan/Collections"]),
+            Self::Shards => shards::suspects(tree)
+                .map(|shard| keys(shard.collection.database, shard.collection.id, shard.name))
+                .collect(),
+            Self::Logs => tree.logs().map(|log| keys(log.database, &log.id, "")).collect(),
+            Self::OpenJobs => child_keys(tree, &["Target/ToDo", "Target/Pending"]),
+        }
+    }
+
+    /// The entry with these keys, if it exists and is in this scope.
+    pub(crate) fn subject<'a>(
+        self,
+        snapshot: &'a Snapshot,
+        [first, second, third]: &'a EntryKeys,
+    ) -> Option<CheckSubject<'a>> {
+        let tree = &snapshot.tree;
+        let agents = &snapshot.agents.agents;
+        let entry = || TreeEntry::find(tree, first, second);
+        let created_collection = |database, id| {
+            tree.collection(database, id)
+                .filter(|collection| !collection.is_building())
+        };
+
+        match self {
+            Self::Cluster => Some(CheckSubject::Cluster(tree)),
+            Self::Agents => agents.get(first.parse::<usize>().ok()?).map(CheckSubject::Agents),
+            Self::Entries(_) => entry().map(CheckSubject::Entries),
+            Self::DatabaseEntries(_) => {
+                TreeEntry::find_in_database(tree, first, second, third).map(CheckSubject::DatabaseEntries)
+            }
+            Self::Servers => entry().map(|entry| CheckSubject::Servers(tree.server(entry.key))),
+            Self::Databases => entry()
+                .filter(|entry| entry.node.is_object() && !entry.node.at("isBuilding").is_true())
+                .map(CheckSubject::Databases),
+            Self::Collections => created_collection(second, third).map(CheckSubject::Collections),
+            Self::Shards => created_collection(first, second)?
+                .shard(third)
+                .map(CheckSubject::Shards),
+            Self::Logs => tree.log(first, second.into()).map(CheckSubject::Logs),
+            Self::OpenJobs => {
+                let state = if first.ends_with("ToDo") {
+                    JobState::ToDo
+                } else {
+                    JobState::Pending
+                };
+                Job::find(tree, state, second).map(|job| CheckSubject::OpenJobs(Box::new(job)))
+            }
+        }
+    }
+}
+
 /// One entry of the [`CheckScope`] with the same name.
 pub(crate) enum CheckSubject<'a> {
     Cluster(&'a Tree),
@@ -164,6 +227,38 @@ pub(crate) struct TreeEntry<'a> {
     database: &'a str,
     key: &'a str,
     node: Node<'a>,
+}
+
+impl<'a> TreeEntry<'a> {
+    /// The child of `parent` with this key, if it exists.
+    fn find(tree: &'a Tree, parent: &'a str, key: &'a str) -> Option<Self> {
+        let node = tree.node(parent).child(key);
+        if !node.exists() {
+            return None;
+        }
+
+        Some(Self {
+            parent,
+            database: key,
+            key,
+            node,
+        })
+    }
+
+    /// The entry `parent/database/key`, if it exists.
+    fn find_in_database(tree: &'a Tree, parent: &'a str, database: &'a str, key: &'a str) -> Option<Self> {
+        let node = tree.node(parent).child(database).child(key);
+        if !node.exists() {
+            return None;
+        }
+
+        Some(Self {
+            parent,
+            database,
+            key,
+            node,
+        })
+    }
 }
 
 /// The keys that identify an entry in any version of the tree. Keys that the scope does not need are empty.
@@ -199,95 +294,6 @@ fn database_entry_keys(tree: &Tree, parents: &[&'static str]) -> Vec<EntryKeys> 
         entries.extend(ids.into_iter().map(|id| keys(parent, database, id)));
     }
     entries
-}
-
-impl<'a> TreeEntry<'a> {
-    /// The child of `parent` with this key, if it exists.
-    fn find(tree: &'a Tree, parent: &'a str, key: &'a str) -> Option<Self> {
-        let node = tree.node(parent).child(key);
-        if !node.exists() {
-            return None;
-        }
-
-        Some(Self {
-            parent,
-            database: key,
-            key,
-            node,
-        })
-    }
-}
-
-impl CheckScope {
-    /// The keys of all entries that may be in this scope.
-    pub(crate) fn keys(self, snapshot: &Snapshot) -> Vec<EntryKeys> {
-        let tree = &snapshot.tree;
-        let agents = &snapshot.agents.agents;
-        match self {
-            Self::Cluster => vec![EntryKeys::default()],
-            Self::Agents => (0..agents.len()).map(|at| keys(&at.to_string(), "", "")).collect(),
-            Self::Entries(parents) => child_keys(tree, parents),
-            Self::DatabaseEntries(parents) => database_entry_keys(tree, parents),
-            Self::Servers => child_keys(tree, &["Plan/DBServers", "Plan/Coordinators"]),
-            Self::Databases => child_keys(tree, &["Plan/Databases"]),
-            Self::Collections => database_entry_keys(tree, &["Plan/Collections"]),
-            Self::Shards => shards::suspects(tree)
-                .map(|shard| keys(shard.collection.database, shard.collection.id, shard.name))
-                .collect(),
-            Self::Logs => tree.logs().map(|log| keys(log.database, &log.id, "")).collect(),
-            Self::OpenJobs => child_keys(tree, &["Target/ToDo", "Target/Pending"]),
-        }
-    }
-
-    /// The entry with these keys, if it exists and is in this scope.
-    pub(crate) fn subject<'a>(
-        self,
-        snapshot: &'a Snapshot,
-        [first, second, third]: &'a EntryKeys,
-    ) -> Option<CheckSubject<'a>> {
-        let tree = &snapshot.tree;
-        let agents = &snapshot.agents.agents;
-        let entry = || TreeEntry::find(tree, first, second);
-        let collection = |database, id| {
-            tree.collection(database, id)
-                .filter(|collection| !collection.is_building())
-        };
-
-        match self {
-            Self::Cluster => Some(CheckSubject::Cluster(tree)),
-            Self::Agents => agents.get(first.parse::<usize>().ok()?).map(CheckSubject::Agents),
-            Self::Entries(_) => entry().map(CheckSubject::Entries),
-            Self::DatabaseEntries(_) => {
-                let node = tree.node(first).child(second).child(third);
-                let entry = TreeEntry {
-                    parent: first,
-                    database: second,
-                    key: third,
-                    node,
-                };
-                if entry.node.exists() {
-                    Some(CheckSubject::DatabaseEntries(entry))
-                } else {
-                    None
-                }
-            }
-            Self::Servers => entry().map(|entry| CheckSubject::Servers(tree.server(entry.key))),
-            Self::Databases => entry()
-                .filter(|entry| entry.node.is_object() && !entry.node.at("isBuilding").is_true())
-                .map(CheckSubject::Databases),
-            Self::Collections => collection(second, third).map(CheckSubject::Collections),
-            Self::Shards => collection(first, second)?.shard(third).map(CheckSubject::Shards),
-            Self::Logs => tree.log(first, second.into()).map(CheckSubject::Logs),
-            Self::OpenJobs => {
-                let state = if first.ends_with("ToDo") {
-                    JobState::ToDo
-                } else {
-                    JobState::Pending
-                };
-                Job::find(tree, state, second).map(|job| CheckSubject::OpenJobs(Box::new(job)))
-            }
-        }
-    }
 }
 
 /// The number of DB-servers that should have a replica of each satellite collection.

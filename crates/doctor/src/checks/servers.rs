@@ -306,7 +306,10 @@ fn is_local(endpoint: &str) -> bool {
 
 fn endpoint_unusable(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
     let node = server.entry("Current/ServersRegistered").at("endpoint");
-    let endpoint = node.string().filter(|endpoint| is_local(endpoint))?;
+    let endpoint = node.string()?;
+    if !is_local(endpoint) {
+        return None;
+    }
 
     let fault = if host_of(endpoint).is_empty() {
         "names no machine".to_owned()
@@ -407,35 +410,62 @@ fn number_too_low(_: &Snapshot, tree: &Tree) -> Option<Problem> {
     Some(Note.at(&node, "the supervision cleans out DB-servers", cause))
 }
 
-/// Reports the servers whose version or storage engine is not the most common one. Each property is read from the
-/// registration or, failing that, from the health record, which has another key for it.
+/// A property that all servers should share, with its keys in the registration and in the health record.
+struct SharedProperty {
+    name: &'static str,
+    registration_key: &'static str,
+    health_key: &'static str,
+}
+
+const SHARED_PROPERTIES: [SharedProperty; 2] = [
+    SharedProperty {
+        name: "version",
+        registration_key: "versionString",
+        health_key: "Version",
+    },
+    SharedProperty {
+        name: "engine",
+        registration_key: "engine",
+        health_key: "Engine",
+    },
+];
+
+/// Reports the servers whose version or storage engine is not the most common one.
 fn version_mismatch(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
     let mut problems = Vec::new();
-    for (property, registered, recorded) in [("version", "versionString", "Version"), ("engine", "engine", "Engine")] {
-        let mut servers: BTreeMap<&str, Vec<Server<'_>>> = BTreeMap::new();
-        for server in all_planned(tree) {
-            let value = server.entry("Current/ServersRegistered").at(registered).string();
-            let value = value.or_else(|| server.health().at(recorded).string());
-            // After a shutdown, the health record has empty strings.
-            if let Some(value) = value.filter(|value| !value.is_empty()) {
-                servers.entry(value).or_default().push(server);
-            }
-        }
+    for property in &SHARED_PROPERTIES {
+        let servers = servers_by_value(tree, property);
         let Some((usual, _)) = servers.iter().max_by_key(|(_, servers)| servers.len()) else {
             continue;
         };
 
+        let name = property.name;
         for (value, outliers) in servers.iter().filter(|(value, _)| *value != usual) {
-            let cause = format!("the {property} is {value}, that of most servers {usual}, as during an upgrade");
+            let cause = format!("the {name} is {value}, that of most servers {usual}, as during an upgrade");
             for server in outliers {
-                let node = server.entry("Current/ServersRegistered").at(registered);
+                let node = server.entry("Current/ServersRegistered").at(property.registration_key);
                 let problem = Note.at(&node, "may not work with the other servers", cause.clone());
                 problems.push(problem.about(server.name()));
             }
         }
     }
-
     problems
+}
+
+/// Groups the planned servers by a property from their registration or, failing that, from their health record.
+fn servers_by_value<'a>(tree: &'a Tree, property: &SharedProperty) -> BTreeMap<&'a str, Vec<Server<'a>>> {
+    let mut servers: BTreeMap<&str, Vec<Server<'_>>> = BTreeMap::new();
+    for server in all_planned(tree) {
+        let registration = server.entry("Current/ServersRegistered");
+        let registered = registration.at(property.registration_key).string();
+        // After a shutdown, the health record has empty strings.
+        if let Some(value) = registered.or_else(|| server.health().at(property.health_key).string())
+            && !value.is_empty()
+        {
+            servers.entry(value).or_default().push(server);
+        }
+    }
+    servers
 }
 
 /// Version numbers such as 31206.
@@ -500,11 +530,11 @@ fn role_vacant(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
     let mut problems = Vec::new();
     for (path, consequence) in roles {
         let node = tree.node(path);
+        let Some(id) = node.string() else { continue };
         // A finished bootstrap no longer needs its coordinator.
-        let holder = node.string().filter(|id| !id.ends_with(BOOTSTRAP_DONE_SUFFIX));
-        let Some(id) = holder.filter(|id| !id.is_empty()) else {
+        if id.is_empty() || id.ends_with(BOOTSTRAP_DONE_SUFFIX) {
             continue;
-        };
+        }
         let server = tree.server(id);
         if server.plan_entry(Role::Coordinator).exists() && !server.is_failed() {
             continue;
@@ -560,7 +590,9 @@ fn timestamp_ahead(snapshot: &Snapshot, entry: &TreeEntry<'_>) -> Vec<Problem> {
     let mut problems = Vec::new();
     for key in ["timestamp", "Timestamp", "timeCreated"] {
         let node = entry.node.at(key);
-        if let Some(ahead) = snapshot.until(node.time()).filter(|ahead| *ahead >= MAX_CLOCK_SKEW) {
+        if let Some(ahead) = snapshot.until(node.time())
+            && ahead >= MAX_CLOCK_SKEW
+        {
             let cause = format!(
                 "{key} is {} in the future, so the clock of a server is wrong",
                 duration(ahead)

@@ -14,7 +14,7 @@ use agencysh_model::repair::shard::{LEADER_CHANGE, changeable_group, describe, r
 use agencysh_model::words::{
     bring_back, bring_back_one, count, duration, names, plain, server_with_state, servers_with_state, word,
 };
-use agencysh_model::{Job, JobState, Outage, Role, Shard, ShardGroup, Snapshot, Step, Tree};
+use agencysh_model::{Job, JobState, Outage, Role, Server, Shard, ShardGroup, Snapshot, Step, Tree};
 
 use super::{NO_ACCESS, NO_WRITES, REDUCED_REDUNDANCY, satellite_replicas};
 use crate::Impact::{Degraded, Note, Unavailable};
@@ -127,55 +127,45 @@ fn has_only_copy(shard: &Shard<'_>, server: &str) -> bool {
     is_unreplicated || has_no_other(shard.planned())
 }
 
-/// The problem of a shard with a planned server that is down.
-///
-/// Losing a follower only reduces redundancy. Losing the leader is an outage, and the advice depends on whether there
-/// is no other copy, no running complete copy, or a follower that could take over.
+/// The problem of a shard with a planned server that is down. Losing a follower only reduces redundancy.
 fn lost_server(snapshot: &Snapshot, shard: &Shard<'_>, lost: &str) -> Problem {
-    let tree = &snapshot.tree;
-    let recovery = bring_back(snapshot, &[lost]);
-    let state = server_with_state(snapshot, lost);
-    if shard.leader() != Some(lost) {
-        let problem = Degraded.at(
-            &shard.plan(),
-            REDUCED_REDUNDANCY,
-            format!("a follower is planned on {state}"),
-        );
-        return problem.servers([lost]).next(format!("{recovery}, or add a DB-server"));
+    if shard.leader() == Some(lost) {
+        return lost_leader(snapshot, shard, lost);
     }
 
+    let recovery = bring_back(snapshot, &[lost]);
+    let cause = format!("a follower is planned on {}", server_with_state(snapshot, lost));
+    let problem = Degraded.at(&shard.plan(), REDUCED_REDUNDANCY, cause);
+    problem.servers([lost]).next(format!("{recovery}, or add a DB-server"))
+}
+
+/// The outage of a shard whose leader is down. The advice depends on whether there is no other copy, no running
+/// complete copy, or a follower that could take over.
+fn lost_leader(snapshot: &Snapshot, shard: &Shard<'_>, lost: &str) -> Problem {
+    let recovery = bring_back(snapshot, &[lost]);
+    let state = server_with_state(snapshot, lost);
+    let outage = |cause: String| Unavailable.at(&shard.plan(), NO_ACCESS, cause).servers([lost]);
     let mut successors = shard.complete_copies();
-    successors.retain(|id| *id != lost && !tree.server(id).is_down());
+    successors.retain(|id| *id != lost && !snapshot.tree.server(id).is_down());
+
+    if has_only_copy(shard, lost) {
+        let cause = format!("the only copy is on {state}");
+        return outage(cause).next(format!("{recovery}, or restore a backup"));
+    }
+
     let failover = format!("agencysh shard failover {}", word(shard.name));
-    let (cause, next_step) = if has_only_copy(shard, lost) {
-        (
-            format!("the only copy is on {state}"),
-            format!("{recovery}, or restore a backup"),
-        )
-    } else if successors.is_empty() {
+    if successors.is_empty() {
         let cause = format!("the leader is {state}, and no running follower is known to have all writes");
         let others = shard.complete_copies().into_iter().filter(|id| *id != lost);
         let holders: Vec<&str> = [lost].into_iter().chain(others).collect();
-        (
-            cause,
-            format!(
-                "{}; if the data there is lost for good: {failover}",
-                bring_back_one(snapshot, &holders)
-            ),
-        )
-    } else {
-        let cause = format!("the leader is {state}, and no follower has taken over yet, though one has all writes");
-        (
-            cause,
-            missed_failover_advice(snapshot, lost)
-                .unwrap_or_else(|| format!("agencysh jobs; if the supervision does not act: {failover}")),
-        )
-    };
+        let restart = bring_back_one(snapshot, &holders);
+        return outage(cause).next(format!("{restart}; if the data there is lost for good: {failover}"));
+    }
 
-    Unavailable
-        .at(&shard.plan(), NO_ACCESS, cause)
-        .servers([lost])
-        .next(next_step)
+    let cause = format!("the leader is {state}, and no follower has taken over yet, though one has all writes");
+    let next_step = missed_failover_advice(snapshot, lost)
+        .unwrap_or_else(|| format!("agencysh jobs; if the supervision does not act: {failover}"));
+    outage(cause).next(next_step)
 }
 
 /// The advice for a server that is down, if there is a reason why its failover has not begun.
@@ -279,10 +269,10 @@ fn replica_removal(snapshot: &Snapshot, shard: &Shard<'_>, removed: &str) -> Opt
     let is_leader = |shard: &Shard<'_>| shard.leader() == Some(removed);
     if !group.shards().iter().any(is_leader) {
         // Without a working leader, this entry may be the last hint at where the data is.
-        let is_safe = group
+        let has_working_leaders = group
             .visible_shards()
             .all(|shard| shard.is_led_as_planned() && !is_leader_down(shard));
-        if !is_safe {
+        if !has_working_leaders {
             return None;
         }
         let new_leader = None;
@@ -333,27 +323,14 @@ fn without_servers(_: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
     Some(Unavailable.at(&shard.plan(), NO_ACCESS, "no server is planned"))
 }
 
-/// Reports a leader that was asked to resign although no job is running. The fix reinstates it, provided that it is
-/// healthy and that Current shows no other server to have taken over in the group.
+/// Reports a leader that was asked to resign although no job is running. The fix reinstates it.
 fn leader_resigned(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
     let leader = snapshot.tree.server(shard.leader()?);
     if !is_asked_to_resign(shard) || !is_not_leading(shard) {
         return None;
     }
 
-    let fix = group_to_fix(shard).filter(|group| {
-        let is_last_leader = |shard: &Shard<'_>| shard.in_sync().first() == Some(&leader.id);
-        leader.is_good()
-            && group.shards().iter().all(|shard| shard.leader() == Some(leader.id))
-            && group.visible_shards().all(is_last_leader)
-    });
-    let fix = fix.map(|group| {
-        let step = Step::new(
-            "restore",
-            format!("{} as the leader of {}", leader.name(), describe(&group)),
-        );
-        replan(step, &group, Some(leader.id), keep_every_server).irreversible(LEADER_CHANGE)
-    });
+    let fix = reinstatement(shard, &leader);
 
     let cause = format!(
         "the leader {} was asked to resign, and no job chooses another",
@@ -365,6 +342,23 @@ fn leader_resigned(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
             .servers([leader.id])
             .fix(fix),
     )
+}
+
+/// The step that makes a resigned leader lead again. It has to be healthy, and Current must show that no other server
+/// has taken over in the group.
+fn reinstatement(shard: &Shard<'_>, leader: &Server<'_>) -> Option<Step> {
+    let group = group_to_fix(shard)?;
+    let was_last_leader = |shard: &Shard<'_>| shard.in_sync().first() == Some(&leader.id);
+    let can_lead_again = leader.is_good()
+        && group.shards().iter().all(|shard| shard.leader() == Some(leader.id))
+        && group.visible_shards().all(was_last_leader);
+    if !can_lead_again {
+        return None;
+    }
+
+    let object = format!("{} as the leader of {}", leader.name(), describe(&group));
+    let step = Step::new("restore", object);
+    Some(replan(step, &group, Some(leader.id), keep_every_server).irreversible(LEADER_CHANGE))
 }
 
 fn leader_change_stuck(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
@@ -461,7 +455,7 @@ fn leader_mismatch(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
 /// Reports a shard with fewer replicas in sync than its write concern. This is an outage only if the leader is certain
 /// to reject writes.
 fn write_concern_unmet(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
-    let is_certain = match shard.outage() {
+    let rejects_writes = match shard.outage() {
         Some(Outage::WriteConcernUnmet(_)) => true,
         None if shard.may_ignore_write_concern() => false,
         _ => return None,
@@ -478,7 +472,7 @@ fn write_concern_unmet(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem
         cause += &format!(", without {}", servers_with_state(snapshot, &down));
     }
 
-    let problem = if is_certain {
+    let problem = if rejects_writes {
         Unavailable.at(&shard.current(), NO_WRITES, cause)
     } else {
         Degraded.at(&shard.current(), "may reject writes", cause)
@@ -488,7 +482,7 @@ fn write_concern_unmet(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem
     }
 
     // A client may raise the write concern together with the replication factor.
-    let is_growing = !is_certain
+    let is_growing = !rejects_writes
         && shard.collection.replication_factor() >= Some(shard.collection.write_concern())
         && (shard.is_settling(snapshot) || will_get_follower(snapshot, shard));
     Some(problem.in_progress_if(is_growing || shard.is_in_transition(snapshot)))

@@ -16,8 +16,21 @@ use super::servers::ServerChanges;
 use super::timeline::{EventTimeline, OccurrenceId};
 use super::{EventKind, collections};
 
-/// The name of a database, and the id of a collection or log.
-type EntityKey = (String, String);
+/// Identifies a collection or a replicated log.
+#[derive(Debug, PartialEq, Eq, Hash)]
+struct EntityKey {
+    database: String,
+    id: String,
+}
+
+impl EntityKey {
+    fn new(database: &str, id: &str) -> Self {
+        Self {
+            database: database.to_owned(),
+            id: id.to_owned(),
+        }
+    }
+}
 
 /// The collections and logs that are currently unavailable or degraded.
 #[derive(Debug, Default)]
@@ -25,6 +38,79 @@ pub(super) struct Availability {
     collections: HashMap<EntityKey, AvailabilityIncident>,
     logs: HashMap<EntityKey, AvailabilityIncident>,
     lost: LostServers,
+}
+
+impl Availability {
+    /// `reconfigured` lists the collections in which something other than the servers of their shards has changed.
+    pub(super) fn observe<'a>(
+        &mut self,
+        entry: &EntryDiff<'a>,
+        servers: &ServerChanges<'_>,
+        reconfigured: &BTreeSet<(&'a str, &'a str)>,
+        timeline: &mut EventTimeline,
+    ) {
+        // The cached health of the servers is out of date.
+        if !servers.lost_or_back.is_empty() {
+            self.lost = LostServers::default();
+        }
+
+        let mut changed = changed_shards(entry, &servers.lost_or_back);
+        changed.extend(reconfigured.iter().map(|key| (*key, ShardSelection::All)));
+
+        // Unlike a shard, a log loses its leader when that server restarts.
+        let concerned = [&servers.lost_or_back[..], &servers.rebooted].concat();
+        // Logs come first, because a change in a log adds its shards to `changed`.
+        self.observe_logs(entry, &concerned, &mut changed, timeline);
+        self.observe_shards(entry, changed, timeline);
+    }
+
+    /// Updates the incidents of logs. The shards of each log whose state has changed are added to `changed`.
+    fn observe_logs<'a>(
+        &mut self,
+        entry: &EntryDiff<'a>,
+        changed_servers: &[&str],
+        changed: &mut ChangedShards<'a>,
+        timeline: &mut EventTimeline,
+    ) {
+        for (database, id) in changed_logs(entry, changed_servers) {
+            let key = EntityKey::new(database, id);
+            let mut incident = self.logs.remove(&key).unwrap_or_default();
+            let Some(log) = entry.after.log(database, id.into()) else {
+                incident.abandon(timeline);
+                if let Some(removed) = entry.before.log(database, id.into()) {
+                    add_shards_of(&removed, changed);
+                }
+                continue;
+            };
+
+            let harm = Harm::of_log(&log, &mut self.lost);
+            let is_added = entry.before.log(database, id.into()).is_none();
+            if is_added || incident.harmed.get(id).map(|harmed| &harmed.harm) != harm.as_ref() {
+                add_shards_of(&log, changed);
+            }
+            incident.update(entry, id, harm, || Affected::log(&log), timeline);
+            if !incident.end_if_recovered(|| Affected::log(&log), timeline) {
+                self.logs.insert(key, incident);
+            }
+        }
+    }
+
+    /// Updates the incidents of collections. Each is taken out of the map, and put back only if it goes on.
+    fn observe_shards(&mut self, entry: &EntryDiff<'_>, changed: ChangedShards<'_>, timeline: &mut EventTimeline) {
+        for ((database, id), shards) in changed {
+            let key = EntityKey::new(database, id);
+            let mut incident = self.collections.remove(&key).unwrap_or_default();
+            let Some(collection) = collections::visible(entry.after, database, id) else {
+                incident.abandon(timeline);
+                continue;
+            };
+
+            incident.update_shards(entry, &collection, shards, &mut self.lost, timeline);
+            if !incident.end_if_recovered(|| Affected::collection(&collection), timeline) {
+                self.collections.insert(key, incident);
+            }
+        }
+    }
 }
 
 /// The period from the first problem of a collection or log until it is fully in sync again.
@@ -60,79 +146,6 @@ enum ShardSelection<'a> {
 
 /// The shards whose harm may have changed, by database and collection id.
 type ChangedShards<'a> = BTreeMap<(&'a str, &'a str), ShardSelection<'a>>;
-
-impl Availability {
-    /// `reconfigured` lists the collections in which something other than the servers of their shards has changed.
-    pub(super) fn observe<'a>(
-        &mut self,
-        entry: &EntryDiff<'a>,
-        servers: &ServerChanges<'_>,
-        reconfigured: &BTreeSet<(&'a str, &'a str)>,
-        timeline: &mut EventTimeline,
-    ) {
-        // The cached health of the servers is out of date.
-        if !servers.lost_or_back.is_empty() {
-            self.lost = LostServers::default();
-        }
-
-        let mut changed = changed_shards(entry, &servers.lost_or_back);
-        changed.extend(reconfigured.iter().map(|key| (*key, ShardSelection::All)));
-
-        // Unlike a shard, a log loses its leader when that server restarts.
-        let concerned = [&servers.lost_or_back[..], &servers.rebooted].concat();
-        // Logs come first, because a change in a log adds its shards to `changed`.
-        self.observe_logs(entry, &concerned, &mut changed, timeline);
-        self.observe_shards(entry, changed, timeline);
-    }
-
-    /// Updates the incidents of logs. The shards of each log whose state has changed are added to `changed`.
-    fn observe_logs<'a>(
-        &mut self,
-        entry: &EntryDiff<'a>,
-        changed_servers: &[&str],
-        changed: &mut ChangedShards<'a>,
-        timeline: &mut EventTimeline,
-    ) {
-        for (database, id) in changed_logs(entry, changed_servers) {
-            let key = (database.to_owned(), id.to_owned());
-            let mut incident = self.logs.remove(&key).unwrap_or_default();
-            let Some(log) = entry.after.log(database, id.into()) else {
-                incident.abandon(timeline);
-                if let Some(removed) = entry.before.log(database, id.into()) {
-                    add_shards_of(&removed, changed);
-                }
-                continue;
-            };
-
-            let harm = Harm::of_log(&log, &mut self.lost);
-            let is_added = entry.before.log(database, id.into()).is_none();
-            if is_added || incident.harmed.get(id).map(|harmed| &harmed.harm) != harm.as_ref() {
-                add_shards_of(&log, changed);
-            }
-            incident.update(entry, id, harm, || Affected::log(&log), timeline);
-            if !incident.end_if_recovered(|| Affected::log(&log), timeline) {
-                self.logs.insert(key, incident);
-            }
-        }
-    }
-
-    /// Updates the incidents of collections. Each is taken out of the map, and put back only if it goes on.
-    fn observe_shards(&mut self, entry: &EntryDiff<'_>, changed: ChangedShards<'_>, timeline: &mut EventTimeline) {
-        for ((database, id), shards) in changed {
-            let key = (database.to_owned(), id.to_owned());
-            let mut incident = self.collections.remove(&key).unwrap_or_default();
-            let Some(collection) = collections::visible(entry.after, database, id) else {
-                incident.abandon(timeline);
-                continue;
-            };
-
-            incident.update_shards(entry, &collection, shards, &mut self.lost, timeline);
-            if !incident.end_if_recovered(|| Affected::collection(&collection), timeline) {
-                self.collections.insert(key, incident);
-            }
-        }
-    }
-}
 
 impl AvailabilityIncident {
     fn update_shards(

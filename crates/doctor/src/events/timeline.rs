@@ -161,65 +161,87 @@ fn group(burst: &[Recorded], filter: &EventFilter) -> Vec<Event> {
         !recorded.is_withdrawn && filter.matches(index, time, &recorded.occurrence)
     });
 
-    let mut groups: Vec<OccurrenceGroup<'_>> = Vec::new();
-    // This maps the wording of each open group to its index in `groups`.
-    let mut open = HashMap::new();
-    let mut order = OrderGuard::default();
+    let mut grouping = Grouping::default();
     for (number, recorded) in selected.enumerate() {
-        let Occurrence {
-            kind,
-            start,
-            end,
-            affected,
-            ..
-        } = &recorded.occurrence;
-        let anchor = EventAnchor {
-            number,
-            position: recorded.position,
-        };
-        let Some(affected) = affected else {
-            groups.push(OccurrenceGroup {
-                kind: *kind,
-                anchor,
-                members: vec![recorded],
-            });
-            continue;
-        };
-        if order.needs_new_groups(*kind, affected) {
-            open.clear();
-            order = OrderGuard::default();
-        }
-        order.record(*kind, affected);
+        let position = recorded.position;
+        grouping.add(recorded, EventAnchor { number, position });
+    }
+    grouping.into_events()
+}
 
-        let slot = *open.entry((*kind, start, end)).or_insert_with(|| {
-            groups.push(OccurrenceGroup {
-                kind: *kind,
-                anchor,
-                members: Vec::new(),
-            });
-            groups.len() - 1
-        });
-        groups[slot].members.push(recorded);
-        if is_ending(*kind) {
-            groups[slot].anchor = anchor;
+/// What occurrences must have in common to be merged: their kind, and the text around what they affect.
+#[derive(PartialEq, Eq, Hash)]
+struct Wording<'a> {
+    kind: EventKind,
+    start: &'a str,
+    end: &'a str,
+}
+
+/// The groups of one burst while its occurrences are being added.
+#[derive(Default)]
+struct Grouping<'a> {
+    groups: Vec<OccurrenceGroup<'a>>,
+    /// The index in `groups` of each group that can still be joined.
+    open: HashMap<Wording<'a>, usize>,
+    order: OrderGuard<'a>,
+}
+
+impl<'a> Grouping<'a> {
+    fn add(&mut self, recorded: &'a Recorded, anchor: EventAnchor) {
+        let occurrence = &recorded.occurrence;
+        let kind = occurrence.kind;
+        let Some(affected) = &occurrence.affected else {
+            self.groups.push(OccurrenceGroup::new(recorded, anchor));
+            return;
+        };
+
+        if self.order.needs_new_groups(kind, affected) {
+            self.open.clear();
+            self.order = OrderGuard::default();
+        }
+        self.order.record(kind, affected);
+
+        let wording = Wording {
+            kind,
+            start: &occurrence.start,
+            end: &occurrence.end,
+        };
+        if let Some(&slot) = self.open.get(&wording) {
+            self.join(slot, recorded, anchor);
+        } else {
+            self.open.insert(wording, self.groups.len());
+            self.groups.push(OccurrenceGroup::new(recorded, anchor));
+        }
+    }
+
+    /// Adds an occurrence to the open group at `slot`. If it reports an ending, the group moves to its `anchor`.
+    fn join(&mut self, slot: usize, recorded: &'a Recorded, anchor: EventAnchor) {
+        let group = &mut self.groups[slot];
+        group.members.push(recorded);
+        if is_ending(group.kind) {
+            group.anchor = anchor;
         }
 
         // A collection must be reported as available before it is reported as in sync.
-        if *kind == EventKind::Available && groups[slot].members.len() > 1 {
-            for (_, slot) in open.iter().filter(|((kind, ..), _)| *kind == EventKind::InSync) {
-                groups[*slot].anchor = anchor;
+        if group.kind == EventKind::Available {
+            for (wording, &open_slot) in &self.open {
+                if wording.kind == EventKind::InSync {
+                    self.groups[open_slot].anchor = anchor;
+                }
             }
         }
     }
 
-    groups.sort_by_key(|group| (group.anchor.number, group.kind));
-    groups.iter().filter_map(OccurrenceGroup::event).collect()
+    fn into_events(mut self) -> Vec<Event> {
+        self.groups.sort_by_key(|group| (group.anchor.number, group.kind));
+        self.groups.iter().filter_map(OccurrenceGroup::event).collect()
+    }
 }
 
 /// The occurrence that orders and dates an event.
 #[derive(Clone, Copy)]
 struct EventAnchor {
-    /// Its number within the burst.
+    /// How many of the burst's selected occurrences come before this one. Events are sorted by it.
     number: usize,
     position: EntryPosition,
 }
@@ -231,7 +253,15 @@ struct OccurrenceGroup<'a> {
     members: Vec<&'a Recorded>,
 }
 
-impl OccurrenceGroup<'_> {
+impl<'a> OccurrenceGroup<'a> {
+    fn new(first: &'a Recorded, anchor: EventAnchor) -> Self {
+        Self {
+            kind: first.occurrence.kind,
+            anchor,
+            members: vec![first],
+        }
+    }
+
     fn event(&self) -> Option<Event> {
         let members = &self.members;
         let first = members.first()?;
