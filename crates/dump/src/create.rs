@@ -11,7 +11,7 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::mpsc::{RecvTimeoutError, channel};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::Duration;
 
 use agencysh_client::AgencyClient;
@@ -68,19 +68,13 @@ pub fn dump_agency(
 ) -> Result<CompletedDump> {
     check()?;
 
-    // `folder` gets the temporary files. `path` is only for error messages; the final name is chosen at the end.
-    let (folder, path) = match &options.destination {
-        DumpDestination::Folder { folder, stem } => (Some(folder.as_path()), folder.join(stem)),
-        // Unlike `exists`, this also finds a dangling link.
-        DumpDestination::Exactly(path) if path.symlink_metadata().is_ok() => {
-            return Err(DumpError::Exists { path: path.clone() });
-        }
-        DumpDestination::Exactly(path) => (Some(path.parent().unwrap_or(Path::new("."))), path.clone()),
-        DumpDestination::Memory => (None, PathBuf::new()),
-    };
-    let unwritable = |source: io::Error| write_error(&path, source);
+    let Location {
+        temporary_folder,
+        shown_path,
+    } = Location::of(&options.destination)?;
+    let unwritable = |source: io::Error| write_error(&shown_path, source);
 
-    let archive = DumpWriter::new_in(folder, options.format).map_err(unwritable)?;
+    let archive = DumpWriter::new_in(temporary_folder, options.format).map_err(unwritable)?;
     let started = utc_time(client.control().environment().system_now());
     let fetcher = Fetcher {
         client,
@@ -91,16 +85,8 @@ pub fn dump_agency(
     };
 
     let fetched = fetch_all(&fetcher, agents, check, on_progress)?;
-    let mut manifest = Manifest {
-        version: 1,
-        program: concat!("agencysh ", env!("CARGO_PKG_VERSION")).to_owned(),
-        cluster: options.number,
-        reason: options.reason.clone(),
-        test: options.test.clone(),
-        started,
-        ended: utc_time(client.control().environment().system_now()),
-        ..Manifest::default()
-    };
+    let ended = utc_time(client.control().environment().system_now());
+    let mut manifest = new_manifest(options, started, ended);
 
     let mut parts = Vec::new();
     let mut responding_agents = 0;
@@ -130,6 +116,52 @@ pub fn dump_agency(
         manifest,
         responding_agents,
     })
+}
+
+/// Where a dump is put together.
+struct Location<'a> {
+    /// `None` for a dump in memory.
+    temporary_folder: Option<&'a Path>,
+    /// The path in error messages. The final name is only chosen at the end.
+    shown_path: PathBuf,
+}
+
+impl<'a> Location<'a> {
+    /// Fails if the destination is an exact path that is taken.
+    fn of(destination: &'a DumpDestination) -> Result<Self> {
+        match destination {
+            DumpDestination::Folder { folder, stem } => Ok(Self {
+                temporary_folder: Some(folder.as_path()),
+                shown_path: folder.join(stem),
+            }),
+            // Unlike `exists`, this also finds a dangling link.
+            DumpDestination::Exactly(path) if path.symlink_metadata().is_ok() => {
+                Err(DumpError::Exists { path: path.clone() })
+            }
+            DumpDestination::Exactly(path) => Ok(Self {
+                temporary_folder: Some(path.parent().unwrap_or(Path::new("."))),
+                shown_path: path.clone(),
+            }),
+            DumpDestination::Memory => Ok(Self {
+                temporary_folder: None,
+                shown_path: PathBuf::new(),
+            }),
+        }
+    }
+}
+
+/// A manifest that lists no agents yet.
+fn new_manifest(options: &DumpOptions, started: String, ended: String) -> Manifest {
+    Manifest {
+        version: 1,
+        program: concat!("agencysh ", env!("CARGO_PKG_VERSION")).to_owned(),
+        cluster: options.number,
+        reason: options.reason.clone(),
+        test: options.test.clone(),
+        started,
+        ended,
+        ..Manifest::default()
+    }
 }
 
 fn write_manifest(archive: &DumpWriter, manifest: &Manifest) -> io::Result<NamedPart> {
@@ -183,7 +215,7 @@ fn fetch_all(
 fn run_tasks<T: Send>(
     tasks: impl IntoIterator<Item = impl FnOnce() -> T + Send>,
     control: &RunControl,
-    mut poll: impl FnMut() -> Result<(), Stop>,
+    poll: impl FnMut() -> Result<(), Stop>,
 ) -> Result<Vec<io::Result<T>>> {
     // A simulation must be repeatable, but the order in which threads run is not.
     if control.environment().simulation().is_some() {
@@ -209,20 +241,7 @@ fn run_tasks<T: Send>(
         // The channel could never disconnect while this thread holds a sender.
         drop(running);
 
-        let mut stopped = None;
-        loop {
-            if stopped.is_none()
-                && let Err(stop) = poll()
-            {
-                // This tells the threads to stop; the loop still waits for them.
-                control.stop_run(stop.clone());
-                stopped = Some(stop);
-            }
-            if all_finished.recv_timeout(POLL_INTERVAL) == Err(RecvTimeoutError::Disconnected) {
-                break;
-            }
-        }
-
+        let stopped = poll_until_finished(&all_finished, control, poll);
         let results = threads
             .into_iter()
             .map(|thread| Ok(thread?.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))))
@@ -232,6 +251,27 @@ fn run_tasks<T: Send>(
             None => Ok(results),
         }
     })
+}
+
+/// Calls `poll` until `all_finished` disconnects. If `poll` fails, this stops `control`, still waits for the threads,
+/// and returns the reason.
+fn poll_until_finished(
+    all_finished: &Receiver<()>,
+    control: &RunControl,
+    mut poll: impl FnMut() -> Result<(), Stop>,
+) -> Option<Stop> {
+    let mut stopped = None;
+    loop {
+        if stopped.is_none()
+            && let Err(stop) = poll()
+        {
+            control.stop_run(stop.clone());
+            stopped = Some(stop);
+        }
+        if all_finished.recv_timeout(POLL_INTERVAL) == Err(RecvTimeoutError::Disconnected) {
+            return stopped;
+        }
+    }
 }
 
 /// Suffixes for the file names of each agent: its process id, or its name.

@@ -28,13 +28,6 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// The kind of error for a response with status 200 that cannot be used.
 const BAD_ANSWER_KIND: &str = "agency.bad_answer";
 
-pub(super) struct Fetcher<'a> {
-    pub(super) client: &'a AgencyClient,
-    pub(super) control: RunControl,
-    pub(super) request_timeout: Duration,
-    pub(super) archive: &'a DumpWriter,
-}
-
 /// An agent whose data is fetched.
 pub(super) struct AgentToFetch<'a> {
     pub(super) target: &'a DumpTarget,
@@ -68,6 +61,31 @@ impl FetchedAgent {
             status,
             message,
         });
+    }
+
+    /// Records a request that got no complete response.
+    fn add_request_error(&mut self, file: &str, error: &ClientError) {
+        let status = None;
+        if matches!(error, ClientError::Stopped(_)) {
+            let message = "timeout of the dump".to_owned();
+            self.add_error(file, ErrorRecord::TIMEOUT_KIND, status, message);
+        } else {
+            self.add_error(file, error.kind(), status, with_causes(error));
+        }
+    }
+
+    fn add_bad_answer(&mut self, file: &str, problem: String) {
+        self.add_error(file, BAD_ANSWER_KIND, Some(200), problem);
+    }
+
+    /// Records whether the agent leads according to its configuration, and its id unless that is known already.
+    fn record_identity(&mut self, config: &Value) {
+        let Some(id) = config.pointer("/configuration/id").and_then(Value::as_str) else {
+            return;
+        };
+        let leader = config.get("leaderId").and_then(Value::as_str);
+        self.record.leader = Some(leader == Some(id));
+        self.record.id.get_or_insert_with(|| id.to_owned());
     }
 
     /// Adds the results of another request, which replace files with the same name.
@@ -126,6 +144,13 @@ const STORES: FileRequest = FileRequest {
     ..get("agencyPlan", "/_api/agency/stores")
 };
 
+pub(super) struct Fetcher<'a> {
+    pub(super) client: &'a AgencyClient,
+    pub(super) control: RunControl,
+    pub(super) request_timeout: Duration,
+    pub(super) archive: &'a DumpWriter,
+}
+
 impl Fetcher<'_> {
     /// Fetches configuration, state and tree of an agent.
     ///
@@ -158,18 +183,12 @@ impl Fetcher<'_> {
         }
 
         // Without a valid response, `fetch_file` has recorded the error.
-        let config = match config.as_deref().map(parse_config) {
-            None => Value::Null,
-            Some(Ok(config)) => config,
-            Some(Err(problem)) => {
-                fetched.add_error(&CONFIG.file_of(agent), BAD_ANSWER_KIND, Some(200), problem);
-                Value::Null
+        if let Some(config) = config {
+            match parse_config(&config) {
+                Ok(config) => fetched.record_identity(&config),
+                Err(problem) => fetched.add_bad_answer(&CONFIG.file_of(agent), problem),
             }
-        };
-        let id = config.pointer("/configuration/id").and_then(Value::as_str);
-        let leader = config.get("leaderId").and_then(Value::as_str);
-        fetched.record.leader = id.map(|id| leader == Some(id));
-        fetched.record.id = fetched.record.id.or_else(|| id.map(str::to_owned));
+        }
 
         self.fetch_file(agent, &mut fetched, STATE)?;
         self.fetch_tree(agent, &mut fetched)?;
@@ -214,11 +233,7 @@ impl Fetcher<'_> {
             // A failure to write ends the dump; failures of the agent are only recorded.
             Err(ClientError::Http(HttpError::Sink { source, .. })) => return Err(source),
             Err(error) => {
-                let (kind, message) = match &error {
-                    ClientError::Stopped(_) => (ErrorRecord::TIMEOUT_KIND, "timeout of the dump".to_owned()),
-                    error => (error.kind(), with_causes(error)),
-                };
-                fetched.add_error(&file, kind, None, message);
+                fetched.add_request_error(&file, &error);
                 return Ok(None);
             }
         };
@@ -230,31 +245,21 @@ impl Fetcher<'_> {
         }
 
         let (part, summary) = sink.filter.finish()?;
-        let problem = if !summary.is_json {
-            Some("the response is not JSON".to_owned())
-        } else if let Some(name) = request.member
-            && !summary.has_member
-        {
-            Some(format!("the response has no member '{name}'"))
-        } else {
-            None
-        };
-
-        let is_valid = problem.is_none();
-        // A non-JSON body is kept to show what the agent sent; JSON without the member leaves nothing to keep.
-        if is_valid || !summary.is_json {
-            let extension = if is_valid { "json" } else { "txt" };
-            fetched.add_file(
-                format!("{file}.{extension}"),
-                is_valid,
-                finish_part(part)?,
-                summary.bytes,
-            );
-        }
-        if let Some(problem) = problem {
-            fetched.add_error(&file, BAD_ANSWER_KIND, Some(200), problem);
+        let is_json = summary.is_json;
+        if !is_json {
+            // The body is kept to show what the agent sent.
+            fetched.add_file(format!("{file}.txt"), is_json, finish_part(part)?, summary.bytes);
+            fetched.add_bad_answer(&file, "the response is not JSON".to_owned());
             return Ok(None);
         }
+        if let Some(name) = request.member
+            && !summary.has_member
+        {
+            fetched.add_bad_answer(&file, format!("the response has no member '{name}'"));
+            return Ok(None);
+        }
+
+        fetched.add_file(format!("{file}.json"), is_json, finish_part(part)?, summary.bytes);
         Ok(Some(sink.prefix))
     }
 
@@ -315,7 +320,8 @@ impl Fetcher<'_> {
 fn mask(text: &[u8]) -> io::Result<Vec<u8>> {
     let mut filter = Filter::new(Vec::new(), None);
     filter.write_all(text)?;
-    Ok(filter.finish()?.0)
+    let (masked, _summary) = filter.finish()?;
+    Ok(masked)
 }
 
 /// Parses a configuration whose syntax the filter has accepted. It may still be too large, or have an invalid value.

@@ -79,47 +79,6 @@ pub(super) struct Filter<W: Write> {
     bytes: u64,
 }
 
-/// Parser of a body, which masks its secrets.
-#[derive(Default)]
-struct Masker {
-    /// Masked text that is not written yet.
-    output: Vec<u8>,
-    /// The only member of the outermost object that is written; `None` for all.
-    member: Option<&'static str>,
-    /// The parser is between the key of the selected member and the end of its value.
-    in_member: bool,
-    /// The value of the selected member has begun. This stays true after its end.
-    has_member: bool,
-    /// The body is not JSON.
-    is_text: bool,
-    /// A string is not UTF-8. Such a body is not valid JSON either, but can still be parsed and masked.
-    has_invalid_utf8: bool,
-    expected: ExpectedToken,
-    /// The opening brackets and the zones of the current containers.
-    open: Vec<(u8, Zone)>,
-    /// The zone of the next value.
-    zone: Zone,
-    /// The next value belongs to a member `op`.
-    is_operator_next: bool,
-}
-
-/// Input that is processed at once.
-struct Chunk<'d> {
-    data: &'d [u8],
-    /// Position of the parser.
-    at: usize,
-    /// The input before this position has been written.
-    written: usize,
-    /// If this is false, no string needs to be searched for a control character.
-    has_control: bool,
-}
-
-/// The body is not JSON.
-struct NotJson;
-
-/// True if a complete token was processed.
-type TokenResult = Result<bool, NotJson>;
-
 impl<W: Write> Filter<W> {
     /// Writes only the value of `member` of the outermost object; `None` writes everything.
     pub(super) fn new(out: W, member: Option<&'static str>) -> Self {
@@ -152,6 +111,83 @@ impl<W: Write> Filter<W> {
     }
 }
 
+impl<W: Write> Write for Filter<W> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.bytes += bytes.len() as u64;
+        self.rest.extend_from_slice(bytes);
+        if self.rest.len() >= self.min_input_bytes {
+            let mut data = std::mem::take(&mut self.rest);
+            let is_end = false;
+            let used = self.masker.process(&data, is_end);
+            data.drain(..used);
+            self.min_input_bytes = 2 * data.len();
+            self.rest = data;
+
+            self.out.write_all(&self.masker.output)?;
+            self.masker.output.clear();
+        }
+
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.out.flush()
+    }
+}
+
+/// Parser of a body, which masks its secrets.
+#[derive(Default)]
+struct Masker {
+    /// Masked text that is not written yet.
+    output: Vec<u8>,
+    /// The only member of the outermost object that is written; `None` for all.
+    member: Option<&'static str>,
+    /// The parser is between the key of the selected member and the end of its value.
+    in_member: bool,
+    /// The value of the selected member has begun. This stays true after its end.
+    has_member: bool,
+    /// The body is not JSON.
+    is_text: bool,
+    /// A string is not UTF-8. Such a body is not valid JSON either, but can still be parsed and masked.
+    has_invalid_utf8: bool,
+    expected: ExpectedToken,
+    /// The objects and arrays that the parser is in, the outermost first.
+    open: Vec<Container>,
+    /// The zone of the next value.
+    zone: Zone,
+    /// The next value belongs to a member `op`.
+    is_operator_next: bool,
+}
+
+/// An object or array that has not been closed yet.
+struct Container {
+    opening_bracket: u8,
+    zone: Zone,
+}
+
+/// Input that is processed at once.
+struct Chunk<'d> {
+    data: &'d [u8],
+    /// Position of the parser.
+    at: usize,
+    /// The input before this position has been written.
+    written: usize,
+    /// If this is false, no string needs to be searched for a control character.
+    has_control: bool,
+}
+
+/// The body is not JSON.
+struct NotJson;
+
+/// The outcome of an attempt to process a token.
+enum Token {
+    Consumed,
+    /// The input ends before the token does.
+    Incomplete,
+}
+
+type TokenResult = Result<Token, NotJson>;
+
 impl Masker {
     /// Processes all complete tokens; returns their length.
     ///
@@ -171,8 +207,8 @@ impl Masker {
 
         let is_json = loop {
             match self.token(&mut chunk, is_end) {
-                Ok(true) => {}
-                Ok(false) => break true,
+                Ok(Token::Consumed) => {}
+                Ok(Token::Incomplete) => break true,
                 Err(NotJson) => break false,
             }
         };
@@ -210,17 +246,17 @@ impl Masker {
         self.put(by);
     }
 
-    /// Processes one token; returns false if it is incomplete.
+    /// Skips whitespace, and processes the next token if it is complete.
     fn token(&mut self, chunk: &mut Chunk<'_>, is_end: bool) -> TokenResult {
         while matches!(chunk.data.get(chunk.at), Some(b' ' | b'\n' | b'\r' | b'\t')) {
             chunk.at += 1;
         }
 
         let Some(byte) = chunk.data.get(chunk.at).copied() else {
-            return Ok(false);
+            return Ok(Token::Incomplete);
         };
 
-        let container = self.open.last().map(|(bracket, _)| *bracket);
+        let container = self.open.last().map(|container| container.opening_bracket);
         match (byte, self.expected) {
             (b'"', ExpectedToken::Key | ExpectedToken::KeyOrEnd) => self.string(chunk, is_end),
             (b':', ExpectedToken::Colon) | (b',', ExpectedToken::CommaOrEnd) => {
@@ -231,7 +267,7 @@ impl Masker {
                 } else {
                     ExpectedToken::Value
                 };
-                Ok(true)
+                Ok(Token::Consumed)
             }
             (b'}' | b']', ExpectedToken::CommaOrEnd | ExpectedToken::KeyOrEnd | ExpectedToken::ValueOrEnd)
                 if matches!((container, byte), (Some(b'{'), b'}') | (Some(b'['), b']')) =>
@@ -260,14 +296,17 @@ impl Masker {
         }
 
         self.is_operator_next = false;
-        self.open.push((byte, self.zone));
+        self.open.push(Container {
+            opening_bracket: byte,
+            zone: self.zone,
+        });
         chunk.at += 1;
         self.expected = if byte == b'{' {
             ExpectedToken::KeyOrEnd
         } else {
             ExpectedToken::ValueOrEnd
         };
-        Ok(true)
+        Ok(Token::Consumed)
     }
 
     fn close(&mut self, chunk: &mut Chunk<'_>) -> TokenResult {
@@ -282,14 +321,14 @@ impl Masker {
             self.copy_until(chunk, chunk.at);
             self.in_member = false;
         }
-        self.zone = self.open.last().map_or(Zone::Response, |(_, zone)| *zone);
+        self.zone = self.open.last().map_or(Zone::Response, |container| container.zone);
 
         self.expected = if self.open.is_empty() {
             ExpectedToken::End
         } else {
             ExpectedToken::CommaOrEnd
         };
-        Ok(true)
+        Ok(Token::Consumed)
     }
 
     /// Processes a number, `true`, `false` or `null`. Only a number can be a secret, and its mask is a string.
@@ -301,7 +340,7 @@ impl Masker {
             .count();
         // The scalar may continue in the next chunk.
         if length == rest.len() && length <= MAX_SCALAR_BYTES && !is_end {
-            return Ok(false);
+            return Ok(Token::Incomplete);
         }
 
         let scalar = &rest[..length];
@@ -327,7 +366,7 @@ impl Masker {
     fn string(&mut self, chunk: &mut Chunk<'_>, is_end: bool) -> TokenResult {
         let start = chunk.at + 1;
         let Some(length) = string_length(&chunk.data[start..])? else {
-            return if is_end { Err(NotJson) } else { Ok(false) };
+            return if is_end { Err(NotJson) } else { Ok(Token::Incomplete) };
         };
 
         let content = &chunk.data[start..start + length];
@@ -340,7 +379,7 @@ impl Masker {
             self.key(content);
             chunk.at = end;
             self.expected = ExpectedToken::Colon;
-            return Ok(true);
+            return Ok(Token::Consumed);
         }
 
         let is_operator = std::mem::take(&mut self.is_operator_next)
@@ -389,30 +428,6 @@ impl Masker {
             self.put(piece.invalid());
         }
         used
-    }
-}
-
-impl<W: Write> Write for Filter<W> {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.bytes += bytes.len() as u64;
-        self.rest.extend_from_slice(bytes);
-        if self.rest.len() >= self.min_input_bytes {
-            let mut data = std::mem::take(&mut self.rest);
-            let is_end = false;
-            let used = self.masker.process(&data, is_end);
-            data.drain(..used);
-            self.min_input_bytes = 2 * data.len();
-            self.rest = data;
-
-            self.out.write_all(&self.masker.output)?;
-            self.masker.output.clear();
-        }
-
-        Ok(bytes.len())
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        self.out.flush()
     }
 }
 

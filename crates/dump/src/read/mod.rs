@@ -28,7 +28,7 @@ pub use log::{DumpLogEntry, LoggedOperation, dump_log_entries};
 use source::DumpFiles;
 
 use super::manifest::{self, AgentRecord, FileRecord, Manifest};
-use super::replay::RecordedLog;
+use super::replay::{RecordedLog, ReplayProblem};
 use super::{DumpError, Result};
 
 /// Returns whether a file or directory may be read.
@@ -174,17 +174,7 @@ impl Dump {
 
         match replayed {
             Ok(tree) => Ok((tree, None)),
-            Err(error) => {
-                let gap = Gap {
-                    what: "the follower's log".to_owned(),
-                    reason: format!(
-                        "a follower's tree is out of date unless its log is replayed ({})",
-                        error.problem
-                    ),
-                    next_step: "read the leader, or take another dump".to_owned(),
-                };
-                Ok((served()?, Some(gap)))
-            }
+            Err(error) => Ok((served()?, Some(outdated_tree_gap(&error.problem)))),
         }
     }
 
@@ -280,23 +270,35 @@ impl Dump {
         }
 
         for agent in &mut agents {
-            let Some(name) = file_of_kind(agent, "Config") else {
-                continue;
-            };
-            // An invalid configuration only means that the id is unknown.
-            let Ok(config) = self.parsed(name, cancel) else {
-                continue;
-            };
-
-            let id = config
-                .get("configuration")
-                .and_then(|configuration| configuration.get("id")?.as_str());
-            let leader = config.get("leaderId").and_then(Value::as_str);
-            agent.leader = id.map(|id| leader == Some(id));
-            agent.id = id.map(str::to_owned);
+            self.read_identity(agent, cancel);
         }
-
         Ok(agents)
+    }
+
+    /// Fills in the id and the role of an agent. They stay unknown if its configuration is missing or invalid.
+    fn read_identity(&self, agent: &mut AgentRecord, cancel: CancelCheck<'_>) {
+        let Some(name) = file_of_kind(agent, "Config") else {
+            return;
+        };
+        let Ok(config) = self.parsed(name, cancel) else {
+            return;
+        };
+
+        let id = config
+            .get("configuration")
+            .and_then(|configuration| configuration.get("id")?.as_str());
+        let leader = config.get("leaderId").and_then(Value::as_str);
+        agent.leader = id.map(|id| leader == Some(id));
+        agent.id = id.map(str::to_owned);
+    }
+}
+
+/// The warning that comes with the tree of a follower whose log cannot be replayed.
+fn outdated_tree_gap(problem: &ReplayProblem) -> Gap {
+    Gap {
+        what: "the follower's log".to_owned(),
+        reason: format!("a follower's tree is out of date unless its log is replayed ({problem})"),
+        next_step: "read the leader, or take another dump".to_owned(),
     }
 }
 

@@ -39,8 +39,11 @@ type MemoryZip = ZipArchive<Cursor<Arc<[u8]>>>;
 
 #[derive(Debug, Clone)]
 enum SourceContent {
-    /// An archive, and the directory in it that has the dump, such as `dump/`.
-    Zip(MemoryZip, String),
+    Zip {
+        archive: MemoryZip,
+        /// The directory in the archive that has the dump, such as `dump/`.
+        folder: String,
+    },
     Folder,
     /// A JSON object with a member for each file.
     Members(Value),
@@ -54,16 +57,8 @@ impl DumpFiles {
             return Self::open_folder(path, may_read, cancel);
         }
 
-        let content = read_path(path, &may_read, cancel)?;
-        let is_zip = ZIP_MAGICS.iter().any(|magic| content.starts_with(magic));
-        let (names, content) = if is_zip {
-            zip_content(path, content, cancel)?
-        } else if debug_package::is_tar(&content) {
-            json_content(debug_package::read(path, &content, cancel)?)
-        } else {
-            json_content(parse_whole_file(path, content, cancel)?)
-        };
-
+        let bytes = read_path(path, &may_read, cancel)?;
+        let OpenedFile { names, content } = open_file(path, bytes, cancel)?;
         if let SourceContent::Response(response) = &content
             && !matches!(response, Value::Object(_) | Value::Array(_))
         {
@@ -122,7 +117,7 @@ impl DumpFiles {
         }
 
         Ok(match &self.content {
-            SourceContent::Zip(archive, folder) => {
+            SourceContent::Zip { archive, folder } => {
                 Some(zip_member(&self.path, archive, &format!("{folder}{name}"), cancel)?)
             }
             SourceContent::Folder => {
@@ -148,6 +143,24 @@ impl DumpFiles {
     }
 }
 
+/// What a single archive or JSON file has turned out to contain.
+struct OpenedFile {
+    /// The names of the dump's files; empty for a recorded response.
+    names: Vec<String>,
+    content: SourceContent,
+}
+
+/// Recognizes the format of a file by its `bytes`.
+fn open_file(path: &Path, bytes: Vec<u8>, cancel: CancelCheck<'_>) -> Result<OpenedFile> {
+    if ZIP_MAGICS.iter().any(|magic| bytes.starts_with(magic)) {
+        zip_content(path, bytes, cancel)
+    } else if debug_package::is_tar(&bytes) {
+        Ok(json_content(debug_package::read(path, &bytes, cancel)?))
+    } else {
+        Ok(json_content(parse_whole_file(path, bytes, cancel)?))
+    }
+}
+
 /// Parses a file that is not an archive. If it is not JSON either, it is not a dump.
 fn parse_whole_file(path: &Path, content: Vec<u8>, cancel: CancelCheck<'_>) -> Result<Value> {
     match parse(path, "content", decode(path, content, cancel)?, cancel) {
@@ -160,7 +173,7 @@ fn parse_whole_file(path: &Path, content: Vec<u8>, cancel: CancelCheck<'_>) -> R
 }
 
 /// The files of a dump in an archive, or the response in its only JSON file.
-fn zip_content(path: &Path, content: Vec<u8>, cancel: CancelCheck<'_>) -> Result<(Vec<String>, SourceContent)> {
+fn zip_content(path: &Path, content: Vec<u8>, cancel: CancelCheck<'_>) -> Result<OpenedFile> {
     let archive: MemoryZip = ZipArchive::new(Cursor::new(content.into())).map_err(not_a_dump(path))?;
     let names: ZipResult<Vec<String>> = archive.file_names().map(|name| name.map(String::from)).collect();
     let names = names.map_err(not_a_dump(path))?;
@@ -170,7 +183,10 @@ fn zip_content(path: &Path, content: Vec<u8>, cancel: CancelCheck<'_>) -> Result
         let folder = first[..first.len() - file_name(first).len()].to_owned();
         let inside = names.iter().filter_map(|name| name.strip_prefix(&folder));
         let names = inside.map(str::to_owned).collect();
-        return Ok((names, SourceContent::Zip(archive, folder)));
+        return Ok(OpenedFile {
+            names,
+            content: SourceContent::Zip { archive, folder },
+        });
     }
 
     let mut texts = names.iter().filter(|name| is_json_file(file_name(name)));
@@ -216,13 +232,19 @@ fn is_dump(folder: &Path, name: &str) -> bool {
 }
 
 /// An object with a manifest is a dump in one file; anything else is a recorded response.
-fn json_content(content: Value) -> (Vec<String>, SourceContent) {
+fn json_content(content: Value) -> OpenedFile {
     match content.as_object() {
         Some(files) if files.get(manifest::MANIFEST_FILE).is_some() => {
             let names = files.keys().map(|name| name.to_string()).collect();
-            (names, SourceContent::Members(content))
+            OpenedFile {
+                names,
+                content: SourceContent::Members(content),
+            }
         }
-        _ => (Vec::new(), SourceContent::Response(content)),
+        _ => OpenedFile {
+            names: Vec::new(),
+            content: SourceContent::Response(content),
+        },
     }
 }
 

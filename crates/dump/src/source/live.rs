@@ -77,16 +77,22 @@ pub(super) fn read(client: &AgencyClient, paths: &[&str]) -> Result<(Value, Opti
         read => return Ok((read?, None)),
     };
 
-    // A coordinator has just been asked, and has no copy of its own to offer.
-    let copy = client.find_route().and_then(|route| match route {
-        Route::Coordinator => Ok(None),
-        _ => Ok(Some((tree_by(client, &route, paths)?.0, route.gap().cloned()))),
-    });
-    match copy {
+    match read_by_new_route(client, paths) {
         Ok(Some(copy)) => Ok(copy),
         Err(stopped @ ClientError::Stopped(_)) => Err(stopped),
         _ => Err(error),
     }
+}
+
+/// Looks for a route again after a failed read, and returns the tree and the gap of that route.
+fn read_by_new_route(client: &AgencyClient, paths: &[&str]) -> Result<Option<(Value, Option<Gap>)>, ClientError> {
+    let route = client.find_route()?;
+    // A coordinator has just been asked, and has no copy of its own to offer.
+    if matches!(route, Route::Coordinator) {
+        return Ok(None);
+    }
+    let (tree, _index) = tree_by(client, &route, paths)?;
+    Ok(Some((tree, route.gap().cloned())))
 }
 
 /// A tree with at least `paths`, or with the whole cluster if there are none, and its log index if that is known.
@@ -153,15 +159,13 @@ pub(super) fn follow(
     let mut reported = None;
 
     loop {
-        let read = next_revisions(&client, &last, is_leader_known);
-        is_leader_known = matches!(&read, Ok((revisions, Route::Leader)) if !revisions.is_empty());
-        let (revisions, gap) = match read {
-            Ok((revisions, route)) => (revisions, route.gap().cloned()),
-            Err(error @ (ClientError::Stopped(_) | ClientError::Unauthorized { .. })) => {
-                return Err(error.into());
-            }
-            Err(error) => (Vec::new(), Some(connection_gap(&error))),
+        let round = match read_round(&client, &last, is_leader_known) {
+            Ok(round) => round,
+            Err(error @ (ClientError::Stopped(_) | ClientError::Unauthorized { .. })) => return Err(error.into()),
+            Err(error) => Round::failed(&error),
         };
+        is_leader_known = round.is_from_leader && !round.revisions.is_empty();
+        let Round { revisions, gap, .. } = round;
 
         // Gaps are compared by their next step, because reasons contain durations and would be reported repeatedly.
         let next_step = gap.as_ref().map(|gap| gap.next_step.clone());
@@ -189,12 +193,26 @@ pub(super) fn follow(
     }
 }
 
-/// The revisions after `last`, and the route by which they were read.
-fn next_revisions(
-    client: &AgencyClient,
-    last: &Revision,
-    is_leader_known: bool,
-) -> Result<(Vec<Revision>, Route), ClientError> {
+/// The result of one attempt to read new revisions.
+struct Round {
+    revisions: Vec<Revision>,
+    /// Why the revisions may be missing or out of date.
+    gap: Option<Gap>,
+    is_from_leader: bool,
+}
+
+impl Round {
+    fn failed(error: &ClientError) -> Self {
+        Self {
+            revisions: Vec::new(),
+            gap: Some(connection_gap(error)),
+            is_from_leader: false,
+        }
+    }
+}
+
+/// Reads the revisions after `last`.
+fn read_round(client: &AgencyClient, last: &Revision, is_leader_known: bool) -> Result<Round, ClientError> {
     let route = if is_leader_known {
         Route::Leader
     } else {
@@ -204,7 +222,11 @@ fn next_revisions(
         Route::Leader => poll(client, last)?,
         _ => read_again(client, &route, last)?,
     };
-    Ok((revisions, route))
+    Ok(Round {
+        revisions,
+        gap: route.gap().cloned(),
+        is_from_leader: matches!(route, Route::Leader),
+    })
 }
 
 fn connection_gap(error: &ClientError) -> Gap {
