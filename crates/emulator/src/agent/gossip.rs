@@ -85,6 +85,22 @@ struct GossipState {
 }
 
 impl GossipState {
+    /// The state of an agent that knows only itself, under a new incarnation.
+    fn new(config: &AgentConfig, size: usize) -> Self {
+        let incarnation = environment::uuid().to_string();
+        let known = DiscoveredPool {
+            members: BTreeMap::from([(config.id.clone(), config.endpoint.clone())]),
+            incarnations: BTreeMap::from([(config.id.clone(), incarnation)]),
+            is_in_use: false,
+        };
+        Self {
+            config: config.clone(),
+            known: Mutex::new(known),
+            size,
+            is_rejected: AtomicBool::new(false),
+        }
+    }
+
     fn message(&self) -> GossipMessage {
         let known = lock(&self.known).clone();
         GossipMessage {
@@ -145,18 +161,7 @@ pub async fn discover(
     peers: &[String],
     size: usize,
 ) -> Result<DiscoveredPool, GossipError> {
-    let incarnation = environment::uuid().to_string();
-    let known = DiscoveredPool {
-        members: BTreeMap::from([(config.id.clone(), config.endpoint.clone())]),
-        incarnations: BTreeMap::from([(config.id.clone(), incarnation)]),
-        is_in_use: false,
-    };
-    let state = Arc::new(GossipState {
-        config: config.clone(),
-        known: Mutex::new(known),
-        size,
-        is_rejected: AtomicBool::new(false),
-    });
+    let state = Arc::new(GossipState::new(config, size));
 
     tokio::select! {
         biased;
@@ -193,7 +198,7 @@ pub async fn announce_endpoint(config: AgentConfig, peers: Vec<String>) {
     let other_agents = config.size() - 1;
     while informed.len() < other_agents {
         for url in urls.clone() {
-            let Ok((_, Some(response))) = send_gossip(&client, &url, &message).await else {
+            let Ok(GossipReply::Message(response)) = send_gossip(&client, &url, &message).await else {
                 continue;
             };
             // Others may have moved, too.
@@ -249,11 +254,11 @@ async fn find_agents(state: &GossipState, peers: &[String]) {
 /// Exchanges gossip with one agent, and merges its response. Returns a description of the outcome for the log.
 async fn gossip_with(state: &GossipState, client: &PeerClient, url: &str, message: &GossipMessage) -> String {
     match send_gossip(client, url, message).await {
-        Ok((_, Some(response))) => {
+        Ok(GossipReply::Message(response)) => {
             state.merge(response);
             "responds".to_owned()
         }
-        Ok((StatusCode::FORBIDDEN, _)) => {
+        Ok(GossipReply::Status(StatusCode::FORBIDDEN)) => {
             let was_rejected = state.is_rejected.swap(true, Ordering::Relaxed);
             if !was_rejected {
                 tracing::error!(
@@ -265,8 +270,8 @@ async fn gossip_with(state: &GossipState, client: &PeerClient, url: &str, messag
             }
             "does not know this agent".to_owned()
         }
-        Ok((StatusCode::UNAUTHORIZED, _)) => "has another JWT secret".to_owned(),
-        Ok((status, _)) => format!("responds with {status}"),
+        Ok(GossipReply::Status(StatusCode::UNAUTHORIZED)) => "has another JWT secret".to_owned(),
+        Ok(GossipReply::Status(status)) => format!("responds with {status}"),
         Err(PeerError::Timeout { .. }) => "timeout".to_owned(),
         Err(error) => root_cause(&error),
     }
@@ -277,20 +282,26 @@ fn root_cause(error: &(dyn std::error::Error + 'static)) -> String {
     causes.last().unwrap_or(error).to_string()
 }
 
-/// Sends the known agents to another agent. Returns the status and, if that is 200, the response.
-async fn send_gossip(
-    client: &PeerClient,
-    url: &str,
-    message: &impl Serialize,
-) -> Result<(StatusCode, Option<GossipMessage>), PeerError> {
+/// Another agent's response to gossip.
+enum GossipReply {
+    Message(GossipMessage),
+    /// The body is not gossip, as after an error.
+    Status(StatusCode),
+}
+
+/// Sends the known agents to another agent.
+async fn send_gossip(client: &PeerClient, url: &str, message: &impl Serialize) -> Result<GossipReply, PeerError> {
     let response = client.send_json(url, Method::POST, GOSSIP_ROUTE, Some(message), REQUEST_TIMEOUT);
     let (status, body): (_, Json) = response.await?;
 
     // A refusal is sent with status 500, and only its body distinguishes it from other errors.
     if body["code"] == StatusCode::FORBIDDEN.as_u16() {
-        return Ok((StatusCode::FORBIDDEN, None));
+        return Ok(GossipReply::Status(StatusCode::FORBIDDEN));
     }
-    Ok((status, serde_json::from_value(body).ok()))
+    match serde_json::from_value(body) {
+        Ok(message) => Ok(GossipReply::Message(message)),
+        Err(_) => Ok(GossipReply::Status(status)),
+    }
 }
 
 /// Handles requests while the pool is incomplete.

@@ -127,6 +127,41 @@ pub(crate) struct Agent {
 }
 
 impl Agent {
+    /// An agent that knows no leader yet, and whose tasks have not been spawned.
+    fn new(config: AgentConfig, node: StartedRaft, proposals: mpsc::UnboundedSender<Batch>) -> Self {
+        // This is the tree that the agent shows until it becomes the leader.
+        let snapshot = node.machine.read(|state| state.tree_at(state.last_compaction_at()));
+        let tasks = BackgroundTasks::default();
+        Self {
+            supervision: Mutex::new(config.supervision.clone()),
+            pool: node.pool,
+            node_id: node.id,
+            raft_address: network::raft_address(&config.pool, node.id),
+            raft: node.raft,
+            raft_log: node.raft_log,
+            trace: node.trace,
+            restarted: node.restarted,
+            machine: node.machine,
+            peers: node.peers,
+            rejoin: Rejoin::new(config.rejoins),
+            peer_client: PeerClient::new(config.authentication.as_ref()),
+            role: watch::Sender::new(RaftRole::Leaderless),
+            resigned_term: watch::Sender::new(None),
+            spearhead: Mutex::new(Spearhead::frozen(snapshot)),
+            proposals,
+            transient: Mutex::default(),
+            writes_in_progress: WritesInProgress::default(),
+            polls: PendingPolls::new(config.limits.max_polls),
+            async_jobs: AsyncJobs::new(&config.limits, config.authentication.as_ref(), &tasks),
+            statistics: Arc::default(),
+            counters: metrics::AgentCounters::default(),
+            failure_points: FailurePoints::default(),
+            shutdown_requested: watch::Sender::new(false),
+            tasks,
+            config,
+        }
+    }
+
     fn role(&self) -> RaftRole {
         self.role.borrow().clone()
     }
@@ -233,14 +268,6 @@ fn now_millis() -> i64 {
     i64::try_from(since.unwrap_or_default().as_millis()).unwrap_or(i64::MAX)
 }
 
-/// A running agent. Dropping it starts the shutdown, but does not wait for it.
-#[derive(derive_more::Debug)]
-pub struct AgentGuard {
-    #[debug("{}", agent.config.id)]
-    agent: Arc<Agent>,
-    url: String,
-}
-
 /// Starts an agent on `listener`. With [`Storage::Disk`] it continues with the data of an earlier agent,
 /// even if that one crashed.
 ///
@@ -251,6 +278,29 @@ pub async fn start(listener: impl Into<Listener>, config: AgentConfig) -> Result
     let url = listener
         .url(&config.endpoint, config.certificate.is_some())
         .map_err(AgentError::Listener)?;
+    let node = start_raft(&config).await?;
+
+    let (proposals, proposed) = mpsc::unbounded_channel();
+    let agent = Arc::new(Agent::new(config, node, proposals));
+    spawn_tasks(&agent, listener, proposed);
+    Ok(AgentGuard { agent, url })
+}
+
+/// A running Raft node, with the parts that it shares with the rest of the agent.
+struct StartedRaft {
+    id: NodeId,
+    pool: AgentPool,
+    raft: Raft,
+    raft_log: RaftLog,
+    trace: RaftTrace,
+    /// True if the data directory was in use before.
+    restarted: bool,
+    machine: StateMachine,
+    peers: Arc<PeerContacts>,
+}
+
+/// Opens the storage, connects it to the network, and starts openraft on both.
+async fn start_raft(config: &AgentConfig) -> Result<StartedRaft, AgentError> {
     let raft_config = config.raft_config().validate();
     let raft_config = raft_config.map_err(|error| AgentError::Timeouts(Box::new(error)))?;
 
@@ -260,8 +310,8 @@ pub async fn start(listener: impl Into<Listener>, config: AgentConfig) -> Result
         log: raft_log,
         machine,
         restarted,
-    } = open_storage(&config).await?;
-    let trace = RaftTrace::new(&config);
+    } = open_storage(config).await?;
+    let trace = RaftTrace::new(config);
     let raft_log = raft_log.with_trace(trace.clone());
     machine.set_trace(trace.clone());
 
@@ -269,7 +319,7 @@ pub async fn start(listener: impl Into<Listener>, config: AgentConfig) -> Result
     raft_log.enable_early_replication(own_id, outboxes.clone());
     let pool = AgentPool::new(config.pool.clone());
     machine.keep_pool_updated(pool.clone(), &raft_log);
-    let network = AgentNetwork::new(peers.clone(), outboxes, pool.clone(), trace.clone(), &config);
+    let network = AgentNetwork::new(peers.clone(), outboxes, pool.clone(), trace.clone(), config);
     let raft_config = Arc::new(raft_config);
     let raft = Raft::new(own_id, raft_config, network, raft_log.clone(), machine.clone());
     let raft = raft.await.map_err(|error| AgentError::Raft(Box::new(error)))?;
@@ -278,7 +328,7 @@ pub async fn start(listener: impl Into<Listener>, config: AgentConfig) -> Result
 
     if restarted {
         machine.forget_before_snapshot();
-        if let Err(error) = check_pool(&raft, &config).await {
+        if let Err(error) = check_pool(&raft, config).await {
             // Ignore this error: the pool error is the one to report.
             let _ = raft.shutdown().await;
             close_storage(machine, &raft_log).await;
@@ -286,40 +336,16 @@ pub async fn start(listener: impl Into<Listener>, config: AgentConfig) -> Result
         }
     }
 
-    // This is the tree that the agent shows until it becomes the leader.
-    let snapshot = machine.read(|state| state.tree_at(state.last_compaction_at()));
-    let (proposals, proposed) = mpsc::unbounded_channel();
-    let tasks = BackgroundTasks::default();
-    let agent = Arc::new(Agent {
-        supervision: Mutex::new(config.supervision.clone()),
+    Ok(StartedRaft {
+        id: own_id,
         pool,
-        node_id: own_id,
-        raft_address: network::raft_address(&config.pool, own_id),
         raft,
         raft_log,
         trace,
         restarted,
         machine,
         peers,
-        rejoin: Rejoin::new(config.rejoins),
-        peer_client: PeerClient::new(config.authentication.as_ref()),
-        role: watch::Sender::new(RaftRole::Leaderless),
-        resigned_term: watch::Sender::new(None),
-        spearhead: Mutex::new(Spearhead::frozen(snapshot)),
-        proposals,
-        transient: Mutex::default(),
-        writes_in_progress: WritesInProgress::default(),
-        polls: PendingPolls::new(config.limits.max_polls),
-        async_jobs: AsyncJobs::new(&config.limits, config.authentication.as_ref(), &tasks),
-        statistics: Arc::default(),
-        counters: metrics::AgentCounters::default(),
-        failure_points: FailurePoints::default(),
-        shutdown_requested: watch::Sender::new(false),
-        tasks,
-        config,
-    });
-    spawn_tasks(&agent, listener, proposed);
-    Ok(AgentGuard { agent, url })
+    })
 }
 
 /// Starts the HTTP server and the background tasks of an agent.
@@ -423,6 +449,14 @@ async fn initialize_agency(agent: Arc<Agent>) {
     if let Err(error) = agent.raft.initialize(members.collect::<BTreeMap<_, _>>()).await {
         tracing::debug!(%error, "the agency is already initialized");
     }
+}
+
+/// A running agent. Dropping it starts the shutdown, but does not wait for it.
+#[derive(derive_more::Debug)]
+pub struct AgentGuard {
+    #[debug("{}", agent.config.id)]
+    agent: Arc<Agent>,
+    url: String,
 }
 
 impl AgentGuard {

@@ -94,22 +94,23 @@ pub(super) async fn write(agent: Arc<Agent>, mut request: ApiRequest) -> ApiResu
         agent.wait_for_commit(depends_on_index, Some(term)).await?;
     }
 
-    // As in ArangoDB, only the last chunk determines the status.
-    let last_chunk = results
-        .chunks(agent.config.transactions_per_batch())
-        .next_back()
-        .unwrap_or_default();
-    let status = if last_chunk.contains(&TransactionResult::Forbidden) {
+    let status = write_status(&results, agent.config.transactions_per_batch());
+
+    let indices: Vec<Value> = results.iter().map(|result| result.index().into()).collect();
+    let body = response::object([("results", indices.into())]);
+    Ok(response::value(status, &body))
+}
+
+/// The status of the response to a write. As in ArangoDB, only the last chunk determines it.
+fn write_status(results: &[TransactionResult], chunk_size: usize) -> StatusCode {
+    let last_chunk = results.chunks(chunk_size).next_back().unwrap_or_default();
+    if last_chunk.contains(&TransactionResult::Forbidden) {
         StatusCode::FORBIDDEN
     } else if last_chunk.contains(&TransactionResult::PreconditionFailed) {
         StatusCode::PRECONDITION_FAILED
     } else {
         StatusCode::OK
-    };
-
-    let indices: Vec<Value> = results.iter().map(|result| result.index().into()).collect();
-    let body = response::object([("results", indices.into())]);
-    Ok(response::value(status, &body))
+    }
 }
 
 /// An element of the body of `transact` or `transient`.
@@ -119,14 +120,6 @@ enum TransactItem<'a> {
     Write(WriteItem<'a>),
     /// Neither a read nor a write; has no result.
     Ignored,
-}
-
-/// A transaction of the form `[operations, preconditions, client id]`, of which the last two are optional.
-struct WriteItem<'a> {
-    operations: &'a Object,
-    transaction: &'a Value,
-    /// The elements after the operations, not validated yet.
-    trailing: &'a [Value],
 }
 
 impl<'a> TransactItem<'a> {
@@ -143,6 +136,14 @@ impl<'a> TransactItem<'a> {
             Some(_) => Ok(Self::Ignored),
         }
     }
+}
+
+/// A transaction of the form `[operations, preconditions, client id]`, of which the last two are optional.
+struct WriteItem<'a> {
+    operations: &'a Object,
+    transaction: &'a Value,
+    /// The elements after the operations, not validated yet.
+    trailing: &'a [Value],
 }
 
 impl WriteItem<'_> {
@@ -201,50 +202,72 @@ pub(super) async fn transact(agent: Arc<Agent>, mut request: ApiRequest) -> ApiR
         return Err(ApiError::forbidden("forbidden"));
     }
 
-    let mut results = Vec::new();
-    let mut status = StatusCode::OK;
-    let mut depends_on_index = 0;
-    let mut has_writes = false;
+    let mut outcome = TransactOutcome::default();
     for (position, element) in elements.iter().enumerate() {
         if position % ITEMS_PER_YIELD == ITEMS_PER_YIELD - 1 {
             tokio::task::yield_now().await;
         }
 
-        // `index` is the last log entry that the result depends on. It is also the result of a successful write.
-        let (result, index) = match TransactItem::parse(element)? {
-            TransactItem::Ignored => continue,
-            TransactItem::Read(paths) => {
-                let (store, last_index) = lock(&agent.spearhead).snapshot(term).ok_or(ApiError::LeadershipLost)?;
-                (run_query(&store, paths)?, last_index)
-            }
-            TransactItem::Write(write) => {
-                has_writes = true;
-                let evaluated = agent.write_speculatively(term, |store, _| match write.apply(store)? {
-                    Some(failure) => Ok((Vec::new(), Some(failure))),
-                    None => Ok((vec![write.log_entry()], None)),
-                })?;
-
-                let index = evaluated.depends_on_index;
-                match evaluated.results {
-                    Some(failure) => {
-                        status = StatusCode::PRECONDITION_FAILED;
-                        (failure, index)
-                    }
-                    None => (index.into(), index),
-                }
-            }
-        };
-
-        results.push(result);
-        depends_on_index = depends_on_index.max(index);
+        match TransactItem::parse(element)? {
+            TransactItem::Ignored => {}
+            TransactItem::Read(paths) => outcome.run_read(&agent, term, paths)?,
+            TransactItem::Write(write) => outcome.run_write(&agent, term, &write)?,
+        }
     }
     // All entries are logged, so an inquiry finds their client ids.
     drop(in_progress);
 
-    if has_writes {
-        let _ = agent.wait_for_commit(depends_on_index, Some(term)).await;
+    if outcome.has_writes {
+        let _ = agent.wait_for_commit(outcome.depends_on_index, Some(term)).await;
     }
-    Ok(response::value(status, &results.into()))
+    let status = if outcome.has_failed_write {
+        StatusCode::PRECONDITION_FAILED
+    } else {
+        StatusCode::OK
+    };
+    Ok(response::value(status, &outcome.results.into()))
+}
+
+/// What the items of a `transact` request have yielded so far.
+#[derive(Default)]
+struct TransactOutcome {
+    results: Vec<Value>,
+    /// The last log entry that any of the results depends on.
+    depends_on_index: u64,
+    has_writes: bool,
+    has_failed_write: bool,
+}
+
+impl TransactOutcome {
+    fn run_read(&mut self, agent: &Agent, term: u64, paths: &[Value]) -> ApiResult<()> {
+        let (store, last_index) = lock(&agent.spearhead).snapshot(term).ok_or(ApiError::LeadershipLost)?;
+        self.add_result(run_query(&store, paths)?, last_index);
+        Ok(())
+    }
+
+    /// The result of a successful write is the index of its log entry.
+    fn run_write(&mut self, agent: &Agent, term: u64, write: &WriteItem<'_>) -> ApiResult<()> {
+        self.has_writes = true;
+        let evaluated = agent.write_speculatively(term, |store, _| match write.apply(store)? {
+            Some(failure) => Ok((Vec::new(), Some(failure))),
+            None => Ok((vec![write.log_entry()], None)),
+        })?;
+
+        let index = evaluated.depends_on_index;
+        match evaluated.results {
+            Some(failure) => {
+                self.has_failed_write = true;
+                self.add_result(failure, index);
+            }
+            None => self.add_result(index.into(), index),
+        }
+        Ok(())
+    }
+
+    fn add_result(&mut self, result: Value, depends_on_index: u64) {
+        self.results.push(result);
+        self.depends_on_index = self.depends_on_index.max(depends_on_index);
+    }
 }
 
 /// Runs reads and writes on the leader's transient tree.
@@ -338,6 +361,12 @@ pub(super) async fn inquire(agent: Arc<Agent>, mut request: ApiRequest) -> ApiRe
         }
     }
 
+    let is_ongoing = is_uncommitted && !waits;
+    inquiry_response(indices, is_ongoing)
+}
+
+/// The response to an inquiry. `is_ongoing` tells the client that some of the entries are not committed yet.
+fn inquiry_response(indices: Vec<u64>, is_ongoing: bool) -> ApiResult {
     let status = if indices.contains(&0) {
         StatusCode::NOT_FOUND
     } else {
@@ -346,7 +375,7 @@ pub(super) async fn inquire(agent: Arc<Agent>, mut request: ApiRequest) -> ApiRe
 
     let results = indices.into_iter().map(Value::from).collect::<Vec<_>>().into();
     let mut body = response::object([("results", results), ("inquired", Value::Bool(true))]);
-    if is_uncommitted && !waits {
+    if is_ongoing {
         body.ensure_object().insert("ongoing".into(), Value::Bool(true));
     }
     Ok(response::value(status, &body))

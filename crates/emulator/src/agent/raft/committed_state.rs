@@ -224,7 +224,13 @@ impl CommittedState {
         });
         self.next_compaction_after = index + self.rule.step;
 
-        let first_retained_index = index.saturating_sub(self.rule.keep);
+        self.drop_entries_before(index.saturating_sub(self.rule.keep));
+        let oldest_snapshot = index.saturating_sub(self.rule.keep.saturating_mul(SNAPSHOT_RETENTION_FACTOR));
+        self.snapshots.retain(|snapshot| snapshot.index >= oldest_snapshot);
+    }
+
+    /// Drops entries from the front of the log, together with their client ids.
+    fn drop_entries_before(&mut self, first_retained_index: u64) {
         // The last entry stays, as the commit index is read from it.
         while self.log.len() > 1 && self.first_index() < first_retained_index {
             // A client id stays known if a later entry has it too.
@@ -235,9 +241,6 @@ impl CommittedState {
                 self.client_ids.remove(id);
             }
         }
-
-        let oldest = index.saturating_sub(self.rule.keep.saturating_mul(SNAPSHOT_RETENTION_FACTOR));
-        self.snapshots.retain(|snapshot| snapshot.index >= oldest);
     }
 
     /// The committed tree.
@@ -365,11 +368,11 @@ impl AgencyLogPosition {
     /// Advances past a command and returns the entries that it adds. It adds none if its leader was replaced, or if an
     /// earlier write was lost.
     fn advance(&mut self, command: &RaftCommand) -> Vec<CommittedEntry> {
+        if let RaftCommand::Lead { term, .. } = command {
+            self.term = *term;
+        }
         let entries = match command {
-            RaftCommand::Lead { term, entry } => {
-                self.term = *term;
-                std::slice::from_ref(entry)
-            }
+            RaftCommand::Lead { entry, .. } => std::slice::from_ref(entry),
             RaftCommand::Write(batch) if batch.term == self.term && batch.first_index == self.index + 1 => {
                 batch.entries.as_slice()
             }

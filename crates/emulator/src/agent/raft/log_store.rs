@@ -12,6 +12,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use openraft::storage::{LogFlushed, LogState, RaftLogStorage};
 use openraft::{AnyError, EntryPayload, ErrorSubject, ErrorVerb, OptionalSend, RaftLogReader, StorageIOError};
 use tokio::sync::mpsc::UnboundedSender;
+use tokio::sync::mpsc::error::SendError;
 use tokio::sync::oneshot;
 
 use super::disk::{LogContents, WriteCallback, WriteJob};
@@ -22,27 +23,24 @@ use crate::lock;
 /// Maximum number of agency entries per message, unless one Raft entry has more.
 const MAX_AGENCY_ENTRIES_PER_MESSAGE: usize = 512;
 
-/// openraft's log, vote and commit position. Clones share them.
-#[derive(Clone, Debug, Default)]
-pub struct RaftLog {
-    state: Arc<Mutex<RaftLogState>>,
-    /// Writes to disk; absent without a data directory.
-    writer: Option<UnboundedSender<WriteJob>>,
-    trace: RaftTrace,
+/// What the log needs to send new entries by itself while this agent is the leader.
+#[derive(Debug)]
+struct EarlyReplication {
+    own_id: NodeId,
+    outboxes: Outboxes,
 }
 
 #[derive(Debug, Default)]
 struct RaftLogState {
     log: LogContents,
     vote: Option<Vote>,
-    /// This agent's id, and the outboxes for its entries when it is the leader.
-    outboxes: Option<(NodeId, Outboxes)>,
+    early_replication: Option<EarlyReplication>,
 }
 
 impl RaftLogState {
     /// The message that replicates new entries, if this agent is the leader.
     fn append_request(&self, entries: &[Entry]) -> Option<(Outboxes, AppendRequest)> {
-        let (own_id, outboxes) = self.outboxes.as_ref()?;
+        let EarlyReplication { own_id, outboxes } = self.early_replication.as_ref()?;
         let vote = self.vote?;
         // openraft calls a vote committed once a majority has granted it.
         let is_leader = vote.committed && vote.leader_id.voted_for == Some(*own_id);
@@ -60,11 +58,16 @@ impl RaftLogState {
     }
 }
 
-impl RaftLog {
-    fn lock(&self) -> MutexGuard<'_, RaftLogState> {
-        lock(&self.state)
-    }
+/// openraft's log, vote and commit position. Clones share them.
+#[derive(Clone, Debug, Default)]
+pub struct RaftLog {
+    state: Arc<Mutex<RaftLogState>>,
+    /// Writes to disk; absent without a data directory.
+    writer: Option<UnboundedSender<WriteJob>>,
+    trace: RaftTrace,
+}
 
+impl RaftLog {
     /// A log that was read from disk.
     pub(super) fn on_disk(
         vote: Option<Vote>,
@@ -82,7 +85,7 @@ impl RaftLog {
         let state = RaftLogState {
             log,
             vote,
-            outboxes: None,
+            early_replication: None,
         };
         Self {
             state: Arc::new(Mutex::new(state)),
@@ -100,7 +103,11 @@ impl RaftLog {
 
     /// Enables early replication: a leader sends new entries while it still writes them to its own disk.
     pub fn enable_early_replication(&self, own_id: NodeId, outboxes: Outboxes) {
-        self.lock().outboxes = Some((own_id, outboxes));
+        self.lock().early_replication = Some(EarlyReplication { own_id, outboxes });
+    }
+
+    fn lock(&self) -> MutexGuard<'_, RaftLogState> {
+        lock(&self.state)
     }
 
     /// Sends a job to the writer and waits until it is durable.
@@ -118,6 +125,20 @@ impl RaftLog {
             Err(_) => Err(log_closed()),
         };
         result.map_err(|error| StorageIOError::new(subject, ErrorVerb::Write, AnyError::new(&error)).into())
+    }
+
+    /// Hands entries to the writer, which tells openraft through `flushed` when they are durable.
+    fn append_in_background(&self, entries: Vec<Entry>, flushed: LogFlushed<TypeConfig>) {
+        let Some(writer) = &self.writer else {
+            flushed.log_io_completed(Ok(()));
+            return;
+        };
+
+        let done = Box::new(|result| flushed.log_io_completed(result));
+        // If the writer has ended, take the callback back out of the job to tell openraft.
+        if let Err(SendError(WriteJob::Append { done, .. })) = writer.send(WriteJob::Append { entries, done }) {
+            done(Err(log_closed()));
+        }
     }
 
     /// Called when a snapshot with the log up to `index` is on disk.
@@ -262,19 +283,7 @@ impl RaftLogStorage<TypeConfig> for RaftLog {
             request
         };
 
-        match &self.writer {
-            None => flushed.log_io_completed(Ok(())),
-            Some(writer) => {
-                let done = Box::new(|result| flushed.log_io_completed(result));
-                // If the writer has ended, take the callback back out of the job to tell openraft.
-                if let Err(unsent) = writer.send(WriteJob::Append { entries, done })
-                    && let WriteJob::Append { done, .. } = unsent.0
-                {
-                    done(Err(log_closed()));
-                }
-            }
-        }
-
+        self.append_in_background(entries, flushed);
         if let Some((outboxes, request)) = request {
             outboxes.replicate_early(request);
         }

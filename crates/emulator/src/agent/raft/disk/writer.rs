@@ -55,6 +55,19 @@ pub(super) struct RaftLogWriter {
     pub(super) snapshot: Option<u64>,
 }
 
+impl RaftLogWriter {
+    /// Writes the records of a frame, and only then removes the segments that its purge makes obsolete.
+    fn persist(&mut self, frame: &mut PendingFrame) -> Result<()> {
+        self.segments.write(&mut frame.records, frame.highest)?;
+        let base = &mut self.segments.base;
+        base.committed = frame.committed.or(base.committed);
+        if let Some(upto) = frame.purge {
+            self.segments.remove_purged(upto)?;
+        }
+        Ok(())
+    }
+}
+
 /// Starts the thread. It ends with [`WriteJob::Close`], or when all senders are dropped.
 pub(super) fn start(writer: RaftLogWriter, lock: Arc<DirectoryLock>) -> io::Result<UnboundedSender<WriteJob>> {
     let (sender, jobs) = unbounded_channel();
@@ -62,15 +75,7 @@ pub(super) fn start(writer: RaftLogWriter, lock: Arc<DirectoryLock>) -> io::Resu
         .name("raft-log".to_owned())
         .stack_size(STACK_BYTES);
     builder.spawn(move || {
-        let mut thread = WriterThread {
-            writer,
-            jobs,
-            postponed: VecDeque::new(),
-            requested_purge: None,
-            committed: None,
-            frame: PendingFrame::default(),
-            has_failed: false,
-        };
+        let mut thread = WriterThread::new(writer, jobs);
         let closed = thread.run();
 
         // Release the directory before the waiting caller continues.
@@ -112,6 +117,18 @@ struct WriterThread {
 }
 
 impl WriterThread {
+    fn new(writer: RaftLogWriter, jobs: UnboundedReceiver<WriteJob>) -> Self {
+        Self {
+            writer,
+            jobs,
+            postponed: VecDeque::new(),
+            requested_purge: None,
+            committed: None,
+            frame: PendingFrame::default(),
+            has_failed: false,
+        }
+    }
+
     /// Runs until the log is closed, and returns the sender on which to confirm the close.
     fn run(&mut self) -> Option<oneshot::Sender<()>> {
         let mut closed = None;
@@ -158,13 +175,13 @@ impl WriterThread {
                     self.wait_for_snapshot_before(first.log_id.index);
                 }
                 let last = entries.last().map(|entry| entry.log_id.index);
-                if self.add(entries.into_iter().map(RaftLogRecord::Entry), Some(done)) {
+                if self.try_add_records(entries.into_iter().map(RaftLogRecord::Entry), Some(done)) {
                     self.frame.highest = self.frame.highest.max(last);
                     self.writer.last = self.writer.last.max(last);
                 }
             }
             WriteJob::Truncate { from, done } => {
-                if self.add([RaftLogRecord::Truncate(from)], Some(done)) {
+                if self.try_add_records([RaftLogRecord::Truncate(from)], Some(done)) {
                     self.writer.last = from.checked_sub(1);
                 }
             }
@@ -221,7 +238,7 @@ impl WriterThread {
         }
 
         self.requested_purge = None;
-        if self.add([RaftLogRecord::Purge(upto)], None) {
+        if self.try_add_records([RaftLogRecord::Purge(upto)], None) {
             self.frame.purge = self.frame.purge.max(Some(upto));
             self.writer.last = self.writer.last.max(Some(upto.index));
         }
@@ -232,7 +249,7 @@ impl WriterThread {
         // The entries of a snapshot may be committed before the snapshot is on disk.
         if let Some(committed) = self.committed
             && self.writer.last.is_some_and(|last| committed.index <= last)
-            && self.add([RaftLogRecord::Committed(committed)], None)
+            && self.try_add_records([RaftLogRecord::Committed(committed)], None)
         {
             self.committed = None;
             self.frame.committed = Some(committed);
@@ -240,7 +257,11 @@ impl WriterThread {
     }
 
     /// Adds all records to the frame, or none of them if there is an error. Returns whether they were added.
-    fn add(&mut self, records: impl IntoIterator<Item = RaftLogRecord>, done: Option<WriteCallback>) -> bool {
+    fn try_add_records(
+        &mut self,
+        records: impl IntoIterator<Item = RaftLogRecord>,
+        done: Option<WriteCallback>,
+    ) -> bool {
         if let Err(error) = self.frame.records.add(records) {
             if let Some(done) = done {
                 done(Err(error));
@@ -261,15 +282,7 @@ impl WriterThread {
 
         let mut frame = std::mem::take(&mut self.frame);
         let result = if frame.records.has_records() {
-            self.try_write(|writer| {
-                writer.segments.write(&mut frame.records, frame.highest)?;
-                let base = &mut writer.segments.base;
-                base.committed = frame.committed.or(base.committed);
-                if let Some(upto) = frame.purge {
-                    writer.segments.remove_purged(upto)?;
-                }
-                Ok(())
-            })
+            self.try_write(|writer| writer.persist(&mut frame))
         } else if self.has_failed {
             Err(earlier_failure())
         } else {

@@ -23,7 +23,7 @@ use openraft::raft::{AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteR
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
-use tokio::task::JoinHandle;
+use tokio::task::{JoinError, JoinHandle};
 use tokio::time::Instant;
 
 use super::{
@@ -185,23 +185,34 @@ impl RaftPeer {
             return Ok(AppendEntriesResponse::Success);
         }
 
-        let response = match self.heartbeat.take().filter(|heartbeat| heartbeat.matches(&message)) {
+        let response = self.join_or_start_heartbeat(message).await;
+        // A task ends without a response only at shutdown.
+        response.unwrap_or_else(|_| Err(self.outbox.connection.timeout_error()))
+    }
+
+    /// Waits for the previous heartbeat if it is equivalent to `message`, and for a new one otherwise.
+    async fn join_or_start_heartbeat(&mut self, message: AppendRequest) -> Result<RaftAppendResult, JoinError> {
+        let equivalent = self.heartbeat.take().filter(|heartbeat| heartbeat.matches(&message));
+        match equivalent {
             // The response came too late for the previous call, so use it for this one.
             Some(finished) if finished.response.is_finished() => {
                 self.heartbeat = Some(self.start_heartbeat(message));
                 finished.response.await
             }
-            pending => {
-                let pending = pending.unwrap_or_else(|| self.start_heartbeat(message));
-                // The task is stored in `self`, so it survives if openraft drops this future after its timeout.
-                let response = (&mut self.heartbeat.insert(pending).response).await;
-                self.heartbeat = None;
-                response
+            Some(running) => self.wait_for_heartbeat(running).await,
+            None => {
+                let started = self.start_heartbeat(message);
+                self.wait_for_heartbeat(started).await
             }
-        };
+        }
+    }
 
-        // A task ends without a response only at shutdown.
-        response.unwrap_or_else(|_| Err(self.outbox.connection.timeout_error()))
+    /// Keeps the heartbeat in `self` during the wait, so that it survives if openraft drops this future.
+    async fn wait_for_heartbeat(&mut self, heartbeat: PendingHeartbeat) -> Result<RaftAppendResult, JoinError> {
+        let stored = self.heartbeat.insert(heartbeat);
+        let response = (&mut stored.response).await;
+        self.heartbeat = None;
+        response
     }
 
     fn start_heartbeat(&self, message: AppendRequest) -> PendingHeartbeat {

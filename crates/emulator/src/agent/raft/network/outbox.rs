@@ -33,13 +33,6 @@ const HEARTBEAT_SKIP_TIME: Duration = Duration::from_millis(10);
 /// The commit index is sent with the next entries, or on its own if there are none for this long.
 const COMMIT_DELAY: Duration = Duration::from_millis(2);
 
-/// Log entries for one other agent.
-pub(super) struct Outbox {
-    pub(super) connection: Arc<PeerConnection>,
-    state: Mutex<ReplicationState>,
-    result_received: Notify,
-}
-
 /// What the leader knows about one other agent's log, and what it is sending there.
 #[derive(Default)]
 struct ReplicationState {
@@ -60,34 +53,6 @@ struct ReplicationState {
     in_flight: Option<InFlightAppend>,
     /// Numbers the messages across leaderships, so that a late result is not taken for that of a newer message.
     append_count: u64,
-}
-
-/// A message in flight, which is cancelled when this is dropped.
-struct InFlightAppend {
-    number: u64,
-    first: Option<LogId>,
-    /// True once openraft has waited for this message.
-    was_requested: bool,
-    failure: Option<RaftAppendResult>,
-    _cancel: oneshot::Sender<()>,
-}
-
-/// The sending task's counterpart of the `InFlightAppend` with the same number.
-struct OutgoingAppend {
-    number: u64,
-    sent: Instant,
-    vote: Vote,
-    commit: Option<LogId>,
-    last: Option<LogId>,
-    cancelled: oneshot::Receiver<()>,
-}
-
-/// The status of the entries that openraft wants to send.
-enum AppendStatus {
-    /// The agent already has some or all of them.
-    Known(RaftAppendResult),
-    /// They are in the message with this number. It is slow if openraft has waited for it before.
-    InFlight { number: u64, is_slow: bool },
 }
 
 impl ReplicationState {
@@ -137,6 +102,41 @@ impl ReplicationState {
     }
 }
 
+/// A message in flight, which is cancelled when this is dropped.
+struct InFlightAppend {
+    number: u64,
+    first: Option<LogId>,
+    /// True once openraft has waited for this message.
+    was_requested: bool,
+    failure: Option<RaftAppendResult>,
+    _cancel: oneshot::Sender<()>,
+}
+
+/// The sending task's counterpart of the `InFlightAppend` with the same number.
+struct OutgoingAppend {
+    number: u64,
+    sent: Instant,
+    vote: Vote,
+    commit: Option<LogId>,
+    last: Option<LogId>,
+    cancelled: oneshot::Receiver<()>,
+}
+
+/// The status of the entries that openraft wants to send.
+enum AppendStatus {
+    /// The agent already has some or all of them.
+    Known(RaftAppendResult),
+    /// They are in the message with this number. It is slow if openraft has waited for it before.
+    InFlight { number: u64, is_slow: bool },
+}
+
+/// Log entries for one other agent.
+pub(super) struct Outbox {
+    pub(super) connection: Arc<PeerConnection>,
+    state: Mutex<ReplicationState>,
+    result_received: Notify,
+}
+
 impl Outbox {
     /// Starts early replication, if the agent has all earlier entries and no message is in flight.
     fn try_start_early(&self, message: &AppendRequest) -> Option<OutgoingAppend> {
@@ -176,26 +176,37 @@ impl Outbox {
             // The notification is enabled before the check, so that no result is missed.
             let mut result_received = pin!(self.result_received.notified());
             result_received.as_mut().enable();
-            {
-                let mut state = lock(&self.state);
-                if state.vote == Some(vote)
-                    && let Some(known) = state.known_result(first, last)
-                {
-                    return known;
-                }
-
-                match &mut state.in_flight {
-                    Some(in_flight) if in_flight.number == number => {
-                        if let Some(failure) = in_flight.failure.take() {
-                            state.in_flight = None;
-                            return failure;
-                        }
-                    }
-                    // Another leadership has begun.
-                    _ => return Err(self.connection.timeout_error()),
-                }
+            if let Some(result) = self.take_result(number, vote, first, last) {
+                return result;
             }
             result_received.await;
+        }
+    }
+
+    /// The result for the entries from `first` to `last`, or `None` while message `number` is still in flight. Taking
+    /// a failure frees the outbox for the next message.
+    fn take_result(
+        &self,
+        number: u64,
+        vote: Vote,
+        first: Option<LogId>,
+        last: Option<LogId>,
+    ) -> Option<RaftAppendResult> {
+        let mut state = lock(&self.state);
+        if state.vote == Some(vote)
+            && let Some(known) = state.known_result(first, last)
+        {
+            return Some(known);
+        }
+
+        match &mut state.in_flight {
+            Some(in_flight) if in_flight.number == number => {
+                let failure = in_flight.failure.take()?;
+                state.in_flight = None;
+                Some(failure)
+            }
+            // Another leadership has begun.
+            _ => Some(Err(self.connection.timeout_error())),
         }
     }
 
@@ -315,32 +326,37 @@ impl Outbox {
         true
     }
 
+    /// Ends the delay of the commit position, so that a later one needs a new task. Returns the message that carries
+    /// it, or `None` if the agent has received it meanwhile or its log is unknown.
+    fn take_commit_message(&self) -> Option<AppendRequest> {
+        let mut state = lock(&self.state);
+        state.has_commit_task = false;
+        let vote = state.vote?;
+        let last = state.match_log_id?;
+        if state.known_commit >= state.commit {
+            return None;
+        }
+        Some(AppendRequest {
+            vote,
+            prev_log_id: Some(last),
+            entries: Vec::new(),
+            leader_commit: state.commit,
+        })
+    }
+
     /// Sends the commit position when no entries were sent for a while.
     async fn send_commit(&self) {
         // Every append during the sleep extends the wait.
         loop {
             let send_at = lock(&self.state).last_append.map(|at| at + COMMIT_DELAY);
-            match send_at.filter(|at| *at > Instant::now()) {
-                Some(at) => tokio::time::sleep_until(at).await,
-                None => break,
+            match send_at {
+                Some(at) if at > Instant::now() => tokio::time::sleep_until(at).await,
+                _ => break,
             }
         }
 
-        let message = {
-            let mut state = lock(&self.state);
-            state.has_commit_task = false;
-            let (Some(vote), Some(last)) = (state.vote, state.match_log_id) else {
-                return;
-            };
-            if state.known_commit >= state.commit {
-                return;
-            }
-            AppendRequest {
-                vote,
-                prev_log_id: Some(last),
-                entries: Vec::new(),
-                leader_commit: state.commit,
-            }
+        let Some(message) = self.take_commit_message() else {
+            return;
         };
         // After a failure the next heartbeat sends it.
         if let Ok(AppendEntriesResponse::Success) = self.connection.send_heartbeat(&message).await {
