@@ -73,7 +73,7 @@ struct ImportStatement {
 
 /// Identifies a module that the session has loaded.
 #[derive(Clone)]
-struct ImportedModule {
+struct SessionImport {
     /// The name of the input that has imported it, such as `<input 3>`.
     importer: String,
     path: String,
@@ -95,7 +95,7 @@ pub(crate) struct ReplSession {
     scope: Arc<Mutex<Scope<'static>>>,
     functions: AST,
     /// The modules that inputs have imported, by their aliases.
-    modules: BTreeMap<String, ImportedModule>,
+    modules: BTreeMap<String, SessionImport>,
     /// The imports of the script that has paused for this session.
     script_imports: Imports,
     input_count: usize,
@@ -328,7 +328,7 @@ impl ReplSession {
             whole.set_source(source_name);
 
             let Interpreter { engine, resolver, .. } = interpreter;
-            let inherited = modules.iter().filter_map(|(alias, ImportedModule { importer, path })| {
+            let inherited = modules.iter().filter_map(|(alias, SessionImport { importer, path })| {
                 Some((alias.into(), resolver.loaded_module(importer, path)?))
             });
             let inherited = script_imports.into_iter().chain(inherited);
@@ -352,7 +352,7 @@ impl ReplSession {
             if resolver.loaded_module(importer, &path).is_some() {
                 resolver.parser.declare_module(&alias);
                 let importer = importer.to_owned();
-                self.modules.insert(alias, ImportedModule { importer, path });
+                self.modules.insert(alias, SessionImport { importer, path });
             }
         }
     }
@@ -391,7 +391,7 @@ impl ReplSession {
         });
         let mut all: Vec<FunctionSignature> = entered.collect();
 
-        for (alias, ImportedModule { importer, path }) in &self.modules {
+        for (alias, SessionImport { importer, path }) in &self.modules {
             let Some(module) = self.host.interpreter.resolver.loaded_module(importer, path) else {
                 continue;
             };

@@ -68,10 +68,10 @@ pub fn dump_agency(
 ) -> Result<CompletedDump> {
     check()?;
 
-    let Location {
+    let StagingLocation {
         temporary_folder,
         shown_path,
-    } = Location::of(&options.destination)?;
+    } = StagingLocation::of(&options.destination)?;
     let unwritable = |source: io::Error| write_error(&shown_path, source);
 
     let archive = DumpWriter::new_in(temporary_folder, options.format).map_err(unwritable)?;
@@ -119,14 +119,14 @@ pub fn dump_agency(
 }
 
 /// Where a dump is put together.
-struct Location<'a> {
+struct StagingLocation<'a> {
     /// `None` for a dump in memory.
     temporary_folder: Option<&'a Path>,
     /// The path in error messages. The final name is only chosen at the end.
     shown_path: PathBuf,
 }
 
-impl<'a> Location<'a> {
+impl<'a> StagingLocation<'a> {
     /// Fails if the destination is an exact path that is taken.
     fn of(destination: &'a DumpDestination) -> Result<Self> {
         match destination {

@@ -20,7 +20,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Follows a page in a directory, with these variables in the environment.
 pub fn run_page(page: &str, folder: &Folder, variables: &[(&str, &str)]) {
-    let mut terminal = Terminal::new(folder.path(), variables);
+    let mut terminal = ShellState::new(folder.path(), variables);
 
     for block in blocks(page) {
         match (block.language, block.path()) {
@@ -167,14 +167,14 @@ fn apply_diff(path: &Path, lines: &[&str]) {
 }
 
 /// The state that a shell keeps from one command to the next.
-struct Terminal {
+struct ShellState {
     folder: PathBuf,
     variables: BTreeMap<String, String>,
     background: Vec<RunningCommand>,
     commands_run: usize,
 }
 
-impl Terminal {
+impl ShellState {
     fn new(folder: &Path, variables: &[(&str, &str)]) -> Self {
         let inherited = std::env::vars().filter(|(name, _)| !name.starts_with("AGENCYSH_"));
         let given = variables.iter().map(|&(name, value)| (name.into(), value.into()));

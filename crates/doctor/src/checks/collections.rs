@@ -403,19 +403,19 @@ fn differing_shards<'a>(collection: &Collection<'a>, prototype: &Collection<'a>)
     let pairs = collection.shard_names().into_iter().zip(prototype.shard_names());
     let pairs = pairs.filter_map(|(own, theirs)| collection.shard(own).zip(prototype.shard(theirs)));
     pairs
-        .filter(|(own, theirs)| Placement::of(own) != Placement::of(theirs))
+        .filter(|(own, theirs)| PlannedServers::of(own) != PlannedServers::of(theirs))
         .map(|(own, _)| own)
         .collect()
 }
 
 /// Where a shard is planned, regardless of the order of its followers.
 #[derive(PartialEq, Eq)]
-struct Placement<'a> {
+struct PlannedServers<'a> {
     leader: Option<&'a str>,
     sorted_servers: Vec<&'a str>,
 }
 
-impl<'a> Placement<'a> {
+impl<'a> PlannedServers<'a> {
     fn of(shard: &Shard<'a>) -> Self {
         let mut sorted_servers = shard.planned();
         sorted_servers.sort_unstable();

@@ -161,7 +161,7 @@ fn group(burst: &[Recorded], filter: &EventFilter) -> Vec<Event> {
         !recorded.is_withdrawn && filter.matches(index, time, &recorded.occurrence)
     });
 
-    let mut grouping = Grouping::default();
+    let mut grouping = BurstGroups::default();
     for (number, recorded) in selected.enumerate() {
         let position = recorded.position;
         grouping.add(recorded, EventAnchor { number, position });
@@ -179,14 +179,14 @@ struct Wording<'a> {
 
 /// The groups of one burst while its occurrences are being added.
 #[derive(Default)]
-struct Grouping<'a> {
+struct BurstGroups<'a> {
     groups: Vec<OccurrenceGroup<'a>>,
     /// The index in `groups` of each group that can still be joined.
     open: HashMap<Wording<'a>, usize>,
     order: OrderGuard<'a>,
 }
 
-impl<'a> Grouping<'a> {
+impl<'a> BurstGroups<'a> {
     fn add(&mut self, recorded: &'a Recorded, anchor: EventAnchor) {
         let occurrence = &recorded.occurrence;
         let kind = occurrence.kind;

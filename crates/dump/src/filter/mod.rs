@@ -180,13 +180,13 @@ struct Chunk<'d> {
 struct NotJson;
 
 /// The outcome of an attempt to process a token.
-enum Token {
+enum TokenProgress {
     Consumed,
     /// The input ends before the token does.
     Incomplete,
 }
 
-type TokenResult = Result<Token, NotJson>;
+type TokenResult = Result<TokenProgress, NotJson>;
 
 impl Masker {
     /// Processes all complete tokens; returns their length.
@@ -207,8 +207,8 @@ impl Masker {
 
         let is_json = loop {
             match self.token(&mut chunk, is_end) {
-                Ok(Token::Consumed) => {}
-                Ok(Token::Incomplete) => break true,
+                Ok(TokenProgress::Consumed) => {}
+                Ok(TokenProgress::Incomplete) => break true,
                 Err(NotJson) => break false,
             }
         };
@@ -253,7 +253,7 @@ impl Masker {
         }
 
         let Some(byte) = chunk.data.get(chunk.at).copied() else {
-            return Ok(Token::Incomplete);
+            return Ok(TokenProgress::Incomplete);
         };
 
         let container = self.open.last().map(|container| container.opening_bracket);
@@ -267,7 +267,7 @@ impl Masker {
                 } else {
                     ExpectedToken::Value
                 };
-                Ok(Token::Consumed)
+                Ok(TokenProgress::Consumed)
             }
             (b'}' | b']', ExpectedToken::CommaOrEnd | ExpectedToken::KeyOrEnd | ExpectedToken::ValueOrEnd)
                 if matches!((container, byte), (Some(b'{'), b'}') | (Some(b'['), b']')) =>
@@ -306,7 +306,7 @@ impl Masker {
         } else {
             ExpectedToken::ValueOrEnd
         };
-        Ok(Token::Consumed)
+        Ok(TokenProgress::Consumed)
     }
 
     fn close(&mut self, chunk: &mut Chunk<'_>) -> TokenResult {
@@ -328,7 +328,7 @@ impl Masker {
         } else {
             ExpectedToken::CommaOrEnd
         };
-        Ok(Token::Consumed)
+        Ok(TokenProgress::Consumed)
     }
 
     /// Processes a number, `true`, `false` or `null`. Only a number can be a secret, and its mask is a string.
@@ -340,7 +340,7 @@ impl Masker {
             .count();
         // The scalar may continue in the next chunk.
         if length == rest.len() && length <= MAX_SCALAR_BYTES && !is_end {
-            return Ok(Token::Incomplete);
+            return Ok(TokenProgress::Incomplete);
         }
 
         let scalar = &rest[..length];
@@ -366,7 +366,11 @@ impl Masker {
     fn string(&mut self, chunk: &mut Chunk<'_>, is_end: bool) -> TokenResult {
         let start = chunk.at + 1;
         let Some(length) = string_length(&chunk.data[start..])? else {
-            return if is_end { Err(NotJson) } else { Ok(Token::Incomplete) };
+            return if is_end {
+                Err(NotJson)
+            } else {
+                Ok(TokenProgress::Incomplete)
+            };
         };
 
         let content = &chunk.data[start..start + length];
@@ -379,7 +383,7 @@ impl Masker {
             self.key(content);
             chunk.at = end;
             self.expected = ExpectedToken::Colon;
-            return Ok(Token::Consumed);
+            return Ok(TokenProgress::Consumed);
         }
 
         let is_operator = std::mem::take(&mut self.is_operator_next)

@@ -162,10 +162,10 @@ pub(super) fn follow(
         let round = match read_round(&client, &last, is_leader_known) {
             Ok(round) => round,
             Err(error @ (ClientError::Stopped(_) | ClientError::Unauthorized { .. })) => return Err(error.into()),
-            Err(error) => Round::failed(&error),
+            Err(error) => ReadAttempt::failed(&error),
         };
         is_leader_known = round.is_from_leader && !round.revisions.is_empty();
-        let Round { revisions, gap, .. } = round;
+        let ReadAttempt { revisions, gap, .. } = round;
 
         // Gaps are compared by their next step, because reasons contain durations and would be reported repeatedly.
         let next_step = gap.as_ref().map(|gap| gap.next_step.clone());
@@ -194,14 +194,14 @@ pub(super) fn follow(
 }
 
 /// The result of one attempt to read new revisions.
-struct Round {
+struct ReadAttempt {
     revisions: Vec<Revision>,
     /// Why the revisions may be missing or out of date.
     gap: Option<Gap>,
     is_from_leader: bool,
 }
 
-impl Round {
+impl ReadAttempt {
     fn failed(error: &ClientError) -> Self {
         Self {
             revisions: Vec::new(),
@@ -212,7 +212,7 @@ impl Round {
 }
 
 /// Reads the revisions after `last`.
-fn read_round(client: &AgencyClient, last: &Revision, is_leader_known: bool) -> Result<Round, ClientError> {
+fn read_round(client: &AgencyClient, last: &Revision, is_leader_known: bool) -> Result<ReadAttempt, ClientError> {
     let route = if is_leader_known {
         Route::Leader
     } else {
@@ -222,7 +222,7 @@ fn read_round(client: &AgencyClient, last: &Revision, is_leader_known: bool) -> 
         Route::Leader => poll(client, last)?,
         _ => read_again(client, &route, last)?,
     };
-    Ok(Round {
+    Ok(ReadAttempt {
         revisions,
         gap: route.gap().cloned(),
         is_from_leader: matches!(route, Route::Leader),

@@ -51,7 +51,7 @@ impl Address {
 
 /// One direction between two servers, given by their ports.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Link {
+struct NetworkLink {
     from: u16,
     to: u16,
 }
@@ -61,7 +61,7 @@ struct NetworkFaults {
     /// The partition group of each port. Servers that are not listed form one more group.
     groups: BTreeMap<u16, usize>,
     /// The links on which all messages are dropped.
-    cuts: BTreeSet<Link>,
+    cuts: BTreeSet<NetworkLink>,
     delays: BTreeMap<u16, Duration>,
     /// Probability that a response of a server is lost.
     losses: BTreeMap<u16, f64>,
@@ -70,7 +70,7 @@ struct NetworkFaults {
 impl NetworkFaults {
     /// Returns whether messages get through in this direction. Two unlisted servers are both in the group `None`.
     fn is_open(&self, from: u16, to: u16) -> bool {
-        self.groups.get(&from) == self.groups.get(&to) && !self.cuts.contains(&Link { from, to })
+        self.groups.get(&from) == self.groups.get(&to) && !self.cuts.contains(&NetworkLink { from, to })
     }
 }
 
@@ -95,7 +95,7 @@ impl Network {
     /// Drops the requests and responses of one server to another; the opposite direction stays as it is.
     pub fn cut(&self, from: &Address, to: &Address) {
         self.faults.send_modify(|faults| {
-            faults.cuts.insert(Link {
+            faults.cuts.insert(NetworkLink {
                 from: from.port,
                 to: to.port,
             });

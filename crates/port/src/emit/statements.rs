@@ -18,7 +18,7 @@ use crate::types::Kinds;
 
 /// The order of the code that hoisting puts at one position of a block.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Rank {
+enum HoistingOrder {
     Variable,
     MovedFunction,
     OwnStatement,
@@ -57,16 +57,16 @@ impl<'a> Emitter<'a> {
 
     /// Adds `parts`, the translation of each statement of a block, along with the declarations that `hoisting` needs.
     fn push_in_hoisted_order(&mut self, parts: Vec<Block>, hoisting: Hoisting) {
-        let mut ordered: Vec<((usize, Rank), Block)> = Vec::with_capacity(parts.len());
+        let mut ordered: Vec<((usize, HoistingOrder), Block)> = Vec::with_capacity(parts.len());
         for EarlyVariable { id, before } in &hoisting.variables {
             let declaration = self.block(|this| this.push_let(this.plan.name(*id), rhai::Expr::Unit));
-            ordered.push(((*before, Rank::Variable), declaration));
+            ordered.push(((*before, HoistingOrder::Variable), declaration));
         }
         for (at, (part, position)) in parts.into_iter().zip(hoisting.positions).enumerate() {
             let rank = if position == at {
-                Rank::OwnStatement
+                HoistingOrder::OwnStatement
             } else {
-                Rank::MovedFunction
+                HoistingOrder::MovedFunction
             };
             ordered.push(((position, rank), part));
         }

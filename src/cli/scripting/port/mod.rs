@@ -75,7 +75,7 @@ enum ScriptStatus {
 }
 
 /// Files that were translated with the same module settings, and still have to be checked.
-struct Batch {
+struct TranslatedBatch {
     /// Configures a host that finds the modules of their scripts.
     builder: HostBuilder,
     files: Vec<PortedFile>,
@@ -92,7 +92,7 @@ pub(crate) fn run(options: &GlobalOptions, args: &PortOptions) -> CommandResult 
         let search = options::build(builder.clone())?.javascript_search();
         let files = port_together(sources, &search, &mut layout, options, args);
         let folders = layout.output_module_path(&search.module_path);
-        batches.push(Batch {
+        batches.push(TranslatedBatch {
             builder: builder.prepend_module_folders(folders),
             files,
         });

@@ -68,7 +68,7 @@ pub struct CompactionPosition {
 
 /// The index of an entry in openraft's log, and the agency's commit index once that entry is applied.
 #[derive(Debug)]
-struct IndexPair {
+struct AppliedIndexes {
     raft: u64,
     agency: u64,
 }
@@ -359,7 +359,7 @@ struct AppliedState {
     last_applied: Option<LogId>,
     membership: StoredMembership,
     /// The indices of the most recently applied entries, oldest first.
-    indices: VecDeque<IndexPair>,
+    indices: VecDeque<AppliedIndexes>,
     snapshot: Option<CurrentSnapshot>,
     /// The compactions whose entries are still in openraft's log, and the one before them.
     checkpoints: VecDeque<CompactionPosition>,
@@ -427,7 +427,7 @@ impl AppliedState {
         if self.indices.len() == MAX_INDEX_PAIRS {
             self.indices.pop_front();
         }
-        self.indices.push_back(IndexPair {
+        self.indices.push_back(AppliedIndexes {
             raft: raft_index,
             agency: self.committed.commit_index(),
         });

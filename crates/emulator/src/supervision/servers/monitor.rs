@@ -31,7 +31,7 @@ struct Acknowledgement {
 
 /// The heartbeat that a server had at the last check. Both fields are `None` if it had no valid one.
 #[derive(Debug)]
-struct Observation {
+struct LastHeartbeat {
     heartbeat: Option<Value>,
     acknowledged: Option<Acknowledgement>,
 }
@@ -70,7 +70,7 @@ fn planned_role(tree: &Tree, id: &str) -> Option<MemberRole> {
 #[derive(Debug, Default)]
 pub(crate) struct HealthMonitor {
     /// The last heartbeat of each server, and when it was noticed.
-    heartbeats: BTreeMap<ServerId, Observation>,
+    heartbeats: BTreeMap<ServerId, LastHeartbeat>,
     /// Age of the leadership at the last search for expired servers.
     last_expiry_check: Option<Duration>,
     /// Set once every planned server has sent this leader a heartbeat, or the wait for heartbeats has timed out.
@@ -225,7 +225,7 @@ impl HealthMonitor {
             (None, _) => None,
             (
                 Some(new),
-                Some(Observation {
+                Some(LastHeartbeat {
                     heartbeat: Some(old),
                     acknowledged,
                 }),
@@ -235,7 +235,7 @@ impl HealthMonitor {
         let is_first = before.is_none();
         self.heartbeats.insert(
             id.into(),
-            Observation {
+            LastHeartbeat {
                 heartbeat: heartbeat.cloned(),
                 acknowledged,
             },
