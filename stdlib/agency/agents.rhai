@@ -40,8 +40,8 @@ fn wait_until_ready(options) {
 ///
 /// `agents::elect_new_leader(options?: map) -> Server`
 ///
-/// The leader is suspended until the others have replaced it. It is resumed even if the call fails. If it then wins
-/// another election, this is repeated.
+/// The leader is suspended until the others have replaced it. It is resumed even if the call fails or is interrupted.
+/// If it then wins another election, this is repeated.
 /// Options of `wait_until_ready`.
 /// Option `meanwhile: function`: called repeatedly, without arguments, until another agent leads.
 /// Errors: `cluster.not_enough_servers` with fewer than three agents; those of `wait_until_ready` and `server.suspend`.

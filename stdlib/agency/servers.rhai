@@ -60,8 +60,8 @@ fn set_maintenance(on, options) {
 /// `servers::rolling_restart(options?: map) -> array`
 ///
 /// A DB-server first resigns its leaderships if another one can take them, and maintenance mode is on while an agent or
-/// a DB-server is down. Both steps are skipped if the mode is already on. Even if the call fails, the mode is restored,
-/// and a server that it has stopped is started.
+/// a DB-server is down. Both steps are skipped if the mode is already on. Even if the call fails or is interrupted,
+/// the mode is restored, and a server that it has stopped is started.
 /// Option `roles: array = ["agent", "dbserver", "coordinator"]`.
 /// Option `upgrade: boolean = false`: runs a real arangod with `--database.auto-upgrade` before it starts again.
 /// Option `timeout: seconds`: without it, each wait may take 120 s, and the whole call an hour.

@@ -243,7 +243,7 @@ pub(super) mod natives {
     ///
     /// Unlike a `catch` block, the cleanup also runs after a timeout, a deadline, a signal and `exit`. It then has
     /// 5 s to finish. All cleanups after the same deadline share those 5 s, and a second signal ends them. No cleanup
-    /// runs after the script has exceeded an operation, output or memory limit.
+    /// runs after the script has been aborted by an operation, output or memory limit.
     /// Option `left_behind: string`: a clause for the error of a failed cleanup: what remains, and how to undo it.
     /// Errors: that of `action`, or else that of `cleanup`. If both fail, the message and `cleanup` in the context also
     /// report the second error. A cleanup that fails after `exit` makes the run fail with `cleanup.failed`.
