@@ -366,7 +366,7 @@ fn member_counts_are_not_trusted_for_allocations() {
     assert_rejected(&bytes[..], "vpack.wrong_count");
 }
 
-fn any_text() -> BoxedStrategy<String> {
+fn any_text() -> impl Strategy<Value = String> {
     prop_oneof![
         Just(String::new()),
         "[a-z_]{1,8}",
@@ -374,10 +374,9 @@ fn any_text() -> BoxedStrategy<String> {
         ".{120,135}",
         Just("x".repeat(300)),
     ]
-    .boxed()
 }
 
-fn any_number() -> BoxedStrategy<Value> {
+fn any_number() -> impl Strategy<Value = Value> {
     prop_oneof![
         (-70_000_i64..70_000).prop_map(Value::Int),
         any::<i64>().prop_map(Value::Int),
@@ -388,10 +387,9 @@ fn any_number() -> BoxedStrategy<Value> {
             .prop_filter("finite", |n| n.is_finite())
             .prop_map(Value::Double),
     ]
-    .boxed()
 }
 
-fn any_value() -> BoxedStrategy<Value> {
+fn any_value() -> impl Strategy<Value = Value> {
     let leaf = prop_oneof![
         2 => prop_oneof![Just(Value::Null), any::<bool>().prop_map(Value::Bool)],
         4 => any_number(),
@@ -409,7 +407,6 @@ fn any_value() -> BoxedStrategy<Value> {
             )),
         ]
     })
-    .boxed()
 }
 
 /// Random changes of bytes.
@@ -448,7 +445,7 @@ impl Mutation {
     }
 }
 
-fn any_mutation() -> BoxedStrategy<Mutation> {
+fn any_mutation() -> impl Strategy<Value = Mutation> {
     let at = any::<Index>;
     // Small and extreme numbers are the most likely to corrupt lengths.
     let byte = || prop_oneof![any::<u8>(), 0..20_u8, Just(0x7f), Just(0x80), Just(0xff)];
@@ -459,7 +456,6 @@ fn any_mutation() -> BoxedStrategy<Mutation> {
         at().prop_map(Mutation::Cut),
         (at(), at()).prop_map(|(from, to)| Mutation::Repeat(from, to)),
     ]
-    .boxed()
 }
 
 proptest! {

@@ -1,6 +1,4 @@
 //! Compares the store with the model, on random trees and transactions.
-//!
-//! The strategies are boxed, because their deeply nested types would take long to compile.
 
 use proptest::collection::vec;
 use proptest::prelude::*;
@@ -12,12 +10,12 @@ use super::{model, store, verdict};
 use crate::value::Value;
 
 /// Few keys, so that paths collide; some are hidden, some sort before or after the slash.
-fn key() -> BoxedStrategy<&'static str> {
-    select(vec!["a", "b", "a", "b", "c", ".h", "a-b", "é"]).boxed()
+fn key() -> impl Strategy<Value = &'static str> {
+    select(vec!["a", "b", "a", "b", "c", ".h", "a-b", "é"])
 }
 
 /// A path with random extra slashes.
-fn path() -> BoxedStrategy<String> {
+fn path() -> impl Strategy<Value = String> {
     (
         select(vec!["", "/", "/", "//"]),
         vec((key(), select(vec!["/", "/", "/", "//"])), 0..4),
@@ -35,10 +33,9 @@ fn path() -> BoxedStrategy<String> {
                 path.trim_end_matches('/').to_owned()
             }
         })
-        .boxed()
 }
 
-fn scalar() -> BoxedStrategy<Json> {
+fn scalar() -> impl Strategy<Value = Json> {
     select(vec![
         json!(null),
         json!(true),
@@ -58,31 +55,28 @@ fn scalar() -> BoxedStrategy<Json> {
         json!("b"),
         json!("1"),
     ])
-    .boxed()
 }
 
-fn object(value: BoxedStrategy<Json>) -> BoxedStrategy<Json> {
-    vec((key(), value), 0..4)
-        .prop_map(|members| {
-            Json::Object(
-                members
-                    .into_iter()
-                    .map(|(key, value)| (key.to_owned(), value))
-                    .collect(),
-            )
-        })
-        .boxed()
+fn object(value: impl Strategy<Value = Json>) -> impl Strategy<Value = Json> {
+    vec((key(), value), 0..4).prop_map(|members| {
+        Json::Object(
+            members
+                .into_iter()
+                .map(|(key, value)| (key.to_owned(), value))
+                .collect(),
+        )
+    })
 }
 
-fn array(value: BoxedStrategy<Json>) -> BoxedStrategy<Json> {
-    vec(value, 0..4).prop_map(Json::Array).boxed()
+fn array(value: impl Strategy<Value = Json>) -> impl Strategy<Value = Json> {
+    vec(value, 0..4).prop_map(Json::Array)
 }
 
-fn readers() -> BoxedStrategy<Json> {
-    array(select(vec![json!("a"), json!("b"), json!("c")]).boxed()).boxed()
+fn readers() -> impl Strategy<Value = Json> {
+    array(select(vec![json!("a"), json!("b"), json!("c")]))
 }
 
-fn value() -> BoxedStrategy<Json> {
+fn value() -> impl Strategy<Value = Json> {
     let leaf = prop_oneof![4 => scalar(), 1 => readers()];
     leaf.prop_recursive(
         3,
@@ -90,11 +84,10 @@ fn value() -> BoxedStrategy<Json> {
         4,
         |inner| prop_oneof![2 => object(inner.clone()), 1 => array(inner)],
     )
-    .boxed()
 }
 
 /// A tree, sometimes with an object near the size where its representation changes.
-fn tree() -> BoxedStrategy<Json> {
+fn tree() -> impl Strategy<Value = Json> {
     let wide = (object(value()), 60..68_usize).prop_map(|(mut tree, width)| {
         tree["a"] = (0..width)
             .map(|i| (format!("k{i:02}"), json!(i)))
@@ -102,11 +95,11 @@ fn tree() -> BoxedStrategy<Json> {
             .into();
         tree
     });
-    prop_oneof![8 => object(value()), 1 => wide, 1 => value()].boxed()
+    prop_oneof![8 => object(value()), 1 => wide, 1 => value()]
 }
 
 /// A value, sometimes with an invalid key.
-fn stored() -> BoxedStrategy<Json> {
+fn stored() -> impl Strategy<Value = Json> {
     prop_oneof![
         9 => value(),
         1 => (value(), value()).prop_map(|(inner, mut outer)| {
@@ -116,10 +109,9 @@ fn stored() -> BoxedStrategy<Json> {
             outer
         }),
     ]
-    .boxed()
 }
 
-fn operation() -> BoxedStrategy<Json> {
+fn operation() -> impl Strategy<Value = Json> {
     let op = select(vec![
         json!("set"),
         json!("delete"),
@@ -144,10 +136,10 @@ fn operation() -> BoxedStrategy<Json> {
     let usually = |strategy| prop::option::weighted(0.8, strategy);
     let operator = (
         op,
-        usually(stored()),
+        usually(stored().boxed()),
         prop::option::weighted(0.6, value()),
         prop::option::weighted(0.4, count()),
-        usually(count()),
+        usually(count().boxed()),
         prop::option::weighted(0.5, count()),
         usually(prop_oneof![4 => select(vec![json!("a"), json!("b")]), 1 => scalar()].boxed()),
     )
@@ -169,17 +161,16 @@ fn operation() -> BoxedStrategy<Json> {
             operation
         });
 
-    prop_oneof![1 => stored(), 3 => operator].boxed()
+    prop_oneof![1 => stored(), 3 => operator]
 }
 
 /// Valid and invalid numbers.
-fn count() -> BoxedStrategy<Json> {
+fn count() -> impl Strategy<Value = Json> {
     prop_oneof![
         6 => (0..4_i64).prop_map(Json::from),
         1 => select(vec![json!(-1), json!(-7), json!(1.9), json!(-0.5), json!(-2.9)]),
         1 => scalar(),
     ]
-    .boxed()
 }
 
 /// A precondition.
@@ -206,7 +197,7 @@ const OPERATORS: [&str; 12] = [
     "rev",
 ];
 
-fn condition() -> BoxedStrategy<Condition> {
+fn condition() -> impl Strategy<Value = Condition> {
     let flag =
         (select(vec!["oldEmpty", "isArray"]), any::<bool>()).prop_map(|(operator, flag)| json!({ operator: flag }));
     let holder = (select(OPERATORS[7..11].to_vec()), select(vec!["a", "b", "c"]))
@@ -219,7 +210,6 @@ fn condition() -> BoxedStrategy<Condition> {
         1 => (select(vec!["", "old", "oldNot", "in", "notin", "intersectionEmpty"]), any::<bool>())
             .prop_map(|(operator, element)| Condition::Present { operator, element }),
     ]
-    .boxed()
 }
 
 impl Condition {
@@ -245,10 +235,10 @@ impl Condition {
 /// Operations by path, conditions by path.
 type Draft = (Vec<(String, Json)>, Vec<(String, Condition)>);
 
-fn draft() -> BoxedStrategy<Draft> {
+fn draft() -> impl Strategy<Value = Draft> {
     let conditions =
         prop_oneof![1 => Just(0), 1 => 0..3_usize].prop_flat_map(|length| vec((path(), condition()), length));
-    (vec((path(), operation()), 1..4), conditions).boxed()
+    (vec((path(), operation()), 1..4), conditions)
 }
 
 /// Builds a transaction. Of equivalent paths only the first is used, because their order is undefined.
