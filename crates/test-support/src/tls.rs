@@ -47,8 +47,18 @@ pub fn start_tls_with(
             let MockResponse::Raw(bytes) = handler(&request) else {
                 panic!("not MockResponse::Raw")
             };
-            tls.get_mut().write_all(&bytes).ok();
+            tls.get_mut().write_all(&with_connection_close(&bytes)).ok();
         }
     });
     url
+}
+
+/// Adds the header `Connection: close` to a response.
+///
+/// Without it, a fast client would send its next request on the connection that the server is about to close. If that
+/// request is a write, its outcome is then unknown.
+fn with_connection_close(response: &[u8]) -> Vec<u8> {
+    let line_break = response.iter().position(|byte| *byte == b'\n').unwrap();
+    let (status_line, rest) = response.split_at(line_break + 1);
+    [status_line, b"Connection: close\r\n", rest].concat()
 }
