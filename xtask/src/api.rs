@@ -38,7 +38,7 @@ fn build_documentation(sh: &Shell) -> Result<PathBuf> {
 fn check_no_hidden_items(sh: &Shell) -> Result<()> {
     let search = cmd!(
         sh,
-        "git grep -l -F '#[doc(hidden)]' -- src/*.rs crates/*.rs :!crates/macros"
+        "git grep -l -F '#[doc(hidden)]' -- src/*.rs crates/*.rs :!crates/core/macros"
     );
     let hiding = search.ignore_status().read()?;
     ensure!(

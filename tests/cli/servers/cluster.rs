@@ -362,14 +362,17 @@ fn requests_need_the_jwt_secret() {
 #[test]
 fn agents_sign_with_a_private_key() {
     let folder = Folder::new();
-    let secret = folder.file("key.pem", include_str!("../../../crates/client/src/auth/tests/ec.pem"));
+    let secret = folder.file(
+        "key.pem",
+        include_str!("../../../crates/core/client/src/auth/tests/ec.pem"),
+    );
     let cluster = RunningCluster::start(&["--agents", "3", "--jwt-secret-file", &secret]);
     assert_eq!(cluster.eval("agency::current().set(\"x\", 1); ()"), "");
 
     let endpoint = cluster.agents()[0]["endpoint"].as_str().unwrap().to_owned();
     let public = folder.file(
         "public.pem",
-        include_str!("../../../crates/client/src/auth/tests/ec-public.pem"),
+        include_str!("../../../crates/core/client/src/auth/tests/ec-public.pem"),
     );
     let args = [
         "--endpoint",

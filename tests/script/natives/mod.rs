@@ -1,4 +1,4 @@
-//! Built-in functions that need a server; the others are tested in `crates/natives/tests/natives`.
+//! Built-in functions that need a server; the others are tested in `crates/core/natives/tests/natives`.
 
 mod arango;
 mod arango_deadlines;

@@ -1,5 +1,5 @@
-//! Cursors, and queries on the documents of a cluster. The language has its tests in `crates/aql` (documents.md, DS22
-//! to DS31 and DS47).
+//! Cursors, and queries on the documents of a cluster. The language has its tests in `crates/emulation/aql`
+//! (documents.md, DS22 to DS31 and DS47).
 
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -32,7 +32,10 @@ pub(super) fn page() -> MarkdownPage {
     let names = docs.iter().flat_map(replaced_names).filter(|code| is_name(code));
     let (globals, members): (BTreeSet<&str>, BTreeSet<&str>) = names.partition(|name| is_global(name));
 
-    let mut page = MarkdownPage::new("arangosh.md", "doc comments, and crates/natives/src/arangosh_names.rs");
+    let mut page = MarkdownPage::new(
+        "arangosh.md",
+        "doc comments, and crates/core/natives/src/arangosh_names.rs",
+    );
     page.block("# arangosh's names");
     page.block(INTRODUCTION);
     page.block("## Globals");

@@ -67,7 +67,7 @@ fn write_pages(folder: &Path) -> io::Result<usize> {
 }
 
 fn errors() -> MarkdownPage {
-    let mut page = MarkdownPage::new("errors.md", "crates/store/src/error_code.rs");
+    let mut page = MarkdownPage::new("errors.md", "crates/core/store/src/error_code.rs");
     page.block("# Errors");
     page.block(ERROR_MAP);
 
