@@ -42,10 +42,11 @@ pub(crate) fn run(options: &Options) -> Result<()> {
     // Lint before the build, which takes minutes.
     lint(&sh, &environment.python())?;
 
+    let build_options = format!("--profile {} --features reuse-test-build", options.profile);
     environment
         .pip(&sh)
         .args(["install", "--force-reinstall", "--no-deps", "./bindings/python"])
-        .env("MATURIN_PEP517_ARGS", format!("--profile {}", options.profile))
+        .env("MATURIN_PEP517_ARGS", build_options)
         .run()?;
     test(&sh, &environment.python())
 }
