@@ -1,7 +1,7 @@
 //! Development tools for agencysh: `cargo xtask --help` lists them.
 //!
-//! Each task is a module with a function `run`, and runs in the root of the repository. `workspace` and `cluster` have
-//! what several tasks need.
+//! Each task is a function of a module, and runs in the root of the repository. `workspace` and `cluster` have what
+//! several tasks need.
 
 #![allow(clippy::print_stdout, clippy::print_stderr, reason = "a command-line tool")]
 
@@ -37,7 +37,9 @@ const PACKAGE_VARIABLE_PREFIXES: [&str; 2] = ["CARGO_PKG_", "CARGO_MANIFEST_"];
 #[derive(Parser)]
 #[command(bin_name = "cargo xtask")]
 enum Task {
-    /// Lint library and program with combinations of features
+    /// Lint the library without features, and check that it needs exactly the crates in crates/core
+    Core,
+    /// Lint the library with combinations of features
     Features,
     /// Build the documentation, and compare the public signatures with tests/embedding/api.txt
     ///
@@ -108,7 +110,8 @@ fn run() -> Result<()> {
 
     match task {
         Task::Api => api::run(),
-        Task::Features => features::run(),
+        Task::Core => features::check_core(),
+        Task::Features => features::check_combinations(),
         Task::Python(options) => python::run(&options),
         Task::Package(options) => package::run(&options),
         Task::Crates => crates::run(),
