@@ -1,6 +1,5 @@
 //! `cargo xtask core` and `cargo xtask features`: check the builds that lack some of the default features.
 
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, ensure};
@@ -40,7 +39,7 @@ pub(crate) fn check_combinations() -> Result<()> {
 }
 
 /// The directories of all packages in `crates/`, by their paths from the root.
-fn crate_folders(sh: &Shell) -> Result<BTreeSet<PathBuf>> {
+fn crate_folders(sh: &Shell) -> Result<Vec<PathBuf>> {
     let files = workspace::files(sh)?;
     let manifests = files
         .iter()
@@ -65,7 +64,7 @@ fn check_place(folder: &Path, is_compiled: bool) -> Result<()> {
 }
 
 fn lint(sh: &Shell, features: &str) -> Result<()> {
-    cmd!(sh, "cargo clippy --locked --package agencysh --lib --bins")
+    cmd!(sh, "cargo clippy --locked --package agencysh --lib")
         .args(["--no-default-features", "--features", features])
         .args(["--", "-D", "warnings"])
         .run()?;

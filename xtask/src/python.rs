@@ -39,8 +39,8 @@ pub(crate) fn run(options: &Options) -> Result<()> {
         .args(["install", "--requirement", "bindings/python/requirements-test.txt"])
         .run()?;
 
-    // Lint before the build, which takes minutes.
-    lint(&sh, &environment.python())?;
+    // The lints come before the build, which takes minutes, but their failure must not hide that of a test.
+    let linted = lint(&sh, &environment.python());
 
     let build_options = format!("--profile {} --features reuse-test-build", options.profile);
     environment
@@ -48,7 +48,8 @@ pub(crate) fn run(options: &Options) -> Result<()> {
         .args(["install", "--force-reinstall", "--no-deps", "./bindings/python"])
         .env("MATURIN_PEP517_ARGS", build_options)
         .run()?;
-    test(&sh, &environment.python())
+    test(&sh, &environment.python())?;
+    linted
 }
 
 fn lint(sh: &Shell, python: &Path) -> Result<()> {
