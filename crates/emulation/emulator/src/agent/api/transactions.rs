@@ -21,6 +21,8 @@ use crate::web::{ApiError, ApiRequest, ApiResult, response};
 
 /// Number of items of `transact` after which the task yields to other requests.
 const ITEMS_PER_YIELD: usize = 250;
+/// Time between two chunks of a write. It lets other requests run, and gives a simulation a moment for a fault.
+const CHUNK_PAUSE: Duration = Duration::from_millis(1);
 /// Time between two checks whether a write request in progress has been logged.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -72,9 +74,13 @@ pub(super) async fn write(agent: Arc<Agent>, mut request: ApiRequest) -> ApiResu
     let mut results = Vec::with_capacity(transactions.len());
     let mut depends_on_index = 0;
     for chunk in transactions.chunks(agent.config.transactions_per_batch()) {
-        // A large request must not hold up the others.
+        // As in ArangoDB, an agent that has lost its leadership meanwhile responds as if it had never had it, although
+        // the earlier chunks may be committed (agency-protocol.md §3.8).
         if !results.is_empty() {
-            tokio::task::yield_now().await;
+            tokio::time::sleep(CHUNK_PAUSE).await;
+            if serving_term(&agent, &request).await? != term {
+                return Err(ApiError::NoLeader);
+            }
         }
         let evaluated = agent.write_chunk(term, chunk)?;
         results.extend(evaluated.results);
