@@ -5,12 +5,15 @@
 //! later term, that request cannot apply any more, so the client can ask which writes were applied (an *inquiry*), rely
 //! on the answer, and resend the rest.
 //!
+//! A redirect or "no leader" proves that a single transaction was not applied. But an agent works through a *batch* of
+//! them in chunks of unknown size, and can lose its leadership in between. So a refused batch needs an inquiry, too.
+//!
 //! A leader responds to `transact` with log indices even if it could not commit them, so an inquiry confirms them.
 //!
 //! A request is a list of *items*: writes, and for `transact` also reads. The agency handles them in order, so the
 //! items whose results are final (*decided*) are always a prefix. `send_once` resends the rest until none is left.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use agencysh_os::lock;
 use serde_json::{Value, json};
@@ -20,7 +23,7 @@ use super::retry::{ApiCall, AttemptError, MIN_ATTEMPT_TIMEOUT, to_json};
 use super::write::{TRANSACT_PATH, WRITE_PATH};
 use super::write::{log_indices, results};
 use super::{AgencyClient, ClientError, Result, RetryBudget};
-use crate::agent_config::CONFIG_PATH;
+use crate::agent_config::{CONFIG_PATH, leader_id, own_id};
 use crate::http::Response;
 
 /// Each leader sets this key before it serves requests (agency-protocol.md §9.2).
@@ -29,6 +32,9 @@ const TERM_PATH: &str = "/.agency/term";
 /// How long to wait for a late request to arrive or for the term to change, before the outcome counts as unknown.
 const LATE_REQUEST_WAIT: Duration = Duration::from_secs(2);
 
+/// A batch is sent only with a fence that the leader has confirmed this recently.
+const MAX_FENCE_AGE: Duration = Duration::from_secs(1);
+
 /// The state of the agency's log as this client last observed it.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Fence {
@@ -36,6 +42,8 @@ pub(super) struct Fence {
     term: Option<u64>,
     /// A committed index: all later writes of the client have higher ones.
     index: u64,
+    /// When the leader has reported that index; `None` if it comes from a follower.
+    confirmed_at: Option<Instant>,
 }
 
 /// The two calls that write.
@@ -197,7 +205,12 @@ impl AgencyClient {
         origin: IdOrigin,
         budget: &RetryBudget<'_>,
     ) -> Result<DecidedResults> {
-        let mut fence = self.fence(budget).await?;
+        let is_batch = items.len() > 1 && self.inner.options.fence_writes;
+        let mut fence = if is_batch {
+            self.recent_fence(budget).await?
+        } else {
+            self.fence(budget).await?
+        };
         let with_fence = fence.term.and_then(|term| add_fence(items, term));
         // If the request goes out without a fence, a change of the term proves nothing about it.
         if with_fence.is_none() {
@@ -212,6 +225,7 @@ impl AgencyClient {
         let body = to_json(with_fence.as_deref().unwrap_or(items))?;
         let request = ApiCall {
             is_idempotent: false,
+            is_batch,
             ..ApiCall::post(call.path(), &body)
         };
 
@@ -291,8 +305,12 @@ impl AgencyClient {
         fence: Fence,
         budget: &RetryBudget<'_>,
     ) -> Result<DecidedResults> {
-        let highest = received.results.iter().filter_map(Value::as_u64).max();
-        self.update_fence(|fence| fence.index = fence.index.max(highest.unwrap_or(0)));
+        if let Some(highest @ 1..) = received.results.iter().filter_map(Value::as_u64).max() {
+            self.update_fence(|fence| {
+                fence.index = fence.index.max(highest);
+                fence.confirmed_at = Some(self.runtime().now());
+            });
+        }
 
         // An applied write shows that the fence still held for all writes before it.
         let decided = decided_count(&received.results);
@@ -404,11 +422,38 @@ impl AgencyClient {
         }
 
         // A wrong term only makes the write fail once.
+        self.fetch_fence(budget).await
+    }
+
+    /// Returns a fence that the leader has just confirmed, and so finds the leader before a batch is sent.
+    ///
+    /// Otherwise a mere redirect could end in an unknown outcome: the inquiry would fail if there is no leader, and
+    /// prove nothing if the log has been compacted since the fence's index.
+    async fn recent_fence(&self, budget: &RetryBudget<'_>) -> Result<Fence> {
+        let known = *lock(&self.inner.fence);
+        if let Some(fence) = known
+            && let Some(confirmed_at) = fence.confirmed_at
+            && self.runtime().now() < confirmed_at + MAX_FENCE_AGE
+        {
+            return Ok(fence);
+        }
+
+        let fence = self.fetch_fence(budget).await?;
+        if fence.confirmed_at.is_some() {
+            return Ok(fence);
+        }
+        // Unlike the configuration, a read comes from the leader, and the next request goes there.
+        self.read_term(budget).await?;
+        self.fetch_fence(budget).await
+    }
+
+    async fn fetch_fence(&self, budget: &RetryBudget<'_>) -> Result<Fence> {
         let config = self.get_json(CONFIG_PATH, budget).await?;
-        let index = config["commitIndex"].as_u64().unwrap_or(0);
+        let is_leader = leader_id(&config) == own_id(&config);
         Ok(*lock(&self.inner.fence).insert(Fence {
             term: config["term"].as_u64(),
-            index,
+            index: config["commitIndex"].as_u64().unwrap_or(0),
+            confirmed_at: is_leader.then(|| self.runtime().now()),
         }))
     }
 

@@ -145,7 +145,8 @@ pub struct ClientOptions {
     /// How the client finds agents outside `endpoints`.
     pub discovery: Discovery,
     /// True if writes get a precondition on the agency's term, so that they can be sent again after a failover.
-    /// Otherwise they are sent unchanged, and one that is lost has an unknown outcome.
+    /// Otherwise they are sent unchanged, one that is lost has an unknown outcome, and a refused batch is
+    /// taken to have had no effect. Only tests switch this off.
     pub fence_writes: bool,
     /// Servers that may be contacted, even after redirects; `None` means all.
     #[serde(skip)]

@@ -137,6 +137,14 @@ pub(super) fn classify(call: &ApiCall<'_>, auth: &ClientAuth, response: Response
         return Attempt::Done(response);
     }
 
+    // Only this exact message shows that an agent has refused the request. Any other 503 may come from a gateway that
+    // has already passed the request on.
+    let has_no_leader = status == 503 && response.error_object()["message"] == "No leader";
+    // An agent that loses its leadership in the middle of a batch responds as a follower does.
+    if call.is_batch && (has_no_leader || matches!(status, 307 | 308)) {
+        return Attempt::MaybeExecuted(AttemptError::NoLeader(None));
+    }
+
     match status {
         307 | 308 => match response.header("location").and_then(parse_leader_location) {
             Some(leader) => Attempt::Redirected(leader),
@@ -172,9 +180,7 @@ pub(super) fn classify(call: &ApiCall<'_>, auth: &ClientAuth, response: Response
                 message,
             })
         }
-        // Only this exact message shows that an agent has refused the request without executing it. Any other 503 may
-        // come from a gateway that has already passed the request on.
-        503 if response.error_object()["message"] == "No leader" => Attempt::Retry(AttemptError::NoLeader(None)),
+        _ if has_no_leader => Attempt::Retry(AttemptError::NoLeader(None)),
         _ if is_temporary_status(status) => Attempt::MaybeExecuted(temporary_failure(&response)),
         _ => Attempt::Rejected(response.rejection()),
     }

@@ -101,6 +101,8 @@ pub(super) struct ApiCall<'a> {
     pub(super) headers: &'a [(String, String)],
     /// Safe to retry when it may have been executed.
     pub(super) is_idempotent: bool,
+    /// Has several transactions, so that an agent may refuse the request after it has executed a part.
+    pub(super) is_batch: bool,
     /// The server that has to respond.
     pub(super) recipient: Identity,
     /// Limits one attempt. By default, an attempt ends if the agent is silent for a third of the operation's timeout.
@@ -119,6 +121,7 @@ impl<'a> ApiCall<'a> {
             body: &[],
             headers: &[],
             is_idempotent: true,
+            is_batch: false,
             recipient: Identity::AnyAgent,
             attempt_timeout: None,
             poll_until: None,
