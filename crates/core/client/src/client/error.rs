@@ -48,7 +48,7 @@ pub enum ClientError {
         source: Option<HttpError>,
     },
     /// A write may have been applied, or may still be. `client_ids` can be given to `inquire`.
-    #[error("unknown outcome of a write; its client ids are {}", .client_ids.join(", "))]
+    #[error("unknown outcome of a write{}", list_client_ids(.client_ids))]
     UnknownOutcome {
         client_ids: Vec<String>,
         source: Box<ClientError>,
@@ -135,6 +135,14 @@ pub enum ClientError {
     /// The client belongs to the parent process.
     #[error(transparent)]
     Forked(#[from] ForkedError),
+}
+
+/// A write to the transient store has no ids.
+fn list_client_ids(ids: &[String]) -> String {
+    if ids.is_empty() {
+        return String::new();
+    }
+    format!("; its client ids are {}", ids.join(", "))
 }
 
 fn server_says(message: Option<&str>) -> String {

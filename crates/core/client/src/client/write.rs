@@ -1,7 +1,7 @@
 //! Writes. Every transaction has a client id, so that the client can look up its outcome if the response is lost.
 //!
 //! This file validates transactions, assigns the ids and interprets the results; `once` does the sending. The exception
-//! is the transient store, which has no log, so its requests have no ids and are simply retried.
+//! is the transient store, which has no log, so a write whose response is lost there has an unknown outcome.
 
 use agencysh_store::store::transaction::is_reserved_path;
 use agencysh_store::{Object, OperationError, Store};
@@ -9,6 +9,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::once::{IdOrigin, WriteCall};
+use super::retry::{ApiCall, to_json};
 use super::{AgencyClient, ClientError, Result, RetryBudget, Runtime, Transaction, WRONG_RESULT_COUNT, finish};
 use crate::http::Response;
 
@@ -104,16 +105,23 @@ impl AgencyClient {
     /// read.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// [`ClientError::UnknownOutcome`] if the response to a write is lost, and others.
     pub fn transient(&self, items: &[Value]) -> Result<Vec<Value>> {
         finish(self.send_transient(items))
     }
 
     pub(super) async fn send_transient(&self, items: &[Value]) -> Result<Vec<Value>> {
-        if !items.iter().all(is_read) {
+        let is_idempotent = items.iter().all(is_read);
+        if !is_idempotent {
             self.check_writable()?;
         }
-        let response = self.post_json("/_api/agency/transient", items, &self.budget()).await?;
+
+        let body = to_json(items)?;
+        let call = ApiCall {
+            is_idempotent,
+            ..ApiCall::post("/_api/agency/transient", &body)
+        };
+        let response = self.request(&call, &self.budget()).await?;
         results(&response, items.len())
     }
 

@@ -137,7 +137,7 @@ pub mod natives {
     /// `agency.transient(items: array, options?: map) -> array`
     ///
     /// Items are those of `transact`. Returns a boolean for each write and a tree for each read.
-    /// Errors: as for `get`.
+    /// Errors: `agency.unknown_outcome` (2003) if the response to a write is lost, and as for `get`.
     /// arangosh equivalent: `/_api/agency/transient`.
     ///
     /// ```rhai

@@ -436,7 +436,7 @@ fn a_503_of_a_proxy_is_reported_with_its_body() {
 fn read_only_transacts_and_transients_are_retried_without_inquiry() {
     let calls: [fn(&AgencyClient) -> usize; 2] = [
         |client| client.transact(&[value!(["/a"])]).unwrap().1.len(),
-        |client| client.transient(&[value!([{"/a": 1}])]).unwrap().len(),
+        |client| client.transient(&[value!(["/a"])]).unwrap().len(),
     ];
     for call in calls {
         let server = MockServer::start(in_order(vec![broken, || json(500, ""), || json(200, "[true]")]));
